@@ -1,5 +1,4 @@
 import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { configOf } from '../test/support/core.ts';
 import { onlyNodesSign, tellKmsKey, tellKmsSigners } from './doctor-kms.ts';
@@ -26,7 +25,7 @@ const deny = (of: Record<string, unknown> = {}) => ({
 const sparing = (...who: unknown[]) => deny({ Condition: { ArnNotEquals: { 'aws:PrincipalArn': who } } });
 
 test('the key policy that the documents give denies signing to all but the nodes', () => {
-  const text = readFileSync(join(import.meta.dirname, '..', 'docs', 'signing-key-policy.json'), 'utf8');
+  const text = readFileSync(new URL('../docs/signing-key-policy.json', import.meta.url), 'utf8');
   expect(onlyNodesSign(JSON.parse(text), config.nodes)).toBe(true);
 });
 test.each<[string, unknown, boolean]>([

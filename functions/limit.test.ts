@@ -1,5 +1,4 @@
 import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { stopBy, withSuspicion } from '../core/breaker.ts';
 import { chainLabel } from '../core/config.ts';
@@ -137,7 +136,7 @@ describe('what is only told', () => {
 });
 
 test('the state machine calls a person of exactly those refusals that keep a place', () => {
-  const machine = readFileSync(join(import.meta.dirname, '..', 'statemachines', 'failover.asl.json'), 'utf8');
+  const machine = readFileSync(new URL('../statemachines/failover.asl.json', import.meta.url), 'utf8');
   const listed = /\$states\.input\.code in \[([^\]]+)\]/
     .exec(machine)?.[1]
     ?.split(', ')

@@ -1,6 +1,4 @@
-import { readdirSync, readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
-import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, test, vi } from 'vitest';
 import { deploymentOf } from '../local/deployment.ts';
 import { templateFile } from '../local/lambda/bundle.ts';
@@ -11,6 +9,7 @@ import * as contract from './contract.ts';
 import type { Deps } from './shared/deps.ts';
 import { handlerOf } from './shared/handler.ts';
 import { httpHandlerOf } from './shared/http.ts';
+import { handlerFiles } from '../test/deploy/function-names.ts';
 
 /** A warm-up of each function as it is deployed, and what all of AWS is asked for by it. */
 
@@ -59,17 +58,15 @@ const reads: Readonly<Record<string, string>> = {
 };
 
 describe('a warm-up', () => {
-  const modules = readdirSync(import.meta.dirname)
-    .filter((file) => file.endsWith('.ts') && !file.endsWith('.test.ts'))
-    .filter((file) => readFileSync(join(import.meta.dirname, file), 'utf8').includes('export const handler '))
-    .map((file) => file.replace(/\.ts$/, ''));
+  const files = handlerFiles();
+  const modules = [...files.keys()];
 
   test('there is a handler for each function of the template', () => {
     expect(modules.toSorted()).toEqual(deployment.functions.map(({ handler: [stem] }) => stem).toSorted());
   });
   // The console is held to its contract, which knows no such event.
   test.each(modules.filter((name) => name !== 'console'))('of %s reads once at most, tells nobody and does nothing else', async (name) => {
-    const { handler } = (await import(join(import.meta.dirname, `${name}.ts`))) as { handler: Handler };
+    const { handler } = (await import(String(files.get(name)))) as { handler: Handler };
     const written = vi.spyOn(process.stdout, 'write');
     try {
       expect(await handler(warm, context)).toEqual({ warm: true });

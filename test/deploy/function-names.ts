@@ -1,8 +1,11 @@
-import { readdirSync } from 'node:fs';
+import { globSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 
-/** Each file of functions/ that has a handler. */
-export const functionNames = (): string[] =>
-  readdirSync(join(import.meta.dirname, '..', '..', 'functions'))
-    .filter((file) => file.endsWith('.ts') && !file.endsWith('.test.ts') && file !== 'contract.ts' && file !== 'environment.ts')
-    .map((file) => basename(file, '.ts'));
+/** Each file under functions/ that exports a handler, by the name of its function. */
+export const handlerFiles = (): Map<string, string> => {
+  const files = globSync(join(import.meta.dirname, '..', '..', 'functions', '**', '*.ts'));
+  const handlers = files.filter((file) => /^export const handler\b/m.test(readFileSync(file, 'utf8')));
+  return new Map(handlers.map((file) => [basename(file, '.ts'), file]));
+};
+
+export const functionNames = (): string[] => [...handlerFiles().keys()];

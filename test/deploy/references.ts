@@ -77,6 +77,6 @@ export const referenceFindings = (template: Tree, files: Files, written: readonl
     ...found,
     ...written
       .filter((name) => !deployed.includes(name))
-      .map((name) => finding('FunctionNotDeployed', name, `functions/${name}.ts is in no resource`)),
+      .map((name) => finding('FunctionNotDeployed', name, `the handler in ${name}.ts is in no resource`)),
   ];
 };

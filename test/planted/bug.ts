@@ -23,7 +23,7 @@ export type Area = (typeof areas)[number];
 
 export interface Edit {
   readonly file: string;
-  /** Exact text. It occurs once, or as `nth` says. */
+  /** It occurs once, or as `nth` says. In TypeScript, line breaks and trailing commas may differ. */
   readonly find: string;
   readonly replace: string;
   /** Which of how many occurrences, counted from 1. */
@@ -91,12 +91,23 @@ export const exploreArgs = ({ scope, quick: isQuick, most }: Extract<Catcher, { 
   ...(most === undefined ? [] : ['--most', String(most)]),
 ];
 
+export const escaped = (text: string): string => text.replaceAll(/[.*+?^${}()|[\]\\]/g, '\\$&');
+
+/** Finds an excerpt of code however the formatter has broken its lines. */
+const anyLayoutOf = (excerpt: string): string => {
+  const tokens = excerpt.replaceAll(/,(\s*[)\]}])/g, '$1').match(/\w+|\S/g) ?? [];
+  const trailingComma = '(?:,\\s*)?';
+  return tokens.map((token, index) => (index > 0 && ')]}'.includes(token) ? trailingComma : '') + escaped(token)).join('\\s*');
+};
+
 /** @throws Error when the text does not occur exactly as often as the edit says. */
 export const edited = (text: string, edit: Edit): string => {
-  const pieces = text.split(edit.find);
   const [which, of] = edit.nth ?? [1, 1];
-  if (pieces.length - 1 !== of) throw new Error(`${edit.file}: "${edit.find.slice(0, 80)}" occurs ${pieces.length - 1} times, not ${of}`);
-  return `${pieces.slice(0, which).join(edit.find)}${edit.replace}${pieces.slice(which).join(edit.find)}`;
+  let places = [...text.matchAll(new RegExp(escaped(edit.find), 'g'))];
+  if (places.length < of && edit.file.endsWith('.ts')) places = [...text.matchAll(new RegExp(anyLayoutOf(edit.find), 'g'))];
+  const place = places[which - 1];
+  if (places.length !== of || !place) throw new Error(`${edit.file}: "${edit.find.slice(0, 80)}" occurs ${places.length} times, not ${of}`);
+  return text.slice(0, place.index) + edit.replace + text.slice(place.index + place[0].length);
 };
 
 /** Every file of the bug as it is and as it becomes. Edits of one file are made one after the other. */

@@ -2,7 +2,7 @@ import { spawn, type ChildProcess } from 'node:child_process';
 import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { z } from 'zod';
-import { aslTests, exploreArgs, type Catcher } from './bug.ts';
+import { aslTests, escaped, exploreArgs, type Catcher } from './bug.ts';
 
 /** Runs one catcher in a copy, and says whether it found something, and how. */
 
@@ -101,8 +101,6 @@ const tested = (copy: string, name: string, { text, late }: Ran): Found => {
   if (!proof) return { outcome: 'other', why: failed[0]?.failureMessages?.[0]?.slice(0, 300) ?? 'it failed without a word' };
   return { outcome: 'caught', how: proof.fullName };
 };
-
-const escaped = (name: string): string => name.replaceAll(/[.*+?^${}()|[\]\\]/g, String.raw`\$&`);
 
 export const runCatcher = async (catcher: Catcher, copy: string): Promise<Found> => {
   if (catcher.kind === 'explore') return explored(await run(copy, ['test/model/explore.ts', ...exploreArgs(catcher)]));

@@ -51,6 +51,12 @@ describe('an edit', () => {
     expect(edited('abd', edit)).toBe('acd');
     expect(edited('abab', { ...edit, nth: [2, 2] })).toBe('abac');
   });
+  test('finds code that the formatter has broken into lines, but no other code and no YAML', () => {
+    const call = { ...edit, find: 'f(a, b)' };
+    expect(edited('x = f(\n  a,\n  b,\n);', call)).toBe('x = c;');
+    expect(() => edited('f(a, b, d)', call)).toThrow('occurs 0 times');
+    expect(() => edited('f(a,\n b)', { ...call, file: 'x.yaml' })).toThrow('occurs 0 times');
+  });
   test('of a text that is there more or less often than said is refused', () => {
     expect(() => edited('ad', edit)).toThrow('x.ts: "b" occurs 0 times, not 1');
     expect(() => edited('abab', edit)).toThrow('occurs 2 times, not 1');

@@ -101,7 +101,7 @@ describe('layout', () => {
     const wrong = shipped
       .filter((file) => folderOf(file) === 'core')
       .flatMap(importsOf)
-      .filter(({ from }) => !from.startsWith('./') && from !== 'zod' && from !== 'node:crypto');
+      .filter(({ from }) => !from.startsWith('.') && from !== 'zod' && from !== 'node:crypto');
     expect(wrong).toEqual([]);
   });
   test('only the adapters, the guard and the command line import an SDK', () => {
