@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
-import type { AnswerReply, AnswerRequest } from '../core/answer.ts';
-import { epochMs, steadyMs, type Clock } from '../core/time.ts';
+import type { AnswerReply, AnswerRequest } from '../core/people/answer.ts';
+import { epochMs, steadyMs, type Clock } from '../core/safety/time.ts';
 import { run, v } from '../test/support/core.ts';
 import { authorizationOf } from '../test/support/sigv4.ts';
 import { HttpAnswers, type AnswersOptions } from './answers.ts';

@@ -3,10 +3,10 @@ import { Sha256 } from '@smithy/core/checksum';
 import { HttpRequest } from '@smithy/core/protocols';
 import { SignatureV4 } from '@smithy/signature-v4';
 import * as z from 'zod';
-import { answerFailure, answerReply, type AnswerReply, type AnswerRequest, type Answers } from '../core/answer.ts';
-import { parseWritten } from '../core/builds.ts';
+import { answerFailure, answerReply, type AnswerReply, type AnswerRequest, type Answers } from '../core/people/answer.ts';
+import { parseWritten } from '../core/other-builds.ts';
 import { BatonError } from '../core/errors.ts';
-import { durationMs, type Clock, type DurationMs } from '../core/time.ts';
+import { durationMs, type Clock, type DurationMs } from '../core/safety/time.ts';
 import { nobodyKnown } from './identity.ts';
 import { jsonIn, textOf } from '../runtime/reply.ts';
 

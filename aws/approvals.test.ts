@@ -1,6 +1,6 @@
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { describe, expect, test } from 'vitest';
-import type { ApprovalRecord, Decision } from '../core/approval.ts';
+import type { ApprovalRecord, Decision } from '../core/safety/approval.ts';
 import { alex, birch, recordOf, robin, sam, t, v } from '../test/support/core.ts';
 import { Refusal, someSignal, wired, type Answer, type Sent } from '../test/support/wire.ts';
 import { Approvals } from './approvals.ts';

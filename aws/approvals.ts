@@ -8,12 +8,12 @@ import {
   type Decision,
   type ShownRecord,
   type WaitingRecord,
-} from '../core/approval.ts';
+} from '../core/safety/approval.ts';
 import { BatonError } from '../core/errors.ts';
-import type { ValidatorId } from '../core/ids.ts';
+import type { ValidatorId } from '../core/safety/ids.ts';
 import { parseWith } from '../core/parse.ts';
 import { canonicalJson } from '../core/canonical.ts';
-import { compared, type Compared } from '../core/signs.ts';
+import { compared, type Compared } from '../core/watch/still-signing.ts';
 import { absent, fromItem, keyOf, putItem, readItem, readParsed, type Table } from './items.ts';
 
 const pointer = z.strictObject({ open: z.string().regex(/^[a-f0-9]{32}$/) });

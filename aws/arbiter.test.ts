@@ -1,7 +1,7 @@
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { describe, expect, test } from 'vitest';
-import { claimOf, type Arbiter } from '../core/gate.ts';
-import type { Watermark } from '../core/watermark.ts';
+import { claimOf, type Arbiter } from '../core/safety/arbiter.ts';
+import type { Watermark } from '../core/safety/watermark.ts';
 import { amber, attempt, birch, v } from '../test/support/core.ts';
 import { Refusal, someSignal, wired, type Answer } from '../test/support/wire.ts';
 import { ArbiterStore, compileClaim, compileClosing, compileOpening } from './arbiter.ts';

@@ -13,10 +13,10 @@ import {
   type Lane,
   type Opening,
   type Unknown,
-} from '../core/gate.ts';
-import type { ValidatorId } from '../core/ids.ts';
+} from '../core/safety/arbiter.ts';
+import type { ValidatorId } from '../core/safety/ids.ts';
 import { parseWith } from '../core/parse.ts';
-import { watermark, type Watermark } from '../core/watermark.ts';
+import { watermark, type Watermark } from '../core/safety/watermark.ts';
 import { fromItem, keyOf, readParsed, toItem, type Item, type Table } from './items.ts';
 import { withSignal } from './signal.ts';
 
@@ -25,15 +25,15 @@ import { withSignal } from './signal.ts';
  *
  *     open    there is no item                     claim   open, and the watermark lies below the duty         close   open
  *
- *     accepted ──▶ done, won          refused ──▶ judged by core/gate.ts from the item as it stands (ALL_OLD)
+ *     accepted ──▶ done, won          refused ──▶ judged by core/safety/arbiter.ts from the item as it stands (ALL_OLD)
  *     no answer, or an item that cannot be trusted ──▶ unknown: nothing leaves, and the same write may be sent again
  */
 
 const own = (field: string): string => `#watermark.#${field}`;
 
 /**
- * Every way to lie below a duty: equal in the first parts of the mark and less in the next, as `compare` of core/watermark.ts has it; of a vote, as
- * `isAbove` of core/gate.ts has it. Written without brackets, since AND binds before OR.
+ * Every way to lie below a duty: equal in the first parts of the mark and less in the next, as `compare` of core/safety/watermark.ts has it; of a vote, as
+ * `isAbove` of core/safety/arbiter.ts has it. Written without brackets, since AND binds before OR.
  */
 const waysBelow = ({ kind, ...parts }: Watermark): readonly (readonly string[])[] => {
   if (kind === 'eip3076') return [[`${own('slot')} <= :slot`, `${own('source')} <= :source`, `${own('target')} < :target`]];

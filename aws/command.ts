@@ -1,7 +1,7 @@
 import { GetCommandInvocationCommand, ListCommandsCommand, SendCommandCommand, type SSMClient } from '@aws-sdk/client-ssm';
 import * as z from 'zod';
 import { BatonError } from '../core/errors.ts';
-import type { NodeId, Term, ValidatorId } from '../core/ids.ts';
+import type { NodeId, Term, ValidatorId } from '../core/safety/ids.ts';
 import { withSignal } from './signal.ts';
 
 /** What became of a command on one node. Only `done` can carry evidence; `failed` and `unknown` prove nothing. */

@@ -1,6 +1,6 @@
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { expect, test } from 'vitest';
-import type { FenceTestRecord } from '../core/fence-test.ts';
+import type { FenceTestRecord } from '../core/fleet/fence-test.ts';
 import { amber, v } from '../test/support/core.ts';
 import { someSignal, wired, type Answer } from '../test/support/wire.ts';
 import { FenceTests } from './fence-tests.ts';

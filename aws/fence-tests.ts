@@ -1,5 +1,5 @@
-import { fenceTestRecord, type FenceTestRecord } from '../core/fence-test.ts';
-import type { ValidatorId } from '../core/ids.ts';
+import { fenceTestRecord, type FenceTestRecord } from '../core/fleet/fence-test.ts';
+import type { ValidatorId } from '../core/safety/ids.ts';
 import { keyOf, putItem, readParsed, type Table } from './items.ts';
 
 /** What the last test of each validator's fences found: one item for each. */

@@ -1,8 +1,8 @@
 import type { AttributeValue } from '@aws-sdk/client-dynamodb';
 import { describe, expect, test } from 'vitest';
-import { nodeReport } from '../core/report.ts';
+import { nodeReport } from '../core/safety/report.ts';
 import { leaseOf, reportOf } from '../test/support/core.ts';
-import { lease } from '../core/lease.ts';
+import { lease } from '../core/safety/lease.ts';
 import { fromItem, toItem } from './items.ts';
 
 /** What the fuzzer found in reading items: all of it is LeaseInvalid, and none of it another error or a value. */

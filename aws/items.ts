@@ -10,7 +10,7 @@ import {
 import { marshall, unmarshall } from '@aws-sdk/util-dynamodb';
 import { isDeepStrictEqual } from 'node:util';
 import type { z } from 'zod';
-import { parseWritten, withUnread } from '../core/builds.ts';
+import { parseWritten, withUnread } from '../core/other-builds.ts';
 import { BatonError } from '../core/errors.ts';
 import type { BatchReads } from './batch.ts';
 import { withSignal } from './signal.ts';

@@ -1,8 +1,8 @@
 import { CreateGrantCommand, DecryptCommand, GenerateDataKeyCommand, ReEncryptCommand, type KMSClient } from '@aws-sdk/client-kms';
 import { createCipheriv, createDecipheriv } from 'node:crypto';
 import { BatonError } from '../core/errors.ts';
-import type { NodeId, Term, ValidatorId } from '../core/ids.ts';
-import type { Sealed } from '../core/lease.ts';
+import type { NodeId, Term, ValidatorId } from '../core/safety/ids.ts';
+import type { Sealed } from '../core/safety/lease.ts';
 import { hashOf } from '../core/canonical.ts';
 import { randomHex } from '../runtime/clock.ts';
 import { withSignal } from './signal.ts';

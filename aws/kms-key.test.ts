@@ -2,7 +2,7 @@ import { KMSClient } from '@aws-sdk/client-kms';
 import fc from 'fast-check';
 import { createPublicKey, generateKeyPairSync, sign } from 'node:crypto';
 import { describe, expect, test } from 'vitest';
-import { kmsKeyArn } from '../core/kms-key.ts';
+import { kmsKeyArn } from '../core/config/kms-key.ts';
 import { privateKeyOf } from '../runtime/ed25519.ts';
 import { Refusal, someSignal, wired, type Answer } from '../test/support/wire.ts';
 import { KmsKey, readKmsKey } from './kms-key.ts';

@@ -1,7 +1,7 @@
 import { GetKeyPolicyCommand, GetPublicKeyCommand, SignCommand, type KMSClient } from '@aws-sdk/client-kms';
 import { createPublicKey, verify, type KeyObject } from 'node:crypto';
 import { BatonError } from '../core/errors.ts';
-import { regionOfKey, wrongOfKey, type KmsKeyArn, type KmsKeySeen } from '../core/kms-key.ts';
+import { regionOfKey, wrongOfKey, type KmsKeyArn, type KmsKeySeen } from '../core/config/kms-key.ts';
 import { publicKeyOf, rawPublicKeyOf } from '../runtime/ed25519.ts';
 import { withSignal } from './signal.ts';
 

@@ -1,6 +1,6 @@
 import type { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { describe, expect, test } from 'vitest';
-import { recordProof } from '../core/lease.ts';
+import { recordProof } from '../core/safety/lease.ts';
 import { attempt, proof, recordOf, run, t, v } from '../test/support/core.ts';
 import { Approvals } from './approvals.ts';
 import { LeaseStore } from './lease.ts';

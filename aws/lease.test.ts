@@ -1,6 +1,6 @@
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { describe, expect, test } from 'vitest';
-import { enrol, reinstate, release, settle, takeTerm, type Lease, type LeaseWrite, type Phase } from '../core/lease.ts';
+import { enrol, reinstate, release, settle, takeTerm, type Lease, type LeaseWrite, type Phase } from '../core/safety/lease.ts';
 import { amber, attempt, birch, fencing, leaseOf, proof, run, t, v } from '../test/support/core.ts';
 import { Refusal, someSignal, wired, type Answer } from '../test/support/wire.ts';
 import { Approvals } from './approvals.ts';

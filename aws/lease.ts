@@ -1,7 +1,7 @@
 import { ConditionalCheckFailedException, UpdateItemCommand, type UpdateItemCommandInput } from '@aws-sdk/client-dynamodb';
 import { BatonError } from '../core/errors.ts';
-import type { ValidatorId } from '../core/ids.ts';
-import { lease, type Expectation, type Lease, type LeaseWrite, type WriteOutcome } from '../core/lease.ts';
+import type { ValidatorId } from '../core/safety/ids.ts';
+import { lease, type Expectation, type Lease, type LeaseWrite, type WriteOutcome } from '../core/safety/lease.ts';
 import { parseWith } from '../core/parse.ts';
 import { fromItem, keyOf, readItem, readParsed, toItem, unreachable, type Item, type Table } from './items.ts';
 import { withSignal } from './signal.ts';
@@ -9,7 +9,7 @@ import { withSignal } from './signal.ts';
 /**
  * The lease in DynamoDB. Every change is one conditional UpdateItem:
  *
- *     expect (core/lease.ts) ──▶ ConditionExpression     accepted ──▶ done
+ *     expect (core/safety/lease.ts) ──▶ ConditionExpression     accepted ──▶ done
  *                                                        refused, our attempt id is in the item ──▶ done earlier, its reply was lost
  *                                                        refused otherwise ──▶ refused
  *                                                        no answer, or an item that cannot be trusted ──▶ unknown

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { epochMs } from '../core/time.ts';
+import { epochMs } from '../core/safety/time.ts';
 import { run } from '../test/support/core.ts';
 import { LimitsWorld } from '../test/support/limits-world.ts';
 

@@ -1,5 +1,5 @@
 import { BatonError } from '../core/errors.ts';
-import type { ExecutionName } from '../core/ids.ts';
+import type { ExecutionName } from '../core/safety/ids.ts';
 import {
   lifted,
   starts,
@@ -11,8 +11,8 @@ import {
   type Place,
   type Starts,
   type Telling,
-} from '../core/limit.ts';
-import type { EpochMs } from '../core/time.ts';
+} from '../core/failover/hourly-limit.ts';
+import type { EpochMs } from '../core/safety/time.ts';
 import { absent, putItem, readParsed, type Table } from './items.ts';
 
 /** Under `breaker#`, so that whoever may read what freezes the fleet may read this too. Functions write the first, people the second. */

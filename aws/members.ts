@@ -1,5 +1,5 @@
-import type { NodeId, ValidatorId } from '../core/ids.ts';
-import { member, type Member, type MemberOver } from '../core/member.ts';
+import type { NodeId, ValidatorId } from '../core/safety/ids.ts';
+import { member, type Member, type MemberOver } from '../core/guard/member.ts';
 import { parseWith } from '../core/parse.ts';
 import { absent, keyOf, putItem, readParsed, type Table } from './items.ts';
 

@@ -1,5 +1,5 @@
 import { PublishCommand, type SNSClient } from '@aws-sdk/client-sns';
-import type { Notice } from '../core/notice.ts';
+import type { Notice } from '../core/people/notice.ts';
 import { withSignal } from './signal.ts';
 
 const longestSubject = 100;

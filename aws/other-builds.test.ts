@@ -1,8 +1,8 @@
 import { DynamoDBClient, PutItemCommand } from '@aws-sdk/client-dynamodb';
 import { unmarshall } from '@aws-sdk/util-dynamodb';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { release } from '../core/lease.ts';
-import type { NodeReport } from '../core/report.ts';
+import { release } from '../core/safety/lease.ts';
+import type { NodeReport } from '../core/safety/report.ts';
 import { localCredentials, startDynamo, type LocalDynamo } from '../local/dynamo.ts';
 import { alex, amber, birch, fencing, recordOf, reportOf, run, t, v } from '../test/support/core.ts';
 import { Approvals } from './approvals.ts';

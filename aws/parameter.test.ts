@@ -1,7 +1,7 @@
 import { SSMClient } from '@aws-sdk/client-ssm';
 import { describe, expect, test } from 'vitest';
 import { z } from 'zod';
-import { durationMs } from '../core/time.ts';
+import { durationMs } from '../core/safety/time.ts';
 import { VirtualClock } from '../test/support/virtual-clock.ts';
 import { Refusal, someSignal, wired, type Answer } from '../test/support/wire.ts';
 import { SecretParameter } from './parameter.ts';

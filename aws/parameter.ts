@@ -2,7 +2,7 @@ import { GetParameterCommand, type SSMClient } from '@aws-sdk/client-ssm';
 import type { z } from 'zod';
 import { BatonError } from '../core/errors.ts';
 import { firstIssue } from '../core/issue.ts';
-import { elapsedMs, type Clock, type SteadyMs } from '../core/time.ts';
+import { elapsedMs, type Clock, type SteadyMs } from '../core/safety/time.ts';
 import { withSignal } from './signal.ts';
 
 /** Secrets from one encrypted parameter. They are in no message, no error and no log: what is wrong is told by the name of its field. */

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import type { PowerAsk } from '../core/power-proof.ts';
+import type { PowerAsk } from '../core/safety/power-proof.ts';
 import { keyOf, putItem, readParsed, type Table } from './items.ts';
 
 type Of = Pick<PowerAsk, 'validator' | 'node' | 'term'> & { readonly part?: string };

@@ -1,8 +1,8 @@
 import { DescribeInstancesCommand, StopInstancesCommand, type EC2Client } from '@aws-sdk/client-ec2';
 import * as z from 'zod';
 import { BatonError } from '../core/errors.ts';
-import type { NodeId } from '../core/ids.ts';
-import type { Ec2Shown, PowerTest } from '../core/power-proof.ts';
+import type { NodeId } from '../core/safety/ids.ts';
+import type { Ec2Shown, PowerTest } from '../core/safety/power-proof.ts';
 import { withSignal } from './signal.ts';
 import { whyUnstoppable } from './stoppable.ts';
 import { described, type Described, named } from './ec2-instance.ts';

@@ -1,7 +1,7 @@
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { describe, expect, test } from 'vitest';
-import type { BreakerRecord, Clear, Seen } from '../core/breaker.ts';
-import type { Quarantine } from '../core/quarantine.ts';
+import type { BreakerRecord, Clear, Seen } from '../core/failover/breaker.ts';
+import type { Quarantine } from '../core/failover/quarantine.ts';
 import { amber, t, v } from '../test/support/core.ts';
 import { Refusal, wired, type Answer, type Sent } from '../test/support/wire.ts';
 import { toItem } from './items.ts';

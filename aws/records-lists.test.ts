@@ -1,6 +1,6 @@
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { describe, expect, test } from 'vitest';
-import { validatorId } from '../core/ids.ts';
+import { validatorId } from '../core/safety/ids.ts';
 import { v } from '../test/support/core.ts';
 import { Refusal, someSignal, wired } from '../test/support/wire.ts';
 import { toItem } from './items.ts';

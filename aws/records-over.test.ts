@@ -1,8 +1,8 @@
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { describe, expect, test } from 'vitest';
-import { validatorConfig } from '../core/config.ts';
+import { validatorConfig } from '../core/config/config.ts';
 import { hashOf } from '../core/canonical.ts';
-import type { PlannedMove } from '../core/planned.ts';
+import type { PlannedMove } from '../core/failover/planned-move.ts';
 import { alex, birch, configOf, run, v } from '../test/support/core.ts';
 import { Refusal, wired, type Answer, type Sent } from '../test/support/wire.ts';
 import { toItem } from './items.ts';

@@ -1,10 +1,10 @@
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { describe, expect, test } from 'vitest';
-import { validatorConfig } from '../core/config.ts';
-import { validatorId } from '../core/ids.ts';
+import { validatorConfig } from '../core/config/config.ts';
+import { validatorId } from '../core/safety/ids.ts';
 import { hashOf } from '../core/canonical.ts';
-import type { PlannedMove } from '../core/planned.ts';
-import type { Over } from '../core/writer.ts';
+import type { PlannedMove } from '../core/failover/planned-move.ts';
+import type { Over } from '../core/safety/sole-writer.ts';
 import { alex, amber, birch, configOf, reportOf, run, t, v } from '../test/support/core.ts';
 import { Refusal, someSignal, wired, type Answer, type Sent } from '../test/support/wire.ts';
 import { toItem } from './items.ts';

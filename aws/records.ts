@@ -1,19 +1,19 @@
 import { ConditionalCheckFailedException, DeleteItemCommand } from '@aws-sdk/client-dynamodb';
 import * as z from 'zod';
-import { clearance, suspicions, withClear, withSuspicion, type BreakerRecord, type Clear, type Seen } from '../core/breaker.ts';
-import { validatorConfig, type ValidatorConfig } from '../core/config.ts';
+import { clearance, suspicions, withClear, withSuspicion, type BreakerRecord, type Clear, type Seen } from '../core/failover/breaker.ts';
+import { validatorConfig, type ValidatorConfig } from '../core/config/config.ts';
 import { BatonError } from '../core/errors.ts';
-import { validatorId, type ExecutionName, type NodeId, type Term, type ValidatorId } from '../core/ids.ts';
-import { pauseRecord, type Pause } from '../core/pause.ts';
+import { validatorId, type ExecutionName, type NodeId, type Term, type ValidatorId } from '../core/safety/ids.ts';
+import { pauseRecord, type Pause } from '../core/failover/pause.ts';
 import { hashOf } from '../core/canonical.ts';
-import { plannedMove, type PlannedMove } from '../core/planned.ts';
-import { quarantine, type Quarantine } from '../core/quarantine.ts';
-import { nodeReport, type NodeReport } from '../core/report.ts';
-import { rest, type PlacedReport, type Rest } from '../core/table.ts';
-import type { DurationMs } from '../core/time.ts';
-import { watermark } from '../core/watermark.ts';
-import { asksOf } from '../core/shard.ts';
-import type { Over, WriteReply } from '../core/writer.ts';
+import { plannedMove, type PlannedMove } from '../core/failover/planned-move.ts';
+import { quarantine, type Quarantine } from '../core/failover/quarantine.ts';
+import { nodeReport, type NodeReport } from '../core/safety/report.ts';
+import { rest, type PlacedReport, type Rest } from '../core/safety/table-identity.ts';
+import type { DurationMs } from '../core/safety/time.ts';
+import { watermark } from '../core/safety/watermark.ts';
+import { asksOf } from '../core/watch/shard.ts';
+import type { Over, WriteReply } from '../core/safety/sole-writer.ts';
 import {
   absent,
   fromItem,

@@ -1,11 +1,11 @@
 import { ConditionalCheckFailedException, PutItemCommand } from '@aws-sdk/client-dynamodb';
 import { isDeepStrictEqual } from 'node:util';
-import { nodeReport, type NodeReport } from '../core/report.ts';
-import type { Over, WriteReply } from '../core/writer.ts';
+import { nodeReport, type NodeReport } from '../core/safety/report.ts';
+import type { Over, WriteReply } from '../core/safety/sole-writer.ts';
 import { conditionParts, fromItem, keyOf, storedOf, unreachable, type Condition, type Item, type Table } from './items.ts';
 import { withSignal } from './signal.ts';
 
-/** A node's own item, written by its guard: `standsOn` of core/writer.ts, as a condition of the table. */
+/** A node's own item, written by its guard: `standsOn` of core/safety/sole-writer.ts, as a condition of the table. */
 
 /** The very report that was read, and nothing else. */
 export const exactly = ({ writer, sequence }: NodeReport): Over => ({ me: '-', base: { writer: writer ?? null, sequence } });

@@ -1,7 +1,7 @@
 import type { SSMClient } from '@aws-sdk/client-ssm';
 import * as z from 'zod';
-import { slackChannel, slackTeam } from '../core/slack-names.ts';
-import type { Clock } from '../core/time.ts';
+import { slackChannel, slackTeam } from '../core/config/slack-names.ts';
+import type { Clock } from '../core/safety/time.ts';
 import { SecretParameter } from './parameter.ts';
 
 /** The secrets of Slack, from one encrypted parameter. They are in no message, no error and no log. */

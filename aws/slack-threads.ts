@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { BatonError } from '../core/errors.ts';
-import { slackMessageAt, type SlackMessageAt } from '../core/slack-names.ts';
+import { slackMessageAt, type SlackMessageAt } from '../core/config/slack-names.ts';
 import { absent, keyOf, putItem, readParsed, type Table } from './items.ts';
 
 /** What Slack shows about each execution: its messages, and what was said already. No answer depends on it. */

@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { BatonError } from '../core/errors.ts';
-import { slackMessageOf } from '../core/slack-message.ts';
-import { epochMs, steadyMs, type Clock } from '../core/time.ts';
+import { slackMessageOf } from '../core/slack/message.ts';
+import { epochMs, steadyMs, type Clock } from '../core/safety/time.ts';
 import { recordOf } from '../test/support/core.ts';
 import { botToken, channel, signingSecret, SlackStandIn, team } from '../test/support/slack.ts';
 import type { SlackSettings } from './slack-settings.ts';

@@ -1,7 +1,7 @@
 import * as z from 'zod';
-import { slackMessageAt, type SlackMessageAt } from '../core/slack-names.ts';
-import type { SlackMessage } from '../core/slack-message.ts';
-import { durationMs, type Clock, type DurationMs } from '../core/time.ts';
+import { slackMessageAt, type SlackMessageAt } from '../core/config/slack-names.ts';
+import type { SlackMessage } from '../core/slack/message.ts';
+import { durationMs, type Clock, type DurationMs } from '../core/safety/time.ts';
 import { jsonIn, textOf } from '../runtime/reply.ts';
 import type { SlackParameter } from './slack-settings.ts';
 

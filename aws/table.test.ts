@@ -1,6 +1,6 @@
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { describe, expect, test } from 'vitest';
-import { durationMs } from '../core/time.ts';
+import { durationMs } from '../core/safety/time.ts';
 import { VirtualClock } from '../test/support/virtual-clock.ts';
 import { Refusal, someSignal, wired, type Answer } from '../test/support/wire.ts';
 import { toItem } from './items.ts';

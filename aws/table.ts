@@ -1,7 +1,7 @@
 import { DescribeTableCommand } from '@aws-sdk/client-dynamodb';
 import * as z from 'zod';
-import { adoptCommand, adoptedHere, adoption, tableId, type Adoption, type TableFacts } from '../core/table.ts';
-import { durationMs, elapsedMs, utcOf, epochMs, type Clock, type SteadyMs } from '../core/time.ts';
+import { adoptCommand, adoptedHere, adoption, tableId, type Adoption, type TableFacts } from '../core/safety/table-identity.ts';
+import { durationMs, elapsedMs, utcOf, epochMs, type Clock, type SteadyMs } from '../core/safety/time.ts';
 import { absent, keyOf, putItem, readParsed, type Table } from './items.ts';
 import { withSignal } from './signal.ts';
 

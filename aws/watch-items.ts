@@ -1,7 +1,7 @@
 import * as z from 'zod';
-import { chain, validatorConfig } from '../core/config.ts';
-import { timing } from '../core/timing.ts';
-import { verdictStates } from '../core/verdict.ts';
+import { chain, validatorConfig } from '../core/config/config.ts';
+import { timing } from '../core/safety/timing.ts';
+import { verdictStates } from '../core/watch/verdict.ts';
 
 /** Items of the watch as they are stored, and what it reads of those of others. */
 

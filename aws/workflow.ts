@@ -9,8 +9,8 @@ import {
   type SFNClient,
 } from '@aws-sdk/client-sfn';
 import { BatonError } from '../core/errors.ts';
-import { sentenceIn, type Execution, type WorkflowEvent } from '../core/history.ts';
-import { executionName, type ExecutionName } from '../core/ids.ts';
+import { sentenceIn, type Execution, type WorkflowEvent } from '../core/failover/history.ts';
+import { executionName, type ExecutionName } from '../core/safety/ids.ts';
 import { withSignal } from './signal.ts';
 
 /** Executions of the failover state machine. */

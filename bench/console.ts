@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import type { Browser, Page } from 'playwright-core';
 import { fleetView } from '../console/fleet-view.ts';
 import { pageDocument, styleSheet, widget } from '../console/page.ts';
-import { durationMs } from '../core/time.ts';
+import { durationMs } from '../core/safety/time.ts';
 import { closeServer, listen } from '../local/loopback.ts';
 import { headers } from '../local/web/server.ts';
 import { systemClock } from '../runtime/clock.ts';

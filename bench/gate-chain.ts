@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { durationMs, elapsedMs } from '../core/time.ts';
+import { durationMs, elapsedMs } from '../core/safety/time.ts';
 import { NodeSandbox } from '../local/node/sandbox.ts';
 import { cometbftBinary } from '../local/testnet/binary.ts';
 import { Testnet } from '../local/testnet/testnet.ts';

@@ -1,8 +1,8 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { applyClaim, type Arbiter, type ClaimOutcome, type DutyClaim } from '../core/gate.ts';
-import type { NodeId } from '../core/ids.ts';
+import { applyClaim, type Arbiter, type ClaimOutcome, type DutyClaim } from '../core/safety/arbiter.ts';
+import type { NodeId } from '../core/safety/ids.ts';
 import { systemClock } from '../runtime/clock.ts';
 import { amber, attempt, birch, v } from '../test/support/core.ts';
 import { chainRoot, keyFile, publicKeys, voteOf } from '../test/support/ethereum.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { applyClaim, claimOf, type Arbiter, type ClaimOutcome, type DutyClaim, type Unknown } from '../core/gate.ts';
+import { applyClaim, claimOf, type Arbiter, type ClaimOutcome, type DutyClaim, type Unknown } from '../core/safety/arbiter.ts';
 import { amber, attempt, v } from '../test/support/core.ts';
 import { VirtualClock } from '../test/support/virtual-clock.ts';
 import { ArbiterAsk } from './ask-arbiter.ts';

@@ -1,6 +1,6 @@
 import type { ArbiterMemory } from './arbiter-memory.ts';
-import { judgeLook, type Arbiter, type ClaimOutcome, type DutyClaim, type Sought, type Unknown } from '../core/gate.ts';
-import { durationMs, type Clock } from '../core/time.ts';
+import { judgeLook, type Arbiter, type ClaimOutcome, type DutyClaim, type Sought, type Unknown } from '../core/safety/arbiter.ts';
+import { durationMs, type Clock } from '../core/safety/time.ts';
 
 /** One try, and how many: together well below what a node waits for its signer (CometBFT 5 s, a vote on Ethereum 4 s of a slot). */
 export const claimTimeoutMs = durationMs(400);

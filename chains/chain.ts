@@ -1,8 +1,8 @@
 import type { z } from 'zod';
-import type { ChainRules } from '../core/chain-rules.ts';
-import type { ChainConfig } from '../core/config.ts';
-import type { Watermark } from '../core/watermark.ts';
-import type { Lane } from '../core/gate.ts';
+import type { ChainRules } from '../core/config/chain-rules.ts';
+import type { ChainConfig } from '../core/config/config.ts';
+import type { Watermark } from '../core/safety/watermark.ts';
+import type { Lane } from '../core/safety/arbiter.ts';
 import type { Driver, DriverOptions } from './driver.ts';
 import type { GateDriver, GateDriverOptions } from './gate-driver.ts';
 import type { ChainProbe } from './probe.ts';

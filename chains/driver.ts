@@ -1,8 +1,8 @@
-import type { ChainConfig } from '../core/config.ts';
-import type { Term } from '../core/ids.ts';
-import type { Clock } from '../core/time.ts';
-import type { Timing } from '../core/timing.ts';
-import type { Watermark } from '../core/watermark.ts';
+import type { ChainConfig } from '../core/config/config.ts';
+import type { Term } from '../core/safety/ids.ts';
+import type { Clock } from '../core/safety/time.ts';
+import type { Timing } from '../core/safety/timing.ts';
+import type { Watermark } from '../core/safety/watermark.ts';
 import type { Systemctl } from '../runtime/commands.ts';
 import type { StateFile } from './state.ts';
 

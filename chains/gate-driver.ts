@@ -1,7 +1,7 @@
-import type { ChainConfig } from '../core/config.ts';
-import type { ClaimOutcome, DutyClaim, Unknown } from '../core/gate.ts';
-import type { NodeId, ValidatorId } from '../core/ids.ts';
-import type { Clock } from '../core/time.ts';
+import type { ChainConfig } from '../core/config/config.ts';
+import type { ClaimOutcome, DutyClaim, Unknown } from '../core/safety/arbiter.ts';
+import type { NodeId, ValidatorId } from '../core/safety/ids.ts';
+import type { Clock } from '../core/safety/time.ts';
 import type { LookOnce } from './ask-arbiter.ts';
 import type { Health } from './driver.ts';
 import type { StateFile } from './state.ts';

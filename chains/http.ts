@@ -1,4 +1,4 @@
-import { durationMs, type DurationMs } from '../core/time.ts';
+import { durationMs, type DurationMs } from '../core/safety/time.ts';
 import { systemClock } from '../runtime/clock.ts';
 import { textOf } from '../runtime/reply.ts';
 import { Turns } from '../runtime/turns.ts';

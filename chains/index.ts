@@ -1,6 +1,6 @@
-import type { ValidatorConfig } from '../core/config.ts';
-import type { DurationMs } from '../core/time.ts';
-import { markWord, type Watermark } from '../core/watermark.ts';
+import type { ValidatorConfig } from '../core/config/config.ts';
+import type { DurationMs } from '../core/safety/time.ts';
+import { markWord, type Watermark } from '../core/safety/watermark.ts';
 import { alone, type Round } from './answers.ts';
 import { unobservable, type Before, type ChainProbe, type Landed, type Look } from './probe.ts';
 import { registry } from './registry.ts';

@@ -1,5 +1,5 @@
 import { chownSync } from 'node:fs';
-import { addMs, durationMs, elapsedMs, type Clock, type DurationMs, type SteadyMs } from '../core/time.ts';
+import { addMs, durationMs, elapsedMs, type Clock, type DurationMs, type SteadyMs } from '../core/safety/time.ts';
 import { runCommand } from '../runtime/commands.ts';
 import type { Activation, DriverOptions } from './driver.ts';
 

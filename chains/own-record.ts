@@ -1,7 +1,7 @@
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import * as z from 'zod';
-import { term, type Term } from '../core/ids.ts';
+import { term, type Term } from '../core/safety/ids.ts';
 import { replaceDurably } from '../runtime/durable.ts';
 
 /** For daemons that keep a record of their own of what they signed: of which term it is, and whether it is whole. On the disk before the first duty. */

@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { createServer, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
-import type { ValidatorConfig } from '../core/config.ts';
+import type { ValidatorConfig } from '../core/config/config.ts';
 import { configOf } from '../test/support/core.ts';
 import { addressOf } from './cometbft/probe.ts';
 import { chains } from './index.ts';

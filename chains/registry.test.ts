@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { validatorConfig } from '../core/config.ts';
-import { chainSchemaOf } from '../core/validators-file.ts';
+import { validatorConfig } from '../core/config/config.ts';
+import { chainSchemaOf } from '../core/config/validators-file.ts';
 import { yaml } from '../test/support/core.ts';
 import { holdsRows, long } from '../test/support/schema.ts';
 import { chainOf, registry } from './registry.ts';

@@ -1,7 +1,7 @@
-import { validatorsFileOf, type ChainConfig, type ValidatorConfig } from '../core/config.ts';
-import { chainSchemaOf } from '../core/validators-file.ts';
-import { rulesOf } from '../core/chain-rules.ts';
-import type { Duty } from '../core/watermark.ts';
+import { validatorsFileOf, type ChainConfig, type ValidatorConfig } from '../core/config/config.ts';
+import { chainSchemaOf } from '../core/config/validators-file.ts';
+import { rulesOf } from '../core/config/chain-rules.ts';
+import type { Duty } from '../core/safety/watermark.ts';
 import type { Chain } from './chain.ts';
 import { cometbft } from './cometbft/index.ts';
 import { ethereum } from './ethereum/index.ts';

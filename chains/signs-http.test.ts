@@ -1,8 +1,8 @@
 import { createServer } from 'node:http';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
-import type { ValidatorConfig } from '../core/config.ts';
-import type { Compared, Signs } from '../core/signs.ts';
-import { durationMs } from '../core/time.ts';
+import type { ValidatorConfig } from '../core/config/config.ts';
+import type { Compared, Signs } from '../core/watch/still-signing.ts';
+import { durationMs } from '../core/safety/time.ts';
 import { lookForSigns } from '../functions/shared/signs.ts';
 import { closeServer, listen } from '../local/loopback.ts';
 import { configOf } from '../test/support/core.ts';

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
-import type { ValidatorConfig } from '../core/config.ts';
-import { durationMs } from '../core/time.ts';
+import type { ValidatorConfig } from '../core/config/config.ts';
+import { durationMs } from '../core/safety/time.ts';
 import { lookForSigns } from '../functions/shared/signs.ts';
 import { beaconWorld, serveBeacon } from '../test/support/beacon.ts';
 import { configOf } from '../test/support/core.ts';

@@ -1,6 +1,6 @@
-import type { ValidatorConfig } from '../core/config.ts';
-import type { Silence } from '../core/signs.ts';
-import { durationMs, type DurationMs } from '../core/time.ts';
+import type { ValidatorConfig } from '../core/config/config.ts';
+import type { Silence } from '../core/watch/still-signing.ts';
+import { durationMs, type DurationMs } from '../core/safety/time.ts';
 import { atOf, type At } from './answers.ts';
 import { newestVote } from './ethereum/newest-vote.ts';
 import type { Chains } from './index.ts';

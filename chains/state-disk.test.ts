@@ -1,7 +1,7 @@
 import { cpSync, existsSync, linkSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import type { Watermark } from '../core/watermark.ts';
+import type { Watermark } from '../core/safety/watermark.ts';
 import { SimDisk } from '../test/sim/disk.ts';
 import { Prng } from '../test/sim/prng.ts';
 import { dir, useFolder } from '../test/support/privval.ts';

@@ -1,6 +1,6 @@
 import { BatonError } from '../core/errors.ts';
-import type { ValidatorConfig } from '../core/config.ts';
-import type { Watermark } from '../core/watermark.ts';
+import type { ValidatorConfig } from '../core/config/config.ts';
+import type { Watermark } from '../core/safety/watermark.ts';
 import { chainOf, registry } from './registry.ts';
 
 /** Sign states of other signers, in and out. A state is told by its form: at `baton seal` no chain is configured yet. */

@@ -1,7 +1,7 @@
 import { z } from 'zod';
-import { personOf } from '../core/approval.ts';
-import type { BundleRecord } from '../core/bundle.ts';
-import { plan as planSchema, type Plan } from '../core/plan.ts';
+import { personOf } from '../core/safety/approval.ts';
+import type { BundleRecord } from './bundle/format.ts';
+import { plan as planSchema, type Plan } from '../core/failover/plan.ts';
 import { hashOf } from '../core/canonical.ts';
 
 /** What the records of a bundle say of each other. That they are the records that were written, the chain tells. */

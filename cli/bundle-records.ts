@@ -1,12 +1,12 @@
 import { z } from 'zod';
 import type { Execution, FullEvent, WorkflowEvent } from '../aws/workflow.ts';
-import type { WaitingRecord } from '../core/approval.ts';
-import { withoutSecrets, type BundleRecord } from '../core/bundle.ts';
-import type { ValidatorConfig } from '../core/config.ts';
+import type { WaitingRecord } from '../core/safety/approval.ts';
+import { withoutSecrets, type BundleRecord } from './bundle/format.ts';
+import type { ValidatorConfig } from '../core/config/config.ts';
 import { jsonBy } from '../core/json.ts';
-import type { Lease } from '../core/lease.ts';
-import { plan as planSchema } from '../core/plan.ts';
-import type { NodeReport } from '../core/report.ts';
+import type { Lease } from '../core/safety/lease.ts';
+import { plan as planSchema } from '../core/failover/plan.ts';
+import type { NodeReport } from '../core/safety/report.ts';
 import { timingsOf } from './timings.ts';
 
 /** What one incident leaves behind, as the records of a bundle. Nothing here reads: all of it is given. */

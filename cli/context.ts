@@ -18,12 +18,12 @@ import { Records } from '../aws/records.ts';
 import { TableCheck } from '../aws/table.ts';
 import { Workflow } from '../aws/workflow.ts';
 import { chains, type Chains } from '../chains/index.ts';
-import type { Answers } from '../core/answer.ts';
-import type { ValidatorConfig } from '../core/config.ts';
+import type { Answers } from '../core/people/answer.ts';
+import type { ValidatorConfig } from '../core/config/config.ts';
 import { BatonError } from '../core/errors.ts';
-import { validatorId, type ValidatorId } from '../core/ids.ts';
+import { validatorId, type ValidatorId } from '../core/safety/ids.ts';
 import { parseWith } from '../core/parse.ts';
-import type { Clock } from '../core/time.ts';
+import type { Clock } from '../core/safety/time.ts';
 import { systemClock } from '../runtime/clock.ts';
 import { cloudwatch, lambda, scheduler } from './doctor/clients.ts';
 import { lookBySdk } from './doctor/aws-look.ts';
@@ -202,4 +202,4 @@ export const needRelease = ({ id, custody }: ValidatorConfig): void => {
   throw new BatonError('NothingToMove', `${id} has custody gate: every member signs, so there is nothing to move`, { fix: `baton gate show ${id}` });
 };
 
-export { nodeLabel } from '../core/config.ts';
+export { nodeLabel } from '../core/config/config.ts';

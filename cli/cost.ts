@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
 import { registry } from '../chains/registry.ts';
 import { BatonError } from '../core/errors.ts';
-import { parseValidatorsFile } from '../core/validators-file.ts';
+import { parseValidatorsFile } from '../core/config/validators-file.ts';
 import { costOf } from '../local/cost/answer.ts';
 import type { Output } from './output.ts';
 import { readText, valueOf } from './plan/text.ts';

@@ -1,7 +1,7 @@
 import { Option, type Command } from 'commander';
 import { once } from 'node:events';
 import { createInterface } from 'node:readline/promises';
-import { durationMs } from '../core/time.ts';
+import { durationMs } from '../core/safety/time.ts';
 import type { DrillOptions, DrillResult } from '../local/drill/options.ts';
 import { runDrill } from '../local/drill/run.ts';
 import { scenarioNames, scenarios, type ScenarioName } from '../local/drill/scenarios.ts';

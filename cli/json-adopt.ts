@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { validatorId } from '../core/ids.ts';
+import { validatorId } from '../core/safety/ids.ts';
 
 /** What `baton adopt-table --json` prints. */
 

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { clearance, suspicion } from '../core/breaker.ts';
+import { clearance, suspicion } from '../core/failover/breaker.ts';
 
 /** The part of json.ts about what alarms people. */
 

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { validatorId } from '../core/ids.ts';
+import { validatorId } from '../core/safety/ids.ts';
 
 const usd = z.number().min(0);
 const lines = z.array(z.strictObject({ what: z.string(), usd }));

@@ -1,6 +1,6 @@
 import { z } from 'zod';
-import { nodeId, validatorId } from '../core/ids.ts';
-import { watermark } from '../core/watermark.ts';
+import { nodeId, validatorId } from '../core/safety/ids.ts';
+import { watermark } from '../core/safety/watermark.ts';
 
 /** What `gate --json` prints, by its verb. */
 

@@ -1,8 +1,8 @@
 import { z } from 'zod';
-import { evidenceKinds } from '../core/evidence.ts';
-import { executionName, validatorId } from '../core/ids.ts';
-import { outlooks } from '../core/outlook.ts';
-import { watermark } from '../core/watermark.ts';
+import { evidenceKinds } from '../core/safety/evidence.ts';
+import { executionName, validatorId } from '../core/safety/ids.ts';
+import { outlooks } from './doctor/proof-outlook.ts';
+import { watermark } from '../core/safety/watermark.ts';
 
 /** What `recover --json` prints. */
 

@@ -1,6 +1,6 @@
 import { z } from 'zod';
-import { fenceResult } from '../core/fence-test.ts';
-import { validatorId } from '../core/ids.ts';
+import { fenceResult } from '../core/fleet/fence-test.ts';
+import { validatorId } from '../core/safety/ids.ts';
 
 /** What `--json` prints of fence tests, as part of json.ts. */
 

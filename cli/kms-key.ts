@@ -1,6 +1,6 @@
 import { chainOf } from '../chains/registry.ts';
-import type { ValidatorConfig } from '../core/config.ts';
-import { durationMs } from '../core/time.ts';
+import type { ValidatorConfig } from '../core/config/config.ts';
+import { durationMs } from '../core/safety/time.ts';
 import type { Context } from './context.ts';
 
 /** A validator's own key in KMS, before anything rests on it. */

@@ -1,8 +1,8 @@
 import type { Lanes } from '../chains/chain.ts';
 import { chainOf } from '../chains/registry.ts';
-import type { ValidatorConfig } from '../core/config.ts';
-import type { Arbiter, Lane } from '../core/gate.ts';
-import type { Watermark } from '../core/watermark.ts';
+import type { ValidatorConfig } from '../core/config/config.ts';
+import type { Arbiter, Lane } from '../core/safety/arbiter.ts';
+import type { Watermark } from '../core/safety/watermark.ts';
 import { abreast } from '../functions/shared/abreast.ts';
 import type { Context } from './context.ts';
 

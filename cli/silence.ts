@@ -1,7 +1,7 @@
-import type { ValidatorConfig } from '../core/config.ts';
+import type { ValidatorConfig } from '../core/config/config.ts';
 import { BatonError } from '../core/errors.ts';
-import { atStake, type Compared, type Signs } from '../core/signs.ts';
-import { durationMs, type DurationMs } from '../core/time.ts';
+import { atStake, type Compared, type Signs } from '../core/watch/still-signing.ts';
+import { durationMs, type DurationMs } from '../core/safety/time.ts';
 import { abreast } from '../functions/shared/abreast.ts';
 import { lookForSigns } from '../functions/shared/signs.ts';
 import type { Context } from './context.ts';

@@ -1,5 +1,5 @@
 import { BatonError } from '../core/errors.ts';
-import { isPlaceholder } from '../core/statement.ts';
+import { isPlaceholder } from '../core/people/statement.ts';
 import { parseWords, type Context } from './context.ts';
 
 /** Words on which something rests: as the option gives them, or asked at the terminal. @throws BatonError InputInvalid for none, or for an example of ours. */

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { exitsOf, type WorkflowEvent } from '../core/history.ts';
+import { exitsOf, type WorkflowEvent } from '../core/failover/history.ts';
 import { jsonBy } from '../core/json.ts';
 
 /** When an execution passed each of its steps, by the clock of the workflow service alone. */

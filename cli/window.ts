@@ -1,8 +1,8 @@
 import { z } from 'zod';
 import { BatonError } from '../core/errors.ts';
 import { parseWith } from '../core/parse.ts';
-import { dayMs, epochMs, type EpochMs } from '../core/time.ts';
-import { clockTime } from '../core/window.ts';
+import { dayMs, epochMs, type EpochMs } from '../core/safety/time.ts';
+import { clockTime } from '../core/config/daily-window.ts';
 
 /** When a planned move may begin, as people type it. All times are UTC unless they say otherwise. */
 

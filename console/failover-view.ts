@@ -1,6 +1,6 @@
-import type { EvidenceKind } from '../core/evidence.ts';
-import { exitsOf, fencedIn, signedIn, type Execution, type ToldEvent } from '../core/history.ts';
-import { validatorId } from '../core/ids.ts';
+import type { EvidenceKind } from '../core/safety/evidence.ts';
+import { exitsOf, fencedIn, signedIn, type Execution, type ToldEvent } from '../core/failover/history.ts';
+import { validatorId } from '../core/safety/ids.ts';
 import { stepsOf } from './steps.ts';
 import type { FailoverView, Mark, Step } from './view.ts';
 

@@ -1,14 +1,14 @@
-import { commandsFor } from '../core/answer.ts';
-import { personOf } from '../core/approval.ts';
-import { assessRequest, type Assessment } from '../core/assess.ts';
-import { chainLabel, type ValidatorConfig } from '../core/config.ts';
-import { failoverName } from '../core/names.ts';
-import type { Cause } from '../core/plan.ts';
+import { commandsFor } from '../core/people/answer.ts';
+import { personOf } from '../core/safety/approval.ts';
+import { assessRequest, type Assessment } from '../core/failover/assess.ts';
+import { chainLabel, type ValidatorConfig } from '../core/config/config.ts';
+import { failoverName } from '../core/failover/execution-names.ts';
+import type { Cause } from '../core/failover/plan.ts';
 import { hashOf } from '../core/canonical.ts';
-import type { Lease } from '../core/lease.ts';
-import { judge } from '../core/survey.ts';
-import { epochMs } from '../core/time.ts';
-import type { VerdictState } from '../core/verdict.ts';
+import type { Lease } from '../core/safety/lease.ts';
+import { judge } from '../core/fleet/survey.ts';
+import { epochMs } from '../core/safety/time.ts';
+import type { VerdictState } from '../core/watch/verdict.ts';
 import { headOf, nameOf, silentOf, withNames, type Seen } from './seen.ts';
 import { levels, type CouldMove, type FleetView, type Health, type Level, type Remark, type Row } from './view.ts';
 

@@ -1,4 +1,4 @@
-import { utcOf } from '../core/time.ts';
+import { utcOf } from '../core/safety/time.ts';
 import { failoverBody } from './failover.ts';
 import { everything, fleetBody, worstOf } from './fleet.ts';
 import { html, textOf, type Html } from './html.ts';

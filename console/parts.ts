@@ -1,4 +1,4 @@
-import { utcOf } from '../core/time.ts';
+import { utcOf } from '../core/safety/time.ts';
 import { html, type Html } from './html.ts';
 import type { CouldMove, Fact, Health, Level } from './view.ts';
 

@@ -1,13 +1,13 @@
-import { notReady } from '../core/assess-gates.ts';
-import type { Frozen } from '../core/breaker.ts';
-import type { WaitingRecord } from '../core/approval.ts';
-import type { ValidatorConfig } from '../core/config.ts';
-import type { NodeId, ValidatorId } from '../core/ids.ts';
-import type { Lease } from '../core/lease.ts';
-import type { Pause } from '../core/pause.ts';
-import type { Look } from '../core/survey.ts';
-import { silentIn } from '../core/survey.ts';
-import type { VerdictState } from '../core/verdict.ts';
+import { notReady } from '../core/failover/preconditions.ts';
+import type { Frozen } from '../core/failover/breaker.ts';
+import type { WaitingRecord } from '../core/safety/approval.ts';
+import type { ValidatorConfig } from '../core/config/config.ts';
+import type { NodeId, ValidatorId } from '../core/safety/ids.ts';
+import type { Lease } from '../core/safety/lease.ts';
+import type { Pause } from '../core/failover/pause.ts';
+import type { Look } from '../core/fleet/survey.ts';
+import { silentIn } from '../core/fleet/survey.ts';
+import type { VerdictState } from '../core/watch/verdict.ts';
 
 /** One validator as it was read for a page. */
 export interface Seen {

@@ -1,4 +1,4 @@
-import { sentenceIn, type ToldEvent } from '../core/history.ts';
+import { sentenceIn, type ToldEvent } from '../core/failover/history.ts';
 import type { Step } from './view.ts';
 
 /** What an execution did, from the events of its history. */

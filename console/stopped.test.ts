@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { frozenBy, stopBy, withSuspicion } from '../core/breaker.ts';
+import { frozenBy, stopBy, withSuspicion } from '../core/failover/breaker.ts';
 import { nowMs, seenOf } from '../test/support/console.ts';
 import { robin } from '../test/support/core.ts';
 import { fleetView } from './fleet-view.ts';

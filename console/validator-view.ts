@@ -1,6 +1,6 @@
-import type { ValidatorConfig } from '../core/config.ts';
-import { utcOf } from '../core/time.ts';
-import { heightOf } from '../core/watermark.ts';
+import type { ValidatorConfig } from '../core/config/config.ts';
+import { utcOf } from '../core/safety/time.ts';
+import { heightOf } from '../core/safety/watermark.ts';
 import { byPerson, rowOf, supposeOf } from './fleet-view.ts';
 import { headOf, nameOf, silentOf, whyNotReady, withNames, type Seen } from './seen.ts';
 import type { Fact, NodeView, Row, Supposed, ValidatorView } from './view.ts';

@@ -1,6 +1,6 @@
-import type { EvidenceKind } from '../core/evidence.ts';
-import type { Phase } from '../core/lease.ts';
-import type { VerdictState } from '../core/verdict.ts';
+import type { EvidenceKind } from '../core/safety/evidence.ts';
+import type { Phase } from '../core/safety/lease.ts';
+import type { VerdictState } from '../core/watch/verdict.ts';
 
 /** What the pages show. Plain data, made by fleet-view.ts, validator-view.ts and failover-view.ts, and rendered by the rest of this folder. */
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { t, v } from '../test/support/core.ts';
 import { BatonError } from './errors.ts';
-import { drillName, failoverName, isDrill } from './names.ts';
+import { drillName, failoverName, isDrill } from './failover/execution-names.ts';
 
 test('an error is named by its code and says what, why, where and the fix', () => {
   const cause = new Error('refused');

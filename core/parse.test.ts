@@ -5,9 +5,9 @@ import { describe, expect, test } from 'vitest';
 import { z } from 'zod';
 import { yaml } from '../test/support/core.ts';
 import { BatonError } from './errors.ts';
-import { term } from './ids.ts';
+import { term } from './safety/ids.ts';
 import { parseWith } from './parse.ts';
-import { parseValidatorsFile } from './validators-file.ts';
+import { parseValidatorsFile } from './config/validators-file.ts';
 
 const refusal = (act: () => unknown): BatonError => {
   try {

@@ -1,14 +1,14 @@
 import { describe, expect, test } from 'vitest';
 import { amber, birch, fenceOutputOf, leaseOf, proof, recordOf, reportOf, run, t } from '../test/support/core.ts';
 import { holdsRows, largest, long, many } from '../test/support/schema.ts';
-import { approvalRecord, shownRecord, waitingRecord } from './approval.ts';
-import { evidence } from './evidence.ts';
-import { attemptId, executionName, nextTerm, nodeId, term, validatorId } from './ids.ts';
-import { lease } from './lease.ts';
-import { plan } from './plan.ts';
-import { fenceOutput } from './proofs.ts';
-import { nodeReport } from './report.ts';
-import { watermark } from './watermark.ts';
+import { approvalRecord, shownRecord, waitingRecord } from './safety/approval.ts';
+import { evidence } from './safety/evidence.ts';
+import { attemptId, executionName, nextTerm, nodeId, term, validatorId } from './safety/ids.ts';
+import { lease } from './safety/lease.ts';
+import { plan } from './failover/plan.ts';
+import { fenceOutput } from './safety/proofs.ts';
+import { nodeReport } from './safety/report.ts';
+import { watermark } from './safety/watermark.ts';
 
 const messageOf = (found: { error?: { issues: readonly { message: string }[] } | undefined }): string | undefined => found.error?.issues[0]?.message;
 

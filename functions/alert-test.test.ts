@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { makersOf, World } from '../test/support/deps.ts';
 import { alex } from '../test/support/core.ts';
-import type { Notice } from '../core/notice.ts';
+import type { Notice } from '../core/people/notice.ts';
 import { alertTest } from './alert-test.ts';
 import { alertTest as contract } from './contract.ts';
 import { handlerOf } from './shared/handler.ts';

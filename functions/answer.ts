@@ -1,5 +1,5 @@
 import type { z } from 'zod';
-import { answerRequest } from '../core/answer.ts';
+import { answerRequest } from '../core/people/answer.ts';
 import { answer as contract } from './contract.ts';
 import { giveAnswer } from './shared/give-answer.ts';
 import type { Act } from './shared/handler.ts';

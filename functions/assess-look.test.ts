@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { robin, run } from '../test/support/core.ts';
 import { never, World } from '../test/support/deps.ts';
-import { durationMs } from '../core/time.ts';
+import { durationMs } from '../core/safety/time.ts';
 import { assess } from './assess.ts';
 
 /** What Assess believes of the chain: a signature that landed before the failure is no sign of life. */

@@ -3,7 +3,7 @@ import { amber, birch, cedar, configOf, fencing, leaseOf, reportOf, robin, run, 
 import { never, World as Plain } from '../test/support/deps.ts';
 import { assess } from './assess.ts';
 import { assess as contract, executionInput } from './contract.ts';
-import type { PlannedMove } from '../core/planned.ts';
+import type { PlannedMove } from '../core/failover/planned-move.ts';
 import type { Deps } from './shared/deps.ts';
 
 /** A planned move when its time has come: whatever happened meanwhile, it is judged as things are then. */

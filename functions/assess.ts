@@ -1,10 +1,10 @@
 import type { z } from 'zod';
-import { assessRequest } from '../core/assess.ts';
-import type { AssessInput } from '../core/assess-input.ts';
-import { holding } from '../core/pause.ts';
-import { stillStands } from '../core/planned.ts';
-import { accepts } from '../core/proofs.ts';
-import { epochMs } from '../core/time.ts';
+import { assessRequest } from '../core/failover/assess.ts';
+import type { AssessInput } from '../core/failover/assess-input.ts';
+import { holding } from '../core/failover/pause.ts';
+import { stillStands } from '../core/failover/planned-move.ts';
+import { accepts } from '../core/safety/proofs.ts';
+import { epochMs } from '../core/safety/time.ts';
 import type { Deps } from './shared/deps.ts';
 import { assess as contract } from './contract.ts';
 import { handlerOf, needConfig, type Act } from './shared/handler.ts';

@@ -4,7 +4,7 @@ import { eventsOf } from '../test/support/console.ts';
 import { amber, birch, leaseOf, proof, recordOf, run } from '../test/support/core.ts';
 import { makersOf, type World } from '../test/support/deps.ts';
 import { fleetOf, wellWorld } from '../test/support/survey.ts';
-import { durationMs } from '../core/time.ts';
+import { durationMs } from '../core/safety/time.ts';
 import { consolePage } from './console.ts';
 import { console as contract } from './contract.ts';
 import type { Deps } from './shared/deps.ts';

@@ -1,11 +1,11 @@
 import * as z from 'zod';
-import { answerReply, answerRequest } from '../core/answer.ts';
-import { assessGate, mostGates } from '../core/assess-gates.ts';
-import { evidenceKinds } from '../core/evidence.ts';
-import { executionName, nodeId, term, validatorId } from '../core/ids.ts';
-import { cause, plan } from '../core/plan.ts';
-import { watermark } from '../core/watermark.ts';
-import { isPart, part } from '../core/shard.ts';
+import { answerReply, answerRequest } from '../core/people/answer.ts';
+import { assessGate, mostGates } from '../core/failover/preconditions.ts';
+import { evidenceKinds } from '../core/safety/evidence.ts';
+import { executionName, nodeId, term, validatorId } from '../core/safety/ids.ts';
+import { cause, plan } from '../core/failover/plan.ts';
+import { watermark } from '../core/safety/watermark.ts';
+import { isPart, part } from '../core/watch/shard.ts';
 
 /** What goes into and comes out of each task of statemachines/failover.asl.json. The state machine and the handlers are both held to it. */
 

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { amber, birch, configOf, leaseOf, proof, run, t } from '../test/support/core.ts';
 import { makersOf, never, type World } from '../test/support/deps.ts';
 import { remaining, wellWorld } from '../test/support/survey.ts';
-import { epochMs } from '../core/time.ts';
+import { epochMs } from '../core/safety/time.ts';
 import * as contract from './contract.ts';
 import { drill } from './drill.ts';
 import { handlerOf } from './shared/handler.ts';

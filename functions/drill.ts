@@ -1,7 +1,7 @@
 import type { z } from 'zod';
-import { drillsDue, type DrillSeen, type DrillStart } from '../core/drill.ts';
-import type { EpochMs } from '../core/time.ts';
-import { durationMs } from '../core/time.ts';
+import { drillsDue, type DrillSeen, type DrillStart } from '../core/fleet/drills-due.ts';
+import type { EpochMs } from '../core/safety/time.ts';
+import { durationMs } from '../core/safety/time.ts';
 import { drill as contract } from './contract.ts';
 import { abreast } from './shared/abreast.ts';
 import { frozenNow } from './shared/breaker.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { Ec2Shown } from '../core/power-proof.ts';
+import type { Ec2Shown } from '../core/safety/power-proof.ts';
 import { amber, configOf, fencing, run, t, v } from '../test/support/core.ts';
 import { never, World } from '../test/support/deps.ts';
 import { fence } from './fence.ts';

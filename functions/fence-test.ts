@@ -1,6 +1,6 @@
 import type { z } from 'zod';
 import { BatonError } from '../core/errors.ts';
-import type { FenceTestRecord } from '../core/fence-test.ts';
+import type { FenceTestRecord } from '../core/fleet/fence-test.ts';
 import { fenceTest as contract } from './contract.ts';
 import { abreast } from './shared/abreast.ts';
 import { tryFences, type TrialNeeds } from './shared/fence-trial.ts';

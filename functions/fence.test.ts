@@ -2,8 +2,8 @@ import { describe, expect, test } from 'vitest';
 import { alex, amber, birch, configOf, fenceOutputOf, fencing, recordOf, reportOf, run, t, v } from '../test/support/core.ts';
 import { never, World } from '../test/support/deps.ts';
 
-import { nonceOf } from '../core/proofs.ts';
-import { durationMs } from '../core/time.ts';
+import { nonceOf } from '../core/safety/proofs.ts';
+import { durationMs } from '../core/safety/time.ts';
 import type { Act } from './shared/handler.ts';
 
 import { fence } from './fence.ts';

@@ -1,8 +1,8 @@
 import type { z } from 'zod';
-import { recordProof } from '../core/lease.ts';
-import { attemptId } from '../core/ids.ts';
-import type { NodeReport } from '../core/report.ts';
-import { durationMs, elapsedMs } from '../core/time.ts';
+import { recordProof } from '../core/safety/lease.ts';
+import { attemptId } from '../core/safety/ids.ts';
+import type { NodeReport } from '../core/safety/report.ts';
+import { durationMs, elapsedMs } from '../core/safety/time.ts';
 import { endAll } from '../power/switch.ts';
 import { fence as contract } from './contract.ts';
 import { seekProof, type Pass } from './shared/fence-pass.ts';

@@ -1,12 +1,12 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
-import { stopBy, withSuspicion } from '../core/breaker.ts';
-import { chainLabel } from '../core/config.ts';
-import type { ExecutionName, ValidatorId } from '../core/ids.ts';
-import { hourMs, mostRefused } from '../core/limit.ts';
-import type { Notice } from '../core/notice.ts';
+import { stopBy, withSuspicion } from '../core/failover/breaker.ts';
+import { chainLabel } from '../core/config/config.ts';
+import type { ExecutionName, ValidatorId } from '../core/safety/ids.ts';
+import { hourMs, mostRefused } from '../core/failover/hourly-limit.ts';
+import type { Notice } from '../core/people/notice.ts';
 import { hashOf } from '../core/canonical.ts';
-import { durationMs } from '../core/time.ts';
+import { durationMs } from '../core/safety/time.ts';
 import { configOf, leaseOf, reportOf, robin, run } from '../test/support/core.ts';
 import { never, verdictRequest, World } from '../test/support/deps.ts';
 import { assess } from './assess.ts';

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import type { ApprovalRecord } from '../core/approval.ts';
-import type { Plan } from '../core/plan.ts';
+import type { ApprovalRecord } from '../core/safety/approval.ts';
+import type { Plan } from '../core/failover/plan.ts';
 import { hashOf } from '../core/canonical.ts';
-import type { Watermark } from '../core/watermark.ts';
+import type { Watermark } from '../core/safety/watermark.ts';
 import { amber, birch, configOf, leaseOf, reportOf, robin, run, t, v } from '../test/support/core.ts';
 import { never, World } from '../test/support/deps.ts';
 import { assess } from './assess.ts';

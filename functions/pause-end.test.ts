@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { alex, configOf, recordOf, robin } from '../test/support/core.ts';
 import { never, verdictRequest as request, World } from '../test/support/deps.ts';
-import type { Plan } from '../core/plan.ts';
+import type { Plan } from '../core/failover/plan.ts';
 import { look, wellWorld } from '../test/support/survey.ts';
 import { assess } from './assess.ts';
 import { takeTerm } from './take-term.ts';

@@ -1,7 +1,7 @@
 import type { z } from 'zod';
 import { BatonError } from '../core/errors.ts';
-import { attemptId, nextTerm } from '../core/ids.ts';
-import { reinstate as reinstateWrite } from '../core/lease.ts';
+import { attemptId, nextTerm } from '../core/safety/ids.ts';
+import { reinstate as reinstateWrite } from '../core/safety/lease.ts';
 import { reinstate as contract } from './contract.ts';
 import { needClosedBreaker } from './shared/breaker.ts';
 import { withHandover } from './shared/handed-over.ts';

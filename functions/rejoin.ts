@@ -1,9 +1,9 @@
 import type { z } from 'zod';
 import { createHash } from 'node:crypto';
-import type { NodeId } from '../core/ids.ts';
-import type { Lease } from '../core/lease.ts';
-import { durationMs } from '../core/time.ts';
-import { markWord } from '../core/watermark.ts';
+import type { NodeId } from '../core/safety/ids.ts';
+import type { Lease } from '../core/safety/lease.ts';
+import { durationMs } from '../core/safety/time.ts';
+import { markWord } from '../core/safety/watermark.ts';
 import { rejoin as contract } from './contract.ts';
 import type { Deps } from './shared/deps.ts';
 import { handlerOf, needConfig, needDriven, type Act } from './shared/handler.ts';

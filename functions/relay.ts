@@ -1,7 +1,7 @@
 import type { z } from 'zod';
 import type { Relayed } from '../aws/alert-test.ts';
 import { BatonError } from '../core/errors.ts';
-import { durationMs } from '../core/time.ts';
+import { durationMs } from '../core/safety/time.ts';
 import { alertOf, type Alert } from '../relay/index.ts';
 import { sendTo, type Outcome } from '../relay/send.ts';
 import { relay as contract } from './contract.ts';

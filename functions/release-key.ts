@@ -1,10 +1,10 @@
 import type { z } from 'zod';
-import { notReady } from '../core/assess-gates.ts';
+import { notReady } from '../core/failover/preconditions.ts';
 import { BatonError } from '../core/errors.ts';
-import { attemptId } from '../core/ids.ts';
-import { release } from '../core/lease.ts';
-import { accepts } from '../core/proofs.ts';
-import { dutyOf } from '../core/watermark.ts';
+import { attemptId } from '../core/safety/ids.ts';
+import { release } from '../core/safety/lease.ts';
+import { accepts } from '../core/safety/proofs.ts';
+import { dutyOf } from '../core/safety/watermark.ts';
 import { releaseKey as contract } from './contract.ts';
 import { needClosedBreaker } from './shared/breaker.ts';
 import { withHandover } from './shared/handed-over.ts';

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { z } from 'zod';
-import { nodeNamesOf, type ApprovalRecord } from '../core/approval.ts';
-import type { Plan } from '../core/plan.ts';
+import { nodeNamesOf, type ApprovalRecord } from '../core/safety/approval.ts';
+import type { Plan } from '../core/failover/plan.ts';
 import { hashOf } from '../core/canonical.ts';
 import { amber, birch, robin, run, t, v } from '../test/support/core.ts';
 import { never, World } from '../test/support/deps.ts';

@@ -1,12 +1,12 @@
 import { createHash } from 'node:crypto';
 import type { z } from 'zod';
-import { commandsFor } from '../core/answer.ts';
-import type { ApprovalRecord } from '../core/approval.ts';
-import { nodeLabel, type ValidatorConfig } from '../core/config.ts';
+import { commandsFor } from '../core/people/answer.ts';
+import type { ApprovalRecord } from '../core/safety/approval.ts';
+import { nodeLabel, type ValidatorConfig } from '../core/config/config.ts';
 import { BatonError } from '../core/errors.ts';
-import { riskOfLowering } from '../core/lower-floor.ts';
-import { atStake } from '../core/signs.ts';
-import { slackMessageOf } from '../core/slack-message.ts';
+import { riskOfLowering } from '../core/failover/lower-floor.ts';
+import { atStake } from '../core/watch/still-signing.ts';
+import { slackMessageOf } from '../core/slack/message.ts';
 import { requestApproval as contract } from './contract.ts';
 import { handlerOf, needConfig, type Act } from './shared/handler.ts';
 import { linkOf } from './shared/slack-link.ts';

@@ -1,6 +1,6 @@
 import type { z } from 'zod';
-import { attemptId } from '../core/ids.ts';
-import { settle as settleWrite } from '../core/lease.ts';
+import { attemptId } from '../core/safety/ids.ts';
+import { settle as settleWrite } from '../core/safety/lease.ts';
 import { settle as contract } from './contract.ts';
 import { handlerOf, type Act } from './shared/handler.ts';
 import * as make from './shared/make.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { SlackSettings } from '../aws/slack-settings.ts';
-import type { ApprovalRecord } from '../core/approval.ts';
+import type { ApprovalRecord } from '../core/safety/approval.ts';
 import { BatonError } from '../core/errors.ts';
 import { amber, recordOf, robin, sam, t } from '../test/support/core.ts';
 import { makersOf, World } from '../test/support/deps.ts';

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { isFromSlack, requestOf } from '../core/slack.ts';
+import { isFromSlack, requestOf } from '../core/slack/request.ts';
 import { slack as contract } from './contract.ts';
 import type { Act } from './shared/handler.ts';
 import { bytesOf, httpHandlerOf, unidentified } from './shared/http.ts';

@@ -1,9 +1,9 @@
 import { createHash } from 'node:crypto';
 import type { z } from 'zod';
-import { chainLabel } from '../core/config.ts';
+import { chainLabel } from '../core/config/config.ts';
 import { BatonError } from '../core/errors.ts';
-import { validatorId, type ValidatorId } from '../core/ids.ts';
-import { failoverName } from '../core/names.ts';
+import { validatorId, type ValidatorId } from '../core/safety/ids.ts';
+import { failoverName } from '../core/failover/execution-names.ts';
 import { startOnAlarm as contract } from './contract.ts';
 import { handlerOf, needConfig, type Act } from './shared/handler.ts';
 import { startByItself, tellHeld } from './shared/limit.ts';

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { birch, fencing, leaseOf, reportOf } from '../test/support/core.ts';
 import { figureOf, fleetOf, look, wellWorld } from '../test/support/survey.ts';
 import { BatonError } from '../core/errors.ts';
-import { durationMs } from '../core/time.ts';
+import { durationMs } from '../core/safety/time.ts';
 import type { Deps } from './shared/deps.ts';
 
 describe('trouble', () => {

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { amber, birch, fencing, leaseOf, recordOf, reportOf, robin, run, t } from '../test/support/core.ts';
 import { makersOf, never, type World } from '../test/support/deps.ts';
 import { figureOf, look, remaining, wellWorld } from '../test/support/survey.ts';
-import { durationMs } from '../core/time.ts';
+import { durationMs } from '../core/safety/time.ts';
 import * as contract from './contract.ts';
 import { fenceTest } from './fence-test.ts';
 import type { Deps } from './shared/deps.ts';

@@ -1,6 +1,6 @@
 import type { z } from 'zod';
-import { sentenceOf, totalsOf, type Totals } from '../core/survey-totals.ts';
-import { durationMs } from '../core/time.ts';
+import { sentenceOf, totalsOf, type Totals } from '../core/fleet/survey-totals.ts';
+import { durationMs } from '../core/safety/time.ts';
 import { survey as contract } from './contract.ts';
 import { alertTestOf } from './shared/alert-test-seen.ts';
 import { frozenNow, suspectTwo } from './shared/breaker.ts';

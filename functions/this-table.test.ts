@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import type { Plan } from '../core/plan.ts';
+import type { Plan } from '../core/failover/plan.ts';
 import { hashOf } from '../core/canonical.ts';
-import type { TableFacts } from '../core/table.ts';
+import type { TableFacts } from '../core/safety/table-identity.ts';
 import { amber, birch, cedar, fencing, leaseOf, proof, reportOf, run, t, v } from '../test/support/core.ts';
 import { never, World } from '../test/support/deps.ts';
 import { look, wellWorld } from '../test/support/survey.ts';

@@ -1,8 +1,8 @@
 import type { z } from 'zod';
-import { durationMs, elapsedMs } from '../core/time.ts';
-import { covers, dutyOf, heightOf, type Watermark } from '../core/watermark.ts';
+import { durationMs, elapsedMs } from '../core/safety/time.ts';
+import { covers, dutyOf, heightOf, type Watermark } from '../core/safety/watermark.ts';
 import { verify as contract } from './contract.ts';
-import type { ValidatorConfig } from '../core/config.ts';
+import type { ValidatorConfig } from '../core/config/config.ts';
 import type { Deps } from './shared/deps.ts';
 import { handlerOf, needConfig, needDriven, type Act } from './shared/handler.ts';
 import * as make from './shared/make.ts';

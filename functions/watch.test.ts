@@ -1,7 +1,7 @@
 import { describe, expect, test, vi } from 'vitest';
 import { birch, configOf, fencing, robin, run, t, v } from '../test/support/core.ts';
 import { makersOf, never, World } from '../test/support/deps.ts';
-import { executionName } from '../core/ids.ts';
+import { executionName } from '../core/safety/ids.ts';
 
 import { measuring, type Measured } from '../test/support/measure.ts';
 import { handlerOf, type Act } from './shared/handler.ts';

@@ -1,7 +1,7 @@
 import type { z } from 'zod';
-import type { ValidatorId } from '../core/ids.ts';
-import { chainLabel } from '../core/config.ts';
-import { durationMs, elapsedMs, type DurationMs } from '../core/time.ts';
+import type { ValidatorId } from '../core/safety/ids.ts';
+import { chainLabel } from '../core/config/config.ts';
+import { durationMs, elapsedMs, type DurationMs } from '../core/safety/time.ts';
 import { watch as contract } from './contract.ts';
 import type { Deps } from './shared/deps.ts';
 import { handlerOf, type Act } from './shared/handler.ts';

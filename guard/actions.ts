@@ -1,4 +1,4 @@
-import { elapsedMs, type Clock, type SteadyMs } from '../core/time.ts';
+import { elapsedMs, type Clock, type SteadyMs } from '../core/safety/time.ts';
 
 /** What a guard does to its node: one thing after the other, while its reads and its deadline go on beside them. */
 

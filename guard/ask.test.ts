@@ -1,9 +1,9 @@
 import { generateKeyPairSync } from 'node:crypto';
 import { describe, expect, test } from 'vitest';
-import type { Round } from '../core/ask.ts';
-import type { NodeId } from '../core/ids.ts';
-import type { NodeReport } from '../core/report.ts';
-import { durationMs, steadyMs } from '../core/time.ts';
+import type { Round } from '../core/safety/peer-promises.ts';
+import type { NodeId } from '../core/safety/ids.ts';
+import type { NodeReport } from '../core/safety/report.ts';
+import { durationMs, steadyMs } from '../core/safety/time.ts';
 import { birch, cedar, fencing, leaseOf, reportOf, t } from '../test/support/core.ts';
 import { TestMemory, withGuard, type Bench } from '../test/support/guard-bench.ts';
 import type { View } from './peers/peers.ts';

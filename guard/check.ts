@@ -3,7 +3,7 @@ import { join, resolve } from 'node:path';
 import { guardDynamo } from '../aws/clients.ts';
 import { LeaseStore } from '../aws/lease.ts';
 import { registry } from '../chains/registry.ts';
-import type { ChainConfig } from '../core/config.ts';
+import type { ChainConfig } from '../core/config/config.ts';
 import { BatonError } from '../core/errors.ts';
 import { loadGuardConfig, type GuardConfig } from './config.ts';
 import { thisMachine, type Machine } from './machine-facts.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { NodeReport } from '../core/report.ts';
+import type { NodeReport } from '../core/safety/report.ts';
 import { birch, fencing, leaseOf, reportOf, t } from '../test/support/core.ts';
 import { TestMemory, withGuard, type Bench } from '../test/support/guard-bench.ts';
 

@@ -1,12 +1,12 @@
 import { readFileSync, statSync } from 'node:fs';
 import * as z from 'zod';
 import { registry } from '../chains/registry.ts';
-import type { ChainConfig } from '../core/config.ts';
+import type { ChainConfig } from '../core/config/config.ts';
 import { BatonError } from '../core/errors.ts';
-import { nodeId, validatorId } from '../core/ids.ts';
+import { nodeId, validatorId } from '../core/safety/ids.ts';
 import { parseWith } from '../core/parse.ts';
-import { timing } from '../core/timing.ts';
-import { checkTiming } from '../core/check-timing.ts';
+import { timing } from '../core/safety/timing.ts';
+import { checkTiming } from '../core/config/check-timing.ts';
 import { checkPeers, peers } from './peers/config.ts';
 
 /** The guard's configuration file, `/etc/baton/<validator>.json`. Written by the installer; read once at start. */

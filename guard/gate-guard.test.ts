@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
 import type { Health } from '../chains/driver.ts';
 import type { GateDriver, MemberKey } from '../chains/gate-driver.ts';
-import { kmsKeyArn } from '../core/kms-key.ts';
-import type { Member } from '../core/member.ts';
-import { durationMs } from '../core/time.ts';
-import { timing } from '../core/timing.ts';
+import { kmsKeyArn } from '../core/config/kms-key.ts';
+import type { Member } from '../core/guard/member.ts';
+import { durationMs } from '../core/safety/time.ts';
+import { timing } from '../core/safety/timing.ts';
 import { amber, t, v } from '../test/support/core.ts';
 import { VirtualClock } from '../test/support/virtual-clock.ts';
 import { GateGuard } from './gate-guard.ts';

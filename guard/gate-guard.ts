@@ -1,6 +1,6 @@
-import { mayAsk, type Member } from '../core/member.ts';
-import { reportEveryMs } from '../core/pace.ts';
-import { durationMs, elapsedMs, type Clock } from '../core/time.ts';
+import { mayAsk, type Member } from '../core/guard/member.ts';
+import { reportEveryMs } from '../core/guard/pace.ts';
+import { durationMs, elapsedMs, type Clock } from '../core/safety/time.ts';
 import { Actions } from './actions.ts';
 import type { GuardConfig } from './config.ts';
 import type { Health } from '../chains/driver.ts';

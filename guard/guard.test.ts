@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { amber, birch, fencing, leaseOf, run, t, v } from '../test/support/core.ts';
 import { withGuard, type Bench } from '../test/support/guard-bench.ts';
-import type { NodeReport } from '../core/report.ts';
+import type { NodeReport } from '../core/safety/report.ts';
 
 /** The guard's cycle on a virtual clock. */
 

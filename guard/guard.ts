@@ -1,9 +1,9 @@
-import type { Lease } from '../core/lease.ts';
-import type { Term } from '../core/ids.ts';
-import { maySign, newHold, onDeadline, onPromises, onRead, onRelinquished, onUnproven, type HoldState, type HoldStep } from '../core/hold.ts';
-import { durationMs, elapsedMs } from '../core/time.ts';
-import { highest, type Watermark } from '../core/watermark.ts';
-import { recordLost } from '../core/writer.ts';
+import type { Lease } from '../core/safety/lease.ts';
+import type { Term } from '../core/safety/ids.ts';
+import { maySign, newHold, onDeadline, onPromises, onRead, onRelinquished, onUnproven, type HoldState, type HoldStep } from '../core/safety/right-to-sign.ts';
+import { durationMs, elapsedMs } from '../core/safety/time.ts';
+import { highest, type Watermark } from '../core/safety/watermark.ts';
+import { recordLost } from '../core/safety/sole-writer.ts';
 import { Actions } from './actions.ts';
 import { Pacer } from './pacer.ts';
 import { declared, handedOver, isOther, type GuardOptions } from './options.ts';
@@ -11,7 +11,7 @@ import type { Driver, Health } from '../chains/driver.ts';
 import type { View } from './peers/peers.ts';
 import { isAcknowledged, type Word } from './report.ts';
 
-/** One cycle: read the lease, decide by core/hold.ts, act, report, and say in a sentence what was done and why. */
+/** One cycle: read the lease, decide by core/safety/right-to-sign.ts, act, report, and say in a sentence what was done and why. */
 
 const defaultDeadlineTickMs = durationMs(25);
 const healthTimeoutMs = durationMs(2_000);

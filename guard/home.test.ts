@@ -2,7 +2,7 @@ import { mkdtempSync, readFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import type { TableFacts } from '../core/table.ts';
+import type { TableFacts } from '../core/safety/table-identity.ts';
 import { realDisk } from '../chains/state.ts';
 import { birch, leaseOf, reportOf, t } from '../test/support/core.ts';
 import { withGuard, type Bench } from '../test/support/guard-bench.ts';

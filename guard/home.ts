@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import type { TableFacts } from '../core/table.ts';
+import type { TableFacts } from '../core/safety/table-identity.ts';
 import { replaceDurably } from '../runtime/durable.ts';
 import { realDisk, type Disk } from '../chains/state.ts';
 

@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import type { ValidatorId } from '../core/ids.ts';
+import type { ValidatorId } from '../core/safety/ids.ts';
 import { amber, birch, v } from '../test/support/core.ts';
 import { lockGuard } from './lock.ts';
 

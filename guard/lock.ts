@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import { createServer, type Server } from 'node:net';
 import { BatonError } from '../core/errors.ts';
-import type { NodeId, ValidatorId } from '../core/ids.ts';
+import type { NodeId, ValidatorId } from '../core/safety/ids.ts';
 
 /**
  * One guard of a validator on one machine: the name of an abstract socket, which one process can have, and which ends with it in whatever way.

@@ -3,9 +3,9 @@ import { KmsKey } from '../aws/kms-key.ts';
 import type { Keys } from '../aws/keys.ts';
 import type { MemberKey } from '../chains/gate-driver.ts';
 import { BatonError } from '../core/errors.ts';
-import type { ValidatorId } from '../core/ids.ts';
-import { regionOfKey } from '../core/kms-key.ts';
-import type { Member } from '../core/member.ts';
+import type { ValidatorId } from '../core/safety/ids.ts';
+import { regionOfKey } from '../core/config/kms-key.ts';
+import type { Member } from '../core/guard/member.ts';
 
 /** What a member of custody `gate` signs with: the key that is sealed for it, or the one in KMS that its membership names. */
 

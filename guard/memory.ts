@@ -1,7 +1,7 @@
 import { readFileSync, readlinkSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import * as z from 'zod';
-import type { Remembered } from '../core/writer.ts';
+import type { Remembered } from '../core/safety/sole-writer.ts';
 import { replaceDurably } from '../runtime/durable.ts';
 import { realDisk, type Disk } from '../chains/state.ts';
 

@@ -2,7 +2,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'no
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { durationMs } from '../core/time.ts';
+import { durationMs } from '../core/safety/time.ts';
 import { systemClock } from '../runtime/clock.ts';
 import { ServiceNotify } from './notify.ts';
 

@@ -1,7 +1,7 @@
-import type { Term } from '../core/ids.ts';
-import type { Lease } from '../core/lease.ts';
-import type { NodeReport } from '../core/report.ts';
-import type { Clock, DurationMs } from '../core/time.ts';
+import type { Term } from '../core/safety/ids.ts';
+import type { Lease } from '../core/safety/lease.ts';
+import type { NodeReport } from '../core/safety/report.ts';
+import type { Clock, DurationMs } from '../core/safety/time.ts';
 import type { GuardConfig } from './config.ts';
 import type { Driver } from '../chains/driver.ts';
 import type { Peers } from './peers/peers.ts';

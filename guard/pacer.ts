@@ -1,8 +1,8 @@
-import type { NodeId } from '../core/ids.ts';
-import type { Lease } from '../core/lease.ts';
-import { isAlert, isSame, mayPeek, newPace, onCall, readInMs, reportEveryMs, type Pace } from '../core/pace.ts';
-import type { Clock, DurationMs } from '../core/time.ts';
-import type { Timing } from '../core/timing.ts';
+import type { NodeId } from '../core/safety/ids.ts';
+import type { Lease } from '../core/safety/lease.ts';
+import { isAlert, isSame, mayPeek, newPace, onCall, readInMs, reportEveryMs, type Pace } from '../core/guard/pace.ts';
+import type { Clock, DurationMs } from '../core/safety/time.ts';
+import type { Timing } from '../core/safety/timing.ts';
 
 export interface PacerOptions {
   readonly clock: Pick<Clock, 'steadyMs'>;
@@ -11,7 +11,7 @@ export interface PacerOptions {
   readonly peekLease: (signal: AbortSignal) => Promise<Lease | undefined>;
 }
 
-/** When one guard reads next, and when it reports: core/pace.ts with what this guard has seen. */
+/** When one guard reads next, and when it reports: core/guard/pace.ts with what this guard has seen. */
 export class Pacer {
   readonly #options: PacerOptions;
   #pace: Pace = newPace;

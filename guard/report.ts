@@ -1,10 +1,10 @@
-import { newPromises, testimonyOf, type Promises } from '../core/ask.ts';
+import { newPromises, testimonyOf, type Promises } from '../core/safety/peer-promises.ts';
 import { BatonError } from '../core/errors.ts';
-import type { Lease } from '../core/lease.ts';
-import { longestReportMs } from '../core/pace.ts';
-import type { NodeReport } from '../core/report.ts';
-import { givenUp } from '../core/table.ts';
-import { elapsedMs, type Clock, type SteadyMs } from '../core/time.ts';
+import type { Lease } from '../core/safety/lease.ts';
+import { longestReportMs } from '../core/guard/pace.ts';
+import type { NodeReport } from '../core/safety/report.ts';
+import { givenUp } from '../core/safety/table-identity.ts';
+import { elapsedMs, type Clock, type SteadyMs } from '../core/safety/time.ts';
 import {
   continues,
   hasEnded,
@@ -24,7 +24,7 @@ import {
   type Over,
   type WriteReply,
   type WriterState,
-} from '../core/writer.ts';
+} from '../core/safety/sole-writer.ts';
 import type { GuardConfig } from './config.ts';
 import type { Health } from '../chains/driver.ts';
 import type { Home } from './home.ts';

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { BatonError } from '../core/errors.ts';
-import type { Term } from '../core/ids.ts';
+import type { Term } from '../core/safety/ids.ts';
 import { replaceDurably } from '../runtime/durable.ts';
 import { realDisk, type Disk } from '../chains/state.ts';
 

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { birch, leaseOf, t } from '../test/support/core.ts';
 import { withGuard } from '../test/support/guard-bench.ts';
-import { steadyMs } from '../core/time.ts';
+import { steadyMs } from '../core/safety/time.ts';
 import { loopLimits, Watchdog, type Loop } from './watchdog.ts';
 
 /** systemd's watchdog is fed while all loops go on. */

@@ -1,4 +1,4 @@
-import { durationMs, elapsedMs, type Clock, type DurationMs, type SteadyMs } from '../core/time.ts';
+import { durationMs, elapsedMs, type Clock, type DurationMs, type SteadyMs } from '../core/safety/time.ts';
 
 /** systemd's watchdog is fed while every loop of the guard goes on, and no longer: one that hangs is not covered by the others. */
 

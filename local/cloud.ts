@@ -28,7 +28,7 @@ import { chains } from '../chains/index.ts';
 import type { Context } from '../cli/context.ts';
 import { lookBySdk } from '../cli/doctor/aws-look.ts';
 import type { Output } from '../cli/output.ts';
-import { durationMs, type Clock } from '../core/time.ts';
+import { durationMs, type Clock } from '../core/safety/time.ts';
 import { randomHex } from '../runtime/clock.ts';
 import type { TaskCall } from './asl/interpreter.ts';
 import { type TaskReply, TaskTokens } from './asl/tokens.ts';

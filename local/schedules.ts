@@ -1,4 +1,4 @@
-import { durationMs, type Clock } from '../core/time.ts';
+import { durationMs, type Clock } from '../core/safety/time.ts';
 import { isWarmUp } from '../functions/shared/warm.ts';
 import type { Deployment } from './deployment.ts';
 import type { LambdaPool } from './lambda/pool.ts';

@@ -1,7 +1,7 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 import { BatonError } from '../core/errors.ts';
-import { proofOfPower, type Ec2Shown } from '../core/power-proof.ts';
-import { epochMs, steadyMs, type Clock } from '../core/time.ts';
+import { proofOfPower, type Ec2Shown } from '../core/safety/power-proof.ts';
+import { epochMs, steadyMs, type Clock } from '../core/safety/time.ts';
 import { amber, fencing, t, v } from '../test/support/core.ts';
 import { ec2Switch, type Ec2Power } from './ec2.ts';
 

@@ -1,7 +1,7 @@
 import { BatonError } from '../core/errors.ts';
-import type { NodeId } from '../core/ids.ts';
-import type { Ec2Shown, PowerAsk, PowerTest } from '../core/power-proof.ts';
-import { durationMs, elapsedMs, type Clock, type SteadyMs } from '../core/time.ts';
+import type { NodeId } from '../core/safety/ids.ts';
+import type { Ec2Shown, PowerAsk, PowerTest } from '../core/safety/power-proof.ts';
+import { durationMs, elapsedMs, type Clock, type SteadyMs } from '../core/safety/time.ts';
 import type { PowerSwitch } from './switch.ts';
 
 /** What EC2's adapter can do. */

@@ -1,6 +1,6 @@
 import * as z from 'zod';
-import type { RedfishPower } from '../core/power.ts';
-import { durationMs, type Clock } from '../core/time.ts';
+import type { RedfishPower } from '../core/config/power.ts';
+import { durationMs, type Clock } from '../core/safety/time.ts';
 import { call, reachOf, type Reply } from './call.ts';
 import { mostMs, type ReadSecret, type Sightings } from './switch.ts';
 import { Trouble, troubleOf } from './trouble.ts';

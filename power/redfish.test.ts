@@ -1,8 +1,8 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { BatonError } from '../core/errors.ts';
-import type { RedfishPower } from '../core/power.ts';
-import { proofOfPower } from '../core/power-proof.ts';
-import { epochMs, steadyMs, type Clock } from '../core/time.ts';
+import type { RedfishPower } from '../core/config/power.ts';
+import { proofOfPower } from '../core/safety/power-proof.ts';
+import { epochMs, steadyMs, type Clock } from '../core/safety/time.ts';
 import { Bmc, chassisPath, uuid } from '../test/support/bmc.ts';
 import { selfSigned } from '../test/support/certificate.ts';
 import { cedar, fencing, reportOf, t, v } from '../test/support/core.ts';

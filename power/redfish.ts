@@ -1,8 +1,8 @@
 import * as z from 'zod';
 import { BatonError } from '../core/errors.ts';
-import type { RedfishPower } from '../core/power.ts';
-import { offStates, type PowerAsk, type PowerSaid, type PowerTest } from '../core/power-proof.ts';
-import { durationMs } from '../core/time.ts';
+import type { RedfishPower } from '../core/config/power.ts';
+import { offStates, type PowerAsk, type PowerSaid, type PowerTest } from '../core/safety/power-proof.ts';
+import { durationMs } from '../core/safety/time.ts';
 import type { Reply } from './call.ts';
 import { pathOf, RedfishSessions, refusedBy, type RedfishOptions, type Request } from './redfish-session.ts';
 import { Orders, type Ordered, type PowerSwitch } from './switch.ts';

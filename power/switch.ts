@@ -1,6 +1,6 @@
-import type { PowerConfig } from '../core/power.ts';
-import type { PowerAsk, PowerSaid, PowerTest } from '../core/power-proof.ts';
-import { durationMs, elapsedMs, type Clock, type SteadyMs } from '../core/time.ts';
+import type { PowerConfig } from '../core/config/power.ts';
+import type { PowerAsk, PowerSaid, PowerTest } from '../core/safety/power-proof.ts';
+import { durationMs, elapsedMs, type Clock, type SteadyMs } from '../core/safety/time.ts';
 
 /** The one small shape that everything has which can cut a node's power. */
 export interface PowerSwitch<P extends PowerConfig = PowerConfig> {

@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { BatonError } from '../core/errors.ts';
-import { proofOfPower } from '../core/power-proof.ts';
-import { epochMs, steadyMs, type Clock } from '../core/time.ts';
+import { proofOfPower } from '../core/safety/power-proof.ts';
+import { epochMs, steadyMs, type Clock } from '../core/safety/time.ts';
 import { cedar, fencing, reportOf, t, v } from '../test/support/core.ts';
 import { PowerHook, secretOne, secretTwo } from '../test/support/power-hook.ts';
 import { SeenOn } from '../test/support/sightings.ts';

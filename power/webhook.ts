@@ -1,9 +1,9 @@
 import { timingSafeEqual } from 'node:crypto';
 import * as z from 'zod';
 import { BatonError } from '../core/errors.ts';
-import type { WebhookPower } from '../core/power.ts';
-import { offStates, type PowerAsk, type PowerSaid, type PowerSubject, type PowerTest } from '../core/power-proof.ts';
-import type { Clock } from '../core/time.ts';
+import type { WebhookPower } from '../core/config/power.ts';
+import { offStates, type PowerAsk, type PowerSaid, type PowerSubject, type PowerTest } from '../core/safety/power-proof.ts';
+import type { Clock } from '../core/safety/time.ts';
 import { signatureOf, webhookSecrets } from '../relay/webhook.ts';
 import { call, reachOf, type Reply } from './call.ts';
 import { mostMs, Orders, type PowerSwitch, type ReadSecret, type Sightings } from './switch.ts';

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { epochMs, steadyMs, type Clock } from '../core/time.ts';
+import { epochMs, steadyMs, type Clock } from '../core/safety/time.ts';
 import { everySecret, Receivers, type Script } from '../test/support/relay.ts';
 import { alarmOf, snsOf } from '../test/support/sns.ts';
 import { alertOf, type Alert } from './alert.ts';

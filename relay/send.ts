@@ -1,4 +1,4 @@
-import { durationMs, type Clock, type DurationMs } from '../core/time.ts';
+import { durationMs, type Clock, type DurationMs } from '../core/safety/time.ts';
 import type { Alert } from './alert.ts';
 import { boundOf, type Destination, type Hosts, type Reach } from './index.ts';
 import { post, Unanswered, type Posted } from './post.ts';

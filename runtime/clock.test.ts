@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { durationMs } from '../core/time.ts';
+import { durationMs } from '../core/safety/time.ts';
 import { randomHex, steadyOf, systemClock } from './clock.ts';
 
 test('the steady clock never goes back', () => {

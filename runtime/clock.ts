@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { openSync, readSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
-import { epochMs, steadyMs, type Clock, type SteadyMs } from '../core/time.ts';
+import { epochMs, steadyMs, type Clock, type SteadyMs } from '../core/safety/time.ts';
 
 const uptimeFile = (): number | undefined => {
   try {

@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { availableParallelism, cpus, loadavg } from 'node:os';
 import { parseArgs } from 'node:util';
 import { exitCodes } from '../../cli/exit-codes.ts';
-import { elapsedMs } from '../../core/time.ts';
+import { elapsedMs } from '../../core/safety/time.ts';
 import { cometbftBinary } from '../../local/testnet/binary.ts';
 import { systemClock } from '../../runtime/clock.ts';
 import { writePart } from '../page.ts';

@@ -2,7 +2,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { z } from 'zod';
-import { elapsedMs, type Clock } from '../../core/time.ts';
+import { elapsedMs, type Clock } from '../../core/safety/time.ts';
 import { cometbftView } from '../../local/drill/chain-cometbft.ts';
 import { runDrill } from '../../local/drill/run.ts';
 import { until } from '../../local/drill/until.ts';

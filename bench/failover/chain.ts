@@ -1,6 +1,6 @@
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import { addressOf } from '../../chains/cometbft/probe.ts';
-import type { Clock } from '../../core/time.ts';
+import type { Clock } from '../../core/safety/time.ts';
 import { listen } from '../../local/loopback.ts';
 import { chainId } from './guard-socket.ts';
 import { tickMs } from './judge.ts';

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { z } from 'zod';
-import { durationMs, type Clock, type DurationMs } from '../../core/time.ts';
+import { durationMs, type Clock, type DurationMs } from '../../core/safety/time.ts';
 import type { OnCall } from '../../local/aws/server.ts';
 import type { Pace } from '../../local/pace.ts';
 

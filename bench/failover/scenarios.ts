@@ -1,4 +1,4 @@
-import { durationMs, elapsedMs } from '../../core/time.ts';
+import { durationMs, elapsedMs } from '../../core/safety/time.ts';
 import { isHeld } from './held.ts';
 import type { Running } from './tool.ts';
 import { pidPath, type Bench } from './world.ts';

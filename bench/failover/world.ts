@@ -1,7 +1,7 @@
 import { cpSync, existsSync, mkdirSync, readdirSync, rmSync } from 'node:fs';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import { join } from 'node:path';
-import { durationMs, type Clock } from '../../core/time.ts';
+import { durationMs, type Clock } from '../../core/safety/time.ts';
 import { until } from '../../local/drill/until.ts';
 import { listen } from '../../local/loopback.ts';
 import { cloudAddress, layNetwork, type NodeName } from '../../test/rig/net.ts';

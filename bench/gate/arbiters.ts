@@ -6,8 +6,8 @@ import { answered } from '../answered.ts';
 import { ArbiterStore } from '../../aws/arbiter.ts';
 import { limits } from '../../aws/clients.ts';
 import type { AskOnce, LookOnce } from '../../chains/ask-arbiter.ts';
-import { applyClaim, applyOpening, type Arbiter, type Opening } from '../../core/gate.ts';
-import type { Clock, DurationMs } from '../../core/time.ts';
+import { applyClaim, applyOpening, type Arbiter, type Opening } from '../../core/safety/arbiter.ts';
+import type { Clock, DurationMs } from '../../core/safety/time.ts';
 import { localCredentials } from '../../local/dynamo.ts';
 import type { Counted, Ready } from './table.ts';
 

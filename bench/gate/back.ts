@@ -1,4 +1,4 @@
-import { durationMs, type Clock } from '../../core/time.ts';
+import { durationMs, type Clock } from '../../core/safety/time.ts';
 import type { Name, World } from './world.ts';
 
 const backMs = 90_000;

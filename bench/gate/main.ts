@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { availableParallelism, cpus } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { durationMs, type DurationMs } from '../../core/time.ts';
+import { durationMs, type DurationMs } from '../../core/safety/time.ts';
 import { systemClock } from '../../runtime/clock.ts';
 import { dynamoMs } from '../failover/profile.ts';
 import { rangeOf, type Range } from '../figures.ts';

@@ -1,4 +1,4 @@
-import { elapsedMs, type Clock, type DurationMs } from '../../core/time.ts';
+import { elapsedMs, type Clock, type DurationMs } from '../../core/safety/time.ts';
 import { percentile } from '../figures.ts';
 
 /** How fast a set of keys signs: each key one duty after the other, never more than `atOnce` keys at once. */

@@ -3,8 +3,8 @@ import { createConnection, createServer, type Server, type Socket } from 'node:n
 import { FrameReader } from '../../chains/cometbft/privval/frames.ts';
 import { markOf } from '../../chains/cometbft/privval/duty.ts';
 import { readRequest } from '../../chains/cometbft/privval/read.ts';
-import type { Clock, SteadyMs } from '../../core/time.ts';
-import { dutyOf } from '../../core/watermark.ts';
+import type { Clock, SteadyMs } from '../../core/safety/time.ts';
+import { dutyOf } from '../../core/safety/watermark.ts';
 
 /** Stands between nodes and their signers, hands on every byte as it came, and writes down what left: a witness beside the chain. */
 

@@ -10,9 +10,9 @@ import { voteLane } from '../../chains/ethereum/lanes.ts';
 import { loadBls } from '../../chains/ethereum/signer/bls.ts';
 import { SignerHost } from '../../chains/ethereum/signer/host.ts';
 import { StateFile } from '../../chains/state.ts';
-import type { Opening } from '../../core/gate.ts';
-import { attemptId, nodeId, validatorId, type NodeId, type ValidatorId } from '../../core/ids.ts';
-import type { Watermark } from '../../core/watermark.ts';
+import type { Opening } from '../../core/safety/arbiter.ts';
+import { attemptId, nodeId, validatorId, type NodeId, type ValidatorId } from '../../core/safety/ids.ts';
+import type { Watermark } from '../../core/safety/watermark.ts';
 import { privateKeyOf, rawPublicKeyOf } from '../../runtime/ed25519.ts';
 import { systemClock } from '../../runtime/clock.ts';
 

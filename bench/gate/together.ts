@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { durationMs, elapsedMs, type Clock, type DurationMs } from '../../core/time.ts';
+import { durationMs, elapsedMs, type Clock, type DurationMs } from '../../core/safety/time.ts';
 import { percentile } from '../figures.ts';
 import { tableArbiter } from './arbiters.ts';
 import { askCometbft, gatedSigner, member, openingsOf } from './signers.ts';

@@ -1,6 +1,6 @@
 import { addressOf } from '../../chains/cometbft/probe.ts';
-import { validatorConfig, type ValidatorConfig } from '../../core/config.ts';
-import { validatorId, type ValidatorId } from '../../core/ids.ts';
+import { validatorConfig, type ValidatorConfig } from '../../core/config/config.ts';
+import { validatorId, type ValidatorId } from '../../core/safety/ids.ts';
 
 /** The fleet of the bench: validators of CometBFT chains, each chain seen from two vantages. */
 

@@ -2,14 +2,14 @@ import { LeaseStore } from '../../aws/lease.ts';
 import { Records } from '../../aws/records.ts';
 import { dynamo } from '../../aws/clients.ts';
 import { Round } from '../../chains/index.ts';
-import { durationMs, elapsedMs, type DurationMs } from '../../core/time.ts';
+import { durationMs, elapsedMs, type DurationMs } from '../../core/safety/time.ts';
 import * as make from '../../functions/shared/make.ts';
 import { LastHeads } from '../../functions/shared/last-heads.ts';
 import { homeVantage, measureRound, unwatched, watchOne, type Watched, type WatchNeeds } from '../../functions/shared/watch-round.ts';
 import { Shards, watcherName } from '../../functions/shared/shards.ts';
 import { Watching } from '../../functions/shared/watching.ts';
 import type { Deps } from '../../functions/shared/deps.ts';
-import type { ValidatorId } from '../../core/ids.ts';
+import type { ValidatorId } from '../../core/safety/ids.ts';
 import { systemClock } from '../../runtime/clock.ts';
 
 /**

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import type { ChainConfig } from '../../core/config.ts';
+import type { ChainConfig } from '../../core/config/config.ts';
 
 const chainId = z.string().min(1).max(50).describe('Chain id (for example cosmoshub-4)');
 /** 32-byte Ed25519 public key, base64. */

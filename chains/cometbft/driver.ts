@@ -1,6 +1,6 @@
-import { isSameMark, type Watermark } from '../../core/watermark.ts';
+import { isSameMark, type Watermark } from '../../core/safety/watermark.ts';
 import { getJson } from '../http.ts';
-import type { Term } from '../../core/ids.ts';
+import type { Term } from '../../core/safety/ids.ts';
 import type { Activation, Driver, DriverOptions, Handover, Health } from '../driver.ts';
 import { nodeOf, type CometbftNode } from './config.ts';
 import { lastVoteOf, takeOver } from './last-vote.ts';

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import type { Unknown } from '../../core/gate.ts';
-import { durationMs } from '../../core/time.ts';
+import type { Unknown } from '../../core/safety/arbiter.ts';
+import { durationMs } from '../../core/safety/time.ts';
 import { amber, v } from '../../test/support/core.ts';
 import { dir, publicKey, seed, useFolder, vote } from '../../test/support/privval.ts';
 import { consensusState, voterAddresses } from '../../test/support/cometbft-round.ts';

@@ -1,5 +1,5 @@
 import { privateKeyOf, rawPublicKeyOf } from '../../runtime/ed25519.ts';
-import type { ChainConfig } from '../../core/config.ts';
+import type { ChainConfig } from '../../core/config/config.ts';
 import { nodeOf } from './config.ts';
 
 /** CometBFT makes a key of its own wherever it finds none, also with a remote signer: such a file signs for nobody's validator. */

@@ -1,11 +1,11 @@
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import type { Term } from '../../core/ids.ts';
-import type { Watermark } from '../../core/watermark.ts';
+import type { Term } from '../../core/safety/ids.ts';
+import type { Watermark } from '../../core/safety/watermark.ts';
 import { systemClock } from '../../runtime/clock.ts';
 import { drillTiming } from '../../local/drill/enrol.ts';
 import { block, dir, publicKey, seed, useFolder, vote } from '../../test/support/privval.ts';
-import { timing } from '../../core/timing.ts';
+import { timing } from '../../core/safety/timing.ts';
 import { RecordFile } from '../own-record.ts';
 import { StateFile } from '../state.ts';
 import { CometbftDriver } from './driver.ts';

@@ -1,4 +1,4 @@
-import { isSameMark, type Watermark } from '../../core/watermark.ts';
+import { isSameMark, type Watermark } from '../../core/safety/watermark.ts';
 import { stateOf, type SignState, type StateFile } from '../state.ts';
 
 /**

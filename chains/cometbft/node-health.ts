@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { elapsedMs, type Clock, type SteadyMs } from '../../core/time.ts';
+import { elapsedMs, type Clock, type SteadyMs } from '../../core/safety/time.ts';
 import type { Health } from '../driver.ts';
 import type { getJson } from '../http.ts';
 

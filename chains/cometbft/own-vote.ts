@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import * as z from 'zod';
-import { loweringOrder, type LoweringOrder } from '../../core/lower-floor.ts';
-import { covers, isSameMark, watermark, type Watermark } from '../../core/watermark.ts';
+import { loweringOrder, type LoweringOrder } from '../../core/failover/lower-floor.ts';
+import { covers, isSameMark, watermark, type Watermark } from '../../core/safety/watermark.ts';
 import { replaceDurably } from '../../runtime/durable.ts';
 import { stateOf, type SignState, type StateFile } from '../state.ts';
 

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import * as z from 'zod';
-import type { ValidatorConfig } from '../../core/config.ts';
+import type { ValidatorConfig } from '../../core/config/config.ts';
 import { atOf, type At } from '../answers.ts';
 import { getJson } from '../http.ts';
 import { configOf } from './config.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import type { Watermark } from '../../core/watermark.ts';
-import { durationMs } from '../../core/time.ts';
+import type { Watermark } from '../../core/safety/watermark.ts';
+import { durationMs } from '../../core/safety/time.ts';
 import { consensusState, voterAddresses, type RoundShown } from '../../test/support/cometbft-round.ts';
 import { VirtualClock } from '../../test/support/virtual-clock.ts';
 import { Reminder } from './reminder.ts';

@@ -1,7 +1,7 @@
 import * as z from 'zod';
-import { covers, dutyOf, markWord, type Watermark } from '../../core/watermark.ts';
-import { floorHolds } from '../../core/standstill.ts';
-import { durationMs, elapsedMs, type Clock, type SteadyMs } from '../../core/time.ts';
+import { covers, dutyOf, markWord, type Watermark } from '../../core/safety/watermark.ts';
+import { floorHolds } from '../../core/watch/standstill.ts';
+import { durationMs, elapsedMs, type Clock, type SteadyMs } from '../../core/safety/time.ts';
 import type { getJson } from '../http.ts';
 import { lacksVoteOf, waitingIn, type Waiting } from './round.ts';
 

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import type { Watermark } from '../../core/watermark.ts';
+import type { Watermark } from '../../core/safety/watermark.ts';
 
 /**
  * The round in progress, as a node's `/consensus_state` shows it: whose votes it has, and whose it waits for. A round ends only with the votes of two
@@ -22,7 +22,7 @@ const state = z.object({
 
 /** Of CometBFT's steps: from the prevote on a node waits for votes, until it has a block to commit. */
 const [prevoteStep, commitStep] = [4, 8];
-/** As Baton counts them: core/watermark.ts. */
+/** As Baton counts them: core/safety/watermark.ts. */
 const [prevote, precommit] = [2, 3];
 /** Digits of an address in the text of a vote. */
 const shownDigits = 12;

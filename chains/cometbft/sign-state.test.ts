@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { covers } from '../../core/watermark.ts';
+import { covers } from '../../core/safety/watermark.ts';
 import { fromSignState, signStateFormats } from './sign-state.ts';
 
 describe('a sign state becomes a watermark that is never too low', () => {

@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { BatonError } from '../../core/errors.ts';
-import type { Watermark } from '../../core/watermark.ts';
+import type { Watermark } from '../../core/safety/watermark.ts';
 
 /**
  * The sign state that other signers keep, as a watermark. Where two readings are possible the higher one is taken: CometBFT and horcrux

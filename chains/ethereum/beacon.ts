@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { durationMs } from '../../core/time.ts';
+import { durationMs } from '../../core/safety/time.ts';
 import type { At } from '../answers.ts';
 import { getJson, jsonOf, pathOf, request } from '../http.ts';
 

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import type { ChainConfig } from '../../core/config.ts';
+import type { ChainConfig } from '../../core/config/config.ts';
 
 const key = z.string().regex(/^0x[0-9a-f]{96}$/, 'expected 0x and 96 hex digits in lower case');
 /** They move together: one validator of Baton is one set of keys. */

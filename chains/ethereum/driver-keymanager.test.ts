@@ -1,7 +1,7 @@
 import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { timing } from '../../core/timing.ts';
+import { timing } from '../../core/safety/timing.ts';
 import { systemClock } from '../../runtime/clock.ts';
 import { beaconWorld, serveBeacon } from '../../test/support/beacon.ts';
 import { chainRoot, floor, folder, keyFile, publicKeys, secrets, useEthereumFolder } from '../../test/support/ethereum.ts';

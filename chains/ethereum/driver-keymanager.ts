@@ -1,7 +1,7 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join as pathOf } from 'node:path';
-import { durationMs, elapsedMs } from '../../core/time.ts';
-import { watermarkAfter, type Watermark } from '../../core/watermark.ts';
+import { durationMs, elapsedMs } from '../../core/safety/time.ts';
+import { watermarkAfter, type Watermark } from '../../core/safety/watermark.ts';
 import { replaceDurably } from '../../runtime/durable.ts';
 import { wipe } from '../../runtime/key-files.ts';
 import { untilAborted, type Activation, type Driver, type DriverOptions, type Health } from '../driver.ts';

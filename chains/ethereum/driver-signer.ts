@@ -1,4 +1,4 @@
-import type { Watermark } from '../../core/watermark.ts';
+import type { Watermark } from '../../core/safety/watermark.ts';
 import type { Driver, DriverOptions, Health } from '../driver.ts';
 import type { EthereumNode } from './config.ts';
 import { ethereumMark } from './mark.ts';

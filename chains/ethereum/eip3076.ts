@@ -1,4 +1,4 @@
-import { highest } from '../../core/watermark.ts';
+import { highest } from '../../core/safety/watermark.ts';
 import type { EthereumMark } from './mark.ts';
 
 /**

@@ -2,8 +2,8 @@ import fc from 'fast-check';
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, describe, expect, test } from 'vitest';
-import { applyClaim, applyClosing, type Arbiter, type ClaimOutcome, type DutyClaim, type Unknown } from '../../core/gate.ts';
-import { nodeId, type NodeId } from '../../core/ids.ts';
+import { applyClaim, applyClosing, type Arbiter, type ClaimOutcome, type DutyClaim, type Unknown } from '../../core/safety/arbiter.ts';
+import { nodeId, type NodeId } from '../../core/safety/ids.ts';
 import { systemClock } from '../../runtime/clock.ts';
 import { amber, attempt, birch, v } from '../../test/support/core.ts';
 import {

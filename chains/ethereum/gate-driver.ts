@@ -1,5 +1,5 @@
 import { BatonError } from '../../core/errors.ts';
-import { claimOf } from '../../core/gate.ts';
+import { claimOf } from '../../core/safety/arbiter.ts';
 import type { GateDriver, GateDriverOptions, MemberKey } from '../gate-driver.ts';
 import { ArbiterMemory } from '../arbiter-memory.ts';
 import { ArbiterAsk } from '../ask-arbiter.ts';

@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { BatonError } from '../../core/errors.ts';
-import { covers } from '../../core/watermark.ts';
+import { covers } from '../../core/safety/watermark.ts';
 import type { Messages } from './floor.ts';
 import type { EthereumMark } from './mark.ts';
 import { markOf, merge, noHistory, type KeyHistory } from './eip3076.ts';

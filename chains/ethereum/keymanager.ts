@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import * as z from 'zod';
-import { durationMs, type Clock } from '../../core/time.ts';
+import { durationMs, type Clock } from '../../core/safety/time.ts';
 import { textOf } from '../../runtime/reply.ts';
 import { noHistory, type KeyHistory } from './eip3076.ts';
 import { messagesUpTo, oneAbove, type Reach } from './floor.ts';

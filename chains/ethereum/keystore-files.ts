@@ -1,6 +1,6 @@
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { isRecord } from '../../core/chain-rules.ts';
+import { isRecord } from '../../core/config/chain-rules.ts';
 import { BatonError } from '../../core/errors.ts';
 import { keySetOf } from './key-set.ts';
 import { openKeystore } from './keystore.ts';

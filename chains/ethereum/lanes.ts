@@ -1,4 +1,4 @@
-import { highest, type Watermark } from '../../core/watermark.ts';
+import { highest, type Watermark } from '../../core/safety/watermark.ts';
 import type { Lanes } from '../chain.ts';
 import { ethereumMark } from './mark.ts';
 

@@ -1,5 +1,5 @@
 import type { z } from 'zod';
-import { eip3076, type Watermark } from '../../core/watermark.ts';
+import { eip3076, type Watermark } from '../../core/safety/watermark.ts';
 
 /** The watermark of a set of keys that move together: the highest of each over all of them. Rounding up is safe. */
 export type EthereumMark = z.infer<typeof eip3076>;

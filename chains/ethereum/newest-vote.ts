@@ -1,4 +1,4 @@
-import type { ValidatorConfig } from '../../core/config.ts';
+import type { ValidatorConfig } from '../../core/config/config.ts';
 import type { At } from '../answers.ts';
 import { moved, stillHead, unobservable, type Before, type Look } from '../probe.ts';
 import { beacon } from './beacon.ts';

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import type { ChainConfig } from '../../core/config.ts';
+import type { ChainConfig } from '../../core/config/config.ts';
 
 /** NEAR's part of `validators.yaml`, and of the guard's file. */
 

@@ -1,8 +1,8 @@
 import { existsSync, mkdirSync, readFileSync, renameSync, statSync, chownSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import * as z from 'zod';
-import { durationMs, elapsedMs } from '../../core/time.ts';
-import type { Watermark } from '../../core/watermark.ts';
+import { durationMs, elapsedMs } from '../../core/safety/time.ts';
+import type { Watermark } from '../../core/safety/watermark.ts';
 import { getJson } from '../http.ts';
 import { wipe, writeNew } from '../../runtime/key-files.ts';
 import type { Activation, Driver, DriverOptions, Health } from '../driver.ts';

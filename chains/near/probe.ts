@@ -1,5 +1,5 @@
-import type { Policy, ValidatorConfig } from '../../core/config.ts';
-import type { DurationMs } from '../../core/time.ts';
+import type { Policy, ValidatorConfig } from '../../core/config/config.ts';
+import type { DurationMs } from '../../core/safety/time.ts';
 import { onceOf, type At } from '../answers.ts';
 import { moved, stillHead, unobservable, type Before, type ChainProbe, type Landed, type Look } from '../probe.ts';
 import { bestWindow } from '../quiet.ts';

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import type { ChainConfig } from '../../core/config.ts';
+import type { ChainConfig } from '../../core/config/config.ts';
 
 /** Polkadot, Kusama and other Substrate chains with BABE and session keys. */
 

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { durationMs } from '../../core/time.ts';
+import { durationMs } from '../../core/safety/time.ts';
 import { NodeUnits } from '../../local/chains/units.ts';
 import { VirtualClock } from '../../test/support/virtual-clock.ts';
 import { PolkadotDriver } from './driver.ts';

@@ -1,7 +1,7 @@
 import { mkdirSync, readdirSync } from 'node:fs';
 import * as z from 'zod';
-import { durationMs } from '../../core/time.ts';
-import type { Watermark } from '../../core/watermark.ts';
+import { durationMs } from '../../core/safety/time.ts';
+import type { Watermark } from '../../core/safety/watermark.ts';
 import { wipe } from '../../runtime/key-files.ts';
 import type { Activation, Driver, DriverOptions, Health } from '../driver.ts';
 import { bringDown, EarlierLife, giveTo, partsOf, Rest, Standing, userOf, within, type NodeParts } from '../node.ts';

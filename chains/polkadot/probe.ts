@@ -1,4 +1,4 @@
-import type { ValidatorConfig } from '../../core/config.ts';
+import type { ValidatorConfig } from '../../core/config/config.ts';
 import { onceOf, type At } from '../answers.ts';
 import { moved, stillHead, unobservable, type Before, type ChainProbe, type Look } from '../probe.ts';
 import { callRpc, type Ask } from '../rpc.ts';

@@ -1,4 +1,4 @@
-import type { ChainRules } from '../../core/chain-rules.ts';
+import type { ChainRules } from '../../core/config/chain-rules.ts';
 import { config, configOf } from './config.ts';
 
 export const rules: ChainRules = {

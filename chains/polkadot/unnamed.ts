@@ -1,6 +1,6 @@
 import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { durationMs, type Clock, type DurationMs } from '../../core/time.ts';
+import { durationMs, type Clock, type DurationMs } from '../../core/safety/time.ts';
 import { replaceDurably } from '../../runtime/durable.ts';
 
 /**

@@ -1,6 +1,6 @@
-import { durationMs, elapsedMs } from '../../core/time.ts';
-import type { Watermark } from '../../core/watermark.ts';
-import type { Term } from '../../core/ids.ts';
+import { durationMs, elapsedMs } from '../../core/safety/time.ts';
+import type { Watermark } from '../../core/safety/watermark.ts';
+import type { Term } from '../../core/safety/ids.ts';
 import type { Activation, Driver, DriverOptions, Handover, Health } from '../driver.ts';
 import { bringDown, EarlierLife, partsOf, Standing, within, type NodeParts } from '../node.ts';
 import { RecordFile } from '../own-record.ts';

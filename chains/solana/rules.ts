@@ -1,4 +1,4 @@
-import type { ChainRules } from '../../core/chain-rules.ts';
+import type { ChainRules } from '../../core/config/chain-rules.ts';
 import { config, configOf } from './config.ts';
 
 /** Votes that were signed and have not landed are older than this many slots, or bind nobody: what operators wait without the tower. */

@@ -1,8 +1,8 @@
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import * as z from 'zod';
-import { durationMs } from '../../core/time.ts';
-import { highest, type Watermark } from '../../core/watermark.ts';
+import { durationMs } from '../../core/safety/time.ts';
+import { highest, type Watermark } from '../../core/safety/watermark.ts';
 import { runCommand } from '../../runtime/commands.ts';
 import { untilAborted, type Activation, type Driver, type DriverOptions, type Health } from '../driver.ts';
 import { bringDown, Rest } from '../node.ts';

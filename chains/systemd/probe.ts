@@ -1,4 +1,4 @@
-import type { ValidatorConfig } from '../../core/config.ts';
+import type { ValidatorConfig } from '../../core/config/config.ts';
 import { atOf, type At } from '../answers.ts';
 import { getJson } from '../http.ts';
 import { configOf } from './config.ts';

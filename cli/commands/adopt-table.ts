@@ -1,10 +1,10 @@
 import { restoredText } from '../../aws/table.ts';
-import type { ValidatorConfig } from '../../core/config.ts';
+import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
-import type { ValidatorId } from '../../core/ids.ts';
-import type { Lease } from '../../core/lease.ts';
-import { adoptedHere, placeOf, type Adoption, type Place, type PlacedReport, type TableFacts } from '../../core/table.ts';
-import { durationMs } from '../../core/time.ts';
+import type { ValidatorId } from '../../core/safety/ids.ts';
+import type { Lease } from '../../core/safety/lease.ts';
+import { adoptedHere, placeOf, type Adoption, type Place, type PlacedReport, type TableFacts } from '../../core/safety/table-identity.ts';
+import { durationMs } from '../../core/safety/time.ts';
 import { readPlaced } from '../../functions/shared/this-table.ts';
 import { nodeLabel, type Context } from '../context.ts';
 import { exitCodes } from '../exit-codes.ts';

@@ -1,5 +1,5 @@
 import { afterEach, describe, expect, test, vi } from 'vitest';
-import type { AnswerReply, AnswerRequest } from '../../core/answer.ts';
+import type { AnswerReply, AnswerRequest } from '../../core/people/answer.ts';
 import { BatonError } from '../../core/errors.ts';
 import { hashOf } from '../../core/canonical.ts';
 import { configOf, recordOf, run, v } from '../../test/support/core.ts';

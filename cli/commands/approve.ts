@@ -1,10 +1,10 @@
-import { planDigits, shownDigits, type AnswerReply, type AnswerRequest } from '../../core/answer.ts';
-import { nodeNamesOf, type ApprovalRecord, type WaitingRecord } from '../../core/approval.ts';
+import { planDigits, shownDigits, type AnswerReply, type AnswerRequest } from '../../core/people/answer.ts';
+import { nodeNamesOf, type ApprovalRecord, type WaitingRecord } from '../../core/safety/approval.ts';
 import { BatonError } from '../../core/errors.ts';
-import type { ValidatorId } from '../../core/ids.ts';
-import { atStake } from '../../core/signs.ts';
-import { unseenWords, withNode } from '../../core/statement.ts';
-import { durationMs } from '../../core/time.ts';
+import type { ValidatorId } from '../../core/safety/ids.ts';
+import { atStake } from '../../core/watch/still-signing.ts';
+import { unseenWords, withNode } from '../../core/people/statement.ts';
+import { durationMs } from '../../core/safety/time.ts';
 import { configOf, parseValidator, parseWords, type Context } from '../context.ts';
 import type { Answer } from '../output.ts';
 

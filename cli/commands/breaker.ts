@@ -1,8 +1,8 @@
 import * as z from 'zod';
-import { frozenBy, isStop, longestWhat, stopBy, type Frozen } from '../../core/breaker.ts';
+import { frozenBy, isStop, longestWhat, stopBy, type Frozen } from '../../core/failover/breaker.ts';
 import { BatonError } from '../../core/errors.ts';
 import { parseWith } from '../../core/parse.ts';
-import { utcOf } from '../../core/time.ts';
+import { utcOf } from '../../core/safety/time.ts';
 import { abreast } from '../../functions/shared/abreast.ts';
 import { frozenNow } from '../../functions/shared/breaker.ts';
 import type { Context } from '../context.ts';

@@ -1,8 +1,8 @@
 import { readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { z } from 'zod';
-import { bundleOf, longestBundle, mostRecords } from '../../core/bundle.ts';
+import { bundleOf, longestBundle, mostRecords } from '../bundle/format.ts';
 import { BatonError } from '../../core/errors.ts';
-import { executionName, validatorId, type ExecutionName, type ValidatorId } from '../../core/ids.ts';
+import { executionName, validatorId, type ExecutionName, type ValidatorId } from '../../core/safety/ids.ts';
 import { parseWith } from '../../core/parse.ts';
 import { abreast } from '../../functions/shared/abreast.ts';
 import { randomHex } from '../../runtime/clock.ts';

@@ -1,10 +1,10 @@
 import { registry } from '../../chains/registry.ts';
-import { judgeStack, judgeValidator, type StackSeen, type ValidatorSeen } from '../../core/doctor.ts';
-import { countsOf, valueOf, worstOf, type Finding, type Seen } from '../../core/finding.ts';
-import type { ValidatorId } from '../../core/ids.ts';
-import { holding } from '../../core/pause.ts';
-import { silentIn, type Look } from '../../core/survey.ts';
-import { durationMs } from '../../core/time.ts';
+import { judgeStack, judgeValidator, type StackSeen, type ValidatorSeen } from '../doctor/judge-validator.ts';
+import { countsOf, valueOf, worstOf, type Finding, type Seen } from '../doctor/finding.ts';
+import type { ValidatorId } from '../../core/safety/ids.ts';
+import { holding } from '../../core/failover/pause.ts';
+import { silentIn, type Look } from '../../core/fleet/survey.ts';
+import { durationMs } from '../../core/safety/time.ts';
 import { abreast } from '../../functions/shared/abreast.ts';
 import { frozenNow } from '../../functions/shared/breaker.ts';
 import { quarantinedOf } from '../../functions/shared/quarantine.ts';

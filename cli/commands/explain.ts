@@ -1,6 +1,6 @@
 import { stepsOf } from '../../console/steps.ts';
 import type { Step } from '../../console/view.ts';
-import { executionName } from '../../core/ids.ts';
+import { executionName } from '../../core/safety/ids.ts';
 import { parseWith } from '../../core/parse.ts';
 import type { Context } from '../context.ts';
 import type { Answer } from '../output.ts';

@@ -1,8 +1,8 @@
 import { chainOf } from '../../chains/registry.ts';
 import { stateWriterOf } from '../../chains/states.ts';
 import { BatonError } from '../../core/errors.ts';
-import { floorNow } from '../../core/recover.ts';
-import { durationMs } from '../../core/time.ts';
+import { floorNow } from '../recover/next-step.ts';
+import { durationMs } from '../../core/safety/time.ts';
 import { nodeLabel, type Context } from '../context.ts';
 import type { Answer } from '../output.ts';
 import { readState } from './explain-policy.ts';

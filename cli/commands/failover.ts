@@ -1,8 +1,8 @@
 import type { Execution } from '../../aws/workflow.ts';
 import { BatonError } from '../../core/errors.ts';
-import type { ExecutionName, NodeId, ValidatorId } from '../../core/ids.ts';
-import { failoverName } from '../../core/names.ts';
-import { durationMs, type EpochMs } from '../../core/time.ts';
+import type { ExecutionName, NodeId, ValidatorId } from '../../core/safety/ids.ts';
+import { failoverName } from '../../core/failover/execution-names.ts';
+import { durationMs, type EpochMs } from '../../core/safety/time.ts';
 import { randomHex } from '../../runtime/clock.ts';
 import { configOf, needRelease, parseValidator, parseWords, type Context } from '../context.ts';
 import { exitCodes } from '../exit-codes.ts';

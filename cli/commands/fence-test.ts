@@ -1,7 +1,7 @@
-import { failedOf, sayFences, wantedFences, type FenceResult } from '../../core/fence-test.ts';
-import { utcOf } from '../../core/time.ts';
+import { failedOf, sayFences, wantedFences, type FenceResult } from '../../core/fleet/fence-test.ts';
+import { utcOf } from '../../core/safety/time.ts';
 import { BatonError } from '../../core/errors.ts';
-import type { ValidatorId } from '../../core/ids.ts';
+import type { ValidatorId } from '../../core/safety/ids.ts';
 import { configOf, nodeLabel, parseValidator, type Context } from '../context.ts';
 import { exitCodes } from '../exit-codes.ts';
 import type { Answer } from '../output.ts';

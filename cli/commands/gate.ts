@@ -1,11 +1,11 @@
-import type { Arbiter, Lane } from '../../core/gate.ts';
+import type { Arbiter, Lane } from '../../core/safety/arbiter.ts';
 import { forEachLane, wholeOf, type WholeArbiter } from '../lanes.ts';
-import type { ValidatorConfig } from '../../core/config.ts';
+import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
-import { attemptId } from '../../core/ids.ts';
-import { mayAsk, memberTerm, nextVersion, type Member } from '../../core/member.ts';
-import type { NodeReport } from '../../core/report.ts';
-import { dutyOf } from '../../core/watermark.ts';
+import { attemptId } from '../../core/safety/ids.ts';
+import { mayAsk, memberTerm, nextVersion, type Member } from '../../core/guard/member.ts';
+import type { NodeReport } from '../../core/safety/report.ts';
+import { dutyOf } from '../../core/safety/watermark.ts';
 import { configOf, nodeLabel, parseValidator, type Context } from '../context.ts';
 import { checkKmsKey } from '../kms-key.ts';
 import type { Answer } from '../output.ts';

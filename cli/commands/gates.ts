@@ -1,6 +1,6 @@
 import { z } from 'zod';
-import { assessGate, mostGates, type AssessGate } from '../../core/assess-gates.ts';
-import { exitsOf, type WorkflowEvent } from '../../core/history.ts';
+import { assessGate, mostGates, type AssessGate } from '../../core/failover/preconditions.ts';
+import { exitsOf, type WorkflowEvent } from '../../core/failover/history.ts';
 import { jsonBy } from '../../core/json.ts';
 
 /** What Assess looked at, for people. */

@@ -1,6 +1,6 @@
-import { chainLabel } from '../../core/config.ts';
-import { failovers, hourMs, liftedUntil, startedNow, toldNow } from '../../core/limit.ts';
-import { utcOf } from '../../core/time.ts';
+import { chainLabel } from '../../core/config/config.ts';
+import { failovers, hourMs, liftedUntil, startedNow, toldNow } from '../../core/failover/hourly-limit.ts';
+import { utcOf } from '../../core/safety/time.ts';
 import { abreast } from '../../functions/shared/abreast.ts';
 import { configOf, parseValidator, type Context } from '../context.ts';
 import type { Answer } from '../output.ts';

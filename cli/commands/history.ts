@@ -1,9 +1,9 @@
 import { z } from 'zod';
-import { evidenceOf } from '../../core/history.ts';
-import type { EvidenceKind } from '../../core/evidence.ts';
-import { executionName } from '../../core/ids.ts';
+import { evidenceOf } from '../../core/failover/history.ts';
+import type { EvidenceKind } from '../../core/safety/evidence.ts';
+import { executionName } from '../../core/safety/ids.ts';
 import { parseWith } from '../../core/parse.ts';
-import { utcOf } from '../../core/time.ts';
+import { utcOf } from '../../core/safety/time.ts';
 import { abreast } from '../../functions/shared/abreast.ts';
 import { configOf, parseValidator, type Context } from '../context.ts';
 import type { Answer } from '../output.ts';

@@ -1,8 +1,8 @@
 import { registry } from '../../chains/registry.ts';
-import type { ValidatorConfig } from '../../core/config.ts';
+import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
-import { parseValidatorsFile } from '../../core/validators-file.ts';
-import { timingArithmetic } from '../../core/timing.ts';
+import { parseValidatorsFile } from '../../core/config/validators-file.ts';
+import { timingArithmetic } from '../../core/safety/timing.ts';
 import { answersIn, type Answers } from '../init/answers.ts';
 import { addedTo, newFile, requireFree, textOf, writeWhole, type Made } from '../init/file.ts';
 import { commandsFor, nodeSteps, stepLines } from '../init/next-steps.ts';
@@ -11,7 +11,7 @@ import { ask, askYes, type Terminal } from '../init/terminal.ts';
 import { exitCodes } from '../exit-codes.ts';
 import type { Answer } from '../output.ts';
 import { valueOf } from '../plan/text.ts';
-import { validatorId } from '../../core/ids.ts';
+import { validatorId } from '../../core/safety/ids.ts';
 
 export interface InitOptions {
   /** Where validators.yaml is, or is to be. */

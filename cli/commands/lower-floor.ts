@@ -1,6 +1,6 @@
 import { BatonError } from '../../core/errors.ts';
-import { failoverName } from '../../core/names.ts';
-import { dutyOf } from '../../core/watermark.ts';
+import { failoverName } from '../../core/failover/execution-names.ts';
+import { dutyOf } from '../../core/safety/watermark.ts';
 import { randomHex } from '../../runtime/clock.ts';
 import { configOf, needRelease, nodeLabel, parseValidator, parseWords, type Context } from '../context.ts';
 import type { Answer } from '../output.ts';

@@ -1,5 +1,5 @@
-import { parseLength, type Pause } from '../../core/pause.ts';
-import { utcOf } from '../../core/time.ts';
+import { parseLength, type Pause } from '../../core/failover/pause.ts';
+import { utcOf } from '../../core/safety/time.ts';
 import { configOf, parseValidator, parseWords, type Context } from '../context.ts';
 import type { Answer } from '../output.ts';
 

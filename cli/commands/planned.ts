@@ -1,9 +1,9 @@
-import type { ValidatorConfig } from '../../core/config.ts';
+import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
-import { executionName, validatorId, type ExecutionName, type NodeId, type ValidatorId } from '../../core/ids.ts';
+import { executionName, validatorId, type ExecutionName, type NodeId, type ValidatorId } from '../../core/safety/ids.ts';
 import { parseWith } from '../../core/parse.ts';
-import { toCome, type PlannedMove } from '../../core/planned.ts';
-import { utcOf } from '../../core/time.ts';
+import { toCome, type PlannedMove } from '../../core/failover/planned-move.ts';
+import { utcOf } from '../../core/safety/time.ts';
 import { configOf, nodeLabel, type Context } from '../context.ts';
 import { exitCodes } from '../exit-codes.ts';
 import type { Answer } from '../output.ts';

@@ -1,5 +1,5 @@
 import { BatonError } from '../../core/errors.ts';
-import { isQuarantined } from '../../core/quarantine.ts';
+import { isQuarantined } from '../../core/failover/quarantine.ts';
 import { configOf, parseValidator, parseWords, type Context } from '../context.ts';
 import type { Answer } from '../output.ts';
 

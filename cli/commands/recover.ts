@@ -1,10 +1,10 @@
-import type { NodeConfig, ValidatorConfig } from '../../core/config.ts';
+import type { NodeConfig, ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
-import type { ExecutionName, ValidatorId } from '../../core/ids.ts';
-import type { Prospect } from '../../core/outlook.ts';
-import { handOf, mayStart, nextStep, sayApproval, sayFloor, type NextStep } from '../../core/recover.ts';
-import { durationMs } from '../../core/time.ts';
-import type { Watermark } from '../../core/watermark.ts';
+import type { ExecutionName, ValidatorId } from '../../core/safety/ids.ts';
+import type { Prospect } from '../doctor/proof-outlook.ts';
+import { handOf, mayStart, nextStep, sayApproval, sayFloor, type NextStep } from '../recover/next-step.ts';
+import { durationMs } from '../../core/safety/time.ts';
+import type { Watermark } from '../../core/safety/watermark.ts';
 import { nodeLabel, parseValidator, parseWords, type Context } from '../context.ts';
 import { exitCodes } from '../exit-codes.ts';
 import type { Answer } from '../output.ts';

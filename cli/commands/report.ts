@@ -1,12 +1,12 @@
 import { z } from 'zod';
 import type { Listed } from '../../aws/workflow.ts';
-import { overdueDays } from '../../core/doctor.ts';
+import { overdueDays } from '../doctor/judge-validator.ts';
 import { BatonError } from '../../core/errors.ts';
-import { executionName, type ValidatorId } from '../../core/ids.ts';
-import { isDrill } from '../../core/names.ts';
+import { executionName, type ValidatorId } from '../../core/safety/ids.ts';
+import { isDrill } from '../../core/failover/execution-names.ts';
 import { parseWith } from '../../core/parse.ts';
-import { daysSince } from '../../core/survey.ts';
-import { dayMs, utcOf } from '../../core/time.ts';
+import { daysSince } from '../../core/fleet/survey.ts';
+import { dayMs, utcOf } from '../../core/safety/time.ts';
 import { abreast } from '../../functions/shared/abreast.ts';
 import { configOf, parseValidator, type Context } from '../context.ts';
 import type { Answer } from '../output.ts';

@@ -1,5 +1,5 @@
 import { BatonError } from '../../core/errors.ts';
-import { durationMs, utcOf } from '../../core/time.ts';
+import { durationMs, utcOf } from '../../core/safety/time.ts';
 import type { Context } from '../context.ts';
 import { exitCodes } from '../exit-codes.ts';
 import type { Answer } from '../output.ts';

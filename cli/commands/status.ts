@@ -1,12 +1,12 @@
 import type { TableSafety } from '../../aws/table.ts';
-import { sayFences } from '../../core/fence-test.ts';
-import { commandsFor } from '../../core/answer.ts';
-import type { WaitingRecord } from '../../core/approval.ts';
-import type { Lease } from '../../core/lease.ts';
-import { holding } from '../../core/pause.ts';
-import { toCome } from '../../core/planned.ts';
-import type { NodeReport } from '../../core/report.ts';
-import { durationMs } from '../../core/time.ts';
+import { sayFences } from '../../core/fleet/fence-test.ts';
+import { commandsFor } from '../../core/people/answer.ts';
+import type { WaitingRecord } from '../../core/safety/approval.ts';
+import type { Lease } from '../../core/safety/lease.ts';
+import { holding } from '../../core/failover/pause.ts';
+import { toCome } from '../../core/failover/planned-move.ts';
+import type { NodeReport } from '../../core/safety/report.ts';
+import { durationMs } from '../../core/safety/time.ts';
 import { configOf, nodeLabel, parseValidator, type Context } from '../context.ts';
 import type { Answer } from '../output.ts';
 import { frozenNow } from '../../functions/shared/breaker.ts';
@@ -15,8 +15,8 @@ import { frozenLines } from './breaker.ts';
 import { heldLines } from './held-back.ts';
 import { endOf } from './pause.ts';
 import { plannedLines } from './planned.ts';
-import type { ValidatorConfig } from '../../core/config.ts';
-import type { ValidatorId } from '../../core/ids.ts';
+import type { ValidatorConfig } from '../../core/config/config.ts';
+import type { ValidatorId } from '../../core/safety/ids.ts';
 
 const readMs = durationMs(10_000);
 

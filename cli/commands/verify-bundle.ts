@@ -1,7 +1,7 @@
 import { readFileSync, statSync } from 'node:fs';
 import type { Command } from 'commander';
 import { z } from 'zod';
-import { checkBundle, longestBundle } from '../../core/bundle.ts';
+import { checkBundle, longestBundle } from '../bundle/format.ts';
 import { BatonError } from '../../core/errors.ts';
 import { parseWith } from '../../core/parse.ts';
 import { claimsOf, type Claim } from '../bundle-claims.ts';

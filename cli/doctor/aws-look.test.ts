@@ -6,7 +6,7 @@ import { SNSClient } from '@aws-sdk/client-sns';
 import { SSMClient } from '@aws-sdk/client-ssm';
 import { STSClient } from '@aws-sdk/client-sts';
 import { describe, expect, test } from 'vitest';
-import { epochMs } from '../../core/time.ts';
+import { epochMs } from '../../core/safety/time.ts';
 import { amber, birch, cedar } from '../../test/support/core.ts';
 import { someSignal } from '../../test/support/wire.ts';
 import { lookBySdk } from './aws-look.ts';

@@ -6,8 +6,8 @@ import { ListSubscriptionsByTopicCommand, type SNSClient } from '@aws-sdk/client
 import { DescribeInstanceInformationCommand, GetDocumentCommand, type SSMClient } from '@aws-sdk/client-ssm';
 import { GetCallerIdentityCommand, type STSClient } from '@aws-sdk/client-sts';
 import { BatonError } from '../../core/errors.ts';
-import type { NodeId } from '../../core/ids.ts';
-import type { Clock } from '../../core/time.ts';
+import type { NodeId } from '../../core/safety/ids.ts';
+import type { Clock } from '../../core/safety/time.ts';
 import type { AlarmSeen, MachineSeen, StackLook } from './look.ts';
 
 /** StackLook by the SDK. */

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import type { Finding } from '../../core/finding.ts';
-import { epochMs } from '../../core/time.ts';
+import type { Finding } from './finding.ts';
+import { epochMs } from '../../core/safety/time.ts';
 import { amber, birch, cedar, configOf } from '../../test/support/core.ts';
 import { judgeDeployed, judgeMachines } from './judge.ts';
 import type { AlarmSeen, StackFacts, ValidatorFacts } from './look.ts';

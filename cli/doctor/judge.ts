@@ -1,8 +1,8 @@
-import type { ValidatorConfig } from '../../core/config.ts';
-import { fail, not, ok, seenAs, type Finding, type Told } from '../../core/finding.ts';
-import type { EpochMs } from '../../core/time.ts';
-import { tellKmsKey, tellKmsSigners } from '../../core/doctor-kms.ts';
-import { slackUserOf } from '../../core/slack-names.ts';
+import type { ValidatorConfig } from '../../core/config/config.ts';
+import { fail, not, ok, seenAs, type Finding, type Told } from './finding.ts';
+import type { EpochMs } from '../../core/safety/time.ts';
+import { tellKmsKey, tellKmsSigners } from './judge-kms.ts';
+import { slackUserOf } from '../../core/config/slack-names.ts';
 import type { AlarmSeen, StackFacts, ValidatorFacts } from './look.ts';
 
 /** Whether the stack and the machines are as a failover needs them. Pure: look.ts reads, this judges. */

@@ -1,6 +1,6 @@
-import type { KmsKeyLook } from '../../core/doctor-kms.ts';
-import type { Seen } from '../../core/finding.ts';
-import type { NodeId } from '../../core/ids.ts';
+import type { KmsKeyLook } from './judge-kms.ts';
+import type { Seen } from './finding.ts';
+import type { NodeId } from '../../core/safety/ids.ts';
 
 /** What `baton doctor` asks AWS about the stack and the machines. Reads only. Each rejects with a BatonError when there is no answer. */
 

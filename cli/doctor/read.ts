@@ -1,11 +1,11 @@
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { ValidatorConfig } from '../../core/config.ts';
+import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
-import type { Seen } from '../../core/finding.ts';
+import type { Seen } from './finding.ts';
 import { canonicalJson } from '../../core/canonical.ts';
-import { durationMs } from '../../core/time.ts';
-import type { KmsKeyLook } from '../../core/doctor-kms.ts';
+import { durationMs } from '../../core/safety/time.ts';
+import type { KmsKeyLook } from './judge-kms.ts';
 import type { Context } from '../context.ts';
 import { publicKeyFor } from '../kms-key.ts';
 import { valueOf } from '../plan/text.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { validatorId } from '../../core/ids.ts';
+import { validatorId } from '../../core/safety/ids.ts';
 import { configOf } from '../../test/support/core.ts';
 import { minutesPerMonth } from '../../local/cost/model.ts';
 import { readPrices } from '../../local/cost/prices.ts';

@@ -1,6 +1,6 @@
-import type { ValidatorConfig } from '../../core/config.ts';
-import { not, ok, seenAs, type Finding, type Told } from '../../core/finding.ts';
-import { asksOf, loadOf } from '../../core/shard.ts';
+import type { ValidatorConfig } from '../../core/config/config.ts';
+import { not, ok, seenAs, type Finding, type Told } from './finding.ts';
+import { asksOf, loadOf } from '../../core/watch/shard.ts';
 import type { StackFacts } from './look.ts';
 
 /** Whether as many watchers share the fleet as it needs. */

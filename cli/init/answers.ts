@@ -1,7 +1,7 @@
 import { z } from 'zod';
-import { node } from '../../core/config.ts';
+import { node } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
-import { validatorId } from '../../core/ids.ts';
+import { validatorId } from '../../core/safety/ids.ts';
 import { parseWith } from '../../core/parse.ts';
 
 /** What `baton init` was told: by a person at a terminal, or by a file for scripts. */

@@ -1,5 +1,5 @@
 import { chainOf } from '../../chains/registry.ts';
-import type { NodeConfig, ValidatorConfig } from '../../core/config.ts';
+import type { NodeConfig, ValidatorConfig } from '../../core/config/config.ts';
 
 /** What is to be done for exactly this validator before it can be failed over. */
 

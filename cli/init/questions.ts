@@ -1,10 +1,10 @@
 import { registry } from '../../chains/registry.ts';
 import { z } from 'zod';
-import { checkValidator } from '../../core/check.ts';
-import { node, policy, validatorConfig, vantage } from '../../core/config.ts';
-import { evidenceKinds } from '../../core/evidence.ts';
-import { nodeId, validatorId } from '../../core/ids.ts';
-import { timing, timingArithmetic } from '../../core/timing.ts';
+import { checkValidator } from '../../core/config/check.ts';
+import { node, policy, validatorConfig, vantage } from '../../core/config/config.ts';
+import { evidenceKinds } from '../../core/safety/evidence.ts';
+import { nodeId, validatorId } from '../../core/safety/ids.ts';
+import { timing, timingArithmetic } from '../../core/safety/timing.ts';
 import { socket, unit, type Answers } from './answers.ts';
 import { ask, askYes, listOf, untilAccepted, type Terminal } from './terminal.ts';
 

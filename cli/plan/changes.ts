@@ -1,13 +1,13 @@
 import { readLast } from '../lanes.ts';
 import { registry } from '../../chains/registry.ts';
 import { createHash } from 'node:crypto';
-import { unreadIn } from '../../core/builds.ts';
-import type { ValidatorConfig } from '../../core/config.ts';
+import { unreadIn } from '../../core/other-builds.ts';
+import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
-import type { ValidatorId } from '../../core/ids.ts';
-import { parseValidatorsFile } from '../../core/validators-file.ts';
+import type { ValidatorId } from '../../core/safety/ids.ts';
+import { parseValidatorsFile } from '../../core/config/validators-file.ts';
 import { hashOf } from '../../core/canonical.ts';
-import { timingArithmetic } from '../../core/timing.ts';
+import { timingArithmetic } from '../../core/safety/timing.ts';
 import type { Context } from '../context.ts';
 import { consequenceOf, type Consequence } from './consequence.ts';
 import { fieldChanges, fieldLine, newFields, type FieldChange } from './fields.ts';

@@ -1,4 +1,4 @@
-import type { ValidatorConfig } from '../../core/config.ts';
+import type { ValidatorConfig } from '../../core/config/config.ts';
 import type { FieldChange } from './fields.ts';
 
 /** What a changed field means for who may sign, in words. */

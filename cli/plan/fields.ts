@@ -1,6 +1,6 @@
-import { policy, type ValidatorConfig } from '../../core/config.ts';
+import { policy, type ValidatorConfig } from '../../core/config/config.ts';
 import { canonicalJson } from '../../core/canonical.ts';
-import { timing } from '../../core/timing.ts';
+import { timing } from '../../core/safety/timing.ts';
 
 /** How one configuration of a validator differs from another, field by field. */
 

@@ -1,8 +1,8 @@
 import { dutyKindOf } from '../../chains/registry.ts';
 import { BatonError } from '../../core/errors.ts';
-import { durationMs } from '../../core/time.ts';
-import { heightOf, type Duty, type Watermark } from '../../core/watermark.ts';
-import type { ValidatorConfig } from '../../core/config.ts';
+import { durationMs } from '../../core/safety/time.ts';
+import { heightOf, type Duty, type Watermark } from '../../core/safety/watermark.ts';
+import type { ValidatorConfig } from '../../core/config/config.ts';
 import type { Context } from '../context.ts';
 import { readLast } from '../lanes.ts';
 import type { Change } from './changes.ts';

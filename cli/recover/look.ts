@@ -1,18 +1,18 @@
 import { chainOf } from '../../chains/registry.ts';
 import { z } from 'zod';
-import { notReady } from '../../core/assess-gates.ts';
-import type { NodeConfig, ValidatorConfig } from '../../core/config.ts';
+import { notReady } from '../../core/failover/preconditions.ts';
+import type { NodeConfig, ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
-import { executionName, nodeId, type ValidatorId } from '../../core/ids.ts';
+import { executionName, nodeId, type ValidatorId } from '../../core/safety/ids.ts';
 import { jsonBy } from '../../core/json.ts';
-import type { Lease } from '../../core/lease.ts';
-import { changesFor, outlookOf } from '../../core/outlook.ts';
-import { floorNow, type RecoverSeen } from '../../core/recover.ts';
-import type { Watermark } from '../../core/watermark.ts';
+import type { Lease } from '../../core/safety/lease.ts';
+import { changesFor, outlookOf } from '../doctor/proof-outlook.ts';
+import { floorNow, type RecoverSeen } from './next-step.ts';
+import type { Watermark } from '../../core/safety/watermark.ts';
 import { readState } from '../commands/explain-policy.ts';
 import type { Context } from '../context.ts';
 import { readMachines } from '../doctor/read.ts';
-import { valueOf } from '../../core/finding.ts';
+import { valueOf } from '../doctor/finding.ts';
 
 /** What a recovery goes by, read once: what Assess reads, what AWS says of the lost machine, and what runs already. */
 

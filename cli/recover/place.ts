@@ -1,10 +1,10 @@
 import { registry } from '../../chains/registry.ts';
-import { node as nodeSchema, type NodeConfig, type ValidatorConfig } from '../../core/config.ts';
+import { node as nodeSchema, type NodeConfig, type ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
-import { nodeId, type ValidatorId } from '../../core/ids.ts';
+import { nodeId, type ValidatorId } from '../../core/safety/ids.ts';
 import { parseWith } from '../../core/parse.ts';
-import { parseValidatorsFile } from '../../core/validators-file.ts';
-import { mayApply, onlyAdds, type Hand } from '../../core/recover.ts';
+import { parseValidatorsFile } from '../../core/config/validators-file.ts';
+import { mayApply, onlyAdds, type Hand } from './next-step.ts';
 import { apply } from '../commands/apply.ts';
 import { configOf, type Context } from '../context.ts';
 import { addedTo, writeWhole } from '../init/file.ts';

@@ -1,5 +1,5 @@
 import { BatonError } from '../../core/errors.ts';
-import { daysSince, neverDays } from '../../core/survey.ts';
+import { daysSince, neverDays } from '../../core/fleet/survey.ts';
 import type { Deps } from './deps.ts';
 
 const hourMs = 3_600_000;

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { validatorId } from '../../core/ids.ts';
+import { validatorId } from '../../core/safety/ids.ts';
 import { jsonBy } from '../../core/json.ts';
 import type { EndedEvent } from '../contract.ts';
 import { refresh, sayOnce, threadOf, type Needs } from './announce-shared.ts';

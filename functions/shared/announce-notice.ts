@@ -1,9 +1,9 @@
 import * as z from 'zod';
-import { executionName, validatorId } from '../../core/ids.ts';
+import { executionName, validatorId } from '../../core/safety/ids.ts';
 import { jsonBy } from '../../core/json.ts';
-import { noticeKinds } from '../../core/notice.ts';
-import { isOpen } from '../../core/slack-message.ts';
-import type { SlackMessageAt } from '../../core/slack-names.ts';
+import { noticeKinds } from '../../core/people/notice.ts';
+import { isOpen } from '../../core/slack/message.ts';
+import type { SlackMessageAt } from '../../core/config/slack-names.ts';
 import type { NoticeEvent } from '../contract.ts';
 import { refresh, sayOnce, threadOf, type Needs } from './announce-shared.ts';
 import { noticeText, type Said } from './announce-text.ts';

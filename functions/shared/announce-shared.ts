@@ -1,5 +1,5 @@
-import type { SlackMessage } from '../../core/slack-message.ts';
-import type { SlackMessageAt } from '../../core/slack-names.ts';
+import type { SlackMessage } from '../../core/slack/message.ts';
+import type { SlackMessageAt } from '../../core/config/slack-names.ts';
 import type { Deps } from './deps.ts';
 import { show } from './slack-show.ts';
 

@@ -1,6 +1,6 @@
-import { frozenBy, longestWhat, unreadable, type Frozen } from '../../core/breaker.ts';
+import { frozenBy, longestWhat, unreadable, type Frozen } from '../../core/failover/breaker.ts';
 import { BatonError } from '../../core/errors.ts';
-import { surveyLooks, type Judgement } from '../../core/survey.ts';
+import { surveyLooks, type Judgement } from '../../core/fleet/survey.ts';
 import type { Deps } from './deps.ts';
 
 /**

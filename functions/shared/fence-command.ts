@@ -1,8 +1,8 @@
 import type { FenceIntent } from '../../aws/records.ts';
-import type { ValidatorConfig } from '../../core/config.ts';
-import type { Lease } from '../../core/lease.ts';
-import { nonceOf, proofOfStop, type Proof } from '../../core/proofs.ts';
-import type { NodeReport } from '../../core/report.ts';
+import type { ValidatorConfig } from '../../core/config/config.ts';
+import type { Lease } from '../../core/safety/lease.ts';
+import { nonceOf, proofOfStop, type Proof } from '../../core/safety/proofs.ts';
+import type { NodeReport } from '../../core/safety/report.ts';
 import type { Deps } from './deps.ts';
 
 /**

@@ -1,10 +1,10 @@
-import type { ValidatorConfig } from '../../core/config.ts';
+import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
-import { judgeStop, recordOf, wantedFences, type FenceTestRecord, type Verdict, type WantedFence } from '../../core/fence-test.ts';
-import type { NodeId, ValidatorId } from '../../core/ids.ts';
-import type { Lease } from '../../core/lease.ts';
-import { powerOf } from '../../core/power.ts';
-import { durationMs } from '../../core/time.ts';
+import { judgeStop, recordOf, wantedFences, type FenceTestRecord, type Verdict, type WantedFence } from '../../core/fleet/fence-test.ts';
+import type { NodeId, ValidatorId } from '../../core/safety/ids.ts';
+import type { Lease } from '../../core/safety/lease.ts';
+import { powerOf } from '../../core/config/power.ts';
+import { durationMs } from '../../core/safety/time.ts';
 import { abreast } from './abreast.ts';
 import type { Deps } from './deps.ts';
 import { switchOf } from './switch-of.ts';

@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
-import type { AnswerRequest } from '../../core/answer.ts';
+import type { AnswerRequest } from '../../core/people/answer.ts';
 import { unobservable } from '../../chains/probe.ts';
 import { BatonError } from '../../core/errors.ts';
-import type { Notice } from '../../core/notice.ts';
-import { durationMs } from '../../core/time.ts';
+import type { Notice } from '../../core/people/notice.ts';
+import { durationMs } from '../../core/safety/time.ts';
 import { alex, amber, recordOf, robin, run, sam, t, v } from '../../test/support/core.ts';
 import { never, World } from '../../test/support/deps.ts';
 import { stopped } from '../../test/support/stopped.ts';

@@ -1,8 +1,8 @@
 import type { z } from 'zod';
-import { shownDigits, type AnswerRequest } from '../../core/answer.ts';
-import { decide, refusalOf, type ApprovalRecord, type Decision } from '../../core/approval.ts';
+import { shownDigits, type AnswerRequest } from '../../core/people/answer.ts';
+import { decide, refusalOf, type ApprovalRecord, type Decision } from '../../core/safety/approval.ts';
 import { BatonError } from '../../core/errors.ts';
-import { durationMs, type DurationMs } from '../../core/time.ts';
+import { durationMs, type DurationMs } from '../../core/safety/time.ts';
 import type { answer } from '../contract.ts';
 import type { Deps } from './deps.ts';
 import { requireStopped } from './require-stopped.ts';

@@ -1,5 +1,5 @@
-import type { Lease, Sealed } from '../../core/lease.ts';
-import { handoverOf } from '../../core/report.ts';
+import type { Lease, Sealed } from '../../core/safety/lease.ts';
+import { handoverOf } from '../../core/safety/report.ts';
 import type { Deps } from './deps.ts';
 
 /** The sealed key with what the fenced holder has handed over, where it has. Without it the next one only begins later. */

@@ -2,13 +2,13 @@ import { Logger } from '@aws-lambda-powertools/logger';
 import middy from '@middy/core';
 import type { Context } from 'aws-lambda';
 import type { z } from 'zod';
-import type { ValidatorConfig } from '../../core/config.ts';
-import { parseWritten } from '../../core/builds.ts';
+import type { ValidatorConfig } from '../../core/config/config.ts';
+import { parseWritten } from '../../core/other-builds.ts';
 import { BatonError } from '../../core/errors.ts';
-import type { ValidatorId } from '../../core/ids.ts';
-import type { Driven, Lease } from '../../core/lease.ts';
+import type { ValidatorId } from '../../core/safety/ids.ts';
+import type { Driven, Lease } from '../../core/safety/lease.ts';
 import { parseWith } from '../../core/parse.ts';
-import { durationMs, elapsedMs, type SteadyMs } from '../../core/time.ts';
+import { durationMs, elapsedMs, type SteadyMs } from '../../core/safety/time.ts';
 import type { Deps, Makers } from './deps.ts';
 import { warmed, type WarmRead } from './warm.ts';
 

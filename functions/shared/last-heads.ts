@@ -1,5 +1,5 @@
 import type { Memories } from './look.ts';
-import { type SteadyMs, elapsedMs } from '../../core/time.ts';
+import { type SteadyMs, elapsedMs } from '../../core/safety/time.ts';
 import type { ProbeMemory } from '../../chains/index.ts';
 
 export interface Standing {

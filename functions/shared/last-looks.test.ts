@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { v } from '../../test/support/core.ts';
 import { lookAt } from '../../test/support/looks.ts';
-import { steadyMs } from '../../core/time.ts';
-import { validatorId } from '../../core/ids.ts';
+import { steadyMs } from '../../core/safety/time.ts';
+import { validatorId } from '../../core/safety/ids.ts';
 import { LastLooks } from './last-looks.ts';
 import { uncalledMs } from './reports.ts';
 

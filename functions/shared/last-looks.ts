@@ -1,6 +1,6 @@
-import type { ValidatorId } from '../../core/ids.ts';
-import type { Look } from '../../core/survey.ts';
-import { durationMs, elapsedMs, type SteadyMs } from '../../core/time.ts';
+import type { ValidatorId } from '../../core/safety/ids.ts';
+import type { Look } from '../../core/fleet/survey.ts';
+import { durationMs, elapsedMs, type SteadyMs } from '../../core/safety/time.ts';
 import { uncalledMs } from './reports.ts';
 
 /** One survey that fails may lie between two. */

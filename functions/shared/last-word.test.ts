@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { Watermark } from '../../core/watermark.ts';
+import type { Watermark } from '../../core/safety/watermark.ts';
 import { amber, leaseOf, proof, t } from '../../test/support/core.ts';
 import { never, World } from '../../test/support/deps.ts';
 import { needFloor } from './last-word.ts';

@@ -1,9 +1,9 @@
 import { dutyKindOf } from '../../chains/registry.ts';
-import type { ValidatorConfig } from '../../core/config.ts';
+import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
-import type { Lease } from '../../core/lease.ts';
-import type { NodeReport } from '../../core/report.ts';
-import { endOf, floorAfter, highest, markUpTo, soundMark, type NodeHeights, type Watermark } from '../../core/watermark.ts';
+import type { Lease } from '../../core/safety/lease.ts';
+import type { NodeReport } from '../../core/safety/report.ts';
+import { endOf, floorAfter, highest, markUpTo, soundMark, type NodeHeights, type Watermark } from '../../core/safety/watermark.ts';
 import type { Deps } from './deps.ts';
 
 /** Why there is no floor, for people. */

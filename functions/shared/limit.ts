@@ -1,9 +1,9 @@
-import type { RefusalCode } from '../../core/assess-input.ts';
-import { chainLabel, type ValidatorConfig } from '../../core/config.ts';
-import type { ExecutionName } from '../../core/ids.ts';
-import { failovers, liftedUntil, startedNow, type Telling } from '../../core/limit.ts';
-import type { Cause } from '../../core/plan.ts';
-import { durationMs } from '../../core/time.ts';
+import type { RefusalCode } from '../../core/failover/assess-input.ts';
+import { chainLabel, type ValidatorConfig } from '../../core/config/config.ts';
+import type { ExecutionName } from '../../core/safety/ids.ts';
+import { failovers, liftedUntil, startedNow, type Telling } from '../../core/failover/hourly-limit.ts';
+import type { Cause } from '../../core/failover/plan.ts';
+import { durationMs } from '../../core/safety/time.ts';
 import { frozenNow } from './breaker.ts';
 import type { Deps } from './deps.ts';
 

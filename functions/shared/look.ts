@@ -1,8 +1,8 @@
 import type { Chains, ProbeMemory, Round } from '../../chains/index.ts';
-import type { ValidatorConfig } from '../../core/config.ts';
-import { agreedOn, type WaitsFor } from '../../core/standstill.ts';
-import { durationMs, elapsedMs } from '../../core/time.ts';
-import { verdict, type Observation, type Sample, type VerdictState } from '../../core/verdict.ts';
+import type { ValidatorConfig } from '../../core/config/config.ts';
+import { agreedOn, type WaitsFor } from '../../core/watch/standstill.ts';
+import { durationMs, elapsedMs } from '../../core/safety/time.ts';
+import { verdict, type Observation, type Sample, type VerdictState } from '../../core/watch/verdict.ts';
 import type { Deps } from './deps.ts';
 
 /** What each vantage remembers of the look before, by its name. */

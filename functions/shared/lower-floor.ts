@@ -1,10 +1,10 @@
-import { approves } from '../../core/approval.ts';
-import type { ValidatorConfig } from '../../core/config.ts';
+import { approves } from '../../core/safety/approval.ts';
+import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
-import { nextTerm } from '../../core/ids.ts';
-import type { Lease, Sealed } from '../../core/lease.ts';
-import { loweringOf, type LoweredFloor, type LoweringOrder } from '../../core/lower-floor.ts';
-import type { Plan } from '../../core/plan.ts';
+import { nextTerm } from '../../core/safety/ids.ts';
+import type { Lease, Sealed } from '../../core/safety/lease.ts';
+import { loweringOf, type LoweredFloor, type LoweringOrder } from '../../core/failover/lower-floor.ts';
+import type { Plan } from '../../core/failover/plan.ts';
 import { hashOf } from '../../core/canonical.ts';
 import type { Deps } from './deps.ts';
 import { readReports } from './reports.ts';

@@ -22,7 +22,7 @@ import type { Table } from '../../aws/items.ts';
 import { Tasks } from '../../aws/tasks.ts';
 import { Workflow } from '../../aws/workflow.ts';
 import * as everyChain from '../../chains/index.ts';
-import type { Clock } from '../../core/time.ts';
+import type { Clock } from '../../core/safety/time.ts';
 import { Redfish } from '../../power/redfish.ts';
 import { redfishSecret } from '../../power/redfish-session.ts';
 import type { ReadSecret, RemoteSwitches } from '../../power/switch.ts';

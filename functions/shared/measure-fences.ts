@@ -1,5 +1,5 @@
 import { BatonError } from '../../core/errors.ts';
-import { fenceTotals, type FencesSeen } from '../../core/fence-test.ts';
+import { fenceTotals, type FencesSeen } from '../../core/fleet/fence-test.ts';
 import { abreast } from './abreast.ts';
 import type { Deps } from './deps.ts';
 import { mostAbreast, type Reading } from './survey-read.ts';

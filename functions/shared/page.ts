@@ -1,7 +1,7 @@
-import { chainLabel, type ValidatorConfig } from '../../core/config.ts';
-import type { Notice } from '../../core/notice.ts';
-import { durationMs } from '../../core/time.ts';
-import type { VerdictState } from '../../core/verdict.ts';
+import { chainLabel, type ValidatorConfig } from '../../core/config/config.ts';
+import type { Notice } from '../../core/people/notice.ts';
+import { durationMs } from '../../core/safety/time.ts';
+import type { VerdictState } from '../../core/watch/verdict.ts';
 import type { Deps } from './deps.ts';
 
 /** What the watch tells people of a validator. What many of one chain meet in the same round is one message. */

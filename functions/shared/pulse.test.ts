@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { steadyMs } from '../../core/time.ts';
+import { steadyMs } from '../../core/safety/time.ts';
 import { Pulse } from './pulse.ts';
 
 const at = steadyMs;

@@ -1,4 +1,4 @@
-import { durationMs, elapsedMs, type DurationMs, type SteadyMs } from '../../core/time.ts';
+import { durationMs, elapsedMs, type DurationMs, type SteadyMs } from '../../core/safety/time.ts';
 
 /** Whether numbers that somebody must raise are raised: of guards, and of the watch. A stored number alone shows no life. */
 

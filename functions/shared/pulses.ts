@@ -1,5 +1,5 @@
 import { Pulse } from './pulse.ts';
-import type { NodeReport } from '../../core/report.ts';
+import type { NodeReport } from '../../core/safety/report.ts';
 import { uncalledMs } from './reports.ts';
 
 /** The watch takes a round each five seconds or less. */

@@ -1,6 +1,6 @@
 import { BatonError } from '../../core/errors.ts';
-import type { NodeId, ValidatorId } from '../../core/ids.ts';
-import { isQuarantined } from '../../core/quarantine.ts';
+import type { NodeId, ValidatorId } from '../../core/safety/ids.ts';
+import { isQuarantined } from '../../core/failover/quarantine.ts';
 import type { Deps } from './deps.ts';
 
 /** Which of these nodes were fenced and not brought back. A record that cannot be used is no leave. @throws BatonError LeaseUnreachable. */

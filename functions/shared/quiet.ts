@@ -1,8 +1,8 @@
 import { chainOf } from '../../chains/registry.ts';
-import type { ValidatorConfig } from '../../core/config.ts';
-import type { Lease } from '../../core/lease.ts';
-import type { Plan } from '../../core/plan.ts';
-import { durationMs, elapsedMs } from '../../core/time.ts';
+import type { ValidatorConfig } from '../../core/config/config.ts';
+import type { Lease } from '../../core/safety/lease.ts';
+import type { Plan } from '../../core/failover/plan.ts';
+import { durationMs, elapsedMs } from '../../core/safety/time.ts';
 import type { Deps } from './deps.ts';
 
 /** How a switchover waits for a time in which nothing is due of the validator. It waits before the term is taken: who may sign is as ever. */

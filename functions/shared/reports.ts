@@ -1,10 +1,10 @@
-import type { ValidatorConfig } from '../../core/config.ts';
-import type { NodeId, ValidatorId } from '../../core/ids.ts';
-import type { NodeReport } from '../../core/report.ts';
-import { longestReportMs } from '../../core/pace.ts';
-import { silentIn } from '../../core/survey.ts';
-import { durationMs, elapsedMs, type DurationMs } from '../../core/time.ts';
-import type { Timing } from '../../core/timing.ts';
+import type { ValidatorConfig } from '../../core/config/config.ts';
+import type { NodeId, ValidatorId } from '../../core/safety/ids.ts';
+import type { NodeReport } from '../../core/safety/report.ts';
+import { longestReportMs } from '../../core/guard/pace.ts';
+import { silentIn } from '../../core/fleet/survey.ts';
+import { durationMs, elapsedMs, type DurationMs } from '../../core/safety/time.ts';
+import type { Timing } from '../../core/safety/timing.ts';
 import type { Deps } from './deps.ts';
 
 /** The nodes' reports, and which of them stand still. A guard that does not write its own is not there to take over. */

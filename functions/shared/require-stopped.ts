@@ -1,9 +1,9 @@
 import { againMs } from '../../chains/signs.ts';
-import { nodeNamesOf, type ApprovalRecord } from '../../core/approval.ts';
+import { nodeNamesOf, type ApprovalRecord } from '../../core/safety/approval.ts';
 import { BatonError } from '../../core/errors.ts';
-import { atStake } from '../../core/signs.ts';
-import { saysUnseen, unseenWords } from '../../core/statement.ts';
-import { durationMs, type DurationMs } from '../../core/time.ts';
+import { atStake } from '../../core/watch/still-signing.ts';
+import { saysUnseen, unseenWords } from '../../core/people/statement.ts';
+import { durationMs, type DurationMs } from '../../core/safety/time.ts';
 import type { Deps } from './deps.ts';
 import { needConfig } from './handler.ts';
 import { lookForSigns } from './signs.ts';

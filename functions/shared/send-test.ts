@@ -1,7 +1,7 @@
 import type { AlertTests } from '../../aws/alert-test.ts';
 import type { Notify } from '../../aws/notify.ts';
 import { BatonError } from '../../core/errors.ts';
-import type { Clock } from '../../core/time.ts';
+import type { Clock } from '../../core/safety/time.ts';
 
 /** The test of the way that alerts take: the schedule sends it, and whoever types `baton alert-test`. */
 

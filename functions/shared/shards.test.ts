@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import type { Chains } from '../../chains/index.ts';
-import { validatorId, type ValidatorId } from '../../core/ids.ts';
+import { validatorId, type ValidatorId } from '../../core/safety/ids.ts';
 import { hashOf } from '../../core/canonical.ts';
-import { durationMs } from '../../core/time.ts';
+import { durationMs } from '../../core/safety/time.ts';
 import { configOf } from '../../test/support/core.ts';
 import { never, World } from '../../test/support/deps.ts';
 import { measuring } from '../../test/support/measure.ts';

@@ -1,6 +1,6 @@
-import { planOf, plannedShard, shardOf, type Asking, type Plan } from '../../core/shard.ts';
-import type { ValidatorId } from '../../core/ids.ts';
-import { durationMs, type Clock, type DurationMs } from '../../core/time.ts';
+import { planOf, plannedShard, shardOf, type Asking, type Plan } from '../../core/watch/shard.ts';
+import type { ValidatorId } from '../../core/safety/ids.ts';
+import { durationMs, type Clock, type DurationMs } from '../../core/safety/time.ts';
 import type { Records } from '../../aws/records.ts';
 import { Pulse, sequenceOf } from './pulse.ts';
 

@@ -1,7 +1,7 @@
 import { lookFor, silenceOf } from '../../chains/signs.ts';
-import type { ValidatorConfig } from '../../core/config.ts';
-import { signsBy, type Compared, type Sight, type Signs } from '../../core/signs.ts';
-import { durationMs, elapsedMs, type DurationMs } from '../../core/time.ts';
+import type { ValidatorConfig } from '../../core/config/config.ts';
+import { signsBy, type Compared, type Sight, type Signs } from '../../core/watch/still-signing.ts';
+import { durationMs, elapsedMs, type DurationMs } from '../../core/safety/time.ts';
 import type { Deps } from './deps.ts';
 
 /**

@@ -1,8 +1,8 @@
 import type { SlackSettings } from '../../aws/slack-settings.ts';
-import { nodeNamesOf } from '../../core/approval.ts';
+import { nodeNamesOf } from '../../core/safety/approval.ts';
 import { BatonError, type ErrorCode } from '../../core/errors.ts';
-import { statementField, statementOf, wrongIn, type SlackForm } from '../../core/slack.ts';
-import { durationMs } from '../../core/time.ts';
+import { statementField, statementOf, wrongIn, type SlackForm } from '../../core/slack/request.ts';
+import { durationMs } from '../../core/safety/time.ts';
 import { giveAnswer } from './give-answer.ts';
 import { Told } from './http.ts';
 import { askedBy, failureOf, isRefusal, toldOf } from './slack-person.ts';

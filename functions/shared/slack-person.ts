@@ -1,9 +1,9 @@
 import type { SlackSettings } from '../../aws/slack-settings.ts';
-import { personOf, type ApprovalRecord } from '../../core/approval.ts';
+import { personOf, type ApprovalRecord } from '../../core/safety/approval.ts';
 import { BatonError, type ErrorCode } from '../../core/errors.ts';
-import { escaped } from '../../core/slack-message.ts';
-import { slackEntryOf } from '../../core/slack-names.ts';
-import type { FromSlack } from '../../core/slack.ts';
+import { escaped } from '../../core/slack/message.ts';
+import { slackEntryOf } from '../../core/config/slack-names.ts';
+import type { FromSlack } from '../../core/slack/request.ts';
 import type { Deps } from './deps.ts';
 
 /** Who it is that Slack vouches for, what that person asks about, and how a failure is told to people. */

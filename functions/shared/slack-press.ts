@@ -1,9 +1,9 @@
 import type { SlackSettings } from '../../aws/slack-settings.ts';
-import type { ApprovalRecord } from '../../core/approval.ts';
-import { refusalOf } from '../../core/approval.ts';
+import type { ApprovalRecord } from '../../core/safety/approval.ts';
+import { refusalOf } from '../../core/safety/approval.ts';
 import { BatonError } from '../../core/errors.ts';
-import type { FromSlack, SlackClick } from '../../core/slack.ts';
-import { durationMs } from '../../core/time.ts';
+import type { FromSlack, SlackClick } from '../../core/slack/request.ts';
+import { durationMs } from '../../core/safety/time.ts';
 import type { Deps } from './deps.ts';
 import { giveAnswer } from './give-answer.ts';
 import { askedBy, failureOf, isRefusal, toldOf } from './slack-person.ts';

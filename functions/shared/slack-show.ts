@@ -1,5 +1,5 @@
-import { isOpen, slackMessageOf } from '../../core/slack-message.ts';
-import type { SlackMessageAt } from '../../core/slack-names.ts';
+import { isOpen, slackMessageOf } from '../../core/slack/message.ts';
+import type { SlackMessageAt } from '../../core/config/slack-names.ts';
 import type { Deps } from './deps.ts';
 import { linkOf } from './slack-link.ts';
 

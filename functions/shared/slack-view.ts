@@ -1,9 +1,9 @@
-import { nodeNamesOf, type ApprovalRecord } from '../../core/approval.ts';
+import { nodeNamesOf, type ApprovalRecord } from '../../core/safety/approval.ts';
 import type { BatonError } from '../../core/errors.ts';
-import { escaped, momentOf, plain, section } from '../../core/slack-message.ts';
-import { atStake } from '../../core/signs.ts';
-import { attestAction, metadataOf, nodeField, statementField, type SlackClick } from '../../core/slack.ts';
-import { longestStatement, shortestStatement } from '../../core/statement.ts';
+import { escaped, momentOf, plain, section } from '../../core/slack/message.ts';
+import { atStake } from '../../core/watch/still-signing.ts';
+import { attestAction, metadataOf, nodeField, statementField, type SlackClick } from '../../core/slack/request.ts';
+import { longestStatement, shortestStatement } from '../../core/people/statement.ts';
 import { nameOf, toldOf } from './slack-person.ts';
 
 /** The dialog in which a person attests, and what it becomes when nothing was counted. */

@@ -1,8 +1,8 @@
-import type { ValidatorConfig } from '../../core/config.ts';
-import type { Lease } from '../../core/lease.ts';
-import type { NodeReport } from '../../core/report.ts';
-import { holderIsDown, type WaitsFor } from '../../core/standstill.ts';
-import { durationMs, elapsedMs, type SteadyMs } from '../../core/time.ts';
+import type { ValidatorConfig } from '../../core/config/config.ts';
+import type { Lease } from '../../core/safety/lease.ts';
+import type { NodeReport } from '../../core/safety/report.ts';
+import { holderIsDown, type WaitsFor } from '../../core/watch/standstill.ts';
+import { durationMs, elapsedMs, type SteadyMs } from '../../core/safety/time.ts';
 import type { Deps } from './deps.ts';
 import type { Told } from './look.ts';
 import { calledMs, type Reports } from './reports.ts';

@@ -1,4 +1,4 @@
-import type { PowerConfig } from '../../core/power.ts';
+import type { PowerConfig } from '../../core/config/power.ts';
 import { ec2Switch } from '../../power/ec2.ts';
 import type { PowerSwitch } from '../../power/switch.ts';
 import type { Deps } from './deps.ts';

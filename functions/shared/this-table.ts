@@ -1,7 +1,7 @@
-import type { ValidatorConfig } from '../../core/config.ts';
+import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
-import type { Lease } from '../../core/lease.ts';
-import { counted, whyNotHere, type Here, type PlacedReport } from '../../core/table.ts';
+import type { Lease } from '../../core/safety/lease.ts';
+import { counted, whyNotHere, type Here, type PlacedReport } from '../../core/safety/table-identity.ts';
 import type { Deps } from './deps.ts';
 
 /** Whether every node of a validator rests on this very table: before that nobody is released in it. */
@@ -27,7 +27,7 @@ export const readPlaced = async (
   );
 
 /**
- * @param of.relinquishes as `Standing` of core/table.ts says.
+ * @param of.relinquishes as `Standing` of core/safety/table-identity.ts says.
  * @throws BatonError LeaseUnreachable when nobody can tell.
  */
 export const lookHere = async (

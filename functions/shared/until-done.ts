@@ -1,5 +1,5 @@
 import type { CommandResult } from '../../aws/command.ts';
-import { durationMs, elapsedMs, type Clock } from '../../core/time.ts';
+import { durationMs, elapsedMs, type Clock } from '../../core/safety/time.ts';
 
 /** Sends a document until it has done its work, within the time of one invocation. */
 

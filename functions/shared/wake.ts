@@ -1,5 +1,5 @@
-import type { ValidatorConfig } from '../../core/config.ts';
-import { durationMs } from '../../core/time.ts';
+import type { ValidatorConfig } from '../../core/config/config.ts';
+import { durationMs } from '../../core/safety/time.ts';
 import type { Deps } from './deps.ts';
 
 const longestMs = 5_000;

@@ -1,6 +1,6 @@
 import * as z from 'zod';
-import type { ValidatorId } from '../../core/ids.ts';
-import { durationMs } from '../../core/time.ts';
+import type { ValidatorId } from '../../core/safety/ids.ts';
+import { durationMs } from '../../core/safety/time.ts';
 import type { Deps } from './deps.ts';
 
 /**

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { Chains } from '../../chains/index.ts';
-import { durationMs } from '../../core/time.ts';
-import { validatorId } from '../../core/ids.ts';
+import { durationMs } from '../../core/safety/time.ts';
+import { validatorId } from '../../core/safety/ids.ts';
 import { hashOf } from '../../core/canonical.ts';
 import { configOf } from '../../test/support/core.ts';
 import { never, World } from '../../test/support/deps.ts';

@@ -1,6 +1,6 @@
 import { Round } from '../../chains/index.ts';
-import type { ExecutionName, ValidatorId } from '../../core/ids.ts';
-import type { DurationMs } from '../../core/time.ts';
+import type { ExecutionName, ValidatorId } from '../../core/safety/ids.ts';
+import type { DurationMs } from '../../core/safety/time.ts';
 import type { Deps } from './deps.ts';
 import { resume, unwatched, watchOne, type Watched, type WatchNeeds } from './watch-round.ts';
 

@@ -1,6 +1,6 @@
 import type { KeyObject } from 'node:crypto';
 import { connect } from 'node:net';
-import { answer, type Answer, type Question } from '../../core/ask.ts';
+import { answer, type Answer, type Question } from '../../core/safety/peer-promises.ts';
 import { challengeLine, isSigned, lineOf, Lines, signedLine } from './wire.ts';
 
 export interface Peer {

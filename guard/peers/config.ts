@@ -3,10 +3,10 @@ import { readFileSync } from 'node:fs';
 import * as z from 'zod';
 import { registry } from '../../chains/registry.ts';
 import { BatonError } from '../../core/errors.ts';
-import { nodeId, type NodeId } from '../../core/ids.ts';
-import type { Timing } from '../../core/timing.ts';
-import { checkAsk } from '../../core/check-timing.ts';
-import { twice } from '../../core/check.ts';
+import { nodeId, type NodeId } from '../../core/safety/ids.ts';
+import type { Timing } from '../../core/safety/timing.ts';
+import { checkAsk } from '../../core/config/check-timing.ts';
+import { twice } from '../../core/config/check.ts';
 
 /** Policy `ask`: where this guard is asked, the key that it signs with, and every other node of the validator. */
 

@@ -1,11 +1,11 @@
 import { generateKeyPairSync, type KeyObject } from 'node:crypto';
 import { connect, createServer, type Socket } from 'node:net';
 import { afterEach, describe, expect, test } from 'vitest';
-import { answerTo, type Asked, type Promises, type Question } from '../../core/ask.ts';
-import { newHold, type HoldState } from '../../core/hold.ts';
-import type { NodeReport } from '../../core/report.ts';
-import { durationMs, steadyMs } from '../../core/time.ts';
-import { timing } from '../../core/timing.ts';
+import { answerTo, type Asked, type Promises, type Question } from '../../core/safety/peer-promises.ts';
+import { newHold, type HoldState } from '../../core/safety/right-to-sign.ts';
+import type { NodeReport } from '../../core/safety/report.ts';
+import { durationMs, steadyMs } from '../../core/safety/time.ts';
+import { timing } from '../../core/safety/timing.ts';
 import { systemClock } from '../../runtime/clock.ts';
 import { amber, birch, cedar, questionOf, reportOf, t, v } from '../../test/support/core.ts';
 import { ask } from './client.ts';

@@ -1,8 +1,8 @@
 import type { KeyObject } from 'node:crypto';
-import { answerTo, whyNotUnanimous, type Answer, type Question, type Round } from '../../core/ask.ts';
-import { maySign, type HoldState } from '../../core/hold.ts';
-import type { NodeId } from '../../core/ids.ts';
-import { durationMs, elapsedMs, type Clock } from '../../core/time.ts';
+import { answerTo, whyNotUnanimous, type Answer, type Question, type Round } from '../../core/safety/peer-promises.ts';
+import { maySign, type HoldState } from '../../core/safety/right-to-sign.ts';
+import type { NodeId } from '../../core/safety/ids.ts';
+import { durationMs, elapsedMs, type Clock } from '../../core/safety/time.ts';
 import { randomHex } from '../../runtime/clock.ts';
 import type { GuardConfig } from '../config.ts';
 import type { Reporter } from '../report.ts';

@@ -1,7 +1,7 @@
 import type { KeyObject } from 'node:crypto';
 import { createServer, type Server, type Socket } from 'node:net';
-import { question, type Answer, type Question } from '../../core/ask.ts';
-import type { Clock, DurationMs } from '../../core/time.ts';
+import { question, type Answer, type Question } from '../../core/safety/peer-promises.ts';
+import type { Clock, DurationMs } from '../../core/safety/time.ts';
 import { randomHex } from '../../runtime/clock.ts';
 import { isSigned, lineOf, Lines, signedLine } from './wire.ts';
 

@@ -1,8 +1,8 @@
 import { generateKeyPairSync } from 'node:crypto';
 import { describe, expect, test } from 'vitest';
-import { answer, question } from '../../core/ask.ts';
+import { answer, question } from '../../core/safety/peer-promises.ts';
 import { questionOf } from '../../test/support/core.ts';
-import { parseWritten } from '../../core/builds.ts';
+import { parseWritten } from '../../core/other-builds.ts';
 import { isSigned, lineOf, signedLine } from './wire.ts';
 
 /** Two guards of different builds. */

@@ -1,8 +1,8 @@
 import { sign, verify, type KeyObject } from 'node:crypto';
 import type { Socket } from 'node:net';
 import * as z from 'zod';
-import { signedText, type Answer, type Question } from '../../core/ask.ts';
-import { parseWritten } from '../../core/builds.ts';
+import { signedText, type Answer, type Question } from '../../core/safety/peer-promises.ts';
+import { parseWritten } from '../../core/other-builds.ts';
 
 /**
  * What goes over a connection between two guards, one line of JSON each:

@@ -1,4 +1,4 @@
-import { durationMs, type Clock, type DurationMs } from '../../core/time.ts';
+import { durationMs, type Clock, type DurationMs } from '../../core/safety/time.ts';
 import type { Catcher, Definition, Retrier, State, TaskState } from './definition.ts';
 import { evaluate, type Scope } from './query.ts';
 import { matchesError, StateError } from './state-error.ts';

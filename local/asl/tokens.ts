@@ -1,4 +1,4 @@
-import { durationMs, type Clock } from '../../core/time.ts';
+import { durationMs, type Clock } from '../../core/safety/time.ts';
 import { StateError } from './state-error.ts';
 
 /** What a task gave: its result, or the error that Retry and Catch match. */

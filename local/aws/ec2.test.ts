@@ -1,8 +1,8 @@
 import { EC2Client } from '@aws-sdk/client-ec2';
 import { afterEach, describe, expect, test } from 'vitest';
 import { Power } from '../../aws/power.ts';
-import { proofOfPower } from '../../core/power-proof.ts';
-import { durationMs } from '../../core/time.ts';
+import { proofOfPower } from '../../core/safety/power-proof.ts';
+import { durationMs } from '../../core/safety/time.ts';
 import { ec2Switch } from '../../power/ec2.ts';
 import { systemClock } from '../../runtime/clock.ts';
 import { amber, birch, fencing, t, v } from '../../test/support/core.ts';

@@ -1,4 +1,4 @@
-import { durationMs, type Clock, type SteadyMs } from '../../core/time.ts';
+import { durationMs, type Clock, type SteadyMs } from '../../core/safety/time.ts';
 import { stack } from '../deployment.ts';
 import type { Machine, Machines } from '../machines.ts';
 import { ServiceError, textOf, type Service } from './server.ts';

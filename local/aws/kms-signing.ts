@@ -1,5 +1,5 @@
 import { createPublicKey, generateKeyPairSync, sign, type KeyObject } from 'node:crypto';
-import { durationMs, type Clock } from '../../core/time.ts';
+import { durationMs, type Clock } from '../../core/safety/time.ts';
 import { privateKeyOf } from '../../runtime/ed25519.ts';
 import { randomHex } from '../../runtime/clock.ts';
 import { rootArn, ServiceError, type Caller } from './server.ts';

@@ -1,5 +1,5 @@
 import { createCipheriv, createDecipheriv } from 'node:crypto';
-import type { Clock } from '../../core/time.ts';
+import type { Clock } from '../../core/safety/time.ts';
 import { canonicalJson } from '../../core/canonical.ts';
 import { randomHex } from '../../runtime/clock.ts';
 import type { LocalSigning } from './kms-signing.ts';

@@ -1,4 +1,4 @@
-import type { Clock } from '../../core/time.ts';
+import type { Clock } from '../../core/safety/time.ts';
 import { canonicalJson } from '../../core/canonical.ts';
 import type { Definition } from '../asl/definition.ts';
 import { Run, type Checkpoint, type HistoryEntry, type RunOptions, type RunResult } from '../asl/interpreter.ts';

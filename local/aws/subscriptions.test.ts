@@ -1,7 +1,7 @@
 import { SNSClient } from '@aws-sdk/client-sns';
 import { afterAll, describe, expect, test } from 'vitest';
 import { Notify } from '../../aws/notify.ts';
-import { epochMs, steadyMs, type Clock } from '../../core/time.ts';
+import { epochMs, steadyMs, type Clock } from '../../core/safety/time.ts';
 import { deploymentOf, type Deployment } from '../deployment.ts';
 import type { InvokeResult } from '../lambda/pool.ts';
 import { templateFile } from '../lambda/bundle.ts';

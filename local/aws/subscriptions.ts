@@ -1,4 +1,4 @@
-import { durationMs, type Clock } from '../../core/time.ts';
+import { durationMs, type Clock } from '../../core/safety/time.ts';
 import type { Deployment } from '../deployment.ts';
 import type { InvokeResult } from '../lambda/pool.ts';
 import { isTree, listOf, onlyKeys, textOf, treeOf, type Tree } from '../template/read.ts';

@@ -1,5 +1,5 @@
 import { registry } from '../../chains/registry.ts';
-import type { ValidatorConfig } from '../../core/config.ts';
+import type { ValidatorConfig } from '../../core/config/config.ts';
 import { countMinute } from './minute.ts';
 import { dollars, ownMetrics, quorumUsd, stackLines, total, validatorLines } from './model.ts';
 import { readPrices, type Line } from './prices.ts';

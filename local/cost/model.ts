@@ -1,5 +1,5 @@
-import { rulesOf, type ChainTable } from '../../core/chain-rules.ts';
-import type { ValidatorConfig } from '../../core/config.ts';
+import { rulesOf, type ChainTable } from '../../core/config/chain-rules.ts';
+import type { ValidatorConfig } from '../../core/config/config.ts';
 import type { Resolved } from '../template/index.ts';
 import type { Minute, ValidatorMinute } from './minute.ts';
 import { warmLine } from './warm.ts';

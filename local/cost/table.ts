@@ -1,7 +1,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { registry } from '../../chains/registry.ts';
-import { validatorConfig, type ValidatorConfig } from '../../core/config.ts';
+import { validatorConfig, type ValidatorConfig } from '../../core/config/config.ts';
 import { loadTemplate, resolveTemplate, type Resolved } from '../template/index.ts';
 import { countMinute, plainConfig } from './minute.ts';
 import { dollars, ownMetrics, pageUsd, quorumUsd, stackLines, total, validatorLines } from './model.ts';

@@ -1,8 +1,8 @@
 import { answer } from '../../cli/commands/approve.ts';
 import type { Context } from '../../cli/context.ts';
 import { BatonError } from '../../core/errors.ts';
-import { validatorId } from '../../core/ids.ts';
-import { durationMs } from '../../core/time.ts';
+import { validatorId } from '../../core/safety/ids.ts';
+import { durationMs } from '../../core/safety/time.ts';
 import type { DrillOptions } from './options.ts';
 import { scenarios } from './scenarios.ts';
 import { validator } from './enrol.ts';

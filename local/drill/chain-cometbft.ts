@@ -1,6 +1,6 @@
 import { existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { durationMs, type Clock } from '../../core/time.ts';
+import { durationMs, type Clock } from '../../core/safety/time.ts';
 import { cometbftBinary } from '../testnet/binary.ts';
 import { active, standby, Testnet } from '../testnet/testnet.ts';
 import type { ChainView, DrillChain, DrillNode, Findings } from './chain.ts';

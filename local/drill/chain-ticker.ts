@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { durationMs, type Clock } from '../../core/time.ts';
+import { durationMs, type Clock } from '../../core/safety/time.ts';
 import { randomHex } from '../../runtime/clock.ts';
 import { Ledger } from '../ticker/ledger.ts';
 import type { ChainView, DrillChain, DrillNode, Findings } from './chain.ts';

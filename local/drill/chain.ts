@@ -1,6 +1,6 @@
-import type { ChainConfig } from '../../core/config.ts';
-import type { NodeId } from '../../core/ids.ts';
-import type { SteadyMs } from '../../core/time.ts';
+import type { ChainConfig } from '../../core/config/config.ts';
+import type { NodeId } from '../../core/safety/ids.ts';
+import type { SteadyMs } from '../../core/safety/time.ts';
 import type { NodeSandbox, UnitSpec } from '../node/sandbox.ts';
 
 /** A chain that a drill runs on: what the validator is there, how its nodes are set up, and how the chain itself is asked who signed. */

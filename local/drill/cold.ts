@@ -2,7 +2,7 @@ import { recover } from '../../cli/commands/recover.ts';
 import type { Context } from '../../cli/context.ts';
 import { exitCodes } from '../../cli/exit-codes.ts';
 import { BatonError } from '../../core/errors.ts';
-import type { Clock } from '../../core/time.ts';
+import type { Clock } from '../../core/safety/time.ts';
 import { nodePrincipal, type people } from '../cloud.ts';
 import { ids, validator, validatorsFileIn } from './enrol.ts';
 import { until } from './until.ts';

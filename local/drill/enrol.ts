@@ -5,7 +5,7 @@ import { apply } from '../../cli/commands/apply.ts';
 import { seal } from '../../cli/commands/seal.ts';
 import type { Context } from '../../cli/context.ts';
 import type { Output } from '../../cli/output.ts';
-import { nodeId } from '../../core/ids.ts';
+import { nodeId } from '../../core/safety/ids.ts';
 import { nodePrincipal, type people } from '../cloud.ts';
 import { approverEntries } from '../slack/people.ts';
 import type { ChainView } from './chain.ts';

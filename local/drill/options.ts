@@ -1,4 +1,4 @@
-import type { Clock } from '../../core/time.ts';
+import type { Clock } from '../../core/safety/time.ts';
 import type { OnCall } from '../aws/server.ts';
 import type { Findings } from './chain.ts';
 import type { ScenarioName } from './scenarios.ts';

@@ -1,4 +1,4 @@
-import type { Clock } from '../../core/time.ts';
+import type { Clock } from '../../core/safety/time.ts';
 import { randomHex } from '../../runtime/clock.ts';
 import { people, team } from '../slack/people.ts';
 import { startSlack, type SlackServer } from '../slack/server.ts';

@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Context } from '../../cli/context.ts';
-import type { Clock } from '../../core/time.ts';
+import type { Clock } from '../../core/safety/time.ts';
 import type { OnCall } from '../aws/server.ts';
 import { buildHere, builtBySam } from '../artifacts.ts';
 import { nodePrincipal, people, startCloud, type Cloud } from '../cloud.ts';

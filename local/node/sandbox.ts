@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { chmodSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { createConnection } from 'node:net';
 import { delimiter, join } from 'node:path';
-import { durationMs, type Clock } from '../../core/time.ts';
+import { durationMs, type Clock } from '../../core/safety/time.ts';
 import type { Machine, RunResult } from '../machines.ts';
 import { Link } from './link.ts';
 

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { durationMs } from '../../core/time.ts';
+import { durationMs } from '../../core/safety/time.ts';
 import { jsonIn, textOf } from '../../runtime/reply.ts';
 import { complaintsOf, view, type Block, type Button } from './blocks.ts';
 import { viewOf } from './methods.ts';

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { elapsedMs, type SteadyMs } from '../../core/time.ts';
+import { elapsedMs, type SteadyMs } from '../../core/safety/time.ts';
 import { blocks, complaintsOf, view, type Block } from './blocks.ts';
 import { app, type Message, type View, type Workspace } from './workspace.ts';
 

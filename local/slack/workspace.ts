@@ -1,4 +1,4 @@
-import { elapsedMs, type Clock, type SteadyMs } from '../../core/time.ts';
+import { elapsedMs, type Clock, type SteadyMs } from '../../core/safety/time.ts';
 import { randomHex } from '../../runtime/clock.ts';
 import type { Block, ViewSent } from './blocks.ts';
 

@@ -1,7 +1,7 @@
 import { verify } from 'node:crypto';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import { z } from 'zod';
-import { durationMs, type Clock, type SteadyMs } from '../../core/time.ts';
+import { durationMs, type Clock, type SteadyMs } from '../../core/safety/time.ts';
 import { closeServer, listen } from '../loopback.ts';
 import { publicKeyOf } from '../../runtime/ed25519.ts';
 

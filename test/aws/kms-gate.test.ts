@@ -10,8 +10,8 @@ import type { ConnectionOptions } from '../../chains/cometbft/privval/connection
 import type { Vote } from '../../chains/cometbft/privval/read.ts';
 import { signBytes } from '../../chains/cometbft/privval/write.ts';
 import { StateFile } from '../../chains/state.ts';
-import type { NodeId } from '../../core/ids.ts';
-import { kmsKeyArn, type KmsKeyArn } from '../../core/kms-key.ts';
+import type { NodeId } from '../../core/safety/ids.ts';
+import { kmsKeyArn, type KmsKeyArn } from '../../core/config/kms-key.ts';
 import { LocalKms } from '../../local/aws/kms.ts';
 import { LocalSigning } from '../../local/aws/kms-signing.ts';
 import { rootArn, startAwsServer, type AwsServer } from '../../local/aws/server.ts';

@@ -1,6 +1,6 @@
 import { gzipSync } from 'node:zlib';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
-import { validatorId } from '../../core/ids.ts';
+import { validatorId } from '../../core/safety/ids.ts';
 import { systemClock } from '../../runtime/clock.ts';
 import { alex, amber, recordOf, robin, run, sam, t } from '../support/core.ts';
 import { channel, formOf, payloadOf, signatureOf, signingSecret, submissionOf, team } from '../support/slack.ts';

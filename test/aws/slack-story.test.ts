@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import type { ApprovalRecord } from '../../core/approval.ts';
-import type { Plan } from '../../core/plan.ts';
+import type { ApprovalRecord } from '../../core/safety/approval.ts';
+import type { Plan } from '../../core/failover/plan.ts';
 import { hashOf } from '../../core/canonical.ts';
 import { announce } from '../../functions/announce.ts';
 import { announce as announceContract } from '../../functions/contract.ts';

@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { SlackParameter } from '../../aws/slack-settings.ts';
 import { Slack } from '../../aws/slack.ts';
-import type { Plan } from '../../core/plan.ts';
+import type { Plan } from '../../core/failover/plan.ts';
 import { hashOf } from '../../core/canonical.ts';
 import { slack as contract } from '../../functions/contract.ts';
 import { requestApproval } from '../../functions/request-approval.ts';

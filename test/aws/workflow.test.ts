@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { Tasks } from '../../aws/tasks.ts';
 import { Workflow } from '../../aws/workflow.ts';
-import { durationMs } from '../../core/time.ts';
+import { durationMs } from '../../core/safety/time.ts';
 import { loadDefinition } from '../../local/asl/definition.ts';
 import { TaskTokens } from '../../local/asl/tokens.ts';
 import { startAwsServer, type AwsServer } from '../../local/aws/server.ts';

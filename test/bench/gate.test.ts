@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { assumedArbiter } from '../../bench/gate/arbiters.ts';
 import { measureRate, roundOf } from '../../bench/gate/rate.ts';
-import { claimOf } from '../../core/gate.ts';
-import { durationMs, steadyMs } from '../../core/time.ts';
+import { claimOf } from '../../core/safety/arbiter.ts';
+import { durationMs, steadyMs } from '../../core/safety/time.ts';
 import { amber, attempt, birch, v } from '../support/core.ts';
 
 /** The arithmetic of bench/gate. */

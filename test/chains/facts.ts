@@ -1,9 +1,9 @@
 import { atOf } from '../../chains/answers.ts';
 import type { Before, ChainProbe, Look } from '../../chains/probe.ts';
 import { registry } from '../../chains/registry.ts';
-import type { ChainConfig, ValidatorConfig } from '../../core/config.ts';
-import { durationMs, elapsedMs } from '../../core/time.ts';
-import type { Observation } from '../../core/verdict.ts';
+import type { ChainConfig, ValidatorConfig } from '../../core/config/config.ts';
+import { durationMs, elapsedMs } from '../../core/safety/time.ts';
+import type { Observation } from '../../core/watch/verdict.ts';
 import { systemClock } from '../../runtime/clock.ts';
 import { configOf } from '../support/core.ts';
 

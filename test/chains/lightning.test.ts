@@ -5,7 +5,7 @@ import { delimiter, join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { registry } from '../../chains/registry.ts';
-import { parseValidatorsFile } from '../../core/validators-file.ts';
+import { parseValidatorsFile } from '../../core/config/validators-file.ts';
 
 /** The worked example for lnd: its scripts with stand-ins for what they ask, and its page. */
 

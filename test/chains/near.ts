@@ -2,7 +2,7 @@ import { userInfo } from 'node:os';
 import { join } from 'node:path';
 import type { NearNode } from '../../chains/near/config.ts';
 import { NearDriver } from '../../chains/near/driver.ts';
-import { durationMs } from '../../core/time.ts';
+import { durationMs } from '../../core/safety/time.ts';
 import { NearStandIn, type NearNodeStandIn } from '../../local/chains/near/server.ts';
 import type { NodeUnits } from '../../local/chains/units.ts';
 import { systemClock } from '../../runtime/clock.ts';

@@ -4,7 +4,7 @@ import type { Ask } from '../../chains/rpc.ts';
 import { callRpc } from '../../chains/rpc.ts';
 import type { PolkadotNode } from '../../chains/polkadot/config.ts';
 import { PolkadotDriver } from '../../chains/polkadot/driver.ts';
-import { durationMs, steadyMs, type Clock } from '../../core/time.ts';
+import { durationMs, steadyMs, type Clock } from '../../core/safety/time.ts';
 import { systemClock } from '../../runtime/clock.ts';
 import { runCommand } from '../../runtime/commands.ts';
 import { unitsOf } from './bench.ts';

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { Driver } from '../../chains/driver.ts';
 import { rules } from '../../chains/polkadot/rules.ts';
-import { durationMs } from '../../core/time.ts';
+import { durationMs } from '../../core/safety/time.ts';
 import { systemClock } from '../../runtime/clock.ts';
 import { configOf } from '../support/core.ts';
 import { PolkadotBench, polkadotFacts } from './polkadot.ts';

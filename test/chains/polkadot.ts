@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import type { PolkadotNode } from '../../chains/polkadot/config.ts';
 import { PolkadotDriver } from '../../chains/polkadot/driver.ts';
-import { durationMs } from '../../core/time.ts';
+import { durationMs } from '../../core/safety/time.ts';
 import { PolkadotStandIn, sessionKeysOf, type PolkadotNodeStandIn, type SessionKeys } from '../../local/chains/polkadot/server.ts';
 import type { NodeUnits } from '../../local/chains/units.ts';
 import { systemClock } from '../../runtime/clock.ts';

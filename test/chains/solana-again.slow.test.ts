@@ -4,7 +4,7 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { RecordFile } from '../../chains/own-record.ts';
 import { SolanaDriver } from '../../chains/solana/driver.ts';
 import { towerFile } from '../../chains/solana/tower.ts';
-import { durationMs } from '../../core/time.ts';
+import { durationMs } from '../../core/safety/time.ts';
 import { keypairFile } from '../../local/chains/solana/server.ts';
 import { systemClock } from '../../runtime/clock.ts';
 import { runCommand } from '../../runtime/commands.ts';

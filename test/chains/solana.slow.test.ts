@@ -6,7 +6,7 @@ import { readTower, towerFile } from '../../chains/solana/tower.ts';
 import type { Driver } from '../../chains/driver.ts';
 import { pairOf } from '../../local/chains/solana/pair.ts';
 import { towerOf } from '../../local/chains/solana/server.ts';
-import { durationMs } from '../../core/time.ts';
+import { durationMs } from '../../core/safety/time.ts';
 import { systemClock } from '../../runtime/clock.ts';
 import { runCommand } from '../../runtime/commands.ts';
 import { t } from '../support/core.ts';

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import type { NodeParts, Run } from '../../chains/node.ts';
 import { SolanaDriver } from '../../chains/solana/driver.ts';
 import type { SolanaNode } from '../../chains/solana/config.ts';
-import { durationMs } from '../../core/time.ts';
+import { durationMs } from '../../core/safety/time.ts';
 import { agaveValidator } from '../../local/chains/solana/agave-validator.ts';
 import type { Program } from '../../local/chains/solana/ask-admin.ts';
 import { fdctl } from '../../local/chains/solana/fdctl.ts';

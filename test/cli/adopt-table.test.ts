@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { TableCheck } from '../../aws/table.ts';
-import type { NodeReport } from '../../core/report.ts';
+import type { NodeReport } from '../../core/safety/report.ts';
 import { baton, client, dynamo, enrolled, file, hub, inWords, records, set, text, told, typed, useCli } from '../support/cli-bench.ts';
 import { amber, birch, reportOf, t } from '../support/core.ts';
 

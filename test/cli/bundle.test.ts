@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { programFor } from '../../cli/baton.ts';
 import { outputFor } from '../../cli/output.ts';
-import { bundleOf, type BundleRecord } from '../../core/bundle.ts';
+import { bundleOf, type BundleRecord } from '../../cli/bundle/format.ts';
 import { hashOf } from '../../core/canonical.ts';
 import { alex, amber, birch, proof, robin, t } from '../support/core.ts';
 import { atMs, happened, longSecret, made, name, of, planFor, token } from '../support/incident.ts';
@@ -82,7 +82,7 @@ describe('bundle', () => {
     await happened();
     const table = contextFor(outputFor({ json: false, verbose: false })).lease;
     const driven = { validator: hub, term: t(2), claim: name };
-    const { takeTerm, recordProof } = await import('../../core/lease.ts');
+    const { takeTerm, recordProof } = await import('../../core/safety/lease.ts');
     await table.mustWrite(takeTerm((await table.read(hub))!, { claim: name, candidate: birch, attempt: 'a/1' as never }));
     await table.mustWrite(recordProof(driven, { evidence: proof({ by: 'guard', how: 'The gate is closed.' }), attempt: 'a/2' as never }));
     const { records: all } = await made();

@@ -3,9 +3,9 @@ import { AlertTests } from '../../aws/alert-test.ts';
 import { LeaseStore } from '../../aws/lease.ts';
 import { keyOf, toItem } from '../../aws/items.ts';
 import { PutItemCommand } from '@aws-sdk/client-dynamodb';
-import { takeTerm } from '../../core/lease.ts';
+import { takeTerm } from '../../core/safety/lease.ts';
 import { BatonError } from '../../core/errors.ts';
-import type { Finding } from '../../core/finding.ts';
+import type { Finding } from '../../cli/doctor/finding.ts';
 import { baton, client, enrolled, hub, inWords, records, set, stopTable, text, told, useCli } from '../support/cli-bench.ts';
 import { amber, attempt, birch, reportOf, robin, run } from '../support/core.ts';
 

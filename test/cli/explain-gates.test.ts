@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { executionName } from '../../core/ids.ts';
+import { executionName } from '../../core/safety/ids.ts';
 import { baton, enrolled, executions, hub, inWords, records, set, started, text, told, useCli } from '../support/cli-bench.ts';
 import { amber, birch, reportOf, robin } from '../support/core.ts';
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { FenceTests } from '../../aws/fence-tests.ts';
-import { recordOf, wantedFences, type FenceTestCode } from '../../core/fence-test.ts';
+import { recordOf, wantedFences, type FenceTestCode } from '../../core/fleet/fence-test.ts';
 import { baton, client, enrolled, fenceAsks, hub, set, text, told, useCli } from '../support/cli-bench.ts';
 import { configOf, robin } from '../support/core.ts';
 

@@ -3,7 +3,7 @@ import { describe, expect, test, vi } from 'vitest';
 import { stringify } from 'yaml';
 import { ArbiterStore } from '../../aws/arbiter.ts';
 import { MemberStore } from '../../aws/members.ts';
-import { claimOf } from '../../core/gate.ts';
+import { claimOf } from '../../core/safety/arbiter.ts';
 import { baton, client, enrolled, file, hub, inWords, records, set, statement, stopTable, told, typed, useCli } from '../support/cli-bench.ts';
 import { amber, birch, reportOf, robin, t, yaml } from '../support/core.ts';
 

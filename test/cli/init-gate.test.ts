@@ -5,7 +5,7 @@ import { registry } from '../../chains/registry.ts';
 import { init } from '../../cli/commands/init.ts';
 import type { Terminal } from '../../cli/init/terminal.ts';
 import { valueOf } from '../../cli/plan/text.ts';
-import { parseValidatorsFile } from '../../core/validators-file.ts';
+import { parseValidatorsFile } from '../../core/config/validators-file.ts';
 import { guardConfigOf } from '../../guard/config.ts';
 import { dir, useCli } from '../support/cli-bench.ts';
 import { amber } from '../support/core.ts';

@@ -5,7 +5,7 @@ import { beforeEach, describe, expect, test } from 'vitest';
 import { init, type InitOptions } from '../../cli/commands/init.ts';
 import type { Terminal } from '../../cli/init/terminal.ts';
 import { valueOf } from '../../cli/plan/text.ts';
-import { parseValidatorsFile } from '../../core/validators-file.ts';
+import { parseValidatorsFile } from '../../core/config/validators-file.ts';
 import { guardConfigOf } from '../../guard/config.ts';
 import { baton, dir, file, inWords, text, told, useCli } from '../support/cli-bench.ts';
 import { amber, yaml } from '../support/core.ts';

@@ -4,7 +4,7 @@ import { describe, expect, test } from 'vitest';
 import { stringify } from 'yaml';
 import { ArbiterStore } from '../../aws/arbiter.ts';
 import { MemberStore } from '../../aws/members.ts';
-import type { Finding } from '../../core/finding.ts';
+import type { Finding } from '../../cli/doctor/finding.ts';
 import { alive, baton, client, file, hub, inWords, records, set, statement, text, told, useCli } from '../support/cli-bench.ts';
 import { amber, birch, cedar, robin, yaml } from '../support/core.ts';
 import { publicKey } from '../support/privval.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { ValidatorConfig } from '../../core/config.ts';
+import type { ValidatorConfig } from '../../core/config/config.ts';
 import { baton, enrolled, hub, records, told, useCli } from '../support/cli-bench.ts';
 
 /** A command line of an older build, over what a newer one has stored. */

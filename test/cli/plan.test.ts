@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { stringify } from 'yaml';
 import { LeaseStore } from '../../aws/lease.ts';
-import { takeTerm } from '../../core/lease.ts';
+import { takeTerm } from '../../core/safety/lease.ts';
 import { baton, client, enrolled, file, hub, inWords, records, set, statement, text, told, useCli } from '../support/cli-bench.ts';
 import { attempt, birch, configOf, run, yaml } from '../support/core.ts';
 

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { parseAt, parseWindow } from '../../cli/window.ts';
 import { executionInput } from '../../functions/contract.ts';
-import { executionName } from '../../core/ids.ts';
-import { epochMs } from '../../core/time.ts';
+import { executionName } from '../../core/safety/ids.ts';
+import { epochMs } from '../../core/safety/time.ts';
 import { baton, enrolled, executions, hub, inputs, inWords, records, set, started, text, told, useCli } from '../support/cli-bench.ts';
 import { alex, birch, cedar, robin } from '../support/core.ts';
 

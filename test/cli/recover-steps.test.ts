@@ -1,5 +1,5 @@
 import { beforeEach, describe, expect, test } from 'vitest';
-import { recordProof, release, settle, takeTerm } from '../../core/lease.ts';
+import { recordProof, release, settle, takeTerm } from '../../core/safety/lease.ts';
 import { baton, enrolled, executions, hub, inWords, listed, records, set, started, text, told, useCli } from '../support/cli-bench.ts';
 import { amber, attempt, birch, cedar, proof, run } from '../support/core.ts';
 import { amberIs, birchReports, ec2Says, evidence, fresh, leases, lost, nothingStarted, path, recover } from '../support/recover-bench.ts';

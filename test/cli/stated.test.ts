@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { stringify } from 'yaml';
 import { ArbiterStore } from '../../aws/arbiter.ts';
 import { LeaseStore } from '../../aws/lease.ts';
-import type { Observation } from '../../core/verdict.ts';
+import type { Observation } from '../../core/watch/verdict.ts';
 import { baton, client, enrolled, file, hub, inWords, records, set, started, statement, text, told, typed, useCli } from '../support/cli-bench.ts';
 import { amber, yaml } from '../support/core.ts';
 import { fresh, lost, nothingStarted, recover } from '../support/recover-bench.ts';

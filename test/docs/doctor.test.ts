@@ -6,9 +6,9 @@ import { judgeDeployed, judgeMachines, silentAlarmMs, skewMs } from '../../cli/d
 import { judgeWatchers } from '../../cli/doctor/watchers.ts';
 import type { StackFacts, ValidatorFacts } from '../../cli/doctor/look.ts';
 import { exitCodes } from '../../cli/exit-codes.ts';
-import { judgeStack, judgeValidator, overdueDays, type ValidatorSeen } from '../../core/doctor.ts';
-import { healthStates } from '../../core/finding.ts';
-import { epochMs } from '../../core/time.ts';
+import { judgeStack, judgeValidator, overdueDays, type ValidatorSeen } from '../../cli/doctor/judge-validator.ts';
+import { healthStates } from '../../cli/doctor/finding.ts';
+import { epochMs } from '../../core/safety/time.ts';
 import { amber, birch, configOf, leaseOf, reportOf, robin, v } from '../support/core.ts';
 
 /** docs/doctor.md explains every check that there is, and no other. */

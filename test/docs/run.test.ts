@@ -6,7 +6,7 @@ import { AlertTests } from '../../aws/alert-test.ts';
 import { ArbiterStore } from '../../aws/arbiter.ts';
 import { Approvals } from '../../aws/approvals.ts';
 import { examples } from '../../cli/examples.ts';
-import { attemptId, executionName, nodeId } from '../../core/ids.ts';
+import { attemptId, executionName, nodeId } from '../../core/safety/ids.ts';
 import {
   client,
   dir,

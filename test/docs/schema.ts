@@ -81,7 +81,7 @@ export const schemaText = async (): Promise<string> => {
     },
   }) as Json;
   const one = json.properties?.['validators']?.items;
-  const comments = new Map([...commentsOf('core/config.ts'), ...commentsOf('core/timing.ts')]);
+  const comments = new Map([...commentsOf('core/config/config.ts'), ...commentsOf('core/safety/timing.ts')]);
   const of = one?.properties ?? {};
   describeAll(one, 'validatorConfig', comments);
   describeAll(of['nodes']?.items, 'node', comments);

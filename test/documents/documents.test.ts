@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { fenceOutput } from '../../core/proofs.ts';
+import { fenceOutput } from '../../core/safety/proofs.ts';
 import { checkParameters, scriptOf } from '../../local/aws/ssm.ts';
 import { documentExamples } from '../deploy/document-examples.ts';
 import { documentOf, type Ran } from './document.ts';

@@ -1,7 +1,7 @@
 import { readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { judgeStop } from '../../core/fence-test.ts';
+import { judgeStop } from '../../core/fleet/fence-test.ts';
 import { v } from '../support/core.ts';
 import { FakeNode, type FakeProcess } from './fake-node.ts';
 

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { hangUpOf } from '../../chains/near/driver.ts';
-import { durationMs } from '../../core/time.ts';
+import { durationMs } from '../../core/safety/time.ts';
 import { runCommand, Systemctl } from '../../runtime/commands.ts';
 import { FakeNode, systemdVersions } from './fake-node.ts';
 

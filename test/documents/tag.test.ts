@@ -2,7 +2,7 @@ import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { StateFile } from '../../chains/state.ts';
-import type { Watermark } from '../../core/watermark.ts';
+import type { Watermark } from '../../core/safety/watermark.ts';
 import { FakeNode } from './fake-node.ts';
 
 /** What the document `fence` makes of a watermark that was put back from a copy: no evidence. */

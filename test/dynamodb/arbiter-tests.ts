@@ -3,10 +3,10 @@ import { createServer, type AddressInfo } from 'node:net';
 import { describe, expect, test } from 'vitest';
 import { ArbiterStore } from '../../aws/arbiter.ts';
 import { MemberStore } from '../../aws/members.ts';
-import { applyClaim, applyClosing, applyOpening, claimOf, type Arbiter, type DutyClaim } from '../../core/gate.ts';
-import type { NodeId, ValidatorId } from '../../core/ids.ts';
-import type { Watermark } from '../../core/watermark.ts';
-import type { Member } from '../../core/member.ts';
+import { applyClaim, applyClosing, applyOpening, claimOf, type Arbiter, type DutyClaim } from '../../core/safety/arbiter.ts';
+import type { NodeId, ValidatorId } from '../../core/safety/ids.ts';
+import type { Watermark } from '../../core/safety/watermark.ts';
+import type { Member } from '../../core/guard/member.ts';
 import { amber, attempt, birch, t } from '../support/core.ts';
 import { clientOf, fresh, lossyClient, putRaw, tableName, type Bench } from './bench.ts';
 

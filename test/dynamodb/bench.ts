@@ -1,7 +1,7 @@
 import { DynamoDBClient, PutItemCommand } from '@aws-sdk/client-dynamodb';
 import { NodeHttpHandler } from '@smithy/node-http-handler';
 import { toItem, type Table } from '../../aws/items.ts';
-import { validatorId, type ValidatorId } from '../../core/ids.ts';
+import { validatorId, type ValidatorId } from '../../core/safety/ids.ts';
 import { localCredentials } from '../../local/dynamo.ts';
 
 /** What the conformance tests stand on: whatever speaks DynamoDB, real SDK clients, and a middleware that only loses replies. */

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { createServer, type AddressInfo } from 'node:net';
 import { describe, expect, test } from 'vitest';
 import { LeaseStore } from '../../aws/lease.ts';
-import type { ValidatorId } from '../../core/ids.ts';
+import type { ValidatorId } from '../../core/safety/ids.ts';
 import {
   applyWrite,
   enrol,
@@ -16,7 +16,7 @@ import {
   type Lease,
   type LeaseWrite,
   type Phase,
-} from '../../core/lease.ts';
+} from '../../core/safety/lease.ts';
 import { amber, attempt, birch, fencing, leaseOf, proof, run, t } from '../support/core.ts';
 import { clientOf, fresh, lossyClient, putRaw, tableName, type Bench } from './bench.ts';
 

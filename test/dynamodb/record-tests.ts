@@ -2,12 +2,12 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { Approvals } from '../../aws/approvals.ts';
 import { Records } from '../../aws/records.ts';
-import { frozenBy } from '../../core/breaker.ts';
-import type { Decision } from '../../core/approval.ts';
-import { validatorConfig } from '../../core/config.ts';
+import { frozenBy } from '../../core/failover/breaker.ts';
+import type { Decision } from '../../core/safety/approval.ts';
+import { validatorConfig } from '../../core/config/config.ts';
 import { hashOf } from '../../core/canonical.ts';
-import type { NodeReport } from '../../core/report.ts';
-import { standsOn, type Over } from '../../core/writer.ts';
+import type { NodeReport } from '../../core/safety/report.ts';
+import { standsOn, type Over } from '../../core/safety/sole-writer.ts';
 import { alex, amber, birch, configOf, recordOf, reportOf, sam, t } from '../support/core.ts';
 import { fresh, lossyClient, putRaw, tableName, type Bench } from './bench.ts';
 

@@ -1,6 +1,6 @@
 import { writeSync } from 'node:fs';
 import { workerData } from 'node:worker_threads';
-import { durationMs } from '../../core/time.ts';
+import { durationMs } from '../../core/safety/time.ts';
 import { systemClock } from '../../runtime/clock.ts';
 
 /** Beside the runner, in a thread of its own: ends the process when one input holds it for ever, and says which one it was. */

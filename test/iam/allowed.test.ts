@@ -1,6 +1,6 @@
 import { beforeAll, describe, expect, test } from 'vitest';
-import { nodeReport } from '../../core/report.ts';
-import { rest } from '../../core/table.ts';
+import { nodeReport } from '../../core/safety/report.ts';
+import { rest } from '../../core/safety/table-identity.ts';
 import { ask } from './ask.ts';
 import { custody, guardItem, stacks, vaulted } from './denied/names.ts';
 import { grainsOf, unusedOf } from './grains.ts';

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { compileClaim, compileClosing, compileOpening } from '../../aws/arbiter.ts';
 import { toItem } from '../../aws/items.ts';
-import { claimOf } from '../../core/gate.ts';
+import { claimOf } from '../../core/safety/arbiter.ts';
 import { amber, attempt, v } from '../support/core.ts';
 import { tableName } from '../sim/guard-run.ts';
 import type { Call } from '../sim/clients.ts';

@@ -7,7 +7,7 @@ import { SlackThreads } from '../../aws/slack-threads.ts';
 import { Tasks } from '../../aws/tasks.ts';
 import { Workflow } from '../../aws/workflow.ts';
 import { chains } from '../../chains/index.ts';
-import type { Plan } from '../../core/plan.ts';
+import type { Plan } from '../../core/failover/plan.ts';
 import { hashOf } from '../../core/canonical.ts';
 import { announce } from '../../functions/announce.ts';
 import { announce as contract } from '../../functions/contract.ts';

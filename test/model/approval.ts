@@ -1,6 +1,6 @@
-import { approves, decide, type ApprovalRecord, type Decision } from '../../core/approval.ts';
-import { applyWrite, takeTerm, type Lease } from '../../core/lease.ts';
-import type { Plan } from '../../core/plan.ts';
+import { approves, decide, type ApprovalRecord, type Decision } from '../../core/safety/approval.ts';
+import { applyWrite, takeTerm, type Lease } from '../../core/safety/lease.ts';
+import type { Plan } from '../../core/failover/plan.ts';
 import { hashOf } from '../../core/canonical.ts';
 import { alex, amber, attempt, birch, leaseOf, recordOf, robin, run, sam, t, v } from '../support/core.ts';
 import type { Model, Step } from './explorer.ts';

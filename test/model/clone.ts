@@ -1,5 +1,5 @@
-import type { NodeReport } from '../../core/report.ts';
-import { durationMs, steadyMs, type SteadyMs } from '../../core/time.ts';
+import type { NodeReport } from '../../core/safety/report.ts';
+import { durationMs, steadyMs, type SteadyMs } from '../../core/safety/time.ts';
 import {
   hasEnded,
   isProven,
@@ -17,7 +17,7 @@ import {
   type Over,
   type Remembered,
   type WriterState,
-} from '../../core/writer.ts';
+} from '../../core/safety/sole-writer.ts';
 import { reportOf } from '../support/core.ts';
 import type { Model, Step } from './explorer.ts';
 import { lapsedMs, timing } from './fence/world.ts';

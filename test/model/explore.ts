@@ -1,5 +1,5 @@
 import { parseArgs } from 'node:util';
-import { durationMs } from '../../core/time.ts';
+import { durationMs } from '../../core/safety/time.ts';
 import { systemClock } from '../../runtime/clock.ts';
 import { explore, tell, type Explored } from './explorer.ts';
 import { controls, healsWithin, quickScopes, scopes as fullScopes, type Scope } from './scopes.ts';

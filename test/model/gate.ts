@@ -1,5 +1,5 @@
-import { applyClaim, applyClosing, claimOf, type Arbiter, type ClaimOutcome, type DutyClaim } from '../../core/gate.ts';
-import { compare, heightOf, type Watermark } from '../../core/watermark.ts';
+import { applyClaim, applyClosing, claimOf, type Arbiter, type ClaimOutcome, type DutyClaim } from '../../core/safety/arbiter.ts';
+import { compare, heightOf, type Watermark } from '../../core/safety/watermark.ts';
 import { attempt, v } from '../support/core.ts';
 import type { Model, Step } from './explorer.ts';
 import { idOf, nodeNames } from './fence/world.ts';

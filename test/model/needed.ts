@@ -1,6 +1,6 @@
-import { applyWrite, recordProof, reinstate, release, settle, takeTerm, type Lease, type LeaseWrite } from '../../core/lease.ts';
-import { loweringOf, type LoweringInput } from '../../core/lower-floor.ts';
-import { covers, floorAfter, heightOf, highest, isSameMark, judgeDuty, markWord, type LastDuty, type Watermark } from '../../core/watermark.ts';
+import { applyWrite, recordProof, reinstate, release, settle, takeTerm, type Lease, type LeaseWrite } from '../../core/safety/lease.ts';
+import { loweringOf, type LoweringInput } from '../../core/failover/lower-floor.ts';
+import { covers, floorAfter, heightOf, highest, isSameMark, judgeDuty, markWord, type LastDuty, type Watermark } from '../../core/safety/watermark.ts';
 import { attempt, leaseOf, proof, reportOf, run } from '../support/core.ts';
 import type { Model, Step } from './explorer.ts';
 import { idOf, indexOf, nameOf } from './fence/world.ts';

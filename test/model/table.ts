@@ -1,8 +1,8 @@
-import type { EvidenceKind } from '../../core/evidence.ts';
-import { nextTerm } from '../../core/ids.ts';
-import { applyWrite, recordProof, reinstate, release, settle, takeTerm, type Lease, type LeaseWrite } from '../../core/lease.ts';
-import { givenUp, termAfter, whyNoLapse, whyNotHere, type PlacedReport, type TableFacts } from '../../core/table.ts';
-import { lostTermOf } from '../../core/writer.ts';
+import type { EvidenceKind } from '../../core/safety/evidence.ts';
+import { nextTerm } from '../../core/safety/ids.ts';
+import { applyWrite, recordProof, reinstate, release, settle, takeTerm, type Lease, type LeaseWrite } from '../../core/safety/lease.ts';
+import { givenUp, termAfter, whyNoLapse, whyNotHere, type PlacedReport, type TableFacts } from '../../core/safety/table-identity.ts';
+import { lostTermOf } from '../../core/safety/sole-writer.ts';
 import { attempt, leaseOf, proof, reportOf, run, t, v } from '../support/core.ts';
 import type { Model, Step } from './explorer.ts';
 import { idOf, nodeNames } from './fence/world.ts';

@@ -1,5 +1,5 @@
-import { applyWrite, recordProof, reinstate, release, settle, takeTerm, type Lease, type LeaseWrite } from '../../core/lease.ts';
-import { compare, heightOf, floorAfter, highest, judgeDuty, type LastDuty, type Watermark } from '../../core/watermark.ts';
+import { applyWrite, recordProof, reinstate, release, settle, takeTerm, type Lease, type LeaseWrite } from '../../core/safety/lease.ts';
+import { compare, heightOf, floorAfter, highest, judgeDuty, type LastDuty, type Watermark } from '../../core/safety/watermark.ts';
 import { attempt, leaseOf, proof, run } from '../support/core.ts';
 import type { Model, Step } from './explorer.ts';
 import { idOf, indexOf, nameOf, nodeNames } from './fence/world.ts';

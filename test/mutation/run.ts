@@ -7,7 +7,7 @@ import { countOf, proofFaults, scoreOf, type Count, type Mutant } from './score.
 import { targetNamed, targets, type Target } from './targets.ts';
 
 /**
- * Mutation testing: `npm run mutate -- [--only core] [--mutate core/lease.ts] [--concurrency 2] [--without-static]`.
+ * Mutation testing: `npm run mutate -- [--only core] [--mutate core/safety/lease.ts] [--concurrency 2] [--without-static]`.
  * Static mutants, in what runs once when a module loads (schemas, tables), are one in seven and take more than half of the time.
  * The last line is one JSON object. Exit code 1 below a target's least score, or with an exception that has no proof.
  */

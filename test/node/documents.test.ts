@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { fenceOutput } from '../../core/proofs.ts';
+import { fenceOutput } from '../../core/safety/proofs.ts';
 import { scriptOf } from '../../local/aws/ssm.ts';
 import { factsOf } from '../../local/node/facts.ts';
 import { NodeSandbox } from '../../local/node/sandbox.ts';

@@ -6,8 +6,8 @@ import type { Activation } from '../../chains/driver.ts';
 import { StateFile } from '../../chains/state.ts';
 import { node } from '../../chains/systemd/config.ts';
 import { SystemdDriver } from '../../chains/systemd/driver.ts';
-import { durationMs } from '../../core/time.ts';
-import { timing } from '../../core/timing.ts';
+import { durationMs } from '../../core/safety/time.ts';
+import { timing } from '../../core/safety/timing.ts';
 import { NodeUnits } from '../../local/chains/units.ts';
 import { systemClock } from '../../runtime/clock.ts';
 

@@ -13,7 +13,7 @@ import { MemberStore } from '../../aws/members.ts';
 import { Records } from '../../aws/records.ts';
 import { RelayLog } from '../../aws/relay-log.ts';
 import { SlackThreads } from '../../aws/slack-threads.ts';
-import { nodeId, term, validatorId, type NodeId, type ValidatorId } from '../../core/ids.ts';
+import { nodeId, term, validatorId, type NodeId, type ValidatorId } from '../../core/safety/ids.ts';
 import { LocalKms } from '../../local/aws/kms.ts';
 import { startAwsServer, type AwsServer } from '../../local/aws/server.ts';
 import { localCredentials, startDynamo, type LocalDynamo } from '../../local/dynamo.ts';

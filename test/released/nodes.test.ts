@@ -1,7 +1,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { requestOf } from '../../core/slack.ts';
+import { requestOf } from '../../core/slack/request.ts';
 import { FakeNode } from '../documents/fake-node.ts';
 import { formOf, payloadOf, submissionOf } from '../support/slack.ts';
 import { sample, sampleFile } from './stored.ts';

@@ -11,7 +11,7 @@ import { verifyBundle } from '../../cli/commands/verify-bundle.ts';
 import { registerDrill } from '../../cli/drill.ts';
 import { exitCodeOf, exitCodes } from '../../cli/exit-codes.ts';
 import type { ErrorCode } from '../../core/errors.ts';
-import { parseValidatorsFile } from '../../core/validators-file.ts';
+import { parseValidatorsFile } from '../../core/config/validators-file.ts';
 import { loadTemplate } from '../../local/template/index.ts';
 import { sample, sampleFile } from './stored.ts';
 import type { Shape } from './wider.ts';

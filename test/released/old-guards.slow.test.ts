@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { answer } from '../../cli/commands/approve.ts';
 import { failover } from '../../cli/commands/failover.ts';
-import { executionName, validatorId } from '../../core/ids.ts';
+import { executionName, validatorId } from '../../core/safety/ids.ts';
 import type { DrillNode } from '../../local/drill/chain.ts';
 import { validator } from '../../local/drill/enrol.ts';
 import { runDrill } from '../../local/drill/run.ts';

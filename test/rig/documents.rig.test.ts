@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { fenceOutput } from '../../core/proofs.ts';
+import { fenceOutput } from '../../core/safety/proofs.ts';
 import { scriptOf } from '../../local/aws/ssm.ts';
 import { factsOf } from '../../local/node/facts.ts';
 import { systemClock } from '../../runtime/clock.ts';

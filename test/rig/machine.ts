@@ -1,6 +1,6 @@
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import type { Clock } from '../../core/time.ts';
+import type { Clock } from '../../core/safety/time.ts';
 import type { RunResult } from '../../local/machines.ts';
 import { bootArgv, initOf, runIn, waitUp } from './nspawn.ts';
 

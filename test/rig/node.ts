@@ -2,7 +2,7 @@ import { execFileSync, spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdirSync, rmdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import type { Clock } from '../../core/time.ts';
+import type { Clock } from '../../core/safety/time.ts';
 import type { Machine, RunResult } from '../../local/machines.ts';
 import { cut, heal, nodeAddress, type Direction, type Far, type NodeName } from './net.ts';
 import { bootArgv, runIn, waitUp } from './nspawn.ts';

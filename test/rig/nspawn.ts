@@ -1,6 +1,6 @@
 import { execFile, type ChildProcess } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
-import { durationMs, type Clock } from '../../core/time.ts';
+import { durationMs, type Clock } from '../../core/safety/time.ts';
 import type { RunResult } from '../../local/machines.ts';
 
 /** What every machine of systemd-nspawn is started with, and how it is looked into. */

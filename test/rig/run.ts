@@ -1,10 +1,10 @@
 import { stepsOf } from '../../cli/commands/explain.ts';
 import { answer } from '../../cli/commands/approve.ts';
 import { failover } from '../../cli/commands/failover.ts';
-import type { EvidenceKind } from '../../core/evidence.ts';
-import { executionName, validatorId } from '../../core/ids.ts';
-import { durationMs, elapsedMs, type SteadyMs } from '../../core/time.ts';
-import { heightOf } from '../../core/watermark.ts';
+import type { EvidenceKind } from '../../core/safety/evidence.ts';
+import { executionName, validatorId } from '../../core/safety/ids.ts';
+import { durationMs, elapsedMs, type SteadyMs } from '../../core/safety/time.ts';
+import { heightOf } from '../../core/safety/watermark.ts';
 import { ids, validator } from '../../local/drill/enrol.ts';
 import { until } from '../../local/drill/until.ts';
 import type { Removal, RigScenario, Row } from './scenario.ts';

@@ -1,4 +1,4 @@
-import type { EvidenceKind } from '../../core/evidence.ts';
+import type { EvidenceKind } from '../../core/safety/evidence.ts';
 import type { Enrolled } from '../../local/drill/enrol.ts';
 import type { RigWorld } from './world.ts';
 

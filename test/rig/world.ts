@@ -3,7 +3,7 @@ import { cpSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { build } from 'esbuild';
 import type { Context } from '../../cli/context.ts';
-import type { Clock } from '../../core/time.ts';
+import type { Clock } from '../../core/safety/time.ts';
 import { builtHere, type Artifacts } from '../../local/artifacts.ts';
 import { nodePrincipal, people, startCloud, type Cloud } from '../../local/cloud.ts';
 import { cometbftView, lastSignedIn } from '../../local/drill/chain-cometbft.ts';

@@ -1,7 +1,7 @@
 import { unmarshall } from '@aws-sdk/util-dynamodb';
 import { Records } from '../../aws/records.ts';
 import { breaker } from '../../cli/commands/breaker.ts';
-import { frozenBy } from '../../core/breaker.ts';
+import { frozenBy } from '../../core/failover/breaker.ts';
 import { clientsFor } from './clients.ts';
 import { validator } from './enrolment.ts';
 import { tableName } from './guard-run.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { Ec2Shown } from '../../core/power-proof.ts';
+import type { Ec2Shown } from '../../core/safety/power-proof.ts';
 import type { Act } from '../../functions/shared/handler.ts';
 import { live } from './life.ts';
 import { scenarioNamed, type Scenario } from './scenarios.ts';

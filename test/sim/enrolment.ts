@@ -1,9 +1,9 @@
 import { marshall } from '@aws-sdk/util-dynamodb';
 import { createCipheriv } from 'node:crypto';
 import { keyOf } from '../../aws/items.ts';
-import type { ValidatorConfig } from '../../core/config.ts';
-import { attemptId, validatorId } from '../../core/ids.ts';
-import { applyWrite, enrol } from '../../core/lease.ts';
+import type { ValidatorConfig } from '../../core/config/config.ts';
+import { attemptId, validatorId } from '../../core/safety/ids.ts';
+import { applyWrite, enrol } from '../../core/safety/lease.ts';
 import { hashOf } from '../../core/canonical.ts';
 import { amber, proof, t } from '../support/core.ts';
 import type { Services } from './clients.ts';

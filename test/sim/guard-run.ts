@@ -5,7 +5,7 @@ import { LeaseStore } from '../../aws/lease.ts';
 import { Records } from '../../aws/records.ts';
 import { TableCheck } from '../../aws/table.ts';
 import { BatonError } from '../../core/errors.ts';
-import { durationMs } from '../../core/time.ts';
+import { durationMs } from '../../core/safety/time.ts';
 import { guardConfig, type GuardConfig } from '../../guard/config.ts';
 import { CometbftDriver } from '../../chains/cometbft/driver.ts';
 import { Guard } from '../../guard/guard.ts';

@@ -1,12 +1,12 @@
 import { isDeepStrictEqual } from 'node:util';
 import { unmarshall } from '@aws-sdk/util-dynamodb';
-import type { ApprovalRecord } from '../../core/approval.ts';
-import { personOf } from '../../core/approval.ts';
-import type { ValidatorConfig } from '../../core/config.ts';
-import type { Lease } from '../../core/lease.ts';
-import { compare, type Watermark } from '../../core/watermark.ts';
+import type { ApprovalRecord } from '../../core/safety/approval.ts';
+import { personOf } from '../../core/safety/approval.ts';
+import type { ValidatorConfig } from '../../core/config/config.ts';
+import type { Lease } from '../../core/safety/lease.ts';
+import { compare, type Watermark } from '../../core/safety/watermark.ts';
 import { voteTypes, type Proposal, type Vote } from '../../chains/cometbft/privval/read.ts';
-import type { NodeReport } from '../../core/report.ts';
+import type { NodeReport } from '../../core/safety/report.ts';
 import type { RunResult } from '../../local/asl/interpreter.ts';
 import { Freeze } from './breaker.ts';
 import type { Machine } from './machine.ts';

@@ -1,4 +1,4 @@
-import type { NodeConfig, ValidatorConfig } from '../../core/config.ts';
+import type { NodeConfig, ValidatorConfig } from '../../core/config/config.ts';
 import type { Proposal, Vote } from '../../chains/cometbft/privval/read.ts';
 import { SimDisk } from './disk.ts';
 import { GuardRun, markFile, statementFile } from './guard-run.ts';

@@ -1,4 +1,4 @@
-import type { NodeConfig } from '../../core/config.ts';
+import type { NodeConfig } from '../../core/config/config.ts';
 import { Machine } from './machine.ts';
 import type { World } from './world.ts';
 

@@ -1,4 +1,4 @@
-import { epochMs, steadyMs, type Clock, type DurationMs } from '../../core/time.ts';
+import { epochMs, steadyMs, type Clock, type DurationMs } from '../../core/safety/time.ts';
 import type { Scheduler } from './scheduler.ts';
 
 const timedOut = new DOMException('timed out', 'TimeoutError');

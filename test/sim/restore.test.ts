@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import { keyOf } from '../../aws/items.ts';
 import { TableCheck } from '../../aws/table.ts';
-import type { ValidatorConfig } from '../../core/config.ts';
-import { failoverName } from '../../core/names.ts';
-import { epochMs } from '../../core/time.ts';
+import type { ValidatorConfig } from '../../core/config/config.ts';
+import { failoverName } from '../../core/failover/execution-names.ts';
+import { epochMs } from '../../core/safety/time.ts';
 import { amber, birch, cedar, t } from '../support/core.ts';
 import { clientsFor, type Serve } from './clients.ts';
 import { validator } from './enrolment.ts';

@@ -1,6 +1,6 @@
 import { keyOf } from '../../aws/items.ts';
-import { adoptedHere, placeOf } from '../../core/table.ts';
-import { durationMs } from '../../core/time.ts';
+import { adoptedHere, placeOf } from '../../core/safety/table-identity.ts';
+import { durationMs } from '../../core/safety/time.ts';
 import { validator } from './enrolment.ts';
 import type { World } from './world.ts';
 

@@ -1,8 +1,8 @@
 import { LeaseStore } from '../../aws/lease.ts';
 import { Records } from '../../aws/records.ts';
-import { takeTerm } from '../../core/lease.ts';
-import { attemptId, executionName } from '../../core/ids.ts';
-import { durationMs } from '../../core/time.ts';
+import { takeTerm } from '../../core/safety/lease.ts';
+import { attemptId, executionName } from '../../core/safety/ids.ts';
+import { durationMs } from '../../core/safety/time.ts';
 import { clientsFor } from './clients.ts';
 import { tableName } from './guard-run.ts';
 import type { Machine } from './machine.ts';

@@ -1,5 +1,5 @@
 import { validatorsFile } from '../../chains/registry.ts';
-import type { ValidatorConfig } from '../../core/config.ts';
+import type { ValidatorConfig } from '../../core/config/config.ts';
 import { amber, birch, cedar, yaml } from '../support/core.ts';
 import { suspectAfter } from './breaker.ts';
 import { restoreAfter } from './restore.ts';

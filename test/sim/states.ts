@@ -3,7 +3,7 @@ import { Run, type Checkpoint, type RunResult, type TaskCall } from '../../local
 import { type TaskReply, TaskTokens } from '../../local/asl/tokens.ts';
 import { StateError } from '../../local/asl/state-error.ts';
 import { ServiceError, textOf } from '../../local/aws/server.ts';
-import type { Clock } from '../../core/time.ts';
+import type { Clock } from '../../core/safety/time.ts';
 import type { Input } from './clients.ts';
 import type { Prng } from './prng.ts';
 import type { Scheduler } from './scheduler.ts';

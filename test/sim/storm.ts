@@ -1,5 +1,5 @@
 import { toItem } from '../../aws/items.ts';
-import type { Starts } from '../../core/limit.ts';
+import type { Starts } from '../../core/failover/hourly-limit.ts';
 import { scenarioNamed, type Scenario } from './scenarios.ts';
 import type { World } from './world.ts';
 

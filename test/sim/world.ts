@@ -1,12 +1,12 @@
 import { unmarshall } from '@aws-sdk/util-dynamodb';
 import { keyOf } from '../../aws/items.ts';
 import type { Context } from '../../cli/context.ts';
-import type { ApprovalRecord } from '../../core/approval.ts';
-import type { ValidatorConfig } from '../../core/config.ts';
-import type { Lease } from '../../core/lease.ts';
-import { failoverName } from '../../core/names.ts';
-import type { Cause } from '../../core/plan.ts';
-import type { NodeReport } from '../../core/report.ts';
+import type { ApprovalRecord } from '../../core/safety/approval.ts';
+import type { ValidatorConfig } from '../../core/config/config.ts';
+import type { Lease } from '../../core/safety/lease.ts';
+import { failoverName } from '../../core/failover/execution-names.ts';
+import type { Cause } from '../../core/failover/plan.ts';
+import type { NodeReport } from '../../core/safety/report.ts';
 import type { TaskCall } from '../../local/asl/interpreter.ts';
 import type { TaskReply } from '../../local/asl/tokens.ts';
 import { amber } from '../support/core.ts';

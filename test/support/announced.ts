@@ -1,5 +1,5 @@
 import { expect } from 'vitest';
-import type { ApprovalRecord } from '../../core/approval.ts';
+import type { ApprovalRecord } from '../../core/safety/approval.ts';
 import { announce } from '../../functions/announce.ts';
 import { announce as contract } from '../../functions/contract.ts';
 import { handlerOf } from '../../functions/shared/handler.ts';

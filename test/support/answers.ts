@@ -1,4 +1,4 @@
-import { answerReply, answerRequest, type Answers } from '../../core/answer.ts';
+import { answerReply, answerRequest, type Answers } from '../../core/people/answer.ts';
 import type { Deps } from '../../functions/shared/deps.ts';
 import { giveAnswer } from '../../functions/shared/give-answer.ts';
 

@@ -1,7 +1,7 @@
 import type { Approvals } from '../../aws/approvals.ts';
-import { decide, type ApprovalRecord } from '../../core/approval.ts';
+import { decide, type ApprovalRecord } from '../../core/safety/approval.ts';
 import { BatonError } from '../../core/errors.ts';
-import type { Compared } from '../../core/signs.ts';
+import type { Compared } from '../../core/watch/still-signing.ts';
 
 /** What waits, for handlers: judged by core's own `decide`. @param mustBeUp throws where the test lets the table give no answer. */
 export const approvalsIn = (

@@ -1,5 +1,5 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import type { RedfishPower } from '../../core/power.ts';
+import type { RedfishPower } from '../../core/config/power.ts';
 import { selfSigned, type Certificate } from './certificate.ts';
 import { TlsServer } from './tls-server.ts';
 

@@ -1,6 +1,6 @@
 import type { Seen } from '../../console/seen.ts';
-import type { NodeId, ValidatorId } from '../../core/ids.ts';
-import type { NodeReport } from '../../core/report.ts';
+import type { NodeId, ValidatorId } from '../../core/safety/ids.ts';
+import type { NodeReport } from '../../core/safety/report.ts';
 import { alex, amber, birch, configOf, fencing, leaseOf, proof, recordOf, reportOf, robin, run, t } from './core.ts';
 
 /** Validators as a page reads them, in each state that there is. */

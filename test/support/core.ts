@@ -1,12 +1,12 @@
-import type { Question } from '../../core/ask.ts';
-import type { ApprovalRecord } from '../../core/approval.ts';
+import type { Question } from '../../core/safety/peer-promises.ts';
+import type { ApprovalRecord } from '../../core/safety/approval.ts';
 import { validatorsFile } from '../../chains/registry.ts';
-import type { ValidatorConfig } from '../../core/config.ts';
-import type { Evidence } from '../../core/evidence.ts';
-import type { AttemptId, ExecutionName, NodeId, Term, ValidatorId } from '../../core/ids.ts';
-import type { Lease } from '../../core/lease.ts';
-import type { PlacedReport } from '../../core/table.ts';
-import { durationMs } from '../../core/time.ts';
+import type { ValidatorConfig } from '../../core/config/config.ts';
+import type { Evidence } from '../../core/safety/evidence.ts';
+import type { AttemptId, ExecutionName, NodeId, Term, ValidatorId } from '../../core/safety/ids.ts';
+import type { Lease } from '../../core/safety/lease.ts';
+import type { PlacedReport } from '../../core/safety/table-identity.ts';
+import { durationMs } from '../../core/safety/time.ts';
 
 /**
  * Values that tests begin from. Each function gives a fresh one. Names are branded, not parsed: a broken schema then fails the tests

@@ -1,12 +1,12 @@
 import { amber, leaseOf, v } from './core.ts';
 import { VirtualClock } from './virtual-clock.ts';
-import type { Lease } from '../../core/lease.ts';
-import type { NodeReport } from '../../core/report.ts';
-import { durationMs } from '../../core/time.ts';
-import type { Watermark } from '../../core/watermark.ts';
+import type { Lease } from '../../core/safety/lease.ts';
+import type { NodeReport } from '../../core/safety/report.ts';
+import { durationMs } from '../../core/safety/time.ts';
+import type { Watermark } from '../../core/safety/watermark.ts';
 import { guardConfig, type GuardConfig } from '../../guard/config.ts';
 import type { Activation, Driver, Handover, Health } from '../../chains/driver.ts';
-import { standsOn, type Remembered } from '../../core/writer.ts';
+import { standsOn, type Remembered } from '../../core/safety/sole-writer.ts';
 import { Guard } from '../../guard/guard.ts';
 import type { GuardOptions } from '../../guard/options.ts';
 import type { Home } from '../../guard/home.ts';

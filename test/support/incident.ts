@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { expect } from 'vitest';
 import { Approvals } from '../../aws/approvals.ts';
 import type { FullEvent } from '../../aws/workflow.ts';
-import { checkBundle, type BundleRecord } from '../../core/bundle.ts';
+import { checkBundle, type BundleRecord } from '../../cli/bundle/format.ts';
 import { hashOf } from '../../core/canonical.ts';
 import { baton, client, dir, enrolled, executions, hub, records } from './cli-bench.ts';
 import { alex, amber, birch, recordOf, robin, run } from './core.ts';

@@ -1,5 +1,5 @@
-import type { NodeReport } from '../../core/report.ts';
-import type { Judgement, Look } from '../../core/survey.ts';
+import type { NodeReport } from '../../core/safety/report.ts';
+import type { Judgement, Look } from '../../core/fleet/survey.ts';
 import { amber, birch, reportOf, v } from './core.ts';
 
 /** What the survey sees and judges, where all is well but for what is said. */

@@ -1,5 +1,5 @@
 import type { IncomingHttpHeaders, IncomingMessage, ServerResponse } from 'node:http';
-import type { WebhookPower } from '../../core/power.ts';
+import type { WebhookPower } from '../../core/config/power.ts';
 import { signatureOf } from '../../relay/webhook.ts';
 import { selfSigned } from './certificate.ts';
 import { TlsServer } from './tls-server.ts';

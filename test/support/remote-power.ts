@@ -1,6 +1,6 @@
 import type { CommandResult } from '../../aws/command.ts';
-import type { FenceTestRecord } from '../../core/fence-test.ts';
-import type { PowerTest } from '../../core/power-proof.ts';
+import type { FenceTestRecord } from '../../core/fleet/fence-test.ts';
+import type { PowerTest } from '../../core/safety/power-proof.ts';
 import type { Deps } from '../../functions/shared/deps.ts';
 
 /** No machine behind a controller or a webhook: whoever asks is told so. */

@@ -4,7 +4,7 @@ import { Approvals } from '../../aws/approvals.ts';
 import { SlackParameter } from '../../aws/slack-settings.ts';
 import { SlackThreads } from '../../aws/slack-threads.ts';
 import { Slack } from '../../aws/slack.ts';
-import type { ApprovalRecord } from '../../core/approval.ts';
+import type { ApprovalRecord } from '../../core/safety/approval.ts';
 import { slack as contract } from '../../functions/contract.ts';
 import type { Deps } from '../../functions/shared/deps.ts';
 import { httpHandlerOf } from '../../functions/shared/http.ts';

@@ -1,5 +1,5 @@
 import { createServer, type Server } from 'node:http';
-import { epochMs, steadyMs, type Clock } from '../../core/time.ts';
+import { epochMs, steadyMs, type Clock } from '../../core/safety/time.ts';
 import { closeServer, listen } from '../../local/loopback.ts';
 import { people, team } from '../../local/slack/people.ts';
 import { startSlack, type SlackServer } from '../../local/slack/server.ts';

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { epochMs, steadyMs } from '../../core/time.ts';
+import { epochMs, steadyMs } from '../../core/safety/time.ts';
 import { people, team } from '../../local/slack/people.ts';
 import { startSlack, type SlackServer } from '../../local/slack/server.ts';
 import type { ViewSent as View } from '../../local/slack/blocks.ts';

@@ -1,4 +1,4 @@
-import type { Compared } from '../../core/signs.ts';
+import type { Compared } from '../../core/watch/still-signing.ts';
 import type { World } from './deps.ts';
 
 /** What both vantages showed ten blocks ago, a minute before now. */

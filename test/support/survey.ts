@@ -1,6 +1,6 @@
 import { configOf, leaseOf, robin } from './core.ts';
 import { never, World } from './deps.ts';
-import { validatorId } from '../../core/ids.ts';
+import { validatorId } from '../../core/safety/ids.ts';
 import type { Deps } from '../../functions/shared/deps.ts';
 import { survey } from '../../functions/survey.ts';
 

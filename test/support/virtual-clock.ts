@@ -1,4 +1,4 @@
-import { epochMs, steadyMs, type Clock, type DurationMs, type EpochMs, type SteadyMs } from '../../core/time.ts';
+import { epochMs, steadyMs, type Clock, type DurationMs, type EpochMs, type SteadyMs } from '../../core/safety/time.ts';
 
 interface Sleeper {
   readonly at: number;

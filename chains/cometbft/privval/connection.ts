@@ -1,5 +1,5 @@
 import { createConnection, type Socket } from 'node:net';
-import { durationMs, type Clock } from '../../../core/time.ts';
+import { durationMs, type Clock } from '../../../core/safety/time.ts';
 import { FrameReader } from './frames.ts';
 import { readRequest, type Proposal, type Request, type Vote } from './read.ts';
 import type { SignOutcome } from './signer.ts';

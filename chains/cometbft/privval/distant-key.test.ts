@@ -2,7 +2,7 @@ import { sign, verify } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { applyClaim, applyOpening, type Arbiter, type ClaimOutcome, type DutyClaim } from '../../../core/gate.ts';
+import { applyClaim, applyOpening, type Arbiter, type ClaimOutcome, type DutyClaim } from '../../../core/safety/arbiter.ts';
 import { BatonError } from '../../../core/errors.ts';
 import { privateKeyOf, publicKeyOf } from '../../../runtime/ed25519.ts';
 import { amber, attempt, v } from '../../../test/support/core.ts';

@@ -1,4 +1,4 @@
-import type { Watermark } from '../../../core/watermark.ts';
+import type { Watermark } from '../../../core/safety/watermark.ts';
 import { voteTypes, type Proposal, type Vote } from './read.ts';
 
 const stepOf = (duty: Vote | Proposal): number => {

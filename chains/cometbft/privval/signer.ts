@@ -1,5 +1,5 @@
 import { sign, type KeyObject } from 'node:crypto';
-import { dutyOf, highest, judgeDuty, type LastDuty, type Watermark } from '../../../core/watermark.ts';
+import { dutyOf, highest, judgeDuty, type LastDuty, type Watermark } from '../../../core/safety/watermark.ts';
 import { privateKeyOf } from '../../../runtime/ed25519.ts';
 import type { StateFile, SignState } from '../../state.ts';
 import { isSane, markOf } from './duty.ts';

@@ -1,4 +1,4 @@
-import { covers } from '../../../core/watermark.ts';
+import { covers } from '../../../core/safety/watermark.ts';
 import { join, judgeBlock, judgeVote, noHistory, type KeyHistory, type Verdict } from '../eip3076.ts';
 import { epochOf, type EthereumMark } from '../mark.ts';
 import type { BlsKey } from './bls.ts';

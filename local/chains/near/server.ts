@@ -1,6 +1,6 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { durationMs, type Clock } from '../../../core/time.ts';
+import { durationMs, type Clock } from '../../../core/safety/time.ts';
 import { RpcError, serveRpc, type Endpoint } from '../rpc-server.ts';
 
 /**

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { babeAuthorities, nextKeysOf, queuedKeys, sessionValidators } from '../../../chains/polkadot/storage.ts';
-import { durationMs, type Clock } from '../../../core/time.ts';
+import { durationMs, type Clock } from '../../../core/safety/time.ts';
 import { RpcError, serveRpc, type Endpoint } from '../rpc-server.ts';
 
 /**

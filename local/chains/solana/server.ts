@@ -2,7 +2,7 @@ import { sign } from 'node:crypto';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { readTower, towerFile } from '../../../chains/solana/tower.ts';
 import { fromBase58 } from '../../../chains/base58.ts';
-import { durationMs, type Clock } from '../../../core/time.ts';
+import { durationMs, type Clock } from '../../../core/safety/time.ts';
 import { RpcError, serveRpc, type Endpoint } from '../rpc-server.ts';
 import { serveAdmin, type AdminSocket } from './admin.ts';
 import { pairOf, type Pair } from './pair.ts';

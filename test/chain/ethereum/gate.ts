@@ -1,7 +1,7 @@
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { ArbiterStore } from '../../../aws/arbiter.ts';
-import { nodeId } from '../../../core/ids.ts';
-import type { Watermark } from '../../../core/watermark.ts';
+import { nodeId } from '../../../core/safety/ids.ts';
+import type { Watermark } from '../../../core/safety/watermark.ts';
 import { localCredentials, startDynamo } from '../../../local/dynamo.ts';
 import { conflictsIn } from '../../../local/lodestar/conflicts.ts';
 import { slotsPerEpoch, type LodestarNet } from '../../../local/lodestar/net.ts';

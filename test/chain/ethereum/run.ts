@@ -1,6 +1,6 @@
 import { parseArgs } from 'node:util';
-import { durationMs, elapsedMs } from '../../../core/time.ts';
-import { highest, watermarkAfter, type Watermark } from '../../../core/watermark.ts';
+import { durationMs, elapsedMs } from '../../../core/safety/time.ts';
+import { highest, watermarkAfter, type Watermark } from '../../../core/safety/watermark.ts';
 import { conflictsIn, type Published } from '../../../local/lodestar/conflicts.ts';
 import { installLodestar } from '../../../local/lodestar/install.ts';
 import { LodestarNet, slotsPerEpoch } from '../../../local/lodestar/net.ts';

@@ -10,9 +10,9 @@ import { KeymanagerDriver } from '../../../chains/ethereum/driver-keymanager.ts'
 import { SignerDriver } from '../../../chains/ethereum/driver-signer.ts';
 import type { Driver, DriverConfig } from '../../../chains/driver.ts';
 import { StateFile } from '../../../chains/state.ts';
-import { attemptId, validatorId, type NodeId } from '../../../core/ids.ts';
-import { timing } from '../../../core/timing.ts';
-import type { Watermark } from '../../../core/watermark.ts';
+import { attemptId, validatorId, type NodeId } from '../../../core/safety/ids.ts';
+import { timing } from '../../../core/safety/timing.ts';
+import type { Watermark } from '../../../core/safety/watermark.ts';
 import type { LodestarNet } from '../../../local/lodestar/net.ts';
 import { slotsPerEpoch } from '../../../local/lodestar/net.ts';
 import { RecordingProxy } from '../../../local/lodestar/proxy.ts';

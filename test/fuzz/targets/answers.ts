@@ -1,7 +1,7 @@
 import { HttpAnswers } from '../../../aws/answers.ts';
-import type { AnswerRequest } from '../../../core/answer.ts';
+import type { AnswerRequest } from '../../../core/people/answer.ts';
 import { errorCodes } from '../../../core/errors.ts';
-import type { Clock } from '../../../core/time.ts';
+import type { Clock } from '../../../core/safety/time.ts';
 import { answer, read } from '../../../functions/answer.ts';
 import { answer as contract } from '../../../functions/contract.ts';
 import { httpHandlerOf, type HttpResponse } from '../../../functions/shared/http.ts';

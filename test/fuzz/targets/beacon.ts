@@ -1,6 +1,6 @@
 import recorded from '../../../chains/ethereum/fixtures/lodestar-1.5.1.json' with { type: 'json' };
 import { chains, type Before } from '../../../chains/index.ts';
-import type { ValidatorConfig } from '../../../core/config.ts';
+import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { configOf } from '../../support/core.ts';
 import { answerWith, restore } from '../replies.ts';
 import { hold, same, target } from '../target.ts';

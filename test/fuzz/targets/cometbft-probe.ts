@@ -1,6 +1,6 @@
 import { chains, type Before } from '../../../chains/index.ts';
 import { addressOf } from '../../../chains/cometbft/probe.ts';
-import type { Observation } from '../../../core/verdict.ts';
+import type { Observation } from '../../../core/watch/verdict.ts';
 import { configOf } from '../../support/core.ts';
 import { mutate, mutateText, noise, type Plain } from '../mutate.ts';
 import type { Random } from '../random.ts';

@@ -2,7 +2,7 @@ import * as contract from '../../../functions/contract.ts';
 import { variable } from '../../../functions/environment.ts';
 import { handlerOf } from '../../../functions/shared/handler.ts';
 import type { Deps } from '../../../functions/shared/deps.ts';
-import { withUnread } from '../../../core/builds.ts';
+import { withUnread } from '../../../core/other-builds.ts';
 import { parseWith } from '../../../core/parse.ts';
 import { makersOf, World } from '../../support/deps.ts';
 import * as check from '../check.ts';

@@ -3,7 +3,7 @@ import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { gzipSync } from 'node:zlib';
 import { getJson } from '../../../chains/http.ts';
-import { durationMs } from '../../../core/time.ts';
+import { durationMs } from '../../../core/safety/time.ts';
 import { systemClock } from '../../../runtime/clock.ts';
 import { longLength, mutateText, noise } from '../mutate.ts';
 import { restore } from '../replies.ts';

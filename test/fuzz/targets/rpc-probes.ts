@@ -1,6 +1,6 @@
 import { chains, type Before } from '../../../chains/index.ts';
-import type { ValidatorConfig } from '../../../core/config.ts';
-import { durationMs } from '../../../core/time.ts';
+import type { ValidatorConfig } from '../../../core/config/config.ts';
+import { durationMs } from '../../../core/safety/time.ts';
 import { configOf } from '../../support/core.ts';
 import { mutate, mutateText, noise } from '../mutate.ts';
 import { answerWith, restore } from '../replies.ts';

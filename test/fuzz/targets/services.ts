@@ -3,9 +3,9 @@ import { Keys } from '../../../aws/keys.ts';
 import { Power } from '../../../aws/power.ts';
 import { Workflow } from '../../../aws/workflow.ts';
 import { stepsOf } from '../../../cli/commands/explain.ts';
-import { decide, type ApprovalRecord } from '../../../core/approval.ts';
-import { executionName, nodeId, term, validatorId } from '../../../core/ids.ts';
-import { proofOfPower } from '../../../core/power-proof.ts';
+import { decide, type ApprovalRecord } from '../../../core/safety/approval.ts';
+import { executionName, nodeId, term, validatorId } from '../../../core/safety/ids.ts';
+import { proofOfPower } from '../../../core/safety/power-proof.ts';
 import { ec2Switch } from '../../../power/ec2.ts';
 import { CometbftDriver, type CometbftOptions } from '../../../chains/cometbft/driver.ts';
 import { fencing, recordOf, robin } from '../../support/core.ts';
@@ -35,7 +35,7 @@ interface Ec2Instance {
 }
 const power = target<Ec2Answers>({
   name: 'ec2-state',
-  about: 'aws/power.ts off and look, power/ec2.ts, core/power-proof.ts proofOfPower',
+  about: 'aws/power.ts off and look, power/ec2.ts, core/safety/power-proof.ts proofOfPower',
   make: (random, valid) => {
     const [name, current] = [0, 1].map(() =>
       random.pick(valid ? ['stopped'] : ['stopped', 'stopping', 'running', 'Stopped', 'unknown', 'terminated']),
@@ -140,7 +140,7 @@ const allowed = (arn: string, account = /^[0-9]{12}$/): boolean => {
 
 const person = target<{ by: string; requester: string; statement: string }>({
   name: 'approver-arn',
-  about: 'core/approval.ts decide: who a caller is, by the ARN that STS tells',
+  about: 'core/safety/approval.ts decide: who a caller is, by the ARN that STS tells',
   make: (random, valid) => {
     const good = random.pick([
       'arn:aws:sts::123456789012:assumed-role/approver/alex',

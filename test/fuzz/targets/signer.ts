@@ -1,5 +1,5 @@
 import { createPublicKey, verify } from 'node:crypto';
-import type { Watermark } from '../../../core/watermark.ts';
+import type { Watermark } from '../../../core/safety/watermark.ts';
 import { readRequest, type Proposal, type Vote } from '../../../chains/cometbft/privval/read.ts';
 import { Signer } from '../../../chains/cometbft/privval/signer.ts';
 import { signBytes, signedFrame } from '../../../chains/cometbft/privval/write.ts';

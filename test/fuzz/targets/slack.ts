@@ -1,7 +1,7 @@
 import { Slack } from '../../../aws/slack.ts';
 import type { SlackSettings } from '../../../aws/slack-settings.ts';
-import { slackMessageOf } from '../../../core/slack-message.ts';
-import type { Clock } from '../../../core/time.ts';
+import { slackMessageOf } from '../../../core/slack/message.ts';
+import type { Clock } from '../../../core/safety/time.ts';
 import { slack as contract } from '../../../functions/contract.ts';
 import { httpHandlerOf, type HttpResponse } from '../../../functions/shared/http.ts';
 import { read, replyOf, slack } from '../../../functions/slack.ts';

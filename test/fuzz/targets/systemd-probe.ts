@@ -1,5 +1,5 @@
 import { chains } from '../../../chains/index.ts';
-import { watermarkAfter } from '../../../core/watermark.ts';
+import { watermarkAfter } from '../../../core/safety/watermark.ts';
 import { configOf } from '../../support/core.ts';
 import * as check from '../check.ts';
 import { mutate, mutateText, noise } from '../mutate.ts';
@@ -50,7 +50,7 @@ const documentFor = (pointer: number, value: number): unknown =>
 
 export const systemdProbe = target<Input>({
   name: 'systemd-probe',
-  about: 'chains/systemd/probe.ts, core/watermark.ts watermarkAfter',
+  about: 'chains/systemd/probe.ts, core/safety/watermark.ts watermarkAfter',
   make: (random, valid) => {
     const pointer = random.below(pointers.length);
     const head = random.pick([random.below(100), Number.MAX_SAFE_INTEGER, random.below(1e9)]);

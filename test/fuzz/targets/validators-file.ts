@@ -1,5 +1,5 @@
 import { registry } from '../../../chains/registry.ts';
-import { parseValidatorsFile } from '../../../core/validators-file.ts';
+import { parseValidatorsFile } from '../../../core/config/validators-file.ts';
 import * as check from '../check.ts';
 import { filePlain, keeps } from '../examples.ts';
 import { mutate, noise, type Plain } from '../mutate.ts';
@@ -180,7 +180,7 @@ const unsound = (value: Plain): Plain[] => {
 
 export const validatorsFile = target<{ value: unknown }>({
   name: 'validators-file',
-  about: 'core/parse.ts parseValidatorsFile, core/check.ts',
+  about: 'core/parse.ts parseValidatorsFile, core/config/check.ts',
   make: (random, valid) => {
     const value = filePlain(random);
     if (valid) return { value };

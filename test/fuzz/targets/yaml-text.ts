@@ -1,7 +1,7 @@
 import { registry } from '../../../chains/registry.ts';
 import { stringify } from 'yaml';
 import { valueOf } from '../../../cli/plan/text.ts';
-import { parseValidatorsFile } from '../../../core/validators-file.ts';
+import { parseValidatorsFile } from '../../../core/config/validators-file.ts';
 import { filePlain } from '../examples.ts';
 import { mutate, mutateText, noise, weirdText } from '../mutate.ts';
 import type { Random } from '../random.ts';

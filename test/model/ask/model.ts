@@ -1,5 +1,5 @@
-import type { Lease } from '../../../core/lease.ts';
-import { steadyMs } from '../../../core/time.ts';
+import type { Lease } from '../../../core/safety/lease.ts';
+import { steadyMs } from '../../../core/safety/time.ts';
 import type { Model, Step } from '../explorer.ts';
 import { nodeNames, timing } from '../fence/world.ts';
 import { Codes, replaced } from '../intern.ts';

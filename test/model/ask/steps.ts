@@ -1,8 +1,8 @@
-import { answerTo, isPromised, testimonyOf, whyNotUnanimous, type Answer, type Asked } from '../../../core/ask.ts';
-import { maySign, newHold, onDeadline, onPromises, onRead, onRelinquished } from '../../../core/hold.ts';
-import { applyWrite, recordProof, reinstate, release, takeTerm, type Lease, type LeaseWrite } from '../../../core/lease.ts';
-import { proofOfLapse, proofOfRelinquish } from '../../../core/proofs.ts';
-import type { NodeReport } from '../../../core/report.ts';
+import { answerTo, isPromised, testimonyOf, whyNotUnanimous, type Answer, type Asked } from '../../../core/safety/peer-promises.ts';
+import { maySign, newHold, onDeadline, onPromises, onRead, onRelinquished } from '../../../core/safety/right-to-sign.ts';
+import { applyWrite, recordProof, reinstate, release, takeTerm, type Lease, type LeaseWrite } from '../../../core/safety/lease.ts';
+import { proofOfLapse, proofOfRelinquish } from '../../../core/safety/proofs.ts';
+import type { NodeReport } from '../../../core/safety/report.ts';
 import { attempt, v } from '../../support/core.ts';
 import type { Step } from '../explorer.ts';
 import { idOf, indexOf, nameOf, nodeNames } from '../fence/world.ts';

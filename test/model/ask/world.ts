@@ -1,12 +1,12 @@
-import { newPromises, type Answer, type Promises, type Round } from '../../../core/ask.ts';
-import type { Evidence } from '../../../core/evidence.ts';
-import { maySign, newHold, type HoldState } from '../../../core/hold.ts';
-import type { Term } from '../../../core/ids.ts';
-import type { Lease } from '../../../core/lease.ts';
-import type { NodeReport } from '../../../core/report.ts';
-import { durationMs, steadyMs, type SteadyMs } from '../../../core/time.ts';
+import { newPromises, type Answer, type Promises, type Round } from '../../../core/safety/peer-promises.ts';
+import type { Evidence } from '../../../core/safety/evidence.ts';
+import { maySign, newHold, type HoldState } from '../../../core/safety/right-to-sign.ts';
+import type { Term } from '../../../core/safety/ids.ts';
+import type { Lease } from '../../../core/safety/lease.ts';
+import type { NodeReport } from '../../../core/safety/report.ts';
+import { durationMs, steadyMs, type SteadyMs } from '../../../core/safety/time.ts';
 import { attempt, leaseOf, reportOf, run, t } from '../../support/core.ts';
-import { lapseMs } from '../../../core/timing.ts';
+import { lapseMs } from '../../../core/safety/timing.ts';
 import { idOf, timing } from '../fence/world.ts';
 
 /**

@@ -1,10 +1,10 @@
-import type { ApprovalRecord, Decision } from '../../../core/approval.ts';
-import type { Evidence, EvidenceKind } from '../../../core/evidence.ts';
-import type { NodeId, Term } from '../../../core/ids.ts';
-import type { Lease } from '../../../core/lease.ts';
-import { proofOfPower, type PowerSaid } from '../../../core/power-proof.ts';
-import { nonceOf, proofOfAttestation, proofOfLapse, proofOfRelinquish, proofOfStop, type Proof } from '../../../core/proofs.ts';
-import type { NodeReport } from '../../../core/report.ts';
+import type { ApprovalRecord, Decision } from '../../../core/safety/approval.ts';
+import type { Evidence, EvidenceKind } from '../../../core/safety/evidence.ts';
+import type { NodeId, Term } from '../../../core/safety/ids.ts';
+import type { Lease } from '../../../core/safety/lease.ts';
+import { proofOfPower, type PowerSaid } from '../../../core/safety/power-proof.ts';
+import { nonceOf, proofOfAttestation, proofOfLapse, proofOfRelinquish, proofOfStop, type Proof } from '../../../core/safety/proofs.ts';
+import type { NodeReport } from '../../../core/safety/report.ts';
 import { alex, fenceOutputOf, recordOf, reportOf, robin, run } from '../../support/core.ts';
 import type { Kind, Step } from '../explorer.ts';
 import { once, replaced } from '../intern.ts';

@@ -1,5 +1,5 @@
-import type { Evidence } from '../../../core/evidence.ts';
-import { nextTerm, type Term } from '../../../core/ids.ts';
+import type { Evidence } from '../../../core/safety/evidence.ts';
+import { nextTerm, type Term } from '../../../core/safety/ids.ts';
 import {
   applyWrite,
   meets,
@@ -13,7 +13,7 @@ import {
   type LeaseWrite,
   type Phase,
   type WriteOutcome,
-} from '../../../core/lease.ts';
+} from '../../../core/safety/lease.ts';
 import { attempt, run } from '../../support/core.ts';
 import type { Kind, Step } from '../explorer.ts';
 import { replaced } from '../intern.ts';

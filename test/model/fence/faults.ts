@@ -1,4 +1,4 @@
-import { steadyMs } from '../../../core/time.ts';
+import { steadyMs } from '../../../core/safety/time.ts';
 import type { Kind, Step } from '../explorer.ts';
 import { replaced } from '../intern.ts';
 import { crashed, started } from './guard.ts';

@@ -1,6 +1,6 @@
-import { maySign, onDeadline, onRead, onRelinquished, newHold } from '../../../core/hold.ts';
-import type { NodeReport } from '../../../core/report.ts';
-import { durationMs, steadyMs } from '../../../core/time.ts';
+import { maySign, onDeadline, onRead, onRelinquished, newHold } from '../../../core/safety/right-to-sign.ts';
+import type { NodeReport } from '../../../core/safety/report.ts';
+import { durationMs, steadyMs } from '../../../core/safety/time.ts';
 import type { Kind, Step } from '../explorer.ts';
 import { replaced } from '../intern.ts';
 import { blank, daemonStopMs, nodeNames, timed, timing, type Node, type Read, type Scope, type World } from './world.ts';

@@ -1,4 +1,4 @@
-import type { Lease, LeaseWrite, WriteOutcome } from '../../../core/lease.ts';
+import type { Lease, LeaseWrite, WriteOutcome } from '../../../core/safety/lease.ts';
 import { nameOf, type Scope } from './world.ts';
 
 /** What no write, and no reply to one, may ever do: judged by the plain meaning of the words, not by the functions under test. */

@@ -1,5 +1,5 @@
-import type { NodeReport } from '../../../core/report.ts';
-import type { Lease, LeaseWrite } from '../../../core/lease.ts';
+import type { NodeReport } from '../../../core/safety/report.ts';
+import type { Lease, LeaseWrite } from '../../../core/safety/lease.ts';
 import type { Model, Step } from '../explorer.ts';
 import { Codes } from '../intern.ts';
 import { evidenceSteps } from './evidence.ts';

@@ -1,10 +1,10 @@
-import type { EvidenceKind } from '../../../core/evidence.ts';
-import { newHold, type HoldState } from '../../../core/hold.ts';
-import type { ExecutionName, NodeId, Term } from '../../../core/ids.ts';
-import type { Lease, LeaseWrite, Sealed } from '../../../core/lease.ts';
-import type { NodeReport } from '../../../core/report.ts';
-import { durationMs, type DurationMs } from '../../../core/time.ts';
-import { lapseMs } from '../../../core/timing.ts';
+import type { EvidenceKind } from '../../../core/safety/evidence.ts';
+import { newHold, type HoldState } from '../../../core/safety/right-to-sign.ts';
+import type { ExecutionName, NodeId, Term } from '../../../core/safety/ids.ts';
+import type { Lease, LeaseWrite, Sealed } from '../../../core/safety/lease.ts';
+import type { NodeReport } from '../../../core/safety/report.ts';
+import { durationMs, type DurationMs } from '../../../core/safety/time.ts';
+import { lapseMs } from '../../../core/safety/timing.ts';
 import { amber, birch, cedar, leaseOf, run, t } from '../../support/core.ts';
 
 /**

@@ -60,7 +60,7 @@ export const answerBugs: readonly Bug[] = [
     'token-in-the-response',
     'The whole record is sent back, so that the command line can show what it likes; the task token is one of its fields.',
     [
-      { file: 'core/answer.ts', find: 'answerReply = z.strictObject({', replace: 'answerReply = z.looseObject({' },
+      { file: 'core/people/answer.ts', find: 'answerReply = z.strictObject({', replace: 'answerReply = z.looseObject({' },
       { file, find: '    state: stored.state,\n    counted,', replace: '    ...stored,\n    counted,' },
     ],
     handlerTests,

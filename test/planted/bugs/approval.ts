@@ -2,7 +2,7 @@ import { full, quick, type Bug, type Edit } from '../bug.ts';
 
 /** Who may say yes, to what, and until when. */
 
-const file = 'core/approval.ts';
+const file = 'core/safety/approval.ts';
 
 const of = (name: string, story: string, edits: readonly (readonly [string, string, Edit['nth']?])[], catchers: Bug['catchers']): Bug => ({
   name,

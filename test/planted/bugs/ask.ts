@@ -2,8 +2,8 @@ import { bugsOf, type Bug } from '../bug.ts';
 
 /** Promises of the other guards, and the lapse of a holder that asks them. */
 
-const file = 'core/ask.ts';
-const tests = 'core/ask.test.ts';
+const file = 'core/safety/peer-promises.ts';
+const tests = 'core/safety/peer-promises.test.ts';
 
 const of = bugsOf('guard');
 
@@ -47,7 +47,7 @@ export const askBugs: readonly Bug[] = [
     'All others have promised, so the holder goes on, also a moment after its deadline.',
     [
       {
-        file: 'core/hold.ts',
+        file: 'core/safety/right-to-sign.ts',
         find: 'state.term !== round.term || !maySign(state, nowMs)) return state;',
         replace: 'state.term !== round.term) return state;',
       },
@@ -58,14 +58,14 @@ export const askBugs: readonly Bug[] = [
   of(
     'any-standby-testifies',
     'The candidate says that nothing is promised; whether the holder ever asked it is not looked at.',
-    [{ file: 'core/proofs.ts', find: ' || !asks.includes(lease.candidate))', replace: ')' }],
+    [{ file: 'core/safety/proofs.ts', find: ' || !asks.includes(lease.candidate))', replace: ')' }],
     tests,
     'needs one who was asked',
   ),
   of(
     'copy-of-one-that-asks-opens',
     'A guard that asks is armed, and an armed guard is closed when its report has stood still.',
-    [{ file: 'core/writer.ts', find: '(armed && asks === undefined)', replace: 'armed' }],
+    [{ file: 'core/safety/sole-writer.ts', find: '(armed && asks === undefined)', replace: 'armed' }],
     tests,
     'a copy of a holder that asks does not open when the report has stood still',
   ),
@@ -85,7 +85,7 @@ export const askBugs: readonly Bug[] = [
   of(
     'unknown-promises-are-none',
     'A report that says nothing of promises is of a guard that has given none.',
-    [{ file: 'core/proofs.ts', find: 'candidate.promised !== false', replace: 'candidate.promised === true' }],
+    [{ file: 'core/safety/proofs.ts', find: 'candidate.promised !== false', replace: 'candidate.promised === true' }],
     tests,
     'needs one that has read this term and has promised nothing',
   ),

@@ -4,7 +4,7 @@ import { bugsOf, type Bug } from '../bug.ts';
 
 const read = 'functions/shared/breaker.ts';
 const tests = 'functions/breaker.test.ts';
-const rules = 'core/breaker.test.ts';
+const rules = 'core/failover/breaker.test.ts';
 
 const of = bugsOf('functions');
 
@@ -72,21 +72,21 @@ export const breakerBugs: readonly Bug[] = [
   of(
     'a-clearance-clears-everything',
     'Somebody has looked and cleared the breaker, so it is closed, whatever was suspected while they looked.',
-    [{ file: 'core/breaker.ts', find: 'last === through) return null;', replace: 'through > 0) return null;' }],
+    [{ file: 'core/failover/breaker.ts', find: 'last === through) return null;', replace: 'through > 0) return null;' }],
     rules,
     'a clearance ends what it names, and nothing that came after',
   ),
   of(
     'a-lost-record-of-suspicions-is-closed',
     'More was cleared than was suspected, so nothing is open; that the record was lost or put back from a backup is not seen.',
-    [{ file: 'core/breaker.ts', find: '  if (last < through) return', replace: '  if (last < 0) return' }],
+    [{ file: 'core/failover/breaker.ts', find: '  if (last < through) return', replace: '  if (last < 0) return' }],
     rules,
     'is frozen, and nothing that a clearance could name',
   ),
   of(
     'two-signers-anywhere-let-a-person-through',
     'A person may have a node fenced while the fleet is frozen; that it is the validator of the suspicion alone is left out.',
-    [{ file: 'core/breaker.ts', find: "kind === 'two-signers' && validator === of.validator", replace: "kind === 'two-signers'" }],
+    [{ file: 'core/failover/breaker.ts', find: "kind === 'two-signers' && validator === of.validator", replace: "kind === 'two-signers'" }],
     rules,
     'a term that is taken although the fleet is frozen',
   ),
@@ -95,7 +95,7 @@ export const breakerBugs: readonly Bug[] = [
     'The fence command read the watermark on that very machine, so it is the last duty; that the disk came back from a snapshot is not thought of.',
     [
       {
-        file: 'core/watermark.ts',
+        file: 'core/safety/watermark.ts',
         find: 'if (mark === undefined || signedAbove !== false) return undefined;',
         replace: 'if (mark === undefined) return undefined;',
       },
@@ -106,8 +106,8 @@ export const breakerBugs: readonly Bug[] = [
   of(
     'a-watermark-below-its-own-floor-is-exact',
     'The floor of the lease is kept by `highest` anyway; that a mark below it shows a disk of before the term is missed.',
-    [{ file: 'core/watermark.ts', find: '!covers(mark, before)) ? undefined : mark;', replace: 'false) ? undefined : mark;' }],
-    'core/watermark.test.ts',
+    [{ file: 'core/safety/watermark.ts', find: '!covers(mark, before)) ? undefined : mark;', replace: 'false) ? undefined : mark;' }],
+    'core/safety/watermark.test.ts',
     'is none when it lies below the floor of its own term',
   ),
   of(
@@ -115,12 +115,12 @@ export const breakerBugs: readonly Bug[] = [
     'A validator that fails again is moved again: that is what the tool is for, and each failover is safe.',
     [
       {
-        file: 'core/assess-gates.ts',
+        file: 'core/failover/preconditions.ts',
         find: 'unsettled !== null || recent.length >= maxPerDay ? often : null',
         replace: 'unsettled !== null ? often : null',
       },
     ],
-    'core/assess.test.ts',
+    'core/failover/assess.test.ts',
     'as many failovers within a day as are allowed',
   ),
   of(
@@ -128,25 +128,25 @@ export const breakerBugs: readonly Bug[] = [
     'What moves already need not be held back a second time; an alarm that rings again moves a validator to and fro that nobody ever saw signing.',
     [
       {
-        file: 'core/assess-gates.ts',
+        file: 'core/failover/preconditions.ts',
         find: "if (phase === 'FENCING' || phase === 'FENCED') return",
         replace: "if (phase !== 'HELD') return",
       },
     ],
-    'core/assess.test.ts',
+    'core/failover/assess.test.ts',
     'a holder that was released and never seen signing',
   ),
   of(
     'cool-down-does-not-grow',
     'The time to cool down is what the operator has configured, after the first failover as after the third.',
-    [{ file: 'core/assess-gates.ts', find: 'coolDownMs * 2 ** Math.max(0, failovers - 1)', replace: 'coolDownMs' }],
-    'core/cool-down.test.ts',
+    [{ file: 'core/failover/preconditions.ts', find: 'coolDownMs * 2 ** Math.max(0, failovers - 1)', replace: 'coolDownMs' }],
+    'core/failover/cool-down.test.ts',
     'the time to cool down doubles with each failover of a day, up to a day',
   ),
   of(
     'quarantined-node-chosen',
     'Its guard reports and it is synced, so it is ready; that it was fenced a minute ago, and nobody knows why it failed, is another matter.',
-    [{ file: 'core/assess-gates.ts', find: 'quarantined: of.quarantined.includes(node)', replace: 'quarantined: false' }],
+    [{ file: 'core/failover/preconditions.ts', find: 'quarantined: of.quarantined.includes(node)', replace: 'quarantined: false' }],
     'functions/quarantine.test.ts',
     'is no candidate, however well its guard is',
   ),

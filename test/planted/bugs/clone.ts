@@ -2,8 +2,8 @@ import { bugsOf, quick, type Bug } from '../bug.ts';
 
 /** One node identity on two machines. */
 
-const file = 'core/writer.ts';
-const tests = 'core/writer.test.ts';
+const file = 'core/safety/sole-writer.ts';
+const tests = 'core/safety/sole-writer.test.ts';
 const guardTests = 'guard/clone.test.ts';
 
 const of = bugsOf('guard');

@@ -2,7 +2,7 @@ import { full, quick, type Bug, type Edit } from '../bug.ts';
 
 /** What counts as proof that a node cannot sign. */
 
-const file = 'core/proofs.ts';
+const file = 'core/safety/proofs.ts';
 
 const of = (name: string, story: string, edits: readonly (readonly [string, string, Edit['nth']?])[], catchers: Bug['catchers']): Bug => ({
   name,
@@ -58,7 +58,7 @@ export const evidenceBugs: readonly Bug[] = [
     name: 'lapse-without-drift',
     area: 'evidence',
     story: 'Both machines count the same seconds: that a clock may run slow is left out.',
-    edits: [{ file: 'core/timing.ts', find: 'leaseMs * (1 + of.drift)', replace: 'leaseMs' }],
+    edits: [{ file: 'core/safety/timing.ts', find: 'leaseMs * (1 + of.drift)', replace: 'leaseMs' }],
     catchers: [quick('lapse')],
   },
   {
@@ -66,7 +66,7 @@ export const evidenceBugs: readonly Bug[] = [
     area: 'evidence',
     story:
       'The guard’s clock may run slow, so the wait is longer; that the clock which measures the wait may run fast is left out (found by the simulator).',
-    edits: [{ file: 'core/timing.ts', find: '(leaseMs * (1 + of.drift)) / (1 - of.drift)', replace: 'leaseMs * (1 + of.drift)' }],
+    edits: [{ file: 'core/safety/timing.ts', find: '(leaseMs * (1 + of.drift)) / (1 - of.drift)', replace: 'leaseMs * (1 + of.drift)' }],
     catchers: [quick('lapse')],
   },
   of(

@@ -187,15 +187,15 @@ export const functionBugs: readonly Bug[] = [
   of(
     'standby-that-is-behind',
     'The standby says that it is synced, so its lag is not compared with the head (OpenShards 2023).',
-    [{ file: 'core/assess-gates.ts', find: '(behind ?? 0) > maxLag ?', replace: '(behind ?? 0) > Number.MAX_SAFE_INTEGER ?' }],
-    'core/assess.test.ts',
+    [{ file: 'core/failover/preconditions.ts', find: '(behind ?? 0) > maxLag ?', replace: '(behind ?? 0) > Number.MAX_SAFE_INTEGER ?' }],
+    'core/failover/assess.test.ts',
     'for a reason',
   ),
   of(
     'one-vantage-is-enough',
     'A vantage that sees no signature is right; that the others cannot tell is taken for agreement.',
-    [{ file: 'core/verdict.ts', find: "count('failing') >= rule.vantages", replace: "count('failing') > 0" }],
-    'core/verdict.test.ts',
+    [{ file: 'core/watch/verdict.ts', find: "count('failing') >= rule.vantages", replace: "count('failing') > 0" }],
+    'core/watch/verdict.test.ts',
     'fu is unobservable',
   ),
   of(

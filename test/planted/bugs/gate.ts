@@ -2,7 +2,7 @@ import { quick, test, type Bug } from '../bug.ts';
 
 /** Active-active: one arbiter, many signers. */
 
-const file = 'core/gate.ts';
+const file = 'core/safety/arbiter.ts';
 
 const of = (name: string, story: string, find: string, replace: string, catcher = quick('gate')): Bug => ({
   name,
@@ -12,7 +12,7 @@ const of = (name: string, story: string, find: string, replace: string, catcher 
   catchers: [catcher],
 });
 
-const votes = test('core/gate.test.ts', 'a vote follows another with a higher target and no lower source, and nothing else');
+const votes = test('core/safety/arbiter.test.ts', 'a vote follows another with a higher target and no lower source, and nothing else');
 
 export const gateBugs: readonly Bug[] = [
   of(
@@ -44,7 +44,7 @@ export const gateBugs: readonly Bug[] = [
     'Closing is a note for people: a claim above the watermark is safe whatever stands there.',
     "const wins = found?.phase === 'open' &&",
     'const wins = found !== undefined &&',
-    test('core/gate.test.ts', 'a closed arbiter gives no signature, not even the stored one'),
+    test('core/safety/arbiter.test.ts', 'a closed arbiter gives no signature, not even the stored one'),
   ),
   of(
     'arbiter-lets-a-vote-surround',

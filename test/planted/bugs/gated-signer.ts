@@ -51,7 +51,7 @@ export const gatedSignerBugs: readonly Bug[] = [
     name: 'kms-key-of-another-curve',
     area: 'adapters',
     story: 'The public key is compared, and no other key has it, so the key spec need not be looked at.',
-    edits: [{ file: 'core/kms-key.ts', find: 'if (spec !== kmsKeySpec) return', replace: 'if (false) return' }],
-    catchers: [test('core/kms-key.test.ts', 'a key: of another curve')],
+    edits: [{ file: 'core/config/kms-key.ts', find: 'if (spec !== kmsKeySpec) return', replace: 'if (false) return' }],
+    catchers: [test('core/config/kms-key.test.ts', 'a key: of another curve')],
   },
 ];

@@ -2,8 +2,8 @@ import { quick, sim, test, type Bug } from '../bug.ts';
 
 /** The guard's rule: until when a node may sign. */
 
-const file = 'core/hold.ts';
-const tests = 'core/hold.test.ts';
+const file = 'core/safety/right-to-sign.ts';
+const tests = 'core/safety/right-to-sign.test.ts';
 
 const of = (name: string, story: string, find: string, replace: string, catchers: Bug['catchers']): Bug => ({
   name,

@@ -2,8 +2,8 @@ import { full, quick, test, type Bug } from '../bug.ts';
 
 /** The lease: the conditions of its writes, and what is told about them. */
 
-const file = 'core/lease.ts';
-const tests = 'core/lease.test.ts';
+const file = 'core/safety/lease.ts';
+const tests = 'core/safety/lease.test.ts';
 
 const of = (name: string, story: string, edits: readonly [string, string][], catchers: Bug['catchers']): Bug => ({
   name,

@@ -2,8 +2,8 @@ import { bugsOf, quick, type Bug } from '../bug.ts';
 
 /** Power that is said to be off while the key lives on: in a machine that runs, or in a memory that was kept. */
 
-const rules = 'core/power-proof.ts';
-const ruleTests = 'core/power-proof.test.ts';
+const rules = 'core/safety/power-proof.ts';
+const ruleTests = 'core/safety/power-proof.test.ts';
 const ec2 = 'power/ec2.ts';
 const ec2Tests = 'power/ec2.test.ts';
 const redfishTests = 'power/redfish.test.ts';

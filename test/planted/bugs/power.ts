@@ -2,8 +2,8 @@ import { bugsOf, type Bug } from '../bug.ts';
 
 /** Power that is said to be off and is not, and fences that are said to work and do not. */
 
-const rules = 'core/power-proof.ts';
-const ruleTests = 'core/power-proof.test.ts';
+const rules = 'core/safety/power-proof.ts';
+const ruleTests = 'core/safety/power-proof.test.ts';
 const redfish = 'power/redfish.ts';
 const redfishTests = 'power/redfish.test.ts';
 const webhook = 'power/webhook.ts';
@@ -117,14 +117,14 @@ export const powerBugs: readonly Bug[] = [
   of(
     'fence-test-that-failed-is-fresh',
     'The fence was tested today, so it is young; that the test failed is said elsewhere.',
-    [{ file: 'core/fence-test.ts', find: "now.code === 'works' ? of.atMs : before?.workedAtMs", replace: 'of.atMs' }],
-    'core/fence-test.test.ts',
+    [{ file: 'core/fleet/fence-test.ts', find: "now.code === 'works' ? of.atMs : before?.workedAtMs", replace: 'of.atMs' }],
+    'core/fleet/fence-test.test.ts',
     'keeps when a fence worked last, through tests that fail',
   ),
   of(
     'fence-never-tested-is-young',
     'Where no test is known there is no age, so it is 0; a fence that was never tested rings never.',
-    [{ file: 'core/fence-test.ts', find: 'workedAtMs === undefined ? neverHours :', replace: 'workedAtMs === undefined ? 0 :' }],
+    [{ file: 'core/fleet/fence-test.ts', find: 'workedAtMs === undefined ? neverHours :', replace: 'workedAtMs === undefined ? 0 :' }],
     'functions/survey.test.ts',
     'of which no test is known are old for ever',
   ),

@@ -10,12 +10,12 @@ export const recoverBugs: readonly Bug[] = [
     'A machine that is only silent may come back and give up its term, so a proof is not ruled out: the term is taken, and nobody signs.',
     [
       {
-        file: 'core/outlook.ts',
+        file: 'cli/doctor/proof-outlook.ts',
         find: "prospects.some(({ outlook }) => outlook === 'expected' || outlook === 'people' || outlook === 'unknown')",
         replace: "prospects.some(({ outlook }) => outlook !== 'never')",
       },
     ],
-    'core/outlook.test.ts',
+    'cli/doctor/proof-outlook.test.ts',
     'whether anything could prove it',
   ),
   of(
@@ -30,18 +30,18 @@ export const recoverBugs: readonly Bug[] = [
     'EC2 shows the machine as terminated, which everybody can see: that nobody said EC2 has the power over it is a formality.',
     [
       {
-        file: 'core/outlook.ts',
+        file: 'cli/doctor/proof-outlook.ts',
         find: "  if (power === null) return ['never',",
         replace: "  if (power === null && isGone(of.lost)) return byEc2(of);\n  if (power === null) return ['never',",
       },
     ],
-    'core/outlook.test.ts',
+    'cli/doctor/proof-outlook.test.ts',
     'without power in the configuration a terminated machine proves nothing',
   ),
   of(
     'recover-applies-the-whole-file',
     'What is only added takes nothing away, so it may be applied with the fresh machine: an approver that somebody left in the file, too.',
-    [{ file: 'core/recover.ts', find: "op === '+' && path.startsWith(`nodes.${name}.`)", replace: "op === '+'" }],
+    [{ file: 'cli/recover/next-step.ts', find: "op === '+' && path.startsWith(`nodes.${name}.`)", replace: "op === '+'" }],
     'test/cli/recover.test.ts',
     'a file that says something else too',
   ),

@@ -2,7 +2,7 @@ import { bugsOf, type Bug } from '../bug.ts';
 
 /** What guards of the release read, and what one build does with the words of another. */
 
-const builds = 'core/builds.ts';
+const builds = 'core/other-builds.ts';
 const readers = 'test/released/old-readers.test.ts';
 
 export const releasedBugs: readonly Bug[] = [
@@ -11,7 +11,7 @@ export const releasedBugs: readonly Bug[] = [
     'The new fact is about the lease, so it belongs into the lease; guards that are not upgraded yet refuse all of it and stop signing.',
     [
       {
-        file: 'core/lease.ts',
+        file: 'core/safety/lease.ts',
         find: '  version: z.number().int().min(1),\n  attempt: attemptId,\n});',
         replace: '  version: z.number().int().min(1),\n  attempt: attemptId,\n  region: z.string().optional(),\n});',
       },
@@ -23,14 +23,14 @@ export const releasedBugs: readonly Bug[] = [
     'unknown-field-stops-everything',
     'What is not known cannot be trusted, so the whole item is refused, as it was.',
     [{ file: builds, find: 'parseWith(schema, value, of)', replace: 'parseWith(schema, written, of)' }],
-    'core/builds.test.ts',
+    'core/other-builds.test.ts',
     'is read without a field that is not known',
   ),
   bugsOf('adapters')(
     'needs-nobody-asks-for',
     'Unknown fields are ignored, and `needs` is one of them.',
     [{ file: builds, find: 'if (missing !== undefined)', replace: 'if (missing === null)' }],
-    'core/builds.test.ts',
+    'core/other-builds.test.ts',
     'is refused when it needs',
   ),
   bugsOf('adapters')(

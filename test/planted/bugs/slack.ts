@@ -2,8 +2,8 @@ import { bugsOf, type Bug } from '../bug.ts';
 
 /** Answers by buttons in Slack: whose request it is, who pressed, and what leaves. */
 
-const core = 'core/slack.ts';
-const coreTests = 'core/slack.test.ts';
+const core = 'core/slack/request.ts';
+const coreTests = 'core/slack/request.test.ts';
 const handler = 'functions/slack.ts';
 const handlerTests = 'functions/slack.test.ts';
 const formTests = 'functions/slack-form.test.ts';
@@ -37,12 +37,12 @@ export const slackBugs: readonly Bug[] = [
     'A user id is enough to know who pressed, most of the time: the same id in another workspace is somebody else.',
     [
       {
-        file: 'core/slack-names.ts',
+        file: 'core/config/slack-names.ts',
         find: 'slackUserOf(approver) === `${who.team}/${who.user}`',
         replace: 'slackUserOf(approver)?.endsWith(`/${who.user}`) === true',
       },
     ],
-    'core/slack-names.test.ts',
+    'core/config/slack-names.test.ts',
     'T0B/U0B is none of them',
   ),
   of(
@@ -70,7 +70,7 @@ export const slackBugs: readonly Bug[] = [
     'A Slack entry has no session of IAM, so it is compared whole; who asked by IAM then approves it in Slack, and answers twice.',
     [
       {
-        file: 'core/approval.ts',
+        file: 'core/safety/approval.ts',
         find: "export const personOf = (arn: string): string => arn.slice(arn.lastIndexOf('/') + 1);",
         replace: "export const personOf = (arn: string): string => (arn.startsWith('slack/') ? arn : arn.slice(arn.lastIndexOf('/') + 1));",
       },
@@ -95,8 +95,8 @@ export const slackBugs: readonly Bug[] = [
   of(
     'slack-reason-as-markup',
     'The reason is shown as it was given; whoever asks writes <!channel>, a link that says Deny, or a line that says who has approved.',
-    [{ file: 'core/slack-message.ts', find: "{ type: 'section', text: plain(record.sentence, longestText) }", replace: 'section(record.sentence)' }],
-    'core/slack-message.test.ts',
+    [{ file: 'core/slack/message.ts', find: "{ type: 'section', text: plain(record.sentence, longestText) }", replace: 'section(record.sentence)' }],
+    'core/slack/message.test.ts',
     'with what will happen, what can go wrong, how long there is, and both ways to answer',
   ),
   of(

@@ -4,8 +4,8 @@ import { bugsOf, type Bug } from '../bug.ts';
 
 const of = bugsOf('approval');
 const giveTests = 'functions/shared/give-answer.test.ts';
-const decideTests = 'core/approval.test.ts';
-const signsTests = 'core/signs.test.ts';
+const decideTests = 'core/safety/approval.test.ts';
+const signsTests = 'core/watch/still-signing.test.ts';
 const cliTests = 'test/cli/stated.test.ts';
 
 export const statedBugs: readonly Bug[] = [
@@ -25,14 +25,14 @@ export const statedBugs: readonly Bug[] = [
   of(
     'stated-after-one-look',
     'The newest blocks hold no signature, so it has stopped: of a chain that stands still, and of a validator that missed two blocks, that is said too.',
-    [{ file: 'core/signs.ts', find: 'since !== null && since.blocks >= needed.blocks && since.ms >= needed.ms', replace: 'since !== undefined' }],
+    [{ file: 'core/watch/still-signing.ts', find: 'since !== null && since.blocks >= needed.blocks && since.ms >= needed.ms', replace: 'since !== undefined' }],
     signsTests,
     'a first look clears nobody',
   ),
   of(
     'stated-by-most-vantages',
     'Two vantages of three see no signature, and the majority decides; the third is the only one that keeps up with the chain.',
-    [{ file: 'core/signs.ts', find: '  if (signing) {', replace: '  if (signing && most([signing], sights)) {' }],
+    [{ file: 'core/watch/still-signing.ts', find: '  if (signing) {', replace: '  if (signing && most([signing], sights)) {' }],
     signsTests,
     'one signature outweighs the silence of all others',
   ),
@@ -54,7 +54,7 @@ export const statedBugs: readonly Bug[] = [
     'The line that people are shown has an example in it, and whoever pastes the line means what it says.',
     [
       {
-        file: 'core/statement.ts',
+        file: 'core/people/statement.ts',
         find: '  if (isPlaceholder(statement, node)) return',
         replace: '  if (isPlaceholder(statement, node) && node.length === 0) return',
       },
@@ -65,7 +65,7 @@ export const statedBugs: readonly Bug[] = [
   of(
     'stated-about-another-node',
     'There is one node that was fenced, so whatever was said is about it; the power of the standby was cut.',
-    [{ file: 'core/statement.ts', find: '  if (node.length > 0 && !node.some(', replace: '  if (node.length > 9 && !node.some(' }],
+    [{ file: 'core/people/statement.ts', find: '  if (node.length > 0 && !node.some(', replace: '  if (node.length > 9 && !node.some(' }],
     decideTests,
     'an attestation for another node than the one that is fenced',
   ),
@@ -74,7 +74,7 @@ export const statedBugs: readonly Bug[] = [
     'Two people have attested, as the quorum wants; the second has pasted what the first wrote in the channel.',
     [
       {
-        file: 'core/approval.ts',
+        file: 'core/safety/approval.ts',
         find: 'one.statement !== undefined && sameWords(one.statement, statement)',
         replace: 'one.statement !== undefined && one.by === statement',
       },

@@ -119,7 +119,7 @@ export const stopBugs: readonly Bug[] = [
   of(
     'the-output-of-another-command-of-the-term',
     'Every command of a term stops the same node, so the output of any is proof for each: the evidence names a command that never ran.',
-    [{ file: 'core/proofs.ts', find: 'data.term !== lease.term || data.nonce !== of.nonce', replace: 'data.term !== lease.term' }],
+    [{ file: 'core/safety/proofs.ts', find: 'data.term !== lease.term || data.nonce !== of.nonce', replace: 'data.term !== lease.term' }],
     commandTests,
     'lends its proof to no other, nor takes one',
   ),

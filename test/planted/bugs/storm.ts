@@ -3,7 +3,7 @@ import { bugsOf, type Bug } from '../bug.ts';
 /** Failovers that start by themselves, and a person's stop of all. */
 
 const starting = 'functions/shared/limit.ts';
-const rules = 'core/limit.ts';
+const rules = 'core/failover/hourly-limit.ts';
 const tests = 'functions/limit.test.ts';
 
 const of = bugsOf('functions');
@@ -54,7 +54,7 @@ export const stormBugs: readonly Bug[] = [
     'places-of-an-hour-are-counted-by-the-clock-hour',
     'A counter for each hour of the day is simpler than a list; five at 01:59 and five at 02:00 are ten within a minute.',
     [{ file: rules, find: 'Math.abs(nowMs - thenMs) < hourMs', replace: 'Math.floor(nowMs / hourMs) === Math.floor(thenMs / hourMs)' }],
-    'core/limit.test.ts',
+    'core/failover/hourly-limit.test.ts',
     'are never more than allowed within any hour, whatever is asked and when',
   ),
   of(
@@ -76,12 +76,12 @@ export const stormBugs: readonly Bug[] = [
     'A stop by hand is no slashing, so it gets a kind of its own; a stack that is rolled back takes the record for broken, and nobody can clear it there.',
     [
       {
-        file: 'core/breaker.ts',
+        file: 'core/failover/breaker.ts',
         find: "  kind: 'slashed',\n  validator: validatorId.parse(",
         replace: "  kind: 'stopped' as 'slashed',\n  validator: validatorId.parse(",
       },
     ],
-    'core/stop.test.ts',
+    'core/failover/breaker-trip.test.ts',
     'reads a stop, obeys it, and clears it',
   ),
 ];

@@ -2,10 +2,10 @@ import { bugsOf, type Bug } from '../bug.ts';
 
 /** What people are told, and how an alarm starts a failover. */
 
-const rules = 'core/survey.ts';
+const rules = 'core/fleet/survey.ts';
 const read = 'functions/shared/survey-read.ts';
 const alarm = 'functions/start-on-alarm.ts';
-const handOver = 'core/survey.handover.test.ts';
+const handOver = 'core/fleet/survey.handover.test.ts';
 
 const of = bugsOf('functions');
 
@@ -28,14 +28,14 @@ export const surveyBugs: readonly Bug[] = [
     'survey-counts-paused-validators',
     'A figure is a figure, so a validator that is paused for maintenance rings all night, and its alarms are switched off.',
     [{ file: rules, find: '  if (of.paused) return shared;\n', replace: '' }],
-    'core/survey.test.ts',
+    'core/fleet/survey.test.ts',
     'a pause silences all but two signers',
   ),
   of(
     'half-a-survey-is-done',
     'The survey has run, so it is done; that the table gave no answer for some validators is only in the log.',
-    [{ file: 'core/survey-totals.ts', find: 'SurveyDone: whole.unseen.length === 0 ? 1 : 0', replace: 'SurveyDone: 1' }],
-    'core/survey-totals.test.ts',
+    [{ file: 'core/fleet/survey-totals.ts', find: 'SurveyDone: whole.unseen.length === 0 ? 1 : 0', replace: 'SurveyDone: 1' }],
+    'core/fleet/survey-totals.test.ts',
     'of a survey that did not see all',
   ),
   of(

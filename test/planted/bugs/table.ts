@@ -2,10 +2,10 @@ import { bugsOf, quick, type Bug } from '../bug.ts';
 
 /** A lease table that was restored, or a lease that was put back, while somebody still rests on what was before. */
 
-const file = 'core/table.ts';
-const tests = 'core/table.test.ts';
+const file = 'core/safety/table-identity.ts';
+const tests = 'core/safety/table-identity.test.ts';
 const homeTests = 'guard/home.test.ts';
-const writer = 'core/writer.ts';
+const writer = 'core/safety/sole-writer.ts';
 
 const [ofLease, ofGuard, ofEvidence, ofFunctions] = [bugsOf('lease'), bugsOf('guard'), bugsOf('evidence'), bugsOf('functions')];
 

@@ -2,7 +2,7 @@ import { quick, test, type Bug } from '../bug.ts';
 
 /** What may have been signed, and what a new holder may sign. */
 
-const file = 'core/watermark.ts';
+const file = 'core/safety/watermark.ts';
 
 const of = (name: string, story: string, find: string, replace: string, catcher = quick('watermark')): Bug => ({
   name,
@@ -30,14 +30,14 @@ export const watermarkBugs: readonly Bug[] = [
     'The vantages are the outside view, so what nodes say of the chain is left out; the old holder signed above a head that was minutes old.',
     'headWith(of.head ?? Number.NaN, of.nodes)',
     '(of.head ?? Number.NaN)',
-    test('core/watermark.test.ts', 'a node that has seen more is believed'),
+    test('core/safety/watermark.test.ts', 'a node that has seen more is believed'),
   ),
   of(
     'node-far-ahead-is-left-out',
     'One node reports a height that cannot be, so it is left out instead of nobody being released.',
     'highestSeen > head + (nodes?.maxLag ?? 0) ? Number.NaN : highestSeen',
     'highestSeen > head + (nodes?.maxLag ?? 0) ? head : highestSeen',
-    test('core/watermark.test.ts', 'too far ahead of them is unknown'),
+    test('core/safety/watermark.test.ts', 'too far ahead of them is unknown'),
   ),
   of(
     'floor-itself-is-signed',
@@ -45,7 +45,7 @@ export const watermarkBugs: readonly Bug[] = [
     'compare(duty.watermark, floor) <= 0',
     'compare(duty.watermark, floor) < 0',
     // The explorer's signer raises its own record to the floor as well, which hides it.
-    test('core/watermark.test.ts', 'the floor itself is refused'),
+    test('core/safety/watermark.test.ts', 'the floor itself is refused'),
   ),
   of(
     'floor-at-the-start-of-the-height',

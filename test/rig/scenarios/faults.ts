@@ -1,4 +1,4 @@
-import { durationMs } from '../../../core/time.ts';
+import { durationMs } from '../../../core/safety/time.ts';
 import type { Direction, Far } from '../net.ts';
 import type { RigScenario } from '../scenario.ts';
 import type { RigWorld } from '../world.ts';

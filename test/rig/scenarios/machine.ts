@@ -1,4 +1,4 @@
-import { durationMs } from '../../../core/time.ts';
+import { durationMs } from '../../../core/safety/time.ts';
 import type { RigScenario } from '../scenario.ts';
 import { withLapse, byHand, unhurried, briefly, one, restarts, clockThatSteps, heals } from './faults.ts';
 

@@ -1,0 +1,36 @@
+import { describe, expect, test } from 'vitest';
+import { amber, reportOf } from '../../test/support/core.ts';
+import { agreedOn, holderIsDown, isHeldByFloor } from './standstill.ts';
+
+describe('for whom a halted chain waits', () => {
+  test.each([
+    [['validator', 'validator'], 'validator'],
+    [['others', 'others'], 'others'],
+    [['validator', null], null],
+    [['others', null], null],
+    [['validator', 'validator', 'others'], null],
+    [['others', 'others', 'validator'], null],
+    [[null, null], null],
+  ] as const)('%j is %j', (told, expected) => {
+    expect(agreedOn(told, 2)).toBe(expected);
+  });
+});
+
+describe('a holder that does not sign', () => {
+  const now = reportOf({ node: amber, sequence: 9, signing: true });
+  test('says so, or is silent', () => {
+    expect(holderIsDown({ before: undefined, now: { ...now, distress: 'ValidatorDown: it is.' } })).toBe(true);
+    expect(holderIsDown({ before: undefined, now: { ...now, signing: false } })).toBe(true);
+    expect(holderIsDown({ before: now, now })).toBe(true);
+  });
+  test('is not one that reports and signs, one that never reported, or one that its floor holds', () => {
+    expect(holderIsDown({ before: { ...now, sequence: 8 }, now })).toBe(false);
+    expect(holderIsDown({ before: undefined, now })).toBe(false);
+    expect(holderIsDown({ before: now, now: undefined })).toBe(false);
+    const held = { ...now, distress: 'FloorHolds: the chain waits.' };
+    expect(isHeldByFloor(held)).toBe(true);
+    expect(holderIsDown({ before: held, now: held })).toBe(false);
+    expect(isHeldByFloor(now)).toBe(false);
+    expect(isHeldByFloor(undefined)).toBe(false);
+  });
+});
