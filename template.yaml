@@ -598,7 +598,7 @@ Resources:
         RetryPolicy: { MaximumEventAgeInSeconds: 300, MaximumRetryAttempts: 1 }
         DeadLetterConfig: { Arn: !GetAtt DeadLetterQueue.Arn }
   # A failover is rare, and Lambda ends what is not called. Each function of its way is called every five minutes, as nothing but a warm-up
-  # (functions/shared/warm.ts). What is not delivered is not kept: the next one comes.
+  # (functions/frame/warm.ts). What is not delivered is not kept: the next one comes.
   WarmAssess:
     Type: AWS::Scheduler::Schedule
     Condition: Home
@@ -828,7 +828,7 @@ Resources:
     Metadata:
       BuildMethod: esbuild
       BuildProperties:
-        EntryPoints: [assess.ts]
+        EntryPoints: [failover/assess.ts]
         Format: esm
         OutExtension: [.js=.mjs]
         Target: node24
@@ -861,7 +861,7 @@ Resources:
     Metadata:
       BuildMethod: esbuild
       BuildProperties:
-        EntryPoints: [request-approval.ts]
+        EntryPoints: [failover/request-approval.ts]
         Format: esm
         OutExtension: [.js=.mjs]
         Target: node24
@@ -894,7 +894,7 @@ Resources:
     Metadata:
       BuildMethod: esbuild
       BuildProperties:
-        EntryPoints: [take-term.ts]
+        EntryPoints: [failover/take-term.ts]
         Format: esm
         OutExtension: [.js=.mjs]
         Target: node24
@@ -927,7 +927,7 @@ Resources:
     Metadata:
       BuildMethod: esbuild
       BuildProperties:
-        EntryPoints: [fence.ts]
+        EntryPoints: [failover/fence.ts]
         Format: esm
         OutExtension: [.js=.mjs]
         Target: node24
@@ -965,7 +965,7 @@ Resources:
     Metadata:
       BuildMethod: esbuild
       BuildProperties:
-        EntryPoints: [release-key.ts]
+        EntryPoints: [failover/release-key.ts]
         Format: esm
         OutExtension: [.js=.mjs]
         Target: node24
@@ -998,7 +998,7 @@ Resources:
     Metadata:
       BuildMethod: esbuild
       BuildProperties:
-        EntryPoints: [verify.ts]
+        EntryPoints: [failover/verify.ts]
         Format: esm
         OutExtension: [.js=.mjs]
         Target: node24
@@ -1031,7 +1031,7 @@ Resources:
     Metadata:
       BuildMethod: esbuild
       BuildProperties:
-        EntryPoints: [settle.ts]
+        EntryPoints: [failover/settle.ts]
         Format: esm
         OutExtension: [.js=.mjs]
         Target: node24
@@ -1064,7 +1064,7 @@ Resources:
     Metadata:
       BuildMethod: esbuild
       BuildProperties:
-        EntryPoints: [rejoin.ts]
+        EntryPoints: [failover/rejoin.ts]
         Format: esm
         OutExtension: [.js=.mjs]
         Target: node24
@@ -1097,7 +1097,7 @@ Resources:
     Metadata:
       BuildMethod: esbuild
       BuildProperties:
-        EntryPoints: [reinstate.ts]
+        EntryPoints: [failover/reinstate.ts]
         Format: esm
         OutExtension: [.js=.mjs]
         Target: node24
@@ -1130,7 +1130,7 @@ Resources:
     Metadata:
       BuildMethod: esbuild
       BuildProperties:
-        EntryPoints: [answer.ts]
+        EntryPoints: [people/answer.ts]
         Format: esm
         OutExtension: [.js=.mjs]
         Target: node24
@@ -1167,7 +1167,7 @@ Resources:
     Metadata:
       BuildMethod: esbuild
       BuildProperties:
-        EntryPoints: [slack.ts]
+        EntryPoints: [people/slack.ts]
         Format: esm
         OutExtension: [.js=.mjs]
         Target: node24
@@ -1210,7 +1210,7 @@ Resources:
     Metadata:
       BuildMethod: esbuild
       BuildProperties:
-        EntryPoints: [announce.ts]
+        EntryPoints: [people/announce.ts]
         Format: esm
         OutExtension: [.js=.mjs]
         Target: node24
@@ -1391,7 +1391,7 @@ Resources:
     Metadata:
       BuildMethod: esbuild
       BuildProperties:
-        EntryPoints: [survey.ts]
+        EntryPoints: [watch/survey.ts]
         Format: esm
         OutExtension: [.js=.mjs]
         Target: node24
@@ -1424,7 +1424,7 @@ Resources:
     Metadata:
       BuildMethod: esbuild
       BuildProperties:
-        EntryPoints: [relay.ts]
+        EntryPoints: [people/relay.ts]
         Format: esm
         OutExtension: [.js=.mjs]
         Target: node24
@@ -1478,7 +1478,7 @@ Resources:
     Metadata:
       BuildMethod: esbuild
       BuildProperties:
-        EntryPoints: [alert-test.ts]
+        EntryPoints: [drills/alert-test.ts]
         Format: esm
         OutExtension: [.js=.mjs]
         Target: node24
@@ -1530,7 +1530,7 @@ Resources:
     Metadata:
       BuildMethod: esbuild
       BuildProperties:
-        EntryPoints: [fence-test.ts]
+        EntryPoints: [drills/fence-test.ts]
         Format: esm
         OutExtension: [.js=.mjs]
         Target: node24
@@ -1587,7 +1587,7 @@ Resources:
     Metadata:
       BuildMethod: esbuild
       BuildProperties:
-        EntryPoints: [console.ts]
+        EntryPoints: [people/console.ts]
         Format: esm
         OutExtension: [.js=.mjs]
         Target: node24
@@ -1620,7 +1620,7 @@ Resources:
     Metadata:
       BuildMethod: esbuild
       BuildProperties:
-        EntryPoints: [start-on-alarm.ts]
+        EntryPoints: [watch/start-on-alarm.ts]
         Format: esm
         OutExtension: [.js=.mjs]
         Target: node24
@@ -1659,7 +1659,7 @@ Resources:
     Metadata:
       BuildMethod: esbuild
       BuildProperties:
-        EntryPoints: [drill.ts]
+        EntryPoints: [drills/drill.ts]
         Format: esm
         OutExtension: [.js=.mjs]
         Target: node24
@@ -1697,7 +1697,7 @@ Resources:
     Metadata:
       BuildMethod: esbuild
       BuildProperties:
-        EntryPoints: [watch.ts]
+        EntryPoints: [watch/watch.ts]
         Format: esm
         OutExtension: [.js=.mjs]
         Target: node24

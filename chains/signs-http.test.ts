@@ -3,7 +3,7 @@ import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import type { ValidatorConfig } from '../core/config/config.ts';
 import type { Compared, Signs } from '../core/watch/still-signing.ts';
 import { durationMs } from '../core/safety/time.ts';
-import { lookForSigns } from '../functions/shared/signs.ts';
+import { lookForSigns } from '../readers/still-signing.ts';
 import { closeServer, listen } from '../local/loopback.ts';
 import { configOf } from '../test/support/core.ts';
 import { VirtualClock } from '../test/support/virtual-clock.ts';

@@ -3,7 +3,7 @@ import { chainOf } from '../chains/registry.ts';
 import type { ValidatorConfig } from '../core/config/config.ts';
 import type { Arbiter, Lane } from '../core/safety/arbiter.ts';
 import type { Watermark } from '../core/safety/watermark.ts';
-import { abreast } from '../functions/shared/abreast.ts';
+import { abreast } from '../runtime/map-concurrently.ts';
 import type { Context } from './context.ts';
 
 /** A validator's arbiter as one thing, of however many items it is made. */

@@ -2,8 +2,8 @@ import type { ValidatorConfig } from '../core/config/config.ts';
 import { BatonError } from '../core/errors.ts';
 import { atStake, type Compared, type Signs } from '../core/watch/still-signing.ts';
 import { durationMs, type DurationMs } from '../core/safety/time.ts';
-import { abreast } from '../functions/shared/abreast.ts';
-import { lookForSigns } from '../functions/shared/signs.ts';
+import { abreast } from '../runtime/map-concurrently.ts';
+import { lookForSigns } from '../readers/still-signing.ts';
 import type { Context } from './context.ts';
 
 /** Before a person's word lets somebody sign, or calls a machine lost, the chain is asked whether the validator signs. */

@@ -3,17 +3,17 @@ import { Records } from '../../aws/records.ts';
 import { dynamo } from '../../aws/clients.ts';
 import { Round } from '../../chains/index.ts';
 import { durationMs, elapsedMs, type DurationMs } from '../../core/safety/time.ts';
-import * as make from '../../functions/shared/make.ts';
-import { LastHeads } from '../../functions/shared/last-heads.ts';
-import { homeVantage, measureRound, unwatched, watchOne, type Watched, type WatchNeeds } from '../../functions/shared/watch-round.ts';
-import { Shards, watcherName } from '../../functions/shared/shards.ts';
-import { Watching } from '../../functions/shared/watching.ts';
-import type { Deps } from '../../functions/shared/deps.ts';
+import * as make from '../../functions/frame/make.ts';
+import { LastHeads } from '../../functions/between-calls/last-heads.ts';
+import { homeVantage, measureRound, unwatched, watchOne, type Watched, type WatchNeeds } from '../../functions/watch/watch-round.ts';
+import { Shards, watcherName } from '../../functions/watch/shards.ts';
+import { Watching } from '../../functions/watch/watch-fleet.ts';
+import type { Deps } from '../../functions/frame/deps.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import { systemClock } from '../../runtime/clock.ts';
 
 /**
- * The watcher of the bench: its rounds as functions/watch.ts makes them, or, to compare, each validator asking all for itself, twenty at a time.
+ * The watcher of the bench: its rounds as functions/watch/watch.ts makes them, or, to compare, each validator asking all for itself, twenty at a time.
  * Told by BENCH_… what to do; tells one line of JSON.
  */
 

@@ -5,7 +5,7 @@ import type { ValidatorId } from '../../core/safety/ids.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import { adoptedHere, placeOf, type Adoption, type Place, type PlacedReport, type TableFacts } from '../../core/safety/table-identity.ts';
 import { durationMs } from '../../core/safety/time.ts';
-import { readPlaced } from '../../functions/shared/this-table.ts';
+import { readPlaced } from '../../readers/table-identity.ts';
 import { nodeLabel, type Context } from '../context.ts';
 import { exitCodes } from '../exit-codes.ts';
 import type { Answer } from '../output.ts';

@@ -2,7 +2,7 @@ import { z } from 'zod';
 import type { AlertTest } from '../../aws/alert-test.ts';
 import { parseWith } from '../../core/parse.ts';
 import { durationMs, utcOf } from '../../core/safety/time.ts';
-import { sendTest } from '../../functions/shared/send-test.ts';
+import { sendTest } from '../../aws/send-alert-test.ts';
 import { randomHex } from '../../runtime/clock.ts';
 import type { Context } from '../context.ts';
 import { exitCodes } from '../exit-codes.ts';

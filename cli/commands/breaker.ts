@@ -3,8 +3,8 @@ import { frozenBy, isStop, longestWhat, stopBy, type Frozen } from '../../core/f
 import { BatonError } from '../../core/errors.ts';
 import { parseWith } from '../../core/parse.ts';
 import { utcOf } from '../../core/safety/time.ts';
-import { abreast } from '../../functions/shared/abreast.ts';
-import { frozenNow } from '../../functions/shared/breaker.ts';
+import { abreast } from '../../runtime/map-concurrently.ts';
+import { frozenNow } from '../../readers/breaker.ts';
 import type { Context } from '../context.ts';
 import type { Answer } from '../output.ts';
 import { chainLines, lift, readChains } from './held-back.ts';

@@ -4,7 +4,7 @@ import { bundleOf, longestBundle, mostRecords } from '../bundle/format.ts';
 import { BatonError } from '../../core/errors.ts';
 import { executionName, validatorId, type ExecutionName, type ValidatorId } from '../../core/safety/ids.ts';
 import { parseWith } from '../../core/parse.ts';
-import { abreast } from '../../functions/shared/abreast.ts';
+import { abreast } from '../../runtime/map-concurrently.ts';
 import { randomHex } from '../../runtime/clock.ts';
 import { approvalIdsIn, bundleRecords, inputIn } from '../bundle-records.ts';
 import type { Context } from '../context.ts';

@@ -9,7 +9,7 @@ import { durationMs, elapsedMs } from '../../core/safety/time.ts';
 import { dayWindow, openedAt } from '../../core/config/daily-window.ts';
 import { notReady } from '../../core/failover/preconditions.ts';
 import { silentIn } from '../../core/fleet/survey.ts';
-import { readReports } from '../../functions/shared/reports.ts';
+import { readReports } from '../../readers/reports.ts';
 import { randomHex } from '../../runtime/clock.ts';
 import { configOf, nodeLabel, parseValidator, type Context } from '../context.ts';
 import { exitCodes } from '../exit-codes.ts';

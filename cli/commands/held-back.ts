@@ -1,7 +1,7 @@
 import { chainLabel } from '../../core/config/config.ts';
 import { failovers, hourMs, liftedUntil, startedNow, toldNow } from '../../core/failover/hourly-limit.ts';
 import { utcOf } from '../../core/safety/time.ts';
-import { abreast } from '../../functions/shared/abreast.ts';
+import { abreast } from '../../runtime/map-concurrently.ts';
 import { configOf, parseValidator, type Context } from '../context.ts';
 import type { Answer } from '../output.ts';
 import { wordsFor } from '../stated.ts';

@@ -4,7 +4,7 @@ import type { EvidenceKind } from '../../core/safety/evidence.ts';
 import { executionName } from '../../core/safety/ids.ts';
 import { parseWith } from '../../core/parse.ts';
 import { utcOf } from '../../core/safety/time.ts';
-import { abreast } from '../../functions/shared/abreast.ts';
+import { abreast } from '../../runtime/map-concurrently.ts';
 import { configOf, parseValidator, type Context } from '../context.ts';
 import type { Answer } from '../output.ts';
 

@@ -7,7 +7,7 @@ import { isDrill } from '../../core/failover/execution-names.ts';
 import { parseWith } from '../../core/parse.ts';
 import { daysSince } from '../../core/fleet/survey.ts';
 import { dayMs, utcOf } from '../../core/safety/time.ts';
-import { abreast } from '../../functions/shared/abreast.ts';
+import { abreast } from '../../runtime/map-concurrently.ts';
 import { configOf, parseValidator, type Context } from '../context.ts';
 import type { Answer } from '../output.ts';
 import { figuresOf, sparkline, trendOf, type Figures, type Run } from '../report-figures.ts';

@@ -12,14 +12,14 @@ import { hashOf } from '../../core/canonical.ts';
 import { mostPeeks, readInMs, reportEveryMs } from '../../core/guard/pace.ts';
 import { epochMs, steadyMs, type Clock } from '../../core/safety/time.ts';
 import { everything } from '../../console/fleet.ts';
-import { readPage } from '../../functions/shared/console-read.ts';
-import { Pulses } from '../../functions/shared/pulses.ts';
-import type { Deps } from '../../functions/shared/deps.ts';
-import { sparing, type Measure } from '../../functions/shared/metrics.ts';
-import { LastLooks } from '../../functions/shared/last-looks.ts';
-import { LastHeads } from '../../functions/shared/last-heads.ts';
-import { survey } from '../../functions/survey.ts';
-import { watch } from '../../functions/watch.ts';
+import { readPage } from '../../functions/people/console-read.ts';
+import { Pulses } from '../../functions/between-calls/pulses.ts';
+import type { Deps } from '../../functions/frame/deps.ts';
+import { sparing, type Measure } from '../../functions/frame/metrics.ts';
+import { LastLooks } from '../../functions/between-calls/last-reports.ts';
+import { LastHeads } from '../../functions/between-calls/last-heads.ts';
+import { survey } from '../../functions/watch/survey.ts';
+import { watch } from '../../functions/watch/watch.ts';
 
 /** One quiet minute: the real watch and survey, on a clock that does not wait, over a table that counts. */
 

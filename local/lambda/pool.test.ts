@@ -72,7 +72,7 @@ describe('nothing else is', () => {
 });
 
 test('no code that is deployed knows the variable', () => {
-  const deployed = ['core', 'runtime', 'chains', 'aws', 'functions', 'console', 'relay']
+  const deployed = ['core', 'runtime', 'chains', 'aws', 'functions', 'readers', 'console', 'relay']
     .filter((folder) => existsSync(join(root, folder)))
     .flatMap((folder) => readdirSync(join(root, folder), { recursive: true, encoding: 'utf8' }).map((name) => join(root, folder, name)));
   const sources = [join(root, 'template.yaml'), ...deployed.filter((name) => name.endsWith('.ts'))];

@@ -1,6 +1,6 @@
 import type { Context } from '../../cli/context.ts';
-import type { ConsoleNeeds } from '../../functions/shared/console-read.ts';
-import type { Deps } from '../../functions/shared/deps.ts';
+import type { ConsoleNeeds } from '../../functions/people/console-read.ts';
+import type { Deps } from '../../functions/frame/deps.ts';
 import type { Deployment } from '../deployment.ts';
 
 /** What the console reads with, as a person who may read: the same adapters as the function's. */

@@ -7,9 +7,9 @@ import { executionName, validatorId } from '../../core/safety/ids.ts';
 import { parseWith } from '../../core/parse.ts';
 import { durationMs, utcOf } from '../../core/safety/time.ts';
 import { console as contract } from '../../functions/contract.ts';
-import { readPage, troubleOf, type ConsoleNeeds, type Wanted } from '../../functions/shared/console-read.ts';
-import { Pulses } from '../../functions/shared/pulses.ts';
-import type { Deps } from '../../functions/shared/deps.ts';
+import { readPage, troubleOf, type ConsoleNeeds, type Wanted } from '../../functions/people/console-read.ts';
+import { Pulses } from '../../functions/between-calls/pulses.ts';
+import type { Deps } from '../../functions/frame/deps.ts';
 import { closeServer, listen } from '../loopback.ts';
 
 /** The console as a page on loopback: the same reader and the same pages as the function, live by server-sent events. Reads only. */

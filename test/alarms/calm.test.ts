@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { metricTable, sparing, type MetricName, type PlainMetric } from '../../functions/shared/metrics.ts';
+import { metricTable, sparing, type MetricName, type PlainMetric } from '../../functions/frame/metrics.ts';
 import { measuring } from '../support/measure.ts';
 import { documented, play } from './evaluator.ts';
 import { feedOf, lettersOf, openWays } from './run.ts';

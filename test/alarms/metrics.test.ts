@@ -1,6 +1,6 @@
 import { console as contract } from '../../functions/contract.ts';
 import { describe, expect, test } from 'vitest';
-import { metricTable, type MetricName } from '../../functions/shared/metrics.ts';
+import { metricTable, type MetricName } from '../../functions/frame/metrics.ts';
 import type { Metric } from './definition.ts';
 import { keyOfMetric } from './evaluator.ts';
 import { alarmsOf, far, home, homeWith, type Stack } from './stack.ts';

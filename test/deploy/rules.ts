@@ -20,7 +20,7 @@ const functionUrl: Rule = (template) => [
 ];
 
 const authNames = ['AuthType', 'AuthorizationType', 'Authorizer', 'DefaultAuthorizer'];
-/** Slack signs with a secret of its own and cannot sign as IAM does: `functions/slack.ts` checks that signature before it reads anything. */
+/** Slack signs with a secret of its own and cannot sign as IAM does: `functions/people/slack.ts` checks that signature before it reads anything. */
 const signedOtherwise = 'SlackFunction.Events.Post.Auth.Authorizer';
 const noAuth: Rule = (template) => {
   const found: Finding[] = [];

@@ -145,7 +145,7 @@ describe('a file that is not there is found', () => {
     [
       'a handler built from another file',
       'Resources/WatchFunction/Metadata/BuildProperties/EntryPoints',
-      ['fence.ts'],
+      ['failover/fence.ts'],
       ['HandlerMismatch WatchFunction'],
     ],
     ['a handler that is not exported', 'Resources/WatchFunction/Properties/Handler', 'watch.main', ['HandlerMissing WatchFunction']],

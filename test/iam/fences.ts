@@ -7,7 +7,7 @@ import { Power } from '../../aws/power.ts';
 import { PowerSightings } from '../../aws/power-sightings.ts';
 import { Records } from '../../aws/records.ts';
 import { hashOf } from '../../core/canonical.ts';
-import { fenceTest } from '../../functions/fence-test.ts';
+import { fenceTest } from '../../functions/drills/fence-test.ts';
 import { WebhookSwitch, webhookPowerSecret } from '../../power/webhook.ts';
 import { randomHex, systemClock } from '../../runtime/clock.ts';
 import { clientsFor, observed, type OnCall, type Services } from '../sim/clients.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { Ec2Shown } from '../../core/safety/power-proof.ts';
-import type { Act } from '../../functions/shared/handler.ts';
+import type { Act } from '../../functions/frame/handler.ts';
 import { live } from './life.ts';
 import { scenarioNamed, type Scenario } from './scenarios.ts';
 

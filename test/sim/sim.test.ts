@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { Act } from '../../functions/shared/handler.ts';
+import type { Act } from '../../functions/frame/handler.ts';
 import { live } from './life.ts';
 import { replayFlags } from './life.ts';
 import { readPlanned, writePlanned } from './faults.ts';

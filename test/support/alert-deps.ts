@@ -1,5 +1,5 @@
 import type { AlertTest } from '../../aws/alert-test.ts';
-import type { Deps } from '../../functions/shared/deps.ts';
+import type { Deps } from '../../functions/frame/deps.ts';
 import { publicHosts, type Hosts, type RelaySettings } from '../../relay/index.ts';
 
 /** The part of the world of handlers that alerts and their tests take. */

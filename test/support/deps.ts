@@ -17,10 +17,10 @@ import type { PlacedReport, Adoption, TableFacts } from '../../core/safety/table
 import type { WaitsFor } from '../../core/watch/standstill.ts';
 import type { Observation } from '../../core/watch/verdict.ts';
 import type { Watermark } from '../../core/safety/watermark.ts';
-import { Pulses } from '../../functions/shared/pulses.ts';
-import { LastLooks } from '../../functions/shared/last-looks.ts';
-import { LastHeads } from '../../functions/shared/last-heads.ts';
-import type { Deps, Makers } from '../../functions/shared/deps.ts';
+import { Pulses } from '../../functions/between-calls/pulses.ts';
+import { LastLooks } from '../../functions/between-calls/last-reports.ts';
+import { LastHeads } from '../../functions/between-calls/last-heads.ts';
+import type { Deps, Makers } from '../../functions/frame/deps.ts';
 import { alertDeps, noRelay } from './alert-deps.ts';
 import { approvalsIn } from './approvals-world.ts';
 import { amber, birch, configOf, leaseOf, reportOf, run, v } from './core.ts';

@@ -1,4 +1,4 @@
-import type { Measure } from '../../functions/shared/metrics.ts';
+import type { Measure } from '../../functions/frame/metrics.ts';
 
 /** Figures go nowhere. */
 export const unmeasured: Measure = { add: () => undefined, split: () => undefined, flush: () => undefined };

@@ -1,7 +1,7 @@
 import type { CommandResult } from '../../aws/command.ts';
 import type { FenceTestRecord } from '../../core/fleet/fence-test.ts';
 import type { PowerTest } from '../../core/safety/power-proof.ts';
-import type { Deps } from '../../functions/shared/deps.ts';
+import type { Deps } from '../../functions/frame/deps.ts';
 
 /** No machine behind a controller or a webhook: whoever asks is told so. */
 export const noRemotePower = (): Deps['remotePower'] => {

@@ -2,7 +2,7 @@ import type { SlackSettings } from '../../aws/slack-settings.ts';
 import type { Thread } from '../../aws/slack-threads.ts';
 import type { SlackMessage } from '../../core/slack/message.ts';
 import type { SlackMessageAt } from '../../core/config/slack-names.ts';
-import type { Deps } from '../../functions/shared/deps.ts';
+import type { Deps } from '../../functions/frame/deps.ts';
 
 const empty: Thread = { messages: [], said: [] };
 

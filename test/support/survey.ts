@@ -1,8 +1,8 @@
 import { configOf, leaseOf, robin } from './core.ts';
 import { never, World } from './deps.ts';
 import { validatorId } from '../../core/safety/ids.ts';
-import type { Deps } from '../../functions/shared/deps.ts';
-import { survey } from '../../functions/survey.ts';
+import type { Deps } from '../../functions/frame/deps.ts';
+import { survey } from '../../functions/watch/survey.ts';
 
 /** What tests of `survey` begin from. */
 

@@ -1,4 +1,4 @@
-import type { Deps } from '../../functions/shared/deps.ts';
+import type { Deps } from '../../functions/frame/deps.ts';
 import type { World } from './deps.ts';
 
 type Seen = 'observe' | 'head' | 'heads' | 'slashed' | 'landed' | 'signedAbove' | 'quietIn' | 'awaited' | 'waitsFor';

@@ -19,6 +19,7 @@ const folders = [
   'core',
   'chains',
   'functions',
+  'readers',
   'statemachines',
   'documents',
   'aws',
@@ -62,9 +63,9 @@ const inward: Record<string, readonly string[]> = {
   relay: ['core', 'runtime'],
   // How the public internet is told from the inside, and how webhooks are signed.
   power: ['core', 'runtime', 'relay'],
-  functions: ['core', 'runtime', 'chains', 'aws', 'console', 'relay', 'power'],
+  functions: ['readers', 'core', 'runtime', 'chains', 'aws', 'console', 'relay', 'power'],
   guard: ['core', 'runtime', 'chains', 'aws'],
-  cli: ['core', 'runtime', 'chains', 'aws', 'console', 'functions', 'local'],
+  cli: ['readers', 'core', 'runtime', 'chains', 'aws', 'console', 'functions', 'local'],
   local: ['core', 'runtime', 'chains', 'aws', 'console', 'functions', 'guard', 'cli'],
   bench: ['core', 'runtime', 'chains', 'aws', 'cli', 'console', 'functions', 'guard', 'local', 'test'],
 };

@@ -1,7 +1,7 @@
 import { TableCheck } from '../../../aws/table.ts';
 import { startOnAlarm as contract } from '../../../functions/contract.ts';
-import { handlerOf } from '../../../functions/shared/handler.ts';
-import { startOnAlarm } from '../../../functions/start-on-alarm.ts';
+import { handlerOf } from '../../../functions/frame/handler.ts';
+import { startOnAlarm } from '../../../functions/watch/start-on-alarm.ts';
 import { makersOf, World } from '../../support/deps.ts';
 import * as check from '../check.ts';
 import { mutate, weirdText, type Plain } from '../mutate.ts';
@@ -15,7 +15,7 @@ const isCause = check.isShape({ kind: check.isOneOf('alarm'), by: check.isText(1
 
 const event = target<{ event: unknown }>({
   name: 'alarm-event',
-  about: 'functions/start-on-alarm.ts: the event of EventBridge, up to what is started',
+  about: 'functions/watch/start-on-alarm.ts: the event of EventBridge, up to what is started',
   make: (random, valid) => {
     const odd = (good: string): string => (valid || random.once(2) ? good : random.pick([`${good}${weirdText(random)}`, weirdText(random)]));
     const made: Plain = {

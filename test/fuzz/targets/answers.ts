@@ -2,9 +2,9 @@ import { HttpAnswers } from '../../../aws/answers.ts';
 import type { AnswerRequest } from '../../../core/people/answer.ts';
 import { errorCodes } from '../../../core/errors.ts';
 import type { Clock } from '../../../core/safety/time.ts';
-import { answer, read } from '../../../functions/answer.ts';
+import { answer, read } from '../../../functions/people/answer.ts';
 import { answer as contract } from '../../../functions/contract.ts';
-import { httpHandlerOf, type HttpResponse } from '../../../functions/shared/http.ts';
+import { httpHandlerOf, type HttpResponse } from '../../../functions/frame/http.ts';
 import { alex, recordOf, v } from '../../support/core.ts';
 import { makersOf, World } from '../../support/deps.ts';
 import { VirtualClock } from '../../support/virtual-clock.ts';
@@ -48,7 +48,7 @@ interface Event {
 
 const event = target<Event>({
   name: 'answer-event',
-  about: 'functions/answer.ts: the HTTP event, from identity and body to the response',
+  about: 'functions/people/answer.ts: the HTTP event, from identity and body to the response',
   make: (random, valid) => {
     const asked: Plain = {
       validator,

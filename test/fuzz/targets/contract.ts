@@ -1,7 +1,7 @@
 import * as contract from '../../../functions/contract.ts';
-import { variable } from '../../../functions/environment.ts';
-import { handlerOf } from '../../../functions/shared/handler.ts';
-import type { Deps } from '../../../functions/shared/deps.ts';
+import { variable } from '../../../functions/frame/environment.ts';
+import { handlerOf } from '../../../functions/frame/handler.ts';
+import type { Deps } from '../../../functions/frame/deps.ts';
 import { withUnread } from '../../../core/other-builds.ts';
 import { parseWith } from '../../../core/parse.ts';
 import { makersOf, World } from '../../support/deps.ts';
@@ -144,7 +144,7 @@ const verbs: readonly Verb[] = [
 
 const taskInput = target<Input>({
   name: 'task-input',
-  about: 'functions/contract.ts through functions/shared/handler.ts, and the answer of SendTaskSuccess',
+  about: 'functions/contract.ts through functions/frame/handler.ts, and the answer of SendTaskSuccess',
   make: (random, valid) => {
     const verb = random.below(verbs.length);
     const value = (verbs[verb] as Verb).make(random);
@@ -165,7 +165,7 @@ const flags = ['BATON_DRY_RUN', 'BATON_APPROVAL_REQUIRED'] as const;
 
 const env = target<{ values: Record<string, string> }>({
   name: 'environment',
-  about: 'functions/environment.ts',
+  about: 'functions/frame/environment.ts',
   make: (random, valid) => {
     const values: Record<string, string> = {};
     for (const name of names) {

@@ -13,7 +13,7 @@ interface Input {
 }
 
 const root = join(import.meta.dirname, '..', '..', '..');
-const folders = ['core', 'chains', 'functions', 'aws', 'guard', 'cli', 'runtime'];
+const folders = ['core', 'chains', 'functions', 'readers', 'aws', 'guard', 'cli', 'runtime'];
 const found: { pattern: string; flags: string }[] = [];
 
 const collect = (): void => {

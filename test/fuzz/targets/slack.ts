@@ -3,8 +3,8 @@ import type { SlackSettings } from '../../../aws/slack-settings.ts';
 import { slackMessageOf } from '../../../core/slack/message.ts';
 import type { Clock } from '../../../core/safety/time.ts';
 import { slack as contract } from '../../../functions/contract.ts';
-import { httpHandlerOf, type HttpResponse } from '../../../functions/shared/http.ts';
-import { read, replyOf, slack } from '../../../functions/slack.ts';
+import { httpHandlerOf, type HttpResponse } from '../../../functions/frame/http.ts';
+import { read, replyOf, slack } from '../../../functions/people/slack.ts';
 import { amber, recordOf, robin, t } from '../../support/core.ts';
 import { makersOf, World } from '../../support/deps.ts';
 import {
@@ -51,7 +51,7 @@ const isSigned = (event: unknown): boolean => {
 
 const event = target<Press>({
   name: 'slack-event',
-  about: 'functions/slack.ts: the HTTP event, from the signature over its bytes to the answer',
+  about: 'functions/people/slack.ts: the HTTP event, from the signature over its bytes to the answer',
   make: (random, valid) => {
     const [button] = payloadOf()['actions'] as [Record<string, unknown>];
     const payload = payloadOf({ actions: [{ ...button, action_id: random.pick(['baton_approve', 'baton_deny']) }] }) as Plain;
@@ -135,7 +135,7 @@ const reply = target<{ status: number; body: string }>({
 /** A dialog: the attestation of a node, sent by whoever Slack says, with whatever was typed. */
 const dialog = target<Press>({
   name: 'slack-dialog',
-  about: 'functions/slack.ts: a dialog that was sent, from its fields to the attestation and to what the dialog becomes',
+  about: 'functions/people/slack.ts: a dialog that was sent, from its fields to the attestation and to what the dialog becomes',
   make: (random, valid) => {
     const person = valid || !random.once(3) ? 'U0ALEX' : random.pick(['U0SAM', 'U0ROBIN', 'U0EVE', weirdText(random)]);
     const words = random.pick(['I pulled the plug of rack 7.', ...(valid ? [] : [weirdText(random), '', 'Off.', 'x'.repeat(1_001)])]);

@@ -2,10 +2,10 @@ import { bugsOf, type Bug } from '../bug.ts';
 
 /** The approvals endpoint: who answers, what they saw, and what is told to whom. */
 
-const file = 'functions/shared/give-answer.ts';
-const handler = 'functions/answer.ts';
-const handlerTests = 'functions/answer.test.ts';
-const logicTests = 'functions/shared/give-answer.test.ts';
+const file = 'functions/people/give-answer.ts';
+const handler = 'functions/people/answer.ts';
+const handlerTests = 'functions/people/answer.test.ts';
+const logicTests = 'functions/people/give-answer.test.ts';
 const read = '({ by: callerOf(event), request: bodyOf(event, answerRequest) });';
 
 const of = bugsOf('approval');

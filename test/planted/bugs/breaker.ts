@@ -2,8 +2,8 @@ import { bugsOf, type Bug } from '../bug.ts';
 
 /** The breaker of the fleet. */
 
-const read = 'functions/shared/breaker.ts';
-const tests = 'functions/breaker.test.ts';
+const read = 'readers/breaker.ts';
+const tests = 'functions/failover/breaker.test.ts';
 const rules = 'core/failover/breaker.test.ts';
 
 const of = bugsOf('functions');
@@ -14,7 +14,7 @@ export const breakerBugs: readonly Bug[] = [
     'Assess and TakeTerm have read the breaker, and the execution has a proof by now: it may as well finish.',
     [
       {
-        file: 'functions/release-key.ts',
+        file: 'functions/failover/release-key.ts',
         find: '  // As late as can be: a grant alone is worth nothing.\n  await needClosedBreaker(deps, {}, signal);\n',
         replace: '',
       },
@@ -25,7 +25,7 @@ export const breakerBugs: readonly Bug[] = [
   of(
     'breaker-not-read-before-a-reinstatement',
     'A reinstatement goes back to the recorded active, so nobody new is let in; that it is a release all the same is overlooked.',
-    [{ file: 'functions/reinstate.ts', find: '  await needClosedBreaker(deps, {}, signal);\n', replace: '' }],
+    [{ file: 'functions/failover/reinstate.ts', find: '  await needClosedBreaker(deps, {}, signal);\n', replace: '' }],
     tests,
     'a frozen fleet: nobody is released',
   ),
@@ -34,7 +34,7 @@ export const breakerBugs: readonly Bug[] = [
     'Assess refuses while the fleet is frozen; that people take a quarter of an hour to approve is not thought of.',
     [
       {
-        file: 'functions/take-term.ts',
+        file: 'functions/failover/take-term.ts',
         find: 'may: (frozen) => fenceOnly(frozen, {',
         replace: 'may: (frozen) => frozen.last !== 0 || fenceOnly(frozen, {',
       },
@@ -61,7 +61,7 @@ export const breakerBugs: readonly Bug[] = [
     'A suspicion of yesterday that nobody came back to is over; a fleet must not stand frozen for ever.',
     [
       {
-        file: 'functions/assess.ts',
+        file: 'functions/failover/assess.ts',
         find: 'frozenNow(deps, signal),',
         replace: 'frozenNow(deps, signal).then((one) => (one?.open.every(({ atMs }) => deps.clock.epochMs() - atMs > 86_400_000) ? null : one)),',
       },
@@ -100,7 +100,7 @@ export const breakerBugs: readonly Bug[] = [
         replace: 'if (mark === undefined) return undefined;',
       },
     ],
-    'functions/release-key.test.ts',
+    'functions/failover/release-key.test.ts',
     'a disk from a snapshot tells an old watermark',
   ),
   of(
@@ -147,7 +147,7 @@ export const breakerBugs: readonly Bug[] = [
     'quarantined-node-chosen',
     'Its guard reports and it is synced, so it is ready; that it was fenced a minute ago, and nobody knows why it failed, is another matter.',
     [{ file: 'core/failover/preconditions.ts', find: 'quarantined: of.quarantined.includes(node)', replace: 'quarantined: false' }],
-    'functions/quarantine.test.ts',
+    'functions/failover/quarantine.test.ts',
     'is no candidate, however well its guard is',
   ),
   of(
@@ -155,12 +155,12 @@ export const breakerBugs: readonly Bug[] = [
     'The release is what matters; the note about the old node may come when there is time, and is lost with the execution.',
     [
       {
-        file: 'functions/release-key.ts',
+        file: 'functions/failover/release-key.ts',
         find: 'atMs: deps.clock.epochMs() }, signal),\n  ]);\n  // As late',
         replace: 'atMs: deps.clock.epochMs() }, signal).catch(() => false),\n  ]);\n  // As late',
       },
     ],
-    'functions/quarantine.test.ts',
+    'functions/failover/quarantine.test.ts',
     'is in quarantine before its successor is released',
   ),
 ];

@@ -39,12 +39,12 @@ export const consoleBugs: readonly Bug[] = [
     'A report that rose shows that its guard lives; how long ago that was is not asked, so on a page that stays open nobody ever dies.',
     [
       {
-        file: 'functions/shared/pulse.ts',
+        file: 'functions/between-calls/pulse.ts',
         find: 'known.roseMs !== null && elapsedMs(known.roseMs, atMs) < this.#withinMs',
         replace: 'known.roseMs !== null',
       },
     ],
-    'functions/shared/pulse.test.ts',
+    'functions/between-calls/pulse.test.ts',
     'until it is long ago',
   ),
   of(
@@ -57,7 +57,7 @@ export const consoleBugs: readonly Bug[] = [
         replace: 'startedMs: event.atMs, sentence: JSON.stringify(event) };',
       },
     ],
-    'functions/console.test.ts',
+    'functions/people/console.test.ts',
     'a task token, a grant, or a box: failover',
   ),
   of(

@@ -2,13 +2,13 @@ import { bugsOf, sim, type Bug } from '../bug.ts';
 
 /** The handlers, and the rules that they ask. The explorer does not run handlers: these are seen by the simulator, or by tests only. */
 
-const fencePass = 'functions/shared/fence-pass.ts';
-const fenceCommand = 'functions/shared/fence-command.ts';
-const release = 'functions/release-key.ts';
-const takeTerm = 'functions/take-term.ts';
-const fenceTests = 'functions/fence.test.ts';
-const releaseTests = 'functions/release-key.test.ts';
-const takeTests = 'functions/take-term.test.ts';
+const fencePass = 'functions/failover/seek-proof.ts';
+const fenceCommand = 'functions/failover/fence-command.ts';
+const release = 'functions/failover/release-key.ts';
+const takeTerm = 'functions/failover/take-term.ts';
+const fenceTests = 'functions/failover/fence.test.ts';
+const releaseTests = 'functions/failover/release-key.test.ts';
+const takeTests = 'functions/failover/take-term.test.ts';
 
 const of = bugsOf('functions');
 
@@ -178,10 +178,10 @@ export const functionBugs: readonly Bug[] = [
     'reinstate-whoever-is-named',
     'Reinstate gives the term to the node in its input, which the state machine got from TakeTerm; the lease is not asked.',
     [
-      { file: 'functions/reinstate.ts', find: 'if (lease.holder !== input.holder || !node)', replace: 'if (!node)' },
-      { file: 'functions/reinstate.ts', find: '{ holder: lease.holder, sealed', replace: '{ holder: input.holder, sealed' },
+      { file: 'functions/failover/reinstate.ts', find: 'if (lease.holder !== input.holder || !node)', replace: 'if (!node)' },
+      { file: 'functions/failover/reinstate.ts', find: '{ holder: lease.holder, sealed', replace: '{ holder: input.holder, sealed' },
     ],
-    'functions/release-key.test.ts',
+    'functions/failover/release-key.test.ts',
     'reinstate is for the recorded active alone',
   ),
   of(
@@ -201,8 +201,8 @@ export const functionBugs: readonly Bug[] = [
   of(
     'late-signature-of-the-old-holder',
     'A signature that lands after the release is the new holder’s; one of the old holder’s may still have been on its way (found by the simulator).',
-    [{ file: 'functions/verify.ts', find: '(seen === null ? null : Math.max(seen, floor))', replace: 'seen' }],
-    'functions/verify.test.ts',
+    [{ file: 'functions/failover/verify.ts', find: '(seen === null ? null : Math.max(seen, floor))', replace: 'seen' }],
+    'functions/failover/verify.test.ts',
     'a signature of the holder before, which landed after the release, does not count',
     [sim('--seeds', '20')],
   ),

@@ -44,11 +44,11 @@ export const neededBugs: readonly Bug[] = [
     'functions',
     'A watcher begins with what it sees; that each lives for a minute, and a halt may take longer to show, is not thought of.',
     {
-      file: 'functions/shared/watch-round.ts',
+      file: 'functions/watch/watch-round.ts',
       find: 'before.lookedMs === null ? deps.lastHeads.carriedOn(heads, seen.memories, lookedMs) : seen.memories',
       replace: 'seen.memories',
     },
-    test('functions/standstill.test.ts', 'longer than one watcher lives'),
+    test('functions/watch/standstill.test.ts', 'longer than one watcher lives'),
   ),
   of(
     'node-does-not-ask-again',
@@ -61,8 +61,8 @@ export const neededBugs: readonly Bug[] = [
     'record-below-the-head-is-the-floor',
     'watermark',
     'The record tells the last vote, so the next holder begins right after it, however far the chain has gone on since.',
-    { file: 'functions/shared/last-word.ts', find: 'held && (highest(held, markUpTo(head, duty)) ?? undefined)', replace: 'held' },
-    test('functions/shared/last-word.test.ts', 'is the head, when the chain has gone on'),
+    { file: 'functions/failover/next-floor.ts', find: 'held && (highest(held, markUpTo(head, duty)) ?? undefined)', replace: 'held' },
+    test('functions/failover/next-floor.test.ts', 'is the head, when the chain has gone on'),
   ),
   of(
     'two-words-for-one-vote',
@@ -101,18 +101,18 @@ export const neededBugs: readonly Bug[] = [
     'approval',
     'The policy is auto, so nobody is asked when a person wants a lower floor.',
     { file: 'core/failover/assess.ts', find: ' || request.lowerFloor === true', replace: '' },
-    test('functions/lower-floor.test.ts', 'asks people whatever the policy is'),
+    test('functions/failover/lower-floor.test.ts', 'asks people whatever the policy is'),
   ),
   of(
     'lower-floor-after-the-chain-went-on',
     'functions',
     'The floor was approved, so it is given, wherever the chain stands by then.',
     {
-      file: 'functions/shared/lower-floor.ts',
+      file: 'functions/failover/lower-floor.ts',
       find: "'lower' in now && hashOf(now.lower) === hashOf(plan.lower) ? now.lower : null",
       replace: 'now && plan.lower',
     },
-    test('functions/lower-floor.test.ts', 'when the chain has gone on since'),
+    test('functions/failover/lower-floor.test.ts', 'when the chain has gone on since'),
   ),
   of(
     'known-vote-is-lowered-away',

@@ -100,8 +100,8 @@ export const powerBugs: readonly Bug[] = [
   of(
     'slow-power-holds-up-the-proof',
     'All kinds are looked at side by side and waited for together: a controller that hangs delays what the guard has said long ago.',
-    [{ file: 'functions/shared/fence-pass.ts', find: "found.outcome === 'proof' ? found : whole", replace: 'found && whole' }],
-    'functions/fence.test.ts',
+    [{ file: 'functions/failover/seek-proof.ts', find: "found.outcome === 'proof' ? found : whole", replace: 'found && whole' }],
+    'functions/failover/fence.test.ts',
     'a power that is slow to answer holds up no other proof',
   ),
   of(
@@ -125,17 +125,17 @@ export const powerBugs: readonly Bug[] = [
     'fence-never-tested-is-young',
     'Where no test is known there is no age, so it is 0; a fence that was never tested rings never.',
     [{ file: 'core/fleet/fence-test.ts', find: 'workedAtMs === undefined ? neverHours :', replace: 'workedAtMs === undefined ? 0 :' }],
-    'functions/survey.test.ts',
+    'functions/watch/survey.test.ts',
     'of which no test is known are old for ever',
   ),
   of(
     'fence-test-unseen-is-well',
     'A record that cannot be read is left out of the figures, which then say that all is well; the alarm on missing data never rings.',
     [
-      { file: 'functions/shared/measure-fences.ts', find: '  if (unseen) return;\n', replace: '' },
-      { file: 'functions/shared/measure-fences.ts', find: 'ageHours } = fenceTotals(seen', replace: 'ageHours } = fenceTotals(unseen ? [] : seen' },
+      { file: 'functions/watch/survey-tests.ts', find: '  if (unseen) return;\n', replace: '' },
+      { file: 'functions/watch/survey-tests.ts', find: 'ageHours } = fenceTotals(seen', replace: 'ageHours } = fenceTotals(unseen ? [] : seen' },
     ],
-    'functions/survey.test.ts',
+    'functions/watch/survey.test.ts',
     'whose record gives no answer have no figures',
   ),
 ];

@@ -2,8 +2,8 @@ import { bugsOf, type Bug } from '../bug.ts';
 
 /** Alerts that are passed on: who gets them, once, and what never leaves. */
 
-const handler = 'functions/relay.ts';
-const handlerTests = 'functions/relay.test.ts';
+const handler = 'functions/people/relay.ts';
+const handlerTests = 'functions/people/relay.test.ts';
 const sendTests = 'relay/send.test.ts';
 const requestTests = 'relay/destinations.test.ts';
 

@@ -4,9 +4,9 @@ import { bugsOf, type Bug } from '../bug.ts';
 
 const core = 'core/slack/request.ts';
 const coreTests = 'core/slack/request.test.ts';
-const handler = 'functions/slack.ts';
-const handlerTests = 'functions/slack.test.ts';
-const formTests = 'functions/slack-form.test.ts';
+const handler = 'functions/people/slack.ts';
+const handlerTests = 'functions/people/slack.test.ts';
+const formTests = 'functions/people/slack-form.test.ts';
 
 const of = bugsOf('approval');
 
@@ -88,7 +88,7 @@ export const slackBugs: readonly Bug[] = [
   of(
     'slack-old-button-approves-the-new',
     'One plan of a validator waits at a time, so a press is an answer to whatever waits; a button of an hour ago approves it too.',
-    [{ file: 'functions/shared/slack-press.ts', find: ', id: click.approvalId }', replace: ' }' }],
+    [{ file: 'functions/people/slack-press.ts', find: ', id: click.approvalId }', replace: ' }' }],
     handlerTests,
     'a press in an old message of the same plan is not one in the new',
   ),
@@ -104,12 +104,12 @@ export const slackBugs: readonly Bug[] = [
     'Both buttons say yes, so the press is an answer to whatever the record asks for; an attestation is then given without a word.',
     [
       {
-        file: 'functions/shared/slack-press.ts',
+        file: 'functions/people/slack-press.ts',
         find: "answer === 'deny' ? record.purpose : 'approval'",
         replace: 'record.purpose',
       },
       {
-        file: 'functions/shared/slack-press.ts',
+        file: 'functions/people/slack-press.ts',
         find: 'purpose, answer, plan: click.plan }',
         replace: "purpose, answer, plan: click.plan, statement: 'Pressed in Slack.' }",
       },
@@ -127,14 +127,14 @@ export const slackBugs: readonly Bug[] = [
   of(
     'slack-dialog-without-its-plan',
     'The dialog keeps which approval it is about, and that is enough to find the record; its plan may be another one by now.',
-    [{ file: 'functions/shared/slack-form.ts', find: 'plan: form.plan', replace: 'plan: record.planHash' }],
+    [{ file: 'functions/people/slack-form.ts', find: 'plan: form.plan', replace: 'plan: record.planHash' }],
     formTests,
     'by or about another plan becomes a dialog that says why',
   ),
   of(
     'slack-guest-attests',
     'Who sent the dialog has opened it, and whoever opened it was looked at then.',
-    [{ file: 'functions/shared/slack-person.ts', find: 'asked.guest || asked.team !== settings.team ?', replace: 'asked.team !== settings.team ?' }],
+    [{ file: 'functions/people/slack-person.ts', find: 'asked.guest || asked.team !== settings.team ?', replace: 'asked.team !== settings.team ?' }],
     formTests,
     'by or about a guest becomes a dialog that says why',
   ),
@@ -143,18 +143,18 @@ export const slackBugs: readonly Bug[] = [
     'It is posted first and noted then, so that nothing is lost when the post fails; of two deliveries at once both post it.',
     [
       {
-        file: 'functions/shared/announce-shared.ts',
+        file: 'functions/people/announce-thread.ts',
         find: "  if (!(await slackThreads.claim(of.execution, of.mark, signal))) return 'before';\n",
         replace: '',
       },
     ],
-    'functions/announce.test.ts',
+    'functions/people/announce.test.ts',
     'is posted once, however often it is delivered',
   ),
   of(
     'slack-older-edit-stays',
     'The record is read once and the message edited once; of two presses in one second the edit that lands last may show the older state.',
-    [{ file: 'functions/shared/slack-show.ts', find: 'const maxRounds = 4;', replace: 'const maxRounds = 1;' }],
+    [{ file: 'functions/people/slack-show.ts', find: 'const maxRounds = 4;', replace: 'const maxRounds = 1;' }],
     formTests,
     'the one that lands last is followed by the newest',
   ),

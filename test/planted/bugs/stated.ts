@@ -3,7 +3,7 @@ import { bugsOf, type Bug } from '../bug.ts';
 /** What a person states is held against what the chain shows, and no line that can be copied proves anything by itself. */
 
 const of = bugsOf('approval');
-const giveTests = 'functions/shared/give-answer.test.ts';
+const giveTests = 'functions/people/give-answer.test.ts';
 const decideTests = 'core/safety/approval.test.ts';
 const signsTests = 'core/watch/still-signing.test.ts';
 const cliTests = 'test/cli/stated.test.ts';
@@ -14,7 +14,7 @@ export const statedBugs: readonly Bug[] = [
     'A person who was at the rack knows more than a vantage, so the chain is not asked; the plug that was pulled was that of the machine below.',
     [
       {
-        file: 'functions/shared/give-answer.ts',
+        file: 'functions/people/give-answer.ts',
         find: '  if (before === null) await requireSound(',
         replace: '  if (before !== null) await requireSound(',
       },
@@ -41,7 +41,7 @@ export const statedBugs: readonly Bug[] = [
     'No vantage has anything against it, so the word of a person counts as ever; nobody has told them that the chain was not seen at all.',
     [
       {
-        file: 'functions/shared/require-stopped.ts',
+        file: 'functions/people/require-stopped.ts',
         find: 'if (saysUnseen(of.statement) && !isHurried)',
         replace: 'if (!isHurried)',
       },

@@ -3,11 +3,11 @@ import { bugsOf, type Bug } from '../bug.ts';
 /** A command that stops: on every systemd, again when it came to nothing, and with nothing left that has the key. */
 
 const document = 'documents/fence.yaml';
-const commands = 'functions/shared/fence-command.ts';
+const commands = 'functions/failover/fence-command.ts';
 const outside = 'test/documents/outside.test.ts';
 const documentTests = 'test/documents/documents.test.ts';
 const systemctlTests = 'test/documents/systemctl.test.ts';
-const commandTests = 'functions/shared/fence-command.test.ts';
+const commandTests = 'functions/failover/fence-command.test.ts';
 
 const of = bugsOf('documents');
 

@@ -2,9 +2,9 @@ import { bugsOf, type Bug } from '../bug.ts';
 
 /** Failovers that start by themselves, and a person's stop of all. */
 
-const starting = 'functions/shared/limit.ts';
+const starting = 'functions/watch/hourly-limit.ts';
 const rules = 'core/failover/hourly-limit.ts';
-const tests = 'functions/limit.test.ts';
+const tests = 'functions/watch/hourly-limit.test.ts';
 
 const of = bugsOf('functions');
 
@@ -32,7 +32,7 @@ export const stormBugs: readonly Bug[] = [
   of(
     'limit-holds-watchers-of-this-release-alone',
     'Whoever starts a failover has counted it; a stack of a vantage that is updated a week later is not thought of.',
-    [{ file: 'functions/assess.ts', find: 'const held = await overLimit(deps, asked, signal);', replace: 'const held = null as string | null;' }],
+    [{ file: 'functions/failover/assess.ts', find: 'const held = await overLimit(deps, asked, signal);', replace: 'const held = null as string | null;' }],
     tests,
     'counts what a watcher of an earlier release started',
   ),
@@ -46,7 +46,7 @@ export const stormBugs: readonly Bug[] = [
   of(
     'refused-failovers-use-the-hour-up',
     'It was started, so it counts; that five false alarms of a minute then keep the real failover away is not seen.',
-    [{ file: 'functions/assess.ts', find: '    await giveBack(deps, asked, assessment.code, signal);\n', replace: '' }],
+    [{ file: 'functions/failover/assess.ts', find: '    await giveBack(deps, asked, assessment.code, signal);\n', replace: '' }],
     tests,
     'gives the place back when it refuses',
   ),

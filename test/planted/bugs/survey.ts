@@ -3,8 +3,8 @@ import { bugsOf, type Bug } from '../bug.ts';
 /** What people are told, and how an alarm starts a failover. */
 
 const rules = 'core/fleet/survey.ts';
-const read = 'functions/shared/survey-read.ts';
-const alarm = 'functions/start-on-alarm.ts';
+const read = 'functions/watch/survey-read.ts';
+const alarm = 'functions/watch/start-on-alarm.ts';
 const handOver = 'core/fleet/survey.handover.test.ts';
 
 const of = bugsOf('functions');
@@ -42,7 +42,7 @@ export const surveyBugs: readonly Bug[] = [
     'settled-while-it-was-read',
     'The execution has ended and the lease said RELEASED, so it is stuck; that it was settled between the two reads is not seen.',
     [{ file: read, find: '(await deps.lease.read(lease.validator, signal))?.version !== lease.version', replace: '(false as boolean)' }],
-    'functions/survey.test.ts',
+    'functions/watch/survey.test.ts',
     'a term that was settled after it was read needs nobody',
   ),
   of(
@@ -52,14 +52,14 @@ export const surveyBugs: readonly Bug[] = [
       { file: alarm, find: 'import { createHash }', replace: 'import { randomUUID }' },
       { file: alarm, find: "createHash('sha256').update(input.id).digest('hex').slice(0, 12)", replace: 'randomUUID().slice(24)' },
     ],
-    'functions/start-on-alarm.test.ts',
+    'functions/watch/start-on-alarm.test.ts',
     'delivered twice starts one execution',
   ),
   of(
     'alarm-starts-again-in-its-own-term',
     'The name holds term and event, so a second delivery is refused; after the first has taken the next term the name is another one.',
     [{ file: alarm, find: 'if (lease.claim.endsWith(`.${episode}`))', replace: "if (lease.claim === '')" }],
-    'functions/start-on-alarm.test.ts',
+    'functions/watch/start-on-alarm.test.ts',
     'delivered again when its own term is in motion starts nothing more',
   ),
   of(

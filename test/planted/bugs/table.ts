@@ -98,8 +98,8 @@ export const tableBugs: readonly Bug[] = [
   ofFunctions(
     'releases-without-a-look-at-the-table',
     'Assess has looked who rests on the table; between that and the release nothing is restored.',
-    [{ file: 'functions/release-key.ts', find: '  await needHere(', replace: '  void (() => needHere)(' }],
-    'functions/this-table.test.ts',
+    [{ file: 'functions/failover/release-key.ts', find: '  await needHere(', replace: '  void (() => needHere)(' }],
+    'functions/failover/table-identity.test.ts',
     'ReleaseKey releases nobody',
   ),
 ];

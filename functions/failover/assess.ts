@@ -1,0 +1,106 @@
+import type { z } from 'zod';
+import { assessRequest } from '../../core/failover/assess.ts';
+import type { AssessInput } from '../../core/failover/assess-input.ts';
+import { holding } from '../../core/failover/pause.ts';
+import { stillStands } from '../../core/failover/planned-move.ts';
+import { accepts } from '../../core/safety/proofs.ts';
+import { epochMs } from '../../core/safety/time.ts';
+import type { Deps } from '../frame/deps.ts';
+import { assess as contract } from '../contract.ts';
+import { handlerOf, needConfig, type Act } from '../frame/handler.ts';
+import * as make from '../frame/make.ts';
+import { frozenNow } from '../../readers/breaker.ts';
+import { giveBack, overLimit } from '../watch/hourly-limit.ts';
+import { lookUntilTold } from '../watch/probe-vantages.ts';
+import { quarantinedOf } from '../../readers/quarantine.ts';
+import { callAndWait } from '../../readers/reports.ts';
+import { waitsForOf } from '../watch/standstill.ts';
+import { lookHere } from '../../readers/table-identity.ts';
+import { homeVantage } from '../watch/watch-round.ts';
+
+/** The window of a planned move; null for what begins at once. */
+const windowOf = async (
+  { validator, execution, notAfter }: z.output<typeof contract.input>,
+  { records }: Pick<Deps, 'records'>,
+  signal: AbortSignal,
+): Promise<AssessInput['window']> =>
+  notAfter === undefined
+    ? null
+    : { notAfterMs: epochMs(Date.parse(notAfter)), cancelled: !stillStands(await records.readPlanned(validator, signal), execution) };
+
+/** Looks afresh, reads what is stored, and lets core decide. A refusal is an answer, not an error. */
+export const assess: Act<
+  z.output<typeof contract.input>,
+  z.input<typeof contract.output>,
+  'clock' | 'randomHex' | 'settings' | 'records' | 'lease' | 'limits' | 'chains' | 'workflow' | 'tableCheck'
+> = async (input, deps, signal) => {
+  const [{ config, hash }, lease, seen] = await Promise.all([
+    needConfig(deps, input.validator, signal),
+    deps.lease.read(input.validator, signal),
+    // Without it a halt takes longer to show.
+    deps.records.readWatch(input.validator, homeVantage, signal).catch(() => undefined),
+  ]);
+  const nodes = config.nodes.map(({ id }) => id);
+  const watched = nodes.filter((id) => (input.to === undefined ? id !== lease?.holder : id === input.to));
+  // What a person asks for is not held up by a chain that seems well.
+  const anew = input.lowerFloor === true || (input.kind === 'failover' && input.cause.kind !== 'operator');
+  // Nobody signs meanwhile: the chain is looked at while the standbys' reports rise.
+  const [told, risen] = await Promise.all([
+    lookUntilTold(deps, { config, anew, halted: seen?.state === 'halted' }, signal),
+    callAndWait(deps, { config, nodes, watched }, signal),
+  ]);
+  const moving = lease !== undefined && lease.phase !== 'HELD' && lease.claim !== input.execution;
+  const relinquishes = accepts(config.policy, 'relinquished');
+  const [quarantined, pause, frozen, history, window, claimRunning, here] = await Promise.all([
+    quarantinedOf(deps, config.id, nodes, signal),
+    deps.records.readPause(config.id, signal),
+    frozenNow(deps, signal),
+    deps.records.readHistory(config.id, signal),
+    windowOf(input, deps, signal),
+    moving && deps.workflow.isRunning(lease.claim, signal),
+    lease && config.custody === 'release' ? lookHere(deps, { config, lease, relinquishes }, signal) : null,
+  ]);
+  const awaited = input.lowerFloor === true ? await deps.chains.awaited(config, signal) : null;
+  const waitsFor = await waitsForOf(deps, { config, told, lease, reports: risen.reports }, signal);
+  const assessment = assessRequest({
+    config,
+    configHash: hash,
+    lease,
+    ...risen,
+    quarantined,
+    verdict: told.state,
+    head: told.head,
+    waitsFor,
+    paused: holding(pause, deps.clock.epochMs()) ?? null,
+    frozen,
+    history,
+    nowMs: deps.clock.epochMs(),
+    request: { execution: input.execution, kind: input.kind, to: input.to, lowerFloor: input.lowerFloor, cause: input.cause },
+    awaited,
+    dryRun: deps.settings.dryRun,
+    approvalAlways: deps.settings.approvalRequired,
+    window,
+    claimRunning,
+    here,
+  });
+  const asked = { config, execution: input.execution, cause: input.cause };
+  if (assessment.decision === 'refused') {
+    await giveBack(deps, asked, assessment.code, signal);
+    return assessment;
+  }
+  const held = await overLimit(deps, asked, signal);
+  return held === null ? assessment : { decision: 'refused', code: 'HeldBack', sentence: held, next: 'baton breaker', gates: assessment.gates };
+};
+
+export const handler = handlerOf({ name: 'Assess', ...contract, warm: 'config' }, assess, {
+  clock: make.clock,
+  randomHex: make.randomHex,
+  settings: make.settings,
+  records: make.records,
+  lease: make.lease,
+  limits: make.limits,
+  chains: make.chains,
+  workflow: make.workflow,
+  tableCheck: make.tableCheck,
+  measure: make.measure,
+});

@@ -1,0 +1,69 @@
+import { expect, test } from 'vitest';
+import type { Ec2Shown } from '../../core/safety/power-proof.ts';
+import { amber, configOf, fencing, run, t, v } from '../../test/support/core.ts';
+import { never, World } from '../../test/support/deps.ts';
+import { fence } from './fence.ts';
+
+/** What a whole pass of Fence makes of power that is said to be off. */
+
+const input = { validator: v, term: t(2), claim: run('one'), holder: amber, planHash: 'f'.repeat(64), pass: 4, waitedMs: 20_000, approvalId: null };
+const remaining = (): number => 100_000;
+
+const worldOf = (): World => {
+  const world = new World();
+  world.lease = fencing();
+  world.config = configOf((one) => {
+    one['policy'] = { approvers: ['role/approver'], evidence: ['powered-off'] };
+  });
+  return world;
+};
+const stopped: Ec2Shown = { state: 'stopped', hibernates: false, reason: '', spot: false };
+
+test.each<[string, Partial<Ec2Shown>, string]>([
+  ['a view of EC2 that its answer to the order contradicts', {}, 'stopping'],
+  ['a machine that may have kept its memory', { hibernates: true }, 'stopped'],
+])('%s releases nothing', async (_, shown, answer) => {
+  const world = worldOf();
+  const deps = world.deps();
+  deps.power.off = async () => answer;
+  deps.power.look = async () => ({ ...stopped, ...shown });
+  expect(await world.clock.run(fence(input, deps, never, remaining))).toMatchObject({ state: 'pending' });
+  expect(world.lease?.phase).toBe('FENCING');
+});
+
+test('a machine that is set up to hibernate is not even told to stop: it would cost its signatures for nothing', async () => {
+  const world = worldOf();
+  const deps = world.deps();
+  deps.power.look = async () => ({ ...stopped, state: 'running', hibernates: true });
+  expect(await world.clock.run(fence(input, deps, never, remaining))).toMatchObject({
+    state: 'pending',
+    sentence: expect.stringContaining('it is set up to hibernate') as string,
+  });
+  expect(world.powerOffs).toBe(0);
+});
+
+test('EC2 gets an order a second at most, however often it is looked at', async () => {
+  const world = worldOf();
+  const deps = world.deps();
+  const ordered: number[] = [];
+  deps.power.off = async () => {
+    ordered.push(world.clock.steadyMs());
+    throw new Error('RequestLimitExceeded');
+  };
+  deps.power.look = async () => stopped;
+  await world.clock.run(fence(input, deps, never, remaining));
+  expect(ordered.length).toBeGreaterThan(1);
+  for (const [index, at] of ordered.entries()) if (index > 0) expect(at - (ordered[index - 1] ?? 0)).toBeGreaterThanOrEqual(1_000);
+});
+
+test('what a pass kept open with a controller ends with it, also when it fails', async () => {
+  const world = worldOf();
+  let ended = 0;
+  const deps = world.deps();
+  const remotePower = { ...deps.remotePower, redfish: { ...deps.remotePower.redfish, end: async () => void (ended += 1) } };
+  await world.clock.run(fence(input, { ...deps, remotePower }, never, remaining));
+  expect(ended).toBe(1);
+  world.lease = fencing({ term: t(3), claim: run('two') });
+  await expect(world.clock.run(fence(input, { ...deps, remotePower }, never, remaining))).rejects.toMatchObject({ name: 'StaleTerm' });
+  expect(ended).toBe(2);
+});

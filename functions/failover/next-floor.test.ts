@@ -1,0 +1,41 @@
+import { describe, expect, test } from 'vitest';
+import type { Watermark } from '../../core/safety/watermark.ts';
+import { amber, leaseOf, proof, t } from '../../test/support/core.ts';
+import { never, World } from '../../test/support/deps.ts';
+import { needFloor } from './next-floor.ts';
+
+/** Where the old node's record tells its last vote, the next holder may sign whatever comes after the head. */
+
+const at = (height: number, round = 2_147_483_647, step = 3): Watermark => ({ kind: 'consensus', height, round, step });
+const last = at(80, 0, 3);
+
+/** The floor after amber told its last vote; the chain shows its signatures at these heights, five blocks at a look. */
+const floorWith = (of: { signed: readonly number[]; head: number; mark?: Watermark }): Promise<Watermark> => {
+  const world = new World();
+  const lease = leaseOf({ term: t(2), phase: 'FENCED', watermark: at(50), evidence: proof({ node: amber, watermark: of.mark ?? last }) });
+  world.reports.clear();
+  const deps = world.deps();
+  const signedAbove = async (_: unknown, above: number): Promise<boolean | null> => {
+    if (of.signed.some((height) => height > Math.max(above, of.head - 5))) return true;
+    return of.head <= above + 5 ? false : null;
+  };
+  const chains = { ...deps.chains, signedAbove };
+  return needFloor({ ...deps, chains }, { config: world.config, lease, head: of.head, candidate: undefined }, never);
+};
+
+describe('the floor after a node whose record tells its last vote', () => {
+  test('is that vote, while the chain has hardly gone on', async () => {
+    expect(await floorWith({ signed: [79, 80], head: 81 })).toEqual(last);
+    expect(await floorWith({ signed: [79, 80], head: 85 })).toEqual(last);
+  });
+  test('is the head, when the chain has gone on for longer: the next height may need this validator', async () => {
+    expect(await floorWith({ signed: [79, 80], head: 86 })).toEqual(at(86));
+    expect(await floorWith({ signed: [79, 80], head: 120 })).toEqual(at(120));
+  });
+  test('lies above the head, when the chain shows that the record is an old one', async () => {
+    expect(await floorWith({ signed: [118, 119], head: 120 })).toEqual(at(122));
+  });
+  test('never lies below the floor before', async () => {
+    expect(await floorWith({ signed: [], head: 120, mark: at(40) })).toEqual(at(122));
+  });
+});

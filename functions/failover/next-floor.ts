@@ -1,0 +1,85 @@
+import { dutyKindOf } from '../../chains/registry.ts';
+import type { ValidatorConfig } from '../../core/config/config.ts';
+import { BatonError } from '../../core/errors.ts';
+import type { Lease } from '../../core/safety/lease.ts';
+import type { NodeReport } from '../../core/safety/report.ts';
+import { endOf, floorAfter, highest, markUpTo, soundMark, type NodeHeights, type Watermark } from '../../core/safety/watermark.ts';
+import type { Deps } from '../frame/deps.ts';
+
+/** Why there is no floor, for people. */
+const noFloor = (head: number | null, { heights, maxLag }: NodeHeights): string => {
+  const unknown = 'the last duty of the fenced node is not known, and';
+  if (head === null) return `${unknown} too few vantages show the head of the chain`;
+  return `${unknown} the vantages show head ${head} while a node has reported ${Math.max(...heights.map((height) => height ?? 0))}, more than ${maxLag} ahead`;
+};
+
+/** The fenced node's report. None is no obstacle, for it may never have had a guard; one that cannot be read now may say more than the vantages. */
+const lastWordOf = async ({ records }: Pick<Deps, 'records'>, { validator, holder }: Lease, signal: AbortSignal): Promise<NodeReport | undefined> => {
+  try {
+    return await records.readReport(validator, holder, signal);
+  } catch (error) {
+    // Whatever it wrote, it can never be read.
+    if (error instanceof BatonError && error.code === 'LeaseInvalid') return undefined;
+    throw error;
+  }
+};
+
+/** Fewer than a look goes through, by the blocks that may come while it is asked. */
+const recentHeights = 3;
+
+interface Told {
+  readonly config: ValidatorConfig;
+  /** What the proof tells as the last duty. */
+  readonly mark: Watermark;
+  readonly before: Watermark | null;
+  readonly head: number | null;
+}
+
+/**
+ * The last duty as the proof tells it, when the chain does not speak against it. More blocks may have come since than are looked through: where none of
+ * the last ones holds a signature, all that lies up to the head is over, and the record tells what lies above it.
+ */
+const soundOf = async (
+  { chains }: Pick<Deps, 'chains'>,
+  { config, mark, before, head }: Told,
+  signal: AbortSignal,
+): Promise<Watermark | undefined> => {
+  const duty = dutyKindOf(config);
+  const end = endOf(mark, duty);
+  const signedAbove = await chains.signedAbove(config, end, signal);
+  const sound = soundMark({ mark, before, signedAbove });
+  if (signedAbove !== null || head === null || duty.kind !== 'consensus') return sound;
+  const recent = await chains.signedAbove(config, Math.max(end, head - recentHeights), signal);
+  const held = soundMark({ mark, before, signedAbove: recent });
+  return held && (highest(held, markUpTo(head, duty)) ?? undefined);
+};
+
+/**
+ * What the next holder may not sign at or below: all that the fenced node may have signed.
+ * @param of.candidate its report, whose height counts beside the vantages', as the fenced node's does.
+ * @throws BatonError WatermarkUnknown.
+ */
+export const needFloor = async (
+  deps: Pick<Deps, 'records' | 'chains'>,
+  of: { readonly config: ValidatorConfig; readonly lease: Lease; readonly head: number | null; readonly candidate: NodeReport | undefined },
+  signal: AbortSignal,
+): Promise<Watermark> => {
+  const { config, lease, head } = of;
+  const { policy } = config;
+  const duty = dutyKindOf(config);
+  const fenced = await lastWordOf(deps, lease, signal);
+  const nodes = { heights: [of.candidate?.height, fenced?.height], maxLag: policy.maxLag };
+  const told = lease.evidence?.watermark;
+  const mark = told?.kind === duty.kind ? told : undefined;
+  const before = lease.watermark ?? null;
+  const sound = mark && (await soundOf(deps, { config, mark, before, head }, signal));
+  const evidence = sound === undefined ? {} : { watermark: sound };
+  // What it tells may be too little, and is never too much.
+  const least = highest(before, mark ?? null);
+  const floor = floorAfter({ before: least, duty, evidence, head, margin: policy.watermarkMargin, nodes });
+  if (floor !== null) return floor;
+  throw new BatonError('WatermarkUnknown', noFloor(head, nodes), {
+    field: 'vantages',
+    fix: `See that the vantages show the newest height, then: baton failover ${config.id}`,
+  });
+};

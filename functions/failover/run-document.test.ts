@@ -1,0 +1,47 @@
+import { expect, test } from 'vitest';
+import type { CommandResult } from '../../aws/command.ts';
+import { never } from '../../test/support/deps.ts';
+import { VirtualClock } from '../../test/support/virtual-clock.ts';
+import { untilDone } from './run-document.ts';
+
+const done: CommandResult = { outcome: 'done', output: {} };
+const busy: CommandResult = { outcome: 'failed', reason: 'another command of this validator is at work', code: 'Refused' };
+const old: CommandResult = { outcome: 'failed', reason: 'this node has seen term 9', code: 'OldTerm' };
+
+/** Each command ends with the next of these; the last one goes on. */
+const tryWith = async (ends: readonly CommandResult[], limitMs = 45_000) => {
+  const clock = new VirtualClock();
+  const sentMs: number[] = [];
+  const result = await clock.run(
+    untilDone({
+      clock,
+      send: async (attempt) => {
+        sentMs.push(clock.steadyMs());
+        return String(attempt);
+      },
+      result: async (commandId) => ends[Number(commandId)] ?? { outcome: 'pending' },
+      isFinal: (ended) => ended.outcome === 'failed' && ended.code === 'OldTerm',
+      limitMs,
+      signal: never,
+    }),
+  );
+  return { result, sentMs: sentMs.map((ms) => ms - (sentMs[0] ?? 0)) };
+};
+
+test.each<[string, CommandResult[], CommandResult, number[]]>([
+  ['one that does its work is sent once', [done], done, [0]],
+  [
+    'one that came to nothing is sent again, further apart',
+    [busy, { outcome: 'unknown', reason: 'SSM says Undeliverable' }, done],
+    done,
+    [0, 3_000, 9_000],
+  ],
+  ['three are enough', [busy, busy, busy, done], busy, [0, 3_000, 9_000]],
+  ['one that can end in no other way is sent once', [old, done], old, [0]],
+  ['one without an end is waited for', [], { outcome: 'pending' }, [0]],
+])('%s', async (_, ends, result, sentMs) => {
+  expect(await tryWith(ends)).toEqual({ result, sentMs });
+});
+test('no other is sent when there is no time for it', async () => {
+  expect(await tryWith([busy, done], 3_000)).toEqual({ result: busy, sentMs: [0] });
+});

@@ -1,0 +1,29 @@
+import type { z } from 'zod';
+import { answerRequest } from '../../core/people/answer.ts';
+import { answer as contract } from '../contract.ts';
+import { giveAnswer } from './give-answer.ts';
+import type { Act } from '../frame/handler.ts';
+import { bodyOf, callerOf, httpHandlerOf } from '../frame/http.ts';
+import * as make from '../frame/make.ts';
+
+/** Counts the answer of a person whom API Gateway has identified by the signature of the request. */
+export const answer: Act<
+  z.output<typeof contract.input>,
+  z.input<typeof contract.output>,
+  'clock' | 'records' | 'chains' | 'approvals' | 'answers' | 'measure' | 'notify'
+> = (input, deps, signal) => giveAnswer(input, deps, signal);
+
+const makers = {
+  clock: make.clock,
+  records: make.records,
+  chains: make.chains,
+  approvals: make.approvals,
+  answers: make.answers,
+  measure: make.measure,
+  notify: make.notify,
+};
+
+/** Identity first: what an unidentified caller sent is not even read. */
+export const read = (event: unknown): z.input<typeof contract.input> => ({ by: callerOf(event), request: bodyOf(event, answerRequest) });
+
+export const handler = httpHandlerOf({ name: 'Answer', ...contract }, read, answer, makers);

@@ -1,0 +1,332 @@
+import { readFileSync } from 'node:fs';
+import { describe, expect, test } from 'vitest';
+import { stopBy, withSuspicion } from '../../core/failover/breaker.ts';
+import { chainLabel } from '../../core/config/config.ts';
+import type { ExecutionName, ValidatorId } from '../../core/safety/ids.ts';
+import { hourMs, mostRefused } from '../../core/failover/hourly-limit.ts';
+import type { Notice } from '../../core/people/notice.ts';
+import { hashOf } from '../../core/canonical.ts';
+import { durationMs } from '../../core/safety/time.ts';
+import { configOf, leaseOf, reportOf, robin, run } from '../../test/support/core.ts';
+import { never, verdictRequest, World } from '../../test/support/deps.ts';
+import { assess } from '../failover/assess.ts';
+import { startOnAlarm as contract } from '../contract.ts';
+import type { Deps } from '../frame/deps.ts';
+import { calling, tellHeld } from './hourly-limit.ts';
+import { startOnAlarm } from './start-on-alarm.ts';
+import { watch } from './watch.ts';
+
+/** Failovers that start by themselves: a wrong view moves a few validators of a chain, and not all. */
+
+const names = (count: number): ValidatorId[] => Array.from({ length: count }, (_, index) => `hub-${index + 1}` as ValidatorId);
+const hub = chainLabel(configOf().chain);
+
+/** Many validators of one chain. Each call of `deps` is a process of its own; they share the table. */
+const chainOf = (count: number, change: (world: World) => void = () => undefined) => {
+  const world = new World();
+  world.observe = () => 'failing';
+  change(world);
+  const notices: Notice[] = [];
+  const writes: string[] = [];
+  const fleet = { now: names(count) };
+  let reports = 7;
+  const deps = (): Deps => {
+    const made = world.deps();
+    made.records.readFleet = async () => fleet.now;
+    made.records.readAsks = async () => ({ asks: 'the same', probeMs: durationMs(5_000) });
+    made.records.keepWatcher = async () => true;
+    made.records.readConfig = async (id) => {
+      const config = { ...world.config, id };
+      return { config, hash: hashOf(config) };
+    };
+    // Each holder's guard lives, and says that it signs.
+    made.records.readReport = async (validator, node) => reportOf({ validator, node, signing: true, sequence: (reports += 1) });
+    const lease: Deps['lease'] = {
+      ...made.lease,
+      read: async (validator) => leaseOf({ validator }),
+      mustWrite: async (write) => {
+        writes.push(write.validator);
+        return leaseOf();
+      },
+    };
+    const send = async (notice: Notice): Promise<boolean> => {
+      notices.push(notice);
+      return true;
+    };
+    return { ...made, lease, notify: { send } };
+  };
+  return { world, notices, writes, fleet, deps };
+};
+type Chain = ReturnType<typeof chainOf>;
+
+const look = (of: Chain, forMs: number, input = {}, deps = of.deps()) => {
+  const endsMs = of.world.clock.steadyMs() + forMs;
+  return watch(input, deps, never, () => endsMs - of.world.clock.steadyMs());
+};
+
+describe('two vantages that are wrong in the same way', () => {
+  test('about 300 validators move five of them, and people are told once', async () => {
+    const chain = chainOf(300);
+    const { started } = await chain.world.clock.run(look(chain, 62_000));
+    expect(started).toHaveLength(5);
+    expect(chain.world.started).toHaveLength(5);
+    expect(chain.writes).toEqual([]);
+    expect(chain.notices).toHaveLength(1);
+    const [{ subject, message } = { subject: '', message: '' }] = chain.notices;
+    expect(subject).toBe(`Baton: failovers of ${hub} are held back`);
+    const moved = chain.world.started.map((one) => one.split('.')[0]).join(', ');
+    expect(message.split('\n')).toEqual([
+      `300 of 300 validators of ${hub} fail at once. Baton started 5 failovers within an hour (${moved}).`,
+      'It holds the rest back: no more than 5 may start by themselves on one chain.',
+      'Look at the vantages first. Two that are wrong in the same way look exactly like this.',
+      'If a validator that was moved signs now, the view was right.',
+      'Next: baton breaker',
+      expect.stringMatching(/^To let the rest start: baton breaker --lift hub-\d+$/),
+      'To stop all failovers: baton breaker --trip --reason "…"',
+    ]);
+  });
+  test('seen from two Regions by several watchers, move no more than one watcher would', async () => {
+    const chain = chainOf(60);
+    const inputs = [{}, { shard: 1, shards: 2 }, { shard: 0, shards: 2 }, { vantage: 'north' }, { vantage: 'south' }];
+    await chain.world.clock.run(Promise.all(inputs.map((input) => look(chain, 42_000, input))));
+    expect(chain.world.started).toHaveLength(5);
+    expect(chain.notices).toHaveLength(1);
+  });
+  test('the next watcher counts on, and tells nobody again', async () => {
+    const chain = chainOf(30);
+    await chain.world.clock.run(look(chain, 42_000));
+    await chain.world.clock.run(look(chain, 42_000));
+    expect(chain.world.started).toHaveLength(5);
+    expect(chain.notices).toHaveLength(1);
+  });
+  test('of one chain keep no failover of another away', async () => {
+    const chain = chainOf(30);
+    await chain.world.clock.run(look(chain, 42_000));
+    chain.world.config = configOf((one) => Object.assign(one['chain'] as object, { chainId: 'other' }));
+    await chain.world.clock.run(look(chain, 42_000));
+    expect(chain.world.started).toHaveLength(10);
+  });
+  test('with another setting of the stack move as many as it says', async () => {
+    const chain = chainOf(30, (world) => (world.limits.most = 12));
+    await chain.world.clock.run(look(chain, 42_000));
+    expect(chain.world.started).toHaveLength(12);
+  });
+});
+
+describe('what is only told', () => {
+  test.each<[string, (world: World) => void, string]>([
+    ['a chain that stands still', (world) => (world.observe = () => 'halted'), 'halted'],
+    ['a chain that nobody sees', (world) => (world.observe = () => 'unobservable'), 'unobservable'],
+    ['validators that are only watched', (world) => (world.config = configOf((one) => (one['policy'] = { mode: 'watch' }))), 'failing'],
+  ])('of 300 validators is one message: %s', async (_, change, state) => {
+    const chain = chainOf(300, change);
+    await chain.world.clock.run(look(chain, 62_000));
+    expect(chain.world.started).toEqual([]);
+    expect(chain.notices.map(({ subject }) => subject)).toEqual([`Baton: 300 validators of ${hub} are ${state}`]);
+    expect(chain.notices[0]?.message).toMatch(/^300 validators of .*: hub-1, .* and 280 more\.\nSeen of hub-1: .*\nNext: baton status$/);
+  });
+  test('that could not be sent is sent in the next round', async () => {
+    const chain = chainOf(3, (world) => (world.observe = () => 'halted'));
+    const deps = chain.deps();
+    const sent: string[] = [];
+    const notify: Deps['notify'] = { send: async ({ subject }) => sent.push(subject) > 1 };
+    await chain.world.clock.run(look(chain, 62_000, {}, { ...deps, notify }));
+    expect(sent).toEqual(Array.from({ length: 2 }, () => `Baton: 3 validators of ${hub} are halted`));
+  });
+});
+
+test('the state machine calls a person of exactly those refusals that keep a place', () => {
+  const machine = readFileSync(new URL('../../statemachines/failover.asl.json', import.meta.url), 'utf8');
+  const listed = /\$states\.input\.code in \[([^\]]+)\]/
+    .exec(machine)?.[1]
+    ?.split(', ')
+    .map((one) => one.slice(1, -1));
+  expect(listed?.toSorted()).toEqual(calling.toSorted());
+});
+
+describe('as many as fail', () => {
+  test('start when there are few: nobody is asked, and nobody is told', async () => {
+    const chain = chainOf(5);
+    await chain.world.clock.run(look(chain, 42_000));
+    expect(chain.world.started).toHaveLength(5);
+    expect(chain.notices).toEqual([]);
+  });
+  test('start after a person lifts the limit, by the watch itself, and for an hour only', async () => {
+    const chain = chainOf(30);
+    await chain.world.clock.run(look(chain, 42_000));
+    const { clock } = chain.world;
+    await chain.deps().limits.lift(hub, { by: robin, reason: 'The data centre is down.', atMs: clock.epochMs() });
+    await clock.run(look(chain, 42_000));
+    expect(chain.world.started).toHaveLength(30);
+    await clock.run(clock.sleep(durationMs(hourMs)));
+    chain.fleet.now = names(60).slice(30);
+    await clock.run(look(chain, 42_000));
+    expect(chain.world.started).toHaveLength(35);
+  });
+  test('start five an hour', async () => {
+    const chain = chainOf(30);
+    const { clock } = chain.world;
+    await clock.run(look(chain, 42_000));
+    await clock.run(clock.sleep(durationMs(hourMs - 60_000)));
+    await clock.run(look(chain, 17_000));
+    expect(chain.world.started).toHaveLength(5);
+    await clock.run(clock.sleep(durationMs(60_000)));
+    await clock.run(look(chain, 42_000));
+    expect(chain.world.started).toHaveLength(10);
+    expect(chain.notices).toHaveLength(2);
+  });
+});
+
+describe('the count', () => {
+  test.each(['down', 'broken'] as const)('that is %s starts nothing, and the round shows it', async (how) => {
+    const chain = chainOf(3);
+    chain.world[how].add('limits');
+    await chain.world.clock.run(look(chain, 42_000));
+    expect(chain.world.started).toEqual([]);
+    expect(chain.world.measured.figures).toContain('FleetUnobservable 3');
+    chain.world[how].clear();
+    await chain.world.clock.run(look(chain, 42_000));
+    expect(chain.world.started).toHaveLength(3);
+  });
+  test('that cannot be written starts nothing either', async () => {
+    const chain = chainOf(3);
+    const deps = chain.deps();
+    deps.limits.count = () => Promise.reject(new Error('no answer'));
+    await chain.world.clock.run(look(chain, 42_000, {}, deps));
+    expect(chain.world.started).toEqual([]);
+  });
+  test('of a start whose reply was lost is taken over by the next round', async () => {
+    const chain = chainOf(1);
+    const deps = chain.deps();
+    const start = deps.workflow.start.bind(deps.workflow);
+    let tries = 0;
+    deps.workflow.start = async (...of) => {
+      tries += 1;
+      if (tries === 1) throw new Error('no answer');
+      return start(...of);
+    };
+    await chain.world.clock.run(look(chain, 62_000, {}, deps));
+    expect(chain.world.started).toHaveLength(1);
+  });
+  test('holds no place for what was started before this hour', async () => {
+    const chain = chainOf(6);
+    const { clock } = chain.world;
+    await clock.run(look(chain, 42_000));
+    await clock.run(clock.sleep(durationMs(hourMs)));
+    await clock.run(look(chain, 42_000));
+    expect(chain.world.started).toHaveLength(6);
+  });
+});
+
+describe('assess', () => {
+  const of = (execution: ExecutionName) => ({ ...verdictRequest, execution });
+  const counted = async (world: World) => (await world.deps().limits.read(hub))?.started ?? [];
+  const failing = (change: (world: World) => void = () => undefined): World => {
+    const world = new World();
+    world.observe = () => 'failing';
+    world.limits.most = 1;
+    change(world);
+    return world;
+  };
+  const judge = (world: World, request: Parameters<typeof assess>[0]) => world.clock.run(assess(request, world.deps(), never, () => 60_000));
+  test('counts what a watcher of an earlier release started, and refuses what is over the limit', async () => {
+    const world = failing();
+    expect(await judge(world, of(run('one')))).toMatchObject({ decision: 'proceed' });
+    expect(await judge(world, of(run('one')))).toMatchObject({ decision: 'proceed' });
+    expect(await judge(world, of(run('two')))).toMatchObject({ decision: 'refused', code: 'HeldBack', next: 'baton breaker' });
+  });
+  test('never holds up a person', async () => {
+    const world = failing();
+    await judge(world, of(run('one')));
+    const byHand = { ...of(run('two')), cause: { kind: 'operator' as const, by: robin, reason: 'It burns.' } };
+    expect(await judge(world, byHand)).toMatchObject({ decision: 'proceed' });
+  });
+  test.each<[string, (world: World) => void, boolean]>([
+    ['that the validator signs after all', (world) => (world.observe = () => 'signing'), false],
+    ['a pause', (world) => (world.paused = { by: robin, reason: 'x', atMs: 1 }), false],
+    ['a dry run', (world) => (world.settings.dryRun = true), true],
+  ])('gives the place back when it refuses: %s', async (_, change, kept) => {
+    const world = failing(change);
+    const { limits, clock } = world.deps();
+    await limits.count(hub, { execution: run('one'), nowMs: clock.epochMs() });
+    expect(await judge(world, of(run('one')))).toMatchObject({ decision: 'refused' });
+    expect((await counted(world)).map(({ refused }) => refused)).toEqual(kept ? [true] : []);
+    expect(await limits.count(hub, { execution: run('two'), nowMs: clock.epochMs() })).toMatchObject({ isNew: true });
+  });
+});
+
+test('refusals that call people end with the hour, and the message says so', async () => {
+  const chain = chainOf(60);
+  const { clock } = chain.world;
+  const { limits } = chain.deps();
+  for (let index = 0; index < mostRefused; index += 1) {
+    const [execution, nowMs] = [run(`hub-${index}.t1.refused`), clock.epochMs()];
+    await limits.count(hub, { execution, nowMs });
+    await limits.giveBack(hub, { execution, calls: true, nowMs });
+  }
+  await clock.run(look(chain, 42_000));
+  expect(chain.world.started).toEqual([]);
+  expect(chain.notices[0]?.message).toContain('Baton started 0 failovers within an hour. It refused 20 others, and a person was told of each.\n');
+});
+
+describe('300 alarms at once', () => {
+  const ring = (validator: string) =>
+    contract.input.parse({
+      id: `event-${validator}`,
+      source: 'aws.cloudwatch',
+      'detail-type': 'CloudWatch Alarm State Change',
+      detail: { alarmName: `baton-failover-${validator}`, state: { value: 'ALARM', reason: 'It fell silent.' } },
+    });
+  test('start five failovers, and people are told once', async () => {
+    const chain = chainOf(300);
+    const told = await Promise.all(names(300).map((validator) => startOnAlarm(ring(validator), chain.deps(), never, () => 10_000)));
+    expect(chain.world.started).toHaveLength(5);
+    expect(told.filter(({ execution }) => execution !== null)).toHaveLength(5);
+    expect(told.find(({ execution }) => execution === null)?.sentence).toMatch(
+      /^baton-failover-hub-\d+ rings, and hub-\d+ is not moved: enough failovers of cometbft hub have started by themselves in this hour\.$/,
+    );
+    expect(chain.notices).toHaveLength(1);
+    expect(chain.notices[0]?.message).toMatch(/^An alarm rings for hub-\d+ on cometbft hub\. Baton started 5 failovers within an hour/);
+  });
+});
+
+describe('while a person has stopped all failovers', () => {
+  const stop = (world: World): void => {
+    const suspicions = withSuspicion(world.breaker, stopBy({ by: robin, reason: 'The explorer shows every signature.', atMs: 0 }));
+    if (suspicions) world.breaker = { suspicions, clearance: undefined };
+  };
+  test('nothing starts, people are told once for the chain, and the rest follows when it is over', async () => {
+    const chain = chainOf(4, stop);
+    await chain.world.clock.run(look(chain, 42_000));
+    expect(chain.world.started).toEqual([]);
+    expect(chain.notices.map(({ message }) => message)).toEqual([
+      [
+        `4 of 4 validators of ${hub} fail at once. Baton moves none of them.`,
+        'robin stopped all failovers (1970-01-01 00:00:00 UTC): The explorer shows every signature.',
+        'Next: baton breaker',
+      ].join('\n'),
+    ]);
+    chain.world.breaker = { ...chain.world.breaker, clearance: { through: 1, history: [{ through: 1, by: robin, reason: 'Looked.', atMs: 1 }] } };
+    await chain.world.clock.run(look(chain, 42_000));
+    expect(chain.world.started).toHaveLength(4);
+  });
+});
+
+test('what could not be told is told by the next who tries', async () => {
+  const world = new World();
+  const deps = world.deps();
+  const sent: string[] = [];
+  let works = false;
+  const notify: Deps['notify'] = {
+    send: async ({ subject }) => {
+      if (works) sent.push(subject);
+      return works;
+    },
+  };
+  const tell = () => tellHeld({ ...deps, notify }, { held: { by: 'limit', sentence: '' }, config: configOf(), seen: null }, never);
+  await tell();
+  works = true;
+  await tell();
+  await tell();
+  expect(sent).toEqual([`Baton: failovers of ${hub} are held back`]);
+});
