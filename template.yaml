@@ -835,7 +835,7 @@ Resources:
         MainFields: module,main
         Minify: true
         Sourcemap: true
-        External: ['./driver*', './gate-driver*']
+        External: ['./driver*', './member-driver*']
         Banner:
           - js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);
     Properties:
@@ -868,7 +868,7 @@ Resources:
         MainFields: module,main
         Minify: true
         Sourcemap: true
-        External: ['./driver*', './gate-driver*']
+        External: ['./driver*', './member-driver*']
         Banner:
           - js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);
     Properties:
@@ -901,7 +901,7 @@ Resources:
         MainFields: module,main
         Minify: true
         Sourcemap: true
-        External: ['./driver*', './gate-driver*']
+        External: ['./driver*', './member-driver*']
         Banner:
           - js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);
     Properties:
@@ -934,7 +934,7 @@ Resources:
         MainFields: module,main
         Minify: true
         Sourcemap: true
-        External: ['./driver*', './gate-driver*']
+        External: ['./driver*', './member-driver*']
         Banner:
           - js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);
     Properties:
@@ -972,7 +972,7 @@ Resources:
         MainFields: module,main
         Minify: true
         Sourcemap: true
-        External: ['./driver*', './gate-driver*']
+        External: ['./driver*', './member-driver*']
         Banner:
           - js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);
     Properties:
@@ -1005,7 +1005,7 @@ Resources:
         MainFields: module,main
         Minify: true
         Sourcemap: true
-        External: ['./driver*', './gate-driver*']
+        External: ['./driver*', './member-driver*']
         Banner:
           - js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);
     Properties:
@@ -1038,7 +1038,7 @@ Resources:
         MainFields: module,main
         Minify: true
         Sourcemap: true
-        External: ['./driver*', './gate-driver*']
+        External: ['./driver*', './member-driver*']
         Banner:
           - js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);
     Properties:
@@ -1071,7 +1071,7 @@ Resources:
         MainFields: module,main
         Minify: true
         Sourcemap: true
-        External: ['./driver*', './gate-driver*']
+        External: ['./driver*', './member-driver*']
         Banner:
           - js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);
     Properties:
@@ -1104,7 +1104,7 @@ Resources:
         MainFields: module,main
         Minify: true
         Sourcemap: true
-        External: ['./driver*', './gate-driver*']
+        External: ['./driver*', './member-driver*']
         Banner:
           - js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);
     Properties:
@@ -1137,7 +1137,7 @@ Resources:
         MainFields: module,main
         Minify: true
         Sourcemap: true
-        External: ['./driver*', './gate-driver*']
+        External: ['./driver*', './member-driver*']
         Banner:
           - js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);
     Properties:
@@ -1174,7 +1174,7 @@ Resources:
         MainFields: module,main
         Minify: true
         Sourcemap: true
-        External: ['./driver*', './gate-driver*']
+        External: ['./driver*', './member-driver*']
         Banner:
           - js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);
     Properties:
@@ -1217,7 +1217,7 @@ Resources:
         MainFields: module,main
         Minify: true
         Sourcemap: true
-        External: ['./driver*', './gate-driver*']
+        External: ['./driver*', './member-driver*']
         Banner:
           - js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);
     Properties:
@@ -1398,7 +1398,7 @@ Resources:
         MainFields: module,main
         Minify: true
         Sourcemap: true
-        External: ['./driver*', './gate-driver*']
+        External: ['./driver*', './member-driver*']
         Banner:
           - js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);
     Properties:
@@ -1431,7 +1431,7 @@ Resources:
         MainFields: module,main
         Minify: true
         Sourcemap: true
-        External: ['./driver*', './gate-driver*']
+        External: ['./driver*', './member-driver*']
         Banner:
           - js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);
     Properties:
@@ -1485,7 +1485,7 @@ Resources:
         MainFields: module,main
         Minify: true
         Sourcemap: true
-        External: ['./driver*', './gate-driver*']
+        External: ['./driver*', './member-driver*']
         Banner:
           - js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);
     Properties:
@@ -1537,7 +1537,7 @@ Resources:
         MainFields: module,main
         Minify: true
         Sourcemap: true
-        External: ['./driver*', './gate-driver*']
+        External: ['./driver*', './member-driver*']
         Banner:
           - js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);
     Properties:
@@ -1594,7 +1594,7 @@ Resources:
         MainFields: module,main
         Minify: true
         Sourcemap: true
-        External: ['./driver*', './gate-driver*']
+        External: ['./driver*', './member-driver*']
         Banner:
           - js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);
     Properties:
@@ -1627,7 +1627,7 @@ Resources:
         MainFields: module,main
         Minify: true
         Sourcemap: true
-        External: ['./driver*', './gate-driver*']
+        External: ['./driver*', './member-driver*']
         Banner:
           - js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);
     Properties:
@@ -1666,7 +1666,7 @@ Resources:
         MainFields: module,main
         Minify: true
         Sourcemap: true
-        External: ['./driver*', './gate-driver*']
+        External: ['./driver*', './member-driver*']
         Banner:
           - js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);
     Properties:
@@ -1704,7 +1704,7 @@ Resources:
         MainFields: module,main
         Minify: true
         Sourcemap: true
-        External: ['./driver*', './gate-driver*']
+        External: ['./driver*', './member-driver*']
         Banner:
           - js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);
     Properties:

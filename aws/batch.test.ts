@@ -2,7 +2,7 @@ import type { BatchGetItemCommandInput, DynamoDBClient } from '@aws-sdk/client-d
 import { describe, expect, test } from 'vitest';
 import { BatchReads } from './batch.ts';
 import { readItem, type Item, type Table } from './items.ts';
-import { Unchanged } from './unchanged.ts';
+import { Unchanged } from './parse-cache.ts';
 
 type Reply = (keys: string[]) => { found: string[]; left?: string[] };
 

@@ -31,7 +31,7 @@ import {
 } from './items.ts';
 import { exactly, putReport } from './report.ts';
 import { withSignal } from './signal.ts';
-import { Unchanged } from './unchanged.ts';
+import { Unchanged } from './parse-cache.ts';
 import { asking, watcher, watchRecord, type WatchRecord } from './watch-items.ts';
 
 /** Everything in the table beside the lease and the approvals. Each function names its item; each item is parsed when read. */

@@ -8,11 +8,11 @@ import { amber, attempt, birch, v } from '../test/support/core.ts';
 import { chainRoot, keyFile, publicKeys, voteOf } from '../test/support/ethereum.ts';
 import { block, dir, publicKey, seed, useFolder, vote } from '../test/support/privval.ts';
 import { ArbiterMemory } from './arbiter-memory.ts';
-import { GatedSigner } from './cometbft/privval/gated-signer.ts';
-import { EthereumGateDriver } from './ethereum/gate-driver.ts';
+import { GatedSigner } from './cometbft/privval/member-signer.ts';
+import { EthereumGateDriver } from './ethereum/member-driver.ts';
 import { lanesOf } from './ethereum/lanes.ts';
 import { node as ethereumNode } from './ethereum/config.ts';
-import { StateFile } from './state.ts';
+import { StateFile } from './watermark-file.ts';
 
 /** The arbiter's table comes back from an earlier time, and a member starts anew: what another one signed since is signed by no second one. */
 

@@ -4,7 +4,7 @@ import type { ChainConfig } from '../core/config/config.ts';
 import type { Watermark } from '../core/safety/watermark.ts';
 import type { Lane } from '../core/safety/arbiter.ts';
 import type { Driver, DriverOptions } from './driver.ts';
-import type { GateDriver, GateDriverOptions } from './gate-driver.ts';
+import type { GateDriver, GateDriverOptions } from './member-driver.ts';
 import type { ChainProbe } from './probe.ts';
 
 /** Orders of duties that the arbiter decides each for itself. */

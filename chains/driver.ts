@@ -4,7 +4,7 @@ import type { Clock } from '../core/safety/time.ts';
 import type { Timing } from '../core/safety/timing.ts';
 import type { Watermark } from '../core/safety/watermark.ts';
 import type { Systemctl } from '../runtime/commands.ts';
-import type { StateFile } from './state.ts';
+import type { StateFile } from './watermark-file.ts';
 
 export interface Health {
   readonly synced: boolean;

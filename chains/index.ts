@@ -1,11 +1,11 @@
 import type { ValidatorConfig } from '../core/config/config.ts';
 import type { DurationMs } from '../core/safety/time.ts';
 import { markWord, type Watermark } from '../core/safety/watermark.ts';
-import { alone, type Round } from './answers.ts';
+import { alone, type Round } from './round-cache.ts';
 import { unobservable, type Before, type ChainProbe, type Landed, type Look } from './probe.ts';
 import { registry } from './registry.ts';
 
-export { Round } from './answers.ts';
+export { Round } from './round-cache.ts';
 export type { Before, ProbeMemory } from './probe.ts';
 
 /** What functions ask of a chain, whichever it is. */

@@ -2,7 +2,7 @@ import type { ValidatorConfig } from '../core/config/config.ts';
 import type { DurationMs } from '../core/safety/time.ts';
 import type { Observation } from '../core/watch/verdict.ts';
 import type { Watermark } from '../core/safety/watermark.ts';
-import type { At } from './answers.ts';
+import type { At } from './round-cache.ts';
 
 /** The one shape of every chain's probe, seen from one vantage. Nothing here ever throws for trouble with the network. */
 

@@ -15,15 +15,15 @@ import { registerVerifyBundle } from './commands/verify-bundle.ts';
 import { watchStatus } from './commands/status-watch.ts';
 import { status } from './commands/status.ts';
 import { contextFromEnvironment, type Context } from './context.ts';
-import { registerCompletion } from './completion.ts';
-import { registerCost } from './cost.ts';
-import { registerDrill } from './drill.ts';
-import { withExamples } from './examples.ts';
+import { registerCompletion } from './program/completion.ts';
+import { registerCost } from '../local/cost/command.ts';
+import { registerDrill } from '../local/drill/command.ts';
+import { withExamples } from './program/examples.ts';
 import { exitCodes } from './exit-codes.ts';
 import { outputFor, type Answer, type Output } from './output.ts';
-import { flag, option, type Run } from './run.ts';
-import { registerMoves } from './moves.ts';
-import { registerInit, registerSetup } from './setup.ts';
+import { flag, option, type Run } from './program/action.ts';
+import { registerMoves } from './program/moves.ts';
+import { registerInit, registerSetup } from './program/setup.ts';
 
 type Make = (output: Output) => Context;
 

@@ -1,6 +1,6 @@
 import { createInterface } from 'node:readline/promises';
 import { z } from 'zod';
-import { HttpAnswers } from '../aws/answers.ts';
+import { HttpAnswers } from '../aws/approvals-endpoint.ts';
 import { AlertTests } from '../aws/alert-test.ts';
 import { Approvals } from '../aws/approvals.ts';
 import { ArbiterStore } from '../aws/arbiter.ts';
@@ -11,7 +11,7 @@ import { whoAmI } from '../aws/identity.ts';
 import { Keys } from '../aws/keys.ts';
 import { KmsKeys } from '../aws/kms-key.ts';
 import { LeaseStore } from '../aws/lease.ts';
-import { StartsSeen } from '../aws/limits.ts';
+import { StartsSeen } from '../aws/hourly-limit.ts';
 import { MemberStore } from '../aws/members.ts';
 import { Notify } from '../aws/notify.ts';
 import { Records } from '../aws/records.ts';
@@ -26,8 +26,8 @@ import { parseWith } from '../core/parse.ts';
 import type { Clock } from '../core/safety/time.ts';
 import { systemClock } from '../runtime/clock.ts';
 import { cloudwatch, lambda, scheduler } from './doctor/clients.ts';
-import { lookBySdk } from './doctor/aws-look.ts';
-import type { StackLook } from './doctor/look.ts';
+import { lookBySdk } from './doctor/stack-reader-aws.ts';
+import type { StackLook } from './doctor/stack-reader.ts';
 import type { Output } from './output.ts';
 
 /** What every command works with. Tests build their own. */

@@ -8,7 +8,7 @@ import { BatonError } from '../core/errors.ts';
 import { loadGuardConfig, type GuardConfig } from './config.ts';
 import { thisMachine, type Machine } from './machine-facts.ts';
 import { refuseUnsafe } from './preflight.ts';
-import { stateOf } from '../chains/state.ts';
+import { stateOf } from '../chains/watermark-file.ts';
 
 /** What the installer asks the guard before anything is written: is this configuration one that the guard would run with, on this node? */
 

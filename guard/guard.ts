@@ -4,7 +4,7 @@ import { maySign, newHold, onDeadline, onPromises, onRead, onRelinquished, onUnp
 import { durationMs, elapsedMs } from '../core/safety/time.ts';
 import { highest, type Watermark } from '../core/safety/watermark.ts';
 import { recordLost } from '../core/safety/sole-writer.ts';
-import { Actions } from './actions.ts';
+import { Actions } from './action-queue.ts';
 import { Pacer } from './pacer.ts';
 import { declared, handedOver, isOther, type GuardOptions } from './options.ts';
 import type { Driver, Health } from '../chains/driver.ts';

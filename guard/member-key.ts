@@ -1,7 +1,7 @@
 import { signingKms } from '../aws/clients.ts';
 import { KmsKey } from '../aws/kms-key.ts';
 import type { Keys } from '../aws/keys.ts';
-import type { MemberKey } from '../chains/gate-driver.ts';
+import type { MemberKey } from '../chains/member-driver.ts';
 import { BatonError } from '../core/errors.ts';
 import type { ValidatorId } from '../core/safety/ids.ts';
 import { regionOfKey } from '../core/config/kms-key.ts';

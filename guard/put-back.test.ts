@@ -4,7 +4,7 @@ import { beforeEach, expect, test } from 'vitest';
 import { CometbftDriver } from '../chains/cometbft/driver.ts';
 import { nodeOf } from '../chains/cometbft/config.ts';
 import { Signer, type SignOutcome } from '../chains/cometbft/privval/signer.ts';
-import { StateFile } from '../chains/state.ts';
+import { StateFile } from '../chains/watermark-file.ts';
 import type { Lease } from '../core/safety/lease.ts';
 import type { NodeReport } from '../core/safety/report.ts';
 import { durationMs } from '../core/safety/time.ts';
@@ -14,7 +14,7 @@ import { block, dir, publicKey, seed, useFolder, vote } from '../test/support/pr
 import { VirtualClock } from '../test/support/virtual-clock.ts';
 import { guardConfig } from './config.ts';
 import { Guard } from './guard.ts';
-import { MemoryFile } from './memory.ts';
+import { MemoryFile } from './writer-file.ts';
 import { Reporter } from './report.ts';
 import { keepTerm } from './term-file.ts';
 

@@ -27,8 +27,8 @@ import {
 } from '../core/safety/sole-writer.ts';
 import type { GuardConfig } from './config.ts';
 import type { Health } from '../chains/driver.ts';
-import type { Home } from './home.ts';
-import type { Memory } from './memory.ts';
+import type { Home } from './table-file.ts';
+import type { Memory } from './writer-file.ts';
 
 /** This node's own item in the table: what the guard says about itself, and whether it is the one guard that may say it. */
 

@@ -1,4 +1,4 @@
-import { lookFor, silenceOf } from '../chains/signs.ts';
+import { lookFor, silenceOf } from '../chains/still-signing.ts';
 import type { ValidatorConfig } from '../core/config/config.ts';
 import { signsBy, type Compared, type Sight, type Signs } from '../core/watch/still-signing.ts';
 import { durationMs, elapsedMs, type DurationMs } from '../core/safety/time.ts';

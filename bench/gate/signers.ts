@@ -1,15 +1,15 @@
 import { createHash } from 'node:crypto';
 import { join } from 'node:path';
 import type { AskOnce, LookOnce } from '../../chains/ask-arbiter.ts';
-import { GatedSigner } from '../../chains/cometbft/privval/gated-signer.ts';
+import { GatedSigner } from '../../chains/cometbft/privval/member-signer.ts';
 import type { Vote } from '../../chains/cometbft/privval/read.ts';
 import { Signer } from '../../chains/cometbft/privval/signer.ts';
 import { node as nodeSchema } from '../../chains/ethereum/config.ts';
-import { EthereumGateDriver } from '../../chains/ethereum/gate-driver.ts';
+import { EthereumGateDriver } from '../../chains/ethereum/member-driver.ts';
 import { voteLane } from '../../chains/ethereum/lanes.ts';
 import { loadBls } from '../../chains/ethereum/signer/bls.ts';
 import { SignerHost } from '../../chains/ethereum/signer/host.ts';
-import { StateFile } from '../../chains/state.ts';
+import { StateFile } from '../../chains/watermark-file.ts';
 import type { Opening } from '../../core/safety/arbiter.ts';
 import { attemptId, nodeId, validatorId, type NodeId, type ValidatorId } from '../../core/safety/ids.ts';
 import type { Watermark } from '../../core/safety/watermark.ts';

@@ -11,7 +11,7 @@ import { Connection, type ConnectionOptions } from './privval/connection.ts';
 import { Signer } from './privval/signer.ts';
 import { Reminder } from './reminder.ts';
 import { RecordFile } from '../own-record.ts';
-import type { StateFile } from '../state.ts';
+import type { StateFile } from '../watermark-file.ts';
 
 /** CometBFT: the guard is the signer. The node runs on active and standby alike; only the gate moves. */
 

@@ -11,7 +11,7 @@ export const cometbft: Chain = {
   probe: cometbftProbe,
   driver: async () => (await import('./driver.ts')).driverOf,
   gateDriver: async () => {
-    const { CometbftGateDriver } = await import('./gate-driver.ts');
+    const { CometbftGateDriver } = await import('./member-driver.ts');
     return (options) => new CometbftGateDriver({ ...options, config: { ...options.config, chain: nodeOf(options.config.chain) } });
   },
   publicKeyOf: (chain) => publicKey.parse(chain['publicKey']),

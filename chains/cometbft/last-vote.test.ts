@@ -7,7 +7,7 @@ import { drillTiming } from '../../local/drill/enrol.ts';
 import { block, dir, publicKey, seed, useFolder, vote } from '../../test/support/privval.ts';
 import { timing } from '../../core/safety/timing.ts';
 import { RecordFile } from '../own-record.ts';
-import { StateFile } from '../state.ts';
+import { StateFile } from '../watermark-file.ts';
 import { CometbftDriver } from './driver.ts';
 import type { Vote } from './privval/read.ts';
 import type { SignOutcome } from './privval/signer.ts';

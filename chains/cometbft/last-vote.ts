@@ -1,5 +1,5 @@
 import { isSameMark, type Watermark } from '../../core/safety/watermark.ts';
-import { stateOf, type SignState, type StateFile } from '../state.ts';
+import { stateOf, type SignState, type StateFile } from '../watermark-file.ts';
 
 /**
  * The last vote of the holder before, for the next one. It may never have left its machine, and be what the chain waits for: then the next holder may

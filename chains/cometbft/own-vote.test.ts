@@ -8,7 +8,7 @@ import type { Watermark } from '../../core/safety/watermark.ts';
 import { systemClock } from '../../runtime/clock.ts';
 import { block, dir, publicKey, seed, useFolder, vote } from '../../test/support/privval.ts';
 import { forgetRecord } from '../own-record.ts';
-import { StateFile } from '../state.ts';
+import { StateFile } from '../watermark-file.ts';
 import { CometbftDriver } from './driver.ts';
 import { OwnVote } from './own-vote.ts';
 import type { Vote } from './privval/read.ts';

@@ -4,7 +4,7 @@ import * as z from 'zod';
 import { loweringOrder, type LoweringOrder } from '../../core/failover/lower-floor.ts';
 import { covers, isSameMark, watermark, type Watermark } from '../../core/safety/watermark.ts';
 import { replaceDurably } from '../../runtime/durable.ts';
-import { stateOf, type SignState, type StateFile } from '../state.ts';
+import { stateOf, type SignState, type StateFile } from '../watermark-file.ts';
 
 /**
  * What this node itself has signed, while its watermark stands at a floor above it. A floor may fall, in the one case that two people approve; what

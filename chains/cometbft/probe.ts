@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import * as z from 'zod';
 import type { ValidatorConfig } from '../../core/config/config.ts';
-import { atOf, type At } from '../answers.ts';
+import { atOf, type At } from '../round-cache.ts';
 import { getJson } from '../http.ts';
 import { configOf } from './config.ts';
 import { moved, stillHead, unobservable, type Before, type ChainProbe, type Look } from '../probe.ts';

@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { durationMs } from '../../core/safety/time.ts';
-import type { At } from '../answers.ts';
+import type { At } from '../round-cache.ts';
 import { getJson, jsonOf, pathOf, request } from '../http.ts';
 
 /** A beacon node's API (ethereum/beacon-APIs), as much of it as is asked. What comes back is parsed strictly. */

@@ -6,7 +6,7 @@ import { systemClock } from '../../runtime/clock.ts';
 import { beaconWorld, serveBeacon } from '../../test/support/beacon.ts';
 import { chainRoot, floor, folder, keyFile, publicKeys, secrets, useEthereumFolder } from '../../test/support/ethereum.ts';
 import { TestClient, token } from '../../test/support/keymanager.ts';
-import { StateFile } from '../state.ts';
+import { StateFile } from '../watermark-file.ts';
 import { node } from './config.ts';
 import { KeymanagerDriver } from './driver-keymanager.ts';
 import type { EthereumMark } from './mark.ts';

@@ -8,7 +8,7 @@ import { beaconWorld, serveBeacon } from '../../test/support/beacon.ts';
 import { blockOf, chainRoot, floor, folder, keyFile, publicKeys, selectionOf, useEthereumFolder, voteOf } from '../../test/support/ethereum.ts';
 import { registry } from '../registry.ts';
 import type { Driver } from '../driver.ts';
-import { StateFile } from '../state.ts';
+import { StateFile } from '../watermark-file.ts';
 
 /** The guard as the signer, as a client on the node meets it: over HTTP, on active and standby alike. */
 

@@ -1,4 +1,4 @@
-import { atOf } from '../answers.ts';
+import { atOf } from '../round-cache.ts';
 import { beacon } from './beacon.ts';
 
 export interface NodeHealth {

@@ -33,7 +33,7 @@ export const ethereum: Chain = {
     };
   },
   gateDriver: async () => {
-    const { EthereumGateDriver } = await import('./gate-driver.ts');
+    const { EthereumGateDriver } = await import('./member-driver.ts');
     return (options) => new EthereumGateDriver({ ...options, config: { ...options.config, chain: nodeOf(options.config.chain) } });
   },
   lanes: (chain) => lanesOf(configOf(chain).publicKeys),

@@ -1,5 +1,5 @@
 import type { ValidatorConfig } from '../../core/config/config.ts';
-import type { At } from '../answers.ts';
+import type { At } from '../round-cache.ts';
 import { moved, stillHead, unobservable, type Before, type Look } from '../probe.ts';
 import { beacon } from './beacon.ts';
 import { configOf } from './config.ts';

@@ -1,5 +1,5 @@
 import type { ValidatorConfig } from '../../core/config/config.ts';
-import { atOf, type At } from '../answers.ts';
+import { atOf, type At } from '../round-cache.ts';
 import { stillHead, unobservable, type Before, type ChainProbe, type Look } from '../probe.ts';
 import { beacon, bitAt, type Block, type Duty, type Sync, type Validator, type Vote } from './beacon.ts';
 import { configOf, type EthereumConfig } from './config.ts';

@@ -6,7 +6,7 @@ import type { Watermark } from '../../core/safety/watermark.ts';
 import { getJson } from '../http.ts';
 import { wipe, writeNew } from '../../runtime/key-files.ts';
 import type { Activation, Driver, DriverOptions, Health } from '../driver.ts';
-import { bestWindow } from '../quiet.ts';
+import { bestWindow } from '../quiet-time.ts';
 import { bringDown, EarlierLife, giveTo, partsOf, Standing, userOf, within, type NodeParts } from '../node.ts';
 import { nodeOf, type NearNode } from './config.ts';
 import { readStatus, type Status } from './node-rpc.ts';

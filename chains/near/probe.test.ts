@@ -5,7 +5,7 @@ import { configOf } from '../../test/support/core.ts';
 import { badWays, refusal, RpcWorld } from '../../test/support/rpc-world.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import type { Before, Look } from '../probe.ts';
-import { atOf } from '../answers.ts';
+import { atOf } from '../round-cache.ts';
 import { config } from './config.ts';
 import { nearProbe } from './probe.ts';
 import { maintenanceWindows } from './windows.ts';

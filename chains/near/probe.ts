@@ -1,8 +1,8 @@
 import type { Policy, ValidatorConfig } from '../../core/config/config.ts';
 import type { DurationMs } from '../../core/safety/time.ts';
-import { onceOf, type At } from '../answers.ts';
+import { onceOf, type At } from '../round-cache.ts';
 import { moved, stillHead, unobservable, type Before, type ChainProbe, type Landed, type Look } from '../probe.ts';
-import { bestWindow } from '../quiet.ts';
+import { bestWindow } from '../quiet-time.ts';
 import { callRpc, type Ask } from '../rpc.ts';
 import { configOf, type NearChain } from './config.ts';
 import { authorsAt, statusAt, workAt, type Out, type Work } from './node-rpc.ts';

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import type { Window } from '../quiet.ts';
+import type { Window } from '../quiet-time.ts';
 import { callRpc, RpcRefused, type Ask } from '../rpc.ts';
 
 /** When a NEAR validator has nothing to produce: for planned work. */

@@ -5,7 +5,7 @@ import { RpcError, serveRpc, type Endpoint } from '../../local/chains/rpc-server
 import { configOf } from '../../test/support/core.ts';
 import { badWays, RpcWorld } from '../../test/support/rpc-world.ts';
 import type { Before, Look } from '../probe.ts';
-import { atOf } from '../answers.ts';
+import { atOf } from '../round-cache.ts';
 import { config } from './config.ts';
 import { polkadotProbe } from './probe.ts';
 import { disabledValidators, sessionValidators } from './storage.ts';

@@ -1,5 +1,5 @@
 import type { ValidatorConfig } from '../../core/config/config.ts';
-import { onceOf, type At } from '../answers.ts';
+import { onceOf, type At } from '../round-cache.ts';
 import { moved, stillHead, unobservable, type Before, type ChainProbe, type Look } from '../probe.ts';
 import { callRpc, type Ask } from '../rpc.ts';
 import { configOf } from './config.ts';

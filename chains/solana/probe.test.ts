@@ -6,7 +6,7 @@ import { badWays, refusal, RpcWorld } from '../../test/support/rpc-world.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import type { Before, Look } from '../probe.ts';
 import { callRpc } from '../rpc.ts';
-import { atOf } from '../answers.ts';
+import { atOf } from '../round-cache.ts';
 import { config } from './config.ts';
 import { identityAt } from './node-rpc.ts';
 import { solanaProbe } from './probe.ts';

@@ -1,8 +1,8 @@
 import type { Policy, ValidatorConfig } from '../../core/config/config.ts';
 import type { DurationMs } from '../../core/safety/time.ts';
-import { onceOf, type At } from '../answers.ts';
+import { onceOf, type At } from '../round-cache.ts';
 import { moved, stillHead, unobservable, type Before, type ChainProbe, type Landed, type Look } from '../probe.ts';
-import { bestWindow, windowsBetween } from '../quiet.ts';
+import { bestWindow, windowsBetween } from '../quiet-time.ts';
 import { callRpc, type Ask } from '../rpc.ts';
 import { configOf, type SolanaChain } from './config.ts';
 import { balanceAt, epochAt, genesisAt, healthAt, leaderSlotsAt, slotAt, voteAccountAt, type VoteAccount } from './node-rpc.ts';

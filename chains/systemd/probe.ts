@@ -1,5 +1,5 @@
 import type { ValidatorConfig } from '../../core/config/config.ts';
-import { atOf, type At } from '../answers.ts';
+import { atOf, type At } from '../round-cache.ts';
 import { getJson } from '../http.ts';
 import { configOf } from './config.ts';
 import { moved, stillHead, unobservable, type ChainProbe } from '../probe.ts';

@@ -1,4 +1,4 @@
-import { forEachLane } from '../lanes.ts';
+import { forEachLane } from '../arbiter-lanes.ts';
 import { chainOf, dutyKindOf } from '../../chains/registry.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
@@ -14,7 +14,7 @@ import { checkKmsKey } from '../kms-key.ts';
 import type { Answer } from '../output.ts';
 import { changeLines, changesOf, keptLines, requirePlan, type Change, type Changes } from '../plan/changes.ts';
 import { floorToAsk, lowFloor, requireAccepted, withFloor, type FarFloor } from '../plan/floors.ts';
-import { requireSilence } from '../silence.ts';
+import { requireSilence } from '../require-silence.ts';
 
 const shortestAttest = 20;
 const headMs = durationMs(10_000);

@@ -6,7 +6,7 @@ import { executionName, validatorId, type ExecutionName, type ValidatorId } from
 import { parseWith } from '../../core/parse.ts';
 import { abreast } from '../../runtime/map-concurrently.ts';
 import { randomHex } from '../../runtime/clock.ts';
-import { approvalIdsIn, bundleRecords, inputIn } from '../bundle-records.ts';
+import { approvalIdsIn, bundleRecords, inputIn } from '../bundle/records.ts';
 import type { Context } from '../context.ts';
 import type { Answer } from '../output.ts';
 

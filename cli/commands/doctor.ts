@@ -11,7 +11,7 @@ import { quarantinedOf } from '../../readers/quarantine.ts';
 import { readReports, uncalledMs } from '../../readers/reports.ts';
 import { isDriven } from '../../functions/watch/survey-read.ts';
 import { parseValidator, type Context } from '../context.ts';
-import { judgeDeployed, judgeMachines } from '../doctor/judge.ts';
+import { judgeDeployed, judgeMachines } from '../doctor/judge-stack.ts';
 import { judgeWatchers } from '../doctor/watchers.ts';
 import { readDeployed, readMachines, seenOf } from '../doctor/read.ts';
 import { exitCodes } from '../exit-codes.ts';

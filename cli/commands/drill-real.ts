@@ -14,7 +14,7 @@ import { randomHex } from '../../runtime/clock.ts';
 import { configOf, nodeLabel, parseValidator, type Context } from '../context.ts';
 import { exitCodes } from '../exit-codes.ts';
 import type { Answer } from '../output.ts';
-import { timingsOf, type Timings } from '../timings.ts';
+import { timingsOf, type Timings } from '../report/timings.ts';
 import { findingsOf } from './doctor.ts';
 import { follow, nodeNamed } from './failover.ts';
 

@@ -18,7 +18,7 @@ import { isDriven } from '../../functions/watch/survey-read.ts';
 import { configOf, nodeLabel, parseValidator, type Context } from '../context.ts';
 import type { Answer } from '../output.ts';
 import { explain } from './explain.ts';
-import { gateLine, marks } from './gates.ts';
+import { gateLine, marks } from './explain-preconditions.ts';
 
 const readMs = durationMs(uncalledMs + 10_000);
 

@@ -4,7 +4,7 @@ import { executionName } from '../../core/safety/ids.ts';
 import { parseWith } from '../../core/parse.ts';
 import type { Context } from '../context.ts';
 import type { Answer } from '../output.ts';
-import { gateLines, gatesIn } from './gates.ts';
+import { gateLines, gatesIn } from './explain-preconditions.ts';
 
 export { stepsOf, type Step };
 

@@ -1,5 +1,5 @@
 import { chainOf } from '../../chains/registry.ts';
-import { stateWriterOf } from '../../chains/states.ts';
+import { stateWriterOf } from '../../chains/sign-states.ts';
 import { BatonError } from '../../core/errors.ts';
 import { floorNow } from '../recover/next-step.ts';
 import { durationMs } from '../../core/safety/time.ts';

@@ -7,7 +7,7 @@ import { randomHex } from '../../runtime/clock.ts';
 import { configOf, needRelease, parseValidator, parseWords, type Context } from '../context.ts';
 import { exitCodes } from '../exit-codes.ts';
 import type { Answer } from '../output.ts';
-import { parseAt, parseWindow, type Window } from '../window.ts';
+import { parseAt, parseWindow, type Window } from '../move-window.ts';
 import { stepLine, stepsOf } from './explain.ts';
 import { planMove, targetOf, windowInput } from './planned.ts';
 

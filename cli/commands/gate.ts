@@ -1,5 +1,5 @@
 import type { Arbiter, Lane } from '../../core/safety/arbiter.ts';
-import { forEachLane, wholeOf, type WholeArbiter } from '../lanes.ts';
+import { forEachLane, wholeOf, type WholeArbiter } from '../arbiter-lanes.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
 import { attemptId } from '../../core/safety/ids.ts';

@@ -7,7 +7,7 @@ import { utcOf } from '../../core/safety/time.ts';
 import { configOf, nodeLabel, type Context } from '../context.ts';
 import { exitCodes } from '../exit-codes.ts';
 import type { Answer } from '../output.ts';
-import { instantOf, type Window } from '../window.ts';
+import { instantOf, type Window } from '../move-window.ts';
 
 /** Moves that wait for their time: asked for now, assessed and approved when it has come. */
 

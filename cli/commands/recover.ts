@@ -8,9 +8,9 @@ import type { Watermark } from '../../core/safety/watermark.ts';
 import { nodeLabel, parseValidator, parseWords, type Context } from '../context.ts';
 import { exitCodes } from '../exit-codes.ts';
 import type { Answer } from '../output.ts';
-import { look, needLease, type Looked } from '../recover/look.ts';
+import { look, needLease, type Looked } from '../recover/read.ts';
 import { place, type PlaceOptions } from '../recover/place.ts';
-import { requireLost } from '../silence.ts';
+import { requireLost } from '../require-silence.ts';
 import { endedAs, failover, follow } from './failover.ts';
 
 /** Cold recovery onto a fresh machine, as far as these hands may go. Typed again, it goes on from where things stand. */

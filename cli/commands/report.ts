@@ -10,8 +10,8 @@ import { dayMs, utcOf } from '../../core/safety/time.ts';
 import { abreast } from '../../runtime/map-concurrently.ts';
 import { configOf, parseValidator, type Context } from '../context.ts';
 import type { Answer } from '../output.ts';
-import { figuresOf, sparkline, trendOf, type Figures, type Run } from '../report-figures.ts';
-import { timingsOf } from '../timings.ts';
+import { figuresOf, sparkline, trendOf, type Figures, type Run } from '../report/figures.ts';
+import { timingsOf } from '../report/timings.ts';
 
 export interface ReportOptions {
   /** As they were typed. */

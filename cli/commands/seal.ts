@@ -3,7 +3,7 @@ import { readFile } from 'node:fs/promises';
 import { z } from 'zod';
 import { keysInKeystores } from '../../chains/ethereum/keystore-files.ts';
 import { chainOf } from '../../chains/registry.ts';
-import { importState } from '../../chains/states.ts';
+import { importState } from '../../chains/sign-states.ts';
 import { BatonError } from '../../core/errors.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import { durationMs } from '../../core/safety/time.ts';

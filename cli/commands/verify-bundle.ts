@@ -4,7 +4,7 @@ import { z } from 'zod';
 import { checkBundle, longestBundle } from '../bundle/format.ts';
 import { BatonError } from '../../core/errors.ts';
 import { parseWith } from '../../core/parse.ts';
-import { claimsOf, type Claim } from '../bundle-claims.ts';
+import { claimsOf, type Claim } from '../bundle/claims.ts';
 import { exitCodes } from '../exit-codes.ts';
 import type { Answer, Output } from '../output.ts';
 

@@ -9,7 +9,7 @@ import type { KmsKeyLook } from './judge-kms.ts';
 import type { Context } from '../context.ts';
 import { publicKeyFor } from '../kms-key.ts';
 import { valueOf } from '../plan/text.ts';
-import type { DocumentSeen, StackFacts, ValidatorFacts } from './look.ts';
+import type { DocumentSeen, StackFacts, ValidatorFacts } from './stack-reader.ts';
 
 /** Reads what judge.ts judges. */
 

@@ -1,7 +1,7 @@
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { not, ok, seenAs, type Finding, type Told } from './finding.ts';
 import { asksOf, loadOf } from '../../core/watch/shard.ts';
-import type { StackFacts } from './look.ts';
+import type { StackFacts } from './stack-reader.ts';
 
 /** Whether as many watchers share the fleet as it needs. */
 

@@ -1,4 +1,4 @@
-import { readLast } from '../lanes.ts';
+import { readLast } from '../arbiter-lanes.ts';
 import { registry } from '../../chains/registry.ts';
 import { createHash } from 'node:crypto';
 import { unreadIn } from '../../core/other-builds.ts';

@@ -4,7 +4,7 @@ import { durationMs } from '../../core/safety/time.ts';
 import { heightOf, type Duty, type Watermark } from '../../core/safety/watermark.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import type { Context } from '../context.ts';
-import { readLast } from '../lanes.ts';
+import { readLast } from '../arbiter-lanes.ts';
 import type { Change } from './changes.ts';
 
 /**

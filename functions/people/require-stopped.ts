@@ -1,4 +1,4 @@
-import { againMs } from '../../chains/signs.ts';
+import { againMs } from '../../chains/still-signing.ts';
 import { nodeNamesOf, type ApprovalRecord } from '../../core/safety/approval.ts';
 import { BatonError } from '../../core/errors.ts';
 import { atStake } from '../../core/watch/still-signing.ts';

@@ -4,7 +4,7 @@ import { mkdirSync, mkdtempSync, openSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { durationMs, type Clock } from '../../core/safety/time.ts';
-import { atOf } from '../../chains/answers.ts';
+import { atOf } from '../../chains/round-cache.ts';
 import { beacon } from '../../chains/ethereum/beacon.ts';
 import { freePort } from '../ports.ts';
 import type { Lodestar } from './install.ts';

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import type { Command } from 'commander';
 import { describe, expect, test } from 'vitest';
 import { programFor } from '../../cli/baton.ts';
-import { registerDrill } from '../../cli/drill.ts';
+import { registerDrill } from '../../local/drill/command.ts';
 import { alarmsOf, home } from './stack.ts';
 
 const root = join(import.meta.dirname, '..', '..');

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { HttpAnswers } from '../../aws/answers.ts';
+import { HttpAnswers } from '../../aws/approvals-endpoint.ts';
 import type { AnswerRequest } from '../../core/people/answer.ts';
 import { epochMs, type Clock } from '../../core/safety/time.ts';
 import { answer, read } from '../../functions/people/answer.ts';

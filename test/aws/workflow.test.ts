@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { Tasks } from '../../aws/tasks.ts';
+import { Tasks } from '../../aws/task-tokens.ts';
 import { Workflow } from '../../aws/workflow.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { loadDefinition } from '../../local/asl/definition.ts';

@@ -1,4 +1,4 @@
-import { atOf } from '../../chains/answers.ts';
+import { atOf } from '../../chains/round-cache.ts';
 import type { Before, ChainProbe, Look } from '../../chains/probe.ts';
 import { registry } from '../../chains/registry.ts';
 import type { ChainConfig, ValidatorConfig } from '../../core/config/config.ts';

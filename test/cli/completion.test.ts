@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { programFor } from '../../cli/baton.ts';
-import { completionFor, shells } from '../../cli/completion.ts';
-import { registerDrill } from '../../cli/drill.ts';
+import { completionFor, shells } from '../../cli/program/completion.ts';
+import { registerDrill } from '../../local/drill/command.ts';
 import { outputFor } from '../../cli/output.ts';
 
 const noContext = (): never => {

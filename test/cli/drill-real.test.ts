@@ -1,7 +1,7 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 import { Approvals } from '../../aws/approvals.ts';
 import { LeaseStore } from '../../aws/lease.ts';
-import { registerDrill } from '../../cli/drill.ts';
+import { registerDrill } from '../../local/drill/command.ts';
 import type { NodeId } from '../../core/safety/ids.ts';
 import { recordProof, release, settle, takeTerm } from '../../core/safety/lease.ts';
 import { amber, attempt, birch, proof, recordOf, reportOf, robin, run } from '../support/core.ts';

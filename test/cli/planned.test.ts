@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { parseAt, parseWindow } from '../../cli/window.ts';
+import { parseAt, parseWindow } from '../../cli/move-window.ts';
 import { executionInput } from '../../functions/contract.ts';
 import { executionName } from '../../core/safety/ids.ts';
 import { epochMs } from '../../core/safety/time.ts';

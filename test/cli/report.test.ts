@@ -1,7 +1,7 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 import type { WorkflowEvent } from '../../aws/workflow.ts';
-import { figuresOf, recoveryMs, sparkline, trendOf, type Run } from '../../cli/report-figures.ts';
-import { timingsOf } from '../../cli/timings.ts';
+import { figuresOf, recoveryMs, sparkline, trendOf, type Run } from '../../cli/report/figures.ts';
+import { timingsOf } from '../../cli/report/timings.ts';
 import { VirtualClock } from '../support/virtual-clock.ts';
 import { baton, enrolled, executions, hub, inWords, listed, records, text, told, useCli } from '../support/cli-bench.ts';
 

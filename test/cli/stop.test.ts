@@ -1,7 +1,7 @@
 import { afterEach, describe, expect, test, vi } from 'vitest';
 import { PutItemCommand } from '@aws-sdk/client-dynamodb';
 import { toItem } from '../../aws/items.ts';
-import { Limits } from '../../aws/limits.ts';
+import { Limits } from '../../aws/hourly-limit.ts';
 import { failoverName } from '../../core/failover/execution-names.ts';
 import { baton, client, enrolled, executions, hub, inWords, notices, records, stopTable, text, told, useCli } from '../support/cli-bench.ts';
 import { fencing, robin, t } from '../support/core.ts';

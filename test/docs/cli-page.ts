@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { examples } from '../../cli/examples.ts';
+import { examples } from '../../cli/program/examples.ts';
 import { exitCodeOf } from '../../cli/exit-codes.ts';
 import type { ErrorCode } from '../../core/errors.ts';
 

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { examples } from '../../cli/examples.ts';
+import { examples } from '../../cli/program/examples.ts';
 import { guardConfigOf } from '../../guard/config.ts';
 import { loadTemplate } from '../../local/template/index.ts';
 import { treeOf } from '../../local/template/read.ts';

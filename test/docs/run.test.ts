@@ -5,7 +5,7 @@ import { stringify } from 'yaml';
 import { AlertTests } from '../../aws/alert-test.ts';
 import { ArbiterStore } from '../../aws/arbiter.ts';
 import { Approvals } from '../../aws/approvals.ts';
-import { examples } from '../../cli/examples.ts';
+import { examples } from '../../cli/program/examples.ts';
 import { attemptId, executionName, nodeId } from '../../core/safety/ids.ts';
 import {
   client,

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { z } from 'zod';
-import { cliJson } from '../../cli/json.ts';
+import { cliJson } from '../../cli/json/index.ts';
 import { validatorsFile } from '../../chains/registry.ts';
 import { yaml } from '../support/core.ts';
 import { cliFile, cliPageFile, cliPageText, cliText, schemaFile, schemaText, wholeProgram } from './schema.ts';

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { chains } from '../../chains/index.ts';
 import { chainOf, registry } from '../../chains/registry.ts';
-import { StateFile } from '../../chains/state.ts';
+import { StateFile } from '../../chains/watermark-file.ts';
 import { parseValidatorsFile } from '../../core/config/validators-file.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { guardConfigOf } from '../../guard/config.ts';

@@ -10,7 +10,7 @@ import { report } from '../../cli/commands/report.ts';
 import { verifyBundle } from '../../cli/commands/verify-bundle.ts';
 import type { Context } from '../../cli/context.ts';
 import type { Output } from '../../cli/output.ts';
-import { approvalIdsIn } from '../../cli/bundle-records.ts';
+import { approvalIdsIn } from '../../cli/bundle/records.ts';
 import { validatorId } from '../../core/safety/ids.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { people } from '../../local/cloud.ts';

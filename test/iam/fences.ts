@@ -1,4 +1,4 @@
-import { Command } from '../../aws/command.ts';
+import { Command } from '../../aws/ssm-command.ts';
 import { FenceTests } from '../../aws/fence-tests.ts';
 import { toItem, keyOf } from '../../aws/items.ts';
 import { LeaseStore } from '../../aws/lease.ts';

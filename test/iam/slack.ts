@@ -4,7 +4,7 @@ import { Records } from '../../aws/records.ts';
 import { SlackParameter } from '../../aws/slack-settings.ts';
 import { Slack } from '../../aws/slack.ts';
 import { SlackThreads } from '../../aws/slack-threads.ts';
-import { Tasks } from '../../aws/tasks.ts';
+import { Tasks } from '../../aws/task-tokens.ts';
 import { Workflow } from '../../aws/workflow.ts';
 import { chains } from '../../chains/index.ts';
 import type { Plan } from '../../core/failover/plan.ts';

@@ -5,7 +5,7 @@ const cloudFormation = 'made by CloudFormation while it deploys, which nothing h
 
 const freezes = 'in the simulator the survey freezes the fleet; functions/failover/breaker.test.ts shows the watch';
 
-const asking = 'no run of the simulator has policy ask; guard/ask.test.ts shows what such a guard writes';
+const asking = 'no run of the simulator has policy ask; guard/peer-promises.test.ts shows what such a guard writes';
 const askingFields = ['Report', 'Report2', 'Report3', 'Report4'].flatMap((sid) =>
   ['asks', 'promised'].map((field) => [`NodePolicy ${sid} dynamodb:PutItem .${field}`, asking]),
 );

@@ -6,7 +6,7 @@ import { cloneModel, type CloneScope } from './clone.ts';
 import { roundsToHeal } from './fence/heal.ts';
 import { fenceModel } from './fence/model.ts';
 import type { Assumption, Scope as FenceScope, World } from './fence/world.ts';
-import { gateModel, type GateScope } from './gate.ts';
+import { gateModel, type GateScope } from './arbiter.ts';
 import { neededModel, stepsToBlock, type NeededScope } from './needed.ts';
 import { tableModel, type TableScope } from './table.ts';
 import { watermarkModel, type WatermarkScope } from './watermark.ts';

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import type { Activation } from '../../chains/driver.ts';
-import { StateFile } from '../../chains/state.ts';
+import { StateFile } from '../../chains/watermark-file.ts';
 import { node } from '../../chains/systemd/config.ts';
 import { SystemdDriver } from '../../chains/systemd/driver.ts';
 import { durationMs } from '../../core/safety/time.ts';

@@ -6,7 +6,7 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { Systemctl } from '../../runtime/commands.ts';
 import { guardConfig, loadGuardConfig } from '../../guard/config.ts';
 import { SystemdDriver } from '../../chains/systemd/driver.ts';
-import { StateFile } from '../../chains/state.ts';
+import { StateFile } from '../../chains/watermark-file.ts';
 import { NodeSandbox } from '../../local/node/sandbox.ts';
 import { systemClock } from '../../runtime/clock.ts';
 import { amber } from '../support/core.ts';

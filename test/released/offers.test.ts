@@ -8,7 +8,7 @@ import { parse } from 'yaml';
 import { registry } from '../../chains/registry.ts';
 import { programFor } from '../../cli/baton.ts';
 import { verifyBundle } from '../../cli/commands/verify-bundle.ts';
-import { registerDrill } from '../../cli/drill.ts';
+import { registerDrill } from '../../local/drill/command.ts';
 import { exitCodeOf, exitCodes } from '../../cli/exit-codes.ts';
 import type { ErrorCode } from '../../core/errors.ts';
 import { parseValidatorsFile } from '../../core/config/validators-file.ts';

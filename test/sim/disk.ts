@@ -1,5 +1,5 @@
 import { basename, dirname } from 'node:path';
-import type { Disk } from '../../chains/state.ts';
+import type { Disk } from '../../chains/watermark-file.ts';
 import type { Prng } from './prng.ts';
 
 /**
@@ -105,7 +105,7 @@ export class SimDisk {
     return found;
   }
 
-  /** The calls as chains/state.ts makes them. */
+  /** The calls as chains/watermark-file.ts makes them. */
   asDisk(): Disk {
     const disk = {
       openSync: (file: string, flags: string): number => {

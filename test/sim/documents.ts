@@ -1,5 +1,5 @@
 import type { Machine } from './machine.ts';
-import { StateFile } from '../../chains/state.ts';
+import { StateFile } from '../../chains/watermark-file.ts';
 import { markFile, termFile } from './guard-run.ts';
 
 /** What documents/fence.yaml and documents/rejoin.yaml do to a machine, step by step, and what they print. */

@@ -8,7 +8,7 @@ import { ArbiterStore } from '../../aws/arbiter.ts';
 import { LeaseStore } from '../../aws/lease.ts';
 import { MemberStore } from '../../aws/members.ts';
 import { Notify } from '../../aws/notify.ts';
-import { StartsSeen } from '../../aws/limits.ts';
+import { StartsSeen } from '../../aws/hourly-limit.ts';
 import { Records } from '../../aws/records.ts';
 import { TableCheck } from '../../aws/table.ts';
 import { Workflow } from '../../aws/workflow.ts';

@@ -2,7 +2,7 @@ import { parseArgs } from 'node:util';
 import { isMainThread, parentPort, Worker, workerData } from 'node:worker_threads';
 import { systemClock } from '../../runtime/clock.ts';
 import { readPlanned } from './faults.ts';
-import { runGate } from './gate-run.ts';
+import { runGate } from './active-active-run.ts';
 import { emptyTally, runBatch, type Batch, type Failure, type Share, type Tally } from './jobs.ts';
 import { live, type Outcome } from './life.ts';
 import { scenarioNamed } from './scenarios.ts';

@@ -1,5 +1,5 @@
 import type { AlertTest } from '../../aws/alert-test.ts';
-import type { CommandResult } from '../../aws/command.ts';
+import type { CommandResult } from '../../aws/ssm-command.ts';
 import type { FenceIntent, Records, WatchRecord } from '../../aws/records.ts';
 import type { Listed, Execution, WorkflowEvent } from '../../aws/workflow.ts';
 import type { TableSafety } from '../../aws/table.ts';

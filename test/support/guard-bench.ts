@@ -9,8 +9,8 @@ import type { Activation, Driver, Handover, Health } from '../../chains/driver.t
 import { standsOn, type Remembered } from '../../core/safety/sole-writer.ts';
 import { Guard } from '../../guard/guard.ts';
 import type { GuardOptions } from '../../guard/options.ts';
-import type { Home } from '../../guard/home.ts';
-import type { Memory } from '../../guard/memory.ts';
+import type { Home } from '../../guard/table-file.ts';
+import type { Memory } from '../../guard/writer-file.ts';
 import { Reporter } from '../../guard/report.ts';
 import type { Loop } from '../../guard/watchdog.ts';
 

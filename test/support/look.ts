@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parse } from 'yaml';
-import type { StackLook } from '../../cli/doctor/look.ts';
+import type { StackLook } from '../../cli/doctor/stack-reader.ts';
 
 /** A stack and machines that are as they must be. */
 

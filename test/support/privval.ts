@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach } from 'vitest';
 import type { BlockId, Proposal, Vote } from '../../chains/cometbft/privval/read.ts';
 import { Signer } from '../../chains/cometbft/privval/signer.ts';
-import { StateFile } from '../../chains/state.ts';
+import { StateFile } from '../../chains/watermark-file.ts';
 import { privateKeyOf, rawPublicKeyOf } from '../../runtime/ed25519.ts';
 
 /** Duties and a signer that tests of privval begin from. */

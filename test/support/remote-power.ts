@@ -1,4 +1,4 @@
-import type { CommandResult } from '../../aws/command.ts';
+import type { CommandResult } from '../../aws/ssm-command.ts';
 import type { FenceTestRecord } from '../../core/fleet/fence-test.ts';
 import type { PowerTest } from '../../core/safety/power-proof.ts';
 import type { Deps } from '../../functions/frame/deps.ts';

@@ -7,8 +7,8 @@ import { BatonError } from '../../../core/errors.ts';
 import { privateKeyOf, publicKeyOf } from '../../../runtime/ed25519.ts';
 import { amber, attempt, v } from '../../../test/support/core.ts';
 import { block, dir, publicKey, seed, useFolder, vote } from '../../../test/support/privval.ts';
-import { StateFile } from '../../state.ts';
-import { GatedSigner } from './gated-signer.ts';
+import { StateFile } from '../../watermark-file.ts';
+import { GatedSigner } from './member-signer.ts';
 import { extensionBytes, signBytes } from './write.ts';
 
 /** The gated signer with a key that lies elsewhere: signed first, claimed then, and nothing at all when the key does not sign. */

@@ -7,9 +7,9 @@ import { applyClaim, applyClosing, applyOpening, type Arbiter, type ClaimOutcome
 import type { NodeId } from '../../../core/safety/ids.ts';
 import { rawPublicKeyOf } from '../../../runtime/ed25519.ts';
 import { amber, attempt, birch, v } from '../../../test/support/core.ts';
-import type { MemberKey } from '../../gate-driver.ts';
-import { StateFile } from '../../state.ts';
-import { GatedSigner } from './gated-signer.ts';
+import type { MemberKey } from '../../member-driver.ts';
+import { StateFile } from '../../watermark-file.ts';
+import { GatedSigner } from './member-signer.ts';
 import type { Vote } from './read.ts';
 
 /** A signer that was not first leaves the others a moment, and takes what they have claimed. */

@@ -3,7 +3,7 @@ import { verify } from 'node:crypto';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { StateFile } from '../../state.ts';
+import { StateFile } from '../../watermark-file.ts';
 import type { Proposal, Vote } from './read.ts';
 import type { Signer } from './signer.ts';
 import { extensionBytes, signBytes } from './write.ts';

@@ -1,7 +1,7 @@
 import { sign, type KeyObject } from 'node:crypto';
 import { dutyOf, highest, judgeDuty, type LastDuty, type Watermark } from '../../../core/safety/watermark.ts';
 import { privateKeyOf } from '../../../runtime/ed25519.ts';
-import type { StateFile, SignState } from '../../state.ts';
+import type { StateFile, SignState } from '../../watermark-file.ts';
 import { isSane, markOf } from './duty.ts';
 import type { Proposal, Vote } from './read.ts';
 import { contentOf, extensionBytes, refusalCodes, signBytes, wantsExtension, type Signed } from './write.ts';

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { untilAborted, type Health } from '../../driver.ts';
-import type { SignState, StateFile } from '../../state.ts';
+import type { SignState, StateFile } from '../../watermark-file.ts';
 import type { EthereumNode } from '../config.ts';
 import { beaconHealth } from '../health.ts';
 import { ethereumMark, type EthereumMark } from '../mark.ts';

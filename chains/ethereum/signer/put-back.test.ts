@@ -2,7 +2,7 @@ import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:f
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { blockOf, chainRoot, floor, folder, keyFile, publicKeys, useEthereumFolder, voteOf } from '../../../test/support/ethereum.ts';
-import { StateFile } from '../../state.ts';
+import { StateFile } from '../../watermark-file.ts';
 import { node } from '../config.ts';
 import { loadBls } from './bls.ts';
 import { SignerHost } from './host.ts';

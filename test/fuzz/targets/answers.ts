@@ -1,4 +1,4 @@
-import { HttpAnswers } from '../../../aws/answers.ts';
+import { HttpAnswers } from '../../../aws/approvals-endpoint.ts';
 import type { AnswerRequest } from '../../../core/people/answer.ts';
 import { errorCodes } from '../../../core/errors.ts';
 import type { Clock } from '../../../core/safety/time.ts';
@@ -111,7 +111,7 @@ const client = new HttpAnswers({
 
 const reply = target<{ status: number; body: string }>({
   name: 'answer-reply',
-  about: 'aws/answers.ts: whatever stands at the address of the approvals endpoint',
+  about: 'aws/approvals-endpoint.ts: whatever stands at the address of the approvals endpoint',
   make: (random, valid) => {
     const good: Plain = {
       state: random.pick(['pending', 'approved', 'denied']),

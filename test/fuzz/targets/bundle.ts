@@ -1,4 +1,4 @@
-import { claimsOf } from '../../../cli/bundle-claims.ts';
+import { claimsOf } from '../../../cli/bundle/claims.ts';
 import { bundleOf, checkBundle, withoutSecrets, type BundleRecord } from '../../../cli/bundle/format.ts';
 import { leasePlain, reportPlain } from '../examples.ts';
 import { mutate, mutateText, noise, type Plain } from '../mutate.ts';
@@ -21,7 +21,7 @@ const brackets = (random: Random): string => random.pick(['[', '{"a":']).repeat(
 
 export const bundle = target<{ text: string }>({
   name: 'bundle',
-  about: 'cli/bundle/format.ts checkBundle, cli/bundle-claims.ts',
+  about: 'cli/bundle/format.ts checkBundle, cli/bundle/claims.ts',
   make: (random, valid) => {
     const records = Array.from({ length: random.between(1, 6) }, () => recordOf(random));
     const { text } = bundleOf(records);

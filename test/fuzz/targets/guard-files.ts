@@ -3,7 +3,7 @@ import { keyMaterial } from '../../../cli/commands/seal.ts';
 import { guardConfigOf } from '../../../guard/config.ts';
 import { readHealth, readSlot } from '../../../chains/systemd/driver.ts';
 import { signedFrame } from '../../../chains/cometbft/privval/write.ts';
-import { stateOf } from '../../../chains/state.ts';
+import { stateOf } from '../../../chains/watermark-file.ts';
 import { vote } from '../../support/privval.ts';
 import * as check from '../check.ts';
 import { amber, birch, keeps, validator, watermarkOf } from '../examples.ts';
@@ -151,7 +151,7 @@ const isState = check.isShape({
 
 const stateFile = target<Input>({
   name: 'guard-state',
-  about: 'chains/state.ts stateOf, and the answer that is given again from it',
+  about: 'chains/watermark-file.ts stateOf, and the answer that is given again from it',
   make: (random, valid) => {
     const detail = {
       content: random.hex(64),

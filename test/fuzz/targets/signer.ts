@@ -3,7 +3,7 @@ import type { Watermark } from '../../../core/safety/watermark.ts';
 import { readRequest, type Proposal, type Vote } from '../../../chains/cometbft/privval/read.ts';
 import { Signer } from '../../../chains/cometbft/privval/signer.ts';
 import { signBytes, signedFrame } from '../../../chains/cometbft/privval/write.ts';
-import type { SignState, StateFile } from '../../../chains/state.ts';
+import type { SignState, StateFile } from '../../../chains/watermark-file.ts';
 import { privateKeyOf } from '../../../runtime/ed25519.ts';
 import { requestBytes } from '../privval.ts';
 import { mutateBytes } from '../mutate.ts';

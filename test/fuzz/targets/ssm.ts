@@ -1,4 +1,4 @@
-import { Command } from '../../../aws/command.ts';
+import { Command } from '../../../aws/ssm-command.ts';
 import { nodeId } from '../../../core/safety/ids.ts';
 import { fenceOutput, nonceOf, proofOfStop } from '../../../core/safety/proofs.ts';
 import { fencing } from '../../support/core.ts';
@@ -43,7 +43,7 @@ const isStop = check.isShape({
 
 export const ssm = target<Input>({
   name: 'ssm-output',
-  about: 'aws/command.ts result, core/safety/proofs.ts fenceOutput and proofOfStop',
+  about: 'aws/ssm-command.ts result, core/safety/proofs.ts fenceOutput and proofOfStop',
   make: (random, valid) => {
     const line: Plain = {
       baton: 'fence',

@@ -6,7 +6,7 @@ const of = bugsOf('adapters');
 
 const lease = 'aws/lease.ts';
 const keys = 'aws/keys.ts';
-const command = 'aws/command.ts';
+const command = 'aws/ssm-command.ts';
 const dynalite = 'test/dynamodb/dynalite.test.ts';
 
 export const adapterBugs: readonly Bug[] = [
@@ -81,21 +81,21 @@ export const adapterBugs: readonly Bug[] = [
     'fence-command-sent-again',
     'A retry just sends the command once more; SendCommand has no client token, and the second may run after the node has rejoined.',
     [{ file: command, find: '      if (earlier !== undefined) return earlier;\n', replace: '      if (earlier === comment) return earlier;\n' }],
-    'aws/command.test.ts',
+    'aws/ssm-command.test.ts',
     'an earlier send of this very nonce is not repeated',
   ),
   of(
     'output-of-a-timed-out-command',
     'The output says ok, whatever the status says: TimedOut is about the delivery.',
     [{ file: command, find: "if (status !== 'Success')", replace: "if (status === 'Cancelled')" }],
-    'aws/command.test.ts',
+    'aws/ssm-command.test.ts',
     'SSM’s time-out is unknown',
   ),
   of(
     'result-of-whatever-node',
     'The invocation was asked for by its id, so the answer is not compared with what was asked for.',
     [{ file: command, find: 'found.InstanceId !== of.node || found.CommandId', replace: 'found.CommandId' }],
-    'aws/command.test.ts',
+    'aws/ssm-command.test.ts',
     'the success of another node proves nothing',
   ),
   of(

@@ -4,7 +4,7 @@ import { bugsOf, type Bug } from '../bug.ts';
 
 const tests = 'guard/guard.test.ts';
 const signerTests = 'chains/cometbft/privval/signer.test.ts';
-const diskTests = 'chains/state-disk.test.ts';
+const diskTests = 'chains/watermark-file-disk.test.ts';
 const driverTests = 'test/node/systemd-driver.test.ts';
 
 const of = bugsOf('guard');
@@ -164,7 +164,7 @@ export const guardBugs: readonly Bug[] = [
     'A state file that cannot be read is taken for one that is not there yet (Blockscape 2020: a lagging node, an old height).',
     [
       {
-        file: 'chains/state.ts',
+        file: 'chains/watermark-file.ts',
         find: "if ((cause as NodeJS.ErrnoException).code === 'ENOENT') return null;",
         replace: 'if (cause instanceof Error) return null;',
       },

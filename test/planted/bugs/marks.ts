@@ -4,10 +4,10 @@ import { bugsOf, type Bug } from '../bug.ts';
 
 const of = bugsOf('watermark');
 
-const state = 'chains/state.ts';
+const state = 'chains/watermark-file.ts';
 const store = 'chains/ethereum/signer/store.ts';
 const floor = 'chains/ethereum/floor.ts';
-const diskTest = 'chains/state-disk.test.ts';
+const diskTest = 'chains/watermark-file-disk.test.ts';
 const keysTest = 'chains/ethereum/signer/put-back.test.ts';
 const polkadot = 'chains/polkadot/driver.ts';
 const polkadotTest = 'chains/polkadot/driver.test.ts';
@@ -139,7 +139,7 @@ export const marksBugs: readonly Bug[] = [
     'What the arbiter refuses never leaves, so nothing is to be kept; an arbiter that came back from an earlier time lets it win.',
     [
       {
-        file: 'chains/cometbft/privval/gated-signer.ts',
+        file: 'chains/cometbft/privval/member-signer.ts',
         find: "outcome.found?.phase === 'open') this.#keep",
         replace: "outcome.found?.phase === 'closed') this.#keep",
       },

@@ -126,15 +126,15 @@ export const stopBugs: readonly Bug[] = [
   of(
     'what-was-never-delivered-has-failed-there',
     'SSM says Failed, so the document ran and did not do its work; only the details say that it never arrived.',
-    [{ file: 'aws/command.ts', find: "status === 'Failed' && details === status", replace: "status === 'Failed'" }],
-    'aws/command-ends.test.ts',
+    [{ file: 'aws/ssm-command.ts', find: "status === 'Failed' && details === status", replace: "status === 'Failed'" }],
+    'aws/ssm-command-ends.test.ts',
     'Failed, Undeliverable: it may never have run there',
   ),
   of(
     'ready-is-said-once',
     'READY is sent when the guard is ready; an older systemd drops what a process has sent that is gone, and ends the guard after its start time.',
-    [{ file: 'guard/notify.ts', find: "this.#ready && message === 'WATCHDOG=1' ?", replace: 'false ?' }],
-    'guard/notify.test.ts',
+    [{ file: 'guard/systemd-notify.ts', find: "this.#ready && message === 'WATCHDOG=1' ?", replace: 'false ?' }],
+    'guard/systemd-notify.test.ts',
     'READY is said again with each feeding, for the first one may be lost, but not before it and not at the end',
   ),
 ];

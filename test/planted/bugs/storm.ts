@@ -61,7 +61,7 @@ export const stormBugs: readonly Bug[] = [
     'two-tell-of-one-storm',
     'An item that is stored as it was to be written was written by this very call, whose reply was lost; another watcher may have written the same.',
     [{ file: rules, find: 'told: { ...one, atMs: now.nowMs }', replace: "told: { ...one, id: 'told', atMs: now.nowMs }" }],
-    'aws/limits.test.ts',
+    'aws/hourly-limit.test.ts',
     'of two who would tell people at the same moment one does',
   ),
   of(

@@ -4,7 +4,7 @@ import { bugsOf, quick, type Bug } from '../bug.ts';
 
 const file = 'core/safety/table-identity.ts';
 const tests = 'core/safety/table-identity.test.ts';
-const homeTests = 'guard/home.test.ts';
+const homeTests = 'guard/table-file.test.ts';
 const writer = 'core/safety/sole-writer.ts';
 
 const [ofLease, ofGuard, ofEvidence, ofFunctions] = [bugsOf('lease'), bugsOf('guard'), bugsOf('evidence'), bugsOf('functions')];

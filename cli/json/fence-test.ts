@@ -1,0 +1,12 @@
+import { z } from 'zod';
+import { fenceResult } from '../../core/fleet/fence-test.ts';
+import { validatorId } from '../../core/safety/ids.ts';
+
+/** What `--json` prints of fence tests, as part of json.ts. */
+
+const text = z.string();
+
+export const fenceTestJson = z.object({
+  ok: z.boolean(),
+  validators: z.array(z.object({ validator: validatorId, ok: z.boolean(), sentence: text, results: z.array(fenceResult) })),
+});
