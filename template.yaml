@@ -598,7 +598,7 @@ Resources:
         RetryPolicy: { MaximumEventAgeInSeconds: 300, MaximumRetryAttempts: 1 }
         DeadLetterConfig: { Arn: !GetAtt DeadLetterQueue.Arn }
   # A failover is rare, and Lambda ends what is not called. Each function of its way is called every five minutes, as nothing but a warm-up
-  # (functions/frame/warm.ts). What is not delivered is not kept: the next one comes.
+  # (functions/frame/handler.ts). What is not delivered is not kept: the next one comes.
   WarmAssess:
     Type: AWS::Scheduler::Schedule
     Condition: Home

@@ -1,7 +1,6 @@
 import * as z from 'zod';
 import {
   approvalRecord,
-  decide,
   shownRecord,
   waitingRecord,
   type ApprovalRecord,
@@ -9,6 +8,7 @@ import {
   type ShownRecord,
   type WaitingRecord,
 } from '../core/safety/approval.ts';
+import { decide } from '../core/people/count-answer.ts';
 import { BatonError } from '../core/errors.ts';
 import type { ValidatorId } from '../core/safety/ids.ts';
 import { parseWith } from '../core/parse.ts';

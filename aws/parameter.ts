@@ -1,7 +1,7 @@
 import { GetParameterCommand, type SSMClient } from '@aws-sdk/client-ssm';
 import type { z } from 'zod';
 import { BatonError } from '../core/errors.ts';
-import { firstIssue } from '../core/issue.ts';
+import { firstIssue } from '../core/parse.ts';
 import { elapsedMs, type Clock, type SteadyMs } from '../core/safety/time.ts';
 import { withSignal } from './signal.ts';
 

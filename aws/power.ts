@@ -2,7 +2,8 @@ import { DescribeInstancesCommand, StopInstancesCommand, type EC2Client } from '
 import * as z from 'zod';
 import { BatonError } from '../core/errors.ts';
 import type { NodeId } from '../core/safety/ids.ts';
-import type { Ec2Shown, PowerTest } from '../core/safety/power-proof.ts';
+import type { Ec2Shown } from '../core/safety/power-proof.ts';
+import type { PowerTest } from '../core/fleet/fence-test.ts';
 import { withSignal } from './signal.ts';
 import { whyUnstoppable } from './stoppable.ts';
 import { described, type Described, named } from './ec2-instance.ts';

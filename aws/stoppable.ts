@@ -1,5 +1,5 @@
 import { DescribeInstanceAttributeCommand, DescribeSpotInstanceRequestsCommand, type EC2Client } from '@aws-sdk/client-ec2';
-import type { PowerTest } from '../core/safety/power-proof.ts';
+import type { PowerTest } from '../core/fleet/fence-test.ts';
 import type { Described } from './ec2-instance.ts';
 import { withSignal } from './signal.ts';
 

@@ -5,8 +5,7 @@ import type { ValidatorConfig } from '../core/config/config.ts';
 import type { NodeId, ValidatorId } from '../core/safety/ids.ts';
 import type { Lease } from '../core/safety/lease.ts';
 import type { Pause } from '../core/failover/pause.ts';
-import type { Look } from '../core/fleet/survey.ts';
-import { silentIn } from '../core/fleet/survey.ts';
+import { type Look, silentIn } from '../core/fleet/survey.ts';
 import type { VerdictState } from '../core/watch/verdict.ts';
 
 /** One validator as it was read for a page. */

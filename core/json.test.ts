@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { z } from 'zod';
-import { jsonBy } from './json.ts';
+import { jsonBy } from './parse.ts';
 
 const schema = z.object({ a: z.number() });
 

@@ -1,6 +1,5 @@
 import type { z } from 'zod';
 import { BatonError, type ErrorCode } from './errors.ts';
-import { firstIssue } from './issue.ts';
 
 const secretField = /(key|token|box|secret|seed|password)/i;
 export const longestShown = 80;
@@ -9,6 +8,9 @@ const longestReason = 1_000;
 
 // Unknown keys and names of records come from outside and may have any length.
 export const bounded = (text: string, longest: number): string => (text.length > longest ? `${text.slice(0, longest)}…` : text);
+
+/** The first thing that is wrong, in the order of the schema. A failed parse has at least one. */
+export const firstIssue = (error: z.ZodError): z.ZodError['issues'][number] => error.issues.reduce((first) => first);
 
 const shown = (value: unknown, path: readonly PropertyKey[]): string => {
   let found = value;
@@ -32,4 +34,14 @@ export const parseWith = <S extends z.ZodType>(schema: S, value: unknown, of: { 
   const field = path.length === 0 ? of.what : bounded(path.map(String).join('.'), longestField);
   const message = `${of.what}: ${field === of.what ? '' : `${field} `}is ${shown(value, path)}: ${bounded(expected, longestReason)}`;
   throw new BatonError(of.code, message, { field, fix: of.fix ?? `Mend ${field} and run it again.` });
+};
+
+/** What a text holds by this schema; undefined when it is no JSON, or of another shape. For what may be anything, and is then nothing. */
+export const jsonBy = <S extends z.ZodType>(schema: S, text: string | undefined): z.output<S> | undefined => {
+  try {
+    return schema.safeParse(JSON.parse(String(text))).data;
+  } catch {
+    // No JSON.
+  }
+  return undefined;
 };

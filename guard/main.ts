@@ -10,7 +10,7 @@ import { Records } from '../aws/records.ts';
 import { TableCheck } from '../aws/table.ts';
 import { BatonError } from '../core/errors.ts';
 import { durationMs } from '../core/safety/time.ts';
-import { timingArithmetic } from '../core/safety/timing.ts';
+import { timingArithmetic } from '../core/config/check-timing.ts';
 import { randomHex, systemClock } from '../runtime/clock.ts';
 import { Systemctl } from '../runtime/commands.ts';
 import { answerOf } from './check.ts';

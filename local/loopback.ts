@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import type { IncomingMessage, Server } from 'node:http';
-import type { AddressInfo } from 'node:net';
+import { type AddressInfo, createServer } from 'node:net';
 
 /** Servers of the local cloud: on loopback, on a free port, and gone when they are closed. */
 
@@ -31,4 +31,14 @@ export const bytesOf = async (request: IncomingMessage, maxBytes: number, tooLar
     chunks.push(chunk);
   }
   return Buffer.concat(chunks);
+};
+
+/** A loopback port that was free a moment ago, for programs that cannot choose one themselves. */
+export const freePort = async (): Promise<number> => {
+  const server = createServer().listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  const { port } = server.address() as AddressInfo;
+  server.close();
+  await once(server, 'close');
+  return port;
 };

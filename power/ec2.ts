@@ -1,6 +1,7 @@
 import { BatonError } from '../core/errors.ts';
 import type { NodeId } from '../core/safety/ids.ts';
-import type { Ec2Shown, PowerAsk, PowerTest } from '../core/safety/power-proof.ts';
+import type { Ec2Shown, PowerAsk } from '../core/safety/power-proof.ts';
+import type { PowerTest } from '../core/fleet/fence-test.ts';
 import { durationMs, elapsedMs, type Clock, type SteadyMs } from '../core/safety/time.ts';
 import type { PowerSwitch } from './switch.ts';
 

@@ -1,7 +1,8 @@
 import * as z from 'zod';
 import { BatonError } from '../core/errors.ts';
 import type { RedfishPower } from '../core/config/power.ts';
-import { offStates, type PowerAsk, type PowerSaid, type PowerTest } from '../core/safety/power-proof.ts';
+import { offStates, type PowerAsk, type PowerSaid } from '../core/safety/power-proof.ts';
+import type { PowerTest } from '../core/fleet/fence-test.ts';
 import { durationMs } from '../core/safety/time.ts';
 import type { Reply } from './call.ts';
 import { pathOf, RedfishSessions, refusedBy, type RedfishOptions, type Request } from './redfish-session.ts';

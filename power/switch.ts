@@ -1,5 +1,6 @@
 import type { PowerConfig } from '../core/config/power.ts';
-import type { PowerAsk, PowerSaid, PowerTest } from '../core/safety/power-proof.ts';
+import type { PowerAsk, PowerSaid } from '../core/safety/power-proof.ts';
+import type { PowerTest } from '../core/fleet/fence-test.ts';
 import { durationMs, elapsedMs, type Clock, type SteadyMs } from '../core/safety/time.ts';
 
 /** The one small shape that everything has which can cut a node's power. */

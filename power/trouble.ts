@@ -1,6 +1,6 @@
 import type { z } from 'zod';
 import { BatonError } from '../core/errors.ts';
-import type { PowerTestCode } from '../core/safety/power-proof.ts';
+import type { PowerTestCode } from '../core/fleet/fence-test.ts';
 import { Unanswered } from '../relay/post.ts';
 
 type Code = Exclude<PowerTestCode, 'works'>;

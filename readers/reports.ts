@@ -5,7 +5,7 @@ import { longestReportMs } from '../core/guard/pace.ts';
 import { silentIn } from '../core/fleet/survey.ts';
 import { durationMs, elapsedMs, type DurationMs } from '../core/safety/time.ts';
 import type { Timing } from '../core/safety/timing.ts';
-import type { Deps } from '../functions/frame/deps.ts';
+import type { Sources } from './sources.ts';
 
 /** The nodes' reports, and which of them stand still. A guard that does not write its own is not there to take over. */
 
@@ -20,7 +20,7 @@ export const uncalledMs = durationMs(longestReportMs + 2_000);
 export const calledMs = (timing: Pick<Timing, 'pollMs'>): DurationMs => durationMs(timing.pollMs + 3_000);
 
 export const readReports = async (
-  deps: Pick<Deps, 'records'>,
+  deps: Pick<Sources, 'records'>,
   validator: ValidatorId,
   nodes: readonly NodeId[],
   signal: AbortSignal,
@@ -32,7 +32,7 @@ export const readReports = async (
  * @returns the newest reports, and the nodes whose report did not rise.
  */
 export const untilRisen = async (
-  deps: Pick<Deps, 'records' | 'clock'>,
+  deps: Pick<Sources, 'records' | 'clock'>,
   of: {
     validator: ValidatorId;
     nodes: readonly NodeId[];
@@ -56,7 +56,7 @@ export const untilRisen = async (
 
 /** Calls the guards, and waits for the reports of those that could take over. */
 export const callAndWait = async (
-  deps: Pick<Deps, 'clock' | 'randomHex' | 'records' | 'lease'>,
+  deps: Pick<Sources, 'clock' | 'randomHex' | 'records' | 'lease'>,
   of: { readonly config: ValidatorConfig; readonly nodes: readonly NodeId[]; readonly watched: readonly NodeId[] },
   signal: AbortSignal,
 ): Promise<{ reports: Reports; silent: readonly NodeId[] }> => {

@@ -2,7 +2,7 @@ import { lookFor, silenceOf } from '../chains/still-signing.ts';
 import type { ValidatorConfig } from '../core/config/config.ts';
 import { signsBy, type Compared, type Sight, type Signs } from '../core/watch/still-signing.ts';
 import { durationMs, elapsedMs, type DurationMs } from '../core/safety/time.ts';
-import type { Deps } from '../functions/frame/deps.ts';
+import type { Sources } from './sources.ts';
 
 /**
  * Looks until the chain tells whether a validator signs now. One look cannot clear it: the chain must go on without its signature. What is compared with is
@@ -18,7 +18,7 @@ const signaturesOfLife = 2;
 const ends: readonly Signs['state'][] = ['stopped', 'still'];
 
 const lookOnce = async (
-  { chains, clock }: Pick<Deps, 'chains' | 'clock'>,
+  { chains, clock }: Pick<Sources, 'chains' | 'clock'>,
   { config, compared }: { readonly config: ValidatorConfig; readonly compared: Compared },
   signal: AbortSignal,
 ): Promise<{ signs: Signs; compared: Compared; signed: boolean }> => {
@@ -57,7 +57,7 @@ const lookOnce = async (
  * @returns `alive` when it was seen to sign again and again meanwhile.
  */
 export const lookForSigns = async (
-  deps: Pick<Deps, 'chains' | 'clock'>,
+  deps: Pick<Sources, 'chains' | 'clock'>,
   of: { readonly config: ValidatorConfig; readonly compared?: Compared | undefined; readonly forMs: DurationMs },
   signal: AbortSignal,
 ): Promise<{ signs: Signs; compared: Compared; alive: boolean }> => {

@@ -2,11 +2,11 @@ import type { ValidatorConfig } from '../core/config/config.ts';
 import { BatonError } from '../core/errors.ts';
 import type { Lease } from '../core/safety/lease.ts';
 import { counted, whyNotHere, type Here, type PlacedReport } from '../core/safety/table-identity.ts';
-import type { Deps } from '../functions/frame/deps.ts';
+import type { Sources } from './sources.ts';
 
 /** Whether every node of a validator rests on this very table: before that nobody is released in it. */
 
-type Needs = Pick<Deps, 'records' | 'tableCheck'>;
+type Needs = Pick<Sources, 'records' | 'tableCheck'>;
 
 /** A report that cannot be read says nothing. @throws BatonError LeaseUnreachable. */
 export const readPlaced = async (
@@ -53,7 +53,7 @@ export const lookHere = async (
 
 /** @throws BatonError TableReplaced, StaleTerm when the lease has moved on meanwhile, or LeaseUnreachable. */
 export const needHere = async (
-  deps: Needs & Pick<Deps, 'lease'>,
+  deps: Needs & Pick<Sources, 'lease'>,
   of: Parameters<typeof lookHere>[1],
   signal: AbortSignal,
 ): Promise<Here['reports']> => {

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import * as z from 'zod';
 import { executionName, validatorId } from '../core/safety/ids.ts';
-import { jsonBy } from '../core/json.ts';
+import { jsonBy } from '../core/parse.ts';
 import { noticeKinds, type NoticeKind } from '../core/people/notice.ts';
 
 /** What a message of the topic says, whoever published it: a notice of Baton, an alarm of CloudWatch, or neither. No message is dropped. */

@@ -2,7 +2,7 @@ import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { timing } from '../../core/safety/timing.ts';
-import { freePort } from '../../local/ports.ts';
+import { freePort } from '../../local/loopback.ts';
 import { systemClock } from '../../runtime/clock.ts';
 import { beaconWorld, serveBeacon } from '../../test/support/beacon.ts';
 import { blockOf, chainRoot, floor, folder, keyFile, publicKeys, selectionOf, useEthereumFolder, voteOf } from '../../test/support/ethereum.ts';

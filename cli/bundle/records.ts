@@ -3,7 +3,7 @@ import type { Execution, FullEvent, WorkflowEvent } from '../../aws/workflow.ts'
 import type { WaitingRecord } from '../../core/safety/approval.ts';
 import { withoutSecrets, type BundleRecord } from './format.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
-import { jsonBy } from '../../core/json.ts';
+import { jsonBy } from '../../core/parse.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import { plan as planSchema } from '../../core/failover/plan.ts';
 import type { NodeReport } from '../../core/safety/report.ts';

@@ -1,5 +1,6 @@
 import { planDigits, shownDigits, type AnswerReply, type AnswerRequest } from '../../core/people/answer.ts';
-import { nodeNamesOf, type ApprovalRecord, type WaitingRecord } from '../../core/safety/approval.ts';
+import { nodeNamesOf } from '../../core/people/count-answer.ts';
+import type { ApprovalRecord, WaitingRecord } from '../../core/safety/approval.ts';
 import { BatonError } from '../../core/errors.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import { atStake } from '../../core/watch/still-signing.ts';

@@ -9,7 +9,7 @@ import { abreast } from '../../runtime/map-concurrently.ts';
 import { frozenNow } from '../../readers/breaker.ts';
 import { quarantinedOf } from '../../readers/quarantine.ts';
 import { readReports, uncalledMs } from '../../readers/reports.ts';
-import { isDriven } from '../../functions/watch/survey-read.ts';
+import { isDriven } from '../../readers/validator.ts';
 import { parseValidator, type Context } from '../context.ts';
 import { judgeDeployed, judgeMachines } from '../doctor/judge-stack.ts';
 import { judgeWatchers } from '../doctor/watchers.ts';

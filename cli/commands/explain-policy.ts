@@ -14,7 +14,7 @@ import type { VerdictState } from '../../core/watch/verdict.ts';
 import { frozenNow } from '../../readers/breaker.ts';
 import { quarantinedOf } from '../../readers/quarantine.ts';
 import { readReports, uncalledMs, untilRisen } from '../../readers/reports.ts';
-import { isDriven } from '../../functions/watch/survey-read.ts';
+import { isDriven } from '../../readers/validator.ts';
 import { configOf, nodeLabel, parseValidator, type Context } from '../context.ts';
 import type { Answer } from '../output.ts';
 import { explain } from './explain.ts';

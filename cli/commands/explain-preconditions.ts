@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { assessGate, mostGates, type AssessGate } from '../../core/failover/preconditions.ts';
 import { exitsOf, type WorkflowEvent } from '../../core/failover/history.ts';
-import { jsonBy } from '../../core/json.ts';
+import { jsonBy } from '../../core/parse.ts';
 
 /** What Assess looked at, for people. */
 

@@ -2,7 +2,7 @@ import { registry } from '../../chains/registry.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
 import { parseValidatorsFile } from '../../core/config/validators-file.ts';
-import { timingArithmetic } from '../../core/safety/timing.ts';
+import { timingArithmetic } from '../../core/config/check-timing.ts';
 import { answersIn, type Answers } from '../init/answers.ts';
 import { addedTo, newFile, requireFree, textOf, writeWhole, type Made } from '../init/file.ts';
 import { commandsFor, nodeSteps, stepLines } from '../init/next-steps.ts';

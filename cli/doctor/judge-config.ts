@@ -5,7 +5,7 @@ import type { ValidatorConfig } from '../../core/config/config.ts';
 import type { BatonError } from '../../core/errors.ts';
 import { fail, not, ok, seenAs, type Seen, type Told } from './finding.ts';
 import { isGroup } from './proof-outlook.ts';
-import { timingArithmetic } from '../../core/safety/timing.ts';
+import { timingArithmetic } from '../../core/config/check-timing.ts';
 
 /** What the configuration of one validator says of a failover: it is judged as it is stored, by today's rules. */
 

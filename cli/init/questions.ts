@@ -4,7 +4,8 @@ import { checkValidator } from '../../core/config/check.ts';
 import { node, policy, validatorConfig, vantage } from '../../core/config/config.ts';
 import { evidenceKinds } from '../../core/safety/evidence.ts';
 import { nodeId, validatorId } from '../../core/safety/ids.ts';
-import { timing, timingArithmetic } from '../../core/safety/timing.ts';
+import { timing } from '../../core/safety/timing.ts';
+import { timingArithmetic } from '../../core/config/check-timing.ts';
 import { socket, unit, type Answers } from './answers.ts';
 import { ask, askYes, listOf, untilAccepted, type Terminal } from './terminal.ts';
 

@@ -1,7 +1,7 @@
 import { createInterface } from 'node:readline/promises';
 import type { z } from 'zod';
 import { BatonError } from '../../core/errors.ts';
-import { firstIssue } from '../../core/issue.ts';
+import { firstIssue } from '../../core/parse.ts';
 
 /** Questions to a person, each answered by a line. */
 

@@ -14,10 +14,9 @@ import { verdictStates } from '../../core/watch/verdict.ts';
 import { watermark } from '../../core/safety/watermark.ts';
 import { adoptJson } from './adopt-table.ts';
 import { jsonOfAlerts } from './alerts.ts';
-import { costJson } from './cost.ts';
 import { gateJson } from './gate.ts';
 import { recoverJson } from './recover.ts';
-import { fenceTestJson } from './fence-test.ts';
+import { fenceResult } from '../../core/fleet/fence-test.ts';
 
 /** What `--json` prints, by command: published as docs/cli.schema.json. Fields are added, never renamed; the tests hold every command to it. */
 
@@ -265,6 +264,26 @@ const drillReal = z.object({
 });
 
 /** By the name of the command; `error` is what each prints when it fails. */
+
+const fenceTestJson = z.object({
+  ok: z.boolean(),
+  validators: z.array(z.object({ validator: validatorId, ok: z.boolean(), sentence: text, results: z.array(fenceResult) })),
+});
+
+const usd = z.number().min(0);
+const lines = z.array(z.strictObject({ what: z.string(), usd }));
+
+/** All in US dollars a month. */
+const costJson = z.object({
+  prices: z.object({ date: z.string(), region: z.string() }),
+  stack: lines,
+  validators: z.array(z.object({ validator: validatorId, custody: z.enum(['release', 'gate']), nodes: z.number().int().min(1), lines, usd })),
+  usd,
+  perValidatorUsd: usd,
+  /** Of three small machines, for comparison. */
+  quorumUsd: usd,
+});
+
 export const cliJson = {
   error: z.object({ error: z.object({ code: z.enum([...errorCodes, 'Unexpected']), message: text, fix: text, field: text.optional() }) }),
   'adopt-table': adoptJson,

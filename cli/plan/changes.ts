@@ -7,7 +7,7 @@ import { BatonError } from '../../core/errors.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import { parseValidatorsFile } from '../../core/config/validators-file.ts';
 import { hashOf } from '../../core/canonical.ts';
-import { timingArithmetic } from '../../core/safety/timing.ts';
+import { timingArithmetic } from '../../core/config/check-timing.ts';
 import type { Context } from '../context.ts';
 import { consequenceOf, type Consequence } from './consequence.ts';
 import { fieldChanges, fieldLine, newFields, type FieldChange } from './fields.ts';

@@ -4,7 +4,7 @@ import { notReady } from '../../core/failover/preconditions.ts';
 import type { NodeConfig, ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
 import { executionName, nodeId, type ValidatorId } from '../../core/safety/ids.ts';
-import { jsonBy } from '../../core/json.ts';
+import { jsonBy } from '../../core/parse.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import { changesFor, outlookOf } from '../doctor/proof-outlook.ts';
 import { floorNow, type RecoverSeen } from './next-step.ts';

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { exitsOf, type WorkflowEvent } from '../../core/failover/history.ts';
-import { jsonBy } from '../../core/json.ts';
+import { jsonBy } from '../../core/parse.ts';
 
 /** When an execution passed each of its steps, by the clock of the workflow service alone. */
 

@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { evidenceKinds, type EvidenceKind } from '../safety/evidence.ts';
-import { jsonBy } from '../json.ts';
+import { jsonBy } from '../parse.ts';
 
 /** What the history of an execution says. Times are of the workflow service alone. */
 

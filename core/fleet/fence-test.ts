@@ -3,13 +3,36 @@ import type { ValidatorConfig } from '../config/config.ts';
 import { evidenceKinds, type EvidenceKind } from '../safety/evidence.ts';
 import { nodeId, validatorId, type NodeId, type ValidatorId } from '../safety/ids.ts';
 import { powerOf } from '../config/power.ts';
-import { powerTestCodes } from '../safety/power-proof.ts';
 import { accepts } from '../safety/proofs.ts';
 
 /**
  * Whether each fence that acts on a machine could still give its proof. Nothing is stopped to find out. Pure: FenceTest asks, this judges. What rests on
  * a guard is looked at each minute (GuardSilent, GuardUnarmed), and people are nobody's to test.
  */
+
+/** Whether a test showed that the power could be cut and its state be known. Nothing was cut. */
+export interface PowerTest {
+  readonly works: boolean;
+  /** Stable; `works` when it does. */
+  readonly code: PowerTestCode;
+  /** One sentence; it holds no secret. */
+  readonly how: string;
+}
+
+export const powerTestCodes = [
+  'works',
+  /** The service, the controller or the receiver gives no answer. */
+  'PowerUnreachable',
+  /** It refuses the caller: role, password or secret. */
+  'PowerNotAllowed',
+  /** It answers for another machine. */
+  'PowerOtherMachine',
+  /** It answers, but what it says cannot be used. */
+  'PowerUnusable',
+  /** The secret cannot be read. */
+  'PowerSecretMissing',
+] as const;
+export type PowerTestCode = (typeof powerTestCodes)[number];
 
 export const fenceTestCodes = [
   /** SSM did not take the command, or it did not end in time. */

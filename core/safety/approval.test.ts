@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { alex, amber, recordOf, robin, run, sam, v } from '../../test/support/core.ts';
-import { approves, decide, isApprover, nodeNamesOf, personOf, type ApprovalRecord, type Decision, type DecideOutcome } from './approval.ts';
+import { approves, isApprover, personOf, type ApprovalRecord, type Decision } from './approval.ts';
+import { decide, nodeNamesOf, type DecideOutcome } from '../people/count-answer.ts';
 
 const yes = (by: string, of: Partial<Decision> = {}): Decision => ({ by, answer: 'approve', atMs: 10, ...of });
 type Refusal = Extract<DecideOutcome, { outcome: 'refused' }>;

@@ -1,7 +1,6 @@
 import * as z from 'zod';
 import { evidenceKinds } from './evidence.ts';
 import { executionName, nodeId, term, validatorId } from './ids.ts';
-import { sameWords, wrongStatement } from '../people/statement.ts';
 
 /** One person's answer. `by` is the caller's ARN as STS tells it, or the approver's entry that a press in Slack is of; never what the caller claims. */
 export const decision = z.strictObject({
@@ -51,10 +50,6 @@ export type ShownRecord = z.infer<typeof shownRecord>;
 export const waitingRecord = shownRecord.omit({ accepts: true });
 export type WaitingRecord = z.infer<typeof waitingRecord>;
 
-export type DecideOutcome =
-  | { readonly outcome: 'counted'; readonly record: ApprovalRecord }
-  | { readonly outcome: 'refused'; readonly code: 'ApprovalInvalid' | 'ApprovalExpired' | 'ApproverNotAllowed'; readonly reason: string };
-
 /**
  * The person behind an ARN: the session or user name, whatever role it came by. One person with two roles is still one person.
  * It rests on session names that people cannot choose for themselves (IAM Identity Center, or a trust policy on sts:RoleSessionName).
@@ -70,55 +65,6 @@ const matchesOf = (arn: string): readonly string[] => {
 
 /** True when `arn` is one of the approvers: by full ARN, `role/Name`, `user/Name` or `Role/session`. */
 export const isApprover = (approvers: readonly string[], arn: string): boolean => matchesOf(arn).some((name) => approvers.includes(name));
-
-/**
- * What the node of an attestation is called: its name, then its id. The question names it as `nodeLabel` does, in records of every version.
- * Empty for an approval.
- */
-export const nodeNamesOf = ({ node, sentence }: Pick<ApprovalRecord, 'node' | 'sentence'>): readonly string[] => {
-  if (node === undefined) return [];
-  const name = /[a-z0-9-]+$/.exec(sentence.slice(0, Math.max(0, sentence.indexOf(` (${node})`))))?.[0];
-  return name === undefined ? [node] : [name, node];
-};
-
-type Refusal = Extract<DecideOutcome, { outcome: 'refused' }>;
-const refused = (code: Refusal['code'], reason: string): Refusal => ({ outcome: 'refused', code, reason });
-
-/** Why this person's answer cannot count now, whatever they say; null when it can. */
-export const refusalOf = (record: ApprovalRecord, given: Omit<Decision, 'statement'>): Refusal | null => {
-  if (record.state !== 'pending') return refused('ApprovalInvalid', `it is ${record.state} already`);
-  if (given.atMs >= record.expiresAtMs) return refused('ApprovalExpired', 'the time to answer has passed');
-  if (!isApprover(record.approvers, given.by)) return refused('ApproverNotAllowed', `${given.by} is not among the approvers`);
-  if (given.answer === 'approve' && personOf(given.by) === personOf(record.requester))
-    return refused('ApproverNotAllowed', 'who asks for it may not approve it');
-  if (record.decisions.some(({ by }) => personOf(by) === personOf(given.by))) return refused('ApprovalInvalid', `${given.by} has answered already`);
-  return null;
-};
-
-/** What is wrong with the words of somebody who attests, or null. */
-const wrongWords = (record: ApprovalRecord, { statement }: Decision): string | null => {
-  if (statement === undefined) return 'an attestation needs a statement of what was done';
-  const wrong = wrongStatement(statement, nodeNamesOf(record));
-  if (wrong !== null) return wrong;
-  const other = record.decisions.find((one) => one.statement !== undefined && sameWords(one.statement, statement));
-  return other === undefined ? null : `${personOf(other.by)} has stated the same words: say what you did or saw yourself`;
-};
-
-/**
- * Counts one person's answer. One denial denies; `quorum` different people, none of them the requester, approve. An attestation needs each person's
- * own words about the node; a denial needs none.
- * The caller makes it one conditional write on the record's version.
- */
-export const decide = (record: ApprovalRecord, given: Decision): DecideOutcome => {
-  const refusal = refusalOf(record, given);
-  if (refusal) return refusal;
-  const wrong = record.purpose === 'attestation' && given.answer === 'approve' ? wrongWords(record, given) : null;
-  if (wrong !== null) return refused('ApprovalInvalid', wrong);
-  const decisions = [...record.decisions, given];
-  const yes = decisions.filter(({ answer }) => answer === 'approve').length;
-  const state = given.answer === 'deny' ? 'denied' : yes >= record.quorum ? 'approved' : 'pending';
-  return { outcome: 'counted', record: { ...record, decisions, state, version: record.version + 1 } };
-};
 
 /** Does this record approve exactly this plan? Judged again from the record itself by TakeTerm: a task's output is not trusted. */
 export const approves = (of: {

@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { alex, amber, birch, fenceOutputOf, fencing, recordOf, reportOf, robin, run, sam, t } from '../../test/support/core.ts';
-import { accepts, nonceOf, proofOfAttestation, proofOfLapse, proofOfRelinquish, proofOfStop } from './proofs.ts';
+import { accepts, proofOfAttestation, proofOfLapse, proofOfRelinquish, proofOfStop } from './proofs.ts';
+import { nonceOf } from '../failover/fence-nonce.ts';
 import { durationMs } from './time.ts';
 
 const lease = fencing();
@@ -36,13 +37,13 @@ describe('relinquished', () => {
 describe('stopped', () => {
   const given = { instance: amber, nonce, commandId: 'c-1', output, report: reportOf(), atMs: 5 };
   test('is proof from the very instance, term and nonce, with every verification', () => {
-    expect(proofOfStop(lease, given)).toMatchObject({
+    expect(proofOfStop(lease, given, nonceOf)).toMatchObject({
       outcome: 'proof',
       evidence: { kind: 'stopped', by: 'SSM command c-1', watermark: { height: 12 } },
     });
   });
   test('without a watermark it carries none', () => {
-    const found = proofOfStop(lease, { ...given, output: { ...output, watermark: null } });
+    const found = proofOfStop(lease, { ...given, output: { ...output, watermark: null } }, nonceOf);
     expect(found.outcome === 'proof' && found.evidence.watermark).toBe(undefined);
   });
   test.each([
@@ -62,12 +63,12 @@ describe('stopped', () => {
     ['a unit that is no name', { ...given, output: { ...output, unit: 'a\nb' } }],
     ['no output', { ...given, output: undefined }],
   ])('%s is none', (_, of) => {
-    expect(proofOfStop(lease, of).outcome).toBe('none');
+    expect(proofOfStop(lease, of, nonceOf).outcome).toBe('none');
   });
   test('of a copy of the machine is none: the guard that reports is another one', () => {
     const [mine, theirs] = ['a'.repeat(32), 'b'.repeat(32)];
     const report = reportOf({ writer: mine });
-    const ranOn = (writer: string | null, by = report) => proofOfStop(lease, { ...given, report: by, output: { ...output, writer } });
+    const ranOn = (writer: string | null, by = report) => proofOfStop(lease, { ...given, report: by, output: { ...output, writer } }, nonceOf);
     expect(ranOn(mine).outcome).toBe('proof');
     expect(ranOn(theirs)).toEqual({
       outcome: 'none',
@@ -78,7 +79,7 @@ describe('stopped', () => {
       reason: `it stopped a machine whose disk knows guard none; guard ${mine} reports as ${amber}: a copy of it?`,
     });
     expect(ranOn(theirs, reportOf()).outcome).toBe('proof');
-    expect(proofOfStop(lease, { ...given, report: undefined }).outcome).toBe('proof');
+    expect(proofOfStop(lease, { ...given, report: undefined }, nonceOf).outcome).toBe('proof');
   });
   test('the nonce is the same on each retry and differs by term and execution', () => {
     expect(nonceOf(fencing())).toBe(nonce);
@@ -90,7 +91,7 @@ describe('stopped', () => {
     const [first, second, third] = [0, 1, 2].map((attempt) => nonceOf(lease, attempt)) as [string, string, string];
     expect(first).toBe(nonce);
     expect(new Set([first, second, third]).size).toBe(3);
-    const by = (attempt: number) => proofOfStop(lease, { ...given, nonce: second, output: { ...output, nonce: second }, attempt });
+    const by = (attempt: number) => proofOfStop(lease, { ...given, nonce: second, output: { ...output, nonce: second }, attempt }, nonceOf);
     expect(by(1).outcome).toBe('proof');
     expect(by(2)).toEqual({ outcome: 'none', reason: 'the command was not sent for this term of this execution' });
   });

@@ -2,7 +2,8 @@ import { describe, expect, test } from 'vitest';
 import { alex, amber, birch, fenceOutputOf, fencing, recordOf, reportOf, robin, run, sam, t } from '../../test/support/core.ts';
 import { long } from '../../test/support/schema.ts';
 import type { Decision } from './approval.ts';
-import { nonceOf, proofOfAttestation, proofOfLapse, proofOfRelinquish, proofOfStop, type Proof } from './proofs.ts';
+import { nonceOf } from '../failover/fence-nonce.ts';
+import { proofOfAttestation, proofOfLapse, proofOfRelinquish, proofOfStop, type Proof } from './proofs.ts';
 import { durationMs } from './time.ts';
 
 /** The whole evidence as it is kept in the lease, and the reason an operator reads when there is none. */
@@ -66,21 +67,23 @@ describe('stopped', () => {
     expect(nonceOf(lease)).toBe(nonce);
   });
   test('the proof carries the watermark when the node knew it', () => {
-    expect(proofOfStop(lease, given)).toStrictEqual({ outcome: 'proof', evidence: { ...evidence, watermark: mark } });
-    expect(proofOfStop(lease, { ...given, output: { ...output, watermark: null } })).toStrictEqual({ outcome: 'proof', evidence });
+    expect(proofOfStop(lease, given, nonceOf)).toStrictEqual({ outcome: 'proof', evidence: { ...evidence, watermark: mark } });
+    expect(proofOfStop(lease, { ...given, output: { ...output, watermark: null } }, nonceOf)).toStrictEqual({ outcome: 'proof', evidence });
   });
   test('the reasons', () => {
     const unverified = "the command's output does not show a verified stop: ";
-    expect(proofOfStop(fenced, given)).toStrictEqual(notFencing);
-    expect(proofOfStop(lease, { ...given, instance: birch })).toStrictEqual(none(`the command ran on ${birch}, not on the recorded active ${amber}`));
-    expect(proofOfStop(lease, { ...given, nonce: 'x' })).toStrictEqual(none('the command was not sent for this term of this execution'));
-    expect(proofOfStop(lease, { ...given, output: null })).toStrictEqual(none(`${unverified}output`));
-    expect(proofOfStop(lease, { ...given, output: { ...output, tasks: 1, keyFiles: 1 } })).toStrictEqual(none(`${unverified}tasks`));
-    expect(proofOfStop(lease, { ...given, output: { ...output, watermark: { ...mark, step: 9 } } })).toStrictEqual(
+    expect(proofOfStop(fenced, given, nonceOf)).toStrictEqual(notFencing);
+    expect(proofOfStop(lease, { ...given, instance: birch }, nonceOf)).toStrictEqual(
+      none(`the command ran on ${birch}, not on the recorded active ${amber}`),
+    );
+    expect(proofOfStop(lease, { ...given, nonce: 'x' }, nonceOf)).toStrictEqual(none('the command was not sent for this term of this execution'));
+    expect(proofOfStop(lease, { ...given, output: null }, nonceOf)).toStrictEqual(none(`${unverified}output`));
+    expect(proofOfStop(lease, { ...given, output: { ...output, tasks: 1, keyFiles: 1 } }, nonceOf)).toStrictEqual(none(`${unverified}tasks`));
+    expect(proofOfStop(lease, { ...given, output: { ...output, watermark: { ...mark, step: 9 } } }, nonceOf)).toStrictEqual(
       none(`${unverified}watermark.step`),
     );
     for (const wrong of [{ validator: 'hub-2' }, { term: 3 }, { nonce: 'x' }])
-      expect(proofOfStop(lease, { ...given, output: { ...output, ...wrong } })).toStrictEqual(
+      expect(proofOfStop(lease, { ...given, output: { ...output, ...wrong } }, nonceOf)).toStrictEqual(
         none('the output is of another validator, term or nonce'),
       );
   });

@@ -1,8 +1,21 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { amber, birch, cedar, fencing, questionOf, reportOf, t, v } from '../../test/support/core.ts';
-import { answer, answerTo, isPromised, longestSilenceMs, newPromises, question, signedText, testimonyOf, whyNotUnanimous } from './peer-promises.ts';
-import type { Answer, Asked, Question, Round } from './peer-promises.ts';
+import {
+  answer,
+  answerTo,
+  isPromised,
+  longestSilenceMs,
+  newPromises,
+  question,
+  testimonyOf,
+  whyNotUnanimous,
+  type Answer,
+  type Asked,
+  type Question,
+  type Round,
+} from './peer-promises.ts';
+import { signedText } from '../guard/peer-signature.ts';
 import { maySign, newHold, onPromises } from './right-to-sign.ts';
 import { proofOfLapse } from './proofs.ts';
 import { durationMs, steadyMs, type SteadyMs } from './time.ts';

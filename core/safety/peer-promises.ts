@@ -1,7 +1,6 @@
 import * as z from 'zod';
 import type { HoldState } from './right-to-sign.ts';
 import { nodeId, term, validatorId, type NodeId, type Term, type ValidatorId } from './ids.ts';
-import { canonicalJson } from '../canonical.ts';
 import type { NodeReport } from './report.ts';
 import { addMs, durationMs, elapsedMs, steadyMs, type DurationMs, type SteadyMs } from './time.ts';
 import { lapseMs, longestPromiseMs, type Timing } from './timing.ts';
@@ -35,10 +34,6 @@ export type Question = z.infer<typeof question>;
 
 export const answer = z.strictObject({ ...asked, outcome: z.enum(['promised', 'refused']), why: z.string().min(1).max(200) });
 export type Answer = z.infer<typeof answer>;
-
-/** The text that is signed: the purpose, the challenge of this connection, and everything that is said. */
-export const signedText = (purpose: 'question' | 'answer', challenge: string, said: Question | Answer): string =>
-  canonicalJson(['baton', purpose, challenge, said]);
 
 /** What a guard has promised, on its own steady clock. Null in its place: it does not know yet what was promised in this node's name. */
 export interface Promises {

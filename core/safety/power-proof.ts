@@ -1,13 +1,22 @@
 import type { NodeId, Term, ValidatorId } from './ids.ts';
 import type { Lease } from './lease.ts';
-import type { PowerConfig, RedfishPower } from '../config/power.ts';
 import type { Proof } from './proofs.ts';
 import type { NodeReport } from './report.ts';
 
 /** What is said of a machine's power, and which of these words prove that it is off. */
 
+/** The system behind a management controller. */
+interface RedfishSystem {
+  readonly kind: 'redfish';
+  readonly uuid: string;
+  readonly system: string;
+}
+
+/** As much of a node's `power` setting as a proof depends on. */
+type PowerSource = { readonly kind: 'ec2' | 'webhook' } | RedfishSystem;
+
 /** What a switch is asked, and what its answer must therefore be about. */
-export interface PowerAsk<P extends PowerConfig = PowerConfig> {
+export interface PowerAsk<P extends PowerSource = PowerSource> {
   readonly validator: ValidatorId;
   readonly node: NodeId;
   readonly term: Term;
@@ -66,30 +75,6 @@ export type PowerSaid =
       readonly wasOn: boolean;
     };
 
-/** Whether a test showed that the power could be cut and its state be known. Nothing was cut. */
-export interface PowerTest {
-  readonly works: boolean;
-  /** Stable; `works` when it does. */
-  readonly code: PowerTestCode;
-  /** One sentence; it holds no secret. */
-  readonly how: string;
-}
-
-export const powerTestCodes = [
-  'works',
-  /** The service, the controller or the receiver gives no answer. */
-  'PowerUnreachable',
-  /** It refuses the caller: role, password or secret. */
-  'PowerNotAllowed',
-  /** It answers for another machine. */
-  'PowerOtherMachine',
-  /** It answers, but what it says cannot be used. */
-  'PowerUnusable',
-  /** The secret cannot be read. */
-  'PowerSecretMissing',
-] as const;
-export type PowerTestCode = (typeof powerTestCodes)[number];
-
 /** Only these words say that the power is off; every other one, known or not, does not. */
 export const offStates = { redfish: 'Off', webhook: 'off' } as const;
 
@@ -138,7 +123,7 @@ const shownByEc2 = ({ node, shown, answered }: SaidBy<'ec2'>): Shown | string =>
 /** What is shown of exactly the machine that was asked about, or why nothing is. */
 const shownBy = (ask: PowerAsk, said: SaidBy<'redfish' | 'webhook'>): Shown | string => {
   if (said.kind === 'redfish') {
-    const { uuid, system } = ask.power as RedfishPower;
+    const { uuid, system } = ask.power as RedfishSystem;
     if (said.uuid !== uuid) return `the system behind ${said.host} has another UUID than ${uuid}`;
     if (said.system !== system) return `the answer is of system ${said.system}, not of ${system}`;
     return { ...said, by: `Redfish ${said.host}`, how: `Redfish shows system ${system} (UUID ${uuid}) as ${said.state}.` };

@@ -1,10 +1,8 @@
-import { createHash } from 'node:crypto';
 import * as z from 'zod';
 import { personOf, type ApprovalRecord } from './approval.ts';
 import type { Evidence, EvidenceKind } from './evidence.ts';
 import { term, validatorId, type NodeId } from './ids.ts';
-import type { Driven, Lease } from './lease.ts';
-import { canonicalJson } from '../canonical.ts';
+import type { Lease, Driven } from './lease.ts';
 import type { NodeReport } from './report.ts';
 import { durationMs } from './time.ts';
 import { lapseMs, type Timing } from './timing.ts';
@@ -21,16 +19,6 @@ const none = (reason: string): Proof => ({ outcome: 'none', reason });
 
 /** True when the validator's policy lets this kind of evidence lead to a release. */
 export const accepts = (policy: { readonly evidence: readonly EvidenceKind[] }, kind: EvidenceKind): boolean => policy.evidence.includes(kind);
-
-/**
- * Ties one fence command to one term of one execution: 32 hex digits, the same on each retry of its call.
- * @param attempt counts the commands of the term: one that came to nothing is followed by another.
- */
-export const nonceOf = (of: Driven, attempt = 0): string =>
-  createHash('sha256')
-    .update(canonicalJson(['fence', of.validator, of.term, of.claim, ...(attempt === 0 ? [] : [attempt])]))
-    .digest('hex')
-    .slice(0, 32);
 
 /** Why no proof may be taken at all in this state of the lease, or null. */
 const notFencing = (lease: Lease): string | null => (lease.phase === 'FENCING' ? null : `the lease is ${lease.phase}, not FENCING`);
@@ -85,10 +73,12 @@ export const fenceOutput = z.strictObject({
  * @param of.attempt which command of the term it is, from 0.
  * @param of.report the holder's own item. Where its guard names itself, the command must have run on the disk of that guard: an identity of SSM is
  *   copied with the disk, and a copy that was stopped says nothing about the machine that signs.
+ * @param nonceOf derives the nonce of each command of a term.
  */
 export const proofOfStop = (
   lease: Lease,
   of: { instance: NodeId; nonce: string; attempt?: number; commandId: string; output: unknown; report: NodeReport | undefined; atMs: number },
+  nonceOf: (of: Driven, attempt?: number) => string,
 ): Proof => {
   const wrong = notFencing(lease);
   if (wrong !== null) return none(wrong);

@@ -2,8 +2,8 @@ import { describe, expect, test } from 'vitest';
 import { holdsRows, type Row } from '../../test/support/schema.ts';
 import { BatonError } from '../errors.ts';
 import { durationMs } from './time.ts';
-import { askArithmetic, lapseMs, timing, timingArithmetic, usablePromiseMs, type Timing } from './timing.ts';
-import { checkAsk, checkTiming } from '../config/check-timing.ts';
+import { askArithmetic, timingArithmetic, checkAsk, checkTiming } from '../config/check-timing.ts';
+import { lapseMs, timing, usablePromiseMs, type Timing } from './timing.ts';
 
 const defaults = (): Timing => timing.parse({});
 const refusal = (of: Partial<Timing>): unknown => {

@@ -1,6 +1,8 @@
-import type { Memories } from '../watch/probe-vantages.ts';
 import { type SteadyMs, elapsedMs } from '../../core/safety/time.ts';
 import type { ProbeMemory } from '../../chains/index.ts';
+
+/** What each vantage remembers of the look before, by its name. */
+export type Memories = Readonly<Record<string, ProbeMemory | undefined>>;
 
 export interface Standing {
   readonly memories: Memories;

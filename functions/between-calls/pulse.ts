@@ -1,4 +1,6 @@
 import { durationMs, elapsedMs, type DurationMs, type SteadyMs } from '../../core/safety/time.ts';
+import type { NodeReport } from '../../core/safety/report.ts';
+import { uncalledMs } from '../../readers/reports.ts';
 
 /** Whether numbers that somebody must raise are raised: of guards, and of the watch. A stored number alone shows no life. */
 
@@ -50,4 +52,13 @@ export class Pulse<T extends Counted> {
     const known = this.#beats.get(key);
     return this.of(key, atMs) === 'alive' ? (known?.before ?? undefined) : known?.now;
   }
+}
+
+/** The watch takes a round each five seconds or less. */
+export const watchMs = 8_000;
+
+/** What is remembered of who lives: nothing at first, so that the first page takes some seconds. */
+export class Pulses {
+  readonly guards = new Pulse<NodeReport>(uncalledMs);
+  readonly watch = new Pulse<{ readonly sequence: number }>(watchMs);
 }

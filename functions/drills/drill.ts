@@ -1,7 +1,6 @@
 import type { z } from 'zod';
 import { drillsDue, type DrillSeen, type DrillStart } from '../../core/fleet/drills-due.ts';
-import type { EpochMs } from '../../core/safety/time.ts';
-import { durationMs } from '../../core/safety/time.ts';
+import { type EpochMs, durationMs } from '../../core/safety/time.ts';
 import { drill as contract } from '../contract.ts';
 import { abreast } from '../../runtime/map-concurrently.ts';
 import { frozenNow } from '../../readers/breaker.ts';

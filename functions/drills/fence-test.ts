@@ -4,7 +4,8 @@ import type { FenceTestRecord } from '../../core/fleet/fence-test.ts';
 import { fenceTest as contract } from '../contract.ts';
 import { abreast } from '../../runtime/map-concurrently.ts';
 import { tryFences, type TrialNeeds } from './try-fences.ts';
-import { handlerOf, needConfig, type Act } from '../frame/handler.ts';
+import { handlerOf, type Act } from '../frame/handler.ts';
+import { needConfig } from '../../readers/validator.ts';
 import * as make from '../frame/make.ts';
 
 const idBytes = 8;

@@ -7,7 +7,7 @@ import { powerOf } from '../../core/config/power.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { abreast } from '../../runtime/map-concurrently.ts';
 import type { Deps } from '../frame/deps.ts';
-import { switchOf } from '../failover/switch-of.ts';
+import { switchOf } from '../failover/seek-proof.ts';
 import { untilDone } from '../failover/run-document.ts';
 
 /** One validator's fences, each tried as far as it goes without stopping anything. Trouble with one is that one's verdict. */

@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 import type { CommandResult } from '../../aws/ssm-command.ts';
-import { nonceOf } from '../../core/safety/proofs.ts';
+import { nonceOf } from '../../core/failover/fence-nonce.ts';
 import { amber, fenceOutputOf, fencing, run } from '../../test/support/core.ts';
 import { never, World } from '../../test/support/deps.ts';
 import { mostTries, readTries, stopByCommand, type Tries } from './fence-command.ts';

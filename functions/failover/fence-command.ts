@@ -1,7 +1,8 @@
 import type { FenceIntent } from '../../aws/records.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import type { Lease } from '../../core/safety/lease.ts';
-import { nonceOf, proofOfStop, type Proof } from '../../core/safety/proofs.ts';
+import { nonceOf } from '../../core/failover/fence-nonce.ts';
+import { proofOfStop, type Proof } from '../../core/safety/proofs.ts';
 import type { NodeReport } from '../../core/safety/report.ts';
 import type { Deps } from '../frame/deps.ts';
 
@@ -75,7 +76,7 @@ const resultOf = async (look: FenceCommandLook, { sent, ends }: Tries, attempt: 
   if (result.outcome === 'pending') return none('the command is on its way');
   const proof =
     result.outcome === 'done'
-      ? proofOfStop(lease, { instance: lease.holder, nonce, attempt, commandId, output: result.output, report, atMs: deps.clock.epochMs() })
+      ? proofOfStop(lease, { instance: lease.holder, nonce, attempt, commandId, output: result.output, report, atMs: deps.clock.epochMs() }, nonceOf)
       : none(`the command ${result.outcome === 'failed' ? 'failed' : 'has no known end'}: ${result.reason}`);
   if (proof.outcome === 'none') ends.set(attempt, proof.reason);
   return proof;

@@ -1,11 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import { alex, amber, birch, configOf, fenceOutputOf, fencing, recordOf, reportOf, run, t, v } from '../../test/support/core.ts';
 import { never, World } from '../../test/support/deps.ts';
-
-import { nonceOf } from '../../core/safety/proofs.ts';
+import { nonceOf } from '../../core/failover/fence-nonce.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import type { Act } from '../frame/handler.ts';
-
 import { fence } from './fence.ts';
 
 const remaining = (): number => 100_000;

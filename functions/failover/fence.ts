@@ -6,7 +6,8 @@ import { durationMs, elapsedMs } from '../../core/safety/time.ts';
 import { endAll } from '../../power/switch.ts';
 import { fence as contract } from '../contract.ts';
 import { seekProof, type Pass } from './seek-proof.ts';
-import { handlerOf, needConfig, needDriven, type Act } from '../frame/handler.ts';
+import { handlerOf, type Act } from '../frame/handler.ts';
+import { needConfig, needDriven } from '../../readers/validator.ts';
 import * as make from '../frame/make.ts';
 
 /** How long one pass looks before it hands back to the state machine. */

@@ -1,8 +1,8 @@
 import { dutyKindOf } from '../../chains/registry.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
-import type { Lease } from '../../core/safety/lease.ts';
-import type { NodeReport } from '../../core/safety/report.ts';
+import type { Lease, Sealed } from '../../core/safety/lease.ts';
+import { type NodeReport, handoverOf } from '../../core/safety/report.ts';
 import { endOf, floorAfter, highest, markUpTo, soundMark, type NodeHeights, type Watermark } from '../../core/safety/watermark.ts';
 import type { Deps } from '../frame/deps.ts';
 
@@ -82,4 +82,11 @@ export const needFloor = async (
     field: 'vantages',
     fix: `See that the vantages show the newest height, then: baton failover ${config.id}`,
   });
+};
+
+/** The sealed key with what the fenced holder has handed over, where it has. Without it the next one only begins later. */
+export const withHandover = async (deps: Pick<Deps, 'records'>, lease: Lease, sealed: Sealed, signal: AbortSignal): Promise<Sealed> => {
+  const report = await deps.records.readReport(lease.validator, lease.holder, signal).catch(() => undefined);
+  const handover = handoverOf(report, lease);
+  return handover === undefined ? sealed : { ...sealed, handover };
 };

@@ -4,10 +4,10 @@ import { attemptId, nextTerm } from '../../core/safety/ids.ts';
 import { reinstate as reinstateWrite } from '../../core/safety/lease.ts';
 import { reinstate as contract } from '../contract.ts';
 import { needClosedBreaker } from '../../readers/breaker.ts';
-import { withHandover } from './handed-over.ts';
-import { handlerOf, needConfig, needDriven, type Act } from '../frame/handler.ts';
+import { withHandover, needFloor } from './next-floor.ts';
+import { handlerOf, type Act } from '../frame/handler.ts';
+import { needConfig, needDriven } from '../../readers/validator.ts';
 import { approvedFloor, withLowering } from './lower-floor.ts';
-import { needFloor } from './next-floor.ts';
 import * as make from '../frame/make.ts';
 import { needHere } from '../../readers/table-identity.ts';
 

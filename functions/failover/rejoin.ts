@@ -6,7 +6,8 @@ import { durationMs } from '../../core/safety/time.ts';
 import { markWord } from '../../core/safety/watermark.ts';
 import { rejoin as contract } from '../contract.ts';
 import type { Deps } from '../frame/deps.ts';
-import { handlerOf, needConfig, needDriven, type Act } from '../frame/handler.ts';
+import { handlerOf, type Act } from '../frame/handler.ts';
+import { needConfig, needDriven } from '../../readers/validator.ts';
 import * as make from '../frame/make.ts';
 import { untilDone } from './run-document.ts';
 

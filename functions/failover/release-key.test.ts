@@ -2,15 +2,11 @@ import { describe, expect, test } from 'vitest';
 import { BatonError } from '../../core/errors.ts';
 import { amber, birch, cedar, fencing, proof, reportOf, run, t, v } from '../../test/support/core.ts';
 import { never, World } from '../../test/support/deps.ts';
-
 import type { Act } from '../frame/handler.ts';
-
 import { reinstate } from './reinstate.ts';
 import { rejoin } from './rejoin.ts';
 import { releaseKey } from './release-key.ts';
-
 import { settle } from './settle.ts';
-
 import { verify } from './verify.ts';
 
 const remaining = (): number => 100_000;

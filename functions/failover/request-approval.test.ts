@@ -1,13 +1,14 @@
 import { describe, expect, test } from 'vitest';
 import type { z } from 'zod';
-import { nodeNamesOf, type ApprovalRecord } from '../../core/safety/approval.ts';
+import { nodeNamesOf } from '../../core/people/count-answer.ts';
+import type { ApprovalRecord } from '../../core/safety/approval.ts';
 import type { Plan } from '../../core/failover/plan.ts';
 import { hashOf } from '../../core/canonical.ts';
 import { amber, birch, robin, run, t, v } from '../../test/support/core.ts';
 import { never, World } from '../../test/support/deps.ts';
 import type { requestApproval as contract } from '../contract.ts';
 import { requestApproval } from './request-approval.ts';
-import { linkOf } from '../people/slack-link.ts';
+import { linkOf } from '../people/slack-show.ts';
 
 const plan: Plan = {
   validator: v,

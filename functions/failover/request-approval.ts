@@ -8,8 +8,9 @@ import { riskOfLowering } from '../../core/failover/lower-floor.ts';
 import { atStake } from '../../core/watch/still-signing.ts';
 import { slackMessageOf } from '../../core/slack/message.ts';
 import { requestApproval as contract } from '../contract.ts';
-import { handlerOf, needConfig, type Act } from '../frame/handler.ts';
-import { linkOf } from '../people/slack-link.ts';
+import { handlerOf, type Act } from '../frame/handler.ts';
+import { needConfig } from '../../readers/validator.ts';
+import { linkOf } from '../people/slack-show.ts';
 import * as make from '../frame/make.ts';
 import { lookBefore } from '../people/require-stopped.ts';
 

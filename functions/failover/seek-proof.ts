@@ -2,14 +2,15 @@ import type { ApprovalRecord } from '../../core/safety/approval.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import type { EvidenceKind } from '../../core/safety/evidence.ts';
 import type { Lease } from '../../core/safety/lease.ts';
-import { powerOf } from '../../core/config/power.ts';
+import { powerOf, type PowerConfig } from '../../core/config/power.ts';
 import { proofOfPower } from '../../core/safety/power-proof.ts';
 import { accepts, proofOfAttestation, proofOfLapse, proofOfRelinquish, type Proof } from '../../core/safety/proofs.ts';
 import type { NodeReport } from '../../core/safety/report.ts';
 import { whyNoLapse } from '../../core/safety/table-identity.ts';
 import type { Deps } from '../frame/deps.ts';
 import { readTries, stopByCommand, type Tries } from './fence-command.ts';
-import { switchOf } from './switch-of.ts';
+import { ec2Switch } from '../../power/ec2.ts';
+import type { PowerSwitch } from '../../power/switch.ts';
 
 /** One look at every kind of evidence that the policy accepts, side by side. Trouble with one kind never stops the others and never is proof. */
 
@@ -95,3 +96,7 @@ export const seekProof = async (look: Look, kinds: readonly EvidenceKind[]): Pro
     enough.abort();
   }
 };
+
+/** What cuts this power. Each kind is asked only about nodes that are configured with it. */
+export const switchOf = ({ clock, power, remotePower }: Pick<Deps, 'clock' | 'power' | 'remotePower'>, { kind }: PowerConfig): PowerSwitch =>
+  kind === 'ec2' ? ec2Switch(power, clock) : remotePower[kind];

@@ -1,17 +1,12 @@
 import { describe, expect, test } from 'vitest';
 import { alex, amber, attempt, birch, cedar, configOf, fencing, leaseOf, recordOf, robin, run, t } from '../../test/support/core.ts';
 import { never, verdictRequest as request, World } from '../../test/support/deps.ts';
-
 import type { Plan } from '../../core/failover/plan.ts';
 import { hashOf } from '../../core/canonical.ts';
 import { durationMs } from '../../core/safety/time.ts';
-
 import type { Act } from '../frame/handler.ts';
-
 import { assess } from './assess.ts';
-
 import { requestApproval } from './request-approval.ts';
-
 import { takeTerm } from './take-term.ts';
 
 const remaining = (): number => 100_000;

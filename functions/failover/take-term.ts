@@ -11,11 +11,29 @@ import { accepts } from '../../core/safety/proofs.ts';
 import { termAfter } from '../../core/safety/table-identity.ts';
 import { takeTerm as contract } from '../contract.ts';
 import { needClosedBreaker } from '../../readers/breaker.ts';
-import { handlerOf, needConfig, type Act } from '../frame/handler.ts';
+import { handlerOf, type Act } from '../frame/handler.ts';
+import { needConfig } from '../../readers/validator.ts';
 import * as make from '../frame/make.ts';
 import { untilBlock, untilQuiet } from './quiet-time.ts';
 import { needHere } from '../../readers/table-identity.ts';
-import { wake } from './wake.ts';
+import type { ValidatorConfig } from '../../core/config/config.ts';
+import { durationMs } from '../../core/safety/time.ts';
+import type { Deps } from '../frame/deps.ts';
+
+const longestMs = 5_000;
+const answerMs = 200;
+
+/**
+ * Calls the guards and waits until each has read the call: people may have taken minutes since the last one. A call that is lost costs time and
+ * nothing else.
+ */
+const wake = async (
+  { lease, clock, randomHex }: Pick<Deps, 'lease' | 'clock' | 'randomHex'>,
+  { id, timing }: Pick<ValidatorConfig, 'id' | 'timing'>,
+  signal: AbortSignal,
+): Promise<void> => {
+  if (await lease.call(id, randomHex(8), signal)) await clock.sleep(durationMs(Math.min(timing.pollMs, longestMs) + answerMs), signal);
+};
 
 const toDoOf = ({ holder, candidate, lower }: Pick<Plan, 'holder' | 'candidate' | 'lower'>): string => {
   if (lower) return `${holder} is to sign from a lower floor`;

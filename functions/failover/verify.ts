@@ -4,7 +4,8 @@ import { covers, dutyOf, heightOf, type Watermark } from '../../core/safety/wate
 import { verify as contract } from '../contract.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import type { Deps } from '../frame/deps.ts';
-import { handlerOf, needConfig, needDriven, type Act } from '../frame/handler.ts';
+import { handlerOf, type Act } from '../frame/handler.ts';
+import { needConfig, needDriven } from '../../readers/validator.ts';
 import * as make from '../frame/make.ts';
 
 const passMs = durationMs(3_000);

@@ -19,7 +19,7 @@ import type { Chains } from '../../chains/index.ts';
 import type { Clock } from '../../core/safety/time.ts';
 import type { RemoteSwitches } from '../../power/switch.ts';
 import type { Hosts, Reach, RelaySettings } from '../../relay/index.ts';
-import type { Pulses } from '../between-calls/pulses.ts';
+import type { Pulses } from '../between-calls/pulse.ts';
 import type { LastLooks } from '../between-calls/last-reports.ts';
 import type { LastHeads } from '../between-calls/last-heads.ts';
 import type { Measure } from './metrics.ts';

@@ -1,16 +1,13 @@
 import { Logger } from '@aws-lambda-powertools/logger';
 import middy from '@middy/core';
 import type { Context } from 'aws-lambda';
-import type { z } from 'zod';
-import type { ValidatorConfig } from '../../core/config/config.ts';
+import * as z from 'zod';
 import { parseWritten } from '../../core/other-builds.ts';
 import { BatonError } from '../../core/errors.ts';
-import type { ValidatorId } from '../../core/safety/ids.ts';
-import type { Driven, Lease } from '../../core/safety/lease.ts';
 import { parseWith } from '../../core/parse.ts';
 import { durationMs, elapsedMs, type SteadyMs } from '../../core/safety/time.ts';
 import type { Deps, Makers } from './deps.ts';
-import { warmed, type WarmRead } from './warm.ts';
+import type { ValidatorId } from '../../core/safety/ids.ts';
 
 /** The frame of every function: input and output held to contract.ts, a deadline for every call, one sentence in the log. */
 
@@ -70,6 +67,44 @@ export const logged = (name: string, { clock, measure }: Pick<Deps, Framed>) => 
   };
 };
 
+// A schedule sends a warm-up so that a function is ready before a failover needs it. The frame
+// makes the clients and does one read; it runs no verb, logs nothing and writes no metric.
+
+type Parts = Partial<Pick<Deps, 'records' | 'slackSettings'>>;
+
+const mostMs = durationMs(2_000);
+/** By it Node loads what asks chains; nothing leaves the process. */
+const nowhere = 'data:,';
+/** No validator can have this name. */
+const nobody = '-' as ValidatorId;
+
+/** Reads that change nothing, each for those whose role allows it for their verb. */
+const reads = {
+  config: ({ records }: Parts, signal: AbortSignal) => records?.readConfig(nobody, signal),
+  history: ({ records }: Parts, signal: AbortSignal) => records?.readHistory(nobody, signal),
+  slack: ({ slackSettings }: Parts, signal: AbortSignal) => slackSettings?.read(signal),
+};
+export type WarmRead = keyof typeof reads;
+
+const warmUp = z.strictObject({ warm: z.literal(true) });
+export const isWarmUp = (event: unknown): boolean => warmUp.safeParse(event).success;
+
+/** Ahead of all else. A warm-up never fails: what is wrong is told by the event that needs it. */
+export const warmed = (deps: () => Parts & Pick<Deps, 'clock'>, read: WarmRead | undefined) => ({
+  before: async ({ event }: { event: unknown }): Promise<unknown> => {
+    if (!isWarmUp(event)) return undefined;
+    try {
+      const made = deps();
+      if (read === undefined) return { warm: true };
+      const signal = made.clock.timeout(mostMs);
+      await Promise.all([reads[read](made, signal), fetch(nowhere, { signal })]);
+    } catch {
+      // Nothing rests on it.
+    }
+    return { warm: true };
+  },
+});
+
 /** The frame itself: what goes in and out is held to the contract, and every call has a deadline. */
 export const frameOf =
   <I extends z.ZodType, O extends z.ZodType, Need extends keyof Deps>(
@@ -116,27 +151,4 @@ export const handlerOf = <I extends z.ZodType, O extends z.ZodType, Need extends
   return middy<unknown, z.output<O>>(frameOf(verb, act, deps))
     .use(warmed(deps, verb.warm))
     .use(logged(verb.name, framed));
-};
-
-/** @throws BatonError ValidatorUnknown. */
-export const needConfig = async (
-  deps: Pick<Deps, 'records'>,
-  validator: ValidatorId,
-  signal: AbortSignal,
-): Promise<{ config: ValidatorConfig; hash: string }> => {
-  const found = await deps.records.readConfig(validator, signal);
-  if (!found) throw new BatonError('ValidatorUnknown', `no validator ${validator} is configured`, { fix: 'baton apply validators.yaml' });
-  return found;
-};
-
-/** The lease, if this execution drives its term. @throws BatonError StaleTerm or LeaseMissing. */
-export const needDriven = async (deps: Pick<Deps, 'lease'>, driven: Driven, signal: AbortSignal): Promise<Lease> => {
-  const lease = await deps.lease.read(driven.validator, signal);
-  if (!lease) throw new BatonError('LeaseMissing', `${driven.validator} has no lease`, { fix: 'baton apply validators.yaml' });
-  if (lease.term !== driven.term || lease.claim !== driven.claim) {
-    throw new BatonError('StaleTerm', `term ${driven.term} of ${driven.claim} is over: term ${lease.term} is driven by ${lease.claim}`, {
-      fix: `baton explain ${lease.claim}`,
-    });
-  }
-  return lease;
 };

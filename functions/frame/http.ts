@@ -4,8 +4,7 @@ import * as z from 'zod';
 import { BatonError, type ErrorCode } from '../../core/errors.ts';
 import { parseWith } from '../../core/parse.ts';
 import type { Deps, Makers } from './deps.ts';
-import { frameOf, logged, partsOf, type Act, type Framed, type Verb } from './handler.ts';
-import { warmed } from './warm.ts';
+import { frameOf, logged, partsOf, type Act, type Framed, type Verb, warmed } from './handler.ts';
 
 /** The frame of a function behind an HTTP API with IAM: who called, what they sent, and an HTTP response also for every error. */
 

@@ -1,11 +1,11 @@
 import * as z from 'zod';
 import { validatorId } from '../../core/safety/ids.ts';
-import { jsonBy } from '../../core/json.ts';
+import { jsonBy } from '../../core/parse.ts';
 import type { EndedEvent } from '../contract.ts';
 import { refresh, sayOnce, threadOf, type Needs } from './announce-thread.ts';
 import type { Told } from './announce-notice.ts';
 import { endText } from './announce-text.ts';
-import { linkOf } from './slack-link.ts';
+import { linkOf } from './slack-show.ts';
 
 /** A failover ended: its messages show it, and how it ended stands under them. */
 

@@ -1,13 +1,13 @@
 import * as z from 'zod';
 import { executionName, validatorId } from '../../core/safety/ids.ts';
-import { jsonBy } from '../../core/json.ts';
+import { jsonBy } from '../../core/parse.ts';
 import { noticeKinds } from '../../core/people/notice.ts';
 import { isOpen } from '../../core/slack/message.ts';
 import type { SlackMessageAt } from '../../core/config/slack-names.ts';
 import type { NoticeEvent } from '../contract.ts';
 import { refresh, sayOnce, threadOf, type Needs } from './announce-thread.ts';
 import { noticeText, type Said } from './announce-text.ts';
-import { linkOf } from './slack-link.ts';
+import { linkOf } from './slack-show.ts';
 
 /** What was published to the topic, in Slack: notices of Baton, and alarms of CloudWatch. */
 

@@ -11,8 +11,7 @@ import { durationMs, elapsedMs, type SteadyMs } from '../../core/safety/time.ts'
 import { abreast } from '../../runtime/map-concurrently.ts';
 import { frozenNow } from '../../readers/breaker.ts';
 import type { Deps } from '../frame/deps.ts';
-import { sequenceOf } from '../between-calls/pulse.ts';
-import type { Pulses } from '../between-calls/pulses.ts';
+import { sequenceOf, type Pulses } from '../between-calls/pulse.ts';
 import { watcherName } from '../watch/shards.ts';
 import { uncalledMs } from '../../readers/reports.ts';
 import { lookOnce, mostAbreast, nodesOf, readOne, type Reading, type SurveyNeeds } from '../watch/survey-read.ts';

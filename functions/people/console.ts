@@ -2,7 +2,7 @@ import type { z } from 'zod';
 import { BatonError } from '../../core/errors.ts';
 import { console as contract } from '../contract.ts';
 import { readPage, type ConsoleNeeds, type Wanted } from './console-read.ts';
-import { Pulses } from '../between-calls/pulses.ts';
+import { Pulses } from '../between-calls/pulse.ts';
 import type { Act } from '../frame/handler.ts';
 import * as make from '../frame/make.ts';
 import { pageIn, widgetHandlerOf } from './console-widget.ts';

@@ -1,6 +1,7 @@
 import type { z } from 'zod';
 import { shownDigits, type AnswerRequest } from '../../core/people/answer.ts';
-import { decide, refusalOf, type ApprovalRecord, type Decision } from '../../core/safety/approval.ts';
+import { decide, refusalOf } from '../../core/people/count-answer.ts';
+import type { ApprovalRecord, Decision } from '../../core/safety/approval.ts';
 import { BatonError } from '../../core/errors.ts';
 import { durationMs, type DurationMs } from '../../core/safety/time.ts';
 import type { answer } from '../contract.ts';

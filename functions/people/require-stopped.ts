@@ -1,11 +1,12 @@
 import { againMs } from '../../chains/still-signing.ts';
-import { nodeNamesOf, type ApprovalRecord } from '../../core/safety/approval.ts';
+import { nodeNamesOf } from '../../core/people/count-answer.ts';
+import type { ApprovalRecord } from '../../core/safety/approval.ts';
 import { BatonError } from '../../core/errors.ts';
 import { atStake } from '../../core/watch/still-signing.ts';
 import { saysUnseen, unseenWords } from '../../core/people/statement.ts';
 import { durationMs, type DurationMs } from '../../core/safety/time.ts';
 import type { Deps } from '../frame/deps.ts';
-import { needConfig } from '../frame/handler.ts';
+import { needConfig } from '../../readers/validator.ts';
 import { lookForSigns } from '../../readers/still-signing.ts';
 
 /** A person states that a node cannot sign: what the chain shows is asked first, whatever way the statement comes. */

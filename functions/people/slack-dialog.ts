@@ -1,4 +1,5 @@
-import { nodeNamesOf, type ApprovalRecord } from '../../core/safety/approval.ts';
+import { nodeNamesOf } from '../../core/people/count-answer.ts';
+import type { ApprovalRecord } from '../../core/safety/approval.ts';
 import type { BatonError } from '../../core/errors.ts';
 import { escaped, momentOf, plain, section } from '../../core/slack/message.ts';
 import { atStake } from '../../core/watch/still-signing.ts';

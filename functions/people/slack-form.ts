@@ -1,5 +1,5 @@
 import type { SlackSettings } from '../../aws/slack-settings.ts';
-import { nodeNamesOf } from '../../core/safety/approval.ts';
+import { nodeNamesOf } from '../../core/people/count-answer.ts';
 import { BatonError, type ErrorCode } from '../../core/errors.ts';
 import { statementField, statementOf, wrongIn, type SlackForm } from '../../core/slack/request.ts';
 import { durationMs } from '../../core/safety/time.ts';

@@ -1,6 +1,6 @@
 import type { SlackSettings } from '../../aws/slack-settings.ts';
 import type { ApprovalRecord } from '../../core/safety/approval.ts';
-import { refusalOf } from '../../core/safety/approval.ts';
+import { refusalOf } from '../../core/people/count-answer.ts';
 import { BatonError } from '../../core/errors.ts';
 import type { FromSlack, SlackClick } from '../../core/slack/request.ts';
 import { durationMs } from '../../core/safety/time.ts';

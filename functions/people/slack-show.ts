@@ -1,7 +1,6 @@
 import { isOpen, slackMessageOf } from '../../core/slack/message.ts';
 import type { SlackMessageAt } from '../../core/config/slack-names.ts';
 import type { Deps } from '../frame/deps.ts';
-import { linkOf } from './slack-link.ts';
 
 /** Edits messages into what their record says now. */
 
@@ -38,4 +37,13 @@ export const show = async (
     edited = { taken: !taken.includes(false), open: isOpen(record, shown) };
   }
   return edited;
+};
+
+const hosts: Readonly<Record<string, string>> = { 'aws-cn': 'console.amazonaws.cn', 'aws-us-gov': 'console.amazonaws-us-gov.com' };
+
+/** @param stateMachine its ARN: the partition and Region in it say which console. */
+export const linkOf = (stateMachine: string, execution: string): string => {
+  const [, partition = '', , region = ''] = stateMachine.split(':');
+  const arn = `${stateMachine.replace(':stateMachine:', ':execution:')}:${execution}`;
+  return `https://${region}.${hosts[partition] ?? 'console.aws.amazon.com'}/states/home?region=${region}#/v2/executions/details/${arn}`;
 };

@@ -4,9 +4,7 @@ import { agreedOn, type WaitsFor } from '../../core/watch/standstill.ts';
 import { durationMs, elapsedMs } from '../../core/safety/time.ts';
 import { verdict, type Observation, type Sample, type VerdictState } from '../../core/watch/verdict.ts';
 import type { Deps } from '../frame/deps.ts';
-
-/** What each vantage remembers of the look before, by its name. */
-export type Memories = Readonly<Record<string, ProbeMemory | undefined>>;
+import type { Memories } from '../between-calls/last-heads.ts';
 
 export interface Seen {
   readonly sample: Sample;

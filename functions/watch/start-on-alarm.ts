@@ -5,7 +5,8 @@ import { BatonError } from '../../core/errors.ts';
 import { validatorId, type ValidatorId } from '../../core/safety/ids.ts';
 import { failoverName } from '../../core/failover/execution-names.ts';
 import { startOnAlarm as contract } from '../contract.ts';
-import { handlerOf, needConfig, type Act } from '../frame/handler.ts';
+import { handlerOf, type Act } from '../frame/handler.ts';
+import { needConfig } from '../../readers/validator.ts';
 import { startByItself, tellHeld } from './hourly-limit.ts';
 import * as make from '../frame/make.ts';
 

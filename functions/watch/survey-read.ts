@@ -4,13 +4,25 @@ import { BatonError } from '../../core/errors.ts';
 import type { NodeId, ValidatorId } from '../../core/safety/ids.ts';
 import { phases, type Lease } from '../../core/safety/lease.ts';
 import { holding, type Pause } from '../../core/failover/pause.ts';
-import { betweenLooksMs, isUnknown, judge, judgeBroken, judgeGate, looksOn, surveyLooks, type Judgement, type Look } from '../../core/fleet/survey.ts';
+import {
+  betweenLooksMs,
+  isUnknown,
+  judge,
+  judgeBroken,
+  judgeGate,
+  looksOn,
+  surveyLooks,
+  type Judgement,
+  type Look,
+} from '../../core/fleet/survey.ts';
 import type { DurationMs, EpochMs } from '../../core/safety/time.ts';
 import { verdictStates, type VerdictState } from '../../core/watch/verdict.ts';
 import { abreast } from '../../runtime/map-concurrently.ts';
 import type { Deps } from '../frame/deps.ts';
 import { quarantinedOf } from '../../readers/quarantine.ts';
 import { readReports } from '../../readers/reports.ts';
+import { isDriven } from '../../readers/validator.ts';
+import { longestWhat } from '../../core/failover/breaker.ts';
 
 /** One validator as `survey` reads it. Nothing here rejects: one validator's trouble never stops the others. */
 
@@ -54,12 +66,6 @@ const part = async <T>(trouble: Trouble, read: Promise<T>): Promise<T | undefine
     else trouble.unseen = true;
     return undefined;
   }
-};
-
-/** False only when the execution of the claim has ended and the lease still stands as it was: it may have been settled in between. */
-export const isDriven = async (deps: Pick<Deps, 'workflow' | 'lease'>, lease: Lease, signal: AbortSignal): Promise<boolean> => {
-  if (lease.phase === 'HELD' || (await deps.workflow.isRunning(lease.claim, signal))) return true;
-  return (await deps.lease.read(lease.validator, signal))?.version !== lease.version;
 };
 
 export const nodesOf = ({ config }: Pick<Reading, 'config'>): readonly NodeId[] => config?.nodes.map(({ id }) => id) ?? [];
@@ -157,4 +163,17 @@ export const measureOne = (measure: Deps['measure'], { validator, lease, verdict
   measure.split('LeasePhase', validator, phases.indexOf(lease.phase));
   // None stored means healthy; none read means nothing.
   if (trouble.broken === null && !trouble.unseen) measure.split('Verdict', validator, verdictStates.indexOf(verdict));
+};
+
+/** Freezes the fleet for each validator of which two nodes seem to sign. */
+export const suspectTwo = async (
+  { records, clock }: Pick<Deps, 'records' | 'clock'>,
+  judged: readonly Pick<Judgement, 'validator' | 'signers'>[],
+  signal: AbortSignal,
+): Promise<void> => {
+  for (const { validator, signers } of judged) {
+    if (signers.length < 2) continue;
+    const what = `${signers.join(', ')} said in ${surveyLooks} looks that they sign.`.slice(0, longestWhat);
+    await records.suspect({ kind: 'two-signers', validator, what, by: 'survey', atMs: clock.epochMs() }, signal);
+  }
 };

@@ -2,13 +2,12 @@ import type { z } from 'zod';
 import { sentenceOf, totalsOf, type Totals } from '../../core/fleet/survey-totals.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { survey as contract } from '../contract.ts';
-import { alertTestOf } from './alert-test-seen.ts';
-import { frozenNow, suspectTwo } from '../../readers/breaker.ts';
-import { measureFences } from './survey-tests.ts';
+import { alertTestOf, measureFences } from './survey-tests.ts';
+import { frozenNow } from '../../readers/breaker.ts';
+import { suspectTwo, judgementOf, lookOn, measureOne, readAll, type SurveyNeeds } from './survey-read.ts';
 import { handlerOf, type Act } from '../frame/handler.ts';
 import { LastLooks } from '../between-calls/last-reports.ts';
 import * as make from '../frame/make.ts';
-import { judgementOf, lookOn, measureOne, readAll, type SurveyNeeds } from './survey-read.ts';
 
 /** Time kept free after the last look. */
 const spareMs = durationMs(5_000);

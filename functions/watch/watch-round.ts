@@ -11,7 +11,8 @@ import { durationMs, elapsedMs, type SteadyMs } from '../../core/safety/time.ts'
 import { verdict, verdictStates, type Sample, type VerdictState } from '../../core/watch/verdict.ts';
 import type { Deps } from '../frame/deps.ts';
 import { startByItself, type Held } from './hourly-limit.ts';
-import { lookAll, type Memories } from './probe-vantages.ts';
+import { lookAll } from './probe-vantages.ts';
+import type { Memories } from '../between-calls/last-heads.ts';
 import { page } from './page-people.ts';
 import { seeHolder, wordOf, type HolderSeen } from './standstill.ts';
 

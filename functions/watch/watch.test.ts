@@ -2,12 +2,9 @@ import { describe, expect, test, vi } from 'vitest';
 import { birch, configOf, fencing, robin, run, t, v } from '../../test/support/core.ts';
 import { makersOf, never, World } from '../../test/support/deps.ts';
 import { executionName } from '../../core/safety/ids.ts';
-
 import { measuring, type Measured } from '../../test/support/measure.ts';
 import { handlerOf, type Act } from '../frame/handler.ts';
-
 import { settle } from '../failover/settle.ts';
-
 import { watch } from './watch.ts';
 import * as contract from '../contract.ts';
 

@@ -1,7 +1,8 @@
 import { sign, verify, type KeyObject } from 'node:crypto';
 import type { Socket } from 'node:net';
 import * as z from 'zod';
-import { signedText, type Answer, type Question } from '../../core/safety/peer-promises.ts';
+import { signedText } from '../../core/guard/peer-signature.ts';
+import type { Answer, Question } from '../../core/safety/peer-promises.ts';
 import { parseWritten } from '../../core/other-builds.ts';
 
 /**

@@ -13,7 +13,7 @@ import { mostPeeks, readInMs, reportEveryMs } from '../../core/guard/pace.ts';
 import { epochMs, steadyMs, type Clock } from '../../core/safety/time.ts';
 import { everything } from '../../console/fleet.ts';
 import { readPage } from '../../functions/people/console-read.ts';
-import { Pulses } from '../../functions/between-calls/pulses.ts';
+import { Pulses } from '../../functions/between-calls/pulse.ts';
 import type { Deps } from '../../functions/frame/deps.ts';
 import { sparing, type Measure } from '../../functions/frame/metrics.ts';
 import { LastLooks } from '../../functions/between-calls/last-reports.ts';

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { durationMs, type Clock } from '../../core/safety/time.ts';
 import { atOf } from '../../chains/round-cache.ts';
 import { beacon } from '../../chains/ethereum/beacon.ts';
-import { freePort } from '../ports.ts';
+import { freePort } from '../loopback.ts';
 import type { Lodestar } from './install.ts';
 
 /** A real Ethereum chain on this machine: one Lodestar beacon node that also runs some validators, and validator clients beside it. */

@@ -7,7 +7,7 @@ import { z } from 'zod';
 import { addressOf } from '../../chains/cometbft/probe.ts';
 import { getJson } from '../../chains/http.ts';
 import { durationMs, type Clock } from '../../core/safety/time.ts';
-import { freePort } from '../ports.ts';
+import { freePort } from '../loopback.ts';
 
 /** A real CometBFT chain on loopback: four validators and a full node or more; node 0 and those are the homes of one validator. */
 

@@ -8,7 +8,7 @@ import { parseWith } from '../../core/parse.ts';
 import { durationMs, utcOf } from '../../core/safety/time.ts';
 import { console as contract } from '../../functions/contract.ts';
 import { readPage, troubleOf, type ConsoleNeeds, type Wanted } from '../../functions/people/console-read.ts';
-import { Pulses } from '../../functions/between-calls/pulses.ts';
+import { Pulses } from '../../functions/between-calls/pulse.ts';
 import type { Deps } from '../../functions/frame/deps.ts';
 import { closeServer, listen } from '../loopback.ts';
 

@@ -5,7 +5,7 @@ import { Records } from '../../aws/records.ts';
 import { Workflow } from '../../aws/workflow.ts';
 import { everything } from '../../console/fleet.ts';
 import { readPage, type Wanted } from '../../functions/people/console-read.ts';
-import { Pulses } from '../../functions/between-calls/pulses.ts';
+import { Pulses } from '../../functions/between-calls/pulse.ts';
 import { clientsFor, observed, type OnCall } from '../sim/clients.ts';
 import { validator } from '../sim/enrolment.ts';
 import { tableName } from '../sim/guard-run.ts';

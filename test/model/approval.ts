@@ -1,4 +1,5 @@
-import { approves, decide, type ApprovalRecord, type Decision } from '../../core/safety/approval.ts';
+import { approves, type ApprovalRecord, type Decision } from '../../core/safety/approval.ts';
+import { decide } from '../../core/people/count-answer.ts';
 import { applyWrite, takeTerm, type Lease } from '../../core/safety/lease.ts';
 import type { Plan } from '../../core/failover/plan.ts';
 import { hashOf } from '../../core/canonical.ts';

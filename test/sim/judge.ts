@@ -1,7 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { unmarshall } from '@aws-sdk/util-dynamodb';
-import type { ApprovalRecord } from '../../core/safety/approval.ts';
-import { personOf } from '../../core/safety/approval.ts';
+import { type ApprovalRecord, personOf } from '../../core/safety/approval.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import { compare, type Watermark } from '../../core/safety/watermark.ts';

@@ -24,7 +24,7 @@ import { rejoin } from '../../functions/failover/rejoin.ts';
 import { releaseKey } from '../../functions/failover/release-key.ts';
 import { requestApproval } from '../../functions/failover/request-approval.ts';
 import { settle } from '../../functions/failover/settle.ts';
-import { Pulses } from '../../functions/between-calls/pulses.ts';
+import { Pulses } from '../../functions/between-calls/pulse.ts';
 import { LastLooks } from '../../functions/between-calls/last-reports.ts';
 import { LastHeads } from '../../functions/between-calls/last-heads.ts';
 import type { Deps } from '../../functions/frame/deps.ts';

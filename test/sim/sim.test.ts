@@ -1,7 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { Act } from '../../functions/frame/handler.ts';
-import { live } from './life.ts';
-import { replayFlags } from './life.ts';
+import { live, replayFlags } from './life.ts';
 import { readPlanned, writePlanned } from './faults.ts';
 import { Prng } from './prng.ts';
 import { scenarioNamed, scenarios } from './scenarios.ts';

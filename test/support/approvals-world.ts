@@ -1,5 +1,6 @@
 import type { Approvals } from '../../aws/approvals.ts';
-import { decide, type ApprovalRecord } from '../../core/safety/approval.ts';
+import { decide } from '../../core/people/count-answer.ts';
+import type { ApprovalRecord } from '../../core/safety/approval.ts';
 import { BatonError } from '../../core/errors.ts';
 import type { Compared } from '../../core/watch/still-signing.ts';
 

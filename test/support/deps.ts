@@ -17,7 +17,7 @@ import type { PlacedReport, Adoption, TableFacts } from '../../core/safety/table
 import type { WaitsFor } from '../../core/watch/standstill.ts';
 import type { Observation } from '../../core/watch/verdict.ts';
 import type { Watermark } from '../../core/safety/watermark.ts';
-import { Pulses } from '../../functions/between-calls/pulses.ts';
+import { Pulses } from '../../functions/between-calls/pulse.ts';
 import { LastLooks } from '../../functions/between-calls/last-reports.ts';
 import { LastHeads } from '../../functions/between-calls/last-heads.ts';
 import type { Deps, Makers } from '../../functions/frame/deps.ts';

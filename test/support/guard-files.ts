@@ -2,7 +2,7 @@ import { registry } from '../../chains/registry.ts';
 import { nodeSteps } from '../../cli/init/next-steps.ts';
 import { validatorConfig } from '../../core/config/config.ts';
 import { chainSchemaOf } from '../../core/config/validators-file.ts';
-import { freePort } from '../../local/ports.ts';
+import { freePort } from '../../local/loopback.ts';
 import { yaml } from './core.ts';
 import { chainRoot, publicKeys } from './ethereum.ts';
 

@@ -1,6 +1,5 @@
 import type { CommandResult } from '../../aws/ssm-command.ts';
-import type { FenceTestRecord } from '../../core/fleet/fence-test.ts';
-import type { PowerTest } from '../../core/safety/power-proof.ts';
+import type { FenceTestRecord, PowerTest } from '../../core/fleet/fence-test.ts';
 import type { Deps } from '../../functions/frame/deps.ts';
 
 /** No machine behind a controller or a webhook: whoever asks is told so. */

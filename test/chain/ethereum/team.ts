@@ -1,8 +1,7 @@
 import type { ChildProcess } from 'node:child_process';
 import { join } from 'node:path';
 import { loadBls } from '../../../chains/ethereum/signer/bls.ts';
-import type { EthereumNode } from '../../../chains/ethereum/config.ts';
-import { node as nodeSchema } from '../../../chains/ethereum/config.ts';
+import { type EthereumNode, node as nodeSchema } from '../../../chains/ethereum/config.ts';
 import type { ArbiterStore } from '../../../aws/arbiter.ts';
 import { EthereumGateDriver } from '../../../chains/ethereum/member-driver.ts';
 import { lanesOf } from '../../../chains/ethereum/lanes.ts';
@@ -13,10 +12,9 @@ import { StateFile } from '../../../chains/watermark-file.ts';
 import { attemptId, validatorId, type NodeId } from '../../../core/safety/ids.ts';
 import { timing } from '../../../core/safety/timing.ts';
 import type { Watermark } from '../../../core/safety/watermark.ts';
-import type { LodestarNet } from '../../../local/lodestar/net.ts';
-import { slotsPerEpoch } from '../../../local/lodestar/net.ts';
+import { type LodestarNet, slotsPerEpoch } from '../../../local/lodestar/net.ts';
 import { RecordingProxy } from '../../../local/lodestar/proxy.ts';
-import { freePort } from '../../../local/ports.ts';
+import { freePort } from '../../../local/loopback.ts';
 import { systemClock } from '../../../runtime/clock.ts';
 import { interopSecret } from './keys.ts';
 

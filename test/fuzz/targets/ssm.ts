@@ -1,6 +1,7 @@
 import { Command } from '../../../aws/ssm-command.ts';
 import { nodeId } from '../../../core/safety/ids.ts';
-import { fenceOutput, nonceOf, proofOfStop } from '../../../core/safety/proofs.ts';
+import { fenceOutput, proofOfStop } from '../../../core/safety/proofs.ts';
+import { nonceOf } from '../../../core/failover/fence-nonce.ts';
 import { fencing } from '../../support/core.ts';
 import * as check from '../check.ts';
 import { amber, birch, watermarkOf } from '../examples.ts';
@@ -94,7 +95,7 @@ export const ssm = target<Input>({
     const line = lastLineOf(String(answer['StandardOutputContent']));
     hold(answer['Status'] === 'Success' && answer['InstanceId'] === amber && answer['CommandId'] === commandId, 'done, though SSM does not say so');
     same(result.output, JSON.parse(line), 'the output');
-    const proof = proofOfStop(lease, { instance: lease.holder, nonce, commandId, output: result.output, report: undefined, atMs: 5 });
+    const proof = proofOfStop(lease, { instance: lease.holder, nonce, commandId, output: result.output, report: undefined, atMs: 5 }, nonceOf);
     hold(isStop(result.output) || proof.outcome === 'none', 'proof from an output that does not show a verified stop');
     if (proof.outcome === 'none') {
       hold(proof.reason.length <= 1_000, `the reason has ${proof.reason.length} characters`);

@@ -3,7 +3,8 @@ import type { Evidence, EvidenceKind } from '../../../core/safety/evidence.ts';
 import type { NodeId, Term } from '../../../core/safety/ids.ts';
 import type { Lease } from '../../../core/safety/lease.ts';
 import { proofOfPower, type PowerSaid } from '../../../core/safety/power-proof.ts';
-import { nonceOf, proofOfAttestation, proofOfLapse, proofOfRelinquish, proofOfStop, type Proof } from '../../../core/safety/proofs.ts';
+import { nonceOf } from '../../../core/failover/fence-nonce.ts';
+import { proofOfAttestation, proofOfLapse, proofOfRelinquish, proofOfStop, type Proof } from '../../../core/safety/proofs.ts';
 import type { NodeReport } from '../../../core/safety/report.ts';
 import { alex, fenceOutputOf, recordOf, reportOf, robin, run } from '../../support/core.ts';
 import type { Kind, Step } from '../explorer.ts';
@@ -60,7 +61,7 @@ const hearsayOf = once((lease: Lease): Evidence[] => {
   const others = [0, 1, 2].map(idOf).filter((id) => id !== lease.holder);
   const report = (of: Partial<NodeReport>): NodeReport => reportOf({ leaseMs: timing.leaseMs, armedTerm: lease.releasedTerm, ...of });
   const stop = (instance: NodeId, nonce: string, output: unknown): Proof =>
-    proofOfStop(lease, { instance, nonce, commandId: 'c', output, report: undefined, atMs: 0 });
+    proofOfStop(lease, { instance, nonce, commandId: 'c', output, report: undefined, atMs: 0 }, nonceOf);
   const attest = (of: Partial<ApprovalRecord>): Proof =>
     proofOfAttestation(
       lease,
@@ -134,7 +135,7 @@ export const proofsOf = (world: World, execution: Execution, scope: Scope): Evid
     for (const command of node.commands) {
       const said = command.ran || scope.broken.includes('stopped');
       const by = { instance: idOf(index), nonce: nonceOf(command.lease), commandId: 'c', report: node.report, atMs: 0 };
-      if (said) take('stopped', () => proofOfStop(lease, { ...by, output: outputOf(command.lease) }));
+      if (said) take('stopped', () => proofOfStop(lease, { ...by, output: outputOf(command.lease) }, nonceOf));
     }
   }
   found.push(...hearsayOf(lease).filter(({ kind }) => scope.accepts.includes(kind)));

@@ -25,7 +25,13 @@ export const statedBugs: readonly Bug[] = [
   of(
     'stated-after-one-look',
     'The newest blocks hold no signature, so it has stopped: of a chain that stands still, and of a validator that missed two blocks, that is said too.',
-    [{ file: 'core/watch/still-signing.ts', find: 'since !== null && since.blocks >= needed.blocks && since.ms >= needed.ms', replace: 'since !== undefined' }],
+    [
+      {
+        file: 'core/watch/still-signing.ts',
+        find: 'since !== null && since.blocks >= needed.blocks && since.ms >= needed.ms',
+        replace: 'since !== undefined',
+      },
+    ],
     signsTests,
     'a first look clears nobody',
   ),
@@ -74,7 +80,7 @@ export const statedBugs: readonly Bug[] = [
     'Two people have attested, as the quorum wants; the second has pasted what the first wrote in the channel.',
     [
       {
-        file: 'core/safety/approval.ts',
+        file: 'core/people/count-answer.ts',
         find: 'one.statement !== undefined && sameWords(one.statement, statement)',
         replace: 'one.statement !== undefined && one.by === statement',
       },

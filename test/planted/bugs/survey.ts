@@ -41,7 +41,13 @@ export const surveyBugs: readonly Bug[] = [
   of(
     'settled-while-it-was-read',
     'The execution has ended and the lease said RELEASED, so it is stuck; that it was settled between the two reads is not seen.',
-    [{ file: read, find: '(await deps.lease.read(lease.validator, signal))?.version !== lease.version', replace: '(false as boolean)' }],
+    [
+      {
+        file: 'readers/validator.ts',
+        find: '(await deps.lease.read(lease.validator, signal))?.version !== lease.version',
+        replace: '(false as boolean)',
+      },
+    ],
     'functions/watch/survey.test.ts',
     'a term that was settled after it was read needs nobody',
   ),
