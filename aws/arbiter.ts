@@ -17,7 +17,8 @@ import {
 import type { ValidatorId } from '../core/safety/ids.ts';
 import { parseWith } from '../core/parse.ts';
 import { watermark, type Watermark } from '../core/safety/watermark.ts';
-import { fromItem, keyOf, readParsed, toItem, type Item, type Table } from './items.ts';
+import { fromItem, keyOf, readParsed, toItem, type Table } from './items.ts';
+import type { Item } from './batch.ts';
 import { withSignal } from './signal.ts';
 
 /**
@@ -50,18 +51,18 @@ const namesOf = (fields: readonly string[]): Record<string, string> => Object.fr
 const valuesOf = (of: Readonly<Record<string, unknown>>): Item =>
   toItem(Object.fromEntries(Object.entries(of).map(([name, value]) => [`:${name}`, value])));
 
-interface Place {
+interface ArbiterKey {
   readonly validator: ValidatorId;
   readonly lane?: Lane | undefined;
 }
 
-interface Change {
-  readonly place: Place;
+interface ArbiterUpdate {
+  readonly place: ArbiterKey;
   readonly set: Readonly<Record<string, unknown>>;
   readonly condition: { readonly text: string; readonly names: readonly string[]; readonly values: Readonly<Record<string, unknown>> };
 }
 
-const compile = ({ place, set, condition }: Change, table: string): UpdateItemCommandInput => ({
+const compile = ({ place, set, condition }: ArbiterUpdate, table: string): UpdateItemCommandInput => ({
   TableName: table,
   Key: { pk: { S: keyOf.arbiter(place.validator, place.lane) } },
   UpdateExpression: `SET ${Object.keys(set)
@@ -167,7 +168,7 @@ export class ArbiterStore {
   }
 
   async #send(
-    { validator, lane }: Place,
+    { validator, lane }: ArbiterKey,
     write: () => UpdateItemCommandInput,
     signal: AbortSignal | undefined,
   ): Promise<{ outcome: 'answered'; accepted: true; item: Arbiter } | { outcome: 'answered'; accepted: false; item: Arbiter | undefined } | Unknown> {

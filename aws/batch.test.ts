@@ -1,8 +1,8 @@
 import type { BatchGetItemCommandInput, DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { describe, expect, test } from 'vitest';
-import { BatchReads } from './batch.ts';
-import { readItem, type Item, type Table } from './items.ts';
-import { Unchanged } from './parse-cache.ts';
+import { BatchReads, type Item } from './batch.ts';
+import { readItem, type Table } from './items.ts';
+import { ParseCache } from './parse-cache.ts';
 
 type Reply = (keys: string[]) => { found: string[]; left?: string[] };
 
@@ -80,7 +80,7 @@ describe('reads of many items', () => {
 });
 
 test('what has not changed is not parsed again; what cannot be parsed is tried each time', () => {
-  const known = new Unchanged<string>();
+  const known = new ParseCache<string>();
   let parsed = 0;
   const of = (pk: string, text: string): string =>
     known.of(pk, itemOf(text), () => {

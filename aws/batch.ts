@@ -3,27 +3,27 @@ import { withSignal } from './signal.ts';
 
 /** Single reads of many, sent together: those that are asked for at the same moment. Each is consistent, as if it were alone. */
 
-type Item = Record<string, AttributeValue>;
+export type Item = Record<string, AttributeValue>;
 
 /** What one BatchGetItem takes. */
 const mostKeys = 100;
 /** How often what the table left out is asked for again. */
 const maxTries = 4;
 
-interface Wanted {
+interface PendingRead {
   readonly found: Promise<Item | undefined>;
   readonly resolve: (item: Item | undefined) => void;
   readonly reject: (cause: unknown) => void;
 }
 
-const wanted = (): Wanted => {
+const wanted = (): PendingRead => {
   const { promise, resolve, reject } = Promise.withResolvers<Item | undefined>();
   return { found: promise, resolve, reject };
 };
 
 export class BatchReads {
   readonly #table: { readonly client: DynamoDBClient; readonly table: string };
-  readonly #waiting = new Map<AbortSignal | undefined, Map<string, Wanted>>();
+  readonly #waiting = new Map<AbortSignal | undefined, Map<string, PendingRead>>();
 
   constructor(table: { readonly client: DynamoDBClient; readonly table: string }) {
     this.#table = table;
@@ -37,8 +37,8 @@ export class BatchReads {
     return one.found;
   }
 
-  #open(signal: AbortSignal | undefined): Map<string, Wanted> {
-    const batch = new Map<string, Wanted>();
+  #open(signal: AbortSignal | undefined): Map<string, PendingRead> {
+    const batch = new Map<string, PendingRead>();
     this.#waiting.set(signal, batch);
     // After whoever runs at this moment.
     void Promise.resolve().then(() => {
@@ -49,7 +49,7 @@ export class BatchReads {
     return batch;
   }
 
-  async #send(left: Map<string, Wanted>, signal: AbortSignal | undefined): Promise<void> {
+  async #send(left: Map<string, PendingRead>, signal: AbortSignal | undefined): Promise<void> {
     try {
       for (let tries = 0; left.size > 0; tries += 1) {
         if (tries >= maxTries) throw new Error(`${left.size} of the items were left out ${maxTries} times`);

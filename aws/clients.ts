@@ -15,16 +15,16 @@ export const limits = (requestTimeout: number) => ({
 });
 
 /** Where the service lies; the caller's own Region when it is not given. */
-interface Place {
+interface ClientRegion {
   readonly region?: string;
 }
 
-export const dynamo = (place: Place = {}): DynamoDBClient => new DynamoDBClient({ ...limits(2_000), ...place });
-export const sfn = (place: Place = {}): SFNClient => new SFNClient({ ...limits(5_000), ...place });
+export const dynamo = (place: ClientRegion = {}): DynamoDBClient => new DynamoDBClient({ ...limits(2_000), ...place });
+export const sfn = (place: ClientRegion = {}): SFNClient => new SFNClient({ ...limits(5_000), ...place });
 export const ssm = (): SSMClient => new SSMClient(limits(5_000));
-export const kms = (place: Place = {}): KMSClient => new KMSClient({ ...limits(3_000), ...place });
+export const kms = (place: ClientRegion = {}): KMSClient => new KMSClient({ ...limits(3_000), ...place });
 /** For a validator's own key in KMS: a node waits for each signature, so a try ends sooner, and there are two. */
-export const signingKms = (place: Place): KMSClient =>
+export const signingKms = (place: ClientRegion): KMSClient =>
   new KMSClient({
     maxAttempts: 2,
     requestHandler: new NodeHttpHandler({ connectionTimeout: 500, requestTimeout: 700, throwOnRequestTimeout: true }),
@@ -35,7 +35,7 @@ export const sns = (): SNSClient => new SNSClient(limits(5_000));
 export const sts = (): STSClient => new STSClient(limits(3_000));
 
 /** One try only, with the guard's own read timeout: the guard counts its deadline from when it sent the read. */
-export const guardDynamo = (readTimeoutMs: number, place: Place = {}): DynamoDBClient =>
+export const guardDynamo = (readTimeoutMs: number, place: ClientRegion = {}): DynamoDBClient =>
   new DynamoDBClient({
     ...place,
     maxAttempts: 1,

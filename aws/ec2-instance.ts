@@ -27,4 +27,4 @@ export const described = z
   .transform(({ Reservations }) => Reservations.flatMap(({ Instances }) => Instances));
 
 /** As much as is used of what EC2 shows of one instance. */
-export type Described = z.output<typeof described>[number];
+export type DescribedInstance = z.output<typeof described>[number];

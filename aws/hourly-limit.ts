@@ -8,7 +8,7 @@ import {
   withoutStart,
   withoutTelling,
   type Lifted,
-  type Place,
+  type StartSlot,
   type Starts,
   type Telling,
 } from '../core/failover/hourly-limit.ts';
@@ -24,9 +24,9 @@ const keyOf = {
 /** Each try that fails is another's that went through, and few go through before all are held back. */
 const maxTries = 30;
 
-interface Group {
+interface StartBatch {
   readonly wanted: Set<ExecutionName>;
-  readonly counted: Promise<ReadonlyMap<ExecutionName, Place>>;
+  readonly counted: Promise<ReadonlyMap<ExecutionName, StartSlot>>;
 }
 
 /** Failovers that started by themselves, as people see them. */
@@ -54,7 +54,7 @@ export class StartsSeen {
 export class Limits extends StartsSeen {
   readonly #most: number;
   /** By chain: those that are counted together as soon as the ones before them are. */
-  readonly #next = new Map<string, Group>();
+  readonly #next = new Map<string, StartBatch>();
   readonly #last = new Map<string, Promise<unknown>>();
 
   /** @param most so many of one chain may start within an hour. */
@@ -67,13 +67,13 @@ export class Limits extends StartsSeen {
    * The place of this execution in the count, or null when there is none left. Those that one process asks for at once are counted in one write.
    * @throws BatonError LeaseUnreachable or LeaseInvalid: then nobody knows, and nothing may start.
    */
-  async count(chain: string, of: { readonly execution: ExecutionName; readonly nowMs: EpochMs }, signal?: AbortSignal): Promise<Place | null> {
+  async count(chain: string, of: { readonly execution: ExecutionName; readonly nowMs: EpochMs }, signal?: AbortSignal): Promise<StartSlot | null> {
     const group = this.#next.get(chain) ?? this.#open(chain, of.nowMs, signal);
     group.wanted.add(of.execution);
     return (await group.counted).get(of.execution) ?? null;
   }
 
-  #open(chain: string, nowMs: EpochMs, signal: AbortSignal | undefined): Group {
+  #open(chain: string, nowMs: EpochMs, signal: AbortSignal | undefined): StartBatch {
     const wanted = new Set<ExecutionName>();
     const before = this.#last.get(chain) ?? Promise.resolve();
     const counted = before.then(() => {
@@ -93,8 +93,8 @@ export class Limits extends StartsSeen {
     chain: string,
     { wanted, nowMs }: { readonly wanted: readonly ExecutionName[]; readonly nowMs: EpochMs },
     signal: AbortSignal | undefined,
-  ): Promise<ReadonlyMap<ExecutionName, Place>> {
-    let places: ReadonlyMap<ExecutionName, Place> = new Map();
+  ): Promise<ReadonlyMap<ExecutionName, StartSlot>> {
+    let places: ReadonlyMap<ExecutionName, StartSlot> = new Map();
     await this.#change(
       chain,
       (record) => {

@@ -12,7 +12,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { z } from 'zod';
 import { parseWritten, withUnread } from '../core/other-builds.ts';
 import { BatonError } from '../core/errors.ts';
-import type { BatchReads } from './batch.ts';
+import type { BatchReads, Item } from './batch.ts';
 import { withSignal } from './signal.ts';
 
 /** The table: one partition key `pk`, so that IAM can hold each node to its own item by leading key. */
@@ -22,8 +22,6 @@ export interface Table {
   /** Whole items are read through it where it is given: for whoever reads very many. */
   readonly batch?: BatchReads;
 }
-
-export type Item = Record<string, AttributeValue>;
 
 export const keyOf = {
   lease: (validator: string) => `lease#${validator}`,

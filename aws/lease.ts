@@ -3,7 +3,8 @@ import { BatonError } from '../core/errors.ts';
 import type { ValidatorId } from '../core/safety/ids.ts';
 import { lease, type Expectation, type Lease, type LeaseWrite, type WriteOutcome } from '../core/safety/lease.ts';
 import { parseWith } from '../core/parse.ts';
-import { fromItem, keyOf, readItem, readParsed, toItem, unreachable, type Item, type Table } from './items.ts';
+import { fromItem, keyOf, readItem, readParsed, toItem, unreachable, type Table } from './items.ts';
+import type { Item } from './batch.ts';
 import { withSignal } from './signal.ts';
 
 /**

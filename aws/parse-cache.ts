@@ -1,7 +1,7 @@
-import type { Item } from './items.ts';
+import type { Item } from './batch.ts';
 
 /** What items said when they were read last, by their key: an item that has not changed is not parsed again. */
-export class Unchanged<T> {
+export class ParseCache<T> {
   readonly #known = new Map<string, { readonly text: string; readonly parsed: T }>();
 
   /** @throws what `parse` throws, each time. */

@@ -6,13 +6,13 @@ import type { Ec2Shown } from '../core/safety/power-proof.ts';
 import type { PowerTest } from '../core/fleet/fence-test.ts';
 import { withSignal } from './signal.ts';
 import { whyUnstoppable } from './stoppable.ts';
-import { described, type Described, named } from './ec2-instance.ts';
+import { described, type DescribedInstance, named } from './ec2-instance.ts';
 
 const stopping = z.object({ StoppingInstances: z.array(z.object({ InstanceId: z.string(), CurrentState: named })) });
 
 const unknown: Ec2Shown = { state: 'unknown', hibernates: false, reason: '', spot: false };
 
-const shownOf = ({ State, StateReason, HibernationOptions, InstanceLifecycle }: Described): Ec2Shown => ({
+const shownOf = ({ State, StateReason, HibernationOptions, InstanceLifecycle }: DescribedInstance): Ec2Shown => ({
   state: State.Name,
   hibernates: HibernationOptions?.Configured === true,
   reason: StateReason?.Code ?? '',
@@ -48,7 +48,7 @@ export class Power {
     }
   }
 
-  async #describe(node: NodeId, signal: AbortSignal | undefined): Promise<Described | undefined> {
+  async #describe(node: NodeId, signal: AbortSignal | undefined): Promise<DescribedInstance | undefined> {
     const answer = await this.#client.send(new DescribeInstancesCommand({ InstanceIds: [node] }), withSignal(signal)).catch(() => undefined);
     const found = described.safeParse(answer).data?.filter(({ InstanceId }) => InstanceId === node) ?? [];
     return found.length === 1 ? found[0] : undefined;

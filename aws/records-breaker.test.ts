@@ -1,6 +1,6 @@
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { describe, expect, test } from 'vitest';
-import type { BreakerRecord, Clear, Seen } from '../core/failover/breaker.ts';
+import type { BreakerRecord, Clear, NewSuspicion } from '../core/failover/breaker.ts';
 import type { Quarantine } from '../core/failover/quarantine.ts';
 import { amber, t, v } from '../test/support/core.ts';
 import { Refusal, wired, type Answer, type Sent } from '../test/support/wire.ts';
@@ -16,7 +16,7 @@ const recordsWith = (answer: (sent: Sent, index: number) => Answer) => {
 const refused = (found?: Record<string, unknown>): Answer => new Refusal('ConditionalCheckFailedException', found ? { Item: toItem(found) } : {});
 const keyIn = ({ input }: Sent): unknown => (input['Key'] as { pk: { S: string } }).pk.S;
 const absent = { ConditionExpression: 'attribute_not_exists(#pk)', ExpressionAttributeNames: { '#pk': 'pk' } };
-const seen: Seen = { kind: 'slashed', validator: v, what: 'Evidence at 90.', by: 'Watch', atMs: 5 };
+const seen: NewSuspicion = { kind: 'slashed', validator: v, what: 'Evidence at 90.', by: 'Watch', atMs: 5 };
 const one: Clear = { through: 1, by: 'alex', reason: 'A false alarm.', atMs: 6 };
 const clearanceItem = { pk: 'breaker#clearance', through: 1, history: [{ ...one }] };
 const suspicionsItem = { pk: 'breaker#suspicions', last: 1, found: [{ ...seen, number: 1 }] };

@@ -4,7 +4,7 @@ import { validatorConfig } from '../core/config/config.ts';
 import { validatorId } from '../core/safety/ids.ts';
 import { hashOf } from '../core/canonical.ts';
 import type { PlannedMove } from '../core/failover/planned-move.ts';
-import type { Over } from '../core/safety/sole-writer.ts';
+import type { ReportCondition } from '../core/safety/sole-writer.ts';
 import { alex, amber, birch, configOf, reportOf, run, t, v } from '../test/support/core.ts';
 import { Refusal, someSignal, wired, type Answer, type Sent } from '../test/support/wire.ts';
 import { toItem } from './items.ts';
@@ -203,7 +203,7 @@ describe('what is written', () => {
   const [me, other] = ['a'.repeat(32), 'b'.repeat(32)];
   const next = reportOf({ writer: me, sequence: 8, after: 7 });
   const ownTry = '(#writer = :me AND #after = :after AND #sequence < :sequence)';
-  test.each<[string, Over, string, Record<string, unknown>]>([
+  test.each<[string, ReportCondition, string, Record<string, unknown>]>([
     ['its own', { me, base: { writer: me, sequence: 7 } }, `(#writer = :writer AND #sequence = :base) OR ${ownTry}`, { ':writer': { S: me } }],
     ['another', { me, base: { writer: other, sequence: 7 } }, `(#writer = :writer AND #sequence = :base) OR ${ownTry}`, { ':writer': { S: other } }],
     ['a nameless one', { me, base: { writer: null, sequence: 7 } }, `(attribute_not_exists(#writer) AND #sequence = :base) OR ${ownTry}`, {}],

@@ -1,6 +1,6 @@
 import { ConditionalCheckFailedException, DeleteItemCommand } from '@aws-sdk/client-dynamodb';
 import * as z from 'zod';
-import { clearance, suspicions, withClear, withSuspicion, type BreakerRecord, type Clear, type Seen } from '../core/failover/breaker.ts';
+import { clearance, suspicions, withClear, withSuspicion, type BreakerRecord, type Clear, type NewSuspicion } from '../core/failover/breaker.ts';
 import { validatorConfig, type ValidatorConfig } from '../core/config/config.ts';
 import { BatonError } from '../core/errors.ts';
 import { validatorId, type ExecutionName, type NodeId, type Term, type ValidatorId } from '../core/safety/ids.ts';
@@ -9,11 +9,11 @@ import { hashOf } from '../core/canonical.ts';
 import { plannedMove, type PlannedMove } from '../core/failover/planned-move.ts';
 import { quarantine, type Quarantine } from '../core/failover/quarantine.ts';
 import { nodeReport, type NodeReport } from '../core/safety/report.ts';
-import { rest, type PlacedReport, type Rest } from '../core/safety/table-identity.ts';
+import { rest, type PlacedReport, type TableClaim } from '../core/safety/table-identity.ts';
 import type { DurationMs } from '../core/safety/time.ts';
 import { watermark } from '../core/safety/watermark.ts';
 import { asksOf } from '../core/watch/shard.ts';
-import type { Over, WriteReply } from '../core/safety/sole-writer.ts';
+import type { ReportCondition, WriteReply } from '../core/safety/sole-writer.ts';
 import {
   absent,
   fromItem,
@@ -31,7 +31,7 @@ import {
 } from './items.ts';
 import { exactly, putReport } from './report.ts';
 import { withSignal } from './signal.ts';
-import { Unchanged } from './parse-cache.ts';
+import { ParseCache } from './parse-cache.ts';
 import { asking, watcher, watchRecord, type WatchRecord } from './watch-items.ts';
 
 /** Everything in the table beside the lease and the approvals. Each function names its item; each item is parsed when read. */
@@ -60,7 +60,7 @@ const maxTries = 8;
 
 export class Records {
   readonly #table: Table;
-  readonly #configs = new Unchanged<{ config: ValidatorConfig; hash: string }>();
+  readonly #configs = new ParseCache<{ config: ValidatorConfig; hash: string }>();
 
   constructor(table: Table) {
     this.#table = table;
@@ -93,12 +93,12 @@ export class Records {
     return report && found ? { ...report, rest: found } : report;
   }
 
-  writeRest(of: Pick<NodeReport, 'validator' | 'node'>, where: Rest, signal?: AbortSignal): Promise<void> {
+  writeRest(of: Pick<NodeReport, 'validator' | 'node'>, where: TableClaim, signal?: AbortSignal): Promise<void> {
     return this.#put(keyOf.rest(of.validator, of.node), where, signal);
   }
 
   /** @param over what it may replace; whatever stands there when it is not given. */
-  writeReport(report: NodeReport, over?: Over, signal?: AbortSignal): Promise<WriteReply> {
+  writeReport(report: NodeReport, over?: ReportCondition, signal?: AbortSignal): Promise<WriteReply> {
     return putReport(this.#table, report, over, signal);
   }
 
@@ -181,7 +181,7 @@ export class Records {
   }
 
   /** Freezes the fleet. False when the same is suspected already. */
-  async suspect(seen: Seen, signal?: AbortSignal): Promise<boolean> {
+  async suspect(seen: NewSuspicion, signal?: AbortSignal): Promise<boolean> {
     for (let tries = 0; tries < maxTries; tries += 1) {
       const record = await this.readBreaker(signal);
       const next = withSuspicion(record, seen);

@@ -1,16 +1,17 @@
 import { ConditionalCheckFailedException, PutItemCommand } from '@aws-sdk/client-dynamodb';
 import { isDeepStrictEqual } from 'node:util';
 import { nodeReport, type NodeReport } from '../core/safety/report.ts';
-import type { Over, WriteReply } from '../core/safety/sole-writer.ts';
-import { conditionParts, fromItem, keyOf, storedOf, unreachable, type Condition, type Item, type Table } from './items.ts';
+import type { ReportCondition, WriteReply } from '../core/safety/sole-writer.ts';
+import { conditionParts, fromItem, keyOf, storedOf, unreachable, type Condition, type Table } from './items.ts';
+import type { Item } from './batch.ts';
 import { withSignal } from './signal.ts';
 
 /** A node's own item, written by its guard: `standsOn` of core/safety/sole-writer.ts, as a condition of the table. */
 
 /** The very report that was read, and nothing else. */
-export const exactly = ({ writer, sequence }: NodeReport): Over => ({ me: '-', base: { writer: writer ?? null, sequence } });
+export const exactly = ({ writer, sequence }: NodeReport): ReportCondition => ({ me: '-', base: { writer: writer ?? null, sequence } });
 
-const conditionOf = ({ me, base }: Over, sequence: number): Condition => {
+const conditionOf = ({ me, base }: ReportCondition, sequence: number): Condition => {
   const ownTry = '#writer = :me AND #after = :after AND #sequence < :sequence';
   const own = { ':me': me, ':after': base?.sequence ?? 0, ':sequence': sequence };
   if (base === null) return { text: `attribute_not_exists(#pk) OR (${ownTry})`, values: own };
@@ -25,7 +26,12 @@ const conditionOf = ({ me, base }: Over, sequence: number): Condition => {
  * One request. Refused although exactly this item stands there is `unknown`: it may be a copy of the writer that put it there.
  * @throws BatonError LeaseUnreachable when the table gives no answer, LeaseInvalid when what stands there cannot be read.
  */
-export const putReport = async ({ client, table }: Table, report: NodeReport, over: Over | undefined, signal?: AbortSignal): Promise<WriteReply> => {
+export const putReport = async (
+  { client, table }: Table,
+  report: NodeReport,
+  over: ReportCondition | undefined,
+  signal?: AbortSignal,
+): Promise<WriteReply> => {
   const pk = keyOf.node(report.validator, report.node);
   const conditional = over === undefined ? {} : conditionParts(conditionOf(over, report.sequence));
   const parsed = (item: Item): NodeReport => fromItem(item, nodeReport, pk, { validator: report.validator, node: report.node });

@@ -25,8 +25,8 @@ const thread = z.strictObject({
   /** Whose write it was: two that would write the same are still two. */
   attempt: z.string().min(1).max(64),
 });
-type Stored = z.infer<typeof thread>;
-export type Thread = Pick<Stored, 'messages' | 'said'>;
+type StoredThread = z.infer<typeof thread>;
+export type Thread = Pick<StoredThread, 'messages' | 'said'>;
 
 export class SlackThreads {
   readonly #table: Table;
@@ -83,7 +83,7 @@ export class SlackThreads {
     );
   }
 
-  #stored(execution: string, signal: AbortSignal | undefined): Promise<Stored | undefined> {
+  #stored(execution: string, signal: AbortSignal | undefined): Promise<StoredThread | undefined> {
     return readParsed(this.#table, keyOf.slack(execution), thread, signal);
   }
 

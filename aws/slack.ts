@@ -27,7 +27,7 @@ export interface SlackOptions {
   readonly api?: string;
 }
 
-interface Sent {
+interface SlackCall {
   readonly url: string;
   readonly body: unknown;
   readonly token?: string;
@@ -81,7 +81,7 @@ export class Slack {
   }
 
   /** The text of an answer of status 200; undefined when there is none. */
-  async #send(sent: Sent, signal: AbortSignal, [pause, ...later]: readonly DurationMs[]): Promise<string | undefined> {
+  async #send(sent: SlackCall, signal: AbortSignal, [pause, ...later]: readonly DurationMs[]): Promise<string | undefined> {
     try {
       const { url, body, token } = sent;
       const response = await fetch(url, {

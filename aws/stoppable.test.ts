@@ -2,16 +2,16 @@ import { EC2Client } from '@aws-sdk/client-ec2';
 import { expect, test } from 'vitest';
 import { amber } from '../test/support/core.ts';
 import { Refusal, wired, type Answer } from '../test/support/wire.ts';
-import type { Described } from './ec2-instance.ts';
+import type { DescribedInstance } from './ec2-instance.ts';
 import { whyUnstoppable } from './stoppable.ts';
 
 /** What a dry run passes over. What EC2 does not tell is no reason to believe that it would stop the machine. */
 
-const running: Described = { InstanceId: amber, State: { Name: 'running' } };
-const spot: Described = { ...running, InstanceLifecycle: 'spot', SpotInstanceRequestId: 'sir-1' };
+const running: DescribedInstance = { InstanceId: amber, State: { Name: 'running' } };
+const spot: DescribedInstance = { ...running, InstanceLifecycle: 'spot', SpotInstanceRequestId: 'sir-1' };
 const unprotected = '<R><disableApiStop><value>false</value></disableApiStop></R>';
 
-const judge = (of: Described, answers: Record<string, Answer>) => {
+const judge = (of: DescribedInstance, answers: Record<string, Answer>) => {
   const { options } = wired(({ action }) => answers[action] ?? new Error('not asked for'));
   return whyUnstoppable(new EC2Client(options), of, undefined);
 };
@@ -24,7 +24,7 @@ test.each<[string, Answer, string, string]>([
   expect(await judge(running, { DescribeInstanceAttribute: answer })).toEqual({ code, how: expect.stringContaining(words) as string });
 });
 
-test.each<[string, Described, Answer, string]>([
+test.each<[string, DescribedInstance, Answer, string]>([
   ['a right that is missing', spot, new Refusal('UnauthorizedOperation'), 'PowerNotAllowed'],
   [
     'another request',
@@ -47,7 +47,7 @@ const requestOf = (type: string, interruption: string): string =>
   `<R><spotInstanceRequestSet><item><spotInstanceRequestId>sir-1</spotInstanceRequestId><type>${type}</type>` +
   `<instanceInterruptionBehavior>${interruption}</instanceInterruptionBehavior></item></spotInstanceRequestSet></R>`;
 
-test.each<[string, Described, string]>([
+test.each<[string, DescribedInstance, string]>([
   [
     'is terminated',
     { ...running, State: { Name: 'terminated' } },

@@ -1,6 +1,6 @@
 import { DescribeInstanceAttributeCommand, DescribeSpotInstanceRequestsCommand, type EC2Client } from '@aws-sdk/client-ec2';
 import type { PowerTest } from '../core/fleet/fence-test.ts';
-import type { Described } from './ec2-instance.ts';
+import type { DescribedInstance } from './ec2-instance.ts';
 import { withSignal } from './signal.ts';
 
 /** What a dry run of StopInstances passes over: it looks at the caller's rights, and at nothing of the instance. */
@@ -16,7 +16,7 @@ const noAnswer = (what: string, error: unknown): Wrong => {
 };
 
 /** What was decided when the instance was launched, and what has become of it. */
-const whyByItself = ({ InstanceId: id, State, RootDeviceType, HibernationOptions }: Described): Wrong | null => {
+const whyByItself = ({ InstanceId: id, State, RootDeviceType, HibernationOptions }: DescribedInstance): Wrong | null => {
   if (State.Name === 'terminated' || State.Name === 'shutting-down')
     return unusable(`EC2 shows ${id} as ${State.Name}, and soon forgets it. Name the machine that took its place in validators.yaml.`);
   if (RootDeviceType === 'instance-store')
@@ -41,7 +41,7 @@ const whyProtected = async (client: EC2Client, id: string, signal: AbortSignal |
 };
 
 /** A Spot instance can be stopped only when its request persists, and EC2 may hibernate one by itself. */
-const whySpot = async (client: EC2Client, of: Described, signal: AbortSignal | undefined): Promise<Wrong | null> => {
+const whySpot = async (client: EC2Client, of: DescribedInstance, signal: AbortSignal | undefined): Promise<Wrong | null> => {
   const { InstanceId: id, InstanceLifecycle, SpotInstanceRequestId: requestId } = of;
   if (InstanceLifecycle !== 'spot') return null;
   const what = `the Spot request of ${id}`;
@@ -61,5 +61,5 @@ const whySpot = async (client: EC2Client, of: Described, signal: AbortSignal | u
 };
 
 /** Why EC2 would refuse the order to stop this instance, or why its `stopped` would prove nothing; null when neither is so. Never rejects. */
-export const whyUnstoppable = async (client: EC2Client, of: Described, signal: AbortSignal | undefined): Promise<Wrong | null> =>
+export const whyUnstoppable = async (client: EC2Client, of: DescribedInstance, signal: AbortSignal | undefined): Promise<Wrong | null> =>
   whyByItself(of) ?? (await whyProtected(client, of.InstanceId, signal)) ?? (await whySpot(client, of, signal));

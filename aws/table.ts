@@ -23,7 +23,7 @@ const described = z.object({
     GlobalTableVersion: z.string().optional(),
   }),
 });
-type Described = z.output<typeof described>['Table'];
+type DescribedTable = z.output<typeof described>['Table'];
 
 /** Its answer names no replicas, and none of them was ever strongly consistent. */
 const legacyVersion = '2017.11.29';
@@ -32,7 +32,7 @@ const legacyVersion = '2017.11.29';
 const freshMs = durationMs(30_000);
 const standsInMs = durationMs(120_000);
 
-const lockOf = (found: Described): TableSafety => {
+const lockOf = (found: DescribedTable): TableSafety => {
   const regions = found.Replicas.map(({ RegionName }) => RegionName);
   if (found.MultiRegionConsistency === 'STRONG') return { state: 'safe', sentence: 'The table is strongly consistent over its Regions.' };
   if (regions.length === 0 && found.GlobalTableVersion !== legacyVersion) return { state: 'safe', sentence: 'The table lies in one Region.' };
@@ -40,7 +40,7 @@ const lockOf = (found: Described): TableSafety => {
   return { state: 'unsafe', sentence: `The table has copies in ${where} and the last writer wins: it is no lock.` };
 };
 
-const factsOf = ({ TableId: id, RestoreSummary: restore }: Described): TableFacts | null =>
+const factsOf = ({ TableId: id, RestoreSummary: restore }: DescribedTable): TableFacts | null =>
   id === undefined
     ? null
     : { id, restored: restore ? { from: restore.SourceTableArn ?? null, atMs: restore.RestoreDateTime?.getTime() ?? 0 } : null };
@@ -64,7 +64,7 @@ export class TableCheck {
     this.#clock = clock;
   }
 
-  async #describe(signal?: AbortSignal): Promise<Described> {
+  async #describe(signal?: AbortSignal): Promise<DescribedTable> {
     const { client, table } = this.#table;
     return described.parse(await client.send(new DescribeTableCommand({ TableName: table }), withSignal(signal))).Table;
   }

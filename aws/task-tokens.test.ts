@@ -1,11 +1,11 @@
 import { SFNClient } from '@aws-sdk/client-sfn';
 import { describe, expect, test } from 'vitest';
 import { Refusal, someSignal, wired, type Answer } from '../test/support/wire.ts';
-import { Tasks } from './task-tokens.ts';
+import { TaskAnswers } from './task-tokens.ts';
 
 const tasksWith = (answer: Answer) => {
   const { sent, options } = wired(() => answer);
-  return { sent, tasks: new Tasks(new SFNClient(options)) };
+  return { sent, tasks: new TaskAnswers(new SFNClient(options)) };
 };
 const failures: [string, Answer, string][] = [
   ['a refusal', new Refusal('AccessDeniedException'), 'AccessDeniedException'],

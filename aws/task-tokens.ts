@@ -3,7 +3,7 @@ import { BatonError } from '../core/errors.ts';
 import { withSignal } from './signal.ts';
 
 /** Tasks of the workflow that wait for people. Apart from the workflow's other calls: of all functions, one alone may make it. */
-export class Tasks {
+export class TaskAnswers {
   readonly #client: SFNClient;
 
   constructor(client: SFNClient) {

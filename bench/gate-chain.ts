@@ -103,7 +103,7 @@ const table = (rows: readonly Row[]): string =>
     ...rows.map(({ fault, blocks, missed, othersMissed, refused }) => `| ${fault} | ${blocks} | ${missed} | ${othersMissed} | ${refused} |`),
   ].join('\n');
 
-const gated = async (quick: boolean, signMs: number | null): Promise<boolean> => {
+const activeActive = async (quick: boolean, signMs: number | null): Promise<boolean> => {
   const world = await startWorld(clock, tell, signMs);
   try {
     const { net, recorder } = world;
@@ -186,4 +186,4 @@ const assumedSignMs = '50';
 const flag = { type: 'boolean', default: false } as const;
 const { values } = parseArgs({ options: { quick: flag, control: flag, kms: flag, 'kms-ms': { type: 'string', default: assumedSignMs } } });
 const signMs = values.kms ? durationMs(Number(values['kms-ms'])) : null;
-process.exitCode = (await (values.control ? control() : gated(values.quick, signMs))) ? 0 : 1;
+process.exitCode = (await (values.control ? control() : activeActive(values.quick, signMs))) ? 0 : 1;

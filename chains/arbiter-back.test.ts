@@ -8,8 +8,8 @@ import { amber, attempt, birch, v } from '../test/support/core.ts';
 import { chainRoot, keyFile, publicKeys, voteOf } from '../test/support/ethereum.ts';
 import { block, dir, publicKey, seed, useFolder, vote } from '../test/support/privval.ts';
 import { ArbiterMemory } from './arbiter-memory.ts';
-import { GatedSigner } from './cometbft/privval/member-signer.ts';
-import { EthereumGateDriver } from './ethereum/member-driver.ts';
+import { MemberSigner } from './cometbft/privval/member-signer.ts';
+import { EthereumMemberDriver } from './ethereum/member-driver.ts';
 import { lanesOf } from './ethereum/lanes.ts';
 import { node as ethereumNode } from './ethereum/config.ts';
 import { StateFile } from './watermark-file.ts';
@@ -33,8 +33,8 @@ const backup = (): (() => void) => {
   };
 };
 
-const signerOn = (node: NodeId): GatedSigner => {
-  const signer = new GatedSigner({
+const signerOn = (node: NodeId): MemberSigner => {
+  const signer = new MemberSigner({
     chainId: 'c',
     validator: v,
     node,
@@ -48,7 +48,7 @@ const signerOn = (node: NodeId): GatedSigner => {
   signer.load(Buffer.from(seed));
   return signer;
 };
-const asks = async (signer: GatedSigner, height: number, fill: number): Promise<boolean> =>
+const asks = async (signer: MemberSigner, height: number, fill: number): Promise<boolean> =>
   (await signer.sign(vote({ height: BigInt(height), blockId: block(fill) }), 'c')).ok;
 
 describe('on CometBFT', () => {
@@ -115,7 +115,7 @@ test('on Ethereum a vote that lost for an epoch does not win there afterwards', 
   const votes = async (node: NodeId, fill: string): Promise<boolean> => {
     const stateDir = join(dir, node);
     const state = new StateFile(join(stateDir, 'watermark.json'));
-    const driver = new EthereumGateDriver({
+    const driver = new EthereumMemberDriver({
       config: { validator: v, node, chain, paths: { stateDir } },
       state,
       clock: systemClock,

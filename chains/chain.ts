@@ -4,7 +4,7 @@ import type { ChainConfig } from '../core/config/config.ts';
 import type { Watermark } from '../core/safety/watermark.ts';
 import type { Lane } from '../core/safety/arbiter.ts';
 import type { Driver, DriverOptions } from './driver.ts';
-import type { GateDriver, GateDriverOptions } from './member-driver.ts';
+import type { MemberDriver, MemberDriverOptions } from './member-driver.ts';
 import type { ChainProbe } from './probe.ts';
 
 /** Orders of duties that the arbiter decides each for itself. */
@@ -23,7 +23,7 @@ export interface Chain extends ChainRules {
   /** Loaded by the guard alone: functions and command line carry no signer. */
   readonly driver: () => Promise<(options: DriverOptions) => Driver>;
   /** Custody `gate`: the signer that asks the arbiter. There where the rules say `arbiter`. */
-  readonly gateDriver?: () => Promise<(options: GateDriverOptions) => GateDriver>;
+  readonly memberDriver?: () => Promise<(options: MemberDriverOptions) => MemberDriver>;
   /** Custody `gate`: what the arbiter keeps apart, where it is more than one order of duties. */
   readonly lanes?: (chain: ChainConfig) => Lanes;
   /** The public key that the sealed key must have, as `baton seal` tells it; null where that cannot be told. Of either file's `chain`. */

@@ -10,7 +10,7 @@ const maxBodyBytes = 2_000_000;
 /** Requests under way, each with a connection: to one endpoint, and to all. Lambda gives a function 1,024 file descriptors. */
 const turns = new Turns({ each: 8, all: 256 });
 
-export interface Limits {
+export interface HttpLimits {
   readonly requestMs: DurationMs;
   readonly maxBytes: number;
 }
@@ -24,7 +24,7 @@ export const pathOf = (base: string, path: string): URL => new URL(path.replace(
  */
 export const request = async (
   url: URL,
-  of: { readonly body?: unknown; readonly limits?: Limits },
+  of: { readonly body?: unknown; readonly limits?: HttpLimits },
   signal: AbortSignal,
 ): Promise<{ status: number; text: string }> => {
   const limits = of.limits ?? { requestMs, maxBytes: maxBodyBytes };

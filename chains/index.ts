@@ -1,17 +1,17 @@
 import type { ValidatorConfig } from '../core/config/config.ts';
 import type { DurationMs } from '../core/safety/time.ts';
 import { markWord, type Watermark } from '../core/safety/watermark.ts';
-import { alone, type Round } from './round-cache.ts';
-import { unobservable, type Before, type ChainProbe, type Landed, type Look } from './probe.ts';
+import { alone, type RoundCache } from './round-cache.ts';
+import { unobservable, type Before, type ChainProbe, type Landed, type ProbeReading } from './probe.ts';
 import { registry } from './registry.ts';
 
-export { Round } from './round-cache.ts';
+export { RoundCache } from './round-cache.ts';
 export type { Before, ProbeMemory } from './probe.ts';
 
 /** What functions ask of a chain, whichever it is. */
 export interface Chains {
   /** @param round what is asked in it by several is asked once; without one everything is asked anew. */
-  look(config: ValidatorConfig, vantage: string, before: Before | null, signal: AbortSignal, round?: Round): Promise<Look>;
+  look(config: ValidatorConfig, vantage: string, before: Before | null, signal: AbortSignal, round?: RoundCache): Promise<ProbeReading>;
   landed(config: ValidatorConfig, vantage: string, above: number, signal: AbortSignal): Promise<Landed>;
   /** Whether any vantage shows a signature of the validator above this height; null when not more than half saw everything above it. */
   signedAbove(config: ValidatorConfig, above: number, signal: AbortSignal): Promise<boolean | null>;

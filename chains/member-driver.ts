@@ -15,7 +15,7 @@ export interface DistantKey {
 export type MemberKey = Buffer | DistantKey;
 
 /** How the guard of custody `gate` lets one kind of validator sign: every signature asks the arbiter, so there is no floor and no deadline. */
-export interface GateDriver {
+export interface MemberDriver {
   /** Runs until the signal: what must be there on members and others alike. */
   run(signal: AbortSignal): Promise<void>;
   /** Lets it sign. The caller wipes the key. @throws when it cannot; then nothing signs. */
@@ -27,7 +27,7 @@ export interface GateDriver {
   health(active: boolean, signal: AbortSignal): Promise<Health>;
 }
 
-export interface GateDriverOptions<Node extends ChainConfig = ChainConfig> {
+export interface MemberDriverOptions<Node extends ChainConfig = ChainConfig> {
   readonly config: {
     readonly validator: ValidatorId;
     readonly node: NodeId;

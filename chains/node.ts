@@ -15,7 +15,7 @@ export interface Units {
 }
 
 /** Runs a program without a shell, bounded in time and output. Never rejects. `input` is its standard input: keys go there, not into files. */
-export type Run = (
+export type RunProgram = (
   argv: readonly string[],
   options: { timeoutMs: number; input?: Buffer },
 ) => Promise<{ readonly exitCode: number; readonly stdout: string }>;
@@ -26,7 +26,7 @@ export interface NodeParts {
   readonly paths: { readonly keyDir: string; readonly stateDir: string };
   readonly clock: Clock;
   readonly units: Units;
-  readonly run: Run;
+  readonly run: RunProgram;
   /** Takes the stored watermark away: it would be taken for the exact one while the daemon signs by itself. */
   readonly forget: () => void;
 }

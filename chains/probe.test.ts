@@ -6,7 +6,7 @@ import type { ValidatorConfig } from '../core/config/config.ts';
 import { configOf } from '../test/support/core.ts';
 import { addressOf } from './cometbft/probe.ts';
 import { chains } from './index.ts';
-import type { Before, Look } from './probe.ts';
+import type { Before, ProbeReading } from './probe.ts';
 import { atPointer } from './systemd/probe.ts';
 
 /** Probes against a real HTTP server that can tell the truth, nothing, or nonsense. */
@@ -88,8 +88,8 @@ beforeEach(() => {
     evidence: null,
   });
 });
-const look = (of: ValidatorConfig, before: Before | null = null, vantage = 'east'): Promise<Look> => chains.look(of, vantage, before, signal);
-const after = (seen: Look, agoMs = 5_000): Before => ({ memory: seen.memory, agoMs });
+const look = (of: ValidatorConfig, before: Before | null = null, vantage = 'east'): Promise<ProbeReading> => chains.look(of, vantage, before, signal);
+const after = (seen: ProbeReading, agoMs = 5_000): Before => ({ memory: seen.memory, agoMs });
 
 test('the address is CometBFT’s', () => {
   expect(me).toMatch(/^[0-9A-F]{40}$/);

@@ -34,7 +34,7 @@ export interface ProbeResult {
   readonly slashed?: string;
 }
 
-export interface Look {
+export interface ProbeReading {
   readonly result: ProbeResult;
   readonly memory: ProbeMemory;
 }
@@ -48,7 +48,7 @@ export interface Landed {
 
 export interface ChainProbe {
   /** @param before what the look before remembered, with the time since it, or null. */
-  look(config: ValidatorConfig, at: At, before: Before | null): Promise<Look>;
+  look(config: ValidatorConfig, at: At, before: Before | null): Promise<ProbeReading>;
   /** Has the validator's signature landed above this height, and where is the head? */
   landed(config: ValidatorConfig, url: string, above: number, signal: AbortSignal): Promise<Landed>;
   head(config: ValidatorConfig, url: string, signal: AbortSignal): Promise<number | null>;
@@ -61,13 +61,13 @@ export interface ChainProbe {
   quietIn?(config: ValidatorConfig, url: string, withinMs: DurationMs, signal: AbortSignal): Promise<number | null>;
 }
 
-export const unobservable = (why: string, before: Before | null): Look => ({
+export const unobservable = (why: string, before: Before | null): ProbeReading => ({
   result: { observation: 'unobservable', head: null, lastSigned: null, sentence: why },
   memory: { head: before?.memory.head ?? null, lastSigned: before?.memory.lastSigned ?? null, stillMs: 0, observation: 'unobservable' },
 });
 
 /** The head did not move: nothing new can be told, until it has stood still long enough to be a halt. */
-export const stillHead = ({ memory, agoMs }: Before, head: number, haltAfterMs: number): Look => {
+export const stillHead = ({ memory, agoMs }: Before, head: number, haltAfterMs: number): ProbeReading => {
   const stillMs = memory.stillMs + agoMs;
   const halted = stillMs >= haltAfterMs;
   // Between two blocks a validator that signed the last one is still signing; one that did not is not counted twice.
@@ -76,7 +76,7 @@ export const stillHead = ({ memory, agoMs }: Before, head: number, haltAfterMs: 
   return { result: { observation, head, lastSigned: memory.lastSigned, sentence }, memory: { ...memory, head, stillMs, observation } };
 };
 
-export const moved = (head: number, lastSigned: number | null, signed: boolean, sentence: string): Look => {
+export const moved = (head: number, lastSigned: number | null, signed: boolean, sentence: string): ProbeReading => {
   const observation: Observation = signed ? 'signing' : 'failing';
   return { result: { observation, head, lastSigned, sentence }, memory: { head, lastSigned, stillMs: 0, observation } };
 };

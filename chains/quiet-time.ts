@@ -4,7 +4,7 @@
  */
 
 /** Numbers of slots or blocks from `start` to before `end`. */
-export interface Window {
+export interface QuietWindow {
   readonly start: number;
   readonly end: number;
 }
@@ -17,19 +17,19 @@ const late = 25;
  * Null when there is none. An open one begins at the head.
  */
 export const bestWindow = (
-  windows: readonly Window[],
+  windows: readonly QuietWindow[],
   { head, within, enough }: { readonly head: number; readonly within: number; readonly enough: number },
-): Window | null => {
+): QuietWindow | null => {
   const near = windows
     .filter(({ start, end }) => end > head && end > start && start <= head + within)
     .map(({ start, end }) => ({ start: Math.max(start, head), end }))
     .sort((one, other) => one.start - other.start);
-  const worth = ({ start, end }: Window): number => Math.min(enough, end - start + (start === head ? late : 0));
-  return near.reduce<Window | null>((best, one) => (best === null || worth(one) > worth(best) ? one : best), null);
+  const worth = ({ start, end }: QuietWindow): number => Math.min(enough, end - start + (start === head ? late : 0));
+  return near.reduce<QuietWindow | null>((best, one) => (best === null || worth(one) > worth(best) ? one : best), null);
 };
 
 /** What lies between these slots, from `head` to before `end`. */
-export const windowsBetween = (due: readonly number[], { head, end }: { readonly head: number; readonly end: number }): Window[] => {
+export const windowsBetween = (due: readonly number[], { head, end }: { readonly head: number; readonly end: number }): QuietWindow[] => {
   const ahead = [...due.filter((slot) => slot >= head && slot < end).sort((one, other) => one - other), end];
   return ahead.map((slot, index) => ({ start: index === 0 ? head : (ahead[index - 1] ?? head) + 1, end: slot })).filter((one) => one.end > one.start);
 };

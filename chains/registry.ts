@@ -1,7 +1,7 @@
 import { validatorsFileOf, type ChainConfig, type ValidatorConfig } from '../core/config/config.ts';
 import { chainSchemaOf } from '../core/config/validators-file.ts';
 import { rulesOf } from '../core/config/chain-rules.ts';
-import type { Duty } from '../core/safety/watermark.ts';
+import type { DutyNumbering } from '../core/safety/watermark.ts';
 import type { Chain } from './chain.ts';
 import { cometbft } from './cometbft/index.ts';
 import { ethereum } from './ethereum/index.ts';
@@ -27,4 +27,4 @@ export const validatorsFile = validatorsFileOf(chainSchemaOf(registry));
 export const chainOf = (config: { readonly id: string; readonly chain: ChainConfig }): Chain => rulesOf(config, registry);
 
 /** How the duties of this validator are numbered. @throws BatonError ChainUnknown. */
-export const dutyKindOf = (config: ValidatorConfig): Duty => chainOf(config).duty(config.chain);
+export const dutyKindOf = (config: ValidatorConfig): DutyNumbering => chainOf(config).duty(config.chain);

@@ -4,7 +4,7 @@ import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
 import { closeServer, listen } from '../local/loopback.ts';
 import { configOf } from '../test/support/core.ts';
 import { addressOf } from './cometbft/probe.ts';
-import { chains, Round } from './index.ts';
+import { chains, RoundCache } from './index.ts';
 
 /** What several validators ask of one place is asked once, and never in the name of another place. */
 
@@ -47,13 +47,13 @@ const of = (key: string | undefined, chainId = 'hub') =>
       { name: 'also-east', url: urls[0] },
     ];
   });
-const lookAt = async (round: Round | undefined, vantage: string): Promise<string[]> => {
+const lookAt = async (round: RoundCache | undefined, vantage: string): Promise<string[]> => {
   const looks = await Promise.all(keys.map((key) => chains.look(of(key), vantage, null, signal, round)));
   return looks.map(({ result }) => result.observation);
 };
 
 test('three validators of one chain: each question once, and each validator its own answer', async () => {
-  expect(await lookAt(new Round(), 'east')).toEqual(['signing', 'signing', 'failing']);
+  expect(await lookAt(new RoundCache(), 'east')).toEqual(['signing', 'signing', 'failing']);
   expect(asked.toSorted()).toEqual([
     'east /commit?height=8',
     'east /commit?height=9',
@@ -63,15 +63,15 @@ test('three validators of one chain: each question once, and each validator its 
 });
 
 test('two vantages never share an answer, not even where their URL is the same', async () => {
-  const round = new Round();
+  const round = new RoundCache();
   for (const vantage of ['east', 'west', 'also-east']) await lookAt(round, vantage);
   expect(asked.filter((one) => one === 'east /status').length).toBe(2);
   expect(asked.filter((one) => one === 'west /status').length).toBe(1);
 });
 
 test('the next round asks anew; whoever looks without a round does too', async () => {
-  await lookAt(new Round(), 'east');
-  await lookAt(new Round(), 'east');
+  await lookAt(new RoundCache(), 'east');
+  await lookAt(new RoundCache(), 'east');
   expect(asked.filter((one) => one === 'east /status').length).toBe(2);
   await lookAt(undefined, 'east');
   expect(asked.filter((one) => one === 'east /status').length).toBe(5);
@@ -79,14 +79,14 @@ test('the next round asks anew; whoever looks without a round does too', async (
 
 test('trouble is shared too, in this round alone', async () => {
   broken = true;
-  expect(await lookAt(new Round(), 'east')).toEqual(['unobservable', 'unobservable', 'unobservable']);
+  expect(await lookAt(new RoundCache(), 'east')).toEqual(['unobservable', 'unobservable', 'unobservable']);
   expect(asked).toEqual(['east /status']);
   broken = false;
-  expect(await lookAt(new Round(), 'east')).toEqual(['signing', 'signing', 'failing']);
+  expect(await lookAt(new RoundCache(), 'east')).toEqual(['signing', 'signing', 'failing']);
 });
 
 test('a validator of another chain takes no answer of this one for its own', async () => {
-  const round = new Round();
+  const round = new RoundCache();
   expect(await lookAt(round, 'east')).toEqual(['signing', 'signing', 'failing']);
   expect((await chains.look(of(keys[0], 'other'), 'east', null, signal, round)).result).toMatchObject({
     observation: 'unobservable',
@@ -105,7 +105,7 @@ test('an endpoint that hangs takes no turn from another', async () => {
   });
   const over = new AbortController();
   const waiting = Array.from({ length: 300 }, () => chains.look(stuck, 'east', null, over.signal));
-  expect(await lookAt(new Round(), 'east')).toEqual(['signing', 'signing', 'failing']);
+  expect(await lookAt(new RoundCache(), 'east')).toEqual(['signing', 'signing', 'failing']);
   // Eight of the three hundred were sent; the others wait for them.
   expect(open.length).toBeLessThanOrEqual(8);
   over.abort();

@@ -4,7 +4,7 @@ import { durationMs, type DurationMs } from '../core/safety/time.ts';
 import { atOf, type At } from './round-cache.ts';
 import { newestVote } from './ethereum/newest-vote.ts';
 import type { Chains } from './index.ts';
-import type { Before, Look } from './probe.ts';
+import type { Before, ProbeReading } from './probe.ts';
 import { registry } from './registry.ts';
 
 /** How to tell of each chain whether a validator signs now: some sign for each block, some so rarely that a look must know where to look. */
@@ -12,7 +12,7 @@ import { registry } from './registry.ts';
 /** A validator that is well misses a block now and then, and hardly ever three in a row. */
 const blocksInARow = 3;
 
-const newest: Readonly<Record<string, (config: ValidatorConfig, at: At, before: Before | null) => Promise<Look>>> = { ethereum: newestVote };
+const newest: Readonly<Record<string, (config: ValidatorConfig, at: At, before: Before | null) => Promise<ProbeReading>>> = { ethereum: newestVote };
 
 /** What must pass in silence. Where signatures come at their own pace, it is the time after which the operator lets the watch call it failing. */
 export const silenceOf = ({ chain, timing, policy }: ValidatorConfig): Silence => {
@@ -29,7 +29,7 @@ export const lookFor = (
   chains: Pick<Chains, 'look'>,
   of: { readonly config: ValidatorConfig; readonly vantage: ValidatorConfig['vantages'][number]; readonly before: Before | null },
   signal: AbortSignal,
-): Promise<Look> => {
+): Promise<ProbeReading> => {
   const { config, vantage, before } = of;
   const own = Object.hasOwn(newest, config.chain.kind) ? newest[config.chain.kind] : undefined;
   return own ? own(config, atOf(vantage.url, signal), before) : chains.look(config, vantage.name, before, signal);

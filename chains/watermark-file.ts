@@ -66,7 +66,7 @@ const inOrder = (mark: Watermark): Watermark => {
 const tagged = 'tagged';
 
 /** What the disk tells, and whether that is what was signed last. */
-interface Found {
+interface StateOnDisk {
   readonly state: SignState;
   readonly isLast: boolean;
 }
@@ -97,7 +97,7 @@ export class StateFile {
     return this.#find()?.state ?? null;
   }
 
-  #find(): Found | null {
+  #find(): StateOnDisk | null {
     const text = this.#read();
     const { words, own } = this.#tag.read();
     const state = text === null ? null : stateOf(text, this.#file);

@@ -3,22 +3,22 @@ import { chainOf } from '../chains/registry.ts';
 import type { ValidatorConfig } from '../core/config/config.ts';
 import type { Arbiter, Lane } from '../core/safety/arbiter.ts';
 import type { Watermark } from '../core/safety/watermark.ts';
-import { abreast } from '../runtime/map-concurrently.ts';
+import { mapConcurrently } from '../runtime/map-concurrently.ts';
 import type { Context } from './context.ts';
 
 /** A validator's arbiter as one thing, of however many items it is made. */
 
 const mostAtOnce = 20;
 
-type Place = { readonly lane?: Lane; readonly part: (whole: Watermark) => Watermark };
+type LanePart = { readonly lane?: Lane; readonly part: (whole: Watermark) => Watermark };
 
 const lanesOf = ({ id, chain }: ValidatorConfig): Lanes | undefined => chainOf({ id, chain }).lanes?.(chain);
 
-const placesOf = (config: ValidatorConfig): readonly Place[] => lanesOf(config)?.all ?? [{ part: (whole) => whole }];
+const placesOf = (config: ValidatorConfig): readonly LanePart[] => lanesOf(config)?.all ?? [{ part: (whole) => whole }];
 
 /** Does it for each of the items, some at a time. @throws what the first of them threw. */
-export const forEachLane = async <T>(config: ValidatorConfig, act: (place: Place) => Promise<T>): Promise<T[]> => {
-  const done = await abreast(placesOf(config), mostAtOnce, async (place) => {
+export const forEachLane = async <T>(config: ValidatorConfig, act: (place: LanePart) => Promise<T>): Promise<T[]> => {
+  const done = await mapConcurrently(placesOf(config), mostAtOnce, async (place) => {
     try {
       return { value: await act(place) };
     } catch (error) {

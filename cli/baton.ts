@@ -25,7 +25,7 @@ import { flag, option, type Run } from './program/action.ts';
 import { registerMoves } from './program/moves.ts';
 import { registerInit, registerSetup } from './program/setup.ts';
 
-type Make = (output: Output) => Context;
+type MakeContext = (output: Output) => Context;
 
 const exitCodeHelp = `
 Exit codes:
@@ -44,7 +44,7 @@ Exit codes:
 
 /** The command line. `make` builds the context only when a command needs AWS. */
 export const programFor = (
-  make: Make = contextFromEnvironment,
+  make: MakeContext = contextFromEnvironment,
   outputOf: (options: { json: boolean; verbose: boolean }) => Output = outputFor,
 ): Command => {
   const program = new Command('baton')

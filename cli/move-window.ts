@@ -6,7 +6,7 @@ import { clockTime } from '../core/config/daily-window.ts';
 
 /** When a planned move may begin, as people type it. All times are UTC unless they say otherwise. */
 
-export interface Window {
+export interface MoveWindow {
   readonly notBeforeMs: EpochMs;
   /** From then on it is refused. */
   readonly notAfterMs: EpochMs;
@@ -35,7 +35,7 @@ const next = (text: string, nowMs: number): number => {
 const wholeSecond = (ms: number): EpochMs => epochMs(ms - (ms % 1_000));
 
 /** `--at`: HH:MM or RFC 3339. @throws BatonError InputInvalid when it is past, or more than 24 hours ahead. */
-export const parseAt = (text: string, nowMs: EpochMs): Window => {
+export const parseAt = (text: string, nowMs: EpochMs): MoveWindow => {
   const of = { what: '--at', code: 'InputInvalid', fix } as const;
   const at = clockTime.safeParse(text).success ? next(text, nowMs) : Date.parse(parseWith(moment, text, of));
   if (at <= nowMs) throw wrong('--at', `${text} is past`);
@@ -44,7 +44,7 @@ export const parseAt = (text: string, nowMs: EpochMs): Window => {
 };
 
 /** `--window HH:MM-HH:MM`: the next one that has not ended; the one that is open now begins at once. @throws BatonError InputInvalid. */
-export const parseWindow = (text: string, nowMs: EpochMs): Window => {
+export const parseWindow = (text: string, nowMs: EpochMs): MoveWindow => {
   const [from = '', to = '', ...rest] = text.split('-');
   const given = z.tuple([clockTime, clockTime]).safeParse([from, to]);
   if (!given.success || rest.length > 0) throw wrong('--window', `${text.slice(0, 80)} is not HH:MM-HH:MM`);

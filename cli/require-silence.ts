@@ -2,7 +2,7 @@ import type { ValidatorConfig } from '../core/config/config.ts';
 import { BatonError } from '../core/errors.ts';
 import { atStake, type Compared, type Signs } from '../core/watch/still-signing.ts';
 import { durationMs, type DurationMs } from '../core/safety/time.ts';
-import { abreast } from '../runtime/map-concurrently.ts';
+import { mapConcurrently } from '../runtime/map-concurrently.ts';
 import { lookForSigns } from '../readers/still-signing.ts';
 import type { Context } from './context.ts';
 
@@ -16,9 +16,9 @@ const [spareMs, longestMs] = [5_000, 120_000];
 
 const haltMs = ({ policy }: ValidatorConfig): DurationMs => durationMs(Math.min(policy.haltAfterMs + spareMs, longestMs));
 
-type Looks = Pick<Context, 'chains' | 'clock' | 'output'>;
+type SilenceNeeds = Pick<Context, 'chains' | 'clock' | 'output'>;
 
-const signsOf = async (context: Looks, config: ValidatorConfig): Promise<Signs> => {
+const signsOf = async (context: SilenceNeeds, config: ValidatorConfig): Promise<Signs> => {
   const look = (forMs: DurationMs, compared?: Compared) =>
     lookForSigns(context, { config, compared, forMs }, context.clock.timeout(durationMs(2 * forMs)));
   const first = await look(durationMs(Math.min(blocksMs, haltMs(config))));
@@ -33,9 +33,9 @@ const signsOf = async (context: Looks, config: ValidatorConfig): Promise<Signs> 
  * @returns false when the chain cannot confirm it of all: that was told.
  * @throws BatonError HolderSigns: somebody signs with the key that is to be given to a node.
  */
-export const requireSilence = async (context: Looks, enrolling: readonly ValidatorConfig[]): Promise<boolean> => {
+export const requireSilence = async (context: SilenceNeeds, enrolling: readonly ValidatorConfig[]): Promise<boolean> => {
   if (enrolling.length > 0) context.output.progress(`Looking whether anybody signs for ${enrolling.map(({ id }) => id).join(', ')} now.`);
-  const found = await abreast(enrolling, mostAtOnce, async (config) => ({ id: config.id, signs: await signsOf(context, config) }));
+  const found = await mapConcurrently(enrolling, mostAtOnce, async (config) => ({ id: config.id, signs: await signsOf(context, config) }));
   const wrong = found.filter(({ signs: { state } }) => state === 'signs');
   const [first] = wrong;
   if (!first) return found.every(({ signs: { state } }) => state === 'stopped');
@@ -46,7 +46,11 @@ export const requireSilence = async (context: Looks, enrolling: readonly Validat
 };
 
 /** @throws BatonError HolderSigns: what signs is not lost, and is moved as planned work. */
-export const requireLost = async (context: Looks, config: ValidatorConfig, of: { readonly holder: string; readonly to: string }): Promise<void> => {
+export const requireLost = async (
+  context: SilenceNeeds,
+  config: ValidatorConfig,
+  of: { readonly holder: string; readonly to: string },
+): Promise<void> => {
   const { state, sentence } = await signsOf(context, config);
   if (state !== 'signs') return;
   throw new BatonError('HolderSigns', `${config.id} signs now, so ${of.holder} is not lost; nothing was started. ${sentence} ${atStake}`, {

@@ -2,7 +2,7 @@ import type { EvidenceKind } from '../core/safety/evidence.ts';
 import { exitsOf, fencedIn, signedIn, type Execution, type ToldEvent } from '../core/failover/history.ts';
 import { validatorId } from '../core/safety/ids.ts';
 import { stepsOf } from './steps.ts';
-import type { FailoverView, Mark, Step } from './view.ts';
+import type { FailoverView, Mark, ShownStep } from './view.ts';
 
 /** One execution as a picture in time. */
 
@@ -24,7 +24,7 @@ export const waitingStates: readonly string[] = ['RequestApproval', 'RequestAtte
 
 const seconds = (ms: number): string => `${(ms / 1_000).toFixed(1)} s`;
 
-const headlineOf = (status: string, steps: readonly Step[], marks: readonly Mark[], lengthMs: number): string => {
+const headlineOf = (status: string, steps: readonly ShownStep[], marks: readonly Mark[], lengthMs: number): string => {
   const last = steps.at(-1);
   const released = marks.some(({ name }) => name === 'release');
   const proven = marks.some(({ name }) => name === 'evidence');

@@ -3,7 +3,7 @@ import { html, type Html } from './html.ts';
 import { link, type Mode } from './links.ts';
 import { columns, command, seconds, tag } from './parts.ts';
 import { choices, lanesOf, timeline } from './timeline.ts';
-import type { FailoverView, Step } from './view.ts';
+import type { FailoverView, ShownStep } from './view.ts';
 
 /** The page of one failover. */
 
@@ -16,10 +16,10 @@ const tones: Readonly<Record<string, readonly [sign: string, tone: string]>> = {
 /** Sentences that are shown; the page stays readable however often a state was passed. */
 const mostSentences = 400;
 
-const saidOnce = ({ state, startedMs, sentence }: Step): Html =>
+const saidOnce = ({ state, startedMs, sentence }: ShownStep): Html =>
   html`<li><span class="num">+${seconds(startedMs)}</span> <b>${state}</b> ${sentence}</li>`;
 
-const sentences = (steps: readonly Step[]): Html => {
+const sentences = (steps: readonly ShownStep[]): Html => {
   const said = steps.filter(({ state, sentence }) => sentence !== '' && !choices.includes(state));
   return html`<details>
     <summary>All that was said, pass by pass (${said.length})</summary>

@@ -9,12 +9,12 @@ import type { Lease } from '../core/safety/lease.ts';
 import { judge } from '../core/fleet/survey.ts';
 import { epochMs } from '../core/safety/time.ts';
 import type { VerdictState } from '../core/watch/verdict.ts';
-import { headOf, nameOf, silentOf, withNames, type Seen } from './seen.ts';
-import { levels, type CouldMove, type FleetView, type Health, type Level, type Remark, type Row } from './view.ts';
+import { headOf, nameOf, silentOf, withNames, type ValidatorSnapshot } from './seen.ts';
+import { levels, type CouldMove, type FleetView, type ShownHealth, type Level, type Remark, type Row } from './view.ts';
 
 /** From what was read to what a page says. Pure; what is not known is called unknown, never well. */
 
-const healthOf = ({ verdict, trouble }: Seen, watchAlive: boolean | null): { health: Health; why: string } => {
+const healthOf = ({ verdict, trouble }: ValidatorSnapshot, watchAlive: boolean | null): { health: ShownHealth; why: string } => {
   const unknown = (why: string) => ({ health: 'unknown' as const, why });
   if (trouble.unseen) return unknown('The table or the workflow service gave no answer.');
   if (watchAlive === null) return unknown('The watch was not looked at long enough.');
@@ -32,7 +32,7 @@ const healthOf = ({ verdict, trouble }: Seen, watchAlive: boolean | null): { hea
 
 /** What Assess would answer to this request, if the chain is as the watch last saw it. Nothing of a plan is kept. */
 export const supposeOf = (
-  seen: Seen,
+  seen: ValidatorSnapshot,
   config: ValidatorConfig,
   of: { readonly kind: 'failover' | 'switchover'; readonly verdict: VerdictState; readonly cause: Cause; readonly atMs: number },
 ): Assessment => {
@@ -65,7 +65,7 @@ export const supposeOf = (
 export const byPerson: Cause = { kind: 'operator', by: 'you', reason: 'supposed' };
 
 /** A failover that a person asks for, at this moment. */
-const couldMove = (seen: Seen, health: Health, atMs: number): CouldMove & { readonly next: string | null } => {
+const couldMove = (seen: ValidatorSnapshot, health: ShownHealth, atMs: number): CouldMove & { readonly next: string | null } => {
   const { config, pause, trouble, watched } = seen;
   if (trouble.broken !== null) return { answer: 'no', reason: `It cannot be read: ${trouble.broken}.`, next: `baton status ${seen.validator}` };
   if (trouble.unseen || !config) return { answer: 'unknown', reason: 'Not everything could be read.', next: null };
@@ -78,13 +78,13 @@ const couldMove = (seen: Seen, health: Health, atMs: number): CouldMove & { read
 };
 
 /** Custody gate: which members their guards say sign. */
-const membersOf = (seen: Seen, { nodes }: ValidatorConfig): string => {
+const membersOf = (seen: ValidatorSnapshot, { nodes }: ValidatorConfig): string => {
   const silent = silentOf(seen);
   const signing = nodes.filter(({ id }) => seen.looks[1][id]?.signing === true && !silent.includes(id)).map(({ name }) => name);
   return signing.length === 0 ? 'no member, as far as is known' : `${signing.join(', ')}: each signature by the arbiter`;
 };
 
-const signsOf = (seen: Seen, health: Health): { holder: string | null; signs: string } => {
+const signsOf = (seen: ValidatorSnapshot, health: ShownHealth): { holder: string | null; signs: string } => {
   const { lease, looks, trouble, config } = seen;
   if (config?.custody === 'gate') return { holder: null, signs: membersOf(seen, config) };
   if (!lease) return { holder: null, signs: trouble.unseen ? 'not read' : trouble.broken === null ? 'nobody: not enrolled' : 'cannot be read' };
@@ -97,13 +97,13 @@ const signsOf = (seen: Seen, health: Health): { holder: string | null; signs: st
   return { holder, signs: health === 'healthy' ? 'signs, gate open' : 'may sign, gate open' };
 };
 
-const waitsOf = (seen: Seen, atMs: number): Row['waits'] => {
+const waitsOf = (seen: ValidatorSnapshot, atMs: number): Row['waits'] => {
   const { open } = seen;
   if (open?.state !== 'pending' || atMs >= open.expiresAtMs) return null;
   return { purpose: open.purpose, sentence: withNames(seen, open.sentence), command: commandsFor(open).yes };
 };
 
-const remarksOfGuards = (seen: Seen, atMs: number): Remark[] => {
+const remarksOfGuards = (seen: ValidatorSnapshot, atMs: number): Remark[] => {
   const { validator, config, lease, looks, watched } = seen;
   if (!config || !lease || !watched) return [];
   const judged = judge({ ...seen, config, lease }, { paused: false, nowMs: epochMs(atMs) });
@@ -138,7 +138,7 @@ const remarksOfGuards = (seen: Seen, atMs: number): Remark[] => {
   ];
 };
 
-const healthRemarks = ({ validator }: Seen, health: Health, why: string): Remark[] => {
+const healthRemarks = ({ validator }: ValidatorSnapshot, health: ShownHealth, why: string): Remark[] => {
   if (health === 'healthy') return [];
   return [
     {
@@ -153,8 +153,8 @@ const untilOf = (untilMs: number | undefined, atMs: number): string =>
   untilMs === undefined ? 'until resume' : `for ${Math.max(1, Math.round((untilMs - atMs) / 60_000))} min more`;
 
 const remarksOf = (
-  seen: Seen,
-  of: { health: Health; why: string; waits: Row['waits']; could: ReturnType<typeof couldMove>; atMs: number },
+  seen: ValidatorSnapshot,
+  of: { health: ShownHealth; why: string; waits: Row['waits']; could: ReturnType<typeof couldMove>; atMs: number },
 ): Remark[] => {
   const { validator, lease, pause, trouble } = seen;
   const { waits, could } = of;
@@ -191,7 +191,7 @@ const remarksOf = (
   ].sort((a, b) => levels.indexOf(a.level) - levels.indexOf(b.level));
 };
 
-export const rowOf = (seen: Seen, of: { readonly watchAlive: boolean | null; readonly atMs: number }): Row => {
+export const rowOf = (seen: ValidatorSnapshot, of: { readonly watchAlive: boolean | null; readonly atMs: number }): Row => {
   const { validator, config, lease, history } = seen;
   const { atMs } = of;
   const { health, why } = healthOf(seen, of.watchAlive);
@@ -265,7 +265,7 @@ const headlineOf = (rows: readonly Row[]): string => {
 
 /** @param of.atMs when it was read, by the clock of the reader. */
 export const fleetView = (
-  seen: readonly Seen[],
+  seen: readonly ValidatorSnapshot[],
   of: { readonly watchAlive: boolean | null; readonly silentWatchers?: readonly string[]; readonly atMs: number; readonly dryRun: boolean },
 ): FleetView => {
   const rows = seen.map((one) => rowOf(one, of));

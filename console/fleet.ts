@@ -1,11 +1,11 @@
 import { html, type Html } from './html.ts';
 import { link, type Mode } from './links.ts';
 import { clipped, columns, command, couldTag, healthTag, levelTag, levelSigns, tag, when } from './parts.ts';
-import { levels, type Asked, type FleetView, type Level, type Row } from './view.ts';
+import { levels, type FleetFilter, type FleetView, type Level, type Row } from './view.ts';
 
 /** The page of the whole fleet: what needs somebody first, then all of it in one table. */
 
-export const everything: Asked = { find: '', show: 'all', sort: 'attention' };
+export const everything: FleetFilter = { find: '', show: 'all', sort: 'attention' };
 /** More stand in the table, first of all. */
 const mostCards = 12;
 const mostRemarks = 3;
@@ -14,7 +14,7 @@ const longFleet = 60;
 
 const needsSomebody = ({ level }: Row): boolean => level === 'act' || level === 'look';
 
-const shows: Readonly<Record<Asked['show'], readonly [words: string, is: (row: Row) => boolean]>> = {
+const shows: Readonly<Record<FleetFilter['show'], readonly [words: string, is: (row: Row) => boolean]>> = {
   all: ['All', () => true],
   attention: ['Need somebody', needsSomebody],
   stuck: ['Could not fail over', ({ couldMove: { answer } }) => answer !== 'yes'],
@@ -30,13 +30,13 @@ const findable = (row: Row): string =>
 /** Who waits for a person comes before all others of its level. */
 const need = ({ level, waits }: Row): number => 2 * levels.indexOf(level) + (waits ? 0 : 1);
 
-const orders: Readonly<Record<Asked['sort'], (a: Row, b: Row) => number>> = {
+const orders: Readonly<Record<FleetFilter['sort'], (a: Row, b: Row) => number>> = {
   attention: (a, b) => need(a) - need(b) || a.validator.localeCompare(b.validator, 'en', { numeric: true }),
   name: (a, b) => a.validator.localeCompare(b.validator, 'en', { numeric: true }),
   last: (a, b) => (b.last?.atMs ?? 0) - (a.last?.atMs ?? 0) || a.validator.localeCompare(b.validator, 'en', { numeric: true }),
 };
 
-const isFound = (row: Row, { find, show }: Asked): boolean =>
+const isFound = (row: Row, { find, show }: FleetFilter): boolean =>
   shows[show][1](row) &&
   find
     .toLowerCase()
@@ -74,7 +74,7 @@ const lineOf = (mode: Mode, row: Row, atMs: number, hidden: boolean): Html => {
   const { couldMove: could, waits, last } = row;
   const signs = row.holder === null ? html`<b>${row.signs}</b>` : html`<b>${row.holder}</b> <span class="dim">${row.signs}</span>`;
   const phase = row.term !== null && html`<small>term ${row.term} ${row.phase}</small>`;
-  const kinds = (Object.keys(shows) as Asked['show'][]).filter((show) => shows[show][1](row)).join(' ');
+  const kinds = (Object.keys(shows) as FleetFilter['show'][]).filter((show) => shows[show][1](row)).join(' ');
   return html`<tr
     role="row"
     class="${row.level}"
@@ -101,8 +101,10 @@ const lineOf = (mode: Mode, row: Row, atMs: number, hidden: boolean): Html => {
 const options = (chosen: string, all: readonly (readonly [value: string, words: string])[]): Html[] =>
   all.map(([value, words]) => html`<option value="${value}" ${value === chosen && html` selected`}>${words}</option>`);
 
-const search = (mode: Mode, rows: readonly Row[], asked: Asked): Html => {
-  const counts = (Object.keys(shows) as Asked['show'][]).map((show) => [show, `${shows[show][0]} (${rows.filter(shows[show][1]).length})`] as const);
+const search = (mode: Mode, rows: readonly Row[], asked: FleetFilter): Html => {
+  const counts = (Object.keys(shows) as FleetFilter['show'][]).map(
+    (show) => [show, `${shows[show][0]} (${rows.filter(shows[show][1]).length})`] as const,
+  );
   const fields = html`<label
       >Find <input type="search" name="find" value="${asked.find}" maxlength="80" autocomplete="off" spellcheck="false"
     /></label>
@@ -126,7 +128,7 @@ const search = (mode: Mode, rows: readonly Row[], asked: Asked): Html => {
   return html`<form class="find" role="search" method="get" action="/">${fields}<button type="submit">Show</button></form>`;
 };
 
-const table = (mode: Mode, view: FleetView, asked: Asked): Html => {
+const table = (mode: Mode, view: FleetView, asked: FleetFilter): Html => {
   const found = view.rows.filter((row) => isFound(row, asked)).toSorted(orders[asked.sort]);
   // A page filters what it has; a widget has no script, so it is given no more than was asked for.
   const rows = mode.kind === 'page' ? view.rows.toSorted(orders[asked.sort]) : found;
@@ -152,7 +154,7 @@ const table = (mode: Mode, view: FleetView, asked: Asked): Html => {
 };
 
 /** The inside of `main`. */
-export const fleetBody = (mode: Mode, view: FleetView, asked: Asked): Html => {
+export const fleetBody = (mode: Mode, view: FleetView, asked: FleetFilter): Html => {
   if (view.rows.length === 0)
     return html`<p>Nothing is watched yet.</p>
       <p>${command('baton apply validators.yaml')}</p>`;

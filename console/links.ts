@@ -1,5 +1,5 @@
 import { html, type Html, type Value } from './html.ts';
-import type { Asked } from './view.ts';
+import type { FleetFilter } from './view.ts';
 
 /** How one page leads to another: by addresses in a browser, by calls of the function in a widget of CloudWatch. */
 
@@ -8,12 +8,12 @@ export type Mode =
   /** @property endpoint ARN of the function that is called. */
   | { readonly kind: 'widget'; readonly endpoint: string; readonly theme: 'light' | 'dark' };
 
-export type Target =
-  | ({ readonly page: 'fleet' } & Partial<Asked>)
+export type LinkTarget =
+  | ({ readonly page: 'fleet' } & Partial<FleetFilter>)
   | { readonly page: 'validator'; readonly validator: string }
   | { readonly page: 'failover'; readonly execution: string };
 
-const addressOf = (to: Target): string => {
+const addressOf = (to: LinkTarget): string => {
   if (to.page === 'validator') return `/validator/${encodeURIComponent(to.validator)}`;
   if (to.page === 'failover') return `/failover/${encodeURIComponent(to.execution)}`;
   const { page: _page, ...asked } = to;
@@ -22,7 +22,7 @@ const addressOf = (to: Target): string => {
 };
 
 /** In a widget the element before `cwdb-action` becomes what is chosen; it has no address, for an address would leave the dashboard. */
-export const link = (mode: Mode, to: Target, label: Value, of: { readonly current?: boolean } = {}): Html => {
+export const link = (mode: Mode, to: LinkTarget, label: Value, of: { readonly current?: boolean } = {}): Html => {
   const current = of.current === true && html` aria-current="true"`;
   if (mode.kind === 'page') return html`<a href="${addressOf(to)}" ${current}>${label}</a>`;
   const call = html`<cwdb-action action="call" endpoint="${mode.endpoint}">${JSON.stringify(to)}</cwdb-action>`;

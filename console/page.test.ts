@@ -5,19 +5,19 @@ import { failoverView } from './failover-view.ts';
 import { everything } from './fleet.ts';
 import { fleetView } from './fleet-view.ts';
 import { pageDocument, styleSheet, widget, type PageView } from './page.ts';
-import type { Seen } from './seen.ts';
+import type { ValidatorSnapshot } from './seen.ts';
 import { validatorView } from './validator-view.ts';
-import type { Asked } from './view.ts';
+import type { FleetFilter } from './view.ts';
 
 const of = { watchAlive: true, atMs: nowMs, dryRun: false };
 const endpoint = 'arn:aws:lambda:us-east-1:123456789012:function:baton-console';
 const mode = { kind: 'widget', endpoint, theme: 'dark' } as const;
-const fleet = (seen: readonly Seen[], asked: Partial<Asked> = {}): PageView => ({
+const fleet = (seen: readonly ValidatorSnapshot[], asked: Partial<FleetFilter> = {}): PageView => ({
   page: 'fleet',
   view: fleetView(seen, of),
   asked: { ...everything, ...asked },
 });
-const one = (seen: Seen): PageView => ({ page: 'validator', view: validatorView(seen, of) });
+const one = (seen: ValidatorSnapshot): PageView => ({ page: 'validator', view: validatorView(seen, of) });
 const failover: PageView = { page: 'failover', view: failoverView('hub-1.t1.9c2e', { status: 'RUNNING' }, eventsOf(true), nowMs + 29_000) };
 const trouble: PageView = { page: 'trouble', view: { atMs: nowMs, code: 'LeaseUnreachable', message: 'no answer', next: 'baton status' } };
 const all: readonly [string, PageView][] = [
@@ -52,7 +52,7 @@ describe('hostile words', () => {
   const hostile = '</td><script>alert(1)</script><img src=x onerror=alert(2)>"\'`';
   const base = seenOf();
   const { token: _token, ...record } = recordOf({ sentence: hostile, expiresAtMs: nowMs + 1_000 });
-  const seen: Seen = {
+  const seen: ValidatorSnapshot = {
     ...base,
     config: {
       ...configOf(),
@@ -102,7 +102,7 @@ describe('the fleet', () => {
     expect(widget(fleet(fleetOf(12), { show }), mode)).toContain(`Showing ${count} of 12.`);
   });
   test('stands in the order that was asked for', () => {
-    const order = (sort: Asked['sort']): string[] =>
+    const order = (sort: FleetFilter['sort']): string[] =>
       [...widget(fleet(fleetOf(12), { sort }), mode).matchAll(/data-find="(\S+)/g)].map(([, name = '']) => name);
     expect(order('attention').slice(0, 3)).toEqual(['hub-10', 'hub-11', 'hub-2']);
     expect(order('name').slice(0, 3)).toEqual(['hub-1', 'hub-2', 'hub-3']);

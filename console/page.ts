@@ -6,7 +6,7 @@ import { link, type Mode } from './links.ts';
 import { command, levelSigns } from './parts.ts';
 import { style } from './style.ts';
 import { validatorBody } from './validator.ts';
-import type { Asked, FailoverView, FleetView, Level, ValidatorView } from './view.ts';
+import type { FleetFilter, FailoverView, FleetView, Level, ValidatorView } from './view.ts';
 
 /** Whole pages: as a document of a browser, and as what a custom widget of CloudWatch shows. */
 
@@ -19,12 +19,12 @@ export interface TroubleView {
 }
 
 export type PageView =
-  | { readonly page: 'fleet'; readonly view: FleetView; readonly asked?: Asked }
+  | { readonly page: 'fleet'; readonly view: FleetView; readonly asked?: FleetFilter }
   | { readonly page: 'validator'; readonly view: ValidatorView }
   | { readonly page: 'failover'; readonly view: FailoverView }
   | { readonly page: 'trouble'; readonly view: TroubleView };
 
-interface Parts {
+interface PageParts {
   readonly title: string;
   readonly headline: string;
   readonly level: Level;
@@ -41,7 +41,7 @@ const validatorHeadline = ({ row }: ValidatorView): string => {
   return `${row.validator} is ${row.health}. ${who}. It ${couldWords[row.couldMove.answer]}.${row.waits === null ? '' : ' It waits for you.'}`;
 };
 
-const partsOf = (mode: Mode, of: PageView): Parts => {
+const partsOf = (mode: Mode, of: PageView): PageParts => {
   switch (of.page) {
     case 'fleet': {
       const { view } = of;

@@ -1,10 +1,10 @@
 import { utcOf } from '../core/safety/time.ts';
 import { html, type Html } from './html.ts';
-import type { CouldMove, Fact, Health, Level } from './view.ts';
+import type { CouldMove, Fact, ShownHealth, Level } from './view.ts';
 
 /** Small pieces that every page is made of. A colour never stands alone: there is a sign and a word with it. */
 
-const healthSigns: Readonly<Record<Health, readonly [sign: string, tone: string]>> = {
+const healthSigns: Readonly<Record<ShownHealth, readonly [sign: string, tone: string]>> = {
   healthy: ['✓', 'good'],
   suspect: ['!', 'warn'],
   failing: ['✕', 'bad'],
@@ -26,7 +26,7 @@ export const levelSigns: Readonly<Record<Level, readonly [sign: string, tone: st
 
 export const tag = (sign: string, tone: string, word: string): Html => html`<span class="t ${tone}"><i aria-hidden="true">${sign}</i>${word}</span>`;
 
-export const healthTag = (health: Health): Html => tag(...healthSigns[health], health);
+export const healthTag = (health: ShownHealth): Html => tag(...healthSigns[health], health);
 export const couldTag = ({ answer }: CouldMove): Html => tag(...couldSigns[answer], answer);
 export const levelTag = (level: Level): Html => tag(...levelSigns[level]);
 

@@ -5,11 +5,11 @@ import type { ValidatorConfig } from '../core/config/config.ts';
 import type { NodeId, ValidatorId } from '../core/safety/ids.ts';
 import type { Lease } from '../core/safety/lease.ts';
 import type { Pause } from '../core/failover/pause.ts';
-import { type Look, silentIn } from '../core/fleet/survey.ts';
+import { type ReportSnapshot, silentIn } from '../core/fleet/survey.ts';
 import type { VerdictState } from '../core/watch/verdict.ts';
 
 /** One validator as it was read for a page. */
-export interface Seen {
+export interface ValidatorSnapshot {
   readonly validator: ValidatorId;
   readonly config: ValidatorConfig | undefined;
   readonly lease: Lease | undefined;
@@ -24,7 +24,7 @@ export interface Seen {
   /** What the watch last said; null when it was not seen at work, or what it said could not be read. */
   readonly verdict: VerdictState | null;
   /** The reports before they last rose, and now. A node whose report stands still has the same in both. */
-  readonly looks: readonly [before: Look, now: Look];
+  readonly looks: readonly [before: ReportSnapshot, now: ReportSnapshot];
   /** Nodes that were fenced and not brought back. */
   readonly quarantined: readonly NodeId[];
   /** Long enough to tell a silent guard from one that was only not seen to write. */
@@ -32,25 +32,25 @@ export interface Seen {
   readonly trouble: { readonly broken: string | null; readonly unseen: boolean };
 }
 
-export const nodesOf = ({ config }: Seen): readonly NodeId[] => config?.nodes.map(({ id }) => id) ?? [];
+export const nodesOf = ({ config }: ValidatorSnapshot): readonly NodeId[] => config?.nodes.map(({ id }) => id) ?? [];
 
-export const nameOf = ({ config }: Seen, node: NodeId): string => config?.nodes.find(({ id }) => id === node)?.name ?? node;
+export const nameOf = ({ config }: ValidatorSnapshot, node: NodeId): string => config?.nodes.find(({ id }) => id === node)?.name ?? node;
 
 /** A sentence of the rules, with the nodes as people call them. */
-export const withNames = ({ config }: Seen, sentence: string): string =>
+export const withNames = ({ config }: ValidatorSnapshot, sentence: string): string =>
   (config?.nodes ?? []).reduce((text, { id, name }) => text.replaceAll(`${name} (${id})`, name).replaceAll(id, name), sentence);
 
-export const silentOf = (seen: Seen): readonly NodeId[] => silentIn(nodesOf(seen), seen.looks);
+export const silentOf = (seen: ValidatorSnapshot): readonly NodeId[] => silentIn(nodesOf(seen), seen.looks);
 
 /** The highest that a guard which lives tells; null when none does. */
-export const headOf = (seen: Seen): number | null => {
+export const headOf = (seen: ValidatorSnapshot): number | null => {
   const silent = silentOf(seen);
   const heights = nodesOf(seen).flatMap((id) => (silent.includes(id) ? [] : (seen.looks[1][id]?.height ?? [])));
   return heights.length === 0 ? null : Math.max(...heights);
 };
 
 /** Why a node could not take over now, or null. */
-export const whyNotReady = (seen: Seen, config: ValidatorConfig, node: NodeId): string | null => {
+export const whyNotReady = (seen: ValidatorSnapshot, config: ValidatorConfig, node: NodeId): string | null => {
   const [, reports] = seen.looks;
   const build = seen.lease && reports[seen.lease.holder]?.build;
   const [silent, quarantined] = [silentOf(seen).includes(node), seen.quarantined.includes(node)];

@@ -1,5 +1,5 @@
 import { sentenceIn, type ToldEvent } from '../core/failover/history.ts';
-import type { Step } from './view.ts';
+import type { ShownStep } from './view.ts';
 
 /** What an execution did, from the events of its history. */
 
@@ -7,8 +7,8 @@ import type { Step } from './view.ts';
  * States in the order they were entered, each with what it said and how long it took. Times are of the workflow service alone.
  * @param nowMs when given, the state that is not left yet is told too, as far as it has come.
  */
-export const stepsOf = (events: readonly ToldEvent[], nowMs?: number): Step[] => {
-  const steps: Step[] = [];
+export const stepsOf = (events: readonly ToldEvent[], nowMs?: number): ShownStep[] => {
+  const steps: ShownStep[] = [];
   let open: { state: string; startedMs: number; sentence: string } | undefined;
   const firstMs = events[0]?.atMs ?? 0;
   const close = (atMs: number): void => {

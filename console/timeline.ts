@@ -1,7 +1,7 @@
 import { waitingStates } from './failover-view.ts';
 import { html, type Html } from './html.ts';
 import { seconds } from './parts.ts';
-import type { FailoverView, Mark, Step } from './view.ts';
+import type { FailoverView, Mark, ShownStep } from './view.ts';
 
 /** The time of a failover as a picture. Places are shares of the width, so that words keep their size on a telephone. */
 
@@ -20,7 +20,7 @@ export const choices: readonly string[] = [
 ];
 
 /** All stays in one state. */
-export interface Lane {
+export interface TimelineRow {
   readonly state: string;
   readonly passes: number;
   readonly tookMs: number;
@@ -29,7 +29,7 @@ export interface Lane {
   readonly sentence: string;
 }
 
-export const lanesOf = (steps: readonly Step[], lengthMs: number): Lane[] => {
+export const lanesOf = (steps: readonly ShownStep[], lengthMs: number): TimelineRow[] => {
   const gapMs = lengthMs / 200;
   const lanes = new Map<string, { passes: number; tookMs: number; bars: { fromMs: number; toMs: number }[]; sentence: string }>();
   for (const { state, startedMs, tookMs, sentence } of steps) {
@@ -69,7 +69,7 @@ export const timeline = (view: FailoverView): Html | null => {
   if (lanes.length === 0) return null;
   const share = (ms: number): string => `${((100 * ms) / lengthMs).toFixed(2)}%`;
   const high = top + lanes.length * laneHigh;
-  const bar = (lane: Lane, index: number): Html[] =>
+  const bar = (lane: TimelineRow, index: number): Html[] =>
     lane.bars.map(({ fromMs, toMs }) => {
       const kind = waitingStates.includes(lane.state) ? 'w' : view.status === 'RUNNING' && index === lanes.length - 1 ? 'run' : 's';
       // What takes no time is still to be seen.
@@ -85,7 +85,7 @@ export const timeline = (view: FailoverView): Html | null => {
         rx="2"
       />`;
     });
-  const words = ({ state, tookMs, passes }: Lane): string =>
+  const words = ({ state, tookMs, passes }: TimelineRow): string =>
     [state, seconds(tookMs), ...(passes > 1 ? [`${passes} passes`] : []), ...(waitingStates.includes(state) ? ['waits for people'] : [])].join(' · ');
   const mark = ({ name, atMs }: Mark, index: number): Html => {
     const right = atMs > lengthMs / 2;

@@ -2,12 +2,12 @@ import type { ValidatorConfig } from '../core/config/config.ts';
 import { utcOf } from '../core/safety/time.ts';
 import { heightOf } from '../core/safety/watermark.ts';
 import { byPerson, rowOf, supposeOf } from './fleet-view.ts';
-import { headOf, nameOf, silentOf, whyNotReady, withNames, type Seen } from './seen.ts';
+import { headOf, nameOf, silentOf, whyNotReady, withNames, type ValidatorSnapshot } from './seen.ts';
 import type { Fact, NodeView, Row, Supposed, ValidatorView } from './view.ts';
 
 /** Everything that the page of one validator says. */
 
-const nodeView = (seen: Seen, config: ValidatorConfig, { id, name }: ValidatorConfig['nodes'][number]): NodeView => {
+const nodeView = (seen: ValidatorSnapshot, config: ValidatorConfig, { id, name }: ValidatorConfig['nodes'][number]): NodeView => {
   const report = seen.looks[1][id];
   const silent = silentOf(seen).includes(id);
   const head = headOf(seen);
@@ -32,7 +32,7 @@ const nodeView = (seen: Seen, config: ValidatorConfig, { id, name }: ValidatorCo
 const fact = (name: string, value: string | number | null | undefined): Fact[] =>
   value === null || value === undefined ? [] : [{ name, value: String(value) }];
 
-const leaseFacts = (seen: Seen): Fact[] => {
+const leaseFacts = (seen: ValidatorSnapshot): Fact[] => {
   const { lease } = seen;
   if (!lease) return [];
   return [
@@ -48,7 +48,7 @@ const leaseFacts = (seen: Seen): Fact[] => {
   ];
 };
 
-const evidenceFacts = (seen: Seen): Fact[] => {
+const evidenceFacts = (seen: ValidatorSnapshot): Fact[] => {
   const found = seen.lease?.evidence;
   if (!found) return [];
   return [
@@ -77,7 +77,7 @@ const policyFacts = ({ custody, kmsKey, policy, timing }: ValidatorConfig): Fact
   ...fact('lag allowed', policy.maxLag),
 ];
 
-const pauseFacts = ({ pause }: Seen): Fact[] =>
+const pauseFacts = ({ pause }: ValidatorSnapshot): Fact[] =>
   pause
     ? [
         ...fact('by', pause.by),
@@ -87,7 +87,7 @@ const pauseFacts = ({ pause }: Seen): Fact[] =>
       ]
     : [];
 
-const supposedOf = (seen: Seen, config: ValidatorConfig, row: Row, atMs: number): Supposed[] => {
+const supposedOf = (seen: ValidatorSnapshot, config: ValidatorConfig, row: Row, atMs: number): Supposed[] => {
   const byWatch = { kind: 'verdict' as const, by: 'watch', reason: 'supposed' };
   const now = row.health === 'unknown' ? 'unobservable' : row.health;
   const cases = [
@@ -103,7 +103,7 @@ const supposedOf = (seen: Seen, config: ValidatorConfig, row: Row, atMs: number)
   });
 };
 
-const commandsOf = (seen: Seen, row: Row): ValidatorView['commands'] => {
+const commandsOf = (seen: ValidatorSnapshot, row: Row): ValidatorView['commands'] => {
   const { validator } = seen;
   return [
     ...(row.waits
@@ -123,7 +123,7 @@ const commandsOf = (seen: Seen, row: Row): ValidatorView['commands'] => {
 };
 
 export const validatorView = (
-  seen: Seen,
+  seen: ValidatorSnapshot,
   of: { readonly watchAlive: boolean | null; readonly atMs: number; readonly dryRun: boolean },
 ): ValidatorView => {
   const { config } = seen;

@@ -5,7 +5,7 @@ import type { VerdictState } from '../core/watch/verdict.ts';
 /** What the pages show. Plain data, made by fleet-view.ts, validator-view.ts and failover-view.ts, and rendered by the rest of this folder. */
 
 /** What is known of the validator's signatures. `unknown` is a word of its own: nobody looked, or nobody could tell. */
-export type Health = VerdictState | 'unknown';
+export type ShownHealth = VerdictState | 'unknown';
 
 /** `act`: a person must do something. `look`: something is not as it should be. `note`: it is so by intention. */
 export type Level = 'act' | 'look' | 'note' | 'calm';
@@ -36,7 +36,7 @@ export interface Row {
   readonly phase: Phase | null;
   /** The execution that drives the term now, or waits for people before it takes one; or null. */
   readonly moving: string | null;
-  readonly health: Health;
+  readonly health: ShownHealth;
   readonly healthWhy: string;
   readonly paused: boolean;
   readonly couldMove: CouldMove;
@@ -106,7 +106,7 @@ export interface ValidatorView {
 }
 
 /** One stay in one state of the workflow. */
-export interface Step {
+export interface ShownStep {
   readonly state: string;
   /** Since the execution began. */
   readonly startedMs: number;
@@ -131,13 +131,13 @@ export interface FailoverView {
   readonly end: string | null;
   readonly startedMs: number | null;
   readonly lengthMs: number;
-  readonly steps: readonly Step[];
+  readonly steps: readonly ShownStep[];
   readonly marks: readonly Mark[];
   readonly evidence: EvidenceKind | null;
 }
 
 /** What the reader of a fleet page asked for. */
-export interface Asked {
+export interface FleetFilter {
   readonly find: string;
   readonly show: 'all' | 'attention' | 'stuck' | 'waiting';
   readonly sort: 'attention' | 'name' | 'last';

@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { answerReply, answerRequest } from '../core/people/answer.ts';
-import { assessGate, mostGates } from '../core/failover/preconditions.ts';
+import { precondition, mostPreconditions } from '../core/failover/preconditions.ts';
 import { evidenceKinds } from '../core/safety/evidence.ts';
 import { executionName, nodeId, term, validatorId } from '../core/safety/ids.ts';
 import { cause, plan } from '../core/failover/plan.ts';
@@ -45,7 +45,7 @@ const wholeWindow = { error: 'only a switchover to a named node may be planned, 
 /** Input of the execution. */
 export const executionInput = asked.refine(windowIsWhole, wholeWindow);
 
-const gates = z.array(assessGate).max(mostGates);
+const gates = z.array(precondition).max(mostPreconditions);
 
 export const assess = {
   input: asked.extend({ execution: executionName }).refine(windowIsWhole, wholeWindow),

@@ -4,7 +4,7 @@ import { elapsedMs, type Clock, type SteadyMs } from '../core/safety/time.ts';
 
 const maxQueued = 20;
 
-export class Actions {
+export class ActionQueue {
   readonly #clock: Pick<Clock, 'steadyMs'>;
   readonly #say: (sentence: string) => void;
   #queue: Promise<void> = Promise.resolve();

@@ -13,7 +13,7 @@ test.each(guardFiles)('%s, custody %s', async (...one) => {
   expect(() => [
     known?.publicKeyOf(chain),
     known?.arbiter?.(chain),
-    known?.gated(chain),
+    known?.guardSigns(chain),
     known?.duty(chain),
     known?.lanes?.(chain).all,
   ]).not.toThrow();

@@ -1,14 +1,24 @@
 import type { Lease } from '../core/safety/lease.ts';
 import type { Term } from '../core/safety/ids.ts';
-import { maySign, newHold, onDeadline, onPromises, onRead, onRelinquished, onUnproven, type HoldState, type HoldStep } from '../core/safety/right-to-sign.ts';
+import {
+  maySign,
+  newHold,
+  onDeadline,
+  onPromises,
+  onRead,
+  onRelinquished,
+  onUnproven,
+  type HoldState,
+  type HoldStep,
+} from '../core/safety/right-to-sign.ts';
 import { durationMs, elapsedMs } from '../core/safety/time.ts';
 import { highest, type Watermark } from '../core/safety/watermark.ts';
 import { recordLost } from '../core/safety/sole-writer.ts';
-import { Actions } from './action-queue.ts';
+import { ActionQueue } from './action-queue.ts';
 import { Pacer } from './pacer.ts';
 import { declared, handedOver, isOther, type GuardOptions } from './options.ts';
 import type { Driver, Health } from '../chains/driver.ts';
-import type { View } from './peers/peers.ts';
+import type { GuardView } from './peers/peers.ts';
 import { isAcknowledged, type Word } from './report.ts';
 
 /** One cycle: read the lease, decide by core/safety/right-to-sign.ts, act, report, and say in a sentence what was done and why. */
@@ -25,7 +35,7 @@ const newTermOf = ({ validator }: GuardOptions['config']): string =>
 export class Guard {
   readonly #options: GuardOptions;
   readonly #driver: Driver;
-  readonly #actions: Actions;
+  readonly #actions: ActionQueue;
   readonly #pacer: Pacer;
   #hold: HoldState;
   #active = false;
@@ -39,7 +49,7 @@ export class Guard {
   constructor(options: GuardOptions) {
     this.#options = options;
     this.#hold = newHold(options.config.node, { relinquished: 0, floor: 0 });
-    this.#actions = new Actions(options.clock, (sentence) => {
+    this.#actions = new ActionQueue(options.clock, (sentence) => {
       this.#say(sentence);
     });
     this.#driver = options.driver(() => this.#maySignNow());
@@ -53,7 +63,7 @@ export class Guard {
     return maySign(this.#hold, this.#options.clock.steadyMs());
   }
 
-  #view(): View {
+  #view(): GuardView {
     const { clock, config } = this.#options;
     return {
       hold: () => this.#hold,

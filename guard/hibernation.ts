@@ -5,7 +5,7 @@ import type { Machine } from './machine-facts.ts';
  * every server with a swap can, is none: a `resume=` alone is what installers write beside it.
  */
 
-type Asked = Pick<Machine, 'read' | 'file' | 'list'>;
+type MachineFiles = Pick<Machine, 'read' | 'file' | 'list'>;
 
 const optionsOf = (text: string | null): ReadonlyMap<string, string> =>
   new Map(
@@ -23,7 +23,7 @@ const isSet = (offset: string | null | undefined): boolean => offset !== null &&
 const agentConfig = '/etc/hibinit-config.cfg';
 
 /** The agent of EC2 leaves this file where the instance was launched with hibernation. It turns its swap on only when the machine hibernates. */
-const agentMark = ({ read }: Asked): string => {
+const agentMark = ({ read }: MachineFiles): string => {
   const [, folder = '/var/lib/hibinit-agent'] = /^\s*state-dir\s*[=:]\s*(\/\S*)/m.exec(read(agentConfig) ?? '') ?? [];
   return `${folder.replace(/\/$/, '')}/hibernation-enabled`;
 };
@@ -34,7 +34,7 @@ const occasions = /^(?:IdleAction|Handle(?:Power|Reboot|Suspend)Key(?:LongPress)
 const hibernating: readonly string[] = ['hibernate', 'hybrid-sleep', 'suspend-then-hibernate'];
 
 /** Where systemd was told to hibernate on such an occasion. Of two settings of one name the later one counts. */
-const loginSetting = ({ read, file, list }: Asked): string | null => {
+const loginSetting = ({ read, file, list }: MachineFiles): string | null => {
   const more = `${loginConfig}.d`;
   const parts = file(more)?.kind === 'folder' ? list(more).filter((name) => name.endsWith('.conf')) : [];
   const settings = new Map<string, { readonly value: string; readonly path: string }>();
@@ -47,7 +47,7 @@ const loginSetting = ({ read, file, list }: Asked): string | null => {
 };
 
 /** By what it is set up to hibernate, or null. @param swaps tells those that are on a disk and on. */
-export const hibernatesBy = (machine: Asked, swaps: () => readonly string[]): string | null => {
+export const hibernatesBy = (machine: MachineFiles, swaps: () => readonly string[]): string | null => {
   const { read, file } = machine;
   const options = optionsOf(read('/proc/cmdline'));
   // A kernel that cannot hibernate has no such file.

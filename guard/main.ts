@@ -17,15 +17,15 @@ import { answerOf } from './check.ts';
 import { loadGuardConfig, type GuardConfig } from './config.ts';
 import type { Driver, DriverOptions } from '../chains/driver.ts';
 import { forgetRecord } from '../chains/own-record.ts';
-import type { GateDriver, GateDriverOptions } from '../chains/member-driver.ts';
+import type { MemberDriver, MemberDriverOptions } from '../chains/member-driver.ts';
 import { chainOf } from '../chains/registry.ts';
-import { GateGuard } from './member-guard.ts';
+import { MemberGuard } from './member-guard.ts';
 import { Guard } from './guard.ts';
 import { homeOf } from './table-file.ts';
 import { lockGuard } from './lock.ts';
 import { memberKeyOf } from './member-key.ts';
 import { thisMachine } from './machine-facts.ts';
-import { MemoryFile, placeOf } from './writer-file.ts';
+import { WriterFile, placeOf } from './writer-file.ts';
 import { ServiceNotify } from './systemd-notify.ts';
 import { isDrill, refuseUnsafe } from './preflight.ts';
 import { privateKeyOf } from './peers/config.ts';
@@ -93,7 +93,7 @@ const partsOf = (config: GuardConfig, notify: ServiceNotify, startAnew?: () => v
     config,
     clock: systemClock,
     writer: randomHex(16),
-    memory: new MemoryFile({ stateDir: config.paths.stateDir, place: placeOf() }),
+    memory: new WriterFile({ stateDir: config.paths.stateDir, place: placeOf() }),
     forget: () => {
       state.remove();
       forgetRecord(config.paths.stateDir);
@@ -152,15 +152,15 @@ const guardOf = (
 };
 
 /** Custody `gate`: the key while this node is a member; every signature is the arbiter's to decide. */
-const gateGuardOf = (
+const memberGuardOf = (
   config: GuardConfig,
   notify: ServiceNotify,
-  { driverOf, publicKey }: { driverOf: (options: GateDriverOptions) => GateDriver; publicKey: string | null },
+  { driverOf, publicKey }: { driverOf: (options: MemberDriverOptions) => MemberDriver; publicKey: string | null },
 ): Runs => {
   const { table, keys, state, watchdog, reporter } = partsOf(config, notify);
   const [arbiter, members] = [new ArbiterStore(table), new MemberStore(table)];
   const { validator, node } = config;
-  return new GateGuard({
+  return new MemberGuard({
     config,
     clock: systemClock,
     reporter,
@@ -196,9 +196,9 @@ const driverFor = async (config: GuardConfig): Promise<Driver> => {
 /** The guard of the custody that its file names. */
 const guardFor = async (config: GuardConfig, notify: ServiceNotify, startAnew: () => void): Promise<Runs> => {
   const chain = chainOf({ id: config.validator, chain: config.chain });
-  if (config.custody === 'gate' && chain.gateDriver) {
-    const [driverOf, publicKey] = [await chain.gateDriver(), chain.publicKeyOf(config.chain)];
-    return gateGuardOf(config, notify, { driverOf, publicKey });
+  if (config.custody === 'gate' && chain.memberDriver) {
+    const [driverOf, publicKey] = [await chain.memberDriver(), chain.publicKeyOf(config.chain)];
+    return memberGuardOf(config, notify, { driverOf, publicKey });
   }
   return guardOf(config, notify, { driverOf: await chain.driver(), startAnew });
 };

@@ -1,19 +1,19 @@
 import { describe, expect, test } from 'vitest';
 import type { Health } from '../chains/driver.ts';
-import type { GateDriver, MemberKey } from '../chains/member-driver.ts';
+import type { MemberDriver, MemberKey } from '../chains/member-driver.ts';
 import { kmsKeyArn } from '../core/config/kms-key.ts';
 import type { Member } from '../core/guard/member.ts';
 import { durationMs } from '../core/safety/time.ts';
 import { timing } from '../core/safety/timing.ts';
 import { amber, t, v } from '../test/support/core.ts';
 import { VirtualClock } from '../test/support/virtual-clock.ts';
-import { GateGuard } from './member-guard.ts';
+import { MemberGuard } from './member-guard.ts';
 import type { Word } from './report.ts';
 import type { Loop } from './watchdog.ts';
 
 /** The guard of custody gate on a virtual clock. */
 
-class TestDriver implements GateDriver {
+class TestDriver implements MemberDriver {
   open = false;
   failActivate = false;
   stalled = false;
@@ -97,7 +97,7 @@ const withGuard = async (act: (bench: Bench) => Promise<void>): Promise<Bench> =
     maySign: () => false,
     during: (ms) => clock.sleep(durationMs(ms)),
   };
-  const guard = new GateGuard({
+  const guard = new MemberGuard({
     config: { validator: v, node: amber, timing: timing.parse({}) },
     clock,
     reporter,

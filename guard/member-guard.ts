@@ -1,10 +1,10 @@
 import { mayAsk, type Member } from '../core/guard/member.ts';
 import { reportEveryMs } from '../core/guard/pace.ts';
 import { durationMs, elapsedMs, type Clock } from '../core/safety/time.ts';
-import { Actions } from './action-queue.ts';
+import { ActionQueue } from './action-queue.ts';
 import type { GuardConfig } from './config.ts';
 import type { Health } from '../chains/driver.ts';
-import type { GateDriver, MemberKey } from '../chains/member-driver.ts';
+import type { MemberDriver, MemberKey } from '../chains/member-driver.ts';
 import { isAcknowledged, type Reporter } from './report.ts';
 import type { Loop } from './watchdog.ts';
 
@@ -17,7 +17,7 @@ const healthTimeoutMs = durationMs(2_000);
 const lookEveryMs = durationMs(500);
 const longestActionMs = 60_000;
 
-export interface GateGuardOptions {
+export interface MemberGuardOptions {
   readonly config: Pick<GuardConfig, 'validator' | 'node' | 'timing'>;
   readonly clock: Clock;
   /** A consistent read; rejects when the table gives no answer in time. */
@@ -26,7 +26,7 @@ export interface GateGuardOptions {
   readonly openKey: (member: Member, signal: AbortSignal) => Promise<MemberKey>;
   readonly reporter: Pick<Reporter, 'start' | 'write' | 'health' | 'distress'>;
   /** Made with the rule that holds beside the arbiter: this node is a member. */
-  readonly driver: (maySign: () => boolean) => GateDriver;
+  readonly driver: (maySign: () => boolean) => MemberDriver;
   readonly say: (sentence: string) => void;
   /** Told after every round of a loop: feeds the watchdog. */
   readonly onCycle?: (loop: Loop) => void;
@@ -34,19 +34,19 @@ export interface GateGuardOptions {
   readonly onDemoted?: () => void;
 }
 
-export class GateGuard {
-  readonly #options: GateGuardOptions;
-  readonly #driver: GateDriver;
-  readonly #actions: Actions;
+export class MemberGuard {
+  readonly #options: MemberGuardOptions;
+  readonly #driver: MemberDriver;
+  readonly #actions: ActionQueue;
   /** What the last read showed. */
   #member: number | null = null;
   /** The version of the membership whose key is loaded. */
   #held: number | null = null;
   #said = '';
 
-  constructor(options: GateGuardOptions) {
+  constructor(options: MemberGuardOptions) {
     this.#options = options;
-    this.#actions = new Actions(options.clock, (sentence) => {
+    this.#actions = new ActionQueue(options.clock, (sentence) => {
       this.#say(sentence);
     });
     this.#driver = options.driver(() => this.#held !== null && this.#held === this.#member);

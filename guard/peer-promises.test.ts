@@ -1,12 +1,12 @@
 import { generateKeyPairSync } from 'node:crypto';
 import { describe, expect, test } from 'vitest';
-import type { Round } from '../core/safety/peer-promises.ts';
+import type { PromiseRound } from '../core/safety/peer-promises.ts';
 import type { NodeId } from '../core/safety/ids.ts';
 import type { NodeReport } from '../core/safety/report.ts';
 import { durationMs, steadyMs } from '../core/safety/time.ts';
 import { birch, cedar, fencing, leaseOf, reportOf, t } from '../test/support/core.ts';
 import { TestMemory, withGuard, type Bench } from '../test/support/guard-bench.ts';
-import type { View } from './peers/peers.ts';
+import type { GuardView } from './peers/peers.ts';
 import { rawPublicKeyOf } from '../runtime/ed25519.ts';
 
 /** The guard with policy `ask`: what it declares, by what it goes on, and what its report says of its own promises. */
@@ -20,16 +20,16 @@ const signs = ({ driver, maySign }: Bench): boolean => driver.open && maySign();
 
 /** The asking itself is the test's: it tells what was asked, and gives what the test gives. */
 class TestPeers {
-  view: View | null = null;
+  view: GuardView | null = null;
   readonly asks: NodeId[];
   constructor(asks: NodeId[] = [birch]) {
     this.asks = asks;
   }
-  async run(view: View): Promise<void> {
+  async run(view: GuardView): Promise<void> {
     this.view = view;
   }
   promise(bench: Bench): void {
-    const round: Round = { term: t(1), sentMs: bench.clock.steadyMs(), promiseMs: durationMs(15_000), questions: [] };
+    const round: PromiseRound = { term: t(1), sentMs: bench.clock.steadyMs(), promiseMs: durationMs(15_000), questions: [] };
     this.view?.extend(round);
   }
 }

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { guardConfig, type GuardConfig } from './config.ts';
 import { mountOf, swapsOf, takesNoswap, thisMachine, type FileFacts, type Machine } from './machine-facts.ts';
-import { isDrill, preflight, refuseUnsafe, type Asked } from './preflight.ts';
+import { isDrill, preflight, refuseUnsafe, type PreflightInput } from './preflight.ts';
 
 /** What keeps a guard from starting on a machine. */
 
@@ -51,10 +51,10 @@ interface Changes {
   readonly list?: readonly string[];
   readonly clocks?: Awaited<ReturnType<Machine['clocks']>>;
   readonly release?: string;
-  readonly as?: Asked['as'];
+  readonly as?: PreflightInput['as'];
   readonly configFile?: string;
 }
-const asked = (of: Changes = {}): Asked => {
+const asked = (of: Changes = {}): PreflightInput => {
   const [known, texts] = [
     { ...files, ...of.files },
     { ...kernel, ...of.kernel },

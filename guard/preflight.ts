@@ -7,7 +7,7 @@ import type { GuardConfig } from './config.ts';
 
 /** What the machine must be like before a guard starts on it. Each refusal names the field, what was found, what is expected, and what to do. */
 
-export interface Asked {
+export interface PreflightInput {
   readonly config: GuardConfig;
   readonly configFile: string;
   /** `check`: before the installation, when the guard's unit and its folders need not be there yet. */
@@ -15,7 +15,7 @@ export interface Asked {
   readonly machine: Machine;
 }
 
-type Check = (asked: Asked) => readonly BatonError[];
+type Check = (asked: PreflightInput) => readonly BatonError[];
 
 const [othersWrite, othersAny, sticky] = [0o022, 0o077, 0o1000];
 const octal = (mode: number): string => `0${(mode & 0o7777).toString(8)}`;
@@ -39,7 +39,7 @@ const parentsOf = (path: string): string[] => {
 };
 
 /** Who may write to a folder may put another file in the place of the one that was checked. A sticky folder keeps it in place. */
-const parentFault = (asked: Asked, field: string, path: string): BatonError | null => {
+const parentFault = (asked: PreflightInput, field: string, path: string): BatonError | null => {
   const found = asked.machine.file(path);
   if (found === null) return null;
   if (!isTrusted(asked.machine, found)) return foreign(field, path, found);
@@ -48,7 +48,7 @@ const parentFault = (asked: Asked, field: string, path: string): BatonError | nu
   return refuse('PathUnsafe', { field, path, is: `mode ${octal(found.mode)}`, expected, fix: `chmod go-w ${quoted(path)}` });
 };
 
-const ownFault = (asked: Asked, of: { field: string; path: string; kind: 'file' | 'folder'; refused: number }): BatonError | null => {
+const ownFault = (asked: PreflightInput, of: { field: string; path: string; kind: 'file' | 'folder'; refused: number }): BatonError | null => {
   const { field, path } = of;
   const found = asked.machine.file(path);
   if (found === null) return null;
@@ -67,10 +67,10 @@ const existingPart = (machine: Machine, path: string): string => {
 };
 
 // Before the installation the configuration lies anywhere: the installer copies it to where only root may write.
-const configPlace = ({ configFile, as }: Asked) =>
+const configPlace = ({ configFile, as }: PreflightInput) =>
   as === 'check' && !isWithin(configFile, '/etc/baton') ? [] : [{ field: 'config', path: configFile, kind: 'file', refused: othersWrite } as const];
 
-const placesOf = ({ config }: Asked) =>
+const placesOf = ({ config }: PreflightInput) =>
   [
     { field: 'paths.keyDir', path: config.paths.keyDir, kind: 'folder', refused: othersAny },
     { field: 'paths.stateDir', path: config.paths.stateDir, kind: 'folder', refused: othersWrite },
@@ -97,7 +97,8 @@ const pathFaults: Check = (asked) => {
 
 const memoryTypes: readonly string[] = ['tmpfs', 'ramfs'];
 
-const storageOf = ({ machine, config }: Asked) => mountOf(machine.read('/proc/self/mountinfo') ?? '', existingPart(machine, config.paths.keyDir));
+const storageOf = ({ machine, config }: PreflightInput) =>
+  mountOf(machine.read('/proc/self/mountinfo') ?? '', existingPart(machine, config.paths.keyDir));
 
 const storageFaults: Check = (asked) => {
   const mount = storageOf(asked);
@@ -108,14 +109,14 @@ const storageFaults: Check = (asked) => {
 };
 
 /** Whether the kernel keeps this process itself out of the swap. */
-const processStays = ({ machine, as }: Asked): boolean => {
+const processStays = ({ machine, as }: PreflightInput): boolean => {
   // The unit sets MemorySwapMax=0, which holds only where cgroups of version 2 count memory.
   if (as === 'check') return (machine.read('/sys/fs/cgroup/cgroup.controllers') ?? '').split(/\s/).includes('memory');
   const [, path] = /^0::(\/.*)$/m.exec(machine.read('/proc/self/cgroup') ?? '') ?? [];
   return path !== undefined && (machine.read(join('/sys/fs/cgroup', path, 'memory.swap.max')) ?? '').trim() === '0';
 };
 
-const swapsOn = ({ machine }: Asked): readonly string[] =>
+const swapsOn = ({ machine }: PreflightInput): readonly string[] =>
   swapsOf(machine.read('/proc/swaps'), (name) => machine.read(`/sys/block/${name}/backing_dev`));
 
 const swapFaults: Check = (asked) => {
@@ -144,7 +145,7 @@ const hibernationFaults: Check = (asked) => {
   return [refuse('HibernationUnsafe', { field: 'hibernation', is: `set up (${by})`, expected, fix })];
 };
 
-const clockFaults = async ({ machine }: Asked): Promise<BatonError[]> => {
+const clockFaults = async ({ machine }: PreflightInput): Promise<BatonError[]> => {
   const fault = clockFault(await machine.clocks());
   if (fault === null) return [];
   const fix = 'cat /proc/uptime /sys/devices/system/clocksource/clocksource0/current_clocksource; take another clocksource, or another machine';
@@ -153,10 +154,10 @@ const clockFaults = async ({ machine }: Asked): Promise<BatonError[]> => {
   ];
 };
 
-type Code = Parameters<typeof refuse>[0];
+type PreflightCode = Parameters<typeof refuse>[0];
 
 /** What cannot be told is a refusal too. */
-const told = (code: Code, check: Check, asked: Asked): readonly BatonError[] => {
+const told = (code: PreflightCode, check: Check, asked: PreflightInput): readonly BatonError[] => {
   try {
     return check(asked);
   } catch (cause) {
@@ -168,7 +169,7 @@ const told = (code: Code, check: Check, asked: Asked): readonly BatonError[] => 
 };
 
 /** Everything that speaks against a start here; empty when the guard may start. */
-export const preflight = async (asked: Asked): Promise<readonly BatonError[]> => [
+export const preflight = async (asked: PreflightInput): Promise<readonly BatonError[]> => [
   ...told('KeyStorageUnsafe', storageFaults, asked),
   ...told('SwapUnsafe', swapFaults, asked),
   ...told('HibernationUnsafe', hibernationFaults, asked),
@@ -177,7 +178,7 @@ export const preflight = async (asked: Asked): Promise<readonly BatonError[]> =>
 ];
 
 /** @throws BatonError with all that preflight found; its code is that of the first. */
-export const refuseUnsafe = async (asked: Asked): Promise<void> => {
+export const refuseUnsafe = async (asked: PreflightInput): Promise<void> => {
   const faults = await preflight(asked);
   const [first] = faults;
   if (!first) return;

@@ -14,7 +14,7 @@ import { block, dir, publicKey, seed, useFolder, vote } from '../test/support/pr
 import { VirtualClock } from '../test/support/virtual-clock.ts';
 import { guardConfig } from './config.ts';
 import { Guard } from './guard.ts';
-import { MemoryFile } from './writer-file.ts';
+import { WriterFile } from './writer-file.ts';
 import { Reporter } from './report.ts';
 import { keepTerm } from './term-file.ts';
 
@@ -46,7 +46,7 @@ const live = async (heights: readonly (readonly [number, number])[], afterFirst:
     config,
     clock,
     writer: String(lives).padStart(32, '0'),
-    memory: new MemoryFile({ stateDir: dir, place: 'this boot' }),
+    memory: new WriterFile({ stateDir: dir, place: 'this boot' }),
     forget: () => {
       state.remove();
     },

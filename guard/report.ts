@@ -20,14 +20,14 @@ import {
   onSent,
   overOf,
   whyNotWrite,
-  type Held,
-  type Over,
+  type WriterTiming,
+  type ReportCondition,
   type WriteReply,
   type WriterState,
 } from '../core/safety/sole-writer.ts';
 import type { GuardConfig } from './config.ts';
 import type { Health } from '../chains/driver.ts';
-import type { Home } from './table-file.ts';
+import type { HomeTable } from './table-file.ts';
 import type { Memory } from './writer-file.ts';
 
 /** This node's own item in the table: what the guard says about itself, and whether it is the one guard that may say it. */
@@ -41,7 +41,7 @@ export interface ReporterOptions {
   readonly writer: string;
   readonly read: (signal: AbortSignal) => Promise<NodeReport | undefined>;
   /** One request, never repeated by itself. */
-  readonly write: (report: NodeReport, over: Over, signal?: AbortSignal) => Promise<WriteReply>;
+  readonly write: (report: NodeReport, over: ReportCondition, signal?: AbortSignal) => Promise<WriteReply>;
   /** Leaves word for the guard that wrote this report. */
   readonly mark: (report: NodeReport, rival: string, signal?: AbortSignal) => Promise<unknown>;
   readonly memory: Memory;
@@ -53,7 +53,7 @@ export interface ReporterOptions {
   /** Bounds a call that nobody else bounds. */
   readonly timeout: () => AbortSignal;
   /** Which table this is, asked once. */
-  readonly home: () => Promise<Home>;
+  readonly home: () => Promise<HomeTable>;
   /** The lease as it stands when this guard starts. */
   readonly readLease: (signal: AbortSignal) => Promise<Lease | undefined>;
   /** The highest term that this disk has seen. */
@@ -81,7 +81,7 @@ export class Reporter {
   #chain: Promise<void> = Promise.resolve();
   #promises: Promises | null = null;
   #rival: { readonly id: string; readonly atMs: SteadyMs } | null = null;
-  #home: Home | null = null;
+  #home: HomeTable | null = null;
   /** Up to this term, whatever this node was given is given up. */
   #past = 0;
   health: Health = { synced: false, height: null, distress: null };
@@ -99,7 +99,7 @@ export class Reporter {
     return this.#state.seen?.report;
   }
 
-  get #held(): Held {
+  get #held(): WriterTiming {
     const { timing, onControlPlaneLoss } = this.#options.config;
     return { leaseMs: timing.leaseMs, stopMs: timing.stopMs, timed: onControlPlaneLoss === 'stop' };
   }

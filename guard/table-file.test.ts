@@ -6,14 +6,14 @@ import type { TableFacts } from '../core/safety/table-identity.ts';
 import { realDisk } from '../chains/watermark-file.ts';
 import { birch, leaseOf, reportOf, t } from '../test/support/core.ts';
 import { withGuard, type Bench } from '../test/support/guard-bench.ts';
-import { homeOf, type Home } from './table-file.ts';
+import { homeOf, type HomeTable } from './table-file.ts';
 
 const plain: TableFacts = { id: 'table-a', restored: null };
 const copy: TableFacts = { id: 'table-b', restored: { from: null, atMs: 0 } };
 
 describe('which table a guard rests on', () => {
   const folder = (): string => mkdtempSync(join(tmpdir(), 'baton-home-'));
-  const ask = async (stateDir: string, facts: TableFacts | null): Promise<{ home: Home; said: string[]; told: string[] }> => {
+  const ask = async (stateDir: string, facts: TableFacts | null): Promise<{ home: HomeTable; said: string[]; told: string[] }> => {
     const [said, told]: [string[], string[]] = [[], []];
     const tell = async (id: string): Promise<void> => void told.push(id);
     return { home: await homeOf({ stateDir, tell, identity: async () => facts, say: (sentence) => said.push(sentence) }), said, told };

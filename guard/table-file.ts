@@ -5,14 +5,14 @@ import { realDisk, type Disk } from '../chains/watermark-file.ts';
 
 /** Which table this node rests on: asked of DynamoDB once for each guard that starts, and kept on the disk for the next one. */
 
-export interface Home {
+export interface HomeTable {
   /** What stands in this table of this node may be over since: its disk has not rested here before. */
   readonly moved: boolean;
   /** After a report was acknowledged: says in the table that this guard rests there, and the next guard of this disk goes on there. Once. */
   settle(): Promise<void>;
 }
 
-const nowhere: Home = { moved: false, settle: async () => undefined };
+const nowhere: HomeTable = { moved: false, settle: async () => undefined };
 
 /** Beside `writer.json`, which earlier guards read strictly. */
 const fileOf = (stateDir: string): string => join(stateDir, 'table');
@@ -33,7 +33,7 @@ export const homeOf = async (of: {
   readonly tell: (id: string) => Promise<void>;
   readonly say: (sentence: string) => void;
   readonly disk?: Disk;
-}): Promise<Home> => {
+}): Promise<HomeTable> => {
   const { stateDir, say, tell, disk = realDisk } = of;
   const facts = await of.identity();
   if (facts === null) {

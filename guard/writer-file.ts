@@ -31,7 +31,7 @@ export const placeOf = (): string | null => {
   }
 };
 
-export class MemoryFile implements Memory {
+export class WriterFile implements Memory {
   readonly place: string | null;
   readonly stated: string | null;
   readonly #file: string;

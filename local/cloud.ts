@@ -48,7 +48,7 @@ import type { Artifacts } from './artifacts.ts';
 import { account, region, stack, type Deployment } from './deployment.ts';
 import { LambdaPool } from './lambda/pool.ts';
 import type { Machines } from './machines.ts';
-import { ownPace, type Pace } from './pace.ts';
+import { ownPace, type CloudPace } from './pace.ts';
 import { runSchedules } from './schedules.ts';
 
 /** AWS on one machine: what template.yaml makes of the code, behind loopback endpoints that the unmodified SDK speaks to. */
@@ -100,7 +100,7 @@ export interface CloudOptions {
   readonly artifacts: Artifacts;
   /** Judges every call to a service before it is served. */
   readonly onCall?: OnCall;
-  readonly pace?: Pace;
+  readonly pace?: CloudPace;
   /** Where Slack is, and the content of its parameter. */
   readonly slack?: { readonly url: string; readonly parameter: string };
   /** Content of the relay's parameter: its webhooks may go to this machine alone. */

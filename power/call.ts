@@ -18,7 +18,7 @@ export const reachOf = ({ allowPrivate }: { readonly allowPrivate?: boolean | un
   return allowPrivate === true ? 'private' : 'public';
 };
 
-export interface Call {
+export interface PowerCall {
   readonly url: string;
   readonly method: 'GET' | 'POST' | 'DELETE';
   readonly headers: Readonly<Record<string, string>>;
@@ -100,7 +100,7 @@ const connected = (url: URL, { within, fingerprint, signal }: CallOptions): Prom
   });
 };
 
-const answerOn = (socket: TLSSocket, url: URL, { method, headers, body }: Call, mostBytes: number): Promise<Reply> =>
+const answerOn = (socket: TLSSocket, url: URL, { method, headers, body }: PowerCall, mostBytes: number): Promise<Reply> =>
   new Promise((resolve, reject) => {
     const bytes = body === undefined ? undefined : Buffer.from(body, 'utf8');
     const call = requestByHttp(
@@ -134,7 +134,7 @@ const answerOn = (socket: TLSSocket, url: URL, { method, headers, body }: Call, 
   });
 
 /** @throws Unanswered when there was no whole answer before `signal` ended it, or the server is not the configured one. */
-export const call = async (of: Call, options: CallOptions): Promise<Reply> => {
+export const call = async (of: PowerCall, options: CallOptions): Promise<Reply> => {
   let socket: TLSSocket | undefined;
   try {
     const url = new URL(of.url);

@@ -28,7 +28,7 @@ const mostBytes = 262_144;
 const logOutMs = durationMs(1_000);
 const sessions = '/redfish/v1/SessionService/Sessions';
 
-export type Request = (method: 'GET' | 'POST' | 'DELETE', path: string, body?: unknown) => Promise<Reply>;
+export type RedfishRequest = (method: 'GET' | 'POST' | 'DELETE', path: string, body?: unknown) => Promise<Reply>;
 
 export interface RedfishOptions {
   readonly clock: Clock;
@@ -78,7 +78,7 @@ const sessionPath = ({ headers, body }: Reply): string | null => {
   return null;
 };
 
-interface Asked {
+interface SessionInput {
   readonly power: RedfishPower;
   readonly signal: AbortSignal;
   /** The session is kept for the next question of this pass. */
@@ -103,7 +103,7 @@ export class RedfishSessions {
     this.#options = options;
   }
 
-  #requestBy(power: RedfishPower, auth: Readonly<Record<string, string>>, signal: AbortSignal): Request {
+  #requestBy(power: RedfishPower, auth: Readonly<Record<string, string>>, signal: AbortSignal): RedfishRequest {
     const options = { within: reachOf(power, this.#options.loopback), fingerprint: power.fingerprint, mostBytes, signal };
     const base = power.url.replace(/\/$/, '');
     return async (method, path, body) => {
@@ -136,7 +136,7 @@ export class RedfishSessions {
     return { token, leave };
   }
 
-  async #inSession<T>(of: Asked, secret: RedfishSecret, signal: AbortSignal, act: (request: Request) => Promise<T>): Promise<T> {
+  async #inSession<T>(of: SessionInput, secret: RedfishSecret, signal: AbortSignal, act: (request: RedfishRequest) => Promise<T>): Promise<T> {
     const { power, keep } = of;
     const name = [power.url, power.parameter, power.fingerprint].join(' ');
     const kept = this.#kept.get(name);
@@ -159,7 +159,7 @@ export class RedfishSessions {
     }
   }
 
-  async #within<T>(of: Asked, act: (request: Request) => Promise<T>): Promise<T> {
+  async #within<T>(of: SessionInput, act: (request: RedfishRequest) => Promise<T>): Promise<T> {
     const signal = AbortSignal.any([of.signal, this.#options.clock.timeout(mostMs)]);
     try {
       const secret = await this.#options.secret(of.power.parameter, signal);
@@ -172,7 +172,7 @@ export class RedfishSessions {
   }
 
   /** Does it within a session, which is ended when something goes wrong. @throws Trouble. */
-  async within<T>(of: Asked, act: (request: Request) => Promise<T>): Promise<T> {
+  async within<T>(of: SessionInput, act: (request: RedfishRequest) => Promise<T>): Promise<T> {
     const done = this.#within(of, act);
     const settled = done.catch(() => undefined);
     this.#busy.add(settled);

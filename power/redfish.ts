@@ -1,11 +1,11 @@
 import * as z from 'zod';
 import { BatonError } from '../core/errors.ts';
 import type { RedfishPower } from '../core/config/power.ts';
-import { offStates, type PowerAsk, type PowerSaid } from '../core/safety/power-proof.ts';
+import { offWords, type PowerAsk, type PowerSaid } from '../core/safety/power-proof.ts';
 import type { PowerTest } from '../core/fleet/fence-test.ts';
 import { durationMs } from '../core/safety/time.ts';
 import type { Reply } from './call.ts';
-import { pathOf, RedfishSessions, refusedBy, type RedfishOptions, type Request } from './redfish-session.ts';
+import { pathOf, RedfishSessions, refusedBy, type RedfishOptions, type RedfishRequest } from './redfish-session.ts';
 import { Orders, type Ordered, type PowerSwitch } from './switch.ts';
 import { readJson, Trouble } from './trouble.ts';
 
@@ -55,7 +55,7 @@ const systemPath = ({ system }: RedfishPower): string => `/redfish/v1/Systems/${
 
 interface Talk {
   readonly power: RedfishPower;
-  readonly request: Request;
+  readonly request: RedfishRequest;
 }
 
 /** The system, when it is the configured one. @throws Trouble. */
@@ -69,7 +69,7 @@ const systemOf = async ({ power, request }: Talk): Promise<ComputerSystem> => {
 };
 
 /** The types of reset that are listed elsewhere; undefined when they are not. @throws Trouble. */
-const resetsIn = async (request: Request, info: string | undefined): Promise<readonly string[] | null | undefined> => {
+const resetsIn = async (request: RedfishRequest, info: string | undefined): Promise<readonly string[] | null | undefined> => {
   if (info === undefined) return undefined;
   const path = pathOf(info);
   if (path === null) throw new Trouble('PowerUnusable', 'it describes its reset elsewhere');
@@ -108,7 +108,7 @@ const chassisPower = async ({ power, request }: Talk, system: ComputerSystem): P
     const others = (inside?.ComputerSystems ?? []).filter((one) => one['@odata.id'].replace(/\/$/, '') !== systemPath(power));
     if (others.length === 0 && state) states.push(state);
   }
-  return states.find((state) => state !== offStates.redfish) ?? states[0] ?? null;
+  return states.find((state) => state !== offWords.redfish) ?? states[0] ?? null;
 };
 
 const refusal = z.looseObject({

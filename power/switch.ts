@@ -47,7 +47,7 @@ export interface Sightings {
   has(of: Ordered, signal: AbortSignal): Promise<boolean>;
 }
 
-interface Known {
+interface KnownOrder {
   /** When the last order was taken. */
   readonly atMs: SteadyMs | null;
   readonly wasOn: boolean;
@@ -60,14 +60,14 @@ const mostKnown = 100;
 export class Orders {
   readonly #clock: Clock;
   readonly #sightings: Sightings;
-  readonly #known = new Map<string, Known>();
+  readonly #known = new Map<string, KnownOrder>();
 
   constructor({ clock, sightings }: { readonly clock: Clock; readonly sightings: Sightings }) {
     this.#clock = clock;
     this.#sightings = sightings;
   }
 
-  #set(ask: Ordered, change: Partial<Known>): void {
+  #set(ask: Ordered, change: Partial<KnownOrder>): void {
     const name = nameOf(ask);
     const before = this.#known.get(name) ?? { atMs: null, wasOn: false };
     this.#known.delete(name);

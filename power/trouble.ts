@@ -3,12 +3,12 @@ import { BatonError } from '../core/errors.ts';
 import type { PowerTestCode } from '../core/fleet/fence-test.ts';
 import { Unanswered } from '../relay/post.ts';
 
-type Code = Exclude<PowerTestCode, 'works'>;
+type TroubleCode = Exclude<PowerTestCode, 'works'>;
 
 /** Why there is no answer that can be used. Its words hold nothing that was sent or received. */
 export class Trouble extends Error {
-  readonly code: Code;
-  constructor(code: Code, message: string) {
+  readonly code: TroubleCode;
+  constructor(code: TroubleCode, message: string) {
     super(message);
     this.code = code;
   }

@@ -2,7 +2,7 @@ import { timingSafeEqual } from 'node:crypto';
 import * as z from 'zod';
 import { BatonError } from '../core/errors.ts';
 import type { WebhookPower } from '../core/config/power.ts';
-import { offStates, type PowerAsk, type PowerSaid, type PowerSubject } from '../core/safety/power-proof.ts';
+import { offWords, type PowerAsk, type PowerSaid, type PowerSubject } from '../core/safety/power-proof.ts';
 import type { PowerTest } from '../core/fleet/fence-test.ts';
 import type { Clock } from '../core/safety/time.ts';
 import { signatureOf, webhookSecrets } from '../relay/webhook.ts';
@@ -137,7 +137,7 @@ export class WebhookSwitch implements PowerSwitch<WebhookPower> {
     try {
       const { asked, answered } = await this.#ask('fence.state', ask, signal);
       const { validator, node, term, nonce, state } = answered;
-      if (state !== offStates.webhook && isAbout(asked, answered)) await this.#orders.sawOn(ask, signal);
+      if (state !== offWords.webhook && isAbout(asked, answered)) await this.#orders.sawOn(ask, signal);
       const wasOn = await this.#orders.wasOn(ask, signal);
       return { kind: 'webhook', host: new URL(ask.power.url).host, asked, answered: { validator, node, term, nonce, state }, wasOn };
     } catch (error) {

@@ -6,11 +6,11 @@ import type { Sources } from './sources.ts';
 
 /** Whether every node of a validator rests on this very table: before that nobody is released in it. */
 
-type Needs = Pick<Sources, 'records' | 'tableCheck'>;
+type TableSources = Pick<Sources, 'records' | 'tableCheck'>;
 
 /** A report that cannot be read says nothing. @throws BatonError LeaseUnreachable. */
 export const readPlaced = async (
-  { records }: Pick<Needs, 'records'>,
+  { records }: Pick<TableSources, 'records'>,
   { id, nodes }: ValidatorConfig,
   signal: AbortSignal,
 ): Promise<Readonly<Record<string, PlacedReport | undefined>>> =>
@@ -27,11 +27,11 @@ export const readPlaced = async (
   );
 
 /**
- * @param of.relinquishes as `Standing` of core/safety/table-identity.ts says.
+ * @param of.relinquishes as `TableStanding` of core/safety/table-identity.ts says.
  * @throws BatonError LeaseUnreachable when nobody can tell.
  */
 export const lookHere = async (
-  deps: Needs,
+  deps: TableSources,
   of: { readonly config: ValidatorConfig; readonly lease: Lease; readonly relinquishes: boolean },
   signal: AbortSignal,
 ): Promise<Here> => {
@@ -53,7 +53,7 @@ export const lookHere = async (
 
 /** @throws BatonError TableReplaced, StaleTerm when the lease has moved on meanwhile, or LeaseUnreachable. */
 export const needHere = async (
-  deps: Needs & Pick<Sources, 'lease'>,
+  deps: TableSources & Pick<Sources, 'lease'>,
   of: Parameters<typeof lookHere>[1],
   signal: AbortSignal,
 ): Promise<Here['reports']> => {

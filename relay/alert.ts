@@ -8,7 +8,7 @@ import { noticeKinds, type NoticeKind } from '../core/people/notice.ts';
 
 export type Severity = 'critical' | 'error' | 'warning' | 'info';
 
-export interface Link {
+export interface AlertLink {
   readonly href: string;
   readonly text: string;
 }
@@ -32,7 +32,7 @@ export interface Alert {
   readonly test?: string;
   /** The same for all that is said about one thing, so that whoever gets it keeps it together; at most 255 letters. */
   readonly key: string;
-  readonly links: readonly Link[];
+  readonly links: readonly AlertLink[];
 }
 
 /** The part of SNS in its event to a function. */
@@ -92,12 +92,12 @@ const consoleOf = (topic: string): { readonly base: string; readonly arn: (servi
   };
 };
 
-const executionLink = (topic: string, stack: string, execution: string): Link => {
+const executionLink = (topic: string, stack: string, execution: string): AlertLink => {
   const { base, arn } = consoleOf(topic);
   const name = encodeURIComponent(arn('states', `execution:${stack}-failover:${execution}`));
   return { href: `${base}/states/home#/v2/executions/details/${name}`, text: 'The execution in the console' };
 };
-const alarmLink = (topic: string, alarm: string): Link => ({
+const alarmLink = (topic: string, alarm: string): AlertLink => ({
   href: `${consoleOf(topic).base}/cloudwatch/home#alarmsV2:alarm/${encodeURIComponent(alarm)}`,
   text: 'The alarm in the console',
 });

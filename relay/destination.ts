@@ -4,7 +4,7 @@ import type { Alert } from './alert.ts';
 /** The one small shape that every kind of destination has. */
 
 /** One HTTP request, a POST. Its URL and headers may hold secrets: they are in no message and no log. */
-export interface Request {
+export interface DestinationRequest {
   readonly url: string;
   readonly headers: Readonly<Record<string, string>>;
   readonly body: string;
@@ -17,19 +17,19 @@ export interface Hosts {
   readonly telegram: string;
 }
 
-export interface Answer {
+export interface DestinationReply {
   readonly status: number;
   /** As much of it as is read. */
   readonly body: string;
 }
 
-export interface Kind<S> {
+export interface DestinationKind<S> {
   /** Pure: the same alert, settings and second give the same request. */
-  readonly requestOf: (alert: Alert, settings: S, of: { readonly hosts: Hosts; readonly nowSeconds: number }) => Request;
+  readonly requestOf: (alert: Alert, settings: S, of: { readonly hosts: Hosts; readonly nowSeconds: number }) => DestinationRequest;
   /** Whether the service says that it took it. */
-  readonly took: (answer: Answer) => boolean;
+  readonly took: (answer: DestinationReply) => boolean;
   /** How long the service asks to wait, where it does not say so in the header `retry-after`; in seconds. */
-  readonly waitSeconds?: (answer: Answer) => number | undefined;
+  readonly waitSeconds?: (answer: DestinationReply) => number | undefined;
 }
 
 /** Its name, in messages, logs and figures: it tells two destinations of one kind apart and is no secret. */

@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import type { Alert } from './alert.ts';
-import type { Answer, Hosts, Kind, Request } from './destination.ts';
+import type { DestinationReply, Hosts, DestinationKind, DestinationRequest } from './destination.ts';
 import { opsgenie, opsgenieSettings } from './opsgenie.ts';
 import { pagerduty, pagerdutySettings } from './pagerduty.ts';
 import { telegram, telegramSettings } from './telegram.ts';
@@ -10,7 +10,7 @@ import { loopbackWebhookSettings, webhook, webhookSettings } from './webhook.ts'
 
 export type { Alert } from './alert.ts';
 export { alertOf } from './alert.ts';
-export type { Hosts, Request } from './destination.ts';
+export type { Hosts, DestinationRequest } from './destination.ts';
 
 const mostDestinations = 10;
 
@@ -40,12 +40,12 @@ export const publicHosts: Hosts = {
 
 /** One destination with the kind that it is of. */
 export interface Bound {
-  readonly requestOf: (alert: Alert, of: { readonly hosts: Hosts; readonly nowSeconds: number }) => Request;
-  readonly took: (answer: Answer) => boolean;
-  readonly waitSeconds: (answer: Answer) => number | undefined;
+  readonly requestOf: (alert: Alert, of: { readonly hosts: Hosts; readonly nowSeconds: number }) => DestinationRequest;
+  readonly took: (answer: DestinationReply) => boolean;
+  readonly waitSeconds: (answer: DestinationReply) => number | undefined;
 }
 
-const boundTo = <S>({ requestOf, took, waitSeconds }: Kind<S>, settings: S): Bound => ({
+const boundTo = <S>({ requestOf, took, waitSeconds }: DestinationKind<S>, settings: S): Bound => ({
   requestOf: (alert, of) => requestOf(alert, settings, of),
   took,
   waitSeconds: waitSeconds ?? (() => undefined),

@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { cut, type Alert, type Severity } from './alert.ts';
-import { destinationName, json, type Kind } from './destination.ts';
+import { destinationName, json, type DestinationKind } from './destination.ts';
 
 /** Opsgenie's Alert API, which Jira Service Management has too: one alert for each alias, created and closed. */
 
@@ -31,7 +31,7 @@ const created = (alert: Alert): Record<string, unknown> => ({
   priority: priorities[alert.severity],
 });
 
-export const opsgenie: Kind<z.output<typeof opsgenieSettings>> = {
+export const opsgenie: DestinationKind<z.output<typeof opsgenieSettings>> = {
   requestOf: (alert, { apiKey, region }, { hosts }) => {
     const alerts = `${hosts.opsgenie[region]}/v2/alerts`;
     const { headers, body } = json(alert.over ? { source, note: cut(alert.text, longest.note) } : created(alert));

@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { cut, type Alert } from './alert.ts';
-import { destinationName, json, type Kind } from './destination.ts';
+import { destinationName, json, type DestinationKind } from './destination.ts';
 
 /** PagerDuty, Events API v2: one alert for each key, triggered and resolved. The routing key stands in the body. */
 
@@ -31,7 +31,7 @@ const trigger = (alert: Alert): Record<string, unknown> => ({
   client: 'Baton',
 });
 
-export const pagerduty: Kind<z.output<typeof pagerdutySettings>> = {
+export const pagerduty: DestinationKind<z.output<typeof pagerdutySettings>> = {
   requestOf: (alert, { routingKey, region }, { hosts }) => ({
     url: `${hosts.pagerduty[region]}/v2/enqueue`,
     ...json({

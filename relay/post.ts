@@ -2,7 +2,7 @@ import { lookup, type LookupAddress } from 'node:dns';
 import { request as requestByHttp } from 'node:http';
 import { request as requestByHttps } from 'node:https';
 import { isIP, type LookupFunction } from 'node:net';
-import type { Answer, Request } from './destination.ts';
+import type { DestinationReply, DestinationRequest } from './destination.ts';
 import type { Reach } from './index.ts';
 import { isPublic } from './public-address.ts';
 
@@ -14,7 +14,7 @@ import { isPublic } from './public-address.ts';
 const maxBodyBytes = 16_384;
 const maxHeaderBytes = 16_384;
 
-export interface Posted extends Answer {
+export interface Posted extends DestinationReply {
   /** As in the header; undefined when there is none that can be read. */
   readonly retryAfterSeconds: number | undefined;
 }
@@ -61,7 +61,7 @@ export const whyOf = (error: unknown, signal: AbortSignal): Unanswered => {
 const secondsIn = (header: string | undefined): number | undefined => (/^\d{1,6}$/.test(header ?? '') ? Number(header) : undefined);
 
 /** @throws Unanswered when there was no whole answer before `signal` ended it, or the address may not be called. */
-export const post = async (request: Request, of: { readonly reach: Reach; readonly signal: AbortSignal }): Promise<Posted> => {
+export const post = async (request: DestinationRequest, of: { readonly reach: Reach; readonly signal: AbortSignal }): Promise<Posted> => {
   const { reach, signal } = of;
   const url = new URL(request.url);
   if (!mayCall(url, reach)) throw new Unanswered('it leads to an address that is not public');

@@ -5,7 +5,7 @@ import { alarmOf, snsOf } from '../test/support/sns.ts';
 import { alertOf, type Alert } from './alert.ts';
 import { publicHosts, type Destination, type Reach } from './index.ts';
 import { post } from './post.ts';
-import { sendTo, type Outcome } from './send.ts';
+import { sendTo, type SendOutcome } from './send.ts';
 
 /** The real client against stand-ins that hold to what the services document, also when they turn hostile. */
 
@@ -35,7 +35,7 @@ afterEach(async () => {
 });
 
 const named = (kind: Destination['kind']): Destination => receivers.settings().destinations.find((one) => one.kind === kind) as Destination;
-const send = async (destination: Destination, alert: Alert = waiting, signal = never): Promise<Outcome> => {
+const send = async (destination: Destination, alert: Alert = waiting, signal = never): Promise<SendOutcome> => {
   const outcome = await sendTo(destination, alert, { clock, hosts: receivers.hosts(), reach: 'loopback' }, signal);
   for (const secret of everySecret) expect(JSON.stringify(outcome)).not.toContain(secret);
   return outcome;

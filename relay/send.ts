@@ -11,7 +11,7 @@ const pauses: readonly DurationMs[] = [durationMs(500), durationMs(2_000)];
 /** Who asks for longer is asked again by the next invocation. */
 const longestPauseMs = 5_000;
 
-export interface Outcome {
+export interface SendOutcome {
   readonly name: string;
   readonly kind: Destination['kind'];
   readonly taken: boolean;
@@ -34,7 +34,7 @@ const refusedBy = (status: number): string => {
 };
 
 /** Never rejects: what became of it is its result. */
-export const sendTo = async (destination: Destination, alert: Alert, deps: SendDeps, signal: AbortSignal): Promise<Outcome> => {
+export const sendTo = async (destination: Destination, alert: Alert, deps: SendDeps, signal: AbortSignal): Promise<SendOutcome> => {
   const { name, kind } = destination;
   const { clock, hosts, reach } = deps;
   const bound = boundOf(destination);

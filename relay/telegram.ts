@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { cut } from './alert.ts';
-import { destinationName, json, type Kind } from './destination.ts';
+import { destinationName, json, type DestinationKind } from './destination.ts';
 
 /** A bot of Telegram, sendMessage. The token is part of the URL; Telegram takes the same message twice as two messages. */
 
@@ -28,7 +28,7 @@ const parsed = (body: string): unknown => {
   }
 };
 
-export const telegram: Kind<z.output<typeof telegramSettings>> = {
+export const telegram: DestinationKind<z.output<typeof telegramSettings>> = {
   requestOf: (alert, { token, chat }, { hosts }) => {
     const links = alert.links.map(({ href, text }) => `<a href="${quoted(href)}">${escaped(text)}</a>`);
     const text = [`<b>${escaped(alert.subject)}</b>`, escaped(cut(alert.text, longestText)), ...links].join('\n\n');

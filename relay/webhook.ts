@@ -2,7 +2,7 @@ import { createHmac } from 'node:crypto';
 import { isIP } from 'node:net';
 import * as z from 'zod';
 import type { Alert } from './alert.ts';
-import { destinationName, json, type Kind } from './destination.ts';
+import { destinationName, json, type DestinationKind } from './destination.ts';
 import { isPublic } from './public-address.ts';
 
 /** Any receiver that speaks HTTPS, signed by the scheme of Standard Webhooks. */
@@ -63,7 +63,7 @@ const dataOf = ({ subject, text, severity, over, key, stack, validator, executio
   links,
 });
 
-export const webhook: Kind<z.output<typeof webhookSettings>> = {
+export const webhook: DestinationKind<z.output<typeof webhookSettings>> = {
   requestOf: (alert, settings, { nowSeconds }) => {
     const { headers, body } = json({ type: `baton.${alert.kind}`, timestamp: alert.at, data: dataOf(alert) });
     // The id stays through every try, so that the receiver can tell a repetition.

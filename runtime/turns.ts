@@ -1,15 +1,15 @@
 /** At most so many at once, for each of several and in all. Whose turn it is goes round, so that a slow one with many waiting delays no other. */
 
-interface Lane {
+interface TurnQueue {
   running: number;
   readonly waiting: (() => void)[];
 }
 
 export class Turns {
   readonly #most: { readonly each: number; readonly all: number };
-  readonly #lanes = new Map<string, Lane>();
+  readonly #lanes = new Map<string, TurnQueue>();
   /** Lanes in which somebody waits and may go on, the longest-waiting lane first. */
-  readonly #ready = new Map<string, Lane>();
+  readonly #ready = new Map<string, TurnQueue>();
   #running = 0;
 
   constructor(most: { readonly each: number; readonly all: number }) {
@@ -31,11 +31,11 @@ export class Turns {
     });
   }
 
-  #note(key: string, lane: Lane): void {
+  #note(key: string, lane: TurnQueue): void {
     if (lane.waiting.length > 0 && lane.running < this.#most.each) this.#ready.set(key, lane);
   }
 
-  #giveBack(key: string, lane: Lane): void {
+  #giveBack(key: string, lane: TurnQueue): void {
     lane.running -= 1;
     this.#running -= 1;
     this.#note(key, lane);

@@ -7,7 +7,7 @@ import { cometbftBinary } from '../../local/testnet/binary.ts';
 import { systemClock } from '../../runtime/clock.ts';
 import { writePart } from '../page.ts';
 import { figuresOf, partOf, rowsOf, tableOf, type Sample } from './report.ts';
-import { drilled, gated, restart } from './ways.ts';
+import { drilled, activeActive, restart } from './ways.ts';
 
 /**
  * What a validator misses on a real CometBFT chain when it moves or its node is killed, beside a restart of a node with a key file, in turns.
@@ -38,7 +38,7 @@ for (let turn = 0; turn < runs; turn += 1) {
   note(await restart(clock, tell));
   note(await drilled(clock, tell, 'switchover'));
   note(await drilled(clock, tell, 'crash'));
-  if (!quick) note(await gated(clock, tell, turn));
+  if (!quick) note(await activeActive(clock, tell, turn));
 }
 
 const rows = rowsOf(samples);

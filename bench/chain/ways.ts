@@ -90,7 +90,7 @@ export const drilled = async (clock: Clock, tell: Tell, scenario: 'switchover' |
 };
 
 /** One of three nodes and its guard are killed, and do not come up. @param turn whose turn it is. */
-export const gated = async (clock: Clock, tell: Tell, turn: number): Promise<Sample> => {
+export const activeActive = async (clock: Clock, tell: Tell, turn: number): Promise<Sample> => {
   const world = await startWorld(clock, tell);
   try {
     const { net, recorder, nodes } = world;

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { z } from 'zod';
 import { durationMs, type Clock, type DurationMs } from '../../core/safety/time.ts';
 import type { OnCall } from '../../local/aws/server.ts';
-import type { Pace } from '../../local/pace.ts';
+import type { CloudPace } from '../../local/pace.ts';
 
 /** How slow AWS is assumed to be: profile.json, with sources. `zero`: the local cloud as it is. */
 
@@ -31,7 +31,7 @@ const serviceOf: Readonly<Record<string, Service>> = {
 
 const latencies = file.parse(JSON.parse(readFileSync(join(import.meta.dirname, 'profile.json'), 'utf8')));
 
-export const paceOf = (name: ProfileName): Pace => ({ settleMs: 0, betweenTasksMs: name === 'zero' ? 0 : latencies.aws.betweenTasks.ms });
+export const paceOf = (name: ProfileName): CloudPace => ({ settleMs: 0, betweenTasksMs: name === 'zero' ? 0 : latencies.aws.betweenTasks.ms });
 
 /** What a call of the power switch takes, whoever calls it: that of Pacemaker's agent costs as much as one of EC2's API. */
 export const powerCallMs = (name: ProfileName): DurationMs => durationMs(name === 'zero' ? 0 : latencies.aws.EC2.ms);

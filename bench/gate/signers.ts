@@ -1,11 +1,11 @@
 import { createHash } from 'node:crypto';
 import { join } from 'node:path';
 import type { AskOnce, LookOnce } from '../../chains/ask-arbiter.ts';
-import { GatedSigner } from '../../chains/cometbft/privval/member-signer.ts';
+import { MemberSigner } from '../../chains/cometbft/privval/member-signer.ts';
 import type { Vote } from '../../chains/cometbft/privval/read.ts';
 import { Signer } from '../../chains/cometbft/privval/signer.ts';
 import { node as nodeSchema } from '../../chains/ethereum/config.ts';
-import { EthereumGateDriver } from '../../chains/ethereum/member-driver.ts';
+import { EthereumMemberDriver } from '../../chains/ethereum/member-driver.ts';
 import { voteLane } from '../../chains/ethereum/lanes.ts';
 import { loadBls } from '../../chains/ethereum/signer/bls.ts';
 import { SignerHost } from '../../chains/ethereum/signer/host.ts';
@@ -54,16 +54,16 @@ const cometbftDuty = (nth: number): Vote => {
 };
 
 /** One validator of CometBFT, as one of the nodes of custody `gate` signs for it. */
-export const gatedSigner = (of: {
+export const memberSigner = (of: {
   index: number;
   node: NodeId;
   folder: string;
   claim: AskOnce;
   /** Without it every duty is claimed. */
   look?: LookOnce | undefined;
-}): GatedSigner => {
+}): MemberSigner => {
   const seed = cometbftSeed(of.index);
-  const signer = new GatedSigner({
+  const signer = new MemberSigner({
     ...{ chainId, validator: validatorAt(of.index), node: of.node, publicKey: rawPublicKeyOf(privateKeyOf(seed)) },
     ...{ state: new StateFile(join(of.folder, 'watermark.json')), isOpen: () => true, claim: of.claim, look: of.look, clock: systemClock },
   });
@@ -71,7 +71,7 @@ export const gatedSigner = (of: {
   return signer;
 };
 
-export const askCometbft = async (signer: Pick<GatedSigner, 'sign'> | Signer, nth: number): Promise<string | null> => {
+export const askCometbft = async (signer: Pick<MemberSigner, 'sign'> | Signer, nth: number): Promise<string | null> => {
   const outcome = await signer.sign(cometbftDuty(nth), chainId);
   return outcome.ok ? null : outcome.reason;
 };
@@ -79,7 +79,7 @@ export const askCometbft = async (signer: Pick<GatedSigner, 'sign'> | Signer, nt
 const cometbft = async ({ keys, folder, claim }: Wanted): Promise<Signers> => {
   const each = Array.from({ length: keys }, (_, index) => {
     const own = join(folder, String(index));
-    if (claim !== null) return gatedSigner({ index, node: member(0), folder: own, claim });
+    if (claim !== null) return memberSigner({ index, node: member(0), folder: own, claim });
     const signer = new Signer({ chainId, state: new StateFile(join(own, 'watermark.json')), isOpen: () => true });
     signer.load(cometbftSeed(index), cometbftFloor);
     return signer;
@@ -138,7 +138,7 @@ const ethereum = async ({ keys, folder, claim }: Wanted): Promise<Signers> => {
   const keyFile = Buffer.from(Array.from({ length: keys }, (_, index) => blsSecret(index).toString('hex')).join('\n'));
   const state = new StateFile(join(folder, 'watermark.json'));
   const next = new Array<number>(keys).fill(0);
-  const signersOf = (ask: EthereumGateDriver['sign'], close: () => void): Signers => ({
+  const signersOf = (ask: EthereumMemberDriver['sign'], close: () => void): Signers => ({
     sign: async (key) => {
       const nth = next[key] ?? 0;
       next[key] = nth + 1;
@@ -156,7 +156,7 @@ const ethereum = async ({ keys, folder, claim }: Wanted): Promise<Signers> => {
     );
   }
   const config = { validator: validatorAt(0), node: member(0), chain, paths: { stateDir: folder } };
-  const driver = new EthereumGateDriver({ config, state, clock: systemClock, maySign: () => true, claim });
+  const driver = new EthereumMemberDriver({ config, state, clock: systemClock, maySign: () => true, claim });
   await driver.activate(keyFile);
   return signersOf(
     (key, body) => driver.sign(key, body),

@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { durationMs, elapsedMs, type Clock, type DurationMs } from '../../core/safety/time.ts';
 import { percentile } from '../figures.ts';
 import { tableArbiter } from './arbiters.ts';
-import { askCometbft, gatedSigner, member, openingsOf } from './signers.ts';
+import { askCometbft, memberSigner, member, openingsOf } from './signers.ts';
 
 /** Three signers of one key, each asked for the same duty at the same moment: what the table is asked then. */
 
@@ -28,7 +28,7 @@ export const measureTogether = async (of: { looks: boolean; folder: string; leng
   try {
     for (const opening of await openingsOf.cometbft(1)) await arbiter.open(opening);
     const team = Array.from({ length: signers }, (_, index) =>
-      gatedSigner({
+      memberSigner({
         ...{ index: 0, node: member(index), folder: join(folder, `together-${looks}-${index}`), claim: arbiter.claim },
         look: looks ? arbiter.look : undefined,
       }),

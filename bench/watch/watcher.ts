@@ -1,7 +1,7 @@
 import { LeaseStore } from '../../aws/lease.ts';
 import { Records } from '../../aws/records.ts';
 import { dynamo } from '../../aws/clients.ts';
-import { Round } from '../../chains/index.ts';
+import { RoundCache } from '../../chains/index.ts';
 import { durationMs, elapsedMs, type DurationMs } from '../../core/safety/time.ts';
 import * as make from '../../functions/frame/make.ts';
 import { LastHeads } from '../../functions/between-calls/last-heads.ts';
@@ -48,7 +48,7 @@ const lockStep = (fleet: readonly ValidatorId[]) => {
   const one = async (validator: ValidatorId): Promise<void> => {
     // A reader of its own each time: it knows nothing of the round before.
     const own = { ...deps, records: new Records(table), lease: new LeaseStore(table) };
-    const of = { validator, vantage: homeVantage, before: known.get(validator) ?? unwatched, round: new Round() };
+    const of = { validator, vantage: homeVantage, before: known.get(validator) ?? unwatched, round: new RoundCache() };
     known.set(validator, (await watchOne(own, of, systemClock.timeout(longestRoundMs))).after);
   };
   return {

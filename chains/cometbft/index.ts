@@ -10,9 +10,9 @@ export const cometbft: Chain = {
   node,
   probe: cometbftProbe,
   driver: async () => (await import('./driver.ts')).driverOf,
-  gateDriver: async () => {
-    const { CometbftGateDriver } = await import('./member-driver.ts');
-    return (options) => new CometbftGateDriver({ ...options, config: { ...options.config, chain: nodeOf(options.config.chain) } });
+  memberDriver: async () => {
+    const { CometbftMemberDriver } = await import('./member-driver.ts');
+    return (options) => new CometbftMemberDriver({ ...options, config: { ...options.config, chain: nodeOf(options.config.chain) } });
   },
   publicKeyOf: (chain) => publicKey.parse(chain['publicKey']),
   setup: {

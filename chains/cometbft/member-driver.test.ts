@@ -7,7 +7,7 @@ import { dir, publicKey, seed, useFolder, vote } from '../../test/support/privva
 import { consensusState, voterAddresses } from '../../test/support/cometbft-round.ts';
 import { VirtualClock } from '../../test/support/virtual-clock.ts';
 import { StateFile } from '../watermark-file.ts';
-import { CometbftGateDriver, type CometbftGateOptions } from './member-driver.ts';
+import { CometbftMemberDriver, type CometbftMemberOptions } from './member-driver.ts';
 import type { ConnectionOptions } from './privval/connection.ts';
 
 useFolder();
@@ -15,10 +15,10 @@ useFolder();
 const status = { result: { sync_info: { latest_block_height: '7', catching_up: false } } };
 const never = new AbortController().signal;
 
-const driverOf = (claim: () => Promise<Unknown>, node: Partial<CometbftGateOptions> = {}) => {
+const driverOf = (claim: () => Promise<Unknown>, node: Partial<CometbftMemberOptions> = {}) => {
   const dialled: ConnectionOptions[] = [];
   const state = new StateFile(join(dir, 'w.json'));
-  const driver = new CometbftGateDriver({
+  const driver = new CometbftMemberDriver({
     config: {
       validator: v,
       node: amber,

@@ -1,8 +1,8 @@
 import { ArbiterMemory } from '../arbiter-memory.ts';
 import type { Health } from '../driver.ts';
 import { Connection, type ConnectionOptions } from './privval/connection.ts';
-import { GatedSigner } from './privval/member-signer.ts';
-import type { GateDriver, GateDriverOptions, MemberKey } from '../member-driver.ts';
+import { MemberSigner } from './privval/member-signer.ts';
+import type { MemberDriver, MemberDriverOptions, MemberKey } from '../member-driver.ts';
 import { getJson } from '../http.ts';
 import type { CometbftNode } from './config.ts';
 import { NodeHealth } from './node-health.ts';
@@ -11,29 +11,29 @@ import { Reminder } from './reminder.ts';
 
 /** CometBFT, active-active: the node runs, and its signer asks the arbiter for each signature. */
 
-export interface CometbftGateOptions extends GateDriverOptions<CometbftNode> {
+export interface CometbftMemberOptions extends MemberDriverOptions<CometbftNode> {
   /** The way to the node's privval socket and to its RPC; others than the real ones are for tests. */
   readonly dial?: (options: ConnectionOptions) => Pick<Connection, 'connected' | 'run'>;
   readonly ask?: typeof getJson;
 }
 
-export class CometbftGateDriver implements GateDriver {
-  readonly #options: CometbftGateOptions;
-  readonly #signer: GatedSigner;
+export class CometbftMemberDriver implements MemberDriver {
+  readonly #options: CometbftMemberOptions;
+  readonly #signer: MemberSigner;
   readonly #node: NodeHealth;
   readonly #reminder: Reminder;
   readonly #publicKey: Buffer;
   #gate = false;
   #connection: Pick<Connection, 'connected' | 'run'> | null = null;
 
-  constructor(options: CometbftGateOptions) {
+  constructor(options: CometbftMemberOptions) {
     const { config, state, clock, maySign, claim, look, ask = getJson, restart = async () => false } = options;
     const { validator, node, chain } = config;
     this.#options = options;
     this.#publicKey = Buffer.from(chain.publicKey, 'base64');
     this.#node = new NodeHealth({ clock, rpc: chain.rpc, ask });
     this.#reminder = new Reminder({ clock, rpc: chain.rpc, ask, restart, address: addressOf(chain.publicKey) });
-    this.#signer = new GatedSigner({
+    this.#signer = new MemberSigner({
       chainId: chain.chainId,
       validator,
       node,

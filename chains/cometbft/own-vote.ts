@@ -16,7 +16,7 @@ const name = 'own-vote.json';
 const record = z.strictObject({ upTo: watermark, signed: z.string().max(4_000).nullable() });
 
 /** `unknown`: it may have signed anything up to its watermark. */
-type Signed = SignState | null | 'unknown';
+type LastSigned = SignState | null | 'unknown';
 
 const textOf = ({ watermark: mark, detail }: SignState): string => `${JSON.stringify(mark)}\n${JSON.stringify(detail)}\n`;
 
@@ -37,7 +37,7 @@ export class OwnVote {
     }
   }
 
-  #signed(state: SignState | null): Signed {
+  #signed(state: SignState | null): LastSigned {
     if (state?.detail) return state;
     const kept = this.#read();
     // A new disk: nothing was signed, and nothing was ever forgotten.
@@ -46,7 +46,7 @@ export class OwnVote {
     return kept.signed === null ? null : stateOf(kept.signed, this.#file);
   }
 
-  #keep(upTo: Watermark, signed: Signed): void {
+  #keep(upTo: Watermark, signed: LastSigned): void {
     const text = signed === 'unknown' ? '\n' : `${JSON.stringify({ upTo, signed: signed && textOf(signed) })}\n`;
     replaceDurably({ file: this.#file, temporary: `${this.#file}.tmp`, text, what: 'the own last vote' });
   }

@@ -4,7 +4,7 @@ import type { ValidatorConfig } from '../../core/config/config.ts';
 import { atOf, type At } from '../round-cache.ts';
 import { getJson } from '../http.ts';
 import { configOf } from './config.ts';
-import { moved, stillHead, unobservable, type Before, type ChainProbe, type Look } from '../probe.ts';
+import { moved, stillHead, unobservable, type Before, type ChainProbe, type ProbeReading } from '../probe.ts';
 import { lacksVoteOf, waitingIn } from './round.ts';
 
 /** CometBFT from outside: does the head move, and do the validator's own signatures land in the commits? */
@@ -134,7 +134,7 @@ const stuckMs = 5_000;
  * The head stands. A round that has the votes of others and waits for this validator's shows that it does not sign; one that has its vote waits for
  * others. Where neither can be told, the chain stands still, and that is all.
  */
-const standing = async (config: ValidatorConfig, at: At, before: Before, head: number): Promise<Look> => {
+const standing = async (config: ValidatorConfig, at: At, before: Before, head: number): Promise<ProbeReading> => {
   const still = stillHead(before, head, config.policy.haltAfterMs);
   const { stillMs } = still.memory;
   if (stillMs < Math.min(stuckMs, config.policy.haltAfterMs)) return still;
@@ -163,7 +163,8 @@ export const cometbftProbe: ChainProbe = {
       const from = Math.max(1, final - maxCommits + 1, known === null ? final - 1 : known);
       const seen = await commitsOf(at, { from, final, address });
       const lastSigned = seen.lastSigned ?? before?.memory.lastSigned ?? null;
-      const told = (found: Look): Look => (seen.slashed === undefined ? found : { ...found, result: { ...found.result, slashed: seen.slashed } });
+      const told = (found: ProbeReading): ProbeReading =>
+        seen.slashed === undefined ? found : { ...found, result: { ...found.result, slashed: seen.slashed } };
       if (seen.lastSigned !== null) return told(moved(head, lastSigned, true, `Signed ${seen.lastSigned}, head ${head}.`));
       if (from > final) return unobservable('The chain has just begun.', before);
       if (!(await inValidatorSet(at, final, address))) return told(unobservable(`${address} is not in the validator set.`, before));

@@ -3,7 +3,7 @@ import { covers, dutyOf, markWord, type Watermark } from '../../core/safety/wate
 import { floorHolds } from '../../core/watch/standstill.ts';
 import { durationMs, elapsedMs, type Clock, type SteadyMs } from '../../core/safety/time.ts';
 import type { getJson } from '../http.ts';
-import { lacksVoteOf, waitingIn, type Waiting } from './round.ts';
+import { lacksVoteOf, waitingIn, type AwaitedRound } from './round.ts';
 
 /**
  * Makes the node of a new holder ask again. A node asks its signer once for each vote. What it asked for as a standby was refused, and a round that
@@ -48,7 +48,7 @@ export class Reminder {
     this.#missing = null;
   }
 
-  async #missingVote(height: number, signal: AbortSignal): Promise<Waiting | null> {
+  async #missingVote(height: number, signal: AbortSignal): Promise<AwaitedRound | null> {
     const { ask, rpc, address } = this.#of;
     const waiting = await ask(rpc, '/consensus_state', signal).then(waitingIn, () => null);
     return waiting?.duty.height === height + 1 && lacksVoteOf(waiting, address) ? waiting : null;

@@ -28,7 +28,7 @@ const [prevote, precommit] = [2, 3];
 const shownDigits = 12;
 
 /** What a node waits for, in a round that does not end. */
-export interface Waiting {
+export interface AwaitedRound {
   /** The vote that the round lacks of some. */
   readonly duty: Extract<Watermark, { kind: 'consensus' }>;
   /** More than a third of the power has voted: the node is not cut off from the others. */
@@ -45,7 +45,7 @@ const powerOf = (bits: string): { readonly voted: number; readonly total: number
 };
 
 /** @returns null when the node does not wait for votes. @throws Error when the answer has another shape. */
-export const waitingIn = (value: unknown): Waiting | null => {
+export const waitingIn = (value: unknown): AwaitedRound | null => {
   const { 'height/round/step': at, height_vote_set: rounds } = state.parse(value).result.round_state;
   const [height = 0, round = 0, step = 0] = at.split('/').map(Number);
   const found = rounds.find((one) => one.round === round);
@@ -61,5 +61,5 @@ export const waitingIn = (value: unknown): Waiting | null => {
 };
 
 /** @param address of a validator, in upper-case hex. */
-export const lacksVoteOf = ({ votes }: Waiting, address: string): boolean =>
+export const lacksVoteOf = ({ votes }: AwaitedRound, address: string): boolean =>
   !votes.some((vote) => vote.includes(`:${address.slice(0, shownDigits)} `));

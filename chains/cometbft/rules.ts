@@ -9,7 +9,7 @@ export const rules: ChainRules = {
     return [`${chainId} ${publicKey}`];
   },
   duty: () => ({ kind: 'consensus' }),
-  gated: () => true,
+  guardSigns: () => true,
   arbiter: () => true,
   // A prevote and a precommit.
   signaturesPerHour: (_, blockMs = 6_000) => (2 * 3_600_000) / blockMs,

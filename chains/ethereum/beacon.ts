@@ -53,9 +53,9 @@ export interface Sync {
   readonly nowSlot: number;
   readonly synced: boolean;
 }
-export type Duty = z.infer<typeof duties>['data'][number];
-export type Block = z.infer<typeof block>['data']['message'];
-export type Vote = z.infer<typeof vote>;
+export type AttesterDuty = z.infer<typeof duties>['data'][number];
+export type BeaconBlock = z.infer<typeof block>['data']['message'];
+export type BeaconVote = z.infer<typeof vote>;
 export type Validator = z.infer<typeof validators>['data'][number];
 
 const limits = { requestMs: durationMs(4_000), maxBytes: 8_000_000 };
@@ -85,12 +85,12 @@ export const beacon = {
     const { data } = validators.parse(await getJson(url, path, signal));
     return data.filter(({ validator }) => keys.includes(validator.pubkey.toLowerCase()));
   },
-  duties: async (at: At, of: { epoch: number; indices: readonly number[] }): Promise<Duty[]> => {
+  duties: async (at: At, of: { epoch: number; indices: readonly number[] }): Promise<AttesterDuty[]> => {
     const found = duties.parse(jsonOf(await ask(at, `/eth/v1/validator/duties/attester/${of.epoch}`, of.indices.map(String))));
     return found.data.filter((one) => of.indices.includes(one.validator_index));
   },
   /** The block of a slot; null when it is empty. */
-  block: (at: At, slot: number): Promise<Block | null> =>
+  block: (at: At, slot: number): Promise<BeaconBlock | null> =>
     at.answers.once(`block ${slot}`, async () => {
       const reply = await ask(at, `/eth/v2/beacon/blocks/${slot}`);
       if (reply.status === 404) return null;

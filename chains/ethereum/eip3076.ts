@@ -27,16 +27,16 @@ export interface KeyHistory {
 export const noHistory: KeyHistory = { block: null, vote: null };
 
 /** `repeat`: the very message was signed here before, and signing it again gives the same signature. */
-export type Verdict = 'sign' | 'repeat' | 'refuse';
+export type SlashingVerdict = 'sign' | 'repeat' | 'refuse';
 
 /** May this block be signed? Its slot must be higher than any before. */
-export const judgeBlock = (before: SignedBlock | null, block: { slot: number; signingRoot: string }): Verdict => {
+export const judgeBlock = (before: SignedBlock | null, block: { slot: number; signingRoot: string }): SlashingVerdict => {
   if (before === null || block.slot > before.slot) return 'sign';
   return before.slot === block.slot && before.signingRoot === block.signingRoot ? 'repeat' : 'refuse';
 };
 
 /** May this vote be signed? Its target must be higher than any before, its source not lower, and not above its target. */
-export const judgeVote = (before: SignedVote | null, vote: { source: number; target: number; signingRoot: string }): Verdict => {
+export const judgeVote = (before: SignedVote | null, vote: { source: number; target: number; signingRoot: string }): SlashingVerdict => {
   if (vote.source > vote.target) return 'refuse';
   if (before === null || (vote.target > before.target && vote.source >= before.source)) return 'sign';
   const same = before.target === vote.target && before.source === vote.source && before.signingRoot === vote.signingRoot;

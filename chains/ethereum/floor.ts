@@ -15,7 +15,7 @@ export interface Messages {
 }
 
 /** How far below the floor slots and epochs are named. */
-export interface Reach {
+export interface FloorReach {
   readonly slots: number;
   readonly epochs: number;
 }
@@ -26,7 +26,7 @@ const mostNamed = 65_536;
  * A client signs by its clock, and the floor lies at the head: what is asked for is seconds old. So a day below the floor is named for one key, and two
  * epochs for each of a thousand; a year between two terms makes no import of millions of lines.
  */
-export const reachOf = (keys: number, slotsPerEpoch: number): Reach => {
+export const reachOf = (keys: number, slotsPerEpoch: number): FloorReach => {
   const slots = Math.max(2 * slotsPerEpoch, Math.min(8_192, Math.floor(mostNamed / keys)));
   return { slots, epochs: Math.ceil(slots / slotsPerEpoch) };
 };
@@ -37,13 +37,13 @@ const between = (after: number, last: number, most: number): number[] => {
   return Array.from({ length: Math.max(0, last - first + 1) }, (_, at) => first + at);
 };
 
-const blocksUpTo = (own: KeyHistory['block'], { slot }: EthereumMark, { slots }: Reach): Messages['blocks'] => {
+const blocksUpTo = (own: KeyHistory['block'], { slot }: EthereumMark, { slots }: FloorReach): Messages['blocks'] => {
   // Alone it is the lowest too.
   const named = own === null ? [slot] : between(own.slot, slot, slots);
   return named.map((one) => ({ slot: one, signingRoot: null }));
 };
 
-const votesUpTo = (own: KeyHistory['vote'], floor: EthereumMark, { epochs }: Reach): Messages['votes'] => {
+const votesUpTo = (own: KeyHistory['vote'], floor: EthereumMark, { epochs }: FloorReach): Messages['votes'] => {
   const signingRoot = null;
   if (own === null) return [{ source: floor.source, target: floor.target, signingRoot }];
   // None of these surrounds a vote of the client's own, nor does one of them another.
@@ -55,7 +55,7 @@ const votesUpTo = (own: KeyHistory['vote'], floor: EthereumMark, { epochs }: Rea
 };
 
 /** What a client has to import for a key, so that it signs nothing up to the floor. @param own what it knows of that key already. */
-export const messagesUpTo = (own: KeyHistory, floor: EthereumMark, reach: Reach): Messages => ({
+export const messagesUpTo = (own: KeyHistory, floor: EthereumMark, reach: FloorReach): Messages => ({
   blocks: blocksUpTo(own.block, floor, reach),
   votes: votesUpTo(own.vote, floor, reach),
 });

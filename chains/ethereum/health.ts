@@ -1,14 +1,14 @@
 import { atOf } from '../round-cache.ts';
 import { beacon } from './beacon.ts';
 
-export interface NodeHealth {
+export interface BeaconHealth {
   readonly synced: boolean;
   readonly height: number | null;
   readonly answers: boolean;
 }
 
 /** How the node's own beacon node is. No answer is told, never thrown. */
-export const beaconHealth = async (url: string, signal: AbortSignal): Promise<NodeHealth> => {
+export const beaconHealth = async (url: string, signal: AbortSignal): Promise<BeaconHealth> => {
   try {
     const at = atOf(url, signal);
     const { headSlot, synced } = await beacon.sync(at);

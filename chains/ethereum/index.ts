@@ -32,9 +32,9 @@ export const ethereum: Chain = {
       return new KeymanagerDriver({ ...options, config });
     };
   },
-  gateDriver: async () => {
-    const { EthereumGateDriver } = await import('./member-driver.ts');
-    return (options) => new EthereumGateDriver({ ...options, config: { ...options.config, chain: nodeOf(options.config.chain) } });
+  memberDriver: async () => {
+    const { EthereumMemberDriver } = await import('./member-driver.ts');
+    return (options) => new EthereumMemberDriver({ ...options, config: { ...options.config, chain: nodeOf(options.config.chain) } });
   },
   lanes: (chain) => lanesOf(configOf(chain).publicKeys),
   publicKeyOf: (chain) => keySetOf(configOf(chain).publicKeys),

@@ -3,7 +3,7 @@ import * as z from 'zod';
 import { durationMs, type Clock } from '../../core/safety/time.ts';
 import { textOf } from '../../runtime/reply.ts';
 import { noHistory, type KeyHistory } from './eip3076.ts';
-import { messagesUpTo, oneAbove, type Reach } from './floor.ts';
+import { messagesUpTo, oneAbove, type FloorReach } from './floor.ts';
 import { markOfExport, readInterchange, writeMessages } from './interchange.ts';
 import type { EthereumMark } from './mark.ts';
 
@@ -97,7 +97,7 @@ export class Keymanager {
     readonly keystores: readonly { readonly keystore: string; readonly password: string }[];
     readonly floor: EthereumMark;
     readonly own: ReadonlyMap<string, KeyHistory> | null;
-    readonly reach: Reach;
+    readonly reach: FloorReach;
     readonly genesisValidatorsRoot: string;
     readonly timeoutMs: number;
   }): Promise<void> {

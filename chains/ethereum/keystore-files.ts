@@ -98,16 +98,16 @@ const passwordFor = (of: { file: string; publicKey: string; passwords: string })
   return bounded(found, '--password-file', maxPasswordBytes);
 };
 
-interface Found {
+interface KeystoreFile {
   readonly file: string;
   readonly text: string;
   readonly publicKey: string;
 }
 
-const findAll = (path: string): { found: Found[]; passedOver: string[] } => {
+const findAll = (path: string): { found: KeystoreFile[]; passedOver: string[] } => {
   const files = isFolder(path, '--key-file') ? jsonIn(path, true) : [path];
   const passedOver: string[] = [];
-  const found = new Map<string, Found>();
+  const found = new Map<string, KeystoreFile>();
   for (const file of files) {
     const text = bounded(file, '--key-file', maxJsonBytes);
     const publicKey = publicKeyIn(text, file);

@@ -20,7 +20,7 @@ import {
 } from '../../test/support/ethereum.ts';
 import { StateFile } from '../watermark-file.ts';
 import type { EthereumNode } from './config.ts';
-import { EthereumGateDriver } from './member-driver.ts';
+import { EthereumMemberDriver } from './member-driver.ts';
 import { lanesOf } from './lanes.ts';
 
 useEthereumFolder();
@@ -51,13 +51,13 @@ class TestArbiter {
 }
 
 let arbiter = new TestArbiter();
-const drivers: EthereumGateDriver[] = [];
+const drivers: EthereumMemberDriver[] = [];
 afterEach(async () => {
   await Promise.all(drivers.splice(0).map((driver) => driver.demote()));
   arbiter = new TestArbiter();
 });
 
-const driverOf = (node: NodeId, of: { maySign?: () => boolean; name?: string } = {}): EthereumGateDriver => {
+const driverOf = (node: NodeId, of: { maySign?: () => boolean; name?: string } = {}): EthereumMemberDriver => {
   const stateDir = join(folder, of.name ?? node);
   mkdirSync(stateDir, { recursive: true });
   const chain: EthereumNode = {
@@ -70,7 +70,7 @@ const driverOf = (node: NodeId, of: { maySign?: () => boolean; name?: string } =
     signerPort: 9_000,
     genesisForkVersion: '0x00000001',
   };
-  const driver = new EthereumGateDriver({
+  const driver = new EthereumMemberDriver({
     config: { validator: v, node, chain, paths: { stateDir } },
     state: new StateFile(join(stateDir, 'watermark.json')),
     clock: systemClock,
@@ -80,12 +80,12 @@ const driverOf = (node: NodeId, of: { maySign?: () => boolean; name?: string } =
   drivers.push(driver);
   return driver;
 };
-const opened = async (node: NodeId, of: Parameters<typeof driverOf>[1] = {}): Promise<EthereumGateDriver> => {
+const opened = async (node: NodeId, of: Parameters<typeof driverOf>[1] = {}): Promise<EthereumMemberDriver> => {
   const driver = driverOf(node, of);
   await driver.activate(keyFile());
   return driver;
 };
-const ask = async (driver: EthereumGateDriver, body: unknown, key: string = first): Promise<number> => {
+const ask = async (driver: EthereumMemberDriver, body: unknown, key: string = first): Promise<number> => {
   const outcome = await driver.sign(key, body);
   return outcome.ok ? 200 : outcome.status;
 };

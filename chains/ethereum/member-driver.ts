@@ -1,6 +1,6 @@
 import { BatonError } from '../../core/errors.ts';
 import { claimOf } from '../../core/safety/arbiter.ts';
-import type { GateDriver, GateDriverOptions, MemberKey } from '../member-driver.ts';
+import type { MemberDriver, MemberDriverOptions, MemberKey } from '../member-driver.ts';
 import { ArbiterMemory } from '../arbiter-memory.ts';
 import { ArbiterAsk } from '../ask-arbiter.ts';
 import type { Health } from '../driver.ts';
@@ -8,7 +8,7 @@ import type { EthereumNode } from './config.ts';
 import { blockLane, partOf, voteLane } from './lanes.ts';
 import { loadBls } from './signer/bls.ts';
 import { SignerHost } from './signer/host.ts';
-import type { SignOutcome, Slashable } from './signer/signer.ts';
+import type { BlsOutcome, Slashable } from './signer/signer.ts';
 
 /**
  * Custody `gate` on Ethereum: validator clients run on every node, each with a signer that has the keys. A block or a vote is signed, kept on the disk,
@@ -16,16 +16,16 @@ import type { SignOutcome, Slashable } from './signer/signer.ts';
  */
 const nothing = { kind: 'eip3076', slot: 0, source: 0, target: 0 } as const;
 
-const refused = (status: 412 | 500, reason: string): SignOutcome => ({ ok: false, status, reason });
+const refused = (status: 412 | 500, reason: string): BlsOutcome => ({ ok: false, status, reason });
 
-export class EthereumGateDriver implements GateDriver {
-  readonly #options: GateDriverOptions<EthereumNode>;
+export class EthereumMemberDriver implements MemberDriver {
+  readonly #options: MemberDriverOptions<EthereumNode>;
   readonly #host: SignerHost;
   readonly #arbiter: ArbiterAsk;
   #gate = false;
   #trouble: string | null = null;
 
-  constructor(options: GateDriverOptions<EthereumNode>) {
+  constructor(options: MemberDriverOptions<EthereumNode>) {
     this.#options = options;
     const { chain, paths } = options.config;
     const memory = new ArbiterMemory({ stateDir: paths.stateDir, clock: options.clock });
@@ -38,12 +38,12 @@ export class EthereumGateDriver implements GateDriver {
   }
 
   /** Never rejects. */
-  async sign(publicKey: string, body: unknown): Promise<SignOutcome> {
+  async sign(publicKey: string, body: unknown): Promise<BlsOutcome> {
     const made = this.#host.signer.sign(publicKey, body);
     return !made.ok || made.slashable === null ? made : this.#publish(made.slashable, made);
   }
 
-  async #publish({ key, kind, mark, signingRoot }: Slashable, made: SignOutcome & { ok: true }): Promise<SignOutcome> {
+  async #publish({ key, kind, mark, signingRoot }: Slashable, made: BlsOutcome & { ok: true }): Promise<BlsOutcome> {
     const { config, maySign } = this.#options;
     const claim = claimOf({
       validator: config.validator,

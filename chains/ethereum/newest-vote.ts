@@ -1,6 +1,6 @@
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import type { At } from '../round-cache.ts';
-import { moved, stillHead, unobservable, type Before, type Look } from '../probe.ts';
+import { moved, stillHead, unobservable, type Before, type ProbeReading } from '../probe.ts';
 import { beacon } from './beacon.ts';
 import { configOf } from './config.ts';
 import { epochOf } from './mark.ts';
@@ -14,7 +14,7 @@ import { isActive, landsWithin, lastIn, readSync, sampleOf } from './probe.ts';
 /** Blocks after a slot in which its votes are looked for. */
 const readAfter = 4;
 
-const lookAt = async (config: ValidatorConfig, at: At, before: Before | null): Promise<Look> => {
+const lookAt = async (config: ValidatorConfig, at: At, before: Before | null): Promise<ProbeReading> => {
   const chain = configOf(config.chain);
   const { slotsPerEpoch } = chain;
   const { headSlot: head } = await readSync(config, at);
@@ -38,7 +38,7 @@ const lookAt = async (config: ValidatorConfig, at: At, before: Before | null): P
   return moved(head, before?.memory.lastSigned ?? null, false, `Its newest vote, for slot ${due}, did not land; head ${head}.`);
 };
 
-export const newestVote = async (config: ValidatorConfig, at: At, before: Before | null): Promise<Look> => {
+export const newestVote = async (config: ValidatorConfig, at: At, before: Before | null): Promise<ProbeReading> => {
   try {
     return await lookAt(config, at, before);
   } catch (error) {

@@ -7,7 +7,7 @@ import { chainRoot, publicKeys } from '../../test/support/ethereum.ts';
 import { closeServer, listen } from '../../local/loopback.ts';
 import { chains } from '../index.ts';
 import recorded from './fixtures/lodestar-1.5.1.json' with { type: 'json' };
-import type { Before, Look } from '../probe.ts';
+import type { Before, ProbeReading } from '../probe.ts';
 
 /** A beacon node that can tell the truth, nothing, or nonsense. Two keys: 3 votes in slot 3 of each epoch of 8, 6 in slot 6. */
 
@@ -32,11 +32,11 @@ afterAll(() => close());
 beforeEach(() => {
   Object.assign(world, beaconWorld(), { keys: new Map(publicKeys.map((key, at) => [at === 0 ? 3 : 6, key])) });
 });
-const look = (before: Before | null = null): Promise<Look> => chains.look(config, 'east', before, signal);
-const after = (seen: Look, agoMs = 5_000): Before => ({ memory: seen.memory, agoMs });
+const look = (before: Before | null = null): Promise<ProbeReading> => chains.look(config, 'east', before, signal);
+const after = (seen: ProbeReading, agoMs = 5_000): Before => ({ memory: seen.memory, agoMs });
 /** Looks at each of these heads, one after the other. */
-const looks = async (...heads: number[]): Promise<Look> => {
-  let seen: Look | null = null;
+const looks = async (...heads: number[]): Promise<ProbeReading> => {
+  let seen: ProbeReading | null = null;
   for (const head of heads) {
     world.head = head;
     seen = await look(seen === null ? null : after(seen));

@@ -1,7 +1,7 @@
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { atOf, type At } from '../round-cache.ts';
-import { stillHead, unobservable, type Before, type ChainProbe, type Look } from '../probe.ts';
-import { beacon, bitAt, type Block, type Duty, type Sync, type Validator, type Vote } from './beacon.ts';
+import { stillHead, unobservable, type Before, type ChainProbe, type ProbeReading } from '../probe.ts';
+import { beacon, bitAt, type BeaconBlock, type AttesterDuty, type Sync, type Validator, type BeaconVote } from './beacon.ts';
 import { configOf, type EthereumConfig } from './config.ts';
 import { epochOf } from './mark.ts';
 
@@ -35,7 +35,7 @@ export const readSync = async (config: ValidatorConfig, at: At): Promise<Sync> =
 export const isActive = ({ status }: Validator): boolean => status.startsWith('active');
 
 /** Whether this vote holds the duty. Since Electra one vote spans several committees of its slot, in the order of their indices. */
-const holds = (vote: Vote, duty: Duty, sizes: ReadonlyMap<number, number>): boolean => {
+const holds = (vote: BeaconVote, duty: AttesterDuty, sizes: ReadonlyMap<number, number>): boolean => {
   if (vote.data.slot !== duty.slot) return false;
   if (vote.committee_bits === undefined)
     return vote.data.index === duty.committee_index && bitAt(vote.aggregation_bits, duty.validator_committee_index);
@@ -50,8 +50,8 @@ const holds = (vote: Vote, duty: Duty, sizes: ReadonlyMap<number, number>): bool
   return bitAt(vote.aggregation_bits, offset + duty.validator_committee_index);
 };
 
-interface Seen {
-  readonly duties: readonly Duty[];
+interface DutiesSeen {
+  readonly duties: readonly AttesterDuty[];
   /** Highest slot of a vote or block of these keys in the blocks that were read; null when there is none. */
   readonly lastSigned: number | null;
 }
@@ -60,8 +60,8 @@ interface Seen {
 const readVotes = async (
   at: At,
   of: { indices: readonly number[]; from: number; dutiesFrom: number; to: number; slotsPerEpoch: number },
-): Promise<Seen> => {
-  const duties: Duty[] = [];
+): Promise<DutiesSeen> => {
+  const duties: AttesterDuty[] = [];
   const [first, last] = [epochOf(of.dutiesFrom, of.slotsPerEpoch), epochOf(of.to, of.slotsPerEpoch)];
   for (let epoch = first; epoch <= last; epoch += 1) duties.push(...(await beacon.duties(at, { epoch, indices: of.indices })));
   let lastSigned: number | null = null;
@@ -73,7 +73,10 @@ const readVotes = async (
   return { duties, lastSigned };
 };
 
-export const lastIn = async (at: At, of: { block: Block; duties: readonly Duty[]; indices: readonly number[] }): Promise<number | null> => {
+export const lastIn = async (
+  at: At,
+  of: { block: BeaconBlock; duties: readonly AttesterDuty[]; indices: readonly number[] },
+): Promise<number | null> => {
   const { block, duties } = of;
   const found: number[] = of.indices.includes(block.proposer_index) ? [block.slot] : [];
   const sizes = new Map<number, ReadonlyMap<number, number>>();
@@ -110,7 +113,7 @@ const silent = async (
   return { observation: 'failing', sentence: `No vote landed in ${missed} slots, head ${head}.` };
 };
 
-interface Window {
+interface SlotWindow {
   readonly head: number;
   readonly from: number;
   readonly dutiesFrom: number;
@@ -119,7 +122,7 @@ interface Window {
 }
 
 /** Which blocks to read and which duties to ask for; nodes tell duties of this epoch and the one before. */
-const windowOf = (of: { head: number; now: number; before: Before | null; slotsPerEpoch: number }): Window => {
+const windowOf = (of: { head: number; now: number; before: Before | null; slotsPerEpoch: number }): SlotWindow => {
   const { head, before, slotsPerEpoch } = of;
   const known = before?.memory.head ?? null;
   const from = Math.max(1, head - maxBlocks + 1, known === null ? 0 : known + 1);
@@ -132,11 +135,14 @@ const windowOf = (of: { head: number; now: number; before: Before | null; slotsP
   return { head, from, dutiesFrom, lastSigned, since };
 };
 
-const judge = async (at: At, of: Window & { indices: readonly number[]; slotsPerEpoch: number; before: Before | null }): Promise<Look> => {
+const judge = async (
+  at: At,
+  of: SlotWindow & { indices: readonly number[]; slotsPerEpoch: number; before: Before | null },
+): Promise<ProbeReading> => {
   const { head, since, before } = of;
   const seen = await readVotes(at, { ...of, to: head });
   const lastSigned = seen.lastSigned === null ? of.lastSigned : Math.max(seen.lastSigned, of.lastSigned ?? 0);
-  const lookOf = (observation: 'signing' | 'failing' | 'unobservable', sentence: string): Look => ({
+  const lookOf = (observation: 'signing' | 'failing' | 'unobservable', sentence: string): ProbeReading => ({
     result: { observation, head, lastSigned, sentence },
     memory: { head, lastSigned, stillMs: 0, observation, counts: { since } },
   });
@@ -151,7 +157,7 @@ const judge = async (at: At, of: Window & { indices: readonly number[]; slotsPer
   return lookOf(observation, sentence);
 };
 
-const lookAt = async (config: ValidatorConfig, at: At, before: Before | null): Promise<Look> => {
+const lookAt = async (config: ValidatorConfig, at: At, before: Before | null): Promise<ProbeReading> => {
   const chain = configOf(config.chain);
   const { slotsPerEpoch } = chain;
   const { headSlot: head, nowSlot: now } = await readSync(config, at);
@@ -160,7 +166,7 @@ const lookAt = async (config: ValidatorConfig, at: At, before: Before | null): P
   if (before !== null && known !== null && head <= known) return stillHead(before, known, config.policy.haltAfterMs);
   const all = await beacon.validators(at, sampleOf(chain));
   const slashed = slashedOf(all);
-  const told = (found: Look): Look => (slashed === undefined ? found : { ...found, result: { ...found.result, slashed } });
+  const told = (found: ProbeReading): ProbeReading => (slashed === undefined ? found : { ...found, result: { ...found.result, slashed } });
   const indices = all.filter(isActive).map(({ index }) => index);
   if (indices.length === 0) return told(unobservable('None of the keys is an active validator.', before));
   return told(await judge(at, { ...windowOf({ head, now, before, slotsPerEpoch }), indices, slotsPerEpoch, before }));

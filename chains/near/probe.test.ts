@@ -4,7 +4,7 @@ import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import { configOf } from '../../test/support/core.ts';
 import { badWays, refusal, RpcWorld } from '../../test/support/rpc-world.ts';
 import { durationMs } from '../../core/safety/time.ts';
-import type { Before, Look } from '../probe.ts';
+import type { Before, ProbeReading } from '../probe.ts';
 import { atOf } from '../round-cache.ts';
 import { config } from './config.ts';
 import { nearProbe } from './probe.ts';
@@ -52,8 +52,8 @@ const mine = (): Validator => {
 const step = (blocks: number): void => {
   replies.status.sync_info.latest_block_height += blocks;
 };
-const look = (before: Before | null = null): Promise<Look> => nearProbe.look(of, atOf(world.url, signal), before);
-const after = (seen: Look, agoMs = 5_000): Before => ({ memory: seen.memory, agoMs });
+const look = (before: Before | null = null): Promise<ProbeReading> => nearProbe.look(of, atOf(world.url, signal), before);
+const after = (seen: ProbeReading, agoMs = 5_000): Before => ({ memory: seen.memory, agoMs });
 
 describe('a look', () => {
   test('work of the epoch that was done is signing', async () => {

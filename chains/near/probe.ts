@@ -1,7 +1,7 @@
 import type { Policy, ValidatorConfig } from '../../core/config/config.ts';
 import type { DurationMs } from '../../core/safety/time.ts';
 import { onceOf, type At } from '../round-cache.ts';
-import { moved, stillHead, unobservable, type Before, type ChainProbe, type Landed, type Look } from '../probe.ts';
+import { moved, stillHead, unobservable, type Before, type ChainProbe, type Landed, type ProbeReading } from '../probe.ts';
 import { bestWindow } from '../quiet-time.ts';
 import { callRpc, type Ask } from '../rpc.ts';
 import { configOf, type NearChain } from './config.ts';
@@ -38,13 +38,13 @@ const since = (work: Work, before: Before | null): { expected: number; produced:
   return { expected: work.expected - (counts['expected'] ?? 0), produced: work.produced - (counts['produced'] ?? 0) };
 };
 
-const judge = (of: { head: number; work: Work; before: Before | null }): Look => {
+const judge = (of: { head: number; work: Work; before: Before | null }): ProbeReading => {
   const { head, work, before } = of;
   const counts = { epochStart: work.epochStart, expected: work.expected, produced: work.produced };
   const { expected, produced } = since(work, before);
   const missed = expected - produced;
   const last = before?.memory.lastSigned ?? null;
-  const told = (look: Look): Look => ({
+  const told = (look: ProbeReading): ProbeReading => ({
     result: work.slashed ? { ...look.result, slashed: 'The validator is marked as slashed.' } : look.result,
     memory: { ...look.memory, counts },
   });
@@ -56,7 +56,7 @@ const judge = (of: { head: number; work: Work; before: Before | null }): Look =>
   return missed > produced ? told(moved(head, last, false, sentence)) : told(moved(head, head, true, sentence));
 };
 
-const isOut = (account: string, { kickedOut }: Out, before: Before | null): Look => {
+const isOut = (account: string, { kickedOut }: Out, before: Before | null): ProbeReading => {
   if (kickedOut === null) return unobservable(`${account} is no validator of this epoch.`, before);
   const { result, memory } = unobservable(`${account} was kicked out in the last epoch: ${kickedOut}.`, before);
   // Its name while nothing is slashed for: a chain that begins with it may keep it.
@@ -64,7 +64,7 @@ const isOut = (account: string, { kickedOut }: Out, before: Before | null): Look
 };
 
 const probe = {
-  look: async (config: NearLook, { url, signal, answers }: At, before: Before | null): Promise<Look> => {
+  look: async (config: NearLook, { url, signal, answers }: At, before: Before | null): Promise<ProbeReading> => {
     try {
       const ask = onceOf(answers, callRpc);
       const head = await readHead(config, ask, url, signal);

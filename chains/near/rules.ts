@@ -9,7 +9,7 @@ export const rules: ChainRules = {
     return [`${chainId} ${accountId}`];
   },
   duty: () => ({ kind: 'slot' }),
-  gated: () => false,
+  guardSigns: () => false,
   risk: {
     downtime:
       'Less reward for every block, chunk and endorsement that is missed; with too few of them in an epoch (some 12 hours) the pool is kicked out.',

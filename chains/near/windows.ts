@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import type { Window } from '../quiet-time.ts';
+import type { QuietWindow } from '../quiet-time.ts';
 import { callRpc, RpcRefused, type Ask } from '../rpc.ts';
 
 /** When a NEAR validator has nothing to produce: for planned work. */
@@ -12,7 +12,7 @@ const ranges = z.array(range).max(100_000);
 const methodNotFound = -32601;
 
 /** Windows of the present epoch, as far as the node knows it. @throws Error when it does not tell. */
-export const maintenanceWindows = async (of: { url: string; account: string; ask?: Ask }, signal: AbortSignal): Promise<Window[]> => {
+export const maintenanceWindows = async (of: { url: string; account: string; ask?: Ask }, signal: AbortSignal): Promise<QuietWindow[]> => {
   const ask = of.ask ?? callRpc;
   const params = { account_id: of.account };
   try {

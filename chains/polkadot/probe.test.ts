@@ -4,7 +4,7 @@ import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import { RpcError, serveRpc, type Endpoint } from '../../local/chains/rpc-server.ts';
 import { configOf } from '../../test/support/core.ts';
 import { badWays, RpcWorld } from '../../test/support/rpc-world.ts';
-import type { Before, Look } from '../probe.ts';
+import type { Before, ProbeReading } from '../probe.ts';
 import { atOf } from '../round-cache.ts';
 import { config } from './config.ts';
 import { polkadotProbe } from './probe.ts';
@@ -64,8 +64,8 @@ afterAll(async () => {
 beforeEach(() => {
   Object.assign(world, { head: real, mine: new Set<number>(), listed: true, replies: read(), broken: false, disabled: null });
 });
-const look = (before: Before | null = null): Promise<Look> => polkadotProbe.look(of, atOf(endpoint.url, signal), before);
-const after = (seen: Look, agoMs = 5_000): Before => ({ memory: seen.memory, agoMs });
+const look = (before: Before | null = null): Promise<ProbeReading> => polkadotProbe.look(of, atOf(endpoint.url, signal), before);
+const after = (seen: ProbeReading, agoMs = 5_000): Before => ({ memory: seen.memory, agoMs });
 
 describe('a look', () => {
   test('a final block of its own is signing', async () => {

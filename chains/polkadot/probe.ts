@@ -1,6 +1,6 @@
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { onceOf, type At } from '../round-cache.ts';
-import { moved, stillHead, unobservable, type Before, type ChainProbe, type Look } from '../probe.ts';
+import { moved, stillHead, unobservable, type Before, type ChainProbe, type ProbeReading } from '../probe.ts';
 import { callRpc, type Ask } from '../rpc.ts';
 import { configOf } from './config.ts';
 import { authoredAt, finalizedAt, hashAt, headerAt, healthAt, offenceAt, type Header } from './node-rpc.ts';
@@ -53,7 +53,7 @@ const slashedOf = async (of: { ask: Ask; url: string; hash: string; index: numbe
   return `Disabled in this era for an offence (two signatures, or a vote for what is invalid) of severity ${+(severity * 100).toFixed(6)} %.`;
 };
 
-const look = async (config: ValidatorConfig, { url, signal, answers }: At, before: Before | null): Promise<Look> => {
+const look = async (config: ValidatorConfig, { url, signal, answers }: At, before: Before | null): Promise<ProbeReading> => {
   const ask = onceOf(answers, callRpc);
   const { stash, patience } = configOf(config.chain);
   const head = await readHead(config, ask, url, signal);
@@ -66,7 +66,7 @@ const look = async (config: ValidatorConfig, { url, signal, answers }: At, befor
   const since = last ?? (whole ? (before?.memory.counts?.['since'] ?? from) : from);
   const lastSigned = last ?? before?.memory.lastSigned ?? null;
   const slashed = index === -1 ? undefined : await slashedOf({ ask, url, hash: head.parentHash, index }, signal);
-  const told = ({ result, memory }: Look): Look => ({
+  const told = ({ result, memory }: ProbeReading): ProbeReading => ({
     result: slashed === undefined ? result : { ...result, slashed },
     memory: { ...memory, head: head.number, lastSigned, counts: { since } },
   });

@@ -9,7 +9,7 @@ export const rules: ChainRules = {
     return [`${genesisHash} ${stash}`];
   },
   duty: () => ({ kind: 'slot' }),
-  gated: () => false,
+  guardSigns: () => false,
   risk: {
     downtime:
       'The era points of every block and backing statement that is missed; a few hours cost a few hours of reward. Hardly any slashing for one validator.',

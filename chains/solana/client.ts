@@ -1,4 +1,4 @@
-import type { Run } from '../node.ts';
+import type { RunProgram } from '../node.ts';
 import type { SolanaNode } from './config.ts';
 
 /** The commands of the two clients. Every one of them is bounded; true only when it ended with 0. */
@@ -12,7 +12,7 @@ export interface Client {
 
 const tower = (requireTower: boolean): string[] => (requireTower ? ['--require-tower'] : []);
 
-const agave = ({ command, ledger, spareKeypair }: SolanaNode, run: Run): Client => {
+const agave = ({ command, ledger, spareKeypair }: SolanaNode, run: RunProgram): Client => {
   const ask = async (args: readonly string[], timeoutMs: number, input?: Buffer): Promise<boolean> =>
     (await run([...command, '-l', ledger, ...args], { timeoutMs, ...(input ? { input } : {}) })).exitCode === 0;
   return {
@@ -29,7 +29,7 @@ const agave = ({ command, ledger, spareKeypair }: SolanaNode, run: Run): Client 
   };
 };
 
-const firedancer = ({ command, configFile, spareKeypair }: SolanaNode, run: Run): Client => {
+const firedancer = ({ command, configFile, spareKeypair }: SolanaNode, run: RunProgram): Client => {
   const set = async (args: readonly string[], timeoutMs: number, input?: Buffer): Promise<boolean> =>
     (await run([...command, 'set-identity', '--config', configFile ?? '', ...args], { timeoutMs, ...(input ? { input } : {}) })).exitCode === 0;
   return {
@@ -42,4 +42,4 @@ const firedancer = ({ command, configFile, spareKeypair }: SolanaNode, run: Run)
   };
 };
 
-export const clientOf = (node: SolanaNode, run: Run): Client => (node.client === 'agave' ? agave(node, run) : firedancer(node, run));
+export const clientOf = (node: SolanaNode, run: RunProgram): Client => (node.client === 'agave' ? agave(node, run) : firedancer(node, run));

@@ -7,7 +7,7 @@ import { RecordFile } from '../own-record.ts';
 import { callRpc, type Ask } from '../rpc.ts';
 import { clientOf, type Client } from './client.ts';
 import { nodeOf, type SolanaNode } from './config.ts';
-import { keysOf, startsWith, type Keys } from './keys.ts';
+import { keysOf, startsWith, type SolanaKeys } from './keys.ts';
 import { healthAt, identityAt, slotAt } from './node-rpc.ts';
 import { slotsWithoutTower } from './rules.ts';
 import { hasTower, isTower, readTower, setAside, writeTower } from './tower.ts';
@@ -120,7 +120,7 @@ export class SolanaDriver implements Driver {
       throw new Error(`TowerMissing: without a tower that is surely the last one it votes only after slot ${floor}; the node is at ${head}`);
   }
 
-  async #toStaked({ keys, requireTower, term }: { keys: Keys; requireTower: boolean; term: Term }, signal: AbortSignal): Promise<void> {
+  async #toStaked({ keys, requireTower, term }: { keys: SolanaKeys; requireTower: boolean; term: Term }, signal: AbortSignal): Promise<void> {
     const { chain, clock } = this.#options;
     if (!(await this.#client.addVoter(keys.voterText, longestCommandMs))) throw new Error('the validator takes no authorized voter');
     if (!(await this.#client.toStaked(keys.identityText, { requireTower, timeoutMs: longestCommandMs }))) {

@@ -8,7 +8,7 @@ import { base58 } from '../base58.ts';
 const pair = z.array(z.number().int().min(0).max(255)).length(64);
 const both = z.union([pair.transform((identity) => ({ identity, voter: identity })), z.strictObject({ identity: pair, voter: pair })]);
 
-export interface Keys {
+export interface SolanaKeys {
   readonly identity: string;
   /** What goes to the standard input of `set-identity` and of `authorized-voter add`. Wiped by `drop`. */
   readonly identityText: Buffer;
@@ -32,7 +32,7 @@ const publicOf = (bytes: readonly number[]): string => {
  * @param key the sealed key: a keypair file, or `{"identity": […], "voter": […]}` where the authorized voter is another key.
  * @throws Error when it is none.
  */
-export const keysOf = (key: Buffer): Keys => {
+export const keysOf = (key: Buffer): SolanaKeys => {
   let value: unknown;
   try {
     value = JSON.parse(key.toString('utf8'));

@@ -4,7 +4,7 @@ import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import { configOf } from '../../test/support/core.ts';
 import { badWays, refusal, RpcWorld } from '../../test/support/rpc-world.ts';
 import { durationMs } from '../../core/safety/time.ts';
-import type { Before, Look } from '../probe.ts';
+import type { Before, ProbeReading } from '../probe.ts';
 import { callRpc } from '../rpc.ts';
 import { atOf } from '../round-cache.ts';
 import { config } from './config.ts';
@@ -50,8 +50,8 @@ const account = (): Account => {
 const becomeDelinquent = (): void => {
   replies.getVoteAccounts = { current: [], delinquent: [account()] };
 };
-const look = (before: Before | null = null): Promise<Look> => solanaProbe.look(of, atOf(world.url, signal), before);
-const after = (seen: Look, agoMs = 5_000): Before => ({ memory: seen.memory, agoMs });
+const look = (before: Before | null = null): Promise<ProbeReading> => solanaProbe.look(of, atOf(world.url, signal), before);
+const after = (seen: ProbeReading, agoMs = 5_000): Before => ({ memory: seen.memory, agoMs });
 
 describe('a look', () => {
   test('a fresh vote is signing; the account is asked for alone, and kept when it has no stake', async () => {

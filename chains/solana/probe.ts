@@ -1,7 +1,7 @@
 import type { Policy, ValidatorConfig } from '../../core/config/config.ts';
 import type { DurationMs } from '../../core/safety/time.ts';
 import { onceOf, type At } from '../round-cache.ts';
-import { moved, stillHead, unobservable, type Before, type ChainProbe, type Landed, type Look } from '../probe.ts';
+import { moved, stillHead, unobservable, type Before, type ChainProbe, type Landed, type ProbeReading } from '../probe.ts';
 import { bestWindow, windowsBetween } from '../quiet-time.ts';
 import { callRpc, type Ask } from '../rpc.ts';
 import { configOf, type SolanaChain } from './config.ts';
@@ -46,11 +46,11 @@ const judge = async (
   config: SolanaLook,
   of: { url: string; head: number; account: VoteAccount; before: Before | null },
   signal: AbortSignal,
-): Promise<Look> => {
+): Promise<ProbeReading> => {
   const { head, account, before } = of;
   const { chain } = config;
   const counts = { credits: account.credits };
-  const told = (look: Look): Look => ({ ...look, memory: { ...look.memory, counts } });
+  const told = (look: ProbeReading): ProbeReading => ({ ...look, memory: { ...look.memory, counts } });
   if (isVoting(account, head, before))
     return told(moved(head, account.lastVote, true, `Voted on ${account.lastVote}, head ${head}, ${account.credits} credits.`));
   const known = before?.memory.head ?? null;
@@ -65,7 +65,7 @@ const judge = async (
 };
 
 const probe = {
-  look: async (config: SolanaLook, { url, signal, answers }: At, before: Before | null): Promise<Look> => {
+  look: async (config: SolanaLook, { url, signal, answers }: At, before: Before | null): Promise<ProbeReading> => {
     try {
       const head = await readHead(config, onceOf(answers, callRpc), url, signal);
       const known = before?.memory.head ?? null;

@@ -12,7 +12,7 @@ export const rules: ChainRules = {
     return [`${genesisHash} ${identity}`];
   },
   duty: () => ({ kind: 'slot' }),
-  gated: () => false,
+  guardSigns: () => false,
   risk: {
     downtime: 'The vote credits of every slot and the blocks of every leader slot that is missed. No slashing for downtime.',
     equivocation: 'Duplicate blocks stay recorded on chain (SIMD-0204), penalties are proposed (SIMD-0212), and delegation programmes expel.',

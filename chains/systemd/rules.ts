@@ -6,7 +6,7 @@ export const rules: ChainRules = {
   config,
   keysOf: () => [],
   duty: () => ({ kind: 'slot' }),
-  gated: () => false,
+  guardSigns: () => false,
   risk: {
     downtime: 'Not known: it depends on what the daemon does.',
     equivocation: 'Not known, so the worst is assumed: the whole stake, or all funds of a channel.',

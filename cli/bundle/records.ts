@@ -65,7 +65,7 @@ const verdictOf = (of: Record<string, unknown>): string => {
   return typeof found === 'string' ? found : 'done';
 };
 
-const gatesIn = (events: readonly FullEvent[]): BundleRecord[] =>
+const preconditionsIn = (events: readonly FullEvent[]): BundleRecord[] =>
   events.flatMap((event): BundleRecord[] => {
     if (event.type !== 'TaskStateExited') return [];
     const output = detail(event, 'output') ?? {};
@@ -134,7 +134,7 @@ export const bundleRecords = (of: BundleSources): BundleRecord[] => {
     ...(input ? [{ kind: 'input', content: input }] : []),
     ...planIn(events),
     ...(stored ? [{ kind: 'config', content: { hash: stored.hash, config: stored.config } }] : []),
-    ...gatesIn(events),
+    ...preconditionsIn(events),
     ...of.people.map((one) => ({ kind: 'people', content: { ...one } })),
     ...evidenceIn(of),
     ...(lease ? [leaseOf(lease)] : []),

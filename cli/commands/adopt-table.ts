@@ -3,7 +3,7 @@ import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import type { Lease } from '../../core/safety/lease.ts';
-import { adoptedHere, placeOf, type Adoption, type Place, type PlacedReport, type TableFacts } from '../../core/safety/table-identity.ts';
+import { adoptedHere, placeOf, type Adoption, type GuardPlace, type PlacedReport, type TableFacts } from '../../core/safety/table-identity.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { readPlaced } from '../../readers/table-identity.ts';
 import { nodeLabel, type Context } from '../context.ts';
@@ -23,7 +23,7 @@ export interface AdoptOptions {
 
 type Stated = Adoption['without'][number];
 
-interface Seen {
+interface ValidatorInTable {
   readonly config: ValidatorConfig;
   readonly lease: Lease | undefined;
   readonly reports: Readonly<Record<string, PlacedReport | undefined>>;
@@ -41,14 +41,14 @@ const needFacts = async (context: Context): Promise<TableFacts> => {
   });
 };
 
-interface Held {
+interface ConfigsToAdopt {
   readonly configs: readonly ValidatorConfig[];
   /** What is said of validators that only the file has, or only the table. */
   readonly others: readonly string[];
 }
 
 /** The configurations of the file, which must be those of the table. @throws BatonError TableReplaced or InputInvalid. */
-const heldAgainst = async (context: Context, file: string): Promise<Held> => {
+const heldAgainst = async (context: Context, file: string): Promise<ConfigsToAdopt> => {
   const { changes, kept } = await changesOf(context, file);
   const other = changes.find(({ kind }) => kind === 'change');
   if (other)
@@ -67,7 +67,7 @@ const heldAgainst = async (context: Context, file: string): Promise<Held> => {
   };
 };
 
-const readOne = async (context: Context, config: ValidatorConfig): Promise<Seen> => {
+const readOne = async (context: Context, config: ValidatorConfig): Promise<ValidatorInTable> => {
   const signal = context.clock.timeout(readMs);
   const [lease, reports] = await Promise.all([context.lease.read(config.id, signal), readPlaced(context, config, signal)]);
   return { config, lease, reports };
@@ -75,7 +75,7 @@ const readOne = async (context: Context, config: ValidatorConfig): Promise<Seen>
 
 /** Everywhere this machine is a node. @throws BatonError HolderUnknown, InputInvalid or TableReplaced. */
 const machineOf = (
-  seen: readonly Seen[],
+  seen: readonly ValidatorInTable[],
   name: string,
   table: TableFacts,
 ): { readonly node: string; readonly of: readonly Pick<Stated, 'validator' | 'node'>[] } => {
@@ -101,7 +101,11 @@ const machineOf = (
 };
 
 /** What a person states of a machine that is gone. Nothing that can be copied is enough: its name is typed again. */
-const stated = async (context: Context, of: { seen: readonly Seen[]; table: TableFacts; by: string }, options: AdoptOptions): Promise<Stated[]> => {
+const stated = async (
+  context: Context,
+  of: { seen: readonly ValidatorInTable[]; table: TableFacts; by: string },
+  options: AdoptOptions,
+): Promise<Stated[]> => {
   const { without, statement } = options;
   if (without === undefined) return [];
   const question = 'Where is the machine now, and why can it never start again?';
@@ -121,28 +125,28 @@ const stated = async (context: Context, of: { seen: readonly Seen[]; table: Tabl
   return machine.of.map((one) => ({ ...one, statement: words, by: of.by, atMs: context.clock.epochMs() }));
 };
 
-const placeText: Readonly<Record<Place, string>> = {
+const placeText: Readonly<Record<GuardPlace, string>> = {
   here: 'rests on this table',
   elsewhere: 'rests on ANOTHER table',
   unknown: 'has not said that it rests on this table',
 };
 
-interface Told {
+interface AdoptionStatus {
   readonly validator: ValidatorId;
-  readonly nodes: readonly { readonly name: string; readonly place: Place; readonly without: boolean }[];
+  readonly nodes: readonly { readonly name: string; readonly place: GuardPlace; readonly without: boolean }[];
   /** What is left to do, or null. */
   readonly next: string | null;
 }
 
 /** The recorded active was given its term before the copy, and gives it up when its guard starts here. */
-const nextOf = ({ config, lease, reports }: Seen, missing: string | undefined): string | null => {
+const nextOf = ({ config, lease, reports }: ValidatorInTable, missing: string | undefined): string | null => {
   if (missing !== undefined) return `start the guard of ${missing} with this table, then: baton status ${config.id}`;
   const gaveUp = lease !== undefined && (reports[lease.holder]?.relinquished?.term ?? 0) >= lease.term;
   const holder = config.nodes.find(({ id }) => id === lease?.holder);
   return gaveUp && holder ? `baton failover ${config.id} --to ${holder.name} --reason "the table was restored"` : null;
 };
 
-const tellOne = (seen: Seen, table: TableFacts, without: readonly Stated[]): Told => {
+const tellOne = (seen: ValidatorInTable, table: TableFacts, without: readonly Stated[]): AdoptionStatus => {
   const { config, reports } = seen;
   const nodes = config.nodes.map(({ id, name }) => ({
     name,
@@ -152,7 +156,7 @@ const tellOne = (seen: Seen, table: TableFacts, without: readonly Stated[]): Tol
   return { validator: config.id, nodes, next: nextOf(seen, nodes.find((one) => one.place !== 'here' && !one.without)?.name) };
 };
 
-const linesOf = ({ config }: Seen, { nodes, next }: Told): string[] => [
+const linesOf = ({ config }: ValidatorInTable, { nodes, next }: AdoptionStatus): string[] => [
   `${config.id}:`,
   ...nodes.map(({ place, without }, index) => {
     const label = nodeLabel(config, config.nodes[index]?.id ?? '');
@@ -168,7 +172,7 @@ const linesOf = ({ config }: Seen, { nodes, next }: Told): string[] => [
 export const adoptTable = async (context: Context, file: string, options: AdoptOptions): Promise<Answer> => {
   const table = await needFacts(context);
   const { configs, others } = await heldAgainst(context, file);
-  const seen: Seen[] = [];
+  const seen: ValidatorInTable[] = [];
   for (const config of configs) seen.push(await readOne(context, config));
   const found = await context.tableCheck.adoption(context.clock.timeout(readMs));
   const before = adoptedHere(table, found);
@@ -181,7 +185,7 @@ export const adoptTable = async (context: Context, file: string, options: AdoptO
   ];
   const validators = [...new Set([...(before?.validators ?? []), ...configs.map(({ id }) => id)])];
   const told = seen.map((one) => tellOne(one, table, without));
-  const lines = [what, ...seen.flatMap((one, index) => linesOf(one, told[index] as Told)), ...others];
+  const lines = [what, ...seen.flatMap((one, index) => linesOf(one, told[index] as AdoptionStatus)), ...others];
   const json = { table: table.id, restored: table.restored !== null, validators: told };
   const known = added.length === 0 && (table.restored === null || validators.length === before?.validators.length);
   if (known) return { lines: [...lines, 'There is nothing to adopt.'], json: { ...json, adopted: false } };

@@ -3,7 +3,7 @@ import { frozenBy, isStop, longestWhat, stopBy, type Frozen } from '../../core/f
 import { BatonError } from '../../core/errors.ts';
 import { parseWith } from '../../core/parse.ts';
 import { utcOf } from '../../core/safety/time.ts';
-import { abreast } from '../../runtime/map-concurrently.ts';
+import { mapConcurrently } from '../../runtime/map-concurrently.ts';
 import { frozenNow } from '../../readers/breaker.ts';
 import type { Context } from '../context.ts';
 import type { Answer } from '../output.ts';
@@ -43,7 +43,7 @@ const mostAtOnce = 20;
 const readHalfway = async ({ records, lease }: Context): Promise<readonly string[] | null> => {
   const fleet = await records.readFleet().catch(() => null);
   if (fleet === null) return null;
-  const read = await abreast(fleet, mostAtOnce, (validator) =>
+  const read = await mapConcurrently(fleet, mostAtOnce, (validator) =>
     lease.read(validator).then(
       (found) => ({ validator, phase: found?.phase ?? null }),
       () => null,

@@ -4,7 +4,7 @@ import { bundleOf, longestBundle, mostRecords } from '../bundle/format.ts';
 import { BatonError } from '../../core/errors.ts';
 import { executionName, validatorId, type ExecutionName, type ValidatorId } from '../../core/safety/ids.ts';
 import { parseWith } from '../../core/parse.ts';
-import { abreast } from '../../runtime/map-concurrently.ts';
+import { mapConcurrently } from '../../runtime/map-concurrently.ts';
 import { randomHex } from '../../runtime/clock.ts';
 import { approvalIdsIn, bundleRecords, inputIn } from '../bundle/records.ts';
 import type { Context } from '../context.ts';
@@ -59,10 +59,10 @@ const collect = async (context: Context, execution: ExecutionName) => {
     context.records.readConfig(validator),
     context.approvals.waiting(validator),
   ]);
-  const asked = await abreast(approvalIdsIn(events).slice(0, mostAsked), most, (id) => context.approvals.forPeople(id));
+  const asked = await mapConcurrently(approvalIdsIn(events).slice(0, mostAsked), most, (id) => context.approvals.forPeople(id));
   const all = [...asked.filter((one) => one !== undefined), ...(newest ? [newest] : [])];
   const people = [...new Map(all.filter((one) => one.execution === execution).map((one) => [one.id, one])).values()];
-  const reports = await abreast(stored?.config.nodes ?? [], most, ({ id }) => context.records.readReport(validator, id));
+  const reports = await mapConcurrently(stored?.config.nodes ?? [], most, ({ id }) => context.records.readReport(validator, id));
   return { validator, execution, end, events, told, lease, stored, people, reports: reports.filter((one) => one !== undefined) };
 };
 

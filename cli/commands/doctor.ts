@@ -1,11 +1,11 @@
 import { registry } from '../../chains/registry.ts';
 import { judgeStack, judgeValidator, type StackSeen, type ValidatorSeen } from '../doctor/judge-validator.ts';
-import { countsOf, valueOf, worstOf, type Finding, type Seen } from '../doctor/finding.ts';
+import { countsOf, valueOf, worstOf, type Finding, type Observed } from '../doctor/finding.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import { holding } from '../../core/failover/pause.ts';
-import { silentIn, type Look } from '../../core/fleet/survey.ts';
+import { silentIn, type ReportSnapshot } from '../../core/fleet/survey.ts';
 import { durationMs } from '../../core/safety/time.ts';
-import { abreast } from '../../runtime/map-concurrently.ts';
+import { mapConcurrently } from '../../runtime/map-concurrently.ts';
 import { frozenNow } from '../../readers/breaker.ts';
 import { quarantinedOf } from '../../readers/quarantine.ts';
 import { readReports, uncalledMs } from '../../readers/reports.ts';
@@ -28,9 +28,9 @@ const betweenLooksMs = durationMs(1_000);
 const maxLooks = uncalledMs / betweenLooksMs;
 const readMs = durationMs(10_000);
 
-type Read = Omit<ValidatorSeen, 'looks'> & { readonly first: Seen<Look> };
+type FirstReading = Omit<ValidatorSeen, 'looks'> & { readonly first: Observed<ReportSnapshot> };
 
-const readOne = async (context: Context, validator: ValidatorId, caller: Seen<string>, options: DoctorOptions): Promise<Read> => {
+const readOne = async (context: Context, validator: ValidatorId, caller: Observed<string>, options: DoctorOptions): Promise<FirstReading> => {
   const { records, clock } = context;
   const signal = clock.timeout(readMs);
   const [config, lease, pause, history, fenceTest, vault] = await Promise.all([
@@ -42,7 +42,7 @@ const readOne = async (context: Context, validator: ValidatorId, caller: Seen<st
     options.vault ? seenOf(records.readVault(validator, signal).then((found) => found !== undefined)) : null,
   ]);
   const found = valueOf(lease);
-  const claimRunning: Seen<boolean> = found ? await seenOf(isDriven(context, found, signal)) : { value: true };
+  const claimRunning: Observed<boolean> = found ? await seenOf(isDriven(context, found, signal)) : { value: true };
   const nodes = valueOf(config)?.nodes.map(({ id }) => id) ?? [];
   const [quarantined, first] = await Promise.all([
     seenOf(quarantinedOf(context, validator, nodes, signal)),
@@ -64,7 +64,7 @@ const readOne = async (context: Context, validator: ValidatorId, caller: Seen<st
 };
 
 /** Reads the reports again until each has risen, for at most half a minute. One look alone shows nothing. */
-const watchOne = async (context: Context, one: Read): Promise<ValidatorSeen> => {
+const watchOne = async (context: Context, one: FirstReading): Promise<ValidatorSeen> => {
   const before = one.first;
   if (!('value' in before)) return { ...one, looks: before };
   const nodes = valueOf(one.config)?.nodes.map(({ id }) => id) ?? [];
@@ -101,9 +101,9 @@ const exitCodeFor = { ok: exitCodes.done, fail: exitCodes.notFit, unknown: exitC
 export const findingsOf = async (context: Context, only: ValidatorId | undefined, options: DoctorOptions): Promise<Finding[]> => {
   const [stack, deployed] = await Promise.all([readStack(context), readDeployed(context)]);
   const wanted = only === undefined ? (valueOf(stack.fleet) ?? []) : [only];
-  const read = await abreast(wanted, most, (validator) => readOne(context, validator, stack.caller, options));
+  const read = await mapConcurrently(wanted, most, (validator) => readOne(context, validator, stack.caller, options));
   const watched = await Promise.all(read.map((one) => watchOne(context, one)));
-  const machines = await abreast(read, most, async ({ config }) => {
+  const machines = await mapConcurrently(read, most, async ({ config }) => {
     const found = valueOf(config);
     return found ? judgeMachines(await readMachines(context, found), found) : [];
   });

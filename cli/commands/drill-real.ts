@@ -18,7 +18,7 @@ import { timingsOf, type Timings } from '../report/timings.ts';
 import { findingsOf } from './doctor.ts';
 import { follow, nodeNamed } from './failover.ts';
 
-/** A planned switchover of a real validator, there and back. Each way is an ordinary execution: nothing is released that no gate lets through. */
+/** A planned switchover of a real validator, there and back. Each way is an ordinary execution: every precondition of Assess applies. */
 
 export interface RealDrillOptions {
   readonly to?: string;
@@ -70,7 +70,7 @@ const checkQuiet = async (context: Context, { id: validator }: ValidatorConfig):
   return lease;
 };
 
-/** What AWS tells about what lies around a failover. Wrong, it speaks against a drill; not told, it does not: the gates of each way look for themselves. */
+/** What AWS tells about what lies around a failover. Wrong, it speaks against a drill; not told, it does not: Assess judges each way itself. */
 const around: readonly string[] = ['documents', 'custody-key', 'alarms', 'subscriptions', 'schedules', 'clock', 'agent', 'machine'];
 
 /** @throws BatonError DrillRefused when a failover could not go well now, or nobody can tell. */
@@ -216,7 +216,7 @@ const drillBoth = async (
 };
 
 /**
- * There, and back when the other node is a ready standby again. Stops where a gate says no, and says where things stand.
+ * There, and back when the other node is a ready standby again. Stops where Assess refuses, and says where things stand.
  * @throws BatonError DrillRefused before anything is started.
  */
 export const drillReal = async (context: Context, name: string, options: RealDrillOptions): Promise<Answer> => {

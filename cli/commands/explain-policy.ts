@@ -18,14 +18,14 @@ import { isDriven } from '../../readers/validator.ts';
 import { configOf, nodeLabel, parseValidator, type Context } from '../context.ts';
 import type { Answer } from '../output.ts';
 import { explain } from './explain.ts';
-import { gateLine, marks } from './explain-preconditions.ts';
+import { preconditionLine, marks } from './explain-preconditions.ts';
 
 const readMs = durationMs(uncalledMs + 10_000);
 
-export type State = Omit<AssessInput, 'request' | 'verdict'>;
+export type AssessState = Omit<AssessInput, 'request' | 'verdict'>;
 
 /** What Assess would read, but for the chain: vantages are often to be seen from the functions alone. */
-export const readState = async (context: Context, name: string): Promise<{ state: State; verdict: VerdictState }> => {
+export const readState = async (context: Context, name: string): Promise<{ state: AssessState; verdict: VerdictState }> => {
   const { records, clock } = context;
   const { config, hash } = await configOf(context, parseValidator(name));
   const signal = clock.timeout(readMs);
@@ -74,7 +74,7 @@ export const suppositions = [
 ] as const;
 
 /** What Assess would answer, by the very function that it answers with. */
-export const supposed = (state: State, { kind, cause }: (typeof suppositions)[number]): Assessment => {
+export const supposed = (state: AssessState, { kind, cause }: (typeof suppositions)[number]): Assessment => {
   const term = state.lease?.term ?? (1 as Term);
   const execution = failoverName({ validator: state.config.id, term, episode: 'supposed' });
   // A planned move is not asked for because something fails.
@@ -82,7 +82,7 @@ export const supposed = (state: State, { kind, cause }: (typeof suppositions)[nu
   return assessRequest({ ...state, verdict, request: { execution, kind, cause } });
 };
 
-const outcomeOf = (state: State, supposition: (typeof suppositions)[number]) => {
+const outcomeOf = (state: AssessState, supposition: (typeof suppositions)[number]) => {
   const { when } = supposition;
   const found = supposed(state, supposition);
   return found.decision === 'proceed'
@@ -110,9 +110,9 @@ const policyLines = ({ policy, timing }: ValidatorConfig): string[] => {
 };
 
 const riskOf = (config: ValidatorConfig) => {
-  const { kind, risk, gated } = chainOf(config);
+  const { kind, risk, guardSigns } = chainOf(config);
   const { downtime, equivocation, sources } = risk;
-  return { chain: kind, downtime, equivocation, sources, guardSigns: gated(config.chain) };
+  return { chain: kind, downtime, equivocation, sources, guardSigns: guardSigns(config.chain) };
 };
 
 const riskLines = ({ chain, downtime, equivocation, sources, guardSigns }: ReturnType<typeof riskOf>): string[] => [
@@ -122,7 +122,7 @@ const riskLines = ({ chain, downtime, equivocation, sources, guardSigns }: Retur
   guardSigns ? '  the guard is the signer: lapsed could be a proof' : '  it signs by itself, and the guard stops it: lapsed is never a proof',
 ];
 
-const nodesOf = ({ config, lease, reports, silent, quarantined, head }: State) => {
+const nodesOf = ({ config, lease, reports, silent, quarantined, head }: AssessState) => {
   const build = lease && reports[lease.holder]?.build;
   return config.nodes.map(({ id, name }) => ({
     name,
@@ -170,11 +170,11 @@ export const explainPolicy = async (context: Context, name: string): Promise<Ans
   };
 };
 
-/** Every gate of Assess as it stands now, for each of those who might ask. Changes and starts nothing. */
-const explainGates = async (context: Context, name: string): Promise<Answer> => {
+/** Every precondition of Assess as it stands now, for each of those who might ask. Changes and starts nothing. */
+const explainPreconditions = async (context: Context, name: string): Promise<Answer> => {
   const { state, verdict } = await readState(context, name);
   const found = suppositions.map((one) => supposed(state, one));
-  // One request is held to the same gates as another, in the same order; `required` says why one was waived.
+  // One request is held to the same preconditions as another, in the same order; `required` says why one was waived.
   const gates = (found[0]?.gates ?? []).map((gate, index) => ({
     gate: gate.gate,
     node: gate.node,
@@ -189,7 +189,7 @@ const explainGates = async (context: Context, name: string): Promise<Answer> => 
       `  ${'watch'.padEnd(8)}${'failover'.padEnd(10)}${'switchover'.padEnd(12)}gate`,
       ...gates.map(({ verdicts, node, ...one }) => {
         const [watch = 'open', failover = 'open', switchover = 'open'] = verdicts.map((each) => marks[each]);
-        return `  ${watch.padEnd(8)}${failover.padEnd(10)}${switchover.padEnd(12)}${gateLine(one, names(node))}`;
+        return `  ${watch.padEnd(8)}${failover.padEnd(10)}${switchover.padEnd(12)}${preconditionLine(one, names(node))}`;
       }),
       `The verdict is supposed; the watch says ${verdict}. DryRun and ApprovalRequired of the stack are not seen from here, nor is the chain.`,
     ],
@@ -205,7 +205,7 @@ const explainGates = async (context: Context, name: string): Promise<Answer> => 
   };
 };
 
-const live: Readonly<Record<string, typeof explainPolicy | undefined>> = { policy: explainPolicy, gates: explainGates };
+const live: Readonly<Record<string, typeof explainPolicy | undefined>> = { policy: explainPolicy, gates: explainPreconditions };
 
 /** `explain EXECUTION`, `explain policy VALIDATOR` or `explain gates VALIDATOR`: no execution is called so. */
 export const explainAny = (context: Context, name: string, validator: string | undefined): Promise<Answer> => {

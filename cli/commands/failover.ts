@@ -7,7 +7,7 @@ import { randomHex } from '../../runtime/clock.ts';
 import { configOf, needRelease, parseValidator, parseWords, type Context } from '../context.ts';
 import { exitCodes } from '../exit-codes.ts';
 import type { Answer } from '../output.ts';
-import { parseAt, parseWindow, type Window } from '../move-window.ts';
+import { parseAt, parseWindow, type MoveWindow } from '../move-window.ts';
 import { stepLine, stepsOf } from './explain.ts';
 import { planMove, targetOf, windowInput } from './planned.ts';
 
@@ -21,7 +21,7 @@ export interface FailoverOptions {
   readonly window?: string;
 }
 
-const windowOf = ({ at, window }: FailoverOptions, nowMs: EpochMs): Window | undefined => {
+const windowOf = ({ at, window }: FailoverOptions, nowMs: EpochMs): MoveWindow | undefined => {
   if (at !== undefined && window !== undefined)
     throw new BatonError('InputInvalid', '--at and --window say different things', { field: '--at', fix: 'Give one of them.' });
   return at === undefined ? (window === undefined ? undefined : parseWindow(window, nowMs)) : parseAt(at, nowMs);

@@ -11,13 +11,13 @@ export interface FenceTestOptions {
   readonly node?: string;
 }
 
-interface Told {
+interface FenceTestSummary {
   readonly ok: boolean;
   readonly lines: string[];
   readonly json: { readonly validator: ValidatorId; readonly ok: boolean; readonly sentence: string; readonly results: readonly FenceResult[] };
 }
 
-const tell = async (context: Context, validator: ValidatorId): Promise<Told> => {
+const tell = async (context: Context, validator: ValidatorId): Promise<FenceTestSummary> => {
   const [{ config }, record] = await Promise.all([configOf(context, validator), context.fenceTests.read(validator)]);
   const { ok, sentence } = sayFences({ config, record }, context.clock.epochMs());
   const results = record?.results ?? [];
@@ -46,7 +46,7 @@ export const fenceTest = async (context: Context, name: string | undefined, { no
     ...(node === undefined ? {} : { node }),
   });
   const fleet = only === undefined ? await context.records.readFleet() : [only];
-  const told: Told[] = [];
+  const told: FenceTestSummary[] = [];
   for (const validator of fleet) told.push(await tell(context, validator));
   const ok = told.every((one) => one.ok);
   const next = '  next: see docs/runbooks/FenceTestFailed.md';

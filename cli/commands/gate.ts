@@ -21,7 +21,7 @@ export interface GateOptions {
   readonly yes: boolean;
 }
 
-const gateConfig = async (context: GateContext, name: string): Promise<ValidatorConfig> => {
+const activeActiveConfig = async (context: GateContext, name: string): Promise<ValidatorConfig> => {
   const { config } = await configOf(context, parseValidator(name));
   if (config.custody === 'gate') return config;
   throw new BatonError('InputInvalid', `custody of ${config.id} is release: the lease says who signs, and there is no arbiter`, {
@@ -200,7 +200,7 @@ export const gate = async (
       field: 'WHAT',
       fix: `baton gate show ${of.validator}`,
     });
-  const config = await gateConfig(context, of.validator);
+  const config = await activeActiveConfig(context, of.validator);
   if (verb === 'show') return show(context, config);
   if (verb === 'close') return close(context, config, options);
   return verb === 'add' ? add(context, config, of.node) : remove(context, config, of.node);

@@ -1,7 +1,7 @@
 import { chainLabel } from '../../core/config/config.ts';
 import { failovers, hourMs, liftedUntil, startedNow, toldNow } from '../../core/failover/hourly-limit.ts';
 import { utcOf } from '../../core/safety/time.ts';
-import { abreast } from '../../runtime/map-concurrently.ts';
+import { mapConcurrently } from '../../runtime/map-concurrently.ts';
 import { configOf, parseValidator, type Context } from '../context.ts';
 import type { Answer } from '../output.ts';
 import { wordsFor } from '../stated.ts';
@@ -23,11 +23,11 @@ export interface ChainStarts {
   readonly trouble: string | null;
 }
 
-type Chain = Pick<ChainStarts, 'chain' | 'validator'>;
+type LimitedChain = Pick<ChainStarts, 'chain' | 'validator'>;
 
-const chainsOf = async ({ records }: Context): Promise<Chain[]> => {
+const chainsOf = async ({ records }: Context): Promise<LimitedChain[]> => {
   const fleet = await records.readFleet();
-  const found = await abreast(fleet, mostAtOnce, async (validator) => {
+  const found = await mapConcurrently(fleet, mostAtOnce, async (validator) => {
     const config = await records.readConfig(validator).catch(() => undefined);
     return config && { chain: chainLabel(config.config.chain), validator };
   });
@@ -35,12 +35,12 @@ const chainsOf = async ({ records }: Context): Promise<Chain[]> => {
   return [...byChain.values()].toSorted((a, b) => a.chain.localeCompare(b.chain));
 };
 
-const readOne = async (context: Context, of: Chain): Promise<ChainStarts> => {
+const readOne = async (context: Context, of: LimitedChain): Promise<ChainStarts> => {
   const { limits, workflow, clock } = context;
   try {
     const [record, lifted] = await Promise.all([limits.read(of.chain), limits.readLifted(of.chain)]);
     const nowMs = clock.epochMs();
-    const started = await abreast(startedNow(record, nowMs), mostAtOnce, async ({ execution, atMs, refused = false }) => {
+    const started = await mapConcurrently(startedNow(record, nowMs), mostAtOnce, async ({ execution, atMs, refused = false }) => {
       const found = await workflow.find(execution).catch(() => undefined);
       return { execution, atMs, refused, status: found?.status ?? null };
     });
@@ -53,7 +53,7 @@ const readOne = async (context: Context, of: Chain): Promise<ChainStarts> => {
 
 /** Those of which there is something to tell. */
 export const readChains = async (context: Context): Promise<readonly ChainStarts[]> => {
-  const all = await abreast(await chainsOf(context), mostAtOnce, (chain) => readOne(context, chain));
+  const all = await mapConcurrently(await chainsOf(context), mostAtOnce, (chain) => readOne(context, chain));
   return all.filter(
     ({ started, heldBy, liftedUntil: until, trouble }) => started.length > 0 || heldBy !== null || until !== null || trouble !== null,
   );

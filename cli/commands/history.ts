@@ -4,7 +4,7 @@ import type { EvidenceKind } from '../../core/safety/evidence.ts';
 import { executionName } from '../../core/safety/ids.ts';
 import { parseWith } from '../../core/parse.ts';
 import { utcOf } from '../../core/safety/time.ts';
-import { abreast } from '../../runtime/map-concurrently.ts';
+import { mapConcurrently } from '../../runtime/map-concurrently.ts';
 import { configOf, parseValidator, type Context } from '../context.ts';
 import type { Answer } from '../output.ts';
 
@@ -61,7 +61,7 @@ export const history = async (context: Context, name: string, options: HistoryOp
   const { config } = await configOf(context, parseValidator(name));
   const wanted = parseWith(last, options.last, { what: '--last', code: 'InputInvalid', fix: 'Give a whole number from 1 to 20.' });
   const noted = (await context.records.readHistory(config.id)).toSorted((a, b) => b.atMs - a.atMs).slice(0, wanted);
-  const moves = await abreast(noted, most, (one) => lookUp(context, one));
+  const moves = await mapConcurrently(noted, most, (one) => lookUp(context, one));
   return {
     lines: moves.length === 0 ? [`${config.id} has never been moved.`] : moves.flatMap(linesOf),
     json: { validator: config.id, moves },

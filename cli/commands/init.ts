@@ -3,7 +3,7 @@ import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
 import { parseValidatorsFile } from '../../core/config/validators-file.ts';
 import { timingArithmetic } from '../../core/config/check-timing.ts';
-import { answersIn, type Answers } from '../init/answers.ts';
+import { answersIn, type InitAnswers } from '../init/answers.ts';
 import { addedTo, newFile, requireFree, textOf, writeWhole, type Made } from '../init/file.ts';
 import { commandsFor, nodeSteps, stepLines } from '../init/next-steps.ts';
 import { askNode, askValidator } from '../init/questions.ts';
@@ -26,21 +26,21 @@ export interface InitOptions {
   readonly terminal: () => Terminal;
 }
 
-const fromFile = async (file: string): Promise<Answers> => {
+const fromFile = async (file: string): Promise<InitAnswers> => {
   const text = await textOf(file);
   if (text === undefined) throw new BatonError('InputInvalid', `${file} is not there`, { field: '--answers', fix: 'Give the path of a JSON file.' });
   return answersIn(text, file);
 };
 
-const fromPerson = async (terminal: Terminal, known: readonly string[]): Promise<Answers> => {
+const fromPerson = async (terminal: Terminal, known: readonly string[]): Promise<InitAnswers> => {
   if (known.length === 0 || !(await askYes(terminal, 'Add a node to a validator of the file? (No adds a validator)', false)))
     return askValidator(terminal, known);
   const there = validatorId.refine((id) => known.includes(id), `expected one of ${known.slice(0, 20).join(', ')}`);
   const validator = await ask(terminal, { field: 'validator', about: 'Id of the validator', schema: there });
-  return { node: { ...(await askNode(terminal)), validator: validatorId.parse(validator) } as Extract<Answers, { node: unknown }>['node'] };
+  return { node: { ...(await askNode(terminal)), validator: validatorId.parse(validator) } as Extract<InitAnswers, { node: unknown }>['node'] };
 };
 
-const stepsOf = (of: { made: Made; answers: Answers; out: string }) => {
+const stepsOf = (of: { made: Made; answers: InitAnswers; out: string }) => {
   const { made, answers, out } = of;
   const added = 'node' in answers;
   const config = (added ? made.file.validators.find(({ id }) => id === answers.node.validator) : made.file.validators.at(-1)) as ValidatorConfig;

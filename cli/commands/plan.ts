@@ -1,4 +1,4 @@
-import { changeLines, changesOf, keptLines, shortId, type Change, type Kind } from '../plan/changes.ts';
+import { changeLines, changesOf, keptLines, shortId, type Change, type ChangeKind } from '../plan/changes.ts';
 import { floorToAsk, withFloor } from '../plan/floors.ts';
 import type { Context } from '../context.ts';
 import { exitCodes } from '../exit-codes.ts';
@@ -28,7 +28,7 @@ export const plan = async (context: Context, file: string, options: PlanOptions)
   const { changes: found, kept, id } = await changesOf(context, file);
   const changes: Change[] = [];
   for (const change of found) changes.push(withFloor(change, await floorToAsk(context, change)));
-  const count = (kind: Kind): number => changes.filter((one) => one.kind === kind).length;
+  const count = (kind: ChangeKind): number => changes.filter((one) => one.kind === kind).length;
   const counts = { enrol: count('enrol'), change: count('change'), unchanged: count('unchanged'), kept: kept.length };
   const risky = changes.flatMap(({ fields }) => fields).filter(({ consequence }) => consequence?.risky).length;
   const pending = counts.enrol + counts.change > 0;

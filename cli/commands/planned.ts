@@ -7,7 +7,7 @@ import { utcOf } from '../../core/safety/time.ts';
 import { configOf, nodeLabel, type Context } from '../context.ts';
 import { exitCodes } from '../exit-codes.ts';
 import type { Answer } from '../output.ts';
-import { instantOf, type Window } from '../move-window.ts';
+import { instantOf, type MoveWindow } from '../move-window.ts';
 
 /** Moves that wait for their time: asked for now, assessed and approved when it has come. */
 
@@ -37,14 +37,14 @@ const refuseSecond = (validator: ValidatorId, move: PlannedMove | undefined): Ba
     fix: move ? `baton cancel ${move.execution}` : `baton status ${validator}`,
   });
 
-interface Request {
+interface MoveRequest {
   readonly config: ValidatorConfig;
   readonly move: PlannedMove;
   readonly input: Readonly<Record<string, unknown>>;
 }
 
 /** Notes the move, then starts the execution that waits for it. @throws BatonError MovePlanned while another is to come. */
-export const planMove = async (context: Context, { config, move, input }: Request): Promise<Answer> => {
+export const planMove = async (context: Context, { config, move, input }: MoveRequest): Promise<Answer> => {
   const before = await context.records.readPlanned(config.id);
   const standing = toCome(before, context.clock.epochMs());
   if (standing || !(await context.records.writePlanned(config.id, move, before?.execution))) throw refuseSecond(config.id, standing);
@@ -65,7 +65,7 @@ export const planMove = async (context: Context, { config, move, input }: Reques
   };
 };
 
-export const windowInput = ({ notBeforeMs, notAfterMs }: Window): Readonly<Record<string, string>> => ({
+export const windowInput = ({ notBeforeMs, notAfterMs }: MoveWindow): Readonly<Record<string, string>> => ({
   notBefore: instantOf(notBeforeMs),
   notAfter: instantOf(notAfterMs),
 });

@@ -25,7 +25,7 @@ const lookEveryMs = durationMs(6_000);
 /** Each look takes about four seconds by itself. */
 const maxLooks = 60;
 
-interface Told {
+interface RecoveryProgress {
   readonly at: 'add' | 'apply' | 'start' | 'running' | 'ended' | 'done';
   readonly wrote?: boolean;
   readonly applied?: boolean;
@@ -38,7 +38,7 @@ interface Told {
   readonly next?: string | null;
 }
 
-const jsonOf = (validator: ValidatorId, to: string, told: Told): Answer['json'] => ({
+const jsonOf = (validator: ValidatorId, to: string, told: RecoveryProgress): Answer['json'] => ({
   validator,
   to,
   wrote: false,
@@ -93,14 +93,18 @@ const untilClear = async (
 
 const again = (validator: ValidatorId, to: string): string => `baton recover ${validator} --to ${to} --reason "…" --wait`;
 
-const handOver = (validator: ValidatorId, to: string, told: Told & { readonly next: string }, lines: readonly string[]): Answer => ({
+const handOver = (validator: ValidatorId, to: string, told: RecoveryProgress & { readonly next: string }, lines: readonly string[]): Answer => ({
   lines: [...lines, `  next: ${told.next}`],
   json: jsonOf(validator, to, told),
   exitCode: exitCodes.handedOver,
 });
 
 /** Starts the failover, or follows the one that runs. */
-const move = async (context: Context, of: { config: ValidatorConfig; node: NodeConfig; options: RecoverOptions }, known: Told): Promise<Answer> => {
+const move = async (
+  context: Context,
+  of: { config: ValidatorConfig; node: NodeConfig; options: RecoverOptions },
+  known: RecoveryProgress,
+): Promise<Answer> => {
   const { config, node, options } = of;
   if (known.execution === undefined) {
     const { lines, json, exitCode } = await failover(context, config.id, {
@@ -109,7 +113,8 @@ const move = async (context: Context, of: { config: ValidatorConfig; node: NodeC
       reason: options.reason,
       wait: options.wait,
     });
-    const { execution, status, ...ends } = json as unknown as Required<Pick<Told, 'execution' | 'status'>> & Pick<Told, 'error' | 'cause'>;
+    const { execution, status, ...ends } = json as unknown as Required<Pick<RecoveryProgress, 'execution' | 'status'>> &
+      Pick<RecoveryProgress, 'error' | 'cause'>;
     const at = options.wait ? 'ended' : 'running';
     return {
       lines,

@@ -7,10 +7,10 @@ import { isDrill } from '../../core/failover/execution-names.ts';
 import { parseWith } from '../../core/parse.ts';
 import { daysSince } from '../../core/fleet/survey.ts';
 import { dayMs, utcOf } from '../../core/safety/time.ts';
-import { abreast } from '../../runtime/map-concurrently.ts';
+import { mapConcurrently } from '../../runtime/map-concurrently.ts';
 import { configOf, parseValidator, type Context } from '../context.ts';
 import type { Answer } from '../output.ts';
-import { figuresOf, sparkline, trendOf, type Figures, type Run } from '../report/figures.ts';
+import { figuresOf, sparkline, trendOf, type Figures, type FailoverRun } from '../report/figures.ts';
 import { timingsOf } from '../report/timings.ts';
 
 export interface ReportOptions {
@@ -28,9 +28,9 @@ const keptDays = 90;
 const days = z.coerce.number().int().min(1).max(365);
 const objective = z.coerce.number().min(1).max(86_400);
 
-const kindOf = (name: string): Run['kind'] => (isDrill(name) ? 'drill' : /^[a-z0-9-]+\.t\d+\.by-hand-/.test(name) ? 'by-hand' : 'failover');
+const kindOf = (name: string): FailoverRun['kind'] => (isDrill(name) ? 'drill' : /^[a-z0-9-]+\.t\d+\.by-hand-/.test(name) ? 'by-hand' : 'failover');
 
-const runOf = async (context: Context, of: Listed): Promise<Run> => {
+const runOf = async (context: Context, of: Listed): Promise<FailoverRun> => {
   const name = executionName.parse(of.name);
   const found = await context.workflow.find(name);
   const { termTakenMs, signedMs, askedMs } = timingsOf(found ? await context.workflow.history(name) : []);
@@ -38,7 +38,7 @@ const runOf = async (context: Context, of: Listed): Promise<Run> => {
   return { execution: name, kind: kindOf(name), startedMs: of.startedMs, end, tookTerm: termTakenMs !== null, toSignatureMs: signedMs, askedMs };
 };
 
-interface Told {
+interface ValidatorReport {
   readonly validator: ValidatorId | null;
   readonly now: Figures;
   readonly before: Figures;
@@ -52,7 +52,7 @@ interface Told {
 
 const seconds = (ms: number | null): string => (ms === null ? 'none' : `${(ms / 1_000).toFixed(1)} s`);
 
-const linesOf = (one: Told, runs: readonly Run[], objectiveMs: number): string[] => {
+const linesOf = (one: ValidatorReport, runs: readonly FailoverRun[], objectiveMs: number): string[] => {
   const { now, before, trend } = one;
   const ends = Object.entries(now.ends).map(([end, count]) => `${end} ${count}`);
   const share = `${now.within} of ${now.recoveries} within ${seconds(objectiveMs)} (${((now.share ?? 0) * 100).toFixed(0)} %)`;
@@ -75,7 +75,7 @@ interface Period {
   readonly objectiveMs: number;
 }
 
-const figuresIn = (runs: readonly Run[], { nowMs, lengthMs, objectiveMs }: Period): Pick<Told, 'now' | 'before' | 'trend'> => {
+const figuresIn = (runs: readonly FailoverRun[], { nowMs, lengthMs, objectiveMs }: Period): Pick<ValidatorReport, 'now' | 'before' | 'trend'> => {
   const fromMs = nowMs - lengthMs;
   const now = figuresOf(
     runs.filter(({ startedMs }) => startedMs >= fromMs),
@@ -88,7 +88,7 @@ const figuresIn = (runs: readonly Run[], { nowMs, lengthMs, objectiveMs }: Perio
   return { now, before, trend: trendOf(now, before) };
 };
 
-const toldOf = async (context: Context, validator: ValidatorId, runs: readonly Run[], period: Period): Promise<Told> => {
+const toldOf = async (context: Context, validator: ValidatorId, runs: readonly FailoverRun[], period: Period): Promise<ValidatorReport> => {
   const { config } = await configOf(context, validator);
   const history = await context.records.readHistory(validator);
   const { nowMs, lengthMs } = period;
@@ -116,13 +116,13 @@ export const report = async (context: Context, name: string | undefined, options
   if (fleet.length === 0) throw new BatonError('ValidatorUnknown', 'no validator is configured', { fix: 'baton apply validators.yaml' });
   const period = { nowMs: context.clock.epochMs(), lengthMs: wanted * dayMs, objectiveMs: within * 1_000 };
   const found = await listed(context, fleet, period.nowMs - 2 * period.lengthMs);
-  const runs = await abreast(found.slice(0, mostRuns), most, (one) => runOf(context, one));
-  const of = (validator: ValidatorId): Run[] => runs.filter(({ execution }) => execution.startsWith(`${validator}.t`));
-  const told = await abreast(fleet, most, (validator) => toldOf(context, validator, of(validator), period));
+  const runs = await mapConcurrently(found.slice(0, mostRuns), most, (one) => runOf(context, one));
+  const of = (validator: ValidatorId): FailoverRun[] => runs.filter(({ execution }) => execution.startsWith(`${validator}.t`));
+  const told = await mapConcurrently(fleet, most, (validator) => toldOf(context, validator, of(validator), period));
   const forgotten = told.reduce((sum, one) => sum + one.forgotten, 0);
-  const whole: Told = { validator: null, ...figuresIn(runs, period), movedDays: null, drillOverdue: false, forgotten };
+  const whole: ValidatorReport = { validator: null, ...figuresIn(runs, period), movedDays: null, drillOverdue: false, forgotten };
   const unread = found.length - Math.min(found.length, mostRuns);
-  const inPeriod = (list: readonly Run[]): Run[] => list.filter(({ startedMs }) => startedMs >= period.nowMs - period.lengthMs);
+  const inPeriod = (list: readonly FailoverRun[]): FailoverRun[] => list.filter(({ startedMs }) => startedMs >= period.nowMs - period.lengthMs);
   const knownSinceMs = period.nowMs - Math.min(2 * wanted, keptDays) * dayMs;
   return {
     lines: [

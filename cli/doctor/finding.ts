@@ -3,20 +3,20 @@ import type { ValidatorId } from '../../core/safety/ids.ts';
 /** What `baton doctor` found, one precondition of a failover at a time. */
 
 /** What was read, or why it is not known. */
-export type Seen<T> = { readonly value: T } | { readonly unknown: string } | { readonly broken: string };
+export type Observed<T> = { readonly value: T } | { readonly unknown: string } | { readonly broken: string };
 
 /** `unknown`: it was asked for and could not be told. `unchecked`: nobody asked. Neither counts as ok. */
 export const healthStates = ['ok', 'warn', 'fail', 'unknown', 'unchecked'] as const;
 export type HealthState = (typeof healthStates)[number];
 
-export interface Told {
+export interface Diagnosis {
   readonly state: HealthState;
   readonly sentence: string;
   /** What to type or do next; null when nothing is to be done. */
   readonly next: string | null;
 }
 
-export interface Finding extends Told {
+export interface Finding extends Diagnosis {
   /** Stable name of what was looked at. */
   readonly check: string;
   readonly validator: ValidatorId | null;
@@ -24,17 +24,18 @@ export interface Finding extends Told {
   readonly node: string | null;
 }
 
-export const ok = (sentence: string): Told => ({ state: 'ok', sentence, next: null });
-export const not = (state: HealthState, sentence: string, next: string): Told => ({ state, sentence, next });
-export const fail = (sentence: string, next: string): Told => not('fail', sentence, next);
+export const ok = (sentence: string): Diagnosis => ({ state: 'ok', sentence, next: null });
+export const not = (state: HealthState, sentence: string, next: string): Diagnosis => ({ state, sentence, next });
+export const fail = (sentence: string, next: string): Diagnosis => not('fail', sentence, next);
 
-export const valueOf = <T>(seen: Seen<T>): T | undefined => ('value' in seen ? seen.value : undefined);
+export const valueOf = <T>(seen: Observed<T>): T | undefined => ('value' in seen ? seen.value : undefined);
 
-type Unseen = Exclude<Seen<never>, { readonly value: never }>;
+type Unseen = Exclude<Observed<never>, { readonly value: never }>;
 
-export const unseenAs = (seen: Unseen, next: string): Told => ('broken' in seen ? fail(seen.broken, next) : not('unknown', seen.unknown, next));
+export const unseenAs = (seen: Unseen, next: string): Diagnosis => ('broken' in seen ? fail(seen.broken, next) : not('unknown', seen.unknown, next));
 
-export const seenAs = <T>(seen: Seen<T>, next: string, tell: (value: T) => Told): Told => ('value' in seen ? tell(seen.value) : unseenAs(seen, next));
+export const seenAs = <T>(seen: Observed<T>, next: string, tell: (value: T) => Diagnosis): Diagnosis =>
+  'value' in seen ? tell(seen.value) : unseenAs(seen, next);
 
 export const countsOf = (findings: readonly Finding[]): Readonly<Record<HealthState, number>> => {
   const count = (state: HealthState): number => findings.filter((one) => one.state === state).length;

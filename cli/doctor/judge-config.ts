@@ -3,7 +3,7 @@ import { personOf } from '../../core/safety/approval.ts';
 import { checkValidator } from '../../core/config/check.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import type { BatonError } from '../../core/errors.ts';
-import { fail, not, ok, seenAs, type Seen, type Told } from './finding.ts';
+import { fail, not, ok, seenAs, type Observed, type Diagnosis } from './finding.ts';
 import { isGroup } from './proof-outlook.ts';
 import { timingArithmetic } from '../../core/config/check-timing.ts';
 
@@ -25,7 +25,7 @@ const shareAGrant = (a: string, b: string): boolean => {
   return a === b || (one.who === other.who && !(one.session && other.session));
 };
 
-export const tellPrincipals = ({ id, nodes }: ValidatorConfig): Told => {
+export const tellPrincipals = ({ id, nodes }: ValidatorConfig): Diagnosis => {
   const pair = nodes.flatMap((a, index) =>
     nodes.slice(index + 1).flatMap((b) => (shareAGrant(a.principal, b.principal) ? [[a, b] as const] : [])),
   )[0];
@@ -37,7 +37,7 @@ export const tellPrincipals = ({ id, nodes }: ValidatorConfig): Told => {
   );
 };
 
-export const tellVantages = ({ nodes, vantages, policy }: ValidatorConfig): Told => {
+export const tellVantages = ({ nodes, vantages, policy }: ValidatorConfig): Diagnosis => {
   const next = 'Change vantages in validators.yaml, then: baton apply validators.yaml';
   const own = nodes.flatMap(({ url }) => url ?? []).map((url) => new URL(url));
   const within = (part: 'host' | 'hostname') => vantages.find(({ url }) => own.some((one) => one[part] === new URL(url)[part]));
@@ -52,7 +52,7 @@ export const tellVantages = ({ nodes, vantages, policy }: ValidatorConfig): Told
     : ok(`The chain is seen from ${places} places.`);
 };
 
-export const tellApprovers = ({ policy: { mode, approvers, quorum } }: ValidatorConfig, caller: Seen<string>): Told => {
+export const tellApprovers = ({ policy: { mode, approvers, quorum } }: ValidatorConfig, caller: Observed<string>): Diagnosis => {
   const next = 'Add approvers to validators.yaml, then: baton apply validators.yaml';
   const people = new Set(approvers.filter((one) => !isGroup(one)).map(personOf));
   const groups = approvers.filter(isGroup).length;
@@ -67,7 +67,7 @@ export const tellApprovers = ({ policy: { mode, approvers, quorum } }: Validator
   });
 };
 
-export const tellConfig = (config: ValidatorConfig, chains: ChainTable): Told => {
+export const tellConfig = (config: ValidatorConfig, chains: ChainTable): Diagnosis => {
   try {
     checkValidator(config, chains);
     return ok(`Mode ${config.policy.mode}; evidence ${config.policy.evidence.join(', ')}.`);
@@ -76,7 +76,7 @@ export const tellConfig = (config: ValidatorConfig, chains: ChainTable): Told =>
   }
 };
 
-export const tellTiming = ({ timing }: ValidatorConfig): Told => {
+export const tellTiming = ({ timing }: ValidatorConfig): Diagnosis => {
   const { safe, sentence } = timingArithmetic(timing);
   return safe ? ok(`${sentence}.`) : fail(`${sentence}.`, 'Raise timing.leaseMs in validators.yaml, then: baton apply validators.yaml');
 };

@@ -1,7 +1,7 @@
 import { isRecord } from '../../core/config/chain-rules.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { roleBehind } from './judge-config.ts';
-import { fail, not, ok, seenAs, type Seen, type Told } from './finding.ts';
+import { fail, not, ok, seenAs, type Observed, type Diagnosis } from './finding.ts';
 import { wrongOfKey, type KmsKeySeen } from '../../core/config/kms-key.ts';
 
 /**
@@ -33,16 +33,16 @@ export const onlyNodesSign = (policy: unknown, nodes: ValidatorConfig['nodes']):
 };
 
 export interface KmsKeyLook {
-  readonly key: Seen<KmsKeySeen>;
+  readonly key: Observed<KmsKeySeen>;
   /** Its key policy, parsed. */
-  readonly policy: Seen<unknown>;
+  readonly policy: Observed<unknown>;
   /** Of the validator, base64. */
   readonly publicKey: string;
 }
 
 const right = 'Use a role with DoctorPolicy of a stack whose SigningKeyArns names the key, and see that the key is enabled.';
 
-export const tellKmsKey = ({ key, publicKey }: KmsKeyLook): Told =>
+export const tellKmsKey = ({ key, publicKey }: KmsKeyLook): Diagnosis =>
   seenAs(key, right, (found) => {
     const wrong = wrongOfKey(found, publicKey);
     return wrong === null
@@ -50,7 +50,7 @@ export const tellKmsKey = ({ key, publicKey }: KmsKeyLook): Told =>
       : fail(`The key in KMS cannot sign for this validator: ${wrong}.`, 'Mend kmsKey in validators.yaml, then: baton plan validators.yaml');
   });
 
-export const tellKmsSigners = ({ policy }: KmsKeyLook, { nodes }: ValidatorConfig): Told =>
+export const tellKmsSigners = ({ policy }: KmsKeyLook, { nodes }: ValidatorConfig): Diagnosis =>
   seenAs(policy, right, (found) =>
     onlyNodesSign(found, nodes)
       ? ok('Its key policy denies kms:Sign to all but the nodes. Who may change that policy may change this.')

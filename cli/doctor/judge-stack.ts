@@ -1,5 +1,5 @@
 import type { ValidatorConfig } from '../../core/config/config.ts';
-import { fail, not, ok, seenAs, type Finding, type Told } from './finding.ts';
+import { fail, not, ok, seenAs, type Finding, type Diagnosis } from './finding.ts';
 import type { EpochMs } from '../../core/safety/time.ts';
 import { tellKmsKey, tellKmsSigners } from './judge-kms.ts';
 import { slackUserOf } from '../../core/config/slack-names.ts';
@@ -16,21 +16,21 @@ const right = 'Use a role with the policy of the stack for people (docs/permissi
 const deploy = 'sam build && sam deploy';
 const namesOf = (all: readonly { readonly name: string }[]): string => all.map(({ name }) => name).join(', ');
 
-const tellDocuments = ({ documents }: StackFacts): Told =>
+const tellDocuments = ({ documents }: StackFacts): Diagnosis =>
   seenAs(documents, right, (found) => {
     const other = found.filter(({ same }) => !same);
     if (other.length > 0) return not('warn', `Not those of this checkout: ${namesOf(other)}.`, deploy);
     return ok(`${namesOf(found)} are those of this checkout.`);
   });
 
-const tellKey = ({ keyState }: StackFacts): Told =>
+const tellKey = ({ keyState }: StackFacts): Diagnosis =>
   seenAs(keyState, right, (state) =>
     state === 'Enabled'
       ? ok('The custody key is enabled. Whether it can be granted shows only a release.')
       : fail(`The custody key is ${state}: no key can be released.`, 'Enable it in KMS, or cancel its deletion.'),
   );
 
-const tellAlarms = ({ alarms, runbooks, stack }: StackFacts, nowMs: EpochMs): Told =>
+const tellAlarms = ({ alarms, runbooks, stack }: StackFacts, nowMs: EpochMs): Diagnosis =>
   seenAs(alarms, right, (found) => {
     const missing = runbooks.filter((name) => !found.some((one) => one.name === `${stack}-${name}`));
     const off = found.filter(({ actionsEnabled }) => !actionsEnabled);
@@ -49,7 +49,7 @@ const tellAlarms = ({ alarms, runbooks, stack }: StackFacts, nowMs: EpochMs): To
     return ok(`${found.length} alarms are armed, ${telling.length} of them tell people.`);
   });
 
-const tellSubscriptions = ({ subscriptions }: StackFacts): Told =>
+const tellSubscriptions = ({ subscriptions }: StackFacts): Diagnosis =>
   seenAs(subscriptions, right, (found) => {
     const next = 'Subscribe to TopicArn of the outputs and confirm it, then: baton alert-test';
     if (found === null)
@@ -59,14 +59,14 @@ const tellSubscriptions = ({ subscriptions }: StackFacts): Told =>
     return found.pending > 0 ? not('warn', `${sentence}, ${found.pending} have not confirmed.`, next) : ok(`${sentence}.`);
   });
 
-const tellSchedules = ({ schedules }: StackFacts): Told =>
+const tellSchedules = ({ schedules }: StackFacts): Diagnosis =>
   seenAs(schedules, right, (found) => {
     const off = found.filter(({ state }) => state !== 'ENABLED');
     if (found.length === 0) return fail('There is no schedule: nobody watches.', deploy);
     return off.length > 0 ? fail(`Switched off: ${namesOf(off)}.`, deploy) : ok(`${found.length} schedules are enabled.`);
   });
 
-const tellClock = ({ clockAheadMs }: StackFacts): Told =>
+const tellClock = ({ clockAheadMs }: StackFacts): Diagnosis =>
   seenAs(clockAheadMs, right, (ahead) => {
     const sentence = `This machine’s clock is ${Math.round(ahead / 1_000)} s ahead of AWS’s.`;
     const next = 'Set the clock by NTP (timedatectl set-ntp true).';
@@ -76,7 +76,7 @@ const tellClock = ({ clockAheadMs }: StackFacts): Told =>
 
 /** @returns the findings about the stack as it is deployed. */
 export const judgeDeployed = (facts: StackFacts, nowMs: EpochMs): Finding[] => {
-  const told: [string, Told][] = [
+  const told: [string, Diagnosis][] = [
     ['documents', tellDocuments(facts)],
     ['custody-key', tellKey(facts)],
     ['alarms', tellAlarms(facts, nowMs)],
@@ -87,7 +87,7 @@ export const judgeDeployed = (facts: StackFacts, nowMs: EpochMs): Finding[] => {
   return told.map(([check, one]) => ({ check, validator: null, node: null, ...one }));
 };
 
-const tellChain = ({ watched, head }: ValidatorFacts, { id }: ValidatorConfig): Told =>
+const tellChain = ({ watched, head }: ValidatorFacts, { id }: ValidatorConfig): Diagnosis =>
   seenAs(watched, `baton status ${id}`, (state) => {
     if (state === 'unobservable')
       return fail('The watch cannot see the chain from enough vantages.', 'See docs/runbooks/ChainUnobservable.md, and the urls of vantages.');
@@ -102,14 +102,14 @@ const tellChain = ({ watched, head }: ValidatorFacts, { id }: ValidatorConfig): 
     );
   });
 
-const tellSlack = (): Told =>
+const tellSlack = (): Diagnosis =>
   not(
     'unchecked',
     'Not checked: the token of Slack is not for people to read.',
     'baton switchover VALIDATOR --reason drill   (its question must come in Slack; docs/slack.md)',
   );
 
-const tellAgent = ({ agents }: ValidatorFacts, { id, name }: ValidatorConfig['nodes'][number], { policy }: ValidatorConfig): Told =>
+const tellAgent = ({ agents }: ValidatorFacts, { id, name }: ValidatorConfig['nodes'][number], { policy }: ValidatorConfig): Diagnosis =>
   seenAs(agents, right, (found) => {
     const ping = found[id];
     if (ping === 'Online') return ok('SSM reaches it.');
@@ -121,7 +121,7 @@ const tellAgent = ({ agents }: ValidatorFacts, { id, name }: ValidatorConfig['no
     );
   });
 
-const tellMachine = ({ machines, stack }: ValidatorFacts, { id, power }: ValidatorConfig['nodes'][number]): Told =>
+const tellMachine = ({ machines, stack }: ValidatorFacts, { id, power }: ValidatorConfig['nodes'][number]): Diagnosis =>
   seenAs(machines, right, (found) => {
     const machine = found[id];
     if (!machine) return fail('EC2 does not know it.', 'Mend its id in validators.yaml, then: baton plan validators.yaml');
@@ -139,17 +139,19 @@ const tellMachine = ({ machines, stack }: ValidatorFacts, { id, power }: Validat
 /** @returns the findings about the machines of one validator, and about how its chain is seen. */
 export const judgeMachines = (facts: ValidatorFacts, config: ValidatorConfig): Finding[] => {
   const inSlack = config.policy.approvers.some((approver) => slackUserOf(approver) !== undefined);
-  const told: [string, string | null, Told][] = [
+  const told: [string, string | null, Diagnosis][] = [
     ['chain', null, tellChain(facts, config)],
     ...(facts.kmsKey
       ? ([
           ['kms-key', null, tellKmsKey(facts.kmsKey)],
           ['kms-signers', null, tellKmsSigners(facts.kmsKey, config)],
-        ] as [string, null, Told][])
+        ] as [string, null, Diagnosis][])
       : []),
-    ...(inSlack ? [['slack', null, tellSlack()] as [string, null, Told]] : []),
-    ...config.nodes.map((node): [string, string, Told] => ['agent', node.name, tellAgent(facts, node, config)]),
-    ...config.nodes.filter(({ id }) => id.startsWith('i-')).map((node): [string, string, Told] => ['machine', node.name, tellMachine(facts, node)]),
+    ...(inSlack ? [['slack', null, tellSlack()] as [string, null, Diagnosis]] : []),
+    ...config.nodes.map((node): [string, string, Diagnosis] => ['agent', node.name, tellAgent(facts, node, config)]),
+    ...config.nodes
+      .filter(({ id }) => id.startsWith('i-'))
+      .map((node): [string, string, Diagnosis] => ['machine', node.name, tellMachine(facts, node)]),
   ];
   return told.map(([check, node, one]) => ({ check, validator: config.id, node, ...one }));
 };

@@ -3,10 +3,10 @@ import { notReady } from '../../core/failover/preconditions.ts';
 import type { NodeConfig, ValidatorConfig } from '../../core/config/config.ts';
 import { tellApprovers, tellConfig, tellPrincipals, tellTiming, tellVantages } from './judge-config.ts';
 import { failedOf, sayFences, wantedFences, type FenceTestRecord } from '../../core/fleet/fence-test.ts';
-import { fail, not, ok, seenAs, unseenAs, valueOf, type Finding, type Seen, type Told } from './finding.ts';
+import { fail, not, ok, seenAs, unseenAs, valueOf, type Finding, type Observed, type Diagnosis } from './finding.ts';
 import type { NodeId, ValidatorId } from '../../core/safety/ids.ts';
 import type { Lease } from '../../core/safety/lease.ts';
-import { daysSince, silentIn, type Look } from '../../core/fleet/survey.ts';
+import { daysSince, silentIn, type ReportSnapshot } from '../../core/fleet/survey.ts';
 import type { EpochMs } from '../../core/safety/time.ts';
 
 /** Whether a failover could go well now. Pure: `baton doctor` reads, this judges. */
@@ -15,32 +15,32 @@ import type { EpochMs } from '../../core/safety/time.ts';
 export interface StackSeen {
   readonly table: { readonly state: 'safe' | 'unsafe' | 'unknown'; readonly sentence: string; readonly next?: string };
   /** What freezes the fleet, or null. */
-  readonly frozen: Seen<{ readonly sentence: string } | null>;
+  readonly frozen: Observed<{ readonly sentence: string } | null>;
   /** The caller's ARN. */
-  readonly caller: Seen<string>;
-  readonly fleet: Seen<readonly ValidatorId[]>;
+  readonly caller: Observed<string>;
+  readonly fleet: Observed<readonly ValidatorId[]>;
   /** When the last alert test was acknowledged; null for never. */
-  readonly acknowledgedMs: Seen<number | null>;
+  readonly acknowledgedMs: Observed<number | null>;
 }
 
 /** One validator as it was read. */
 export interface ValidatorSeen {
   readonly validator: ValidatorId;
-  readonly caller: Seen<string>;
-  readonly config: Seen<ValidatorConfig | undefined>;
-  readonly lease: Seen<Lease | undefined>;
-  readonly claimRunning: Seen<boolean>;
+  readonly caller: Observed<string>;
+  readonly config: Observed<ValidatorConfig | undefined>;
+  readonly lease: Observed<Lease | undefined>;
+  readonly claimRunning: Observed<boolean>;
   /** The pause that holds now. */
-  readonly pause: Seen<{ readonly by: string; readonly reason: string } | undefined>;
-  readonly history: Seen<readonly { readonly atMs: number }[]>;
+  readonly pause: Observed<{ readonly by: string; readonly reason: string } | undefined>;
+  readonly history: Observed<readonly { readonly atMs: number }[]>;
   /** What the last test of its fences found. */
-  readonly fenceTest: Seen<FenceTestRecord | undefined>;
+  readonly fenceTest: Observed<FenceTestRecord | undefined>;
   /** Whether a sealed key lies in the vault; null when it was not asked for. */
-  readonly vault: Seen<boolean> | null;
+  readonly vault: Observed<boolean> | null;
   /** Nodes that were fenced and not brought back. */
-  readonly quarantined: Seen<readonly NodeId[]>;
+  readonly quarantined: Observed<readonly NodeId[]>;
   /** The reports of its nodes, read twice, some seconds apart. */
-  readonly looks: Seen<{ readonly before: Look; readonly after: Look }>;
+  readonly looks: Observed<{ readonly before: ReportSnapshot; readonly after: ReportSnapshot }>;
 }
 
 /** Days until practice is called overdue: what the stack's alarms begin with. */
@@ -53,7 +53,7 @@ export const judgeStack = (seen: StackSeen, nowMs: EpochMs): Finding[] => {
   const { table, fleet } = seen;
   const safe = table.state === 'safe';
   const tableNext = 'Use a table of one Region or a strongly consistent one, and a role that may call dynamodb:DescribeTable on it.';
-  const told: [string, Told][] = [
+  const told: [string, Diagnosis][] = [
     ['table', { state: tableStates[table.state], sentence: table.sentence, next: safe ? null : (table.next ?? tableNext) }],
     ['caller', seenAs(seen.caller, 'Log in (for example: aws sso login) and run it again.', (arn) => ok(`You are ${arn}.`))],
     [
@@ -79,7 +79,7 @@ export const judgeStack = (seen: StackSeen, nowMs: EpochMs): Finding[] => {
   return told.map(([check, one]) => ({ check, validator: null, node: null, ...one }));
 };
 
-const tellLease = ({ validator, lease, claimRunning }: ValidatorSeen, { nodes, custody }: ValidatorConfig): Told =>
+const tellLease = ({ validator, lease, claimRunning }: ValidatorSeen, { nodes, custody }: ValidatorConfig): Diagnosis =>
   seenAs(lease, `baton status ${validator}`, (found) => {
     if (custody === 'gate') return ok('Custody gate: every member signs, and the arbiter decides each signature.');
     if (!found) return fail('Not enrolled: nobody may sign.', 'baton apply validators.yaml');
@@ -98,7 +98,7 @@ const tellLease = ({ validator, lease, claimRunning }: ValidatorSeen, { nodes, c
     );
   });
 
-const tellDrill = ({ validator, history }: ValidatorSeen, { nodes, custody }: ValidatorConfig, nowMs: EpochMs): Told => {
+const tellDrill = ({ validator, history }: ValidatorSeen, { nodes, custody }: ValidatorConfig, nowMs: EpochMs): Diagnosis => {
   if (custody === 'gate') return ok('Custody gate: there is nothing to move.');
   const next = `baton switchover ${validator} --reason drill`;
   if (nodes.length < 2)
@@ -110,7 +110,7 @@ const tellDrill = ({ validator, history }: ValidatorSeen, { nodes, custody }: Va
   });
 };
 
-const tellFences = ({ validator, fenceTest }: ValidatorSeen, config: ValidatorConfig, nowMs: EpochMs): Told => {
+const tellFences = ({ validator, fenceTest }: ValidatorSeen, config: ValidatorConfig, nowMs: EpochMs): Diagnosis => {
   if (config.custody === 'gate') return ok('Custody gate: nobody is fenced; closing the arbiter ends all signing.');
   const next = `baton fence-test ${validator}`;
   return seenAs(fenceTest, next, (record) => {
@@ -119,7 +119,7 @@ const tellFences = ({ validator, fenceTest }: ValidatorSeen, config: ValidatorCo
   });
 };
 
-const tellKey = ({ validator, vault }: ValidatorSeen, { kmsKey }: ValidatorConfig): Told => {
+const tellKey = ({ validator, vault }: ValidatorSeen, { kmsKey }: ValidatorConfig): Diagnosis => {
   if (kmsKey !== undefined) {
     if (vault !== null && valueOf(vault) === true)
       return not(
@@ -138,12 +138,12 @@ const tellKey = ({ validator, vault }: ValidatorSeen, { kmsKey }: ValidatorConfi
 
 const restart = (validator: ValidatorId): string => `On that machine: sudo systemctl restart baton-guard@${validator}.service`;
 
-type Named = [check: string, node: string | null, told: Told];
+type NamedDiagnosis = [check: string, node: string | null, told: Diagnosis];
 
 /** The reports that rose while they were watched: what others say is old, and counts for nothing. */
-type Fresh = Look;
+type Fresh = ReportSnapshot;
 
-const tellArmed = (config: ValidatorConfig, lease: Lease, fresh: Fresh): Told => {
+const tellArmed = (config: ValidatorConfig, lease: Lease, fresh: Fresh): Diagnosis => {
   const report = fresh[lease.holder];
   if (config.policy.onControlPlaneLoss === 'hold') return ok('By policy it signs on when it cannot read the lease.');
   if (lease.phase !== 'HELD') return not('unknown', `Nobody holds term ${lease.term} yet.`, `baton status ${config.id}`);
@@ -153,7 +153,7 @@ const tellArmed = (config: ValidatorConfig, lease: Lease, fresh: Fresh): Told =>
     : fail(`Its guard is not armed for term ${lease.releasedTerm}: it gives no proof by lapse.`, restart(config.id));
 };
 
-const tellBuilds = (config: ValidatorConfig, fresh: Fresh): Told => {
+const tellBuilds = (config: ValidatorConfig, fresh: Fresh): Diagnosis => {
   const builds = [...new Set(config.nodes.flatMap(({ id }) => fresh[id]?.build ?? []))];
   if (builds.length === 0) return not('unknown', 'No guard tells its build.', `baton status ${config.id}`);
   return builds.length === 1
@@ -164,8 +164,8 @@ const tellBuilds = (config: ValidatorConfig, fresh: Fresh): Told => {
 const tellNode = (
   config: ValidatorConfig,
   { id, name }: NodeConfig,
-  of: { fresh: Fresh; known: boolean; head: number; quarantined: Seen<readonly NodeId[]> },
-): Named[] => {
+  of: { fresh: Fresh; known: boolean; head: number; quarantined: Observed<readonly NodeId[]> },
+): NamedDiagnosis[] => {
   const next = restart(config.id);
   const report = of.fresh[id];
   if (!report) {
@@ -176,7 +176,7 @@ const tellNode = (
     ];
   }
   const status = `baton status ${config.id}`;
-  const ready = seenAs(of.quarantined, status, (held): Told => {
+  const ready = seenAs(of.quarantined, status, (held): Diagnosis => {
     if (held.includes(id)) return fail('Not ready: it was fenced, and nobody has brought it back.', `baton readmit ${config.id} ${name}`);
     const why = notReady({ config, node: id, report, head: of.head, build: undefined });
     return why === null ? ok(`Synced, at height ${String(report.height)}.`) : fail(`Not ready: ${why}.`, status);
@@ -189,9 +189,9 @@ const tellNode = (
 
 const tellGuards = (
   config: ValidatorConfig,
-  { lease, quarantined }: { lease: Lease | undefined; quarantined: Seen<readonly NodeId[]> },
-  { before, after }: { before: Look; after: Look },
-): Named[] => {
+  { lease, quarantined }: { lease: Lease | undefined; quarantined: Observed<readonly NodeId[]> },
+  { before, after }: { before: ReportSnapshot; after: ReportSnapshot },
+): NamedDiagnosis[] => {
   const ids = config.nodes.map(({ id }) => id);
   const silent = silentIn(ids, [before, after]);
   const fresh: Fresh = Object.fromEntries(ids.filter((id) => !silent.includes(id)).map((id) => [id, after[id]]));
@@ -199,22 +199,22 @@ const tellGuards = (
   const holders = config.nodes.filter(({ id }) => id === lease?.holder);
   return [
     ...config.nodes.flatMap((node) => tellNode(config, node, { fresh, known: after[node.id] !== undefined, head, quarantined })),
-    ...holders.map(({ name }): Named => ['armed', name, tellArmed(config, lease as Lease, fresh)]),
+    ...holders.map(({ name }): NamedDiagnosis => ['armed', name, tellArmed(config, lease as Lease, fresh)]),
     ['builds', null, tellBuilds(config, fresh)],
   ];
 };
 
-const tellPause = ({ validator, pause }: ValidatorSeen): Told =>
+const tellPause = ({ validator, pause }: ValidatorSeen): Diagnosis =>
   seenAs(pause, `baton status ${validator}`, (found) =>
     found ? not('warn', `Paused by ${found.by}: ${found.reason}. No failover starts.`, `baton resume ${validator}`) : ok('Not paused.'),
   );
 
-interface Judged {
+interface DoctorContext {
   readonly nowMs: EpochMs;
   readonly chains: ChainTable;
 }
 
-const ofOne = (seen: ValidatorSeen, config: ValidatorConfig, { nowMs, chains }: Judged): Named[] => {
+const ofOne = (seen: ValidatorSeen, config: ValidatorConfig, { nowMs, chains }: DoctorContext): NamedDiagnosis[] => {
   const { looks } = seen;
   return [
     ['configuration', null, tellConfig(config, chains)],
@@ -229,15 +229,15 @@ const ofOne = (seen: ValidatorSeen, config: ValidatorConfig, { nowMs, chains }: 
     ['fences', null, tellFences(seen, config, nowMs)],
     ...('value' in looks
       ? tellGuards(config, { lease: valueOf(seen.lease), quarantined: seen.quarantined }, looks.value)
-      : [['guards', null, unseenAs(looks, `baton status ${config.id}`)] as Named]),
+      : [['guards', null, unseenAs(looks, `baton status ${config.id}`)] as NamedDiagnosis]),
   ];
 };
 
 /** @returns the findings of one validator. Without its configuration nothing else can be told. */
-export const judgeValidator = (seen: ValidatorSeen, by: Judged): Finding[] => {
+export const judgeValidator = (seen: ValidatorSeen, by: DoctorContext): Finding[] => {
   const { validator } = seen;
   const config = valueOf(seen.config);
-  const missing = (): Told => fail('It is not configured.', 'baton apply validators.yaml');
+  const missing = (): Diagnosis => fail('It is not configured.', 'baton apply validators.yaml');
   const told = config ? ofOne(seen, config, by) : [['configuration', null, seenAs(seen.config, `baton status ${validator}`, missing)] as const];
   return told.map(([check, node, one]) => ({ check, validator, node, ...one }));
 };

@@ -2,7 +2,7 @@ import { personOf } from '../../core/safety/approval.ts';
 import type { NodeConfig, Policy, ValidatorConfig } from '../../core/config/config.ts';
 import type { EvidenceKind } from '../../core/safety/evidence.ts';
 import type { NodeId } from '../../core/safety/ids.ts';
-import type { Seen } from './finding.ts';
+import type { Observed } from './finding.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import { powerOf } from '../../core/config/power.ts';
 import { accepts } from '../../core/safety/proofs.ts';
@@ -31,9 +31,9 @@ export interface Lost {
   /** Its report stood still while it was watched, or there is none. */
   readonly silent: boolean;
   /** What SSM says of its agent; undefined when SSM does not know it. */
-  readonly agent: Seen<string | undefined>;
+  readonly agent: Observed<string | undefined>;
   /** What EC2 says of it; undefined when EC2 does not know it. Null where it is no instance of EC2. */
-  readonly machine: Seen<{ readonly state: string; readonly tag: string | null; readonly hibernates?: boolean } | undefined> | null;
+  readonly machine: Observed<{ readonly state: string; readonly tag: string | null; readonly hibernates?: boolean } | undefined> | null;
 }
 
 export interface OutlookInput {
@@ -49,10 +49,10 @@ export interface OutlookInput {
   /** Name of the stack: the value of the tag that lets it stop a machine. */
   readonly stack: string;
   /** The guard is the signer, so that a lapse could be a proof: see ChainRules. */
-  readonly gated: boolean;
+  readonly guardSigns: boolean;
 }
 
-type Told = readonly [outlook: Outlook, sentence: string];
+type ExplainedOutlook = readonly [outlook: Outlook, sentence: string];
 
 /** The word of EC2 for it; null when that is not known, or it is no instance of EC2. */
 const stateOf = ({ machine }: Lost): string | null =>
@@ -60,16 +60,16 @@ const stateOf = ({ machine }: Lost): string | null =>
 
 const goneStates: readonly (string | null)[] = ['none', 'shutting-down', 'terminated'];
 const isGone = (lost: Lost): boolean => goneStates.includes(stateOf(lost));
-const reasonOf = (seen: Seen<unknown>): string => ('unknown' in seen ? seen.unknown : (seen as { readonly broken: string }).broken);
+const reasonOf = (seen: Observed<unknown>): string => ('unknown' in seen ? seen.unknown : (seen as { readonly broken: string }).broken);
 
-const relinquished = ({ lease, lost }: OutlookInput): Told => {
+const relinquished = ({ lease, lost }: OutlookInput): ExplainedOutlook => {
   if (lease.phase === 'FENCING' && lost.report?.relinquished?.term === lease.term) return ['expected', `Its guard has given up term ${lease.term}.`];
   if (!lost.silent) return ['expected', 'Its guard is alive, and gives up the term when it reads that it was taken.'];
   if (isGone(lost)) return ['never', 'Its machine is gone, and its guard with it.'];
   return ['returns', 'Its guard is silent. That proves nothing: it would have to come back and say so.'];
 };
 
-const stopped = ({ lost }: OutlookInput): Told => {
+const stopped = ({ lost }: OutlookInput): ExplainedOutlook => {
   const { agent } = lost;
   if (isGone(lost)) return ['never', 'Its machine is gone: no command runs on it.'];
   if (!('value' in agent)) return ['unknown', reasonOf(agent)];
@@ -79,7 +79,7 @@ const stopped = ({ lost }: OutlookInput): Told => {
 };
 
 /** What EC2 could prove of it when it may switch it off. */
-const byEc2 = ({ lost, stack, node }: OutlookInput): Told => {
+const byEc2 = ({ lost, stack, node }: OutlookInput): ExplainedOutlook => {
   const state = stateOf(lost);
   const { machine } = lost;
   if (machine !== null && !('value' in machine)) return ['unknown', reasonOf(machine)];
@@ -94,14 +94,14 @@ const byEc2 = ({ lost, stack, node }: OutlookInput): Told => {
   return ['expected', `EC2 shows it as ${state}, and is told to stop it once the term is taken.`];
 };
 
-const poweredOff = (of: OutlookInput): Told => {
+const poweredOff = (of: OutlookInput): ExplainedOutlook => {
   const power = powerOf(of.node);
   if (power === null) return ['never', 'Nobody can switch its power: power is false in nodes, so what EC2 shows does not count.'];
   if (power.kind === 'ec2') return byEc2(of);
   return ['unknown', `Its ${power.kind} is told to cut the power, and asked whether it is off, once the term is taken.`];
 };
 
-const lapsed = ({ lease, lost, config, to }: OutlookInput): Told => {
+const lapsed = ({ lease, lost, config, to }: OutlookInput): ExplainedOutlook => {
   const { report } = lost;
   if (!report?.armed || report.armedTerm !== lease.releasedTerm)
     return ['never', `Its guard did not declare itself armed for term ${lease.releasedTerm}.`];
@@ -121,13 +121,19 @@ export const enoughBeside = ({ approvers, quorum }: Pick<Policy, 'approvers' | '
   return approvers.some(isGroup) || people.size >= quorum;
 };
 
-const attested = ({ config: { id, policy }, caller }: OutlookInput): Told => {
+const attested = ({ config: { id, policy }, caller }: OutlookInput): ExplainedOutlook => {
   const who = policy.approvers.join(', ');
   if (!enoughBeside(policy, caller)) return ['never', `${policy.quorum} of ${who} must state it, and who asks may not: too few are left.`];
   return ['people', `${policy.quorum} of ${who}, not who asks, must state what they did to it: baton attest ${id}`];
 };
 
-const tellers: Readonly<Record<EvidenceKind, (of: OutlookInput) => Told>> = { relinquished, stopped, 'powered-off': poweredOff, lapsed, attested };
+const tellers: Readonly<Record<EvidenceKind, (of: OutlookInput) => ExplainedOutlook>> = {
+  relinquished,
+  stopped,
+  'powered-off': poweredOff,
+  lapsed,
+  attested,
+};
 
 /** @returns each kind that the policy accepts, in its order. */
 export const outlookOf = (of: OutlookInput): Prospect[] =>
@@ -148,7 +154,7 @@ export const changesFor = (of: OutlookInput): string[] => {
   const { config, node } = of;
   const { policy } = config;
   const power = node.power === false || !accepts(policy, 'powered-off') ? byEc2(of) : null;
-  const lapse = !accepts(policy, 'lapsed') && of.gated && policy.onControlPlaneLoss !== 'hold' ? lapsed(of) : null;
+  const lapse = !accepts(policy, 'lapsed') && of.guardSigns && policy.onControlPlaneLoss !== 'hold' ? lapsed(of) : null;
   const people = !accepts(policy, 'attested') || !enoughBeside(policy, of.caller);
   return [
     ...(power?.[0] === 'expected' ? [`power: true for ${node.name}, and powered-off in policy.evidence. ${power[1]}`] : []),

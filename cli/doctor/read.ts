@@ -2,7 +2,7 @@ import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
-import type { Seen } from './finding.ts';
+import type { Observed } from './finding.ts';
 import { canonicalJson } from '../../core/canonical.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import type { KmsKeyLook } from './judge-kms.ts';
@@ -18,7 +18,7 @@ const root = join(import.meta.dirname, '..', '..');
 export const documentNames = ['fence', 'rejoin', 'inspect'] as const;
 
 /** What was read, or that it is not known: another failure than a BatonError is a defect. */
-export const seenOf = async <T>(read: Promise<T>): Promise<Seen<T>> => {
+export const seenOf = async <T>(read: Promise<T>): Promise<Observed<T>> => {
   try {
     return { value: await read };
   } catch (error) {

@@ -1,5 +1,5 @@
 import type { KmsKeyLook } from './judge-kms.ts';
-import type { Seen } from './finding.ts';
+import type { Observed } from './finding.ts';
 import type { NodeId } from '../../core/safety/ids.ts';
 
 /** What `baton doctor` asks AWS about the stack and the machines. Reads only. Each rejects with a BatonError when there is no answer. */
@@ -49,24 +49,24 @@ export interface DocumentSeen {
 
 export interface StackFacts {
   readonly stack: string;
-  readonly documents: Seen<readonly DocumentSeen[]>;
-  readonly keyState: Seen<string>;
-  readonly alarms: Seen<readonly AlarmSeen[]>;
+  readonly documents: Observed<readonly DocumentSeen[]>;
+  readonly keyState: Observed<string>;
+  readonly alarms: Observed<readonly AlarmSeen[]>;
   /** Names of the alarms that this checkout has runbooks for, without the stack's name. */
   readonly runbooks: readonly string[];
-  readonly subscriptions: Seen<{ readonly confirmed: number; readonly pending: number } | null>;
-  readonly schedules: Seen<readonly { readonly name: string; readonly state: string }[]>;
-  readonly clockAheadMs: Seen<number>;
+  readonly subscriptions: Observed<{ readonly confirmed: number; readonly pending: number } | null>;
+  readonly schedules: Observed<readonly { readonly name: string; readonly state: string }[]>;
+  readonly clockAheadMs: Observed<number>;
 }
 
 export interface ValidatorFacts {
   readonly stack: string;
-  readonly agents: Seen<Readonly<Record<string, string | undefined>>>;
-  readonly machines: Seen<Readonly<Record<string, MachineSeen | undefined>>>;
+  readonly agents: Observed<Readonly<Record<string, string | undefined>>>;
+  readonly machines: Observed<Readonly<Record<string, MachineSeen | undefined>>>;
   /** What the watch says of it; it stores nothing while all is well. */
-  readonly watched: Seen<string | undefined>;
+  readonly watched: Observed<string | undefined>;
   /** The head of the chain as the vantages show it here, or null. */
-  readonly head: Seen<number | null>;
+  readonly head: Observed<number | null>;
   /** The key in KMS; null when a sealed one is used. */
   readonly kmsKey: KmsKeyLook | null;
 }

@@ -1,5 +1,5 @@
 import type { ValidatorConfig } from '../../core/config/config.ts';
-import { not, ok, seenAs, type Finding, type Told } from './finding.ts';
+import { not, ok, seenAs, type Finding, type Diagnosis } from './finding.ts';
 import { asksOf, loadOf } from '../../core/watch/shard.ts';
 import type { StackFacts } from './stack-reader.ts';
 
@@ -15,7 +15,7 @@ const idlePart = 4;
 export const watcherUsd = 8.76;
 
 /** @param configs of the whole fleet. */
-export const tellWatchers = ({ stack, schedules }: Pick<StackFacts, 'stack' | 'schedules'>, configs: readonly ValidatorConfig[]): Told => {
+export const tellWatchers = ({ stack, schedules }: Pick<StackFacts, 'stack' | 'schedules'>, configs: readonly ValidatorConfig[]): Diagnosis => {
   const asking = configs.map((config) => ({ validator: config.id, asks: asksOf(config) }));
   const load = loadOf(asking);
   const needed = shardCounts.find((count) => load <= count * oneWatcher) ?? 10;

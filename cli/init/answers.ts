@@ -18,10 +18,10 @@ const aboutValidator = z.strictObject({ validator: z.record(z.string(), z.unknow
 const aboutNode = z.strictObject({ node: z.strictObject({ validator: validatorId, ...node.shape }), ...installed });
 
 /** `validator` as it stands in validators.yaml, or `node`, with the validator that it is added to. */
-export type Answers = z.infer<typeof aboutValidator> | z.infer<typeof aboutNode>;
+export type InitAnswers = z.infer<typeof aboutValidator> | z.infer<typeof aboutNode>;
 
 /** @throws BatonError InputInvalid with the field that is wrong. */
-export const answersIn = (text: string, file: string): Answers => {
+export const answersIn = (text: string, file: string): InitAnswers => {
   let value: unknown;
   try {
     value = JSON.parse(text);

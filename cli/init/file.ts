@@ -8,7 +8,7 @@ import { parseValidatorsFile } from '../../core/config/validators-file.ts';
 import { canonicalJson } from '../../core/canonical.ts';
 import { randomHex } from '../../runtime/clock.ts';
 import { documentOf, valueOf } from '../plan/text.ts';
-import type { Answers } from './answers.ts';
+import type { InitAnswers } from './answers.ts';
 
 /** The text of validators.yaml with what was answered, and how it gets onto the disk. */
 
@@ -39,13 +39,13 @@ export interface Made {
 const made = (text: string, file: string): Made => ({ text, file: parseValidatorsFile(valueOf(text, file), registry) });
 
 /** A file that holds this validator alone. @throws BatonError as `apply` would. */
-export const newFile = (answers: Answers, file: string): Made => {
+export const newFile = (answers: InitAnswers, file: string): Made => {
   if (!('validator' in answers))
     throw new BatonError('InputInvalid', 'a node is added to a file that is there', { field: '--add', fix: 'Type it again with --add.' });
   return made(explained(new Document({ version: 1, validators: [answers.validator] })), file);
 };
 
-const addNode = (document: Document, { validator, ...node }: Extract<Answers, { node: unknown }>['node'], file: ValidatorsFile): void => {
+const addNode = (document: Document, { validator, ...node }: Extract<InitAnswers, { node: unknown }>['node'], file: ValidatorsFile): void => {
   const at = file.validators.findIndex(({ id }) => id === validator);
   if (at < 0) {
     throw new BatonError('ValidatorUnknown', `${validator} does not stand in the file`, {
@@ -57,7 +57,7 @@ const addNode = (document: Document, { validator, ...node }: Extract<Answers, { 
 };
 
 /** The file with one validator or node more. Its comments stay, and everything else says what it said. @throws BatonError as `apply` would. */
-export const addedTo = (text: string, answers: Answers, file: string): Made => {
+export const addedTo = (text: string, answers: InitAnswers, file: string): Made => {
   const before = parseValidatorsFile(valueOf(text, file), registry);
   const document = documentOf(text, file);
   if ('node' in answers) addNode(document, answers.node, before);
@@ -94,9 +94,9 @@ export const requireFree = async (file: string, force: boolean): Promise<void> =
 };
 
 /** Exactly this text, or no file; `anything` with --force. */
-export type Over = { readonly exactly: string | null } | 'anything';
+export type Overwrite = { readonly exactly: string | null } | 'anything';
 
-const put = async (text: string, file: string, over: Over): Promise<void> => {
+const put = async (text: string, file: string, over: Overwrite): Promise<void> => {
   const target = await realpath(file).catch(() => file);
   const mode = await stat(target).then(
     (found) => found.mode & 0o777,
@@ -124,7 +124,7 @@ const put = async (text: string, file: string, over: Over): Promise<void> => {
  * @param over what it replaces.
  * @throws BatonError InputInvalid, PlanChanged or ConfigInvalid.
  */
-export const writeWhole = async (text: string, file: string, over: Over): Promise<void> => {
+export const writeWhole = async (text: string, file: string, over: Overwrite): Promise<void> => {
   try {
     await put(text, file, over);
   } catch (cause) {

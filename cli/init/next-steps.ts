@@ -46,21 +46,21 @@ const peersFor = ({ nodes, policy }: ValidatorConfig, id: string): Record<string
 export const nodeSteps = (config: ValidatorConfig, { id, name, principal }: NodeConfig, install: Install): NodeSteps => {
   const { unit = 'NAME.service' } = install;
   const { setup, socketOf } = chainOf(config);
-  const gated = config.custody === 'gate';
+  const activeActive = config.custody === 'gate';
   const guardChain = setup.node(config.chain, install);
   const socket = socketOf ? ` --socket ${install.socket ?? '/run/NAME/privval.sock'}` : '';
   return {
     node: name,
     role: roleOf(principal),
     tags: { 'baton-node': id, 'baton-validator': config.id },
-    keys: [...(gated ? [`arbiter#${config.id}`, `member#${config.id}#${id}`] : [`lease#${config.id}`]), `node#${config.id}#${id}`],
-    policies: ['NodePolicyArn', ...(gated ? ['GateNodePolicyArn'] : []), ...(config.kmsKey === undefined ? [] : ['SigningNodePolicyArn'])],
+    keys: [...(activeActive ? [`arbiter#${config.id}`, `member#${config.id}#${id}`] : [`lease#${config.id}`]), `node#${config.id}#${id}`],
+    policies: ['NodePolicyArn', ...(activeActive ? ['GateNodePolicyArn'] : []), ...(config.kmsKey === undefined ? [] : ['SigningNodePolicyArn'])],
     guard: {
       validator: config.id,
       node: id,
       table: 'LeaseTableArn, its last part',
       keyId: 'CustodyKeyArn',
-      ...(gated ? { custody: config.custody } : {}),
+      ...(activeActive ? { custody: config.custody } : {}),
       chain: guardChain,
       unit,
       paths: { keyDir: `/run/baton/${config.id}`, stateDir: `/var/lib/baton/${config.id}` },

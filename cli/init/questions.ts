@@ -6,21 +6,21 @@ import { evidenceKinds } from '../../core/safety/evidence.ts';
 import { nodeId, validatorId } from '../../core/safety/ids.ts';
 import { timing } from '../../core/safety/timing.ts';
 import { timingArithmetic } from '../../core/config/check-timing.ts';
-import { socket, unit, type Answers } from './answers.ts';
+import { socket, unit, type InitAnswers } from './answers.ts';
 import { ask, askYes, listOf, untilAccepted, type Terminal } from './terminal.ts';
 
 /** The questions of `baton init`. Each answer goes through the schema that reads validators.yaml, each group through its checks. */
 
-type One = z.input<typeof validatorConfig>;
+type ValidatorDraft = z.input<typeof validatorConfig>;
 type Node = z.input<typeof node>;
-type Policy = z.input<typeof policy>;
+type PolicyDraft = z.input<typeof policy>;
 
 const name = node.shape.name;
 const mostNodes = 20;
 const mostVantages = 10;
 
 /** A whole validator around one part, so that the part alone is judged. */
-const around = (part: Partial<One>): void => {
+const around = (part: Partial<ValidatorDraft>): void => {
   const filler = {
     id: 'filler',
     chain: { kind: 'cometbft', chainId: 'filler', publicKey: `${'A'.repeat(43)}=` },
@@ -38,7 +38,7 @@ const around = (part: Partial<One>): void => {
 const readers: Readonly<Record<string, (text: string) => unknown>> = { array: listOf, number: Number };
 
 /** Every field of a chain that has no default, by its own schema and in its words. */
-const askChain = async (terminal: Terminal): Promise<One['chain']> => {
+const askChain = async (terminal: Terminal): Promise<ValidatorDraft['chain']> => {
   const kind = await ask(terminal, {
     field: 'chain.kind',
     about: `Kind of chain: ${Object.keys(registry).join(', ')} (systemd is any daemon)`,
@@ -46,7 +46,7 @@ const askChain = async (terminal: Terminal): Promise<One['chain']> => {
     fallback: 'cometbft',
   });
   const { kind: _, ...fields } = registry[kind]?.config.shape ?? {};
-  const given: One['chain'] = { kind };
+  const given: ValidatorDraft['chain'] = { kind };
   for (const [field, schema] of Object.entries<z.ZodType>(fields)) {
     if (schema.safeParse(undefined).success) continue;
     const read = readers[schema.type];
@@ -55,10 +55,10 @@ const askChain = async (terminal: Terminal): Promise<One['chain']> => {
   return given;
 };
 
-type Custody = Pick<One, 'custody' | 'kmsKey'>;
+type Custody = Pick<ValidatorDraft, 'custody' | 'kmsKey'>;
 
 /** Asked where the chain has a signer that asks the arbiter; elsewhere there is one custody. */
-const askCustody = async (terminal: Terminal, chain: One['chain']): Promise<Custody> => {
+const askCustody = async (terminal: Terminal, chain: ValidatorDraft['chain']): Promise<Custody> => {
   const rules = registry[chain.kind];
   if (rules?.arbiter?.(chain) !== true) return {};
   const custody = await ask(terminal, {
@@ -91,7 +91,7 @@ export const askNode = async (terminal: Terminal): Promise<Node> => {
   return { name: called, id, principal: role, ...(power ? { power } : {}), ...(at === '' || at === undefined ? {} : { url: at }) };
 };
 
-const askNodes = async (terminal: Terminal): Promise<Pick<One, 'nodes' | 'holder'>> => {
+const askNodes = async (terminal: Terminal): Promise<Pick<ValidatorDraft, 'nodes' | 'holder'>> => {
   const nodes = [await askNode(terminal)];
   while (nodes.length < mostNodes && (await askYes(terminal, 'Another node?', nodes.length < 2))) nodes.push(await askNode(terminal));
   const names = nodes.map((one) => one.name);
@@ -99,9 +99,9 @@ const askNodes = async (terminal: Terminal): Promise<Pick<One, 'nodes' | 'holder
   return { holder, nodes };
 };
 
-const askVantages = async (terminal: Terminal): Promise<One['vantages']> => {
+const askVantages = async (terminal: Terminal): Promise<ValidatorDraft['vantages']> => {
   terminal.say('Vantages: places from which the chain is seen, at least two, none of them one of the nodes.');
-  const vantages: One['vantages'] = [];
+  const vantages: ValidatorDraft['vantages'] = [];
   while (vantages.length < 2 || (vantages.length < mostVantages && (await askYes(terminal, 'Another vantage?', false)))) {
     const called = await ask(terminal, { field: 'name', about: `Name of vantage ${vantages.length + 1}`, schema: vantage.shape.name });
     vantages.push({
@@ -114,7 +114,7 @@ const askVantages = async (terminal: Terminal): Promise<One['vantages']> => {
 
 const assumption = (kind: 'lapsed' | 'attested') => policy.shape.assumptions.unwrap().shape[kind].unwrap();
 
-const askEvidence = async (terminal: Terminal): Promise<Pick<Policy, 'evidence' | 'assumptions'>> => {
+const askEvidence = async (terminal: Terminal): Promise<Pick<PolicyDraft, 'evidence' | 'assumptions'>> => {
   const evidence = await ask(terminal, {
     field: 'policy.evidence',
     about: `What may prove that a node cannot sign (${evidenceKinds.join(', ')})`,
@@ -133,7 +133,7 @@ const askEvidence = async (terminal: Terminal): Promise<Pick<Policy, 'evidence' 
   return { evidence, ...(needed.length === 0 ? {} : { assumptions }) };
 };
 
-const askPolicy = async (terminal: Terminal, custody: Custody['custody']): Promise<Policy> => {
+const askPolicy = async (terminal: Terminal, custody: Custody['custody']): Promise<PolicyDraft> => {
   const mode = await ask(terminal, {
     field: 'policy.mode',
     about: 'Mode: watch (only tell), approve (ask people) or auto (act alone)',
@@ -166,7 +166,7 @@ const askPolicy = async (terminal: Terminal, custody: Custody['custody']): Promi
   return { mode, approvers, quorum, ...evidence, onControlPlaneLoss };
 };
 
-const askTiming = async (terminal: Terminal): Promise<One['timing']> => {
+const askTiming = async (terminal: Terminal): Promise<ValidatorDraft['timing']> => {
   const plain = timing.parse({});
   terminal.say(`Timing: ${timingArithmetic(plain).sentence}.`);
   if (!(await askYes(terminal, 'Change it?', false))) return undefined;
@@ -179,7 +179,7 @@ const askTiming = async (terminal: Terminal): Promise<One['timing']> => {
 };
 
 /** How the guard is installed: asked for the steps that come next alone. */
-const askInstall = async (terminal: Terminal, kind: string): Promise<Pick<Answers, 'unit' | 'socket'>> => {
+const askInstall = async (terminal: Terminal, kind: string): Promise<Pick<InitAnswers, 'unit' | 'socket'>> => {
   const named = await ask(terminal, { field: 'unit', about: 'systemd unit of the validator on its nodes, or Enter', schema: unit.or(z.literal('')) });
   const at = registry[kind]?.socketOf
     ? await ask(terminal, { field: 'socket', about: 'Path of its priv_validator_laddr socket, or Enter', schema: socket.or(z.literal('')) })
@@ -188,7 +188,7 @@ const askInstall = async (terminal: Terminal, kind: string): Promise<Pick<Answer
 };
 
 /** Everything about one validator. @throws BatonError InputInvalid when an answer is wrong twenty times. */
-export const askValidator = async (terminal: Terminal, known: readonly string[]): Promise<Answers> => {
+export const askValidator = async (terminal: Terminal, known: readonly string[]): Promise<InitAnswers> => {
   const fresh = validatorId.refine((id) => !known.includes(id), 'it stands in the file already');
   const id = await ask(terminal, { field: 'id', about: 'Id of the validator, 1–40 of a–z, 0–9 and -', schema: fresh });
   const itsChain = await askChain(terminal);
@@ -221,7 +221,7 @@ export const askValidator = async (terminal: Terminal, known: readonly string[])
       around(given === undefined ? {} : { timing: given });
     },
   );
-  const one: One = {
+  const one: ValidatorDraft = {
     id,
     chain: itsChain,
     ...custody,

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { approvalRecord } from '../../core/safety/approval.ts';
-import { assessGate } from '../../core/failover/preconditions.ts';
+import { precondition } from '../../core/failover/preconditions.ts';
 import { policy } from '../../core/config/config.ts';
 import { errorCodes } from '../../core/errors.ts';
 import { evidenceKinds } from '../../core/safety/evidence.ts';
@@ -81,14 +81,14 @@ const explained = z.object({
   cause: text.nullable(),
   steps: z.array(z.object({ state: text, startedMs: ms, tookMs: ms, sentence: text })),
   /** What Assess looked at; null when it has not answered. */
-  gates: z.array(assessGate).nullable(),
+  gates: z.array(precondition).nullable(),
 });
-const gatesExplained = z.object({
+const preconditionsExplained = z.object({
   validator,
   verdict: z.enum(verdictStates),
   requests: z.array(z.object({ when: text, kind: text, decision: z.enum(['proceed', 'refused']), code: text.nullable() })),
   /** `verdicts` in the order of `requests`. */
-  gates: z.array(assessGate.omit({ verdict: true }).extend({ verdicts: z.array(assessGate.shape.verdict) })),
+  gates: z.array(precondition.omit({ verdict: true }).extend({ verdicts: z.array(precondition.shape.verdict) })),
 });
 const outcome = z.object({
   when: text,
@@ -305,7 +305,7 @@ export const cliJson = {
   approve: answered,
   deny: answered,
   attest: answered,
-  explain: z.union([explained, policyExplained, gatesExplained]),
+  explain: z.union([explained, policyExplained, preconditionsExplained]),
   history,
   report,
   bundle,

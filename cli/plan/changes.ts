@@ -15,11 +15,11 @@ import { readText, valueOf } from './text.ts';
 
 /** What a file would change of what is stored now: read for `baton plan` and for `baton apply` alike. Writes nothing. */
 
-export type Kind = 'enrol' | 'change' | 'unchanged';
+export type ChangeKind = 'enrol' | 'change' | 'unchanged';
 
 export interface Change {
   readonly config: ValidatorConfig;
-  readonly kind: Kind;
+  readonly kind: ChangeKind;
   /** Hash of the configuration that is stored, or null: what is written replaces exactly this. */
   readonly over: string | null;
   readonly fields: readonly (FieldChange & { readonly consequence: Consequence | null })[];
@@ -35,7 +35,7 @@ export interface Changes {
   readonly id: string;
 }
 
-type Stored = { readonly change: Change; readonly seen: Readonly<Record<string, unknown>> };
+type StoredChange = { readonly change: Change; readonly seen: Readonly<Record<string, unknown>> };
 
 type Reads = Pick<Context, 'records' | 'lease' | 'arbiter'>;
 
@@ -59,10 +59,10 @@ const requireKnown = (config: ValidatorConfig): void => {
   });
 };
 
-const changeOf = async (context: Reads, config: ValidatorConfig): Promise<Stored> => {
+const changeOf = async (context: Reads, config: ValidatorConfig): Promise<StoredChange> => {
   const [stored, lease, found] = [await context.records.readConfig(config.id), await context.lease.read(config.id), await readLast(context, config)];
-  const gated = config.custody === 'gate';
-  requireCustody(config, { stored: stored?.config.custody, other: (gated ? lease : found) !== undefined });
+  const activeActive = config.custody === 'gate';
+  requireCustody(config, { stored: stored?.config.custody, other: (activeActive ? lease : found) !== undefined });
   if (lease && !config.nodes.some((node) => node.id === lease.holder)) {
     throw new BatonError('HolderUnknown', `${config.id}: the recorded active ${lease.holder} is not among the nodes of the file`, {
       field: 'nodes',
@@ -71,7 +71,7 @@ const changeOf = async (context: Reads, config: ValidatorConfig): Promise<Stored
   }
   if (stored) requireKnown(stored.config);
   const over = stored?.hash ?? null;
-  const kind: Kind = !(gated ? found : lease) ? 'enrol' : over === hashOf(config) ? 'unchanged' : 'change';
+  const kind: ChangeKind = !(activeActive ? found : lease) ? 'enrol' : over === hashOf(config) ? 'unchanged' : 'change';
   const fields = stored ? fieldChanges(stored.config, config) : newFields(config);
   const change: Change = {
     config,
@@ -98,7 +98,7 @@ export const changesOf = async (context: Reads, file: string): Promise<Changes> 
 /** The same of a text that is to stand in the file. */
 export const changesIn = async (context: Reads, text: string, file: string): Promise<Changes> => {
   const wanted = parseValidatorsFile(valueOf(text, file), registry).validators;
-  const found: Stored[] = [];
+  const found: StoredChange[] = [];
   for (const config of wanted) found.push(await changeOf(context, config));
   const fleet = await context.records.readFleet();
   return {
@@ -108,7 +108,7 @@ export const changesIn = async (context: Reads, text: string, file: string): Pro
   };
 };
 
-const heads: Readonly<Record<Kind, (config: ValidatorConfig) => string>> = {
+const heads: Readonly<Record<ChangeKind, (config: ValidatorConfig) => string>> = {
   enrol: ({ id, holder, custody }) =>
     custody === 'gate'
       ? `+ ${id}: enrol with an arbiter; nodes sign once they are added to it`

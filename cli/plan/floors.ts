@@ -1,7 +1,7 @@
 import { dutyKindOf } from '../../chains/registry.ts';
 import { BatonError } from '../../core/errors.ts';
 import { durationMs } from '../../core/safety/time.ts';
-import { heightOf, type Duty, type Watermark } from '../../core/safety/watermark.ts';
+import { heightOf, type DutyNumbering, type Watermark } from '../../core/safety/watermark.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import type { Context } from '../context.ts';
 import { readLast } from '../arbiter-lanes.ts';
@@ -32,7 +32,7 @@ const wordsOf = (seconds: number): string => {
 };
 
 /** The height or slot that the chain must have passed before anything is signed. */
-const reachOf = (mark: Watermark, duty: Duty): number =>
+const reachOf = (mark: Watermark, duty: DutyNumbering): number =>
   mark.kind === 'eip3076' && duty.kind === 'eip3076' ? Math.max(mark.slot, (mark.target - 1) * duty.slotsPerEpoch) : heightOf(mark);
 
 const shown = (height: number): string => height.toLocaleString('en');
@@ -44,7 +44,7 @@ export interface FarFloor {
   readonly fix: string;
 }
 
-type Looks = Pick<Context, 'records' | 'lease' | 'arbiter' | 'chains' | 'clock'>;
+type FloorNeeds = Pick<Context, 'records' | 'lease' | 'arbiter' | 'chains' | 'clock'>;
 
 /** The fields of `chain` that say which chain it is. */
 const whichChain = /^chain\.(kind|chainId|genesisValidatorsRoot|genesisHash)$/;
@@ -74,7 +74,7 @@ export const lowFloor = (config: ValidatorConfig, mark: Watermark, head: number 
 };
 
 /** What the sealed sign state would do to an enrolment. */
-const ofState = async (context: Looks, change: Change): Promise<FarFloor | null> => {
+const ofState = async (context: FloorNeeds, change: Change): Promise<FarFloor | null> => {
   const { config } = change;
   const mark = (await context.records.readVault(config.id))?.watermark;
   if (mark?.kind !== dutyKindOf(config).kind) return null;
@@ -86,7 +86,7 @@ const ofState = async (context: Looks, change: Change): Promise<FarFloor | null>
 };
 
 /** What is signed on the chain that an enrolled validator is given anew. */
-const ofAnotherChain = async (context: Looks, change: Change): Promise<FarFloor | null> => {
+const ofAnotherChain = async (context: FloorNeeds, change: Change): Promise<FarFloor | null> => {
   const { config, fields } = change;
   if (!fields.some(({ op, path }) => op === '~' && whichChain.test(path))) return null;
   const floor = config.custody === 'gate' ? (await readLast(context, config))?.watermark : (await context.lease.read(config.id))?.watermark;
@@ -103,7 +103,7 @@ const ofAnotherChain = async (context: Looks, change: Change): Promise<FarFloor 
 };
 
 /** What a person must be asked about this change, or null. */
-export const floorToAsk = (context: Looks, change: Change): Promise<FarFloor | null> => {
+export const floorToAsk = (context: FloorNeeds, change: Change): Promise<FarFloor | null> => {
   if (change.kind === 'unchanged') return Promise.resolve(null);
   return change.kind === 'enrol' ? ofState(context, change) : ofAnotherChain(context, change);
 };

@@ -14,7 +14,7 @@ interface KnownOption {
   readonly value: 'none' | 'file' | 'text' | readonly string[];
 }
 
-interface Known {
+interface CompletedCommand {
   readonly name: string;
   readonly about: string;
   readonly options: readonly KnownOption[];
@@ -32,7 +32,7 @@ const optionOf = (option: Option): KnownOption => {
 
 const help: KnownOption = { flag: '--help', about: 'display help for command', value: 'none' };
 
-const knownOf = (command: Command): Known => {
+const knownOf = (command: Command): CompletedCommand => {
   const argument = command.registeredArguments[0];
   return {
     name: command.name(),
@@ -42,9 +42,9 @@ const knownOf = (command: Command): Known => {
   };
 };
 
-const flagsOf = ({ options }: Pick<Known, 'options'>): string => options.map(({ flag }) => flag).join(' ');
+const flagsOf = ({ options }: Pick<CompletedCommand, 'options'>): string => options.map(({ flag }) => flag).join(' ');
 
-const bash = (all: Known, commands: readonly Known[]): string => {
+const bash = (all: CompletedCommand, commands: readonly CompletedCommand[]): string => {
   const complete = (value: KnownOption['value']): string => {
     if (value === 'file') return '_baton_files "$word"; return';
     return typeof value === 'string' ? 'return' : `words='${value.join(' ')}'`;
@@ -85,9 +85,9 @@ complete -F _baton baton
 
 const quoted = (text: string): string => `'${text.replaceAll("'", String.raw`'\''`)}'`;
 
-const zsh = (all: Known, commands: readonly Known[]): string => {
+const zsh = (all: CompletedCommand, commands: readonly CompletedCommand[]): string => {
   const described = (name: string, about: string): string => quoted(`${name}:${about.replaceAll(':', String.raw`\:`)}`);
-  const one = ({ name, options, argument }: Known): string => {
+  const one = ({ name, options, argument }: CompletedCommand): string => {
     const values = options
       .filter(({ value }) => value !== 'none')
       .map(
@@ -118,13 +118,13 @@ compdef _baton baton
 `;
 };
 
-const fish = (all: Known, commands: readonly Known[]): string => {
+const fish = (all: CompletedCommand, commands: readonly CompletedCommand[]): string => {
   const text = (about: string): string => `'${about.replaceAll('\\', '\\\\').replaceAll("'", String.raw`\'`)}'`;
   const line = (when: string, { flag, about, value }: KnownOption): string => {
     const takes = value === 'none' ? '' : value === 'file' ? ' -r -F' : typeof value === 'string' ? ' -x' : ` -x -a '${value.join(' ')}'`;
     return `complete -c baton -n ${when} -l ${flag.slice(2)}${takes} -d ${text(about)}`;
   };
-  const of = ({ name, options, argument }: Known): string[] => {
+  const of = ({ name, options, argument }: CompletedCommand): string[] => {
     const when = `'__fish_seen_subcommand_from ${name}'`;
     const rest = argument === 'file' ? [' -F'] : argument === 'text' ? [] : [` -a '${argument.join(' ')}'`];
     return [...rest.map((part) => `complete -c baton -n ${when}${part}`), ...options.map((option) => line(when, option))];

@@ -3,7 +3,7 @@ import type { ErrorCode } from '../../core/errors.ts';
 import type { ExecutionName, NodeId, ValidatorId } from '../../core/safety/ids.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import { canProve, enoughBeside, type Prospect } from '../doctor/proof-outlook.ts';
-import { floorAfter, heightOf, type Duty, type NodeHeights, type Watermark } from '../../core/safety/watermark.ts';
+import { floorAfter, heightOf, type DutyNumbering, type NodeHeights, type Watermark } from '../../core/safety/watermark.ts';
 
 /** Cold recovery: what `baton recover` does next, from what was read. Pure; it starts what `baton failover` starts, and proves nothing itself. */
 
@@ -83,7 +83,7 @@ export const sayApproval = ({ id, policy }: Pick<ValidatorConfig, 'id' | 'policy
 /** What the next holder would be given as its floor if the fence were proven now: a later proof gives a higher one. Null when that cannot be told. */
 export const floorNow = (of: {
   readonly lease: Lease;
-  readonly duty: Duty;
+  readonly duty: DutyNumbering;
   readonly head: number | null;
   readonly margin: number;
   readonly nodes: NodeHeights;

@@ -72,7 +72,7 @@ export const look = async (context: Context, validator: ValidatorId, of: { to: N
     machine: node.id.startsWith('i-') ? ('value' in machines ? { value: machines.value[node.id] } : machines) : null,
   };
   const chain = chainOf(config);
-  const input = { config, lease, node, lost, to: to.id, caller, stack: context.look.stack, gated: chain.gated(config.chain) };
+  const input = { config, lease, node, lost, to: to.id, caller, stack: context.look.stack, guardSigns: chain.guardSigns(config.chain) };
   const report = reports[to.id];
   const nodes = { heights: [report?.height, lost.report?.height], maxLag: config.policy.maxLag };
   const why = notReady({

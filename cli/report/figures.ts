@@ -1,6 +1,6 @@
 /** Time to recover in figures. Pure: `baton report` reads, this counts. */
 
-export interface Run {
+export interface FailoverRun {
   readonly execution: string;
   /** `failover`: a verdict or an alarm asked for it. */
   readonly kind: 'failover' | 'by-hand' | 'drill';
@@ -30,7 +30,7 @@ export interface Figures {
 }
 
 /** While a drill waits for an answer the active signs on: that time is no downtime. Of a failover it is. */
-export const recoveryMs = ({ kind, toSignatureMs, askedMs }: Run): number | null =>
+export const recoveryMs = ({ kind, toSignatureMs, askedMs }: FailoverRun): number | null =>
   toSignatureMs === null ? null : kind === 'failover' ? toSignatureMs : Math.max(0, toSignatureMs - askedMs);
 
 /** Of an even number the greater of the two in the middle: no time is told that never was. */
@@ -40,7 +40,7 @@ const countsOf = (names: readonly string[]): Record<string, number> =>
   Object.fromEntries([...new Set(names)].sort().map((name) => [name, names.filter((one) => one === name).length]));
 
 /** @param objectiveMs within which a new holder is to sign. One that took the term and was never seen signing is not within it. */
-export const figuresOf = (runs: readonly Run[], objectiveMs: number): Figures => {
+export const figuresOf = (runs: readonly FailoverRun[], objectiveMs: number): Figures => {
   const recoveries = runs.filter(({ tookTerm, end }) => tookTerm && end !== 'RUNNING');
   const times = recoveries.flatMap((one) => recoveryMs(one) ?? []).sort((a, b) => a - b);
   const within = times.filter((ms) => ms <= objectiveMs).length;
@@ -68,7 +68,7 @@ export const trendOf = (now: Figures, before: Figures): 'faster' | 'slower' | 's
 const bars = '▁▂▃▄▅▆▇█';
 
 /** One bar for each recovery, oldest first, the longest the highest; `×` for one that never signed. */
-export const sparkline = (runs: readonly Run[]): string => {
+export const sparkline = (runs: readonly FailoverRun[]): string => {
   const times = runs
     .filter(({ tookTerm, end }) => tookTerm && end !== 'RUNNING')
     .toSorted((a, b) => a.startedMs - b.startedMs)

@@ -10,7 +10,7 @@ import { epochMs } from '../safety/time.ts';
 /** What the rules make of a validator of custody gate. */
 
 type One = Record<string, unknown>;
-const gated = (of: One = {}) => configOf((one) => void Object.assign(one, { custody: 'gate', ...of }));
+const activeActive = (of: One = {}) => configOf((one) => void Object.assign(one, { custody: 'gate', ...of }));
 const policy = (of: One) => ({ policy: { approvers: ['role/approver'], ...of } });
 const systemd = { kind: 'systemd', progressPath: '/', progressPointer: '/p', headPath: '/', headPointer: '/h' };
 const kmsKey = 'arn:aws:kms:eu-central-1:123456789012:key/0a1b2c3d-0000-4000-8000-0123456789ab';
@@ -18,7 +18,7 @@ const alone = { nodes: [{ name: 'amber', id: amber, principal: `arn:aws:sts::123
 
 const answer = (of: One): unknown => {
   try {
-    return checkValidator(gated(of), registry).custody;
+    return checkValidator(activeActive(of), registry).custody;
   } catch (error) {
     return error instanceof BatonError ? error.toJSON() : error;
   }
@@ -76,7 +76,7 @@ test('there is nothing to move, whatever stands in the table', () => {
   for (const lease of [undefined, leaseOf()])
     expect(
       assessRequest({
-        config: gated(),
+        config: activeActive(),
         configHash: 'c'.repeat(64),
         lease,
         reports: {},
@@ -109,7 +109,7 @@ test('doctor misses no lease, no drill and no fence, and sees each guard', () =>
     {
       validator: v,
       caller: { value: robin },
-      config: { value: gated() },
+      config: { value: activeActive() },
       lease: { value: undefined },
       claimRunning: { value: false },
       pause: { value: undefined },

@@ -1,7 +1,7 @@
 import type { z } from 'zod';
 import { BatonError } from '../errors.ts';
 import type { ChainConfig, Policy } from './config.ts';
-import type { Duty } from '../safety/watermark.ts';
+import type { DutyNumbering } from '../safety/watermark.ts';
 
 /** What the rules must know of a chain. Each chain's folder states it; core knows no chain by name. */
 
@@ -27,9 +27,9 @@ export interface ChainRules {
   /** What signs, by its names on its chain: no two validators of a file may have one of them. */
   readonly keysOf: (chain: ChainConfig) => readonly string[];
   /** How this chain numbers its duties. */
-  readonly duty: (chain: ChainConfig) => Duty;
+  readonly duty: (chain: ChainConfig) => DutyNumbering;
   /** The guard is the signer and can close at once; a daemon that signs by itself may wake from a freeze and sign before it is stopped. */
-  readonly gated: (chain: ChainConfig) => boolean;
+  readonly guardSigns: (chain: ChainConfig) => boolean;
   /** There is a signer that asks the arbiter before each signature leaves: custody `gate` can be had. */
   readonly arbiter?: (chain: ChainConfig) => boolean;
   /** How often the arbiter decides while nothing fails, for what that costs. `blockMs`: the time of a block or slot, as on the main chain when absent. */

@@ -109,9 +109,9 @@ const checkAttesters = (config: ValidatorConfig): void => {
     );
 };
 
-const checkAsking = (config: ValidatorConfig, gated: boolean): void => {
+const checkAsking = (config: ValidatorConfig, guardSigns: boolean): void => {
   const field = 'policy.onControlPlaneLoss';
-  if (!gated)
+  if (!guardSigns)
     refuse(
       config,
       field,
@@ -122,7 +122,7 @@ const checkAsking = (config: ValidatorConfig, gated: boolean): void => {
   checkAsk(config.timing);
 };
 
-const checkEvidence = (config: ValidatorConfig, gated: boolean): void => {
+const checkEvidence = (config: ValidatorConfig, guardSigns: boolean): void => {
   const { policy } = config;
   for (const kind of ['lapsed', 'attested'] as const) {
     if (policy.evidence.includes(kind) && policy.assumptions[kind] === undefined) {
@@ -143,7 +143,7 @@ const checkEvidence = (config: ValidatorConfig, gated: boolean): void => {
     );
   }
   if (policy.evidence.includes('attested')) checkAttesters(config);
-  if (policy.evidence.includes('lapsed') && !gated) {
+  if (policy.evidence.includes('lapsed') && !guardSigns) {
     refuse(
       config,
       'policy.evidence',
@@ -151,7 +151,7 @@ const checkEvidence = (config: ValidatorConfig, gated: boolean): void => {
       'Take lapsed out of policy.evidence; powered-off or attested serve instead.',
     );
   }
-  if (policy.onControlPlaneLoss === 'ask') checkAsking(config, gated);
+  if (policy.onControlPlaneLoss === 'ask') checkAsking(config, guardSigns);
   if (policy.evidence.includes('lapsed') && policy.onControlPlaneLoss === 'hold') {
     refuse(
       config,
@@ -222,7 +222,7 @@ export const checkValidator = (config: ValidatorConfig, chains: ChainTable): Val
   const rules = rulesOf(config, chains);
   checkNodes(config);
   checkVantages(config);
-  checkEvidence(config, rules.gated(config.chain));
+  checkEvidence(config, rules.guardSigns(config.chain));
   checkSlack(config);
   checkDrill(config);
   checkTiming(config.timing);

@@ -62,7 +62,7 @@ export const policy = z.strictObject({
   /** How long the head must stand still until the whole chain counts as halted. */
   haltAfterMs: z.number().int().min(1_000).max(3_600_000).prefault(60_000),
   minDiskFreeBytes: z.number().int().min(0).prefault(1_000_000_000),
-  /** Drills by the stack's schedule (`DrillsEnabled`): there and later back, through the same gates as every plan. None without it. */
+  /** Drills by the stack's schedule (`DrillsEnabled`): there and later back, under the same preconditions as every plan. None without it. */
   drill: z
     .strictObject({
       /** Due when the validator was not moved for so many days. */

@@ -1,12 +1,12 @@
 import {
   chooseCandidate,
-  custodyGate,
-  enrolledGate,
-  floorGates,
-  lastGates,
-  requestGates,
-  type AssessGate,
-  type Judged,
+  nothingToMove,
+  notEnrolled,
+  judgeLowering,
+  judgeDryRunAndApproval,
+  judgeRequest,
+  type Precondition,
+  type JudgedPrecondition,
   type Refusal,
 } from './preconditions.ts';
 import type { AssessInput, RefusalCode } from './assess-input.ts';
@@ -31,14 +31,14 @@ export type Assessment = (
   | { readonly decision: 'refused'; readonly code: RefusalCode; readonly sentence: string; readonly next: string }
 ) & {
   /** Everything that was looked at, in this order; the first that is closed and refuses is the reason. */
-  readonly gates: AssessGate[];
+  readonly gates: Precondition[];
 };
 
 /** People are asked no longer than the window of a planned move is open. */
 const approvalSeconds = ({ config, window, nowMs }: AssessInput): number =>
   Math.ceil(Math.min(config.policy.approvalMs, (window?.notAfterMs ?? Infinity) - nowMs) / 1_000);
 
-const refusedBy = (judged: readonly Judged[]): Refusal | null => judged.find(({ refusal }) => refusal !== null)?.refusal ?? null;
+const refusedBy = (judged: readonly JudgedPrecondition[]): Refusal | null => judged.find(({ refusal }) => refusal !== null)?.refusal ?? null;
 
 /** What people are asked to approve, in a sentence. */
 const planned = ({ validator, holder, candidate, cause, lower }: Plan, { config, lease, reports, here }: AssessInput): string => {
@@ -55,12 +55,12 @@ const planned = ({ validator, holder, candidate, cause, lower }: Plan, { config,
 /** The plan that people approve and TakeTerm takes, or why there is none. */
 export const assessRequest = (of: AssessInput): Assessment => {
   const { config, lease, request } = of;
-  const told = (judged: readonly Judged[]): AssessGate[] => judged.map(({ gate }) => gate);
+  const told = (judged: readonly JudgedPrecondition[]): Precondition[] => judged.map(({ precondition }) => precondition);
   if (config.custody === 'gate' || !lease) {
-    const only = config.custody === 'gate' ? custodyGate(of) : enrolledGate(of);
+    const only = config.custody === 'gate' ? nothingToMove(of) : notEnrolled(of);
     return { decision: 'refused', ...(only.refusal as Refusal), gates: told([only]) };
   }
-  const { judged: chosen, candidate, lower } = request.lowerFloor === true ? floorGates(of, lease) : chooseCandidate(of, lease);
+  const { judged: chosen, candidate, lower } = request.lowerFloor === true ? judgeLowering(of, lease) : chooseCandidate(of, lease);
   const name = (id: NodeId): string => config.nodes.find((node) => node.id === id)?.name ?? id;
   const dryRun: Refusal | null =
     of.dryRun && candidate !== null
@@ -74,7 +74,7 @@ export const assessRequest = (of: AssessInput): Assessment => {
       : null;
   // Whatever the policy is: a floor falls by the word of two people.
   const approvalRequired = of.approvalAlways || config.policy.mode !== 'auto' || request.lowerFloor === true;
-  const judged = [...requestGates(of, lease), ...chosen, ...lastGates(of, dryRun, approvalRequired)];
+  const judged = [...judgeRequest(of, lease), ...chosen, ...judgeDryRunAndApproval(of, dryRun, approvalRequired)];
   const refusal = refusedBy(judged);
   if (refusal) return { decision: 'refused', ...refusal, gates: told(judged) };
   const plan: Plan = {
@@ -85,7 +85,7 @@ export const assessRequest = (of: AssessInput): Assessment => {
     term: lease.term,
     phase: lease.phase,
     holder: lease.holder,
-    // Without one, the gate of the candidate refuses.
+    // Without one, the precondition `candidate` refuses.
     candidate: candidate as NodeId,
     accepts: config.policy.evidence,
     approval: { required: approvalRequired, quorum: config.policy.quorum, approvers: config.policy.approvers },

@@ -1,14 +1,17 @@
 import { describe, expect, test } from 'vitest';
 import * as z from 'zod';
 import { robin, v } from '../../test/support/core.ts';
-import { fenceOnly, frozenBy, stopBy, withClear, withSuspicion, type BreakerRecord, type Seen } from './breaker.ts';
+import { fenceOnly, frozenBy, stopBy, withClear, withSuspicion, type BreakerRecord, type NewSuspicion } from './breaker.ts';
 
 /** A person's stop of all failovers. */
 
 const none: BreakerRecord = { suspicions: undefined, clearance: undefined };
 const stop = stopBy({ by: robin, reason: 'A wrong view.', atMs: 0 });
-const slashed: Seen = { kind: 'slashed', validator: stop.validator, what: 'Block 9.', by: 'watch home', atMs: 0 };
-const after = (record: BreakerRecord, seen: Seen): BreakerRecord => ({ ...record, suspicions: withSuspicion(record, seen) ?? record.suspicions });
+const slashed: NewSuspicion = { kind: 'slashed', validator: stop.validator, what: 'Block 9.', by: 'watch home', atMs: 0 };
+const after = (record: BreakerRecord, seen: NewSuspicion): BreakerRecord => ({
+  ...record,
+  suspicions: withSuspicion(record, seen) ?? record.suspicions,
+});
 const told = 'robin stopped all failovers (1970-01-01 00:00:00 UTC): A wrong view.';
 
 test('freezes the fleet in words of its own, and lets nobody through', () => {

@@ -1,14 +1,14 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { robin, v } from '../../test/support/core.ts';
-import { clearance, fenceOnly, frozenBy, suspicions, withClear, withSuspicion, type BreakerRecord, type Seen } from './breaker.ts';
+import { clearance, fenceOnly, frozenBy, suspicions, withClear, withSuspicion, type BreakerRecord, type NewSuspicion } from './breaker.ts';
 import type { ValidatorId } from '../safety/ids.ts';
 
 const none: BreakerRecord = { suspicions: undefined, clearance: undefined };
-const two: Seen = { kind: 'two-signers', validator: v, what: 'Both say so.', by: 'survey', atMs: 0 };
-const slashed: Seen = { ...two, kind: 'slashed', what: 'Block 9.', by: 'watch home' };
+const two: NewSuspicion = { kind: 'two-signers', validator: v, what: 'Both say so.', by: 'survey', atMs: 0 };
+const slashed: NewSuspicion = { ...two, kind: 'slashed', what: 'Block 9.', by: 'watch home' };
 const hub2 = 'hub-2' as ValidatorId;
-const suspecting = (record: BreakerRecord, seen: Seen): BreakerRecord => ({
+const suspecting = (record: BreakerRecord, seen: NewSuspicion): BreakerRecord => ({
   ...record,
   suspicions: withSuspicion(record, seen) ?? record.suspicions,
 });

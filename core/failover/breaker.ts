@@ -37,7 +37,7 @@ export type Suspicion = z.infer<typeof suspicion>;
  * A person's stop stands among the suspicions, in the form that every release reads: whichever functions are deployed obey it, also when a stack is
  * rolled back, and every command line can clear it. Its kind and validator are there for those readers; who wrote it tells it apart.
  */
-export const stopBy = (of: { readonly by: string; readonly reason: string; readonly atMs: number }): Seen => ({
+export const stopBy = (of: { readonly by: string; readonly reason: string; readonly atMs: number }): NewSuspicion => ({
   kind: 'slashed',
   validator: validatorId.parse('stopped-by-hand'),
   what: of.reason,
@@ -94,10 +94,10 @@ export const frozenBy = ({ suspicions: found, clearance: cleared }: BreakerRecor
 };
 
 /** What a function saw. */
-export type Seen = Omit<Suspicion, 'number'>;
+export type NewSuspicion = Omit<Suspicion, 'number'>;
 
 /** The record with it added; null when the same is open already: one cause is told once. */
-export const withSuspicion = (record: BreakerRecord, seen: Seen): Suspicions | null => {
+export const withSuspicion = (record: BreakerRecord, seen: NewSuspicion): Suspicions | null => {
   const isSame = (one: Suspicion): boolean => one.kind === seen.kind && one.validator === seen.validator && isStop(one) === isStop(seen);
   if (frozenBy(record)?.open.some(isSame)) return null;
   // Above what was ever cleared, whatever became of the record before.

@@ -61,12 +61,12 @@ export const toldNow = (record: Starts | undefined, nowMs: EpochMs): Telling['by
 /** For people. */
 export const failovers = (count: number): string => `${count} ${count === 1 ? 'failover' : 'failovers'}`;
 
-interface Now {
+interface LimitNow {
   readonly most: number;
   readonly nowMs: EpochMs;
 }
 
-const changed = (record: Starts | undefined, { most, nowMs }: Now, change: Partial<Pick<Starts, 'started' | 'told'>>): Starts => ({
+const changed = (record: Starts | undefined, { most, nowMs }: LimitNow, change: Partial<Pick<Starts, 'started' | 'told'>>): Starts => ({
   version: (record?.version ?? 0) + 1,
   most,
   started: [...startedNow(record, nowMs)],
@@ -75,20 +75,20 @@ const changed = (record: Starts | undefined, { most, nowMs }: Now, change: Parti
 });
 
 /** How an execution stands in the count. */
-export interface Place extends Start {
+export interface StartSlot extends Start {
   /** It was counted just now, by whoever asks. */
   readonly isNew: boolean;
 }
 
-export interface Counted {
+export interface CountedStarts {
   /** Those that stand in the count, or found room in it. */
-  readonly places: ReadonlyMap<ExecutionName, Place>;
+  readonly places: ReadonlyMap<ExecutionName, StartSlot>;
   /** The record with them; null when it stays as it is. */
   readonly next: Starts | null;
 }
 
 /** Counts as many of these as there is room for. The same execution is counted once, whoever asks for it. */
-export const withStarts = (record: Starts | undefined, wanted: readonly ExecutionName[], now: Now): Counted => {
+export const withStarts = (record: Starts | undefined, wanted: readonly ExecutionName[], now: LimitNow): CountedStarts => {
   const before = startedNow(record, now.nowMs);
   const known = before.filter(({ execution }) => wanted.includes(execution));
   const refused = before.filter((one) => one.refused).length;
@@ -106,7 +106,7 @@ export const withStarts = (record: Starts | undefined, wanted: readonly Executio
 export const withoutStart = (
   record: Starts | undefined,
   of: { readonly execution: ExecutionName; readonly calls: boolean },
-  now: Now,
+  now: LimitNow,
 ): Starts | null => {
   const before = startedNow(record, now.nowMs);
   if (!before.some(({ execution }) => execution === of.execution)) return null;
@@ -116,11 +116,11 @@ export const withoutStart = (
 };
 
 /** Whoever writes this tells people; null when they were told the same within the hour. */
-export const withTelling = (record: Starts | undefined, one: Telling, now: Now): Starts | null =>
+export const withTelling = (record: Starts | undefined, one: Telling, now: LimitNow): Starts | null =>
   toldNow(record, now.nowMs) === one.by ? null : changed(record, now, { told: { ...one, atMs: now.nowMs } });
 
 /** The message did not leave: somebody else may try. Null when another one tells by now. */
-export const withoutTelling = (record: Starts | undefined, one: Telling, now: Now): Starts | null => {
+export const withoutTelling = (record: Starts | undefined, one: Telling, now: LimitNow): Starts | null => {
   if (record?.told?.id !== one.id) return null;
   const { told: _, ...rest } = changed(record, now, {});
   return rest;

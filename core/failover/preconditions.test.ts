@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { amber, birch, cedar, configOf, fencing, leaseOf, reportOf, robin, run, t } from '../../test/support/core.ts';
-import { assessGate, notReady, type AssessGate } from './preconditions.ts';
+import { precondition, notReady, type Precondition } from './preconditions.ts';
 import { assessRequest } from './assess.ts';
 import type { AssessInput } from './assess-input.ts';
 import { epochMs } from '../safety/time.ts';
@@ -256,7 +256,7 @@ test('every gate fits into what the state machine carries, however long the word
     config: configOf((one) => (one['policy'] = { approvers: Array.from({ length: 50 }, (_, index) => `role/${'z'.repeat(100)}${index}`) })),
   });
   const { gates } = assessRequest(long);
-  const shown = gates.map((one): AssessGate => assessGate.parse(one));
+  const shown = gates.map((one): Precondition => precondition.parse(one));
   expect(shown).toHaveLength(23);
   expect(Math.max(...shown.flatMap(({ seen, required }) => [seen.length, required.length]))).toBe(300);
 });

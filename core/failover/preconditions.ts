@@ -11,43 +11,46 @@ import { dayMs, utcOf, type EpochMs } from '../safety/time.ts';
 import { dutyOf } from '../safety/watermark.ts';
 import { recordLost } from '../safety/sole-writer.ts';
 
-/** What Assess holds a request to, one gate at a time: what was seen, what was required, and whether it let the request through. */
+/** What Assess holds a request to, one precondition at a time: what was seen, what was required, and whether it let the request through. */
 
-export const gateVerdicts = ['open', 'closed', 'waived', 'asks'] as const;
+export const preconditionVerdicts = ['open', 'closed', 'waived', 'asks'] as const;
 
 const longest = 300;
 const words = z.string().max(longest);
-export const assessGate = z.strictObject({
+export const precondition = z.strictObject({
+  /** Its name. Outputs that programs read call a precondition a gate. */
   gate: z.string().max(40),
   /** Which standby it is about; null when it is about the request. */
   node: nodeId.nullable(),
   seen: words,
   required: words,
   /** `waived`: not asked of this request. `asks`: open, and people are asked. */
-  verdict: z.enum(gateVerdicts),
+  verdict: z.enum(preconditionVerdicts),
 });
-export type AssessGate = z.infer<typeof assessGate>;
-/** Of 19 standbys with eight gates each, and the request itself. */
-export const mostGates = 200;
+export type Precondition = z.infer<typeof precondition>;
+/** Of 19 standbys with nine preconditions each, and the request itself. */
+export const mostPreconditions = 200;
 
 export interface Refusal {
   readonly code: RefusalCode;
   readonly sentence: string;
   readonly next: string;
 }
-export interface Judged {
-  readonly gate: AssessGate;
+export interface JudgedPrecondition {
+  readonly precondition: Precondition;
   readonly refusal: Refusal | null;
 }
 
 const bounded = (text: string): string => text.slice(0, longest);
 const refuse = (code: RefusalCode, sentence: string, next: string): Refusal => ({ code, sentence, next });
-const judge = (gate: string, seen: string, required: string, refusal: Refusal | null): Judged => ({
-  gate: { gate, node: null, seen: bounded(seen), required: bounded(required), verdict: refusal ? 'closed' : 'open' },
+const judge = (name: string, seen: string, required: string, refusal: Refusal | null): JudgedPrecondition => ({
+  precondition: { gate: name, node: null, seen: bounded(seen), required: bounded(required), verdict: refusal ? 'closed' : 'open' },
   refusal,
 });
-const waivedFor = (reason: string | null, { gate, refusal }: Judged): Judged =>
-  reason === null ? { gate, refusal } : { gate: { ...gate, required: `${gate.required} (waived: ${reason})`, verdict: 'waived' }, refusal: null };
+const waivedFor = (reason: string | null, { precondition, refusal }: JudgedPrecondition): JudgedPrecondition =>
+  reason === null
+    ? { precondition, refusal }
+    : { precondition: { ...precondition, required: `${precondition.required} (waived: ${reason})`, verdict: 'waived' }, refusal: null };
 
 /** What was moved within a day. */
 const recently = <T extends { readonly atMs: number }>(history: readonly T[], nowMs: EpochMs): readonly T[] =>
@@ -71,7 +74,7 @@ interface Candidate {
   readonly anew?: boolean;
 }
 
-interface NodeGate {
+interface StandbyPrecondition {
   readonly gate: string;
   readonly seen: string;
   readonly required: string;
@@ -79,7 +82,7 @@ interface NodeGate {
   readonly why: string | null;
 }
 
-const nodeGates = ({ config, report, head, build, silent, quarantined = false, anew = false }: Candidate): NodeGate[] => {
+const judgeStandby = ({ config, report, head, build, silent, quarantined = false, anew = false }: Candidate): StandbyPrecondition[] => {
   if (!report) return [{ gate: 'reported', seen: 'no report', required: 'a report', why: 'its guard has never reported' }];
   const { maxLag, minDiskFreeBytes } = config.policy;
   const { synced, height, diskFreeBytes } = report;
@@ -126,15 +129,15 @@ const nodeGates = ({ config, report, head, build, silent, quarantined = false, a
   ];
 };
 
-const firstWhy = (gates: readonly NodeGate[]): string | null => gates.find(({ why }) => why !== null)?.why ?? null;
+const firstWhy = (preconditions: readonly StandbyPrecondition[]): string | null => preconditions.find(({ why }) => why !== null)?.why ?? null;
 
 /** Why this node is not ready to take over, or null. */
-export const notReady = (of: Candidate): string | null => firstWhy(nodeGates(of));
+export const notReady = (of: Candidate): string | null => firstWhy(judgeStandby(of));
 
 const tellClaim = ({ term, phase, claim }: Lease, running: boolean): string =>
   phase === 'HELD' ? `term ${term} is HELD` : `term ${term} is ${phase}; ${claim} ${running ? 'runs' : 'has ended'}`;
 
-const windowGate = ({ window, nowMs, config }: AssessInput): Judged => {
+const judgeWindow = ({ window, nowMs, config }: AssessInput): JudgedPrecondition => {
   if (!window) return waivedFor('no window was asked for', judge('window', utcOf(nowMs), 'any time', null));
   const { cancelled, notAfterMs } = window;
   const seen = cancelled ? 'cancelled' : utcOf(nowMs);
@@ -146,7 +149,7 @@ const windowGate = ({ window, nowMs, config }: AssessInput): Judged => {
   return judge('window', seen, `before ${end}`, refusal);
 };
 
-const quietGate = ({ config, request, verdict }: AssessInput, { term, phase }: Lease): Judged => {
+const judgeQuiet = ({ config, request, verdict }: AssessInput, { term, phase }: Lease): JudgedPrecondition => {
   const seen = `${verdict}, term ${term} is ${phase}`;
   const busy = refuse('NotQuiet', `${config.id} is ${seen}: no time for a drill.`, `baton status ${config.id}`);
   const quiet = judge('quiet', seen, 'healthy and HELD', verdict !== 'healthy' || phase !== 'HELD' ? busy : null);
@@ -156,7 +159,7 @@ const quietGate = ({ config, request, verdict }: AssessInput, { term, phase }: L
 /** Twice as long after each failover of the same day: what keeps failing is not mended by moving it faster. */
 export const coolDownAfter = (coolDownMs: number, failovers: number): number => Math.min(dayMs, coolDownMs * 2 ** Math.max(0, failovers - 1));
 
-const watchGates = (of: AssessInput, { term, phase, holder }: Lease): Judged[] => {
+const judgeWatchVerdict = (of: AssessInput, { term, phase, holder }: Lease): JudgedPrecondition[] => {
   const { config, verdict, nowMs } = of;
   const recent = withinADay(of.history, nowMs);
   // The time to cool down counts drills too: a verdict right after any move may still be of the hand-over.
@@ -189,7 +192,7 @@ const waiver = ({ request }: AssessInput, { phase }: Lease): string | null => {
 const waitsInWords = { validator: 'waits for this validator', others: 'waits for others', null: 'nothing shows for whom it waits' } as const;
 
 /** A chain that stands still is a reason to refuse only where moving cannot help. What nobody can tell, a person who asks may know. */
-const chainGate = ({ config, verdict, waitsFor = null, request }: AssessInput): Judged => {
+const judgeChain = ({ config, verdict, waitsFor = null, request }: AssessInput): JudgedPrecondition => {
   if (verdict !== 'halted') return judge('chain', verdict, 'not halted, or it waits for this validator', null);
   const others = refuse(
     'ChainHalted',
@@ -204,12 +207,12 @@ const chainGate = ({ config, verdict, waitsFor = null, request }: AssessInput): 
   const asked = waitsFor === null && request.cause.kind === 'operator';
   const refusal = waitsFor === 'others' ? others : unknown;
   const seen = `halted; ${waitsInWords[`${waitsFor}`]}`;
-  const gate = judge('chain', seen, 'not halted, or it waits for this validator', waitsFor === 'validator' ? null : refusal);
-  return waivedFor(asked ? 'a person asks' : null, gate);
+  const judged = judge('chain', seen, 'not halted, or it waits for this validator', waitsFor === 'validator' ? null : refusal);
+  return waivedFor(asked ? 'a person asks' : null, judged);
 };
 
-/** The gates of the request itself, in the order in which they refuse it. */
-export const requestGates = (of: AssessInput, lease: Lease): Judged[] => {
+/** The preconditions of the request itself, in the order in which they refuse it. */
+export const judgeRequest = (of: AssessInput, lease: Lease): JudgedPrecondition[] => {
   const { config, paused } = of;
   const { mode } = config.policy;
   const byHand = of.request.cause.kind === 'operator';
@@ -223,32 +226,32 @@ export const requestGates = (of: AssessInput, lease: Lease): Judged[] => {
   const replaced = notHere ? refuse('TableReplaced', notHere.sentence, notHere.next) : null;
   const waived = waiver(of, lease);
   return [
-    windowGate(of),
+    judgeWindow(of),
     judge('pause', paused ? `paused by ${paused.by}: ${paused.reason}` : 'not paused', 'not paused', pause),
     waivedFor(fenced ? 'it is to be fenced; nobody is released' : null, judge('breaker', frozen ? frozen.sentence : 'closed', 'closed', still)),
     judge('table', notHere?.sentence ?? 'every node rests on it', 'every node rests on it', replaced),
     judge('mode', mode, 'approve or auto, or a person who asks', mode === 'watch' && !byHand ? watching : null),
     judge('claim', tellClaim(lease, of.claimRunning), 'driven by no other', lease.phase !== 'HELD' && of.claimRunning ? driven : null),
-    chainGate(of),
-    quietGate(of, lease),
-    ...watchGates(of, lease).map((one) => waivedFor(waived, one)),
+    judgeChain(of),
+    judgeQuiet(of, lease),
+    ...judgeWatchVerdict(of, lease).map((one) => waivedFor(waived, one)),
   ];
 };
 
 export interface Choice {
-  readonly judged: readonly Judged[];
+  readonly judged: readonly JudgedPrecondition[];
   /** Who would take over; null when nobody can. */
   readonly candidate: NodeId | null;
   /** The floor that falls, where nothing moves. */
   readonly lower?: LoweredFloor;
 }
 
-const nobody = (gate: string, seen: string, required: string, refusal: Refusal): Choice => ({
-  judged: [judge(gate, seen, required, refusal)],
+const nobody = (name: string, seen: string, required: string, refusal: Refusal): Choice => ({
+  judged: [judge(name, seen, required, refusal)],
   candidate: null,
 });
 
-/** Who takes over, and the gates of each who could. */
+/** Who takes over, and the preconditions of each who could. */
 export const chooseCandidate = (of: AssessInput, lease: Lease): Choice => {
   const { config, request } = of;
   const { to } = request;
@@ -270,7 +273,7 @@ export const chooseCandidate = (of: AssessInput, lease: Lease): Choice => {
     return nobody('candidate', 'no standby', 'a standby', none);
   }
   const standbys = wanted.map((node) => {
-    const gates = nodeGates({
+    const preconditions = judgeStandby({
       config,
       node,
       report: of.reports[node],
@@ -280,15 +283,15 @@ export const chooseCandidate = (of: AssessInput, lease: Lease): Choice => {
       quarantined: of.quarantined.includes(node),
       anew: node === lease.holder,
     });
-    return { node, gates, reason: firstWhy(gates), height: of.reports[node]?.height ?? 0 };
+    return { node, preconditions, reason: firstWhy(preconditions), height: of.reports[node]?.height ?? 0 };
   });
   const [best] = standbys.filter(({ reason }) => reason === null).sort((a, b) => b.height - a.height);
   const reasons = standbys.map(({ node, reason }) => `${node}: ${reason}`).join('; ');
   const unready = to === undefined ? `No standby is ready: ${reasons}.` : `${to} is not ready: ${standbys.map(({ reason }) => reason).join()}.`;
-  const shown = standbys.flatMap(({ node, gates }) =>
-    gates.map(({ gate, seen, required, why }): Judged => {
+  const shown = standbys.flatMap(({ node, preconditions }) =>
+    preconditions.map(({ gate, seen, required, why }): JudgedPrecondition => {
       const verdict = why === null ? 'open' : 'closed';
-      return { gate: { gate, node, seen: bounded(seen), required, verdict }, refusal: null };
+      return { precondition: { gate, node, seen: bounded(seen), required, verdict }, refusal: null };
     }),
   );
   const chosen = judge('candidate', best?.node ?? 'none is ready', 'one that is ready', best ? null : refuse('CandidateNotReady', unready, status));
@@ -296,7 +299,7 @@ export const chooseCandidate = (of: AssessInput, lease: Lease): Choice => {
 };
 
 /** The holder itself goes on, from a lower floor: asked for by a person, and only where that floor is what keeps it silent. */
-export const floorGates = (of: AssessInput, lease: Lease): Choice => {
+export const judgeLowering = (of: AssessInput, lease: Lease): Choice => {
   const { config, awaited = null, head, waitsFor = null, request } = of;
   const status = `baton status ${config.id}`;
   const required = 'below the duty that the chain waits for';
@@ -311,7 +314,7 @@ export const floorGates = (of: AssessInput, lease: Lease): Choice => {
 };
 
 /** Whether anything may be moved at all, and whether people are asked first. */
-export const lastGates = (of: AssessInput, dryRun: Refusal | null, asks: boolean): Judged[] => {
+export const judgeDryRunAndApproval = (of: AssessInput, dryRun: Refusal | null, asks: boolean): JudgedPrecondition[] => {
   const { mode, quorum, approvers } = of.config.policy;
   const asked = judge(
     'approval',
@@ -319,11 +322,14 @@ export const lastGates = (of: AssessInput, dryRun: Refusal | null, asks: boolean
     asks ? `${quorum} of ${approvers.join(', ')}` : 'nobody',
     null,
   );
-  return [judge('dry-run', of.dryRun ? 'on' : 'off', 'off', dryRun), asks ? { gate: { ...asked.gate, verdict: 'asks' }, refusal: null } : asked];
+  return [
+    judge('dry-run', of.dryRun ? 'on' : 'off', 'off', dryRun),
+    asks ? { precondition: { ...asked.precondition, verdict: 'asks' }, refusal: null } : asked,
+  ];
 };
 
 /** With custody gate every member signs: nobody is to be fenced, and no key is to be moved. */
-export const custodyGate = ({ config: { id } }: AssessInput): Judged =>
+export const nothingToMove = ({ config: { id } }: AssessInput): JudgedPrecondition =>
   judge(
     'custody',
     'gate',
@@ -332,5 +338,5 @@ export const custodyGate = ({ config: { id } }: AssessInput): Judged =>
   );
 
 /** Of a validator that is not enrolled nothing else can be judged. */
-export const enrolledGate = ({ config }: AssessInput): Judged =>
+export const notEnrolled = ({ config }: AssessInput): JudgedPrecondition =>
   judge('enrolled', 'no lease', 'a lease', refuse('LeaseMissing', `${config.id} is not enrolled.`, 'baton apply validators.yaml'));

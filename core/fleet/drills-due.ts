@@ -54,22 +54,22 @@ const careOf = ({ lease, verdict, judgement }: DrillSeen): string | null => {
 };
 
 /** One that asks for drills. */
-type Asking = DrillSeen & { readonly drill: NonNullable<Policy['drill']> };
+type DrillCandidate = DrillSeen & { readonly drill: NonNullable<Policy['drill']> };
 
-const askingIn = (seen: readonly DrillSeen[]): Asking[] =>
+const askingIn = (seen: readonly DrillSeen[]): DrillCandidate[] =>
   seen.flatMap((one) => {
     const { drill } = one.config.policy;
     return drill ? [{ ...one, drill }] : [];
   });
 
 /** The node to go back to, when a drill has moved it and nobody has moved it since. */
-const backTo = ({ config, lease }: Asking): NodeId | undefined => {
+const backTo = ({ config, lease }: DrillCandidate): NodeId | undefined => {
   const from = isDrill(lease.claim, 'there') ? lease.evidence?.node : undefined;
   return from !== lease.holder && config.nodes.some(({ id }) => id === from) ? from : undefined;
 };
 
 /** One start, when the window is open for as long as people have to answer; none otherwise. */
-const startOf = (seen: Asking, way: DrillStart['way'], nowMs: EpochMs, to?: NodeId): DrillStart[] => {
+const startOf = (seen: DrillCandidate, way: DrillStart['way'], nowMs: EpochMs, to?: NodeId): DrillStart[] => {
   const { config, lease, drill } = seen;
   const opened = openedAt(drill.window, nowMs);
   if (opened === null || opened.leftMs <= config.policy.approvalMs) return [];
@@ -82,7 +82,8 @@ const startOf = (seen: Asking, way: DrillStart['way'], nowMs: EpochMs, to?: Node
 /** Long before everything for one that was never moved. */
 const lastMovedMs = ({ history }: DrillSeen): number => Math.max(-Infinity, ...history.map(({ atMs }) => atMs));
 
-const isDue = (seen: Asking, nowMs: EpochMs): boolean => seen.config.nodes.length > 1 && daysSince(lastMovedMs(seen), nowMs) >= seen.drill.everyDays;
+const isDue = (seen: DrillCandidate, nowMs: EpochMs): boolean =>
+  seen.config.nodes.length > 1 && daysSince(lastMovedMs(seen), nowMs) >= seen.drill.everyDays;
 
 const none = (sentence: string): DrillsDue => ({ starts: [], sentence });
 

@@ -85,7 +85,7 @@ export const wantedFences = ({ nodes, policy }: Pick<ValidatorConfig, 'nodes' | 
       .map((kind) => ({ node: node.id, kind })),
   );
 
-export interface Verdict {
+export interface FenceVerdict {
   readonly code: FenceTestCode;
   readonly how: string;
 }
@@ -101,7 +101,7 @@ const inspected = z.looseObject({
   ok: z.literal(true),
 });
 
-export const judgeStop = (of: { readonly validator: ValidatorId; readonly nonce: string; readonly output: unknown }): Verdict => {
+export const judgeStop = (of: { readonly validator: ValidatorId; readonly nonce: string; readonly output: unknown }): FenceVerdict => {
   const found = inspected.safeParse(of.output);
   if (!found.success) return { code: 'CommandUnusable', how: 'The document inspect ran and did not print its line.' };
   if (found.data.validator !== of.validator || found.data.nonce !== of.nonce)
@@ -119,7 +119,7 @@ export const recordOf = (of: {
   readonly by: string;
   readonly atMs: number;
   readonly wanted: readonly WantedFence[];
-  readonly tested: readonly (WantedFence & Verdict)[];
+  readonly tested: readonly (WantedFence & FenceVerdict)[];
   readonly before: FenceTestRecord | undefined;
 }): FenceTestRecord => {
   const same = (one: WantedFence) => (other: WantedFence) => one.node === other.node && one.kind === other.kind;

@@ -1,20 +1,20 @@
 import { expect, describe, test } from 'vitest';
 import { amber, birch, configOf, leaseOf } from '../../test/support/core.ts';
 import { both, judgementOf, lookAt } from '../../test/support/looks.ts';
-import { judge, looksOn, type Look, type Looks } from './survey.ts';
+import { judge, looksOn, type ReportSnapshot, type ReportSnapshots } from './survey.ts';
 import { epochMs } from '../safety/time.ts';
 
 const nodes = [amber, birch];
 const now = epochMs(1_700_000_000_000);
 const quiet = judgementOf();
-const awake = (of: Looks) =>
+const awake = (of: ReportSnapshots) =>
   judge(
     { config: configOf(), lease: leaseOf(), claimRunning: true, quarantined: [], open: undefined, history: [{ atMs: now }], ...of },
     { paused: false, nowMs: now },
   );
 
 describe('another look, after a survey before,', () => {
-  test.each<[string, Look[], boolean]>([
+  test.each<[string, ReportSnapshot[], boolean]>([
     ['follows none', [], true],
     ['is not needed when all have risen since', [lookAt(2)], false],
     ['is not needed when one is silent, for it was watched long enough', [lookAt(2, { birch: { sequence: 1 } })], false],

@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { amber, birch, configOf, leaseOf, reportOf } from '../../test/support/core.ts';
 import type { NodeId } from '../safety/ids.ts';
-import { betweenLooksMs, judge, signingThrough, surveyLooks, type Look } from './survey.ts';
+import { betweenLooksMs, judge, signingThrough, surveyLooks, type ReportSnapshot } from './survey.ts';
 import { epochMs } from '../safety/time.ts';
 
 /** Two guards that report, a hand-over between them, and a survey that reads each node at a time of its own. Times in ms around the hand-over at 0. */
@@ -61,7 +61,7 @@ const reading = (startMs: fc.Arbitrary<number>): fc.Arbitrary<Reading> =>
     }),
   });
 
-const looksOf = ({ startMs, looks }: Reading, amberWrites: readonly Write[], birchWrites: readonly Write[]): Look[] => {
+const looksOf = ({ startMs, looks }: Reading, amberWrites: readonly Write[], birchWrites: readonly Write[]): ReportSnapshot[] => {
   let atMs = startMs;
   return looks.map(({ amberMs, birchMs, restMs }) => {
     const look = { [amber]: itemAt(amber, amberWrites, atMs + amberMs), [birch]: itemAt(birch, birchWrites, atMs + birchMs) };
@@ -85,7 +85,7 @@ const sudden = handOverWith({ latestOpenMs: 300, startsMs: fc.integer({ min: -6_
 const handOver = fc.oneof(handOverWith({ latestOpenMs: 20_000, startsMs: fc.integer({ min: -12_000, max: 22_000 }), gone: fc.boolean() }), sudden);
 type HandOver = typeof handOver extends fc.Arbitrary<infer T> ? T : never;
 
-const looksAt = (of: HandOver): Look[] => {
+const looksAt = (of: HandOver): ReportSnapshot[] => {
   const said = writesOf(of.amberTimes, (atMs) => atMs < 0);
   const before = said.filter(({ saidMs }) => saidMs < 0);
   const last = before.at(-1);
@@ -98,7 +98,7 @@ const looksAt = (of: HandOver): Look[] => {
 };
 
 const nodes = [amber, birch];
-const signersIn = (looks: readonly Look[]): readonly NodeId[] =>
+const signersIn = (looks: readonly ReportSnapshot[]): readonly NodeId[] =>
   judge(
     { config: configOf(), lease: leaseOf(), claimRunning: true, looks, quarantined: [], open: undefined, history: [] },
     { paused: false, nowMs: epochMs(0) },

@@ -15,7 +15,7 @@ import {
   signingThrough,
   silentIn,
   surveyLooks,
-  type Look,
+  type ReportSnapshot,
   type Surveyed,
 } from './survey.ts';
 import { epochMs } from '../safety/time.ts';
@@ -55,7 +55,7 @@ test('looks go on for longer than a guard that lives is silent', () => {
 });
 
 describe('a silent guard', () => {
-  test.each<[string, Look[], string[]]>([
+  test.each<[string, ReportSnapshot[], string[]]>([
     ['rose between the first look and the last', [lookAt(1), lookAt(1), lookAt(2)], []],
     ['stood still', [lookAt(1), lookAt(2, { amber: { sequence: 1 } })], [amber]],
     ['went back', [lookAt(2), lookAt(3, { birch: { sequence: 1 } })], [birch]],
@@ -75,7 +75,7 @@ describe('two signers', () => {
     expect(awake({ looks: four }).signers).toEqual([amber, birch]);
     expect(judge(seen({ looks: four }), { paused: true, nowMs: now }).signers).toEqual([amber, birch]);
   });
-  test.each<[string, Look[]]>([
+  test.each<[string, ReportSnapshot[]]>([
     ['from one look', four.slice(3)],
     ['from three looks', four.slice(1)],
     ['when one of them is alone', [lookAt(1), lookAt(2), lookAt(3), lookAt(4)]],
@@ -101,7 +101,7 @@ describe('two signers', () => {
 });
 
 describe('another look', () => {
-  test.each<[string, Look[], boolean]>([
+  test.each<[string, ReportSnapshot[], boolean]>([
     ['follows none', [], true],
     ['follows the first', [lookAt(1)], true],
     ['is not needed when all have risen', [lookAt(1), lookAt(2)], false],
@@ -115,7 +115,7 @@ describe('another look', () => {
   });
 });
 
-test.each<[string, Look[], boolean]>([
+test.each<[string, ReportSnapshot[], boolean]>([
   ['after one look', [lookAt(1)], true],
   ['while one is silent in three', [lookAt(1), lookAt(1), lookAt(1)], true],
   ['when all have risen', [lookAt(1), lookAt(2)], false],

@@ -9,7 +9,7 @@ import { dayMs, durationMs, type EpochMs } from '../safety/time.ts';
 /** What a person should know of the fleet, from what stands in the table. Pure: survey reads, this judges. */
 
 /** The reports of one validator's nodes, read shortly after one another: never at one instant. */
-export type Look = Readonly<Record<string, NodeReport | undefined>>;
+export type ReportSnapshot = Readonly<Record<string, NodeReport | undefined>>;
 
 /**
  * How survey looks, so that one hand-over is never taken for two signers:
@@ -29,17 +29,17 @@ export const betweenLooksMs = durationMs(12_000);
 /** Stands for never, where a metric needs a number. */
 export const neverDays = 9_999;
 
-const rose = (node: NodeId, before: Look, after: Look): boolean => (after[node]?.sequence ?? 0) > (before[node]?.sequence ?? 0);
+const rose = (node: NodeId, before: ReportSnapshot, after: ReportSnapshot): boolean => (after[node]?.sequence ?? 0) > (before[node]?.sequence ?? 0);
 
 /** Nodes whose report did not rise while it was watched. One look alone shows nothing. */
-export const silentIn = (nodes: readonly NodeId[], looks: readonly Look[]): readonly NodeId[] => {
+export const silentIn = (nodes: readonly NodeId[], looks: readonly ReportSnapshot[]): readonly NodeId[] => {
   const [first, ...more] = looks;
   const last = more.at(-1);
   return first && last ? nodes.filter((node) => !rose(node, first, last)) : [];
 };
 
 /** Nodes that said in every look that they sign, each time in a newer report. */
-export const signingThrough = (nodes: readonly NodeId[], looks: readonly Look[]): readonly NodeId[] =>
+export const signingThrough = (nodes: readonly NodeId[], looks: readonly ReportSnapshot[]): readonly NodeId[] =>
   nodes.filter((node) =>
     looks.every((look, index) => {
       const before = looks[index - 1];
@@ -48,29 +48,29 @@ export const signingThrough = (nodes: readonly NodeId[], looks: readonly Look[])
   );
 
 /** What one survey saw. */
-export interface Looks {
+export interface ReportSnapshots {
   /** What the survey before saw, as long ago as a guard that lives takes to report; undefined when nothing is known of it. */
-  readonly before?: Look | undefined;
+  readonly before?: ReportSnapshot | undefined;
   /** Oldest first. */
-  readonly looks: readonly Look[];
+  readonly looks: readonly ReportSnapshot[];
 }
 
 /** For who lives, the look before counts. For two signers it does not: too much may have been handed over since. */
-export const watchedIn = ({ before, looks }: Looks): readonly Look[] => (before === undefined ? looks : [before, ...looks]);
+export const watchedIn = ({ before, looks }: ReportSnapshots): readonly ReportSnapshot[] => (before === undefined ? looks : [before, ...looks]);
 
 /** True while nobody can tell of each whether it lives: who holds nothing may be silent for almost as long as all looks take. */
-export const isUnknown = (nodes: readonly NodeId[], { before, looks }: Looks): boolean =>
+export const isUnknown = (nodes: readonly NodeId[], { before, looks }: ReportSnapshots): boolean =>
   before === undefined && looks.length < surveyLooks && (looks.length < 2 || silentIn(nodes, looks).length > 0);
 
 /**
  * Whether another look could tell more: a guard that was not seen long enough to rise, or a second signer that is not ruled out.
  * @param several that several sign is as it must be (custody gate).
  */
-export const looksOn = (nodes: readonly NodeId[], of: Looks, several = false): boolean =>
+export const looksOn = (nodes: readonly NodeId[], of: ReportSnapshots, several = false): boolean =>
   of.looks.length < surveyLooks && (isUnknown(nodes, of) || (!several && signingThrough(nodes, of.looks).length > 1));
 
 /** One validator as it was read. */
-export interface Surveyed extends Looks {
+export interface Surveyed extends ReportSnapshots {
   readonly config: ValidatorConfig;
   readonly lease: Lease;
   /** False only when the service says that the execution of the claim has ended. */
@@ -108,7 +108,7 @@ const quiet = {
 /** Whole days from then until now, not below 0: the clocks are those of different machines. */
 export const daysSince = (atMs: number, nowMs: EpochMs): number => Math.max(0, Math.floor((nowMs - atMs) / dayMs));
 
-const suspects = (nodes: readonly NodeId[], looks: readonly Look[]): readonly NodeId[] => {
+const suspects = (nodes: readonly NodeId[], looks: readonly ReportSnapshot[]): readonly NodeId[] => {
   const signing = signingThrough(nodes, looks);
   return looks.length < surveyLooks || signing.length < 2 ? [] : signing;
 };
@@ -178,7 +178,7 @@ export const judge = (seen: Surveyed, of: { readonly paused: boolean; readonly n
 const fewestSigners = 2;
 
 /** Of signers that are up and ask for help, the first. */
-const whyPersonOfGate = (config: ValidatorConfig, last: Look | undefined, silent: readonly NodeId[]): string | null => {
+const whyPersonOfMembers = (config: ValidatorConfig, last: ReportSnapshot | undefined, silent: readonly NodeId[]): string | null => {
   const asking = config.nodes.flatMap(({ id, name }) => {
     const distress = silent.includes(id) ? null : (last?.[id]?.distress ?? null);
     return distress === null ? [] : [`${name} (${id}) asks for help: ${distress}`];
@@ -187,7 +187,7 @@ const whyPersonOfGate = (config: ValidatorConfig, last: Look | undefined, silent
 };
 
 /** One validator of custody gate: that several sign is as it must be, and one that does not is to be mended. */
-export const judgeGate = (seen: Looks & Pick<Surveyed, 'config'>, { paused }: { readonly paused: boolean }): Judgement => {
+export const judgeMembers = (seen: ReportSnapshots & Pick<Surveyed, 'config'>, { paused }: { readonly paused: boolean }): Judgement => {
   const { config, looks } = seen;
   const shared = { ...quiet, validator: config.id, paused, signers: [] };
   if (paused) return shared;
@@ -198,7 +198,7 @@ export const judgeGate = (seen: Looks & Pick<Surveyed, 'config'>, { paused }: { 
     ...shared,
     guardsSilent: silent,
     standbyNotReady: signing.length < fewestSigners,
-    needsPerson: whyPersonOfGate(config, last, silent),
+    needsPerson: whyPersonOfMembers(config, last, silent),
   };
 };
 
@@ -208,7 +208,7 @@ export const judgeBroken = (of: {
   readonly paused: boolean;
   readonly why: string;
   readonly nodes: readonly NodeId[];
-  readonly looks: readonly Look[];
+  readonly looks: readonly ReportSnapshot[];
 }): Judgement => ({
   ...quiet,
   validator: of.validator,

@@ -1,8 +1,8 @@
 import { canonicalJson } from '../canonical.ts';
-import type { Question, Answer } from '../safety/peer-promises.ts';
+import type { PeerQuestion, PeerAnswer } from '../safety/peer-promises.ts';
 
 /** What two guards sign when one asks the other for a promise. */
 
 /** The text that is signed: the purpose, the challenge of this connection, and everything that is said. */
-export const signedText = (purpose: 'question' | 'answer', challenge: string, said: Question | Answer): string =>
+export const signedText = (purpose: 'question' | 'answer', challenge: string, said: PeerQuestion | PeerAnswer): string =>
   canonicalJson(['baton', purpose, challenge, said]);

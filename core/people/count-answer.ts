@@ -17,11 +17,11 @@ export const nodeNamesOf = ({ node, sentence }: Pick<ApprovalRecord, 'node' | 's
   return name === undefined ? [node] : [name, node];
 };
 
-type Refusal = Extract<DecideOutcome, { outcome: 'refused' }>;
-const refused = (code: Refusal['code'], reason: string): Refusal => ({ outcome: 'refused', code, reason });
+type AnswerRefusal = Extract<DecideOutcome, { outcome: 'refused' }>;
+const refused = (code: AnswerRefusal['code'], reason: string): AnswerRefusal => ({ outcome: 'refused', code, reason });
 
 /** Why this person's answer cannot count now, whatever they say; null when it can. */
-export const refusalOf = (record: ApprovalRecord, given: Omit<Decision, 'statement'>): Refusal | null => {
+export const refusalOf = (record: ApprovalRecord, given: Omit<Decision, 'statement'>): AnswerRefusal | null => {
   if (record.state !== 'pending') return refused('ApprovalInvalid', `it is ${record.state} already`);
   if (given.atMs >= record.expiresAtMs) return refused('ApprovalExpired', 'the time to answer has passed');
   if (!isApprover(record.approvers, given.by)) return refused('ApproverNotAllowed', `${given.by} is not among the approvers`);

@@ -10,10 +10,10 @@ import {
   question,
   testimonyOf,
   whyNotUnanimous,
-  type Answer,
-  type Asked,
-  type Question,
-  type Round,
+  type PeerAnswer,
+  type AskedGuard,
+  type PeerQuestion,
+  type PromiseRound,
 } from './peer-promises.ts';
 import { signedText } from '../guard/peer-signature.ts';
 import { maySign, newHold, onPromises } from './right-to-sign.ts';
@@ -24,7 +24,7 @@ import { newWriter, onAcknowledged, onSeen, whyNotWrite } from './sole-writer.ts
 
 const at = (ms: number): SteadyMs => steadyMs(ms);
 const timing = { drift: 0.05, marginMs: durationMs(2_000), stopMs: durationMs(3_000) };
-const asked = (of: Partial<Asked> = {}): Asked => ({
+const asked = (of: Partial<AskedGuard> = {}): AskedGuard => ({
   validator: v,
   hold: newHold(birch, { relinquished: 0, floor: 1 }),
   promises: { untilMs: at(500) },
@@ -33,7 +33,7 @@ const asked = (of: Partial<Asked> = {}): Asked => ({
   peers: [amber, cedar],
   ...of,
 });
-const whyOf = (of: Partial<Asked>, what: Partial<Question> = {}, nowMs = at(1_000)): string => {
+const whyOf = (of: Partial<AskedGuard>, what: Partial<PeerQuestion> = {}, nowMs = at(1_000)): string => {
   const before = asked(of);
   const { answer: said, promises } = answerTo(before, questionOf(what), nowMs);
   expect(said).toEqual({ ...questionOf(what), outcome: 'refused', why: said.why });
@@ -127,8 +127,13 @@ describe('what a guard takes for promised when it takes over', () => {
 
 describe('a round', () => {
   const questions = [questionOf(), questionOf({ asked: cedar, nonce: 'b'.repeat(64) })];
-  const round: Round = { term: t(1), sentMs: at(0), promiseMs: durationMs(15_000), questions };
-  const said = (index: number, of: Partial<Answer> = {}): Answer => ({ ...(questions[index] ?? questionOf()), outcome: 'promised', why: 'w', ...of });
+  const round: PromiseRound = { term: t(1), sentMs: at(0), promiseMs: durationMs(15_000), questions };
+  const said = (index: number, of: Partial<PeerAnswer> = {}): PeerAnswer => ({
+    ...(questions[index] ?? questionOf()),
+    outcome: 'promised',
+    why: 'w',
+    ...of,
+  });
   const none = (node: string): string => `${node} gives no answer that counts`;
   test('counts when every node that was declared has promised', () => {
     expect(whyNotUnanimous(round, [birch, cedar], [said(0), said(1)])).toBe(null);
@@ -143,7 +148,7 @@ describe('a round', () => {
     expect(whyNotUnanimous({ ...round, promiseMs: durationMs(15_001) }, [birch], [said(0)])).toBe(`${birch} was not asked`);
     expect(whyNotUnanimous(round, [birch], [said(0, { outcome: 'refused', why: 'no' })])).toBe(`${birch} refuses: no`);
   });
-  test.each<Partial<Answer>>([
+  test.each<Partial<PeerAnswer>>([
     { validator: 'hub-2' as typeof v },
     { asker: cedar },
     { asked: cedar },

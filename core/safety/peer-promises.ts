@@ -30,10 +30,10 @@ const asked = {
 };
 
 export const question = z.strictObject(asked);
-export type Question = z.infer<typeof question>;
+export type PeerQuestion = z.infer<typeof question>;
 
 export const answer = z.strictObject({ ...asked, outcome: z.enum(['promised', 'refused']), why: z.string().min(1).max(200) });
-export type Answer = z.infer<typeof answer>;
+export type PeerAnswer = z.infer<typeof answer>;
 
 /** What a guard has promised, on its own steady clock. Null in its place: it does not know yet what was promised in this node's name. */
 export interface Promises {
@@ -65,7 +65,7 @@ export const testimonyOf = (hold: Pick<HoldState, 'floor'>, promises: Promises |
 });
 
 /** What the guard that is asked knows of itself. */
-export interface Asked {
+export interface AskedGuard {
   readonly validator: ValidatorId;
   readonly hold: HoldState;
   readonly promises: Promises | null;
@@ -76,12 +76,12 @@ export interface Asked {
 }
 
 /** A late report of an earlier life can land until one of this life is acknowledged, and would say that nothing is promised. */
-const isHeard = ({ mode, ackedMs }: Asked['writer'], nowMs: SteadyMs): boolean =>
+const isHeard = ({ mode, ackedMs }: AskedGuard['writer'], nowMs: SteadyMs): boolean =>
   mode === 'writer' && ackedMs !== null && elapsedMs(ackedMs, nowMs) < longestSilenceMs;
 
 const unheard = 'the table has acknowledged no report of this guard for too long';
 
-const whyNot = (of: Asked, { validator, asker, asked: to, term: theirs }: Question, nowMs: SteadyMs): string | null => {
+const whyNot = (of: AskedGuard, { validator, asker, asked: to, term: theirs }: PeerQuestion, nowMs: SteadyMs): string | null => {
   if (validator !== of.validator || to !== of.hold.node) return 'it asks another guard';
   if (asker === of.hold.node || !of.peers.includes(asker)) return `${asker} is none of the nodes that this guard knows`;
   if (!isHeard(of.writer, nowMs)) return unheard;
@@ -92,7 +92,7 @@ const whyNot = (of: Asked, { validator, asker, asked: to, term: theirs }: Questi
 };
 
 /** Answers one question. A promise counts from now, on this guard's clock, and is to be kept in `promises` before the answer leaves. */
-export const answerTo = (of: Asked, put: Question, nowMs: SteadyMs): { readonly answer: Answer; readonly promises: Promises | null } => {
+export const answerTo = (of: AskedGuard, put: PeerQuestion, nowMs: SteadyMs): { readonly answer: PeerAnswer; readonly promises: Promises | null } => {
   const { promises } = of;
   const refused = (why: string) => ({ answer: { ...put, outcome: 'refused' as const, why }, promises });
   if (promises === null) return refused(unheard);
@@ -106,15 +106,15 @@ export const answerTo = (of: Asked, put: Question, nowMs: SteadyMs): { readonly 
 };
 
 /** One round of questions of a holder: one to each of the nodes that it declared for its term. */
-export interface Round {
+export interface PromiseRound {
   readonly term: Term;
   /** When the round began, before the first question left. */
   readonly sentMs: SteadyMs;
   readonly promiseMs: DurationMs;
-  readonly questions: readonly Question[];
+  readonly questions: readonly PeerQuestion[];
 }
 
-const answers = (put: Question, given: Answer | null): boolean =>
+const answers = (put: PeerQuestion, given: PeerAnswer | null): boolean =>
   given !== null &&
   given.outcome === 'promised' &&
   given.validator === put.validator &&
@@ -130,7 +130,7 @@ const answers = (put: Question, given: Answer | null): boolean =>
  * @param asks the nodes that it declared for its term.
  * @param given the answers, in the order of the questions; null where none came in time.
  */
-export const whyNotUnanimous = (round: Round, asks: readonly NodeId[], given: readonly (Answer | null)[]): string | null => {
+export const whyNotUnanimous = (round: PromiseRound, asks: readonly NodeId[], given: readonly (PeerAnswer | null)[]): string | null => {
   if (asks.length === 0) return 'there is nobody to ask';
   for (const node of asks) {
     const index = round.questions.findIndex(

@@ -76,7 +76,7 @@ export type PowerSaid =
     };
 
 /** Only these words say that the power is off; every other one, known or not, does not. */
-export const offStates = { redfish: 'Off', webhook: 'off' } as const;
+export const offWords = { redfish: 'Off', webhook: 'off' } as const;
 
 const none = (reason: string): Proof => ({ outcome: 'none', reason });
 
@@ -97,7 +97,7 @@ export const whyMemoryKept = ({ hibernates, reason, spot }: Ec2Shown): string | 
 
 type SaidBy<K extends PowerSaid['kind']> = Extract<PowerSaid, { kind: K }>;
 
-interface Shown {
+interface PowerShown {
   readonly node: string;
   readonly state: string;
   readonly by: string;
@@ -108,7 +108,7 @@ interface Shown {
  * What EC2 shows may be of a time before the term, so `stopped` counts only when EC2 says the same in its answer to the order. Nothing starts an instance
  * that is terminated: that word is never out of date.
  */
-const shownByEc2 = ({ node, shown, answered }: SaidBy<'ec2'>): Shown | string => {
+const shownByEc2 = ({ node, shown, answered }: SaidBy<'ec2'>): PowerShown | string => {
   const { state } = shown;
   const told = { node, state, by: 'EC2', how: `EC2 shows the instance as ${state}.` };
   if (state === 'terminated') return told;
@@ -121,7 +121,7 @@ const shownByEc2 = ({ node, shown, answered }: SaidBy<'ec2'>): Shown | string =>
 };
 
 /** What is shown of exactly the machine that was asked about, or why nothing is. */
-const shownBy = (ask: PowerAsk, said: SaidBy<'redfish' | 'webhook'>): Shown | string => {
+const shownBy = (ask: PowerAsk, said: SaidBy<'redfish' | 'webhook'>): PowerShown | string => {
   if (said.kind === 'redfish') {
     const { uuid, system } = ask.power as RedfishSystem;
     if (said.uuid !== uuid) return `the system behind ${said.host} has another UUID than ${uuid}`;
@@ -146,8 +146,8 @@ const shownBy = (ask: PowerAsk, said: SaidBy<'redfish' | 'webhook'>): Shown | st
  */
 const whyPerhapsOn = (lease: Lease, said: SaidBy<'redfish' | 'webhook'>, report: NodeReport | undefined): string | null => {
   if (said.wasOn) return null;
-  const early = `${names[said.kind]} said ${offStates[said.kind]} before the power was cut`;
-  if (said.kind === 'redfish' && said.chassis !== offStates.redfish) return `${early}, and its chassis is ${said.chassis ?? 'not known to be off'}`;
+  const early = `${names[said.kind]} said ${offWords[said.kind]} before the power was cut`;
+  if (said.kind === 'redfish' && said.chassis !== offWords.redfish) return `${early}, and its chassis is ${said.chassis ?? 'not known to be off'}`;
   if (report?.validator !== lease.validator || report.node !== lease.holder) return `${early}, and no report of its guard can be read`;
   return report.floor >= lease.term ? `${early}, and its guard has reported since this term was taken` : null;
 };
@@ -174,7 +174,7 @@ export const proofOfPower = (
   if (typeof shown === 'string') return none(shown);
   if (shown.node !== lease.holder) return none(`the state is of ${shown.node}, not of the recorded active ${lease.holder}`);
   if (said.kind !== 'ec2') {
-    if (shown.state !== offStates[said.kind]) return none(`${names[said.kind]} says ${shown.state}; only ${offStates[said.kind]} counts`);
+    if (shown.state !== offWords[said.kind]) return none(`${names[said.kind]} says ${shown.state}; only ${offWords[said.kind]} counts`);
     const perhapsOn = whyPerhapsOn(lease, said, of.report);
     if (perhapsOn !== null) return none(perhapsOn);
   }

@@ -19,7 +19,7 @@ import {
   overOf,
   standsOn,
   whyNotWrite,
-  type Now,
+  type TakeoverInput,
   type WriterState,
 } from './sole-writer.ts';
 
@@ -29,7 +29,7 @@ const timing = { drift: 0.05, marginMs: durationMs(2_000) };
 const at = steadyMs;
 const stored = (of: Partial<NodeReport> = {}): NodeReport => reportOf({ writer: other, sequence: 7, after: 6, ...of });
 const own = (sequence: number, after: number): NodeReport => reportOf({ writer: me, sequence, after });
-const nowAt = (ms: number, of: Partial<Now> = {}): Now => ({
+const nowAt = (ms: number, of: Partial<TakeoverInput> = {}): TakeoverInput => ({
   nowMs: at(ms),
   timing,
   seldomMs: durationMs(30_000),
@@ -83,7 +83,7 @@ describe('a guard that starts', () => {
   });
   test('never by silence from a guard that signs on through an outage, until another node has held a later term', () => {
     const state = seenAt(0, stored({ armed: false, armedTerm: t(3) }));
-    const by = (lease: Now['lease']) => whyNotWrite(state, nowAt(1e9, { lease }));
+    const by = (lease: TakeoverInput['lease']) => whyNotWrite(state, nowAt(1e9, { lease }));
     const later = leaseOf({ holder: birch, term: t(4) });
     expect(by(undefined)).toContain('NodeUnproven');
     expect(by(leaseOf({ holder: amber, term: t(4) }))).toContain(

@@ -14,7 +14,7 @@ import { lapseMs, type Timing } from './timing.ts';
  */
 
 /** What the table must hold for a write to count: what the last acknowledged one left, or a later try of the same guard that was not heard of. */
-export interface Over {
+export interface ReportCondition {
   readonly me: string;
   /** Null: no item. A writer of null: the item of a guard that named none. */
   readonly base: { readonly writer: string | null; readonly sequence: number } | null;
@@ -27,7 +27,7 @@ export type WriteReply =
   | { readonly outcome: 'refused'; readonly found: NodeReport | undefined };
 
 /** The condition that aws/report.ts puts to the table, in plain words. */
-export const standsOn = (stored: NodeReport | undefined, over: Over, sequence: number): boolean => {
+export const standsOn = (stored: NodeReport | undefined, over: ReportCondition, sequence: number): boolean => {
   const { base, me } = over;
   if (stored === undefined) return base === null;
   if (stored.writer === me && stored.after === (base?.sequence ?? 0) && stored.sequence < sequence) return true;
@@ -97,12 +97,12 @@ const mayHoldOn = (report: NodeReport, lease: Lease | undefined): boolean => {
  * How long a report must stand still until its writer is surely closed. One that holds nothing is closed already, but may live and report seldom: it is
  * not to be displaced by a copy of itself.
  */
-const stillMs = (report: NodeReport, { timing, seldomMs }: Pick<Now, 'timing' | 'seldomMs'>): DurationMs => {
+const stillMs = (report: NodeReport, { timing, seldomMs }: Pick<TakeoverInput, 'timing' | 'seldomMs'>): DurationMs => {
   const closedMs = lapseMs(durationMs(report.leaseMs), timing);
   return mayHold(report) ? closedMs : durationMs(Math.max(closedMs, lapseMs(seldomMs, timing)));
 };
 
-export interface Now {
+export interface TakeoverInput {
   readonly nowMs: SteadyMs;
   readonly timing: Pick<Timing, 'drift' | 'marginMs'>;
   /** Longest time between two reports of a guard that holds nothing. */
@@ -113,7 +113,7 @@ export interface Now {
 }
 
 /** Why this guard may not write yet, in a sentence, or null. */
-export const whyNotWrite = ({ mode, seen, wentBack }: WriterState, { nowMs, timing, seldomMs, lease, ended }: Now): string | null => {
+export const whyNotWrite = ({ mode, seen, wentBack }: WriterState, { nowMs, timing, seldomMs, lease, ended }: TakeoverInput): string | null => {
   if (mode === 'writer') return null;
   if (wentBack) return 'TableReplaced: the table was put back to an earlier state; this guard stays closed until it is started anew.';
   if (mode === 'displaced') return 'NodeCloned: another guard has this node identity; this one stays closed until it is started anew.';
@@ -128,7 +128,7 @@ export const whyNotWrite = ({ mode, seen, wentBack }: WriterState, { nowMs, timi
   return `NodeUnproven: the guard before signs on through an outage and has not provably ended: closed ${until}.`;
 };
 
-export const overOf = ({ me, seen }: WriterState): Over => ({
+export const overOf = ({ me, seen }: WriterState): ReportCondition => ({
   me,
   base: seen?.report === undefined ? null : { writer: seen.report.writer ?? null, sequence: seen.report.sequence },
 });
@@ -139,18 +139,18 @@ export const nextSequence = ({ seen, sent }: WriterState): number => Math.max(se
 export const onSent = (state: WriterState, sequence: number): WriterState => ({ ...state, sent: Math.max(state.sent, sequence) });
 
 /** How long an acknowledged report lets its guard hold. Without `timed` (policies `hold` and `ask`): until it is seen that another has taken over. */
-export interface Held {
+export interface WriterTiming {
   readonly leaseMs: DurationMs;
   readonly stopMs: DurationMs;
   readonly timed: boolean;
 }
 
 /** True while no other guard of this node identity can have taken over. */
-export const isProven = ({ ackedMs, firm }: WriterState, nowMs: SteadyMs, { leaseMs, stopMs, timed }: Held): boolean =>
+export const isProven = ({ ackedMs, firm }: WriterState, nowMs: SteadyMs, { leaseMs, stopMs, timed }: WriterTiming): boolean =>
   ackedMs !== null && firm && (!timed || nowMs < addMs(ackedMs, durationMs(leaseMs - stopMs)));
 
 /** @param of.sentMs when it was sent; `of.leaseMs` and `of.stopMs` as for `isProven`. */
-export const onAcknowledged = (state: WriterState, report: NodeReport, of: Held & { sentMs: SteadyMs }): WriterState => {
+export const onAcknowledged = (state: WriterState, report: NodeReport, of: WriterTiming & { sentMs: SteadyMs }): WriterState => {
   if (state.mode === 'displaced') return state;
   // Of a guard that is new none was acknowledged before.
   const firm = !state.firm || isProven(state, of.sentMs, of);

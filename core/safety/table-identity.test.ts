@@ -2,7 +2,16 @@ import { describe, expect, test } from 'vitest';
 import { amber, birch, cedar, leaseOf, reportOf, t, v } from '../../test/support/core.ts';
 import { steadyMs } from './time.ts';
 import { newWriter, onRefused, onSeen } from './sole-writer.ts';
-import { givenUp, termAfter, whyNoLapse, whyNotHere, type Adoption, type PlacedReport, type Standing, type TableFacts } from './table-identity.ts';
+import {
+  givenUp,
+  termAfter,
+  whyNoLapse,
+  whyNotHere,
+  type Adoption,
+  type PlacedReport,
+  type TableStanding,
+  type TableFacts,
+} from './table-identity.ts';
 
 const plain: TableFacts = { id: 'table-a', restored: null };
 const copy: TableFacts = { id: 'table-b', restored: { from: 'arn:aws:dynamodb:us-east-1:1:table/baton', atMs: 0 } };
@@ -15,9 +24,9 @@ const nodes = [
 const on = (node: typeof amber, id?: string, of: Partial<PlacedReport> = {}): PlacedReport =>
   reportOf({ node, armedTerm: undefined, ...(id === undefined ? {} : { rest: { table: id, term: 1 } }), ...of });
 const all = (id?: string): Record<string, PlacedReport | undefined> => ({ [amber]: on(amber, id), [birch]: on(birch, id), [cedar]: on(cedar, id) });
-const notHere = (of: Partial<Standing> = {}): ReturnType<typeof whyNotHere> =>
+const notHere = (of: Partial<TableStanding> = {}): ReturnType<typeof whyNotHere> =>
   whyNotHere({ validator: v, nodes, table: copy, adoption: adoption(), reports: all(copy.id), lease: leaseOf(), relinquishes: true, ...of });
-const why = (of: Partial<Standing> = {}): string | null => notHere(of)?.sentence ?? null;
+const why = (of: Partial<TableStanding> = {}): string | null => notHere(of)?.sentence ?? null;
 
 describe('a table that was never restored', () => {
   const here = { table: plain, adoption: undefined };

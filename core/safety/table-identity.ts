@@ -16,10 +16,10 @@ export const tableId = z.string().regex(/^[A-Za-z0-9-]{1,64}$/, 'expected the Ta
  * builds refuse a report with a field that they do not know.
  */
 export const rest = z.object({ table: tableId, term: z.number().int().min(0) });
-export type Rest = z.infer<typeof rest>;
+export type TableClaim = z.infer<typeof rest>;
 
 /** A report, and what was said of its guard's table before that report was read. */
-export type PlacedReport = NodeReport & { readonly rest?: Rest };
+export type PlacedReport = NodeReport & { readonly rest?: TableClaim };
 
 export interface TableFacts {
   readonly id: string;
@@ -44,15 +44,15 @@ export type Adoption = z.infer<typeof adoption>;
 /** What somebody has adopted here; nothing when it was another table that was adopted. */
 export const adoptedHere = ({ id }: TableFacts, found: Adoption | undefined): Adoption | undefined => (found?.table === id ? found : undefined);
 
-export type Place = 'here' | 'elsewhere' | 'unknown';
+export type GuardPlace = 'here' | 'elsewhere' | 'unknown';
 
 /** Where the guard that wrote this report rests. In a table that was never restored a guard that names none counts as being here. */
-export const placeOf = (report: Pick<PlacedReport, 'rest'> | undefined, { id, restored }: TableFacts): Place => {
+export const placeOf = (report: Pick<PlacedReport, 'rest'> | undefined, { id, restored }: TableFacts): GuardPlace => {
   if (report?.rest) return report.rest.table === id ? 'here' : 'elsewhere';
   return restored ? 'unknown' : 'here';
 };
 
-export interface Standing {
+export interface TableStanding {
   readonly validator: ValidatorId;
   readonly nodes: readonly { readonly id: NodeId; readonly name: string }[];
   readonly table: TableFacts;
@@ -81,7 +81,7 @@ export interface Here {
 export const adoptCommand = 'baton adopt-table validators.yaml';
 
 /** The term that a node held and has not given up, of which this lease knows nothing: the lease was put back from a copy. Null when there is none. */
-const newerTerm = ({ holder, releasedTerm }: Standing['lease'], report: NodeReport | undefined): Term | null => {
+const newerTerm = ({ holder, releasedTerm }: TableStanding['lease'], report: NodeReport | undefined): Term | null => {
   if (report?.armedTerm === undefined || report.node === holder) return null;
   return report.armedTerm > Math.max(report.relinquished?.term ?? 0, releasedTerm) ? report.armedTerm : null;
 };
@@ -98,18 +98,18 @@ export const counted = ({
   nodes,
   table,
   adoption: found,
-}: Pick<Standing, 'validator' | 'nodes' | 'table' | 'adoption'>): Standing['nodes'] => {
+}: Pick<TableStanding, 'validator' | 'nodes' | 'table' | 'adoption'>): TableStanding['nodes'] => {
   const without = adoptedHere(table, found)?.without;
   return nodes.filter(({ id }) => without?.some((one) => one.validator === validator && one.node === id) !== true);
 };
 
-const tellPlace = (report: NodeReport | undefined, place: Place): string => {
+const tellPlace = (report: NodeReport | undefined, place: GuardPlace): string => {
   if (place === 'elsewhere') return 'its guard rests on another table, and may sign by the leases there';
   return report ? 'its guard does not say which table it rests on' : 'its guard has never reported into it';
 };
 
 /** Why nobody may be released here now, or null. */
-export const whyNotHere = (of: Standing): NotHere | null => {
+export const whyNotHere = (of: TableStanding): NotHere | null => {
   const { validator, table, adoption: found, reports, lease, relinquishes } = of;
   if (table.restored && adoptedHere(table, found)?.validators.includes(validator) !== true)
     return { sentence: `The table was restored from a copy, and nobody has adopted it for ${validator}.`, next: adoptCommand };

@@ -14,14 +14,14 @@ import {
   markWord,
   soundMark,
   watermarkAfter,
-  type Duty,
+  type DutyNumbering,
   type LastDuty,
   type Watermark,
 } from './watermark.ts';
 
 const at = (height: number, round: number, step: number): Watermark => ({ kind: 'consensus', height, round, step });
-const consensus: Duty = { kind: 'consensus' };
-const slots: Duty = { kind: 'slot' };
+const consensus: DutyNumbering = { kind: 'consensus' };
+const slots: DutyNumbering = { kind: 'slot' };
 const slot = (value: number): Watermark => ({ kind: 'slot', slot: value });
 
 test.each([
@@ -88,7 +88,7 @@ describe('the floor of the next holder', () => {
     expect(watermarkAfter({ duty: slots, evidence: {}, head: Number.MAX_SAFE_INTEGER - 1, margin: 2 })).toBe(null);
   });
   describe('when the vantages lag', () => {
-    const after = (head: number | null, heights: (number | null | undefined)[], duty: Duty = slots) =>
+    const after = (head: number | null, heights: (number | null | undefined)[], duty: DutyNumbering = slots) =>
       watermarkAfter({ duty, evidence: {}, head, margin: 2, nodes: { heights, maxLag: 5 } });
     test.each<[string, number, (number | null | undefined)[], number]>([
       ['nodes that know no more change nothing', 100, [100, 7], 102],
@@ -223,7 +223,7 @@ describe('the exact duty of a proof', () => {
 });
 
 describe('Ethereum: slot, source and target are apart', () => {
-  const eth: Duty = { kind: 'eip3076', slotsPerEpoch: 32 };
+  const eth: DutyNumbering = { kind: 'eip3076', slotsPerEpoch: 32 };
   const mark = (slot: number, source: number, target: number): Watermark => ({ kind: 'eip3076', slot, source, target });
   test('one covers another when no part of it is lower', () => {
     expect(covers(mark(5, 3, 4), mark(5, 3, 4))).toBe(true);

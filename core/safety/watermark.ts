@@ -28,7 +28,7 @@ export type Watermark = z.infer<typeof watermark>;
 export const heightOf = (mark: Watermark): number => (mark.kind === 'consensus' ? mark.height : mark.slot);
 
 /** How a chain numbers its duties. */
-export type Duty =
+export type DutyNumbering =
   | { readonly kind: 'consensus' }
   | { readonly kind: 'slot' }
   | { readonly kind: 'eip3076'; /** Slots of one epoch: 32, on some networks fewer. */ readonly slotsPerEpoch: number };
@@ -109,7 +109,7 @@ const headWith = (head: number, nodes: NodeHeights | undefined): number => {
  * All that may have been signed up to a height or slot. An attestation in a slot is for the epoch of that slot, and its source is an epoch before its
  * target; whoever was ahead of the head may have been an epoch further.
  */
-export const markUpTo = (reached: number, duty: Duty): Watermark => {
+export const markUpTo = (reached: number, duty: DutyNumbering): Watermark => {
   if (duty.kind === 'consensus') return { kind: duty.kind, height: reached, round: highestRound, step: lastStep };
   if (duty.kind === 'slot') return { kind: duty.kind, slot: reached };
   const epoch = Math.floor(reached / duty.slotsPerEpoch);
@@ -124,7 +124,7 @@ export const markUpTo = (reached: number, duty: Duty): Watermark => {
  * @param nodes how far the fenced node and the candidate said they were: see headWith.
  */
 export const watermarkAfter = (of: {
-  duty: Duty;
+  duty: DutyNumbering;
   evidence: { readonly watermark?: Watermark | undefined };
   head: number | null;
   margin: number;
@@ -150,7 +150,7 @@ export const floorAfter = (of: Parameters<typeof watermarkAfter>[0] & { readonly
  * A signature of the validator above this height shows that the mark is not its last duty. A precommit is the last step that lands; an attestation
  * for an epoch may land for any slot of it.
  */
-export const endOf = (mark: Watermark, duty: Duty): number => {
+export const endOf = (mark: Watermark, duty: DutyNumbering): number => {
   if (mark.kind === 'consensus') return mark.step < lastStep ? mark.height - 1 : mark.height;
   return mark.kind === 'eip3076' && duty.kind === 'eip3076' ? Math.max(mark.slot, (mark.target + 1) * duty.slotsPerEpoch - 1) : mark.slot;
 };

@@ -5,7 +5,7 @@ import { blocks as asSlackTakesThem } from '../../test/support/slack.ts';
 import type { ApprovalRecord } from '../safety/approval.ts';
 import { evidenceKinds } from '../safety/evidence.ts';
 import { atStake } from '../watch/still-signing.ts';
-import { escaped, isOpen, momentOf, slackMessageOf, type Shown } from './message.ts';
+import { escaped, isOpen, momentOf, slackMessageOf, type MessageContext } from './message.ts';
 
 const nowMs = 1_700_000_000_000;
 const until = '<!date^1700000900^{date_short_pretty} {time_secs}|2023-11-14 22:28:20 UTC>';
@@ -13,7 +13,7 @@ const then = '<!date^1700000000^{date_short_pretty} {time_secs}|2023-11-14 22:13
 const waiting = (of: Partial<ApprovalRecord> = {}): ApprovalRecord =>
   recordOf({ expiresAtMs: nowMs + 900_000, token: 'task-token', sentence: 'Fence amber, then let birch sign for hub-1. Reason: it <died>.', ...of });
 const link = 'https://console.example.com/one';
-const at = (of: Partial<Shown> = {}): Shown => ({ nowMs, link, ...of });
+const at = (of: Partial<MessageContext> = {}): MessageContext => ({ nowMs, link, ...of });
 const section = (text: string) => ({ type: 'section', text: { type: 'mrkdwn', text, verbatim: true } });
 const plain = (text: string) => ({ type: 'plain_text', text, emoji: false });
 const said = { type: 'section', text: plain('Fence amber, then let birch sign for hub-1. Reason: it &lt;died&gt;.') };
@@ -116,7 +116,7 @@ describe('what is over has no button', () => {
     { by: alex, answer: 'approve' as const, atMs: nowMs },
     { by: 'slack/T0A/U0A/sam', answer, atMs: nowMs },
   ];
-  test.each<[string, Partial<ApprovalRecord>, readonly unknown[], Partial<Shown>]>([
+  test.each<[string, Partial<ApprovalRecord>, readonly unknown[], Partial<MessageContext>]>([
     [
       'Approved',
       { state: 'approved', quorum: 2, decisions: decided('approve') },
@@ -146,7 +146,7 @@ describe('what is over has no button', () => {
       blocks: [{ type: 'header', text: plain(`${head}: hub-1`) }, said, ...lines, about],
     });
   });
-  test.each<[boolean, Partial<ApprovalRecord>, Partial<Shown>]>([
+  test.each<[boolean, Partial<ApprovalRecord>, Partial<MessageContext>]>([
     [true, {}, {}],
     [true, {}, { over: false }],
     [true, {}, { nowMs: nowMs + 899_999 }],

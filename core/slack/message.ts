@@ -100,7 +100,7 @@ const buttonsOf = (record: ShownRecord) => {
   };
 };
 
-export interface Shown {
+export interface MessageContext {
   /** A record that nobody answered in its time counts as expired. */
   readonly nowMs: number;
   /** Address of the execution, for people who may look at it. */
@@ -109,7 +109,7 @@ export interface Shown {
   readonly over?: boolean;
 }
 
-const headOf = (record: ShownRecord, shown: Shown): string => {
+const headOf = (record: ShownRecord, shown: MessageContext): string => {
   const isLate = shown.nowMs >= record.expiresAtMs;
   const of = words[record.purpose];
   const heads = {
@@ -124,7 +124,7 @@ const headOf = (record: ShownRecord, shown: Shown): string => {
 const minuteMs = 60_000;
 const leftOf = (leftMs: number): string => (leftMs < minuteMs ? 'in less than a minute' : `in about ${Math.floor(leftMs / minuteMs)} min`);
 
-const openBlocks = (record: ShownRecord, { nowMs }: Shown) => [
+const openBlocks = (record: ShownRecord, { nowMs }: MessageContext) => [
   section(`*What will happen* ${happens[record.purpose]}`),
   ...(record.purpose === 'approval' && record.accepts ? [section(`*Evidence that is accepted* ${evidenceOf(record.accepts)}`)] : []),
   section(`*What can go wrong* ${risks[record.purpose]}`),
@@ -134,11 +134,11 @@ const openBlocks = (record: ShownRecord, { nowMs }: Shown) => [
 ];
 
 /** True as long as an answer to it could count. */
-export const isOpen = (record: ShownRecord, { nowMs, over }: Pick<Shown, 'nowMs' | 'over'>): boolean =>
+export const isOpen = (record: ShownRecord, { nowMs, over }: Pick<MessageContext, 'nowMs' | 'over'>): boolean =>
   record.state === 'pending' && nowMs < record.expiresAtMs && over !== true;
 
 /** The message about a record as it is now: the same for everybody who makes it. */
-export const slackMessageOf = (record: ShownRecord, shown: Shown): SlackMessage => {
+export const slackMessageOf = (record: ShownRecord, shown: MessageContext): SlackMessage => {
   const open = isOpen(record, shown);
   const head = headOf(record, shown);
   // A denial would have ended it: who has answered has approved.

@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { validatorId } from '../safety/ids.ts';
 import * as z from 'zod';
-import { asksOf, isPart, part, planOf, plannedShard, shardOf, type Asking } from './shard.ts';
+import { asksOf, isPart, part, planOf, plannedShard, shardOf, type VantageQueries } from './shard.ts';
 
 const fleet = Array.from({ length: 10_000 }, (_, index) => validatorId.parse(`val-${index}`));
 const upTo = (count: number): number[] => Array.from({ length: count }, (_, shard) => shard);
@@ -79,7 +79,7 @@ describe('what validators have in common', () => {
 });
 
 /** So many validators of each chain, one chain after the other; of the chain `null` nobody knows what it asks. */
-const fleetOf = (chains: readonly (readonly [asks: string | null, count: number])[]): Asking[] =>
+const fleetOf = (chains: readonly (readonly [asks: string | null, count: number])[]): VantageQueries[] =>
   chains.flatMap(([asks, count], chain) =>
     Array.from({ length: count }, (_, index) => ({ validator: validatorId.parse(`c${chain}-${index}`), asks })),
   );

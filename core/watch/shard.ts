@@ -43,7 +43,7 @@ export const asksOf = ({ chain, vantages }: { readonly chain: { readonly kind: s
   JSON.stringify([chain.kind, ...vantages.map(({ name, url }) => JSON.stringify([name, url])).sort()]);
 
 /** A validator of the fleet; `asks` is null where nobody knows. */
-export interface Asking {
+export interface VantageQueries {
   readonly validator: ValidatorId;
   readonly asks: string | null;
 }
@@ -53,13 +53,13 @@ const mostTogether = 100;
 /** What a group asks takes as long as looking at so many validators whose questions are answered. */
 const asksWeigh = 20;
 
-interface Group {
+interface ShardGroup {
   readonly members: ValidatorId[];
   readonly weight: number;
 }
 
 /** In the order of the fleet, to which validators are only ever added: one more leaves every full group as it is. */
-const groupsOf = (fleet: readonly Asking[]): Group[] => {
+const groupsOf = (fleet: readonly VantageQueries[]): ShardGroup[] => {
   const groups: ValidatorId[][] = [];
   const open = new Map<string, ValidatorId[]>();
   for (const { validator, asks } of fleet) {
@@ -75,9 +75,9 @@ const groupsOf = (fleet: readonly Asking[]): Group[] => {
 };
 
 /** What looking at them weighs, in validators whose questions are answered. */
-export const loadOf = (fleet: readonly Asking[]): number => groupsOf(fleet).reduce((sum, { weight }) => sum + weight, 0);
+export const loadOf = (fleet: readonly VantageQueries[]): number => groupsOf(fleet).reduce((sum, { weight }) => sum + weight, 0);
 
-export interface Plan {
+export interface ShardPlan {
   /** Those with the same digest share the fleet in the same way. */
   readonly digest: string;
   /** Of each validator its group, named by the first in it, and who looks at that while it lives. */
@@ -85,7 +85,7 @@ export interface Plan {
 }
 
 /** The heaviest group first, each to the watcher that has least. */
-export const planOf = (fleet: readonly Asking[], shards: number): Plan => {
+export const planOf = (fleet: readonly VantageQueries[], shards: number): ShardPlan => {
   const loads = Array.from({ length: shards }, () => 0);
   const places = new Map<ValidatorId, { readonly group: ValidatorId; readonly home: number }>();
   for (const { members, weight } of groupsOf(fleet).toSorted((one, other) => other.weight - one.weight)) {
@@ -98,7 +98,7 @@ export const planOf = (fleet: readonly Asking[], shards: number): Plan => {
 };
 
 /** Of the watchers that live, the one for this validator by the plan; null of none. */
-export const plannedShard = ({ places }: Plan, validator: ValidatorId, live: readonly number[]): number | null => {
+export const plannedShard = ({ places }: ShardPlan, validator: ValidatorId, live: readonly number[]): number | null => {
   const place = places.get(validator);
   return place && live.includes(place.home) ? place.home : shardOf(place?.group ?? validator, live);
 };

@@ -4,7 +4,7 @@ import type { ProbeMemory } from '../../chains/index.ts';
 /** What each vantage remembers of the look before, by its name. */
 export type Memories = Readonly<Record<string, ProbeMemory | undefined>>;
 
-export interface Standing {
+export interface HeadsSeen {
   readonly memories: Memories;
   readonly atMs: SteadyMs;
 }
@@ -14,7 +14,7 @@ export interface Standing {
  * how long a head has stood; what a validator does is looked at anew.
  */
 export class LastHeads {
-  readonly #heads = new Map<string, Standing>();
+  readonly #heads = new Map<string, HeadsSeen>();
 
   keep(name: string, memories: Memories, atMs: SteadyMs): void {
     this.#heads.set(name, { memories, atMs });

@@ -3,7 +3,7 @@ import { v } from '../../test/support/core.ts';
 import { lookAt } from '../../test/support/looks.ts';
 import { steadyMs } from '../../core/safety/time.ts';
 import { validatorId } from '../../core/safety/ids.ts';
-import { LastLooks } from './last-reports.ts';
+import { LastReports } from './last-reports.ts';
 import { uncalledMs } from '../../readers/reports.ts';
 
 describe('the look before', () => {
@@ -13,12 +13,12 @@ describe('the look before', () => {
     ['counts while its reports tell of now', 150_000, true],
     ['is forgotten after that', 150_001, false],
   ])('%s', (_, agoMs, counts) => {
-    const looks = new LastLooks();
+    const looks = new LastReports();
     looks.keep(v, lookAt(1), steadyMs(7_000));
     expect(looks.before(v, steadyMs(7_000 + agoMs))).toEqual(counts ? lookAt(1) : undefined);
   });
   test('is that of this validator, and the last that was kept', () => {
-    const looks = new LastLooks();
+    const looks = new LastReports();
     looks.keep(v, lookAt(1), steadyMs(0));
     looks.keep(v, lookAt(2), steadyMs(0));
     expect(looks.before(v, steadyMs(60_000))).toEqual(lookAt(2));

@@ -11,7 +11,7 @@ const mostRounds = 1_000_000;
 export const sequenceOf = (watcher: { readonly generation: number; readonly round: number } | undefined): number =>
   watcher === undefined ? -1 : watcher.generation * mostRounds + watcher.round;
 
-interface Counted {
+interface Sequenced {
   readonly sequence: number;
 }
 
@@ -23,7 +23,7 @@ interface Beat<T> {
   readonly roseMs: SteadyMs | null;
 }
 
-export class Pulse<T extends Counted> {
+export class Pulse<T extends Sequenced> {
   readonly #withinMs: DurationMs;
   readonly #beats = new Map<string, Beat<T>>();
 

@@ -2,12 +2,12 @@ import type { z } from 'zod';
 import { drillsDue, type DrillSeen, type DrillStart } from '../../core/fleet/drills-due.ts';
 import { type EpochMs, durationMs } from '../../core/safety/time.ts';
 import { drill as contract } from '../contract.ts';
-import { abreast } from '../../runtime/map-concurrently.ts';
+import { mapConcurrently } from '../../runtime/map-concurrently.ts';
 import { frozenNow } from '../../readers/breaker.ts';
 import type { Deps } from '../frame/deps.ts';
 import { handlerOf, type Act } from '../frame/handler.ts';
 import * as make from '../frame/make.ts';
-import { judgementOf, lookOn, mostAbreast, readOne, type Reading, type SurveyNeeds } from '../watch/survey-read.ts';
+import { judgementOf, lookOn, mostAtOnce, readOne, type Reading, type SurveyNeeds } from '../watch/survey-read.ts';
 
 /** Names that were used before are passed over, so many at most. */
 const mostTries = 20;
@@ -32,7 +32,7 @@ export const drill: Act<z.output<typeof contract.input>, z.input<typeof contract
   const frozen = await frozenNow(deps, signal);
   if (frozen) return { execution: null, sentence: frozen.sentence };
   const fleet = await records.readFleet(signal);
-  const readings = await abreast(fleet, mostAbreast, (validator) => readOne(deps, { validator, vantage: 'home' }, signal));
+  const readings = await mapConcurrently(fleet, mostAtOnce, (validator) => readOne(deps, { validator, vantage: 'home' }, signal));
   if (!readings.some(({ config }) => config?.policy.drill)) return { execution: null, sentence: 'No validator asks for drills.' };
   await lookOn(deps, { readings, remainingMs, spareMs }, signal);
   const nowMs = clock.epochMs();

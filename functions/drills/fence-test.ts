@@ -2,14 +2,14 @@ import type { z } from 'zod';
 import { BatonError } from '../../core/errors.ts';
 import type { FenceTestRecord } from '../../core/fleet/fence-test.ts';
 import { fenceTest as contract } from '../contract.ts';
-import { abreast } from '../../runtime/map-concurrently.ts';
+import { mapConcurrently } from '../../runtime/map-concurrently.ts';
 import { tryFences, type TrialNeeds } from './try-fences.ts';
 import { handlerOf, type Act } from '../frame/handler.ts';
 import { needConfig } from '../../readers/validator.ts';
 import * as make from '../frame/make.ts';
 
 const idBytes = 8;
-const mostAbreast = 10;
+const mostAtOnce = 10;
 const mostNamed = 5;
 
 const sentenceOf = (records: readonly FenceTestRecord[], untested: readonly string[]): string => {
@@ -32,7 +32,7 @@ export const fenceTest: Act<z.output<typeof contract.input>, z.input<typeof cont
   const [id, by] = [deps.randomHex(idBytes), input.by ?? 'the schedule'];
   const untested: string[] = [];
   const records: FenceTestRecord[] = [];
-  await abreast(fleet, mostAbreast, async (validator) => {
+  await mapConcurrently(fleet, mostAtOnce, async (validator) => {
     try {
       const { config } = await needConfig(deps, validator, signal);
       records.push(await tryFences(deps, { validator, config, only: input.node, id, by }, signal));

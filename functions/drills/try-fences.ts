@@ -1,11 +1,11 @@
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
-import { judgeStop, recordOf, wantedFences, type FenceTestRecord, type Verdict, type WantedFence } from '../../core/fleet/fence-test.ts';
+import { judgeStop, recordOf, wantedFences, type FenceTestRecord, type FenceVerdict, type WantedFence } from '../../core/fleet/fence-test.ts';
 import type { NodeId, ValidatorId } from '../../core/safety/ids.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import { powerOf } from '../../core/config/power.ts';
 import { durationMs } from '../../core/safety/time.ts';
-import { abreast } from '../../runtime/map-concurrently.ts';
+import { mapConcurrently } from '../../runtime/map-concurrently.ts';
 import type { Deps } from '../frame/deps.ts';
 import { switchOf } from '../failover/seek-proof.ts';
 import { untilDone } from '../failover/run-document.ts';
@@ -23,11 +23,11 @@ interface Trial {
 }
 
 const nonceBytes = 16;
-const mostAbreast = 10;
+const mostAtOnce = 10;
 /** SSM tries to deliver for half a minute, and the document may take as long. */
 const commandMs = durationMs(75_000);
 
-const stopped = async ({ deps, config, node, signal }: Trial): Promise<Verdict> => {
+const stopped = async ({ deps, config, node, signal }: Trial): Promise<FenceVerdict> => {
   const { clock, inspectCommand } = deps;
   let nonce = '';
   const result = await untilDone({
@@ -48,7 +48,7 @@ const stopped = async ({ deps, config, node, signal }: Trial): Promise<Verdict> 
   return { code: 'CommandNotRun', how: 'The agent did not run the command in time.' };
 };
 
-const poweredOff = async ({ deps, config, lease, node, signal }: Trial): Promise<Verdict> => {
+const poweredOff = async ({ deps, config, lease, node, signal }: Trial): Promise<FenceVerdict> => {
   const found = config.nodes.find(({ id }) => id === node);
   const power = found && powerOf(found);
   if (!power) return { code: 'PowerUnusable', how: 'Its power cannot be switched.' };
@@ -56,7 +56,7 @@ const poweredOff = async ({ deps, config, lease, node, signal }: Trial): Promise
   return { code: works || code !== 'works' ? code : 'PowerUnusable', how };
 };
 
-const tryOne = async (trial: Trial, { kind }: WantedFence): Promise<Verdict> => {
+const tryOne = async (trial: Trial, { kind }: WantedFence): Promise<FenceVerdict> => {
   try {
     return await (kind === 'stopped' ? stopped(trial) : poweredOff(trial));
   } catch (error) {
@@ -87,7 +87,7 @@ export const tryFences = async (
   const chosen = wanted.filter(({ node }) => only === undefined || node === only || config.nodes.find(({ id: own }) => own === node)?.name === only);
   if (only !== undefined && !config.nodes.some(({ id, name }) => id === only || name === only))
     throw new BatonError('InputInvalid', `${validator} has no node ${only}`, { field: '--node', fix: `baton status ${validator}` });
-  const tested = await abreast(chosen, mostAbreast, async (one) => ({
+  const tested = await mapConcurrently(chosen, mostAtOnce, async (one) => ({
     ...one,
     ...(await tryOne({ deps, config, lease, node: one.node, signal }, one)),
   }));

@@ -8,7 +8,7 @@ import { watch } from '../watch/watch.ts';
 
 /** What the functions make of a validator of custody gate, which has no lease. */
 
-const gated = (): World => {
+const activeActive = (): World => {
   const world = new World();
   world.config = configOf((one) => {
     one['custody'] = 'gate';
@@ -22,7 +22,7 @@ const gated = (): World => {
 };
 
 test('Assess refuses by name: there is nothing to move', async () => {
-  const world = gated();
+  const world = activeActive();
   const asked = assess(
     { validator: v, execution: run('hub-1.x'), kind: 'failover', cause: { kind: 'operator', by: 'robin', reason: 'amber burns' } },
     world.deps(),
@@ -39,7 +39,7 @@ test('Assess refuses by name: there is nothing to move', async () => {
 });
 
 test('an alarm starts nothing, and is no error', async () => {
-  const world = gated();
+  const world = activeActive();
   const event = {
     id: 'a',
     source: 'aws.cloudwatch',
@@ -54,7 +54,7 @@ test('an alarm starts nothing, and is no error', async () => {
 });
 
 test('when no signature lands the watch starts nothing, and tells people once where to look', async () => {
-  const world = gated();
+  const world = activeActive();
   world.observe = () => 'failing';
   const startMs = world.clock.steadyMs();
   const deps = world.deps();
@@ -72,13 +72,13 @@ test('when no signature lands the watch starts nothing, and tells people once wh
 });
 
 test('a survey measures it without a lease: three that sign at once are as it must be', async () => {
-  const world = gated();
+  const world = activeActive();
   await look(world);
   for (const name of ['TwoSigners', 'NeedsPerson', 'GuardsSilent', 'StandbysNotReady', 'GuardsUnarmed']) expect(figureOf(world, name)).toBe(0);
   expect(world.measured.figures).not.toContain('LeaseTerm/hub-1 1');
 });
 test('a survey tells which member is down', async () => {
-  const world = gated();
+  const world = activeActive();
   world.silent.add(cedar);
   world.reports.set(birch, reportOf({ node: birch, signing: true, distress: 'ArbiterSilent: no answer' }));
   await look(world);

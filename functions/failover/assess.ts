@@ -12,7 +12,7 @@ import { needConfig } from '../../readers/validator.ts';
 import * as make from '../frame/make.ts';
 import { frozenNow } from '../../readers/breaker.ts';
 import { giveBack, overLimit } from '../watch/hourly-limit.ts';
-import { lookUntilTold } from '../watch/probe-vantages.ts';
+import { probeUntilVerdict } from '../watch/probe-vantages.ts';
 import { quarantinedOf } from '../../readers/quarantine.ts';
 import { callAndWait } from '../../readers/reports.ts';
 import { waitsForOf } from '../watch/standstill.ts';
@@ -47,7 +47,7 @@ export const assess: Act<
   const anew = input.lowerFloor === true || (input.kind === 'failover' && input.cause.kind !== 'operator');
   // Nobody signs meanwhile: the chain is looked at while the standbys' reports rise.
   const [told, risen] = await Promise.all([
-    lookUntilTold(deps, { config, anew, halted: seen?.state === 'halted' }, signal),
+    probeUntilVerdict(deps, { config, anew, halted: seen?.state === 'halted' }, signal),
     callAndWait(deps, { config, nodes, watched }, signal),
   ]);
   const moving = lease !== undefined && lease.phase !== 'HELD' && lease.claim !== input.execution;

@@ -14,11 +14,11 @@ import * as make from '../frame/make.ts';
 const passMs = durationMs(3_000);
 const maxLooks = 60;
 
-type Output = z.input<typeof contract.output>;
+type FenceOutcome = z.input<typeof contract.output>;
 
 const seek: Act<
   z.output<typeof contract.input>,
-  Output,
+  FenceOutcome,
   'clock' | 'measure' | 'records' | 'lease' | 'approvals' | 'fenceCommand' | 'power' | 'remotePower' | 'tableCheck'
 > = async (input, deps, signal) => {
   const { clock, records } = deps;

@@ -9,7 +9,7 @@ import { hashOf } from '../../core/canonical.ts';
 import type { Deps } from '../frame/deps.ts';
 import { readReports } from '../../readers/reports.ts';
 
-export interface Lowering {
+export interface LoweringRequest {
   readonly config: ValidatorConfig;
   readonly lease: Lease;
   readonly plan: Plan | undefined;
@@ -23,7 +23,7 @@ export interface Lowering {
  */
 export const approvedFloor = async (
   deps: Pick<Deps, 'approvals' | 'chains' | 'records'>,
-  { config, lease, plan, approvalId }: Lowering,
+  { config, lease, plan, approvalId }: LoweringRequest,
   signal: AbortSignal,
 ): Promise<LoweredFloor | null> => {
   if (!plan?.lower) return null;

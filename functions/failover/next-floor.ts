@@ -27,7 +27,7 @@ const lastWordOf = async ({ records }: Pick<Deps, 'records'>, { validator, holde
 /** Fewer than a look goes through, by the blocks that may come while it is asked. */
 const recentHeights = 3;
 
-interface Told {
+interface ClaimedMark {
   readonly config: ValidatorConfig;
   /** What the proof tells as the last duty. */
   readonly mark: Watermark;
@@ -41,7 +41,7 @@ interface Told {
  */
 const soundOf = async (
   { chains }: Pick<Deps, 'chains'>,
-  { config, mark, before, head }: Told,
+  { config, mark, before, head }: ClaimedMark,
   signal: AbortSignal,
 ): Promise<Watermark | undefined> => {
   const duty = dutyKindOf(config);

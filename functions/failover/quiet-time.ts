@@ -13,7 +13,7 @@ const shortestMs = 5_000;
 /** Slots and blocks come faster or slower than they are meant to. */
 const longestMs = 60_000;
 
-export interface Waiting {
+export interface QuietInput {
   readonly config: ValidatorConfig;
   readonly plan: Plan;
   readonly seen: Lease;
@@ -50,11 +50,11 @@ export const untilBlock = async (deps: Pick<Deps, 'chains' | 'clock'>, config: V
 };
 
 /** Only what a person planned waits, and only while it could begin: what has begun, or has come to nothing, is for the write to tell. */
-const mayWait = ({ plan, seen }: Waiting): boolean =>
+const mayWait = ({ plan, seen }: QuietInput): boolean =>
   plan.kind === 'switchover' && plan.phase === 'HELD' && seen.term === plan.term && seen.phase === plan.phase;
 
 /** Whether to wait, and how long until the next look. The wait is bounded by the configuration and by the window of the move. */
-export const untilQuiet = async (deps: Pick<Deps, 'chains' | 'clock'>, of: Waiting, signal: AbortSignal): Promise<Quiet> => {
+export const untilQuiet = async (deps: Pick<Deps, 'chains' | 'clock'>, of: QuietInput, signal: AbortSignal): Promise<Quiet> => {
   const { config, waiting } = of;
   const { quietWaitMs } = config.timing;
   if (!waiting || !mayWait(of) || quietWaitMs === 0) return { later: null, sentence: '' };

@@ -12,7 +12,7 @@ import * as make from '../frame/make.ts';
 import { untilDone } from './run-document.ts';
 
 const waitMs = durationMs(45_000);
-const offStates: readonly string[] = ['stopping', 'stopped', 'shutting-down', 'terminated'];
+const downInstanceStates: readonly string[] = ['stopping', 'stopped', 'shutting-down', 'terminated'];
 
 /** What the node's own record must lie between: what the fence command read there, and what nobody may have signed above. */
 const marksOf = ({ evidence, watermark }: Lease, node: NodeId): { Least: string; Most: string } => {
@@ -42,7 +42,7 @@ export const rejoin: Act<
   const { config } = await needConfig(deps, input.validator, signal);
   const node = config.nodes.find(({ id }) => id === input.node);
   if (!node) return quarantined('it is not a node of this validator any more');
-  if (node.power === true && offStates.includes(await deps.power.state(input.node, signal))) return quarantined('it is powered off');
+  if (node.power === true && downInstanceStates.includes(await deps.power.state(input.node, signal))) return quarantined('it is powered off');
   const nonceOf = (attempt: number): string =>
     createHash('sha256')
       .update(['rejoin', input.validator, input.term, input.claim, ...(attempt === 0 ? [] : [attempt])].join('/'))

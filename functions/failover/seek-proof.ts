@@ -24,7 +24,7 @@ export interface Pass {
   tries?: Tries;
 }
 
-export interface Look {
+export interface ProofSearch {
   readonly deps: Pick<Deps, FenceNeeds>;
   readonly config: ValidatorConfig;
   readonly lease: Lease;
@@ -38,13 +38,13 @@ export interface Look {
 
 const none = (reason: string): Proof => ({ outcome: 'none', reason });
 
-const stop = async (look: Look): Promise<Proof> => {
+const stop = async (look: ProofSearch): Promise<Proof> => {
   if (look.waitedMs < look.config.timing.softFenceMs) return none('the guard is asked first');
   look.pass.tries ??= await readTries(look);
   return stopByCommand(look, look.pass.tries);
 };
 
-const powerOff = async ({ deps, config, lease, report, waitedMs, pass, signal }: Look): Promise<Proof> => {
+const powerOff = async ({ deps, config, lease, report, waitedMs, pass, signal }: ProofSearch): Promise<Proof> => {
   const node = config.nodes.find(({ id }) => id === lease.holder);
   const power = node && powerOf(node);
   if (!power) return none('its power cannot be switched');
@@ -56,7 +56,7 @@ const powerOff = async ({ deps, config, lease, report, waitedMs, pass, signal }:
 };
 
 /** The word of the candidate is read after the term was taken, and only where it is needed. One that cannot be read is none. */
-const lapse = async ({ deps, config, lease, report, waitedMs, signal }: Look): Promise<Proof> => {
+const lapse = async ({ deps, config, lease, report, waitedMs, signal }: ProofSearch): Promise<Proof> => {
   const read = () => deps.records.readReport(lease.validator, lease.candidate, signal).catch(() => undefined);
   const candidate = report?.asks === undefined ? undefined : await read();
   const proof = proofOfLapse(lease, report, { waitedMs, timing: config.timing, atMs: deps.clock.epochMs(), candidate });
@@ -66,7 +66,7 @@ const lapse = async ({ deps, config, lease, report, waitedMs, signal }: Look): P
   return elsewhere === null ? proof : none(elsewhere);
 };
 
-const seekers: Record<EvidenceKind, (look: Look) => Promise<Proof>> = {
+const seekers: Record<EvidenceKind, (look: ProofSearch) => Promise<Proof>> = {
   relinquished: async ({ deps, lease, report }) => proofOfRelinquish(lease, report, { atMs: deps.clock.epochMs() }),
   stopped: stop,
   'powered-off': powerOff,
@@ -83,7 +83,7 @@ const chosen = (proofs: readonly (readonly [EvidenceKind, Proof])[]): Proof => {
  * The first accepted proof, or why each kind is none. Of what is known at once the policy's order decides, a relinquish among it; whichever of the others
  * is proof is not held up by one that is slow to answer.
  */
-export const seekProof = async (look: Look, kinds: readonly EvidenceKind[]): Promise<Proof> => {
+export const seekProof = async (look: ProofSearch, kinds: readonly EvidenceKind[]): Promise<Proof> => {
   const enough = new AbortController();
   const own = { ...look, signal: AbortSignal.any([look.signal, enough.signal]) };
   const wanted = kinds.filter((kind) => accepts(look.config.policy, kind));

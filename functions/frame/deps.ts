@@ -13,14 +13,14 @@ import type { Slack } from '../../aws/slack.ts';
 import type { SlackParameter } from '../../aws/slack-settings.ts';
 import type { SlackThreads } from '../../aws/slack-threads.ts';
 import type { TableCheck } from '../../aws/table.ts';
-import type { Tasks } from '../../aws/task-tokens.ts';
+import type { TaskAnswers } from '../../aws/task-tokens.ts';
 import type { Workflow } from '../../aws/workflow.ts';
 import type { Chains } from '../../chains/index.ts';
 import type { Clock } from '../../core/safety/time.ts';
 import type { RemoteSwitches } from '../../power/switch.ts';
 import type { Hosts, Reach, RelaySettings } from '../../relay/index.ts';
 import type { Pulses } from '../between-calls/pulse.ts';
-import type { LastLooks } from '../between-calls/last-reports.ts';
+import type { LastReports } from '../between-calls/last-reports.ts';
 import type { LastHeads } from '../between-calls/last-heads.ts';
 import type { Measure } from './metrics.ts';
 
@@ -48,7 +48,7 @@ export interface Deps {
   /** What executions did, for people to look at. */
   readonly executions: Pick<Workflow, 'find' | 'history'>;
   /** Hands an answer to the execution that waits for it: the Answer function alone may. */
-  readonly answers: Pick<Tasks, 'sendAnswer'>;
+  readonly answers: Pick<TaskAnswers, 'sendAnswer'>;
   readonly notify: Pick<Notify, 'send'>;
   readonly slack: Pick<Slack, 'post' | 'update' | 'reply' | 'open'>;
   readonly slackSettings: Pick<SlackParameter, 'read'>;
@@ -59,7 +59,7 @@ export interface Deps {
   /** What this process has seen of who lives. */
   readonly pulses: Pulses;
   /** What the survey saw in its calls before. */
-  readonly lastLooks: LastLooks;
+  readonly lastReports: LastReports;
   readonly lastHeads: LastHeads;
   readonly tableCheck: Pick<TableCheck, 'safety' | 'identity' | 'adoption'>;
   readonly alertTests: Pick<AlertTests, 'read' | 'begin' | 'noteRelays'>;

@@ -70,7 +70,7 @@ export const logged = (name: string, { clock, measure }: Pick<Deps, Framed>) => 
 // A schedule sends a warm-up so that a function is ready before a failover needs it. The frame
 // makes the clients and does one read; it runs no verb, logs nothing and writes no metric.
 
-type Parts = Partial<Pick<Deps, 'records' | 'slackSettings'>>;
+type WarmParts = Partial<Pick<Deps, 'records' | 'slackSettings'>>;
 
 const mostMs = durationMs(2_000);
 /** By it Node loads what asks chains; nothing leaves the process. */
@@ -80,9 +80,9 @@ const nobody = '-' as ValidatorId;
 
 /** Reads that change nothing, each for those whose role allows it for their verb. */
 const reads = {
-  config: ({ records }: Parts, signal: AbortSignal) => records?.readConfig(nobody, signal),
-  history: ({ records }: Parts, signal: AbortSignal) => records?.readHistory(nobody, signal),
-  slack: ({ slackSettings }: Parts, signal: AbortSignal) => slackSettings?.read(signal),
+  config: ({ records }: WarmParts, signal: AbortSignal) => records?.readConfig(nobody, signal),
+  history: ({ records }: WarmParts, signal: AbortSignal) => records?.readHistory(nobody, signal),
+  slack: ({ slackSettings }: WarmParts, signal: AbortSignal) => slackSettings?.read(signal),
 };
 export type WarmRead = keyof typeof reads;
 
@@ -90,7 +90,7 @@ const warmUp = z.strictObject({ warm: z.literal(true) });
 export const isWarmUp = (event: unknown): boolean => warmUp.safeParse(event).success;
 
 /** Ahead of all else. A warm-up never fails: what is wrong is told by the event that needs it. */
-export const warmed = (deps: () => Parts & Pick<Deps, 'clock'>, read: WarmRead | undefined) => ({
+export const warmed = (deps: () => WarmParts & Pick<Deps, 'clock'>, read: WarmRead | undefined) => ({
   before: async ({ event }: { event: unknown }): Promise<unknown> => {
     if (!isWarmUp(event)) return undefined;
     try {

@@ -29,7 +29,7 @@ const statuses: Partial<Readonly<Record<ErrorCode, number>>> = {
 };
 
 /** A failure of which the caller is told within an answer of their own form: the function has failed, the request has not. */
-export class Told extends BatonError {
+export class EarlyReply extends BatonError {
   readonly reply: unknown;
 
   constructor(failure: BatonError, reply: unknown) {
@@ -54,7 +54,7 @@ const responseOf = (statusCode: number, body: unknown): HttpResponse =>
 
 const failureOf = (error: unknown): HttpResponse => {
   if (error instanceof Unidentified) return responseOf(401, error);
-  if (error instanceof Told) return responseOf(200, error.reply);
+  if (error instanceof EarlyReply) return responseOf(200, error.reply);
   if (error instanceof BatonError) return responseOf(statuses[error.code] ?? 500, error);
   // What else went wrong may hold anything; the log has it.
   return responseOf(500, { code: 'Unexpected', message: 'an unexpected failure', fix: 'Do it again; if it stays, read the log of this function.' });

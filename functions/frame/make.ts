@@ -19,7 +19,7 @@ import { SlackParameter } from '../../aws/slack-settings.ts';
 import { SlackThreads } from '../../aws/slack-threads.ts';
 import { TableCheck } from '../../aws/table.ts';
 import type { Table } from '../../aws/items.ts';
-import { Tasks } from '../../aws/task-tokens.ts';
+import { TaskAnswers } from '../../aws/task-tokens.ts';
 import { Workflow } from '../../aws/workflow.ts';
 import * as everyChain from '../../chains/index.ts';
 import type { Clock } from '../../core/safety/time.ts';
@@ -86,7 +86,7 @@ let failovers: Workflow | undefined;
 export const workflow = (): Workflow =>
   (failovers ??= new Workflow({ client: clients.sfn({ region: variable('BATON_HOME_REGION') }), stateMachine: variable('BATON_STATE_MACHINE') }));
 export const executions = (): Workflow => workflow();
-export const answers = (): Tasks => new Tasks(clients.sfn({ region: variable('BATON_HOME_REGION') }));
+export const answers = (): TaskAnswers => new TaskAnswers(clients.sfn({ region: variable('BATON_HOME_REGION') }));
 export const notify = (): Notify => new Notify({ client: clients.sns(), topic: variable('BATON_TOPIC') });
 let parameter: SlackParameter | undefined;
 export const slackSettings = (): SlackParameter =>

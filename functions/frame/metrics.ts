@@ -45,9 +45,9 @@ export const metricTable = {
   { unit: (typeof MetricUnit)[keyof typeof MetricUnit]; by?: 'Step' | 'Evidence' | 'Validator' | 'Destination'; calm?: true }
 >;
 
-type Table = typeof metricTable;
-export type MetricName = keyof Table;
-export type SplitMetric = { [K in MetricName]: Table[K] extends { by: string } ? K : never }[MetricName];
+type MetricTable = typeof metricTable;
+export type MetricName = keyof MetricTable;
+export type SplitMetric = { [K in MetricName]: MetricTable[K] extends { by: string } ? K : never }[MetricName];
 export type PlainMetric = Exclude<MetricName, SplitMetric>;
 
 /** Notes figures; they leave with `flush`. */

@@ -2,8 +2,8 @@ import * as z from 'zod';
 import { validatorId } from '../../core/safety/ids.ts';
 import { jsonBy } from '../../core/parse.ts';
 import type { EndedEvent } from '../contract.ts';
-import { refresh, sayOnce, threadOf, type Needs } from './announce-thread.ts';
-import type { Told } from './announce-notice.ts';
+import { refresh, sayOnce, threadOf, type AnnounceDeps } from './announce-thread.ts';
+import type { Announced } from './announce-notice.ts';
 import { endText } from './announce-text.ts';
 import { linkOf } from './slack-show.ts';
 
@@ -15,7 +15,7 @@ const started = z.looseObject({ validator: validatorId });
 const validatorOf = ({ input, name }: EndedEvent['detail']): string =>
   jsonBy(started, input ?? undefined)?.validator ?? name.replace(/\.t\d+\..*$/, '');
 
-export const announceEnd = async ({ detail }: EndedEvent, deps: Needs, signal: AbortSignal): Promise<Told> => {
+export const announceEnd = async ({ detail }: EndedEvent, deps: AnnounceDeps, signal: AbortSignal): Promise<Announced> => {
   const { name, status } = detail;
   const edited = await refresh(name, deps, signal, true);
   const under = await threadOf(name, deps, signal);

@@ -5,7 +5,7 @@ import { noticeKinds } from '../../core/people/notice.ts';
 import { isOpen } from '../../core/slack/message.ts';
 import type { SlackMessageAt } from '../../core/config/slack-names.ts';
 import type { NoticeEvent } from '../contract.ts';
-import { refresh, sayOnce, threadOf, type Needs } from './announce-thread.ts';
+import { refresh, sayOnce, threadOf, type AnnounceDeps } from './announce-thread.ts';
 import { noticeText, type Said } from './announce-text.ts';
 import { linkOf } from './slack-show.ts';
 
@@ -28,7 +28,7 @@ const alarmIn = (text: string): Said | undefined => {
 /** Under the message of its execution; without one, under what waits for this validator now. */
 const placeOf = async (
   of: { readonly execution: string | undefined; readonly validator: string | undefined },
-  deps: Needs,
+  deps: AnnounceDeps,
   signal: AbortSignal,
 ): Promise<SlackMessageAt | undefined> => {
   if (of.execution !== undefined) return threadOf(of.execution, deps, signal);
@@ -37,13 +37,13 @@ const placeOf = async (
   return waiting && isOpen(waiting, { nowMs: deps.clock.epochMs() }) ? threadOf(waiting.execution, deps, signal) : undefined;
 };
 
-export interface Told {
+export interface Announced {
   readonly posted: number;
   readonly edited: number;
   readonly sentence: string;
 }
 
-export const announceNotice = async (sns: Sns, deps: Needs, signal: AbortSignal): Promise<Told> => {
+export const announceNotice = async (sns: Sns, deps: AnnounceDeps, signal: AbortSignal): Promise<Announced> => {
   const kind = z.enum(noticeKinds).safeParse(sns.MessageAttributes['kind']?.Value).data;
   const execution = executionName.safeParse(sns.MessageAttributes['execution']?.Value).data;
   const validator = sns.MessageAttributes['validator']?.Value;

@@ -5,10 +5,10 @@ import { show } from './slack-show.ts';
 
 /** What every part of Announce does: say something once, and edit what is shown about an execution. */
 
-export type Needs = Pick<Deps, 'clock' | 'approvals' | 'slack' | 'slackThreads' | 'stateMachine' | 'workflow'>;
+export type AnnounceDeps = Pick<Deps, 'clock' | 'approvals' | 'slack' | 'slackThreads' | 'stateMachine' | 'workflow'>;
 
 /** Where the messages of an execution stand; the first is the one that its thread hangs under. */
-export const threadOf = async (execution: string, { slackThreads }: Needs, signal: AbortSignal): Promise<SlackMessageAt | undefined> => {
+export const threadOf = async (execution: string, { slackThreads }: AnnounceDeps, signal: AbortSignal): Promise<SlackMessageAt | undefined> => {
   const [first] = (await slackThreads.read(execution, signal)).messages;
   return first && { channel: first.channel, ts: first.ts };
 };
@@ -20,7 +20,7 @@ export const threadOf = async (execution: string, { slackThreads }: Needs, signa
  */
 export const sayOnce = async (
   of: { readonly execution: string; readonly mark: string; readonly message: SlackMessage; readonly under: SlackMessageAt | undefined },
-  { slack, slackThreads }: Needs,
+  { slack, slackThreads }: AnnounceDeps,
   signal: AbortSignal,
 ): Promise<'said' | 'before' | 'lost'> => {
   if (!(await slackThreads.claim(of.execution, of.mark, signal))) return 'before';
@@ -30,7 +30,7 @@ export const sayOnce = async (
 };
 
 /** Edits every message of an execution that does not yet show how it ended. @returns how many Slack took. */
-export const refresh = async (execution: string, deps: Needs, signal: AbortSignal, over = false): Promise<number> => {
+export const refresh = async (execution: string, deps: AnnounceDeps, signal: AbortSignal, over = false): Promise<number> => {
   const { messages } = await deps.slackThreads.read(execution, signal);
   let edits = 0;
   for (const { approval, channel, ts, closed } of messages) {

@@ -1,8 +1,8 @@
 import type { z } from 'zod';
 import { announce as contract, type EndedEvent } from '../contract.ts';
 import { announceEnd } from './announce-end.ts';
-import { announceNotice, type Told } from './announce-notice.ts';
-import { refresh, type Needs } from './announce-thread.ts';
+import { announceNotice, type Announced } from './announce-notice.ts';
+import { refresh, type AnnounceDeps } from './announce-thread.ts';
 import { handlerOf, type Act } from '../frame/handler.ts';
 import * as make from '../frame/make.ts';
 
@@ -10,7 +10,7 @@ import * as make from '../frame/make.ts';
 const leastMs = 13_000;
 
 /** Keeps what is shown in Slack true for every execution that runs: the time that is left, and what is over. */
-const everyMinute = async (deps: Needs, signal: AbortSignal, remainingMs: () => number): Promise<Told> => {
+const everyMinute = async (deps: AnnounceDeps, signal: AbortSignal, remainingMs: () => number): Promise<Announced> => {
   const running = await deps.workflow.running(signal);
   let edited = 0;
   let looked = 0;
@@ -22,15 +22,15 @@ const everyMinute = async (deps: Needs, signal: AbortSignal, remainingMs: () => 
   return { posted: 0, edited, sentence: `${looked} of ${running.length} executions that run were looked at; ${edited} messages are edited.` };
 };
 
-type Input = z.output<typeof contract.input>;
-const isRefresh = (input: Input): input is { refresh: true } => input['refresh'] === true;
-const isEnded = (input: Input): input is EndedEvent => 'detail' in input && 'source' in input;
+type AnnounceInput = z.output<typeof contract.input>;
+const isRefresh = (input: AnnounceInput): input is { refresh: true } => input['refresh'] === true;
+const isEnded = (input: AnnounceInput): input is EndedEvent => 'detail' in input && 'source' in input;
 
 /** Tells in Slack what happens: what is published to the topic, how failovers end, and each minute how much time is left. */
-export const announce: Act<Input, z.input<typeof contract.output>, keyof Needs> = async (input, deps, signal, remainingMs) => {
+export const announce: Act<AnnounceInput, z.input<typeof contract.output>, keyof AnnounceDeps> = async (input, deps, signal, remainingMs) => {
   if (isRefresh(input)) return everyMinute(deps, signal, remainingMs);
   if (isEnded(input)) return announceEnd(input, deps, signal);
-  const all: Told[] = [];
+  const all: Announced[] = [];
   for (const { Sns: sns } of input.Records) all.push(await announceNotice(sns, deps, signal));
   return {
     posted: all.reduce((sum, { posted }) => sum + posted, 0),

@@ -1,20 +1,20 @@
-import type { Seen } from '../../console/seen.ts';
+import type { ValidatorSnapshot } from '../../console/seen.ts';
 import { failoverView } from '../../console/failover-view.ts';
 import { fleetView } from '../../console/fleet-view.ts';
 import type { PageView } from '../../console/page.ts';
 import { validatorView } from '../../console/validator-view.ts';
-import type { Asked } from '../../console/view.ts';
+import type { FleetFilter } from '../../console/view.ts';
 import type { Frozen } from '../../core/failover/breaker.ts';
 import { BatonError } from '../../core/errors.ts';
 import type { ExecutionName, ValidatorId } from '../../core/safety/ids.ts';
 import { durationMs, elapsedMs, type SteadyMs } from '../../core/safety/time.ts';
-import { abreast } from '../../runtime/map-concurrently.ts';
+import { mapConcurrently } from '../../runtime/map-concurrently.ts';
 import { frozenNow } from '../../readers/breaker.ts';
 import type { Deps } from '../frame/deps.ts';
 import { sequenceOf, type Pulses } from '../between-calls/pulse.ts';
 import { watcherName } from '../watch/shards.ts';
 import { uncalledMs } from '../../readers/reports.ts';
-import { lookOnce, mostAbreast, nodesOf, readOne, type Reading, type SurveyNeeds } from '../watch/survey-read.ts';
+import { lookOnce, mostAtOnce, nodesOf, readOne, type Reading, type SurveyNeeds } from '../watch/survey-read.ts';
 
 /** What the console shows, as it is read: by its function in the cloud, and by the page of a drill. Writes nothing. */
 
@@ -56,14 +56,14 @@ const noteWatch = async (deps: Pick<Deps, 'records' | 'clock' | 'watchShards'>, 
 };
 
 /** Any that lives looks at everything that falls to none: health is known while one does. */
-const watchSeen = (deps: Pick<Deps, 'watchShards'>, pulses: Pulses, atMs: SteadyMs): Omit<Read, 'seen'> & { readonly known: boolean } => {
+const watchSeen = (deps: Pick<Deps, 'watchShards'>, pulses: Pulses, atMs: SteadyMs): Omit<FleetReading, 'seen'> & { readonly known: boolean } => {
   const found = watchersOf(deps).map((name) => ({ name, pulse: pulses.watch.of(name, atMs) }));
   const [alive, known] = [found.some(({ pulse }) => pulse === 'alive'), found.every(({ pulse }) => pulse !== 'unknown')];
   const silent = found.filter(({ pulse }) => pulse === 'silent').map(({ name }) => name);
   return { watchAlive: alive || (known ? false : null), silentWatchers: alive ? silent : [], known };
 };
 
-const seenOf = (pulses: Pulses, reading: Reading, atMs: SteadyMs, frozen: Frozen | null): Seen => {
+const seenOf = (pulses: Pulses, reading: Reading, atMs: SteadyMs, frozen: Frozen | null): ValidatorSnapshot => {
   const { validator, looks, trouble, paused } = reading;
   const now = looks.at(-1) ?? {};
   const before = Object.fromEntries(nodesOf(reading).map((node) => [node, now[node] && pulses.guards.before(guardKey(validator, node), atMs)]));
@@ -84,8 +84,8 @@ const seenOf = (pulses: Pulses, reading: Reading, atMs: SteadyMs, frozen: Frozen
   };
 };
 
-export interface Read {
-  readonly seen: readonly Seen[];
+export interface FleetReading {
+  readonly seen: readonly ValidatorSnapshot[];
   readonly watchAlive: boolean | null;
   /** Those that take no round while another does. */
   readonly silentWatchers: readonly string[];
@@ -99,7 +99,7 @@ export const readSeen = async (
   deps: Pick<Deps, ConsoleNeeds>,
   of: { readonly validators: readonly ValidatorId[]; readonly pulses: Pulses; readonly remainingMs: () => number },
   signal: AbortSignal,
-): Promise<Read> => {
+): Promise<FleetReading> => {
   const { clock } = deps;
   const { pulses } = of;
   const startedMs = clock.steadyMs();
@@ -108,7 +108,7 @@ export const readSeen = async (
   };
   await noteWatch(deps, pulses, signal);
   const frozen = await frozenNow(deps, signal);
-  const readings = await abreast(of.validators, mostAbreast, (validator) => readOne(deps, { validator, vantage: homeVantage }, signal));
+  const readings = await mapConcurrently(of.validators, mostAtOnce, (validator) => readOne(deps, { validator, vantage: homeVantage }, signal));
   for (const one of readings) note(one);
   // Whoever was seen alive is not looked at again while the watch is waited for.
   const knownAt = new Map<ValidatorId, SteadyMs>();
@@ -119,7 +119,7 @@ export const readSeen = async (
     if ((unknown.length === 0 && watchSeen(deps, pulses, atMs).known) || elapsedMs(startedMs, atMs) > uncalledMs || of.remainingMs() < 4 * pollMs)
       break;
     await clock.sleep(pollMs, signal);
-    await Promise.all([noteWatch(deps, pulses, signal), abreast(unknown, mostAbreast, (one) => lookOnce(deps, one, signal))]);
+    await Promise.all([noteWatch(deps, pulses, signal), mapConcurrently(unknown, mostAtOnce, (one) => lookOnce(deps, one, signal))]);
     for (const one of unknown) note(one);
   }
   const atMs = clock.steadyMs();
@@ -131,15 +131,15 @@ export const readSeen = async (
   };
 };
 
-export type Wanted =
-  | { readonly page: 'fleet'; readonly asked: Asked }
+export type WantedPage =
+  | { readonly page: 'fleet'; readonly asked: FleetFilter }
   | { readonly page: 'validator'; readonly validator: ValidatorId }
   | { readonly page: 'failover'; readonly execution: ExecutionName };
 
 /** @throws BatonError ValidatorUnknown, LeaseUnreachable, LeaseInvalid or WorkflowFailed. */
 export const readPage = async (
   deps: Pick<Deps, ConsoleNeeds>,
-  of: { readonly wanted: Wanted; readonly pulses: Pulses; readonly remainingMs: () => number },
+  of: { readonly wanted: WantedPage; readonly pulses: Pulses; readonly remainingMs: () => number },
   signal: AbortSignal,
 ): Promise<PageView> => {
   const { clock, records, executions, settings } = deps;
@@ -159,7 +159,7 @@ export const readPage = async (
   const { validator } = wanted;
   if (!fleet.includes(validator)) throw new BatonError('ValidatorUnknown', `no validator ${validator} is configured`, { fix: 'baton status' });
   const read = await readSeen(deps, { ...of, validators: [validator] }, signal);
-  const [seen] = read.seen as readonly [Seen];
+  const [seen] = read.seen as readonly [ValidatorSnapshot];
   return { page: 'validator', view: validatorView(seen, { watchAlive: read.watchAlive, atMs: clock.epochMs(), dryRun: settings.dryRun }) };
 };
 

@@ -1,13 +1,13 @@
 import type { z } from 'zod';
 import { BatonError } from '../../core/errors.ts';
 import { console as contract } from '../contract.ts';
-import { readPage, type ConsoleNeeds, type Wanted } from './console-read.ts';
+import { readPage, type ConsoleNeeds, type WantedPage } from './console-read.ts';
 import { Pulses } from '../between-calls/pulse.ts';
 import type { Act } from '../frame/handler.ts';
 import * as make from '../frame/make.ts';
 import { pageIn, widgetHandlerOf } from './console-widget.ts';
 
-type Input = z.output<typeof contract.input>;
+type ConsoleInput = z.output<typeof contract.input>;
 
 const described = `# Baton: who signs, is it healthy, could it fail over, what waits
 
@@ -26,7 +26,7 @@ const missing = (field: 'validator' | 'execution'): BatonError =>
   new BatonError('InputInvalid', `${field} is nothing: this page needs it`, { field, fix: `Give the widget the parameter ${field}.` });
 
 /** What somebody typed into the page counts before the widget's own parameters. @throws BatonError InputInvalid. */
-const wantedBy = (input: Input): Wanted => {
+const wantedBy = (input: ConsoleInput): WantedPage => {
   if (input.page === 'validator') {
     if (input.validator === undefined) throw missing('validator');
     return { page: 'validator', validator: input.validator };
@@ -44,7 +44,7 @@ const seenHere = new Pulses();
 
 /** A page of the console for a dashboard of CloudWatch. Reads only. */
 export const consolePage =
-  (endpoint: string): Act<Input, z.input<typeof contract.output>, ConsoleNeeds | 'pulses'> =>
+  (endpoint: string): Act<ConsoleInput, z.input<typeof contract.output>, ConsoleNeeds | 'pulses'> =>
   async (input, deps, signal, remainingMs) => {
     if (input.describe) return { shown: { markdown: described }, sentence: 'Told its parameters.' };
     const view = await readPage(deps, { wanted: wantedBy(input), pulses: deps.pulses, remainingMs }, signal);

@@ -11,14 +11,14 @@ import { requireStopped } from './require-stopped.ts';
 /** One person's answer to what waits: one conditional write; when it completes the quorum or denies, the execution is told. */
 
 type Given = z.input<typeof answer.output>;
-type Needs = Pick<Deps, 'clock' | 'records' | 'chains' | 'approvals' | 'answers' | 'measure' | 'notify'>;
+type AnswerDeps = Pick<Deps, 'clock' | 'records' | 'chains' | 'approvals' | 'answers' | 'measure' | 'notify'>;
 
 /** Who answered waits for it. */
 const noticeMs = durationMs(800);
 /** Of the fifteen seconds of the function behind the endpoint. */
 const lookMs = durationMs(10_000);
 
-const openRecord = async ({ approvals }: Needs, asked: AnswerRequest, id: string | undefined, signal: AbortSignal): Promise<ApprovalRecord> => {
+const openRecord = async ({ approvals }: AnswerDeps, asked: AnswerRequest, id: string | undefined, signal: AbortSignal): Promise<ApprovalRecord> => {
   const record = await approvals.findOpen(asked.validator, signal);
   if (record?.purpose !== asked.purpose || (id !== undefined && record.id !== id))
     throw new BatonError('ApprovalUnknown', `nothing of ${asked.validator} waits for an ${asked.purpose}`, {
@@ -48,7 +48,7 @@ const stillCounted = (record: ApprovalRecord, given: Decision): ApprovalRecord |
   return record.state === 'pending' && record.decisions.some(same) ? record : null;
 };
 
-const tellExecution = async ({ answers }: Needs, record: ApprovalRecord, signal: AbortSignal): Promise<void> => {
+const tellExecution = async ({ answers }: AnswerDeps, record: ApprovalRecord, signal: AbortSignal): Promise<void> => {
   const approved = record.state === 'approved';
   const people = record.decisions.map(({ by }) => by);
   await answers.sendAnswer(
@@ -64,7 +64,7 @@ const tellExecution = async ({ answers }: Needs, record: ApprovalRecord, signal:
 };
 
 /** Whoever was asked learns that somebody has answered, wherever that was. It was counted before: a notice that is lost changes nothing. */
-const tellPeople = async (deps: Needs, record: ApprovalRecord, sentence: string, signal: AbortSignal): Promise<void> => {
+const tellPeople = async (deps: AnswerDeps, record: ApprovalRecord, sentence: string, signal: AbortSignal): Promise<void> => {
   const { validator, execution, purpose } = record;
   const subject = `Baton: ${purpose} of ${validator} is ${record.state}`;
   await deps.notify.send(
@@ -75,7 +75,7 @@ const tellPeople = async (deps: Needs, record: ApprovalRecord, sentence: string,
 
 /** What could be refused without the chain is refused first: a stranger makes nobody look at it. */
 const requireSound = async (
-  deps: Needs,
+  deps: AnswerDeps,
   of: { readonly record: ApprovalRecord; readonly given: Decision; readonly lookMs: DurationMs },
   signal: AbortSignal,
 ): Promise<void> => {
@@ -97,7 +97,7 @@ const requireSound = async (
  */
 export const giveAnswer = async (
   of: { by: string; request: AnswerRequest; id?: string; lookMs?: DurationMs },
-  deps: Needs,
+  deps: AnswerDeps,
   signal: AbortSignal,
 ): Promise<Given> => {
   const { by, request } = of;

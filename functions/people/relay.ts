@@ -3,7 +3,7 @@ import type { Relayed } from '../../aws/alert-test.ts';
 import { BatonError } from '../../core/errors.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { alertOf, type Alert } from '../../relay/index.ts';
-import { sendTo, type Outcome } from '../../relay/send.ts';
+import { sendTo, type SendOutcome } from '../../relay/send.ts';
 import { relay as contract } from '../contract.ts';
 import type { Deps } from '../frame/deps.ts';
 import { handlerOf, type Act } from '../frame/handler.ts';
@@ -12,12 +12,12 @@ import * as make from '../frame/make.ts';
 /** Time kept to note who has taken the alert. */
 const noteMs = 3_000;
 
-type Needs = Pick<Deps, 'clock' | 'relay' | 'relayLog' | 'alertTests' | 'measure'>;
+type RelayDeps = Pick<Deps, 'clock' | 'relay' | 'relayLog' | 'alertTests' | 'measure'>;
 
 // What cannot be noted or read is sent again: twice is better than never.
 const orNothing = <T>(work: Promise<T>, nothing: T): Promise<T> => work.catch(() => nothing);
 
-const noteTest = async (alert: Alert, outcomes: readonly Outcome[], deps: Needs, signal: AbortSignal): Promise<void> => {
+const noteTest = async (alert: Alert, outcomes: readonly SendOutcome[], deps: RelayDeps, signal: AbortSignal): Promise<void> => {
   if (alert.test === undefined) return;
   const atMs = deps.clock.epochMs();
   const relays = Object.fromEntries(outcomes.map(({ name, kind, taken, how }): [string, Relayed] => [name, { kind, taken, how, atMs }]));
@@ -25,11 +25,11 @@ const noteTest = async (alert: Alert, outcomes: readonly Outcome[], deps: Needs,
 };
 
 /** Never rejects for a destination: what each made of it is in the result. */
-const passOn = async (alert: Alert, deps: Needs, signal: AbortSignal, until: AbortSignal): Promise<readonly Outcome[]> => {
+const passOn = async (alert: Alert, deps: RelayDeps, signal: AbortSignal, until: AbortSignal): Promise<readonly SendOutcome[]> => {
   const { destinations } = await deps.relay.settings(signal);
   const before = await orNothing(deps.relayLog.takenBy(alert.id, signal), []);
   const outcomes = await Promise.all(
-    destinations.map(async (destination): Promise<Outcome> => {
+    destinations.map(async (destination): Promise<SendOutcome> => {
       const { name, kind } = destination;
       if (before.includes(name)) return { name, kind, taken: true, how: 'taken before' };
       const outcome = await sendTo(destination, alert, { ...deps.relay, clock: deps.clock }, until);
@@ -52,7 +52,7 @@ export const relay: Act<
   'clock' | 'relay' | 'relayLog' | 'alertTests' | 'measure'
 > = async (input, deps, signal, remainingMs) => {
   const until = AbortSignal.any([signal, deps.clock.timeout(durationMs(Math.max(0, remainingMs() - noteMs)))]);
-  const outcomes: Outcome[] = [];
+  const outcomes: SendOutcome[] = [];
   for (const { Sns: sns } of input.Records) outcomes.push(...(await passOn(alertOf(sns, deps.relay.stack), deps, signal, until)));
   const missed = outcomes.filter(({ taken }) => !taken).map(({ name, kind, how }) => `${name} (${kind}): ${how}`);
   if (missed.length === 0) return { sentence: `Passed on to ${outcomes.map(({ name }) => name).join(', ')}.`.slice(0, 2_000) };

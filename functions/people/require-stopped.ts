@@ -11,14 +11,14 @@ import { lookForSigns } from '../../readers/still-signing.ts';
 
 /** A person states that a node cannot sign: what the chain shows is asked first, whatever way the statement comes. */
 
-type Needs = Pick<Deps, 'clock' | 'records' | 'chains' | 'approvals'>;
+type StoppedDeps = Pick<Deps, 'clock' | 'records' | 'chains' | 'approvals'>;
 
 /** A look that has begun may take so much of the time that is given. */
 const oneLookMs = 2_000;
 const firstLookMs = durationMs(3_000);
 
 /** The first look, when people are asked: whoever answers then has the second one at once. Trouble with it only makes the answer take longer. */
-export const lookBefore = async (deps: Needs, record: ApprovalRecord, signal: AbortSignal): Promise<void> => {
+export const lookBefore = async (deps: StoppedDeps, record: ApprovalRecord, signal: AbortSignal): Promise<void> => {
   try {
     const { config } = await needConfig(deps, record.validator, signal);
     const { compared } = await lookForSigns(deps, { config, forMs: durationMs(0) }, AbortSignal.any([signal, deps.clock.timeout(firstLookMs)]));
@@ -33,7 +33,7 @@ export const lookBefore = async (deps: Needs, record: ApprovalRecord, signal: Ab
  *   person does not say to know it.
  */
 export const requireStopped = async (
-  deps: Needs,
+  deps: StoppedDeps,
   of: { readonly record: ApprovalRecord; readonly statement: string; readonly lookMs: DurationMs },
   signal: AbortSignal,
 ): Promise<void> => {

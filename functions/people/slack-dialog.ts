@@ -12,9 +12,9 @@ import { nameOf, toldOf } from './slack-person.ts';
 /** The name of the node is put before it. */
 const longestTyped = longestStatement - 60;
 
-type View = Readonly<Record<string, unknown>>;
+type SlackDialog = Readonly<Record<string, unknown>>;
 
-const inputOf = (name: string, of: { readonly label: string; readonly hint: string; readonly element: View }): View => ({
+const inputOf = (name: string, of: { readonly label: string; readonly hint: string; readonly element: SlackDialog }): SlackDialog => ({
   type: 'input',
   block_id: name,
   label: plain(of.label, 2_000),
@@ -23,7 +23,7 @@ const inputOf = (name: string, of: { readonly label: string; readonly hint: stri
 });
 
 /** What is asked, about which node, and two fields; the message that it was opened from comes back with it. */
-export const dialogOf = (record: ApprovalRecord, click: Pick<SlackClick, 'approvalId' | 'plan' | 'message'>): View => ({
+export const dialogOf = (record: ApprovalRecord, click: Pick<SlackClick, 'approvalId' | 'plan' | 'message'>): SlackDialog => ({
   type: 'modal',
   callback_id: attestAction,
   private_metadata: metadataOf(click),
@@ -51,7 +51,7 @@ export const dialogOf = (record: ApprovalRecord, click: Pick<SlackClick, 'approv
 });
 
 /** In place of the dialog, without a field and without a way to send it. */
-export const notCounted = (failure: BatonError): View => ({
+export const notCounted = (failure: BatonError): SlackDialog => ({
   type: 'modal',
   title: plain('Not counted', 24),
   close: plain('Close', 24),

@@ -4,9 +4,9 @@ import { BatonError, type ErrorCode } from '../../core/errors.ts';
 import { statementField, statementOf, wrongIn, type SlackForm } from '../../core/slack/request.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { giveAnswer } from './give-answer.ts';
-import { Told } from '../frame/http.ts';
+import { EarlyReply } from '../frame/http.ts';
 import { askedBy, failureOf, isRefusal, toldOf } from './slack-person.ts';
-import { showAfter, untilTold, type Needs } from './slack-press.ts';
+import { showAfter, untilTold, type PressDeps } from './slack-press.ts';
 import { notCounted } from './slack-dialog.ts';
 
 /** Our dialog, sent: an attestation in a person's own words, counted by the same rules as every answer. */
@@ -21,7 +21,7 @@ interface Submitted {
   readonly reply: { readonly response_action: 'errors' | 'update' | 'clear'; readonly [field: string]: unknown };
 }
 
-const count = async (form: SlackForm, settings: SlackSettings, deps: Needs, signal: AbortSignal): Promise<Submitted> => {
+const count = async (form: SlackForm, settings: SlackSettings, deps: PressDeps, signal: AbortSignal): Promise<Submitted> => {
   const { record, by } = await askedBy(form, settings, deps, signal);
   if (record.purpose !== 'attestation')
     throw new BatonError('ApprovalUnknown', `nothing of ${record.validator} waits for an attestation`, { fix: `baton status ${record.validator}` });
@@ -37,7 +37,7 @@ const count = async (form: SlackForm, settings: SlackSettings, deps: Needs, sign
  * What is refused stands in the dialog. Where nobody knows, the dialog stays as it is, so that the same words can be sent again.
  * @throws Told when nobody can say whether it was counted.
  */
-export const submit = async (form: SlackForm, settings: SlackSettings, deps: Needs, signal: AbortSignal): Promise<Submitted> => {
+export const submit = async (form: SlackForm, settings: SlackSettings, deps: PressDeps, signal: AbortSignal): Promise<Submitted> => {
   try {
     const submitted = await count(form, settings, deps, signal);
     if (submitted.reply.response_action === 'clear') await showAfter(form, deps, untilTold(deps, signal));
@@ -46,7 +46,7 @@ export const submit = async (form: SlackForm, settings: SlackSettings, deps: Nee
     const failure = failureOf(error);
     const errors = { [statementField]: toldOf(failure) };
     if (keepsWords.includes(failure.code)) return { sentence: failure.message, reply: { response_action: 'errors', errors } };
-    if (!isRefusal(failure)) throw new Told(failure, { response_action: 'errors', errors });
+    if (!isRefusal(failure)) throw new EarlyReply(failure, { response_action: 'errors', errors });
     return { sentence: failure.message, reply: { response_action: 'update', view: notCounted(failure) } };
   }
 };

@@ -12,7 +12,7 @@ import { dialogOf } from './slack-dialog.ts';
 
 /** One press of a button in Slack: counted by the same rules as every answer, then told to whoever pressed and shown in the message. */
 
-export type Needs = Pick<
+export type PressDeps = Pick<
   Deps,
   'clock' | 'records' | 'chains' | 'approvals' | 'answers' | 'measure' | 'notify' | 'slack' | 'slackThreads' | 'stateMachine'
 >;
@@ -20,7 +20,7 @@ export type Needs = Pick<
 /** Slack waits three seconds for us; the answer itself is counted before. */
 const tellingMs = durationMs(1_500);
 
-const count = async (click: SlackClick, settings: SlackSettings, deps: Needs, signal: AbortSignal): Promise<string> => {
+const count = async (click: SlackClick, settings: SlackSettings, deps: PressDeps, signal: AbortSignal): Promise<string> => {
   const { record, by } = await askedBy(click, settings, deps, signal);
   const answer = click.asks === 'deny' ? 'deny' : 'approve';
   // A denial is one whatever was asked for. A yes without words is none to an attestation.
@@ -43,7 +43,7 @@ const mayAttest = (record: ApprovalRecord, by: string, click: SlackClick, nowMs:
 };
 
 /** Opens the dialog: nothing is counted by it. */
-const ask = async (click: SlackClick, settings: SlackSettings, deps: Needs, signal: AbortSignal): Promise<string> => {
+const ask = async (click: SlackClick, settings: SlackSettings, deps: PressDeps, signal: AbortSignal): Promise<string> => {
   const { record, by } = await askedBy(click, settings, deps, signal);
   mayAttest(record, by, click, deps.clock.epochMs());
   if (await deps.slack.open(click.trigger, dialogOf(record, click), AbortSignal.any([signal, deps.clock.timeout(tellingMs)])))
@@ -54,7 +54,7 @@ const ask = async (click: SlackClick, settings: SlackSettings, deps: Needs, sign
 };
 
 /** The message that was pressed, and those that are known, where a try was repeated and there are two. A message that is lost stops nothing. */
-export const showAll = async (asked: FromSlack, execution: string | undefined, deps: Needs, signal: AbortSignal): Promise<void> => {
+export const showAll = async (asked: FromSlack, execution: string | undefined, deps: PressDeps, signal: AbortSignal): Promise<void> => {
   const { messages } = execution === undefined ? { messages: [] } : await deps.slackThreads.read(execution, signal);
   const others = messages.filter(({ approval, ts }) => approval === asked.approvalId && ts !== asked.message.ts);
   const at = [asked.message, ...others.map(({ channel, ts }) => ({ channel, ts }))];
@@ -62,7 +62,7 @@ export const showAll = async (asked: FromSlack, execution: string | undefined, d
 };
 
 /** Shown as far as there is time for it. */
-export const showAfter = async (asked: FromSlack, deps: Needs, signal: AbortSignal): Promise<void> => {
+export const showAfter = async (asked: FromSlack, deps: PressDeps, signal: AbortSignal): Promise<void> => {
   try {
     const record = await deps.approvals.shown(asked.approvalId, signal);
     if (record !== undefined) await showAll(asked, record.execution, deps, signal);
@@ -75,7 +75,7 @@ export const showAfter = async (asked: FromSlack, deps: Needs, signal: AbortSign
 export const untilTold = (deps: Pick<Deps, 'clock'>, signal: AbortSignal): AbortSignal => AbortSignal.any([signal, deps.clock.timeout(tellingMs)]);
 
 /** @throws BatonError when nobody can say whether it was counted: the person is told, and the function has failed. */
-export const press = async (click: SlackClick, settings: SlackSettings, deps: Needs, signal: AbortSignal): Promise<string> => {
+export const press = async (click: SlackClick, settings: SlackSettings, deps: PressDeps, signal: AbortSignal): Promise<string> => {
   let sentence: string;
   let failure: BatonError | undefined;
   try {

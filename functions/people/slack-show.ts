@@ -4,7 +4,7 @@ import type { Deps } from '../frame/deps.ts';
 
 /** Edits messages into what their record says now. */
 
-type Needs = Pick<Deps, 'clock' | 'approvals' | 'slack' | 'stateMachine'>;
+type ShowDeps = Pick<Deps, 'clock' | 'approvals' | 'slack' | 'stateMachine'>;
 
 /** So often somebody may answer while we edit. */
 const maxRounds = 4;
@@ -22,7 +22,7 @@ export interface Edited {
  */
 export const show = async (
   of: { readonly approval: string; readonly at: readonly SlackMessageAt[]; readonly over?: boolean },
-  deps: Needs,
+  deps: ShowDeps,
   signal: AbortSignal,
 ): Promise<Edited | undefined> => {
   let edited: Edited | undefined;

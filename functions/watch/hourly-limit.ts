@@ -15,7 +15,7 @@ const takeOverMs = durationMs(10_000);
 const mostNamed = 20;
 
 /** What keeps a failover from starting. */
-export interface Held {
+export interface HeldBackBy {
   readonly by: Telling['by'];
   /** What freezes the fleet; empty when the limit holds. */
   readonly sentence: string;
@@ -30,7 +30,7 @@ export const startByItself = async (
   deps: Pick<Deps, 'clock' | 'records' | 'limits' | 'workflow'>,
   of: { readonly config: ValidatorConfig; readonly name: ExecutionName; readonly cause: Cause },
   signal: AbortSignal,
-): Promise<'started' | 'before' | 'later' | Held> => {
+): Promise<'started' | 'before' | 'later' | HeldBackBy> => {
   const { config, name, cause } = of;
   const { limits } = deps;
   const start = async () =>
@@ -50,7 +50,7 @@ export const startByItself = async (
 };
 
 /** How many validators of the chain the teller looks at, and how many of them fail. */
-export interface Seen {
+export interface FailingShare {
   readonly failing: number;
   readonly all: number;
 }
@@ -60,7 +60,7 @@ const validatorOf = (execution: ExecutionName): string => execution.replace(/\.t
 /** Tells people once for the whole chain, whoever finds it first. */
 export const tellHeld = async (
   deps: Pick<Deps, 'clock' | 'randomHex' | 'limits' | 'notify'>,
-  of: { readonly held: Held; readonly config: ValidatorConfig; readonly seen: Seen | null },
+  of: { readonly held: HeldBackBy; readonly config: ValidatorConfig; readonly seen: FailingShare | null },
   signal: AbortSignal,
 ): Promise<void> => {
   const { held, config, seen } = of;
@@ -107,17 +107,17 @@ export const calling: readonly RefusalCode[] = [
   'TableReplaced',
 ];
 
-interface Asked {
+interface StartRequest {
   readonly config: ValidatorConfig;
   readonly execution: ExecutionName;
   readonly cause: Cause;
 }
 
 /** What a person asks for is never held up, and of drills one runs at a time. */
-const isLimited = ({ cause }: Asked): boolean => cause.kind !== 'operator' && cause.kind !== 'drill';
+const isLimited = ({ cause }: StartRequest): boolean => cause.kind !== 'operator' && cause.kind !== 'drill';
 
 /** Assess refused it: it moved nothing, and another one may start in its place. */
-export const giveBack = async (deps: Pick<Deps, 'clock' | 'limits'>, asked: Asked, code: RefusalCode, signal: AbortSignal): Promise<void> => {
+export const giveBack = async (deps: Pick<Deps, 'clock' | 'limits'>, asked: StartRequest, code: RefusalCode, signal: AbortSignal): Promise<void> => {
   if (!isLimited(asked)) return;
   const of = { execution: asked.execution, calls: calling.includes(code), nowMs: deps.clock.epochMs() };
   // A place that is not given back is free within the hour.
@@ -125,7 +125,7 @@ export const giveBack = async (deps: Pick<Deps, 'clock' | 'limits'>, asked: Aske
 };
 
 /** The last word on the limit, whoever started it: a watcher of an earlier release counts nothing. @returns why it is held back, or null. */
-export const overLimit = async (deps: Pick<Deps, 'clock' | 'limits'>, asked: Asked, signal: AbortSignal): Promise<string | null> => {
+export const overLimit = async (deps: Pick<Deps, 'clock' | 'limits'>, asked: StartRequest, signal: AbortSignal): Promise<string | null> => {
   if (!isLimited(asked)) return null;
   const [chain, nowMs] = [chainLabel(asked.config.chain), deps.clock.epochMs()];
   if (liftedUntil(await deps.limits.readLifted(chain, signal), nowMs) !== null) return null;

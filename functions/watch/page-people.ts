@@ -11,28 +11,28 @@ const gatherMs = durationMs(1_000);
 /** Names in a message. */
 const mostNamed = 20;
 
-interface One {
+interface PageReason {
   readonly config: ValidatorConfig;
   readonly state: VerdictState;
   readonly why: string;
 }
 
-interface Group {
-  readonly all: One[];
+interface PageBatch {
+  readonly all: PageReason[];
   readonly sent: Promise<boolean>;
 }
 
 /** Messages that are being gathered, by whatever sends them. */
-const gathering = new WeakMap<Deps['notify'], Map<string, Group>>();
+const gathering = new WeakMap<Deps['notify'], Map<string, PageBatch>>();
 
-const aboutOne = ({ config, state, why }: One): Notice => {
+const aboutOne = ({ config, state, why }: PageReason): Notice => {
   const { id, custody } = config;
   const move = custody === 'gate' ? `baton gate show ${id}` : `baton failover ${id}`;
   const next = state === 'failing' ? move : `baton status ${id}`;
   return { kind: 'trouble', subject: `Baton: ${id} is ${state}`, message: `${id} is ${state}. ${why} Next: ${next}`, validator: id };
 };
 
-const aboutMany = (all: readonly One[], { config, state, why }: One): Notice => {
+const aboutMany = (all: readonly PageReason[], { config, state, why }: PageReason): Notice => {
   const many = `${all.length} validators of ${chainLabel(config.chain)} are ${state}`;
   const more = all.length > mostNamed ? ` and ${all.length - mostNamed} more` : '';
   const names = all.slice(0, mostNamed).map((one) => one.config.id);
@@ -43,14 +43,14 @@ const aboutMany = (all: readonly One[], { config, state, why }: One): Notice => 
   };
 };
 
-const send = ({ notify }: Pick<Deps, 'notify'>, all: readonly One[], signal: AbortSignal): Promise<boolean> => {
-  const [first] = all as readonly [One];
+const send = ({ notify }: Pick<Deps, 'notify'>, all: readonly PageReason[], signal: AbortSignal): Promise<boolean> => {
+  const [first] = all as readonly [PageReason];
   return notify.send(all.length === 1 ? aboutOne(first) : aboutMany(all, first), signal);
 };
 
 /** @returns whether the message left. */
-export const page = (deps: Pick<Deps, 'clock' | 'notify'>, one: One, signal: AbortSignal): Promise<boolean> => {
-  const groups = gathering.get(deps.notify) ?? new Map<string, Group>();
+export const page = (deps: Pick<Deps, 'clock' | 'notify'>, one: PageReason, signal: AbortSignal): Promise<boolean> => {
+  const groups = gathering.get(deps.notify) ?? new Map<string, PageBatch>();
   gathering.set(deps.notify, groups);
   const key = `${chainLabel(one.config.chain)} ${one.state}`;
   const found = groups.get(key);

@@ -1,4 +1,4 @@
-import type { Chains, ProbeMemory, Round } from '../../chains/index.ts';
+import type { Chains, ProbeMemory, RoundCache } from '../../chains/index.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { agreedOn, type WaitsFor } from '../../core/watch/standstill.ts';
 import { durationMs, elapsedMs } from '../../core/safety/time.ts';
@@ -6,7 +6,7 @@ import { verdict, type Observation, type Sample, type VerdictState } from '../..
 import type { Deps } from '../frame/deps.ts';
 import type { Memories } from '../between-calls/last-heads.ts';
 
-export interface Seen {
+export interface ProbeRound {
   readonly sample: Sample;
   readonly memories: Memories;
   readonly head: number | null;
@@ -21,13 +21,13 @@ export interface Seen {
  * One look from every vantage at once. A probe never throws: what it cannot tell is `unobservable`.
  * @param round of the looks at the whole fleet, when this is one of them.
  */
-export const lookAll = async (
+export const probeAll = async (
   chains: Chains,
   config: ValidatorConfig,
   before: { readonly memories: Memories; readonly agoMs: number },
   signal: AbortSignal,
-  round?: Round,
-): Promise<Seen> => {
+  round?: RoundCache,
+): Promise<ProbeRound> => {
   const looks = await Promise.all(
     config.vantages.map(async ({ name }) => {
       const memory = before.memories[name];
@@ -60,7 +60,7 @@ const longestMs = durationMs(20_000);
 /** Of a chain that has halted already: a new block would have come by then. */
 const standsMs = durationMs(10_000);
 
-export interface Told {
+export interface FreshVerdict {
   readonly state: VerdictState;
   readonly head: number | null;
   readonly waitsFor: WaitsFor;
@@ -71,14 +71,14 @@ export interface Told {
  * @param of.anew a validator that signed before it was looked at is said to sign only when it does so in a block that came since.
  * @param of.halted the watch has seen the whole chain stand still: what stands on has halted, however long that takes to show.
  */
-export const lookUntilTold = async (
+export const probeUntilVerdict = async (
   deps: Pick<Deps, 'chains' | 'clock'>,
   { config, anew, halted = false }: { readonly config: ValidatorConfig; readonly anew: boolean; readonly halted?: boolean },
   signal: AbortSignal,
-): Promise<Told> => {
+): Promise<FreshVerdict> => {
   let memories: Memories = {};
   let first: number | null = null;
-  let told: Told = { state: 'unobservable', head: null, waitsFor: null };
+  let told: FreshVerdict = { state: 'unobservable', head: null, waitsFor: null };
   const betweenMs = durationMs(Math.min(betweenLooksMs, Math.ceil(config.timing.probeMs / 2)));
   const maxLooks = Math.ceil(longestMs / betweenMs);
   const startedMs = deps.clock.steadyMs();
@@ -86,7 +86,7 @@ export const lookUntilTold = async (
   for (let look = 0; look < maxLooks && elapsedMs(startedMs, deps.clock.steadyMs()) < longestMs; look += 1) {
     const agoMs = elapsedMs(lookedMs, deps.clock.steadyMs());
     lookedMs = deps.clock.steadyMs();
-    const seen = await lookAll(deps.chains, config, { memories, agoMs }, signal);
+    const seen = await probeAll(deps.chains, config, { memories, agoMs }, signal);
     memories = seen.memories;
     const { state } = verdict([seen.sample], { ...config.policy.verdict, failing: 1, window: 1, healthy: 1 }, 'suspect');
     told = { state, head: seen.head, waitsFor: seen.waitsFor };

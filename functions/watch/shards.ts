@@ -1,4 +1,4 @@
-import { planOf, plannedShard, shardOf, type Asking, type Plan } from '../../core/watch/shard.ts';
+import { planOf, plannedShard, shardOf, type VantageQueries, type ShardPlan } from '../../core/watch/shard.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import { durationMs, type Clock, type DurationMs } from '../../core/safety/time.ts';
 import type { Records } from '../../aws/records.ts';
@@ -28,21 +28,21 @@ export interface Part {
   readonly shards: number;
 }
 
-interface Needs {
+interface ShardDeps {
   readonly records: Pick<Records, 'readAsks' | 'readWatcher'>;
   readonly clock: Clock;
 }
 
 export class Shards {
-  readonly #deps: Needs;
+  readonly #deps: ShardDeps;
   readonly #part: Part;
   readonly #others: readonly number[];
   readonly #pulse = new Pulse<{ readonly sequence: number }>(aliveMs);
   /** Digests of the others' plans, as they were told last. */
   readonly #plans = new Map<number, string>();
-  #plan: Plan = planOf([], 1);
+  #plan: ShardPlan = planOf([], 1);
 
-  constructor(deps: Needs, part: Part) {
+  constructor(deps: ShardDeps, part: Part) {
     this.#deps = deps;
     this.#part = part;
     this.#others = Array.from({ length: part.shards }, (_, shard) => shard).filter((shard) => shard !== part.shard);
@@ -75,9 +75,9 @@ export class Shards {
 
   /** How this fleet is shared. @returns the shortest time between two looks at any of it; null of none. */
   async share(fleet: readonly ValidatorId[], signal: AbortSignal): Promise<DurationMs | null> {
-    const asking: Asking[] = [];
+    const asking: VantageQueries[] = [];
     let shortestMs: DurationMs | null = null;
-    const read = async (validator: ValidatorId): Promise<Asking> => {
+    const read = async (validator: ValidatorId): Promise<VantageQueries> => {
       // Whose configuration cannot be read is looked at all the same, alone.
       const found = await this.#deps.records.readAsks(validator, signal).catch(() => undefined);
       if (found) shortestMs = durationMs(Math.min(shortestMs ?? found.probeMs, found.probeMs));

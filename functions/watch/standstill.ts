@@ -4,7 +4,7 @@ import type { NodeReport } from '../../core/safety/report.ts';
 import { holderIsDown, type WaitsFor } from '../../core/watch/standstill.ts';
 import { durationMs, elapsedMs, type SteadyMs } from '../../core/safety/time.ts';
 import type { Deps } from '../frame/deps.ts';
-import type { Told } from './probe-vantages.ts';
+import type { FreshVerdict } from './probe-vantages.ts';
 import { calledMs, type Reports } from '../../readers/reports.ts';
 
 /** What the watch sees of the holder while the whole chain stands still: the vantages of most chains cannot tell for whom it waits. */
@@ -44,7 +44,7 @@ export const wordOf = ({ report }: HolderSeen): string =>
  */
 export const waitsForOf = async (
   { records, clock }: Pick<Deps, 'records' | 'clock'>,
-  of: { readonly config: ValidatorConfig; readonly told: Told; readonly lease: Lease | undefined; readonly reports: Reports },
+  of: { readonly config: ValidatorConfig; readonly told: FreshVerdict; readonly lease: Lease | undefined; readonly reports: Reports },
   signal: AbortSignal,
 ): Promise<WaitsFor> => {
   const { config, told, lease, reports } = of;

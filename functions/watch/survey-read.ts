@@ -9,15 +9,15 @@ import {
   isUnknown,
   judge,
   judgeBroken,
-  judgeGate,
+  judgeMembers,
   looksOn,
   surveyLooks,
   type Judgement,
-  type Look,
+  type ReportSnapshot,
 } from '../../core/fleet/survey.ts';
 import type { DurationMs, EpochMs } from '../../core/safety/time.ts';
 import { verdictStates, type VerdictState } from '../../core/watch/verdict.ts';
-import { abreast } from '../../runtime/map-concurrently.ts';
+import { mapConcurrently } from '../../runtime/map-concurrently.ts';
 import type { Deps } from '../frame/deps.ts';
 import { quarantinedOf } from '../../readers/quarantine.ts';
 import { readReports } from '../../readers/reports.ts';
@@ -27,7 +27,7 @@ import { longestWhat } from '../../core/failover/breaker.ts';
 /** One validator as `survey` reads it. Nothing here rejects: one validator's trouble never stops the others. */
 
 /** Validators read concurrently. */
-export const mostAbreast = 20;
+export const mostAtOnce = 20;
 
 export type SurveyNeeds = 'clock' | 'records' | 'lease' | 'approvals' | 'workflow';
 
@@ -43,14 +43,14 @@ export interface Reading {
   readonly history: readonly { readonly execution: string; readonly atMs: number }[];
   /** As the watcher last stored it: it stores none while the validator is healthy. */
   readonly verdict: VerdictState;
-  readonly before: Look | undefined;
-  readonly looks: Look[];
+  readonly before: ReportSnapshot | undefined;
+  readonly looks: ReportSnapshot[];
   /** Nodes that were fenced and not brought back. */
   readonly quarantined: readonly NodeId[];
-  readonly trouble: Trouble;
+  readonly trouble: ReadTrouble;
 }
 
-interface Trouble {
+interface ReadTrouble {
   /** What cannot be used, in words: only a person can mend it. */
   broken: string | null;
   /** Something gave no answer: the next survey may see it. */
@@ -58,7 +58,7 @@ interface Trouble {
 }
 
 /** What was read, or undefined and the trouble noted. */
-const part = async <T>(trouble: Trouble, read: Promise<T>): Promise<T | undefined> => {
+const part = async <T>(trouble: ReadTrouble, read: Promise<T>): Promise<T | undefined> => {
   try {
     return await read;
   } catch (error) {
@@ -78,11 +78,11 @@ export const lookOnce = async (deps: Pick<Deps, 'records'>, reading: Reading, si
 
 export const readOne = async (
   deps: Pick<Deps, SurveyNeeds>,
-  of: { readonly validator: ValidatorId; readonly vantage: string; readonly before?: Look | undefined },
+  of: { readonly validator: ValidatorId; readonly vantage: string; readonly before?: ReportSnapshot | undefined },
   signal: AbortSignal,
 ): Promise<Reading> => {
   const { validator } = of;
-  const trouble: Trouble = { broken: null, unseen: false };
+  const trouble: ReadTrouble = { broken: null, unseen: false };
   const [pause, found, lease, open, history, watch] = await Promise.all([
     part(trouble, deps.records.readPause(validator, signal)),
     part(trouble, deps.records.readConfig(validator, signal)),
@@ -119,14 +119,14 @@ export const readOne = async (
 
 /** @returns readings in the order of the fleet, each with what the survey before saw, which is kept for the next. */
 export const readAll = (
-  deps: Pick<Deps, SurveyNeeds | 'lastLooks'>,
+  deps: Pick<Deps, SurveyNeeds | 'lastReports'>,
   { fleet, vantage }: { readonly fleet: readonly ValidatorId[]; readonly vantage: string },
   signal: AbortSignal,
 ): Promise<Reading[]> =>
-  abreast(fleet, mostAbreast, async (validator) => {
-    const one = await readOne(deps, { validator, vantage, before: deps.lastLooks.before(validator, deps.clock.steadyMs()) }, signal);
+  mapConcurrently(fleet, mostAtOnce, async (validator) => {
+    const one = await readOne(deps, { validator, vantage, before: deps.lastReports.before(validator, deps.clock.steadyMs()) }, signal);
     const [first] = one.looks;
-    if (first) deps.lastLooks.keep(validator, first, deps.clock.steadyMs());
+    if (first) deps.lastReports.keep(validator, first, deps.clock.steadyMs());
     return one;
   });
 
@@ -142,7 +142,7 @@ export const lookOn = async (
     const watched = of.readings.filter(wantsLook);
     if (watched.length === 0 || of.remainingMs() < betweenLooksMs + of.spareMs) return;
     await deps.clock.sleep(betweenLooksMs, signal);
-    await abreast(watched, mostAbreast, (one) => lookOnce(deps, one, signal));
+    await mapConcurrently(watched, mostAtOnce, (one) => lookOnce(deps, one, signal));
   }
 };
 
@@ -151,7 +151,7 @@ export const judgementOf = (one: Reading, nowMs: EpochMs): Judgement | null => {
   const { validator, paused, config, lease, before, looks, trouble } = one;
   if (trouble.broken !== null) return judgeBroken({ validator, paused, why: trouble.broken, nodes: nodesOf(one), looks });
   if (trouble.unseen || !config || looks.length === 0 || isUnknown(nodesOf(one), one)) return null;
-  if (config.custody === 'gate') return judgeGate({ config, before, looks }, { paused });
+  if (config.custody === 'gate') return judgeMembers({ config, before, looks }, { paused });
   if (!lease) return null;
   return judge({ ...one, config, lease }, { paused, nowMs });
 };

@@ -1,8 +1,8 @@
 import { BatonError } from '../../core/errors.ts';
 import { fenceTotals, type FencesSeen } from '../../core/fleet/fence-test.ts';
-import { abreast } from '../../runtime/map-concurrently.ts';
+import { mapConcurrently } from '../../runtime/map-concurrently.ts';
 import type { Deps } from '../frame/deps.ts';
-import { mostAbreast, type Reading } from './survey-read.ts';
+import { mostAtOnce, type Reading } from './survey-read.ts';
 import { daysSince, neverDays } from '../../core/fleet/survey.ts';
 
 /**
@@ -16,7 +16,7 @@ export const measureFences = async (
 ): Promise<void> => {
   const enrolled = readings.flatMap(({ config, lease }) => (config && lease ? [config] : []));
   let unseen = false;
-  const seen = await abreast(enrolled, mostAbreast, async (config): Promise<FencesSeen> => {
+  const seen = await mapConcurrently(enrolled, mostAtOnce, async (config): Promise<FencesSeen> => {
     const record = await deps.fenceTests.read(config.id, signal).catch((error: unknown) => {
       unseen ||= !(error instanceof BatonError && error.code === 'LeaseInvalid');
       return undefined;

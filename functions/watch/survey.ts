@@ -6,14 +6,14 @@ import { alertTestOf, measureFences } from './survey-tests.ts';
 import { frozenNow } from '../../readers/breaker.ts';
 import { suspectTwo, judgementOf, lookOn, measureOne, readAll, type SurveyNeeds } from './survey-read.ts';
 import { handlerOf, type Act } from '../frame/handler.ts';
-import { LastLooks } from '../between-calls/last-reports.ts';
+import { LastReports } from '../between-calls/last-reports.ts';
 import * as make from '../frame/make.ts';
 
 /** Time kept free after the last look. */
 const spareMs = durationMs(5_000);
 
 /** Kept over the calls of one process. */
-const seenHere = new LastLooks();
+const seenHere = new LastReports();
 
 /**
  * Once a minute: reads what stands in the table, sees whose guard has reported since the minute before, and says what a person should know. Two
@@ -22,7 +22,7 @@ const seenHere = new LastLooks();
 export const survey: Act<
   z.output<typeof contract.input>,
   z.input<typeof contract.output>,
-  SurveyNeeds | 'measure' | 'tableCheck' | 'alertTests' | 'fenceTests' | 'validatorsMeasured' | 'lastLooks'
+  SurveyNeeds | 'measure' | 'tableCheck' | 'alertTests' | 'fenceTests' | 'validatorsMeasured' | 'lastReports'
 > = async (input, deps, signal, remainingMs) => {
   const { clock, measure, records } = deps;
   const [fleet, tested, table, frozen] = await Promise.all([
@@ -61,6 +61,6 @@ export const handler = handlerOf({ name: 'Survey', ...contract }, survey, {
   alertTests: make.alertTests,
   fenceTests: make.fenceTests,
   validatorsMeasured: make.validatorsMeasured,
-  lastLooks: () => seenHere,
+  lastReports: () => seenHere,
   measure: make.measure,
 });

@@ -1,4 +1,4 @@
-import { Round } from '../../chains/index.ts';
+import { RoundCache } from '../../chains/index.ts';
 import type { ExecutionName, ValidatorId } from '../../core/safety/ids.ts';
 import type { DurationMs } from '../../core/safety/time.ts';
 import type { Deps } from '../frame/deps.ts';
@@ -26,7 +26,7 @@ export class Watching {
    * @param fleet those that this watcher looks at now; what it knew of another is forgotten, for somebody else looks at it.
    */
   async round(fleet: readonly ValidatorId[], mostMs: DurationMs): Promise<void> {
-    const round = new Round();
+    const round = new RoundCache();
     this.#fleet = fleet;
     const wanted = new Set(fleet);
     for (const validator of this.#known.keys()) if (!wanted.has(validator)) this.#known.delete(validator);
@@ -55,7 +55,7 @@ export class Watching {
   }
 
   /** One validator's trouble never stops the others. */
-  async #look(validator: ValidatorId, round: Round): Promise<void> {
+  async #look(validator: ValidatorId, round: RoundCache): Promise<void> {
     const vantage = this.#vantage;
     try {
       const before = this.#known.get(validator) ?? (await resume(this.#deps, validator, vantage, this.#signal));

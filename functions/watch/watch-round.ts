@@ -1,4 +1,4 @@
-import type { Round } from '../../chains/index.ts';
+import type { RoundCache } from '../../chains/index.ts';
 import { longestWhat } from '../../core/failover/breaker.ts';
 import type { WatchRecord } from '../../aws/records.ts';
 import type { Lease } from '../../core/safety/lease.ts';
@@ -10,8 +10,8 @@ import { alertMs } from '../../core/guard/pace.ts';
 import { durationMs, elapsedMs, type SteadyMs } from '../../core/safety/time.ts';
 import { verdict, verdictStates, type Sample, type VerdictState } from '../../core/watch/verdict.ts';
 import type { Deps } from '../frame/deps.ts';
-import { startByItself, type Held } from './hourly-limit.ts';
-import { lookAll } from './probe-vantages.ts';
+import { startByItself, type HeldBackBy } from './hourly-limit.ts';
+import { probeAll } from './probe-vantages.ts';
 import type { Memories } from '../between-calls/last-heads.ts';
 import { page } from './page-people.ts';
 import { seeHolder, wordOf, type HolderSeen } from './standstill.ts';
@@ -35,7 +35,7 @@ export interface Watched {
   /** The execution that was asked for last: whoever asks for it again is only told that it is there. */
   readonly asked: ExecutionName | null;
   /** What kept its failover from starting in the last round; null when nothing did. */
-  readonly held: Held | null;
+  readonly held: HeldBackBy | null;
   /** When its guards were called last, on this watcher's steady clock; null while it is well. */
   readonly calledMs: SteadyMs | null;
   /** What its holder's guard said last while the whole chain stood still; null while it moves. */
@@ -134,7 +134,7 @@ const callAgain = async (
 
 export const watchOne = async (
   deps: Pick<Deps, WatchNeeds>,
-  of: { validator: ValidatorId; vantage: string; before: Watched; round: Round },
+  of: { validator: ValidatorId; vantage: string; before: Watched; round: RoundCache },
   signal: AbortSignal,
 ): Promise<{ after: Watched; started: ExecutionName | null }> => {
   const { before, validator } = of;
@@ -143,7 +143,7 @@ export const watchOne = async (
   const { config } = kept;
   const lookedMs = deps.clock.steadyMs();
   const agoMs = before.lookedMs === null ? 0 : elapsedMs(before.lookedMs, lookedMs);
-  const seen = await lookAll(deps.chains, config, { memories: before.memories, agoMs }, signal, of.round);
+  const seen = await probeAll(deps.chains, config, { memories: before.memories, agoMs }, signal, of.round);
   // The watch may have been taken over meanwhile: then this is another's to tell.
   signal.throwIfAborted();
   deps.measure.add('ProbeMs', elapsedMs(lookedMs, deps.clock.steadyMs()));
@@ -168,7 +168,7 @@ export const watchOne = async (
   let { paged, asked } = before;
   let paused = false;
   let started: ExecutionName | null = null;
-  let held: Held | null = null;
+  let held: HeldBackBy | null = null;
   if (now.state === 'healthy') paged = false;
   else {
     paused = holding(pause, deps.clock.epochMs()) !== undefined;

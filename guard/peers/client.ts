@@ -1,6 +1,6 @@
 import type { KeyObject } from 'node:crypto';
 import { connect } from 'node:net';
-import { answer, type Answer, type Question } from '../../core/safety/peer-promises.ts';
+import { answer, type PeerAnswer, type PeerQuestion } from '../../core/safety/peer-promises.ts';
 import { challengeLine, isSigned, lineOf, Lines, signedLine } from './wire.ts';
 
 export interface Peer {
@@ -10,7 +10,7 @@ export interface Peer {
 }
 
 /** Puts one question to one guard. Rejects when there is no answer that is signed by it, on this connection, before the signal. */
-export const ask = async (peer: Peer, put: Question, privateKey: KeyObject, signal: AbortSignal): Promise<Answer> => {
+export const ask = async (peer: Peer, put: PeerQuestion, privateKey: KeyObject, signal: AbortSignal): Promise<PeerAnswer> => {
   const socket = connect({ host: peer.host, port: peer.port });
   const end = (): void => {
     socket.destroy();

@@ -1,7 +1,7 @@
 import { generateKeyPairSync, type KeyObject } from 'node:crypto';
 import { connect, createServer, type Socket } from 'node:net';
 import { afterEach, describe, expect, test } from 'vitest';
-import { answerTo, type Asked, type Promises, type Question } from '../../core/safety/peer-promises.ts';
+import { answerTo, type AskedGuard, type Promises, type PeerQuestion } from '../../core/safety/peer-promises.ts';
 import { newHold, type HoldState } from '../../core/safety/right-to-sign.ts';
 import type { NodeReport } from '../../core/safety/report.ts';
 import { durationMs, steadyMs } from '../../core/safety/time.ts';
@@ -10,7 +10,7 @@ import { systemClock } from '../../runtime/clock.ts';
 import { amber, birch, cedar, questionOf, reportOf, t, v } from '../../test/support/core.ts';
 import { ask } from './client.ts';
 import { checkPeers, endOf, peers as peersShape, type PeersConfig } from './config.ts';
-import { Peers, type View } from './peers.ts';
+import { Peers, type GuardView } from './peers.ts';
 import { PeerServer } from './server.ts';
 import { signedLine } from './wire.ts';
 import { publicKeyOf, rawPublicKeyOf } from '../../runtime/ed25519.ts';
@@ -28,7 +28,7 @@ const signal = (): AbortSignal => {
 };
 const rawOf = (key: KeyObject): string => rawPublicKeyOf(key).toString('base64');
 const [amberKey, birchKey, strangerKey] = [generateKeyPairSync('ed25519'), generateKeyPairSync('ed25519'), generateKeyPairSync('ed25519')];
-const idle = (): Asked => ({
+const idle = (): AskedGuard => ({
   validator: v,
   hold: newHold(birch, { relinquished: 0, floor: 1 }),
   promises: { untilMs: steadyMs(0) },
@@ -37,8 +37,8 @@ const idle = (): Asked => ({
   peers: [amber],
 });
 
-const serve = async (timeoutMs = 2_000): Promise<{ port: number; asked: Question[] }> => {
-  const asked: Question[] = [];
+const serve = async (timeoutMs = 2_000): Promise<{ port: number; asked: PeerQuestion[] }> => {
+  const asked: PeerQuestion[] = [];
   const server = new PeerServer({
     clock: systemClock,
     privateKey: birchKey.privateKey,
@@ -200,7 +200,7 @@ const pair = async (of: { birchIdle?: boolean; asks?: (typeof amber)[] } = {}) =
         },
       },
     });
-    const view: View = {
+    const view: GuardView = {
       hold: () => held,
       idle: () => index === 0 || (of.birchIdle ?? true),
       readFailed: () => index === 0,

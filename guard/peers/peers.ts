@@ -1,5 +1,5 @@
 import type { KeyObject } from 'node:crypto';
-import { answerTo, whyNotUnanimous, type Answer, type Question, type Round } from '../../core/safety/peer-promises.ts';
+import { answerTo, whyNotUnanimous, type PeerAnswer, type PeerQuestion, type PromiseRound } from '../../core/safety/peer-promises.ts';
 import { maySign, type HoldState } from '../../core/safety/right-to-sign.ts';
 import type { NodeId } from '../../core/safety/ids.ts';
 import { durationMs, elapsedMs, type Clock } from '../../core/safety/time.ts';
@@ -14,14 +14,14 @@ import { publicKeyOf } from '../../runtime/ed25519.ts';
 /** Policy `ask` beside the guard's own loops: answers the other guards, and asks them while the lease cannot be read. */
 
 /** What it sees of its guard, and the one thing that it may do to it. */
-export interface View {
+export interface GuardView {
   hold(): HoldState;
   /** Its validator is verified to be stopped, and nothing of it is about to change. */
   idle(): boolean;
   /** The last read of the lease failed. */
   readFailed(): boolean;
   /** All others have promised. */
-  extend(round: Round): void;
+  extend(round: PromiseRound): void;
 }
 
 export interface PeersOptions {
@@ -55,7 +55,7 @@ export class Peers {
   }
 
   /** Rejects when it cannot listen. */
-  async run(view: View, signal: AbortSignal): Promise<void> {
+  async run(view: GuardView, signal: AbortSignal): Promise<void> {
     const { clock, config } = this.#options;
     const server = new PeerServer({
       clock,
@@ -78,7 +78,7 @@ export class Peers {
   }
 
   // What the node said last counts too: its floor may be above what this guard has read.
-  #answer(view: View, put: Question): Answer {
+  #answer(view: GuardView, put: PeerQuestion): PeerAnswer {
     const { clock, config, reporter } = this.#options;
     const hold = view.hold();
     const floor = Math.max(hold.floor, reporter.word?.floor ?? 0);
@@ -94,7 +94,7 @@ export class Peers {
     this.#said = sentence;
   }
 
-  async #round(view: View, signal: AbortSignal): Promise<void> {
+  async #round(view: GuardView, signal: AbortSignal): Promise<void> {
     const { clock, config, reporter } = this.#options;
     const { validator, node, timing } = config;
     const { term } = view.hold();
@@ -103,8 +103,8 @@ export class Peers {
     const sentMs = clock.steadyMs();
     const { promiseMs } = timing;
     const nonce = (): string => randomHex(32);
-    const questions = asks.map((asked): Question => ({ validator, asker: node, asked, term, promiseMs, nonce: nonce() }));
-    const round: Round = { term, sentMs, promiseMs, questions };
+    const questions = asks.map((asked): PeerQuestion => ({ validator, asker: node, asked, term, promiseMs, nonce: nonce() }));
+    const round: PromiseRound = { term, sentMs, promiseMs, questions };
     const until = AbortSignal.any([signal, clock.timeout(timing.readTimeoutMs)]);
     const given = await Promise.all(questions.map((put) => this.#put(put, until)));
     const why = whyNotUnanimous(round, asks, given);
@@ -112,7 +112,7 @@ export class Peers {
     this.#sayOnce(why === null ? `The lease cannot be read; all others promise: term ${term} goes on.` : `Not all others promise: ${why}.`);
   }
 
-  async #put(put: Question, signal: AbortSignal): Promise<Answer | null> {
+  async #put(put: PeerQuestion, signal: AbortSignal): Promise<PeerAnswer | null> {
     const peer = this.#nodes.get(put.asked);
     if (!peer) return null;
     try {

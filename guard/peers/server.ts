@@ -1,6 +1,6 @@
 import type { KeyObject } from 'node:crypto';
 import { createServer, type Server, type Socket } from 'node:net';
-import { question, type Answer, type Question } from '../../core/safety/peer-promises.ts';
+import { question, type PeerAnswer, type PeerQuestion } from '../../core/safety/peer-promises.ts';
 import type { Clock, DurationMs } from '../../core/safety/time.ts';
 import { randomHex } from '../../runtime/clock.ts';
 import { isSigned, lineOf, Lines, signedLine } from './wire.ts';
@@ -17,7 +17,7 @@ export interface PeerServerOptions {
   /** Longest time for one connection. */
   readonly timeoutMs: DurationMs;
   /** Asked of a question that is signed by its asker. Synchronous: a promise is kept before its answer leaves. */
-  readonly answer: (put: Question) => Answer;
+  readonly answer: (put: PeerQuestion) => PeerAnswer;
 }
 
 export class PeerServer {

@@ -2,7 +2,7 @@ import { sign, verify, type KeyObject } from 'node:crypto';
 import type { Socket } from 'node:net';
 import * as z from 'zod';
 import { signedText } from '../../core/guard/peer-signature.ts';
-import type { Answer, Question } from '../../core/safety/peer-promises.ts';
+import type { PeerAnswer, PeerQuestion } from '../../core/safety/peer-promises.ts';
 import { parseWritten } from '../../core/other-builds.ts';
 
 /**
@@ -27,11 +27,11 @@ export const lineOf = <T extends z.ZodType>(said: T) =>
 
 type Purpose = 'question' | 'answer';
 
-export const signedLine = (purpose: Purpose, challenge: string, said: Question | Answer, key: KeyObject): string =>
+export const signedLine = (purpose: Purpose, challenge: string, said: PeerQuestion | PeerAnswer, key: KeyObject): string =>
   `${JSON.stringify({ said, signature: sign(null, Buffer.from(signedText(purpose, challenge, said)), key).toString('base64') })}\n`;
 
 export const isSigned = (purpose: Purpose, challenge: string, line: { heard: unknown; signature: string }, key: KeyObject): boolean =>
-  verify(null, Buffer.from(signedText(purpose, challenge, line.heard as Question | Answer)), key, Buffer.from(line.signature, 'base64'));
+  verify(null, Buffer.from(signedText(purpose, challenge, line.heard as PeerQuestion | PeerAnswer)), key, Buffer.from(line.signature, 'base64'));
 
 /** The first line, and nothing after it. Rejects when it is too long, when the connection ends before it, and with the signal. */
 export class Lines {

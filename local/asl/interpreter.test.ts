@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { VirtualClock } from '../../test/support/virtual-clock.ts';
 import { loadDefinition } from './definition.ts';
-import { Run, type HistoryEntry, type RunResult } from './interpreter.ts';
+import { Interpretation, type HistoryEntry, type RunResult } from './interpreter.ts';
 import { type TaskReply, TaskTokens } from './tokens.ts';
 
 /** The interpreter keeps what Step Functions promises; what it does not know it refuses to load. */
@@ -34,7 +34,7 @@ const execute = async (
   const tokens = new TaskTokens(() => `t${(count += 1)}`);
   const events: HistoryEntry[] = [];
   let calls = 0;
-  const run = new Run({
+  const run = new Interpretation({
     definition: loadDefinition(machine(states), {}),
     clock,
     tokens,
@@ -162,11 +162,11 @@ test('a redrive begins at the state that failed, with its input and variables', 
     execution: { id: 'a', name: 'a', input: {} },
     invoke: async (): Promise<TaskReply> => (up ? { ok: true, result: {} } : { ok: false, error: 'Bad', cause: '' }),
   };
-  const first = await clock.run(new Run(options).run());
+  const first = await clock.run(new Interpretation(options).run());
   if (first.status === 'SUCCEEDED') throw new Error('it did not fail');
   expect(first.at.state).toBe('B');
   up = true;
-  expect(await clock.run(new Run({ ...options, from: first.at }).run())).toEqual({ status: 'SUCCEEDED', output: 5 });
+  expect(await clock.run(new Interpretation({ ...options, from: first.at }).run())).toEqual({ status: 'SUCCEEDED', output: 5 });
 });
 
 describe('what is not known is refused when it is loaded', () => {

@@ -52,13 +52,13 @@ export type RunResult =
 const maxEvents = 25_000;
 const rfc3339 = /^\d{4}-\d{2}-\d{2}T\d{2}:\d{2}:\d{2}(\.\d+)?(Z|[+-]\d{2}:\d{2})$/;
 
-interface Step {
+interface StateResult {
   readonly output: unknown;
   readonly next: string | null;
   readonly variables: Readonly<Record<string, unknown>>;
 }
 
-export class Run {
+export class Interpretation {
   readonly #options: RunOptions;
   #events = 0;
   #at: Checkpoint;
@@ -133,7 +133,7 @@ export class Run {
     return { status: 'FAILED', error: error.error, cause: error.message, at: this.#at };
   }
 
-  async #enter(state: State): Promise<Step> {
+  async #enter(state: State): Promise<StateResult> {
     const { input } = this.#at;
     switch (state.Type) {
       case 'Task':
@@ -186,13 +186,13 @@ export class Run {
     return durationMs(Math.max(0, Date.parse(at) - this.#options.clock.epochMs()));
   }
 
-  async #leave(state: Extract<State, { Type: 'Task' | 'Pass' | 'Wait' }>, result: unknown): Promise<Step> {
+  async #leave(state: Extract<State, { Type: 'Task' | 'Pass' | 'Wait' }>, result: unknown): Promise<StateResult> {
     const scope = this.#scope(this.#at.input, { result });
     const output = state.Output === undefined ? result : await evaluate(state.Output, scope, 'Output');
     return { output, next: state.Next ?? null, variables: await this.#assign(state.Assign, scope) };
   }
 
-  async #task(state: TaskState): Promise<Step> {
+  async #task(state: TaskState): Promise<StateResult> {
     const attempts = new Map<Retrier, number>();
     for (;;) {
       let failure: StateError;
@@ -220,7 +220,7 @@ export class Run {
     return retrier.JitterStrategy === 'FULL' ? full * this.#options.random() : full;
   }
 
-  async #caught(catcher: Catcher, failure: StateError): Promise<Step> {
+  async #caught(catcher: Catcher, failure: StateError): Promise<StateResult> {
     const errorOutput = { Error: failure.error, Cause: failure.message };
     const scope = this.#scope(this.#at.input, { errorOutput });
     const output = catcher.Output === undefined ? errorOutput : await evaluate(catcher.Output, scope, 'Output');

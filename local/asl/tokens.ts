@@ -4,7 +4,7 @@ import { StateError } from './state-error.ts';
 /** What a task gave: its result, or the error that Retry and Catch match. */
 export type TaskReply = { readonly ok: true; readonly result: unknown } | { readonly ok: false; readonly error: string; readonly cause: string };
 
-interface Waiting {
+interface WaitingTask {
   settle: ((reply: TaskReply) => void) | null;
   early: TaskReply | null;
   beats: number;
@@ -12,7 +12,7 @@ interface Waiting {
 
 /** Task tokens that are waited for. A token that nobody waits for any more is answered as the service does: TaskTimedOut. */
 export class TaskTokens {
-  readonly #waiting = new Map<string, Waiting>();
+  readonly #waiting = new Map<string, WaitingTask>();
   readonly #random: () => string;
 
   constructor(random: () => string) {
@@ -29,7 +29,7 @@ export class TaskTokens {
     this.#waiting.delete(token);
   }
 
-  #find(token: string): Waiting {
+  #find(token: string): WaitingTask {
     const found = this.#waiting.get(token);
     if (!found) throw new StateError('TaskTimedOut', 'Task Timed Out: the task is not waited for any more');
     return found;
@@ -61,7 +61,7 @@ export class TaskTokens {
     return of.heartbeatMs === null ? answered : Promise.race([answered, this.#missedBeat(found, of.clock, of.heartbeatMs, of.signal)]);
   }
 
-  async #missedBeat(found: Waiting, clock: Clock, heartbeatMs: number, signal: AbortSignal): Promise<TaskReply> {
+  async #missedBeat(found: WaitingTask, clock: Clock, heartbeatMs: number, signal: AbortSignal): Promise<TaskReply> {
     for (let seen = -1; seen !== found.beats;) {
       seen = found.beats;
       await clock.sleep(durationMs(heartbeatMs), signal);

@@ -9,7 +9,7 @@ export interface DynamoFront {
   close(): Promise<void>;
 }
 
-interface Options {
+interface FrontOptions {
   readonly upstream: string;
   readonly callerOf: (accessKeyId: string) => Caller;
   readonly onCall: OnCall;
@@ -17,7 +17,7 @@ interface Options {
 
 const passed = ['content-type', 'x-amz-target', 'authorization', 'x-amz-date', 'x-amz-security-token'];
 
-const forward = async (request: IncomingMessage, response: ServerResponse, { upstream, callerOf, onCall }: Options): Promise<void> => {
+const forward = async (request: IncomingMessage, response: ServerResponse, { upstream, callerOf, onCall }: FrontOptions): Promise<void> => {
   const body = await bodyOf(request);
   const [target = '', action = ''] = String(request.headers['x-amz-target'] ?? '').split('.');
   await onCall({ caller: callerOf(accessKeyOf(request)), target, action, input: JSON.parse(body) as Record<string, unknown> });
@@ -26,7 +26,7 @@ const forward = async (request: IncomingMessage, response: ServerResponse, { ups
   response.writeHead(answer.status, { 'content-type': 'application/x-amz-json-1.0' }).end(await answer.text());
 };
 
-export const startDynamoFront = async (options: Options): Promise<DynamoFront> => {
+export const startDynamoFront = async (options: FrontOptions): Promise<DynamoFront> => {
   const server = createServer((request, response) => {
     forward(request, response, options).catch((error: unknown) => {
       if (!(error instanceof ServiceError)) {

@@ -1,6 +1,6 @@
 import { durationMs, type Clock, type SteadyMs } from '../../core/safety/time.ts';
 import { stack } from '../deployment.ts';
-import type { Machine, Machines } from '../machines.ts';
+import type { LocalMachine, Machines } from '../machines.ts';
 import { ServiceError, textOf, type Service } from './server.ts';
 
 /**
@@ -8,7 +8,7 @@ import { ServiceError, textOf, type Service } from './server.ts';
  * and some instances cannot be stopped, or keep their memory when they are.
  */
 
-type State = 'running' | 'stopping' | 'stopped' | 'terminated';
+type InstanceState = 'running' | 'stopping' | 'stopped' | 'terminated';
 
 /** How an instance was launched, where it is no plain one on demand with an EBS root. */
 export interface Launched {
@@ -45,7 +45,7 @@ const named = (name: string, state: string): string => tag(name, tag('name', sta
 const requestOf = (id: string): string => id.replace(/^i-/, 'sir-');
 
 /** Why a real order is refused that a dry run lets pass. */
-const refusalOf = (id: string, state: State, of: Launched): ServiceError | null => {
+const refusalOf = (id: string, state: InstanceState, of: Launched): ServiceError | null => {
   if (state === 'terminated')
     return new ServiceError('IncorrectInstanceState', `The instance '${id}' is not in a state from which it can be stopped.`);
   if (of.protected)
@@ -60,13 +60,13 @@ class LocalEc2 {
   readonly #stopping = new Set<string>();
   readonly #ordered = new Set<string>();
   /** Each change of a state, when it was first met. */
-  readonly #seen = new Map<string, { readonly atMs: SteadyMs; readonly state: State }[]>();
+  readonly #seen = new Map<string, { readonly atMs: SteadyMs; readonly state: InstanceState }[]>();
 
   constructor(options: Ec2Options) {
     this.#options = options;
   }
 
-  #machineOf(id: string): Machine {
+  #machineOf(id: string): LocalMachine {
     const machine = id.startsWith('i-') ? this.#options.machines.get(id) : undefined;
     if (!machine) throw new ServiceError('InvalidInstanceID.NotFound', `The instance ID '${id}' does not exist`);
     return machine;
@@ -76,7 +76,7 @@ class LocalEc2 {
     return this.#options.launched?.[id] ?? {};
   }
 
-  #stateOf(id: string): State {
+  #stateOf(id: string): InstanceState {
     const machine = this.#machineOf(id);
     const state = this.#stopping.has(id) ? 'stopping' : machine.state();
     const seen = this.#seen.get(id) ?? [];
@@ -86,7 +86,7 @@ class LocalEc2 {
   }
 
   /** As it was a while ago; of an instance that was not known then, its first state. */
-  #viewOf(id: string): State {
+  #viewOf(id: string): InstanceState {
     const now = this.#stateOf(id);
     const untilMs = this.#options.clock.steadyMs() - (this.#options.lagMs ?? 0);
     const seen = this.#seen.get(id) ?? [];

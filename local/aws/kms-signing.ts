@@ -27,7 +27,7 @@ export interface LocalSigningOptions {
   readonly signMs?: number;
 }
 
-type Input = Record<string, unknown>;
+type SigningInput = Record<string, unknown>;
 
 const specs = {
   ECC_NIST_EDWARDS25519: { algorithms: { ED25519_SHA_512: 'RAW', ED25519_PH_SHA_512: 'DIGEST' }, make: () => generateKeyPairSync('ed25519') },
@@ -38,7 +38,7 @@ type Spec = keyof typeof specs;
 const longestMessage = 4_096;
 const invalidUsage = (message: string): ServiceError => new ServiceError('InvalidKeyUsageException', message);
 
-const checkSign = ({ spec }: SigningKey, input: Input): Buffer => {
+const checkSign = ({ spec }: SigningKey, input: SigningInput): Buffer => {
   const { SigningAlgorithm: algorithm, MessageType: type = 'RAW', Message: message } = input;
   if (typeof algorithm !== 'string') throw new ServiceError('ValidationException', 'SigningAlgorithm is missing');
   if (typeof message !== 'string' || message === '') throw new ServiceError('ValidationException', 'Message is missing');
@@ -74,7 +74,7 @@ export class LocalSigning {
     return this.#add('ECC_NIST_EDWARDS25519', privateKeyOf(seed), policy);
   }
 
-  #create({ KeySpec: spec, KeyUsage: usage, MultiRegion: multi }: Input): unknown {
+  #create({ KeySpec: spec, KeyUsage: usage, MultiRegion: multi }: SigningInput): unknown {
     if (typeof spec !== 'string' || !(spec in specs))
       throw new ServiceError('UnsupportedOperationException', `KeySpec ${String(spec)} is not served here`);
     if (usage !== 'SIGN_VERIFY') throw new ServiceError('ValidationException', `KeyUsage ${String(usage)} is not served here`);
@@ -84,7 +84,7 @@ export class LocalSigning {
   }
 
   /** The key itself for who may: whether it is there is told to nobody else. */
-  #use(action: string, { KeyId: id }: Input, caller: Caller): SigningKey {
+  #use(action: string, { KeyId: id }: SigningInput, caller: Caller): SigningKey {
     const found = [...this.#keys.values()].find(({ arn }) => arn === id || arn.endsWith(`/${String(id)}`));
     if (!found) throw new ServiceError('NotFoundException', `key ${JSON.stringify(id)} does not exist`);
     if (caller.arn !== rootArn && found.policy[caller.arn]?.includes(action) !== true)
@@ -93,7 +93,7 @@ export class LocalSigning {
     return found;
   }
 
-  async #sign(input: Input, caller: Caller): Promise<unknown> {
+  async #sign(input: SigningInput, caller: Caller): Promise<unknown> {
     const found = this.#use('Sign', input, caller);
     const bytes = checkSign(found, input);
     const { signMs = 0, clock } = this.#options;
@@ -102,7 +102,7 @@ export class LocalSigning {
     return { KeyId: found.arn, Signature: sign(null, bytes, found.key).toString('base64'), SigningAlgorithm: input['SigningAlgorithm'] };
   }
 
-  #publicKey(input: Input, caller: Caller): unknown {
+  #publicKey(input: SigningInput, caller: Caller): unknown {
     const { arn, spec, key } = this.#use('GetPublicKey', input, caller);
     const der = createPublicKey(key).export({ format: 'der', type: 'spki' });
     return {
@@ -115,7 +115,7 @@ export class LocalSigning {
   }
 
   /** Undefined for what is none of its actions. */
-  handle(action: string, input: Input, caller: Caller): Promise<unknown> | undefined {
+  handle(action: string, input: SigningInput, caller: Caller): Promise<unknown> | undefined {
     if (action === 'Sign') return this.#sign(input, caller);
     if (action === 'GetPublicKey') return Promise.resolve(this.#publicKey(input, caller));
     if (action === 'CreateKey') {

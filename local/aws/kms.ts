@@ -30,23 +30,23 @@ export interface LocalKmsOptions {
   readonly master?: Buffer;
 }
 
-type Input = Record<string, unknown>;
-type Context = Record<string, string>;
+type KmsInput = Record<string, unknown>;
+type EncryptionContext = Record<string, string>;
 
 const randomBuffer = (bytes: number): Buffer => Buffer.from(randomHex(bytes), 'hex');
 
-const text = (input: Input, name: string): string => {
+const text = (input: KmsInput, name: string): string => {
   const value = input[name];
   if (typeof value !== 'string' || value === '') throw new ServiceError('ValidationException', `${name} is missing`);
   return value;
 };
 
-const contextOf = (value: unknown): Context => {
+const contextOf = (value: unknown): EncryptionContext => {
   const found = (value ?? {}) as Record<string, unknown>;
   for (const [key, one] of Object.entries(found)) {
     if (typeof one !== 'string') throw new ServiceError('ValidationException', `the context value of ${key} is not a string`);
   }
-  return found as Context;
+  return found as EncryptionContext;
 };
 
 export class LocalKms implements Service {
@@ -64,19 +64,19 @@ export class LocalKms implements Service {
     return this.#grants;
   }
 
-  #checkKey(input: Input, field = 'KeyId'): void {
+  #checkKey(input: KmsInput, field = 'KeyId'): void {
     if (input[field] !== undefined && input[field] !== this.#options.keyId) {
       throw new ServiceError('NotFoundException', `key ${JSON.stringify(input[field])} does not exist`);
     }
   }
 
-  #encrypt(plain: Buffer, context: Context): string {
+  #encrypt(plain: Buffer, context: EncryptionContext): string {
     const nonce = randomBuffer(12);
     const cipher = createCipheriv('aes-256-gcm', this.#master, nonce).setAAD(Buffer.from(canonicalJson(context)));
     return Buffer.concat([nonce, cipher.update(plain), cipher.final(), cipher.getAuthTag()]).toString('base64');
   }
 
-  #decrypt(blob: string, context: Context): Buffer {
+  #decrypt(blob: string, context: EncryptionContext): Buffer {
     const bytes = Buffer.from(blob, 'base64');
     try {
       const decipher = createDecipheriv('aes-256-gcm', this.#master, bytes.subarray(0, 12)).setAAD(Buffer.from(canonicalJson(context)));
@@ -87,7 +87,7 @@ export class LocalKms implements Service {
     }
   }
 
-  #granted(caller: Caller, action: string, context: Context, tokens: readonly unknown[]): boolean {
+  #granted(caller: Caller, action: string, context: EncryptionContext, tokens: readonly unknown[]): boolean {
     const nowMs = this.#options.clock.steadyMs();
     return this.#grants.some(
       (grant) =>
@@ -98,13 +98,13 @@ export class LocalKms implements Service {
     );
   }
 
-  #authorize(caller: Caller, action: string, context: Context, tokens: unknown = []): void {
+  #authorize(caller: Caller, action: string, context: EncryptionContext, tokens: unknown = []): void {
     if (caller.arn === rootArn || this.#options.policy[caller.arn]?.includes(action)) return;
     if (this.#granted(caller, action, context, Array.isArray(tokens) ? tokens : [])) return;
     throw new ServiceError('AccessDeniedException', `${caller.arn} is not authorized to perform kms:${action}`);
   }
 
-  #generateDataKey(input: Input, caller: Caller): unknown {
+  #generateDataKey(input: KmsInput, caller: Caller): unknown {
     this.#checkKey(input);
     const context = contextOf(input['EncryptionContext']);
     this.#authorize(caller, 'GenerateDataKey', context);
@@ -112,7 +112,7 @@ export class LocalKms implements Service {
     return { KeyId: this.#options.keyId, Plaintext: plain.toString('base64'), CiphertextBlob: this.#encrypt(plain, context) };
   }
 
-  #reEncrypt(input: Input, caller: Caller): unknown {
+  #reEncrypt(input: KmsInput, caller: Caller): unknown {
     this.#checkKey(input, 'DestinationKeyId');
     const [from, to] = [contextOf(input['SourceEncryptionContext']), contextOf(input['DestinationEncryptionContext'])];
     this.#authorize(caller, 'ReEncryptFrom', from);
@@ -121,17 +121,17 @@ export class LocalKms implements Service {
     return { KeyId: this.#options.keyId, SourceKeyId: this.#options.keyId, CiphertextBlob: blob };
   }
 
-  #decryptFor(input: Input, caller: Caller): unknown {
+  #decryptFor(input: KmsInput, caller: Caller): unknown {
     this.#checkKey(input);
     const context = contextOf(input['EncryptionContext']);
     this.#authorize(caller, 'Decrypt', context, input['GrantTokens']);
     return { KeyId: this.#options.keyId, Plaintext: this.#decrypt(text(input, 'CiphertextBlob'), context).toString('base64') };
   }
 
-  #createGrant(input: Input, caller: Caller): unknown {
+  #createGrant(input: KmsInput, caller: Caller): unknown {
     this.#checkKey(input);
     this.#authorize(caller, 'CreateGrant', {});
-    const constraints = (input['Constraints'] ?? {}) as Input;
+    const constraints = (input['Constraints'] ?? {}) as KmsInput;
     const wanted = {
       name: text(input, 'Name'),
       grantee: text(input, 'GranteePrincipal'),
@@ -148,7 +148,7 @@ export class LocalKms implements Service {
     return { GrantId: made.id, GrantToken: made.token };
   }
 
-  async handle(action: string, input: Input, caller: Caller): Promise<unknown> {
+  async handle(action: string, input: KmsInput, caller: Caller): Promise<unknown> {
     const signed = this.#options.signing?.handle(action, input, caller);
     if (signed !== undefined) return signed;
     switch (action) {

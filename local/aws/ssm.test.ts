@@ -1,7 +1,7 @@
 import { afterEach, expect, test } from 'vitest';
 import type { Clock } from '../../core/safety/time.ts';
 import { VirtualClock } from '../../test/support/virtual-clock.ts';
-import type { Machine, RunResult } from '../machines.ts';
+import type { LocalMachine, ScriptResult } from '../machines.ts';
 import type { Caller } from './server.ts';
 import { documentOf, LocalSsm, type AgentWhim } from './ssm.ts';
 
@@ -26,7 +26,7 @@ afterEach(() => {
   ran = [];
 });
 
-const machineOf = (clock: Clock, of: Partial<Machine> & { answer?: RunResult }): Machine => ({
+const machineOf = (clock: Clock, of: Partial<LocalMachine> & { answer?: ScriptResult }): LocalMachine => ({
   reachable: () => true,
   powerOff: async () => undefined,
   state: () => 'running',
@@ -38,7 +38,7 @@ const machineOf = (clock: Clock, of: Partial<Machine> & { answer?: RunResult }):
 });
 
 /** What the service says of one command after each of these milliseconds. */
-const told = async (of: Partial<Machine> & { answer?: RunResult; whim?: AgentWhim }, afterMs: readonly number[]): Promise<unknown[]> => {
+const told = async (of: Partial<LocalMachine> & { answer?: ScriptResult; whim?: AgentWhim }, afterMs: readonly number[]): Promise<unknown[]> => {
   const clock = new VirtualClock();
   const machine = machineOf(clock, of);
   const ssm = new LocalSsm({

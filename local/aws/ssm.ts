@@ -3,7 +3,7 @@ import { parse } from 'yaml';
 import { z } from 'zod';
 import { durationMs, type Clock } from '../../core/safety/time.ts';
 import { randomHex } from '../../runtime/clock.ts';
-import type { Machines, RunResult } from '../machines.ts';
+import type { Machines, ScriptResult } from '../machines.ts';
 import { ServiceError, textOf, type Caller, type Service } from './server.ts';
 
 /**
@@ -71,7 +71,7 @@ const statusOf = {
 } as const;
 type Details = keyof typeof statusOf;
 
-interface Sent {
+interface SentCommand {
   readonly id: string;
   readonly document: string;
   readonly node: string;
@@ -116,13 +116,13 @@ const waitReachableMs = durationMs(100);
 export class LocalSsm implements Service {
   readonly target = 'AmazonSSM';
   readonly #options: LocalSsmOptions;
-  readonly #sent: Sent[] = [];
+  readonly #sent: SentCommand[] = [];
 
   constructor(options: LocalSsmOptions) {
     this.#options = options;
   }
 
-  async #run(one: Sent, script: string, env: Record<string, string>, limits: { deliveryMs: number; runMs: number }): Promise<void> {
+  async #run(one: SentCommand, script: string, env: Record<string, string>, limits: { deliveryMs: number; runMs: number }): Promise<void> {
     const { machines, clock, whim, signal } = this.#options;
     const machine = machines.get(one.node);
     const { lateMs = 0, times = 1 } = whim?.({ node: one.node, document: one.document }) ?? {};
@@ -147,7 +147,7 @@ export class LocalSsm implements Service {
   }
 
   /** A machine that went away while it ran never answers: the service only knows that time has passed. */
-  #tell(one: Sent, result: RunResult | undefined): void {
+  #tell(one: SentCommand, result: ScriptResult | undefined): void {
     if (!result) {
       one.status = 'ExecutionTimedOut';
       return;
@@ -168,7 +168,7 @@ export class LocalSsm implements Service {
       throw new ServiceError('InvalidInstanceId', `instance ${nodes.join(', ')} is not registered`);
     }
     const parameters = checkParameters(document, (input['Parameters'] ?? {}) as Record<string, string[]>);
-    const one: Sent = {
+    const one: SentCommand = {
       id: [4, 2, 2, 2, 6].map((bytes) => randomHex(bytes)).join('-'),
       document: name,
       node,

@@ -1,14 +1,14 @@
 import type { Clock } from '../../core/safety/time.ts';
 import { canonicalJson } from '../../core/canonical.ts';
 import type { Definition } from '../asl/definition.ts';
-import { Run, type Checkpoint, type HistoryEntry, type RunOptions, type RunResult } from '../asl/interpreter.ts';
+import { Interpretation, type Checkpoint, type HistoryEntry, type RunOptions, type RunResult } from '../asl/interpreter.ts';
 import { StateError } from '../asl/state-error.ts';
 import type { TaskTokens } from '../asl/tokens.ts';
 import { ServiceError, textOf, type Service } from './server.ts';
 
 /** Step Functions: executions of one state machine, with history, tokens, stop and redrive. */
 
-interface Execution {
+interface LocalExecution {
   readonly arn: string;
   readonly name: string;
   readonly input: string;
@@ -51,9 +51,9 @@ const toWire = (event: HistoryEntry, region: string): Record<string, unknown> =>
   return told;
 };
 
-type Input = Record<string, unknown>;
+type StatesInput = Record<string, unknown>;
 
-const outputOf = (input: Input): unknown => {
+const outputOf = (input: StatesInput): unknown => {
   try {
     return JSON.parse(textOf(input, 'output')) as unknown;
   } catch {
@@ -74,7 +74,7 @@ const answered = (act: () => void): unknown => {
 export class LocalStates implements Service {
   readonly target = 'AWSStepFunctions';
   readonly #options: LocalStatesOptions;
-  readonly #executions = new Map<string, Execution>();
+  readonly #executions = new Map<string, LocalExecution>();
 
   constructor(options: LocalStatesOptions) {
     this.#options = options;
@@ -89,9 +89,9 @@ export class LocalStates implements Service {
     await Promise.all([...this.#executions.values()].map(({ done }) => done));
   }
 
-  #launch(execution: Execution, from?: Checkpoint): void {
+  #launch(execution: LocalExecution, from?: Checkpoint): void {
     const { definition, clock, tokens, invoke, random } = this.#options;
-    const run = new Run({
+    const run = new Interpretation({
       definition,
       clock,
       tokens,
@@ -112,21 +112,21 @@ export class LocalStates implements Service {
     });
   }
 
-  #detailOf({ arn, name, status, startMs, events, input, output }: Execution): Record<string, unknown> {
+  #detailOf({ arn, name, status, startMs, events, input, output }: LocalExecution): Record<string, unknown> {
     const stopDate = events.at(-1)?.atMs ?? startMs;
     const included = { included: true };
     const given = { input, inputDetails: included, output: output ?? null, outputDetails: output === undefined ? null : included };
     return { executionArn: arn, stateMachineArn: this.#options.arn, name, status, startDate: startMs, stopDate, ...given };
   }
 
-  #find(input: Input): Execution {
+  #find(input: StatesInput): LocalExecution {
     const arn = textOf(input, 'executionArn');
     const found = this.#executions.get(arn);
     if (!found) throw new ServiceError('ExecutionDoesNotExist', `Execution Does Not Exist: '${arn}'`);
     return found;
   }
 
-  #start(input: Input): unknown {
+  #start(input: StatesInput): unknown {
     const [name, text] = [textOf(input, 'name'), textOf(input, 'input') || '{}'];
     const { arn: machine, clock } = this.#options;
     if (input['stateMachineArn'] !== machine) throw new ServiceError('StateMachineDoesNotExist', 'State Machine Does Not Exist');
@@ -137,7 +137,7 @@ export class LocalStates implements Service {
       return { executionArn: arn, startDate: known.startMs / 1_000 };
     }
     if (known) throw new ServiceError('ExecutionAlreadyExists', `Execution Already Exists: '${arn}'`);
-    const execution: Execution = {
+    const execution: LocalExecution = {
       arn,
       name,
       input: text,
@@ -152,14 +152,14 @@ export class LocalStates implements Service {
     return { executionArn: arn, startDate: execution.startMs / 1_000 };
   }
 
-  #describe(input: Input): unknown {
+  #describe(input: StatesInput): unknown {
     const { arn, name, status, startMs, events, input: text, output, error, cause } = this.#find(input);
     const stopDate = status === 'RUNNING' ? undefined : (events.at(-1)?.atMs ?? startMs) / 1_000;
     const told = { name, status, startDate: startMs / 1_000, stopDate, input: text, output, error, cause };
     return { executionArn: arn, stateMachineArn: this.#options.arn, ...told };
   }
 
-  #history(input: Input): unknown {
+  #history(input: StatesInput): unknown {
     const { events } = this.#find(input);
     const [from, max] = [Number(input['nextToken'] ?? 0), Number(input['maxResults'] ?? 100)];
     return {
@@ -169,19 +169,19 @@ export class LocalStates implements Service {
   }
 
   /** Newest first. */
-  #list(input: Input): unknown {
+  #list(input: StatesInput): unknown {
     if (input['stateMachineArn'] !== this.#options.arn) throw new ServiceError('StateMachineDoesNotExist', 'State Machine Does Not Exist');
     const wanted = textOf(input, 'statusFilter');
     const all = [...this.#executions.values()].filter(({ status }) => wanted === '' || status === wanted).toReversed();
     const [from, max] = [Number(input['nextToken'] ?? 0), Number(input['maxResults'] ?? 100)];
     const executions = all.slice(from, from + max).map(({ arn }) => {
-      const { input: _input, output: _output, error: _error, cause: _cause, ...one } = this.#describe({ executionArn: arn }) as Input;
+      const { input: _input, output: _output, error: _error, cause: _cause, ...one } = this.#describe({ executionArn: arn }) as StatesInput;
       return one;
     });
     return { executions, ...(from + max < all.length ? { nextToken: String(from + max) } : {}) };
   }
 
-  #redrive(input: Input): unknown {
+  #redrive(input: StatesInput): unknown {
     const execution = this.#find(input);
     if (execution.status === 'RUNNING' || execution.status === 'SUCCEEDED' || !execution.at) {
       throw new ServiceError('ExecutionNotRedrivable', `a ${execution.status} execution cannot be redriven`);
@@ -192,12 +192,12 @@ export class LocalStates implements Service {
     return { redriveDate: this.#options.clock.epochMs() / 1_000 };
   }
 
-  #stop(input: Input): unknown {
+  #stop(input: StatesInput): unknown {
     this.#find(input).controller.abort('Aborted');
     return { stopDate: this.#options.clock.epochMs() / 1_000 };
   }
 
-  async handle(action: string, input: Input): Promise<unknown> {
+  async handle(action: string, input: StatesInput): Promise<unknown> {
     const { tokens } = this.#options;
     const token = textOf(input, 'taskToken');
     const failure = { error: textOf(input, 'error') || 'States.TaskFailed', cause: textOf(input, 'cause') };

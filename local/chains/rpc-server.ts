@@ -16,9 +16,9 @@ export class RpcError extends Error {
   }
 }
 
-export type Answer = (method: string, params: unknown) => unknown;
+export type RpcMethod = (method: string, params: unknown) => unknown;
 
-interface Question {
+interface RpcRequest {
   readonly jsonrpc?: unknown;
   readonly id?: unknown;
   readonly method?: unknown;
@@ -26,10 +26,10 @@ interface Question {
 }
 
 /** The reply to one request, as JSON-RPC has it. */
-export const replyTo = (text: string, answer: Answer): unknown => {
-  let asked: Question;
+export const replyTo = (text: string, answer: RpcMethod): unknown => {
+  let asked: RpcRequest;
   try {
-    asked = JSON.parse(text) as Question;
+    asked = JSON.parse(text) as RpcRequest;
   } catch {
     return { jsonrpc: '2.0', error: { code: -32700, message: 'Parse error' }, id: null };
   }
@@ -49,7 +49,7 @@ export interface Endpoint {
 }
 
 /** @param get answers GET requests by path; undefined is a 404. */
-export const serveRpc = async (answer: Answer, get: (path: string) => unknown = () => undefined): Promise<Endpoint> => {
+export const serveRpc = async (answer: RpcMethod, get: (path: string) => unknown = () => undefined): Promise<Endpoint> => {
   const server: Server = createServer((request, response) => {
     const send = (status: number, value: unknown): void => {
       response.writeHead(status, { 'content-type': 'application/json' }).end(JSON.stringify(value));

@@ -2,7 +2,7 @@ import type { Units } from '../../chains/node.ts';
 
 /** systemd of one stand-in node: it knows one unit, and says "down" only when the node is. */
 
-export interface Machine {
+export interface UnitProcess {
   readonly up: boolean;
   start(): Promise<void>;
   stop(): Promise<void>;
@@ -10,7 +10,7 @@ export interface Machine {
 
 export class NodeUnits implements Units {
   readonly #unit: string;
-  readonly #machine: Machine;
+  readonly #machine: UnitProcess;
   /** `stop` does nothing, as with a daemon that hangs; `kill` still works. */
   hangs = false;
   /** systemd gives no answer. */
@@ -20,7 +20,7 @@ export class NodeUnits implements Units {
   starts = 0;
   kills = 0;
 
-  constructor(unit: string, machine: Machine) {
+  constructor(unit: string, machine: UnitProcess) {
     this.#unit = unit;
     this.#machine = machine;
   }

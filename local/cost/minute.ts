@@ -16,7 +16,7 @@ import { readPage } from '../../functions/people/console-read.ts';
 import { Pulses } from '../../functions/between-calls/pulse.ts';
 import type { Deps } from '../../functions/frame/deps.ts';
 import { sparing, type Measure } from '../../functions/frame/metrics.ts';
-import { LastLooks } from '../../functions/between-calls/last-reports.ts';
+import { LastReports } from '../../functions/between-calls/last-reports.ts';
 import { LastHeads } from '../../functions/between-calls/last-heads.ts';
 import { survey } from '../../functions/watch/survey.ts';
 import { watch } from '../../functions/watch/watch.ts';
@@ -218,7 +218,7 @@ export const countMinute = async (configs: readonly ValidatorConfig[]): Promise<
     workflow: { start: async () => true, isRunning: async () => false, sendAnswer: async () => undefined },
     notify: { send: async () => true },
     validatorsMeasured: fleet.size,
-    lastLooks: new LastLooks(),
+    lastReports: new LastReports(),
     lastHeads: new LastHeads(),
     watchShards: 1,
     chains,

@@ -51,7 +51,7 @@ export const stackLines = (resolved: Resolved, minute: Minute, of: Prices): Line
 };
 
 /** Each signature of custody gate: one signer's claim wins, and the others find it by a look. */
-const gateLines = (
+const preconditionLines = (
   config: ValidatorConfig,
   { prices }: Prices,
   of: { readonly chains: ChainTable; readonly blockMs: number | undefined },
@@ -88,7 +88,7 @@ export const validatorLines = (
     { what: config.custody === 'gate' ? 'the guards read their membership' : 'the guards read the lease', usd: usd(guards.reads, read.usd) },
     { what: 'the guards report', usd: usd(guards.writes, write.usd) },
     { what: 'watch and survey read', usd: usd(watchReads, read.usd) },
-    ...gateLines(config, prices, of),
+    ...preconditionLines(config, prices, of),
   ];
 };
 

@@ -16,7 +16,7 @@ export const resolvedStack = (): Resolved =>
   resolveTemplate(loadTemplate(join(root, 'template.yaml')), { region: 'us-east-1', account: '123456789012', stack: 'baton' });
 
 /** The same with three nodes of custody gate. */
-const gateConfig = (): ValidatorConfig => {
+const activeActiveConfig = (): ValidatorConfig => {
   const plain = plainConfig('gate-1');
   const third = {
     ...plain.nodes[1],
@@ -33,7 +33,7 @@ const rows = (lines: readonly Line[]): string[] => [
 ];
 
 export const costTable = async (): Promise<string> => {
-  const [prices, resolved, plain, gate] = [readPrices(), resolvedStack(), plainConfig('hub-1'), gateConfig()];
+  const [prices, resolved, plain, gate] = [readPrices(), resolvedStack(), plainConfig('hub-1'), activeActiveConfig()];
   const measured = Number(resolved.parameters['ValidatorsMeasured']);
   const minute = await countMinute([plain, plainConfig('hub-2'), plainConfig('hub-3'), gate]);
   const of = { chains: registry, blockMs: undefined };
@@ -41,11 +41,11 @@ export const costTable = async (): Promise<string> => {
     const counted = minute.validators.get(config.id);
     return counted ? validatorLines(config, counted, prices, of) : [];
   };
-  const [stack, validator, gated] = [stackLines(resolved, minute, prices), lines(plain), lines(gate)];
+  const [stack, validator, activeActive] = [stackLines(resolved, minute, prices), lines(plain), lines(gate)];
   const own = ownMetrics(minute, prices);
   const all = (count: number, each: readonly Line[]): number => total(stack) + count * total(each) + Math.min(count, measured) * own;
   const fleet = (count: number): string =>
-    `| ${count} | ${dollars(all(count, validator))} | ${dollars(all(count, validator) / count)} | ${dollars(all(count, gated) / count)} |`;
+    `| ${count} | ${dollars(all(count, validator))} | ${dollars(all(count, validator) / count)} | ${dollars(all(count, activeActive) / count)} |`;
   const pageReads = minute.validators.get(plain.id)?.pageReads ?? 0;
   return [
     `Prices of ${prices.date}, ${prices.region}; default timing and parameters.`,
@@ -61,7 +61,7 @@ export const costTable = async (): Promise<string> => {
     '',
     '| each validator of three nodes in custody `gate`, key in memory, blocks of 6 s, a month | |',
     '|---|---|',
-    ...rows(gated),
+    ...rows(activeActive),
     '',
     '| validators | all in `release`, a month | per validator | per validator, all in `gate` |',
     '|---|---|---|---|',

@@ -1,4 +1,4 @@
-import { stepsOf, type Step } from '../../cli/commands/explain.ts';
+import { stepsOf, type ShownStep } from '../../cli/commands/explain.ts';
 import { failover } from '../../cli/commands/failover.ts';
 import { lowerFloor } from '../../cli/commands/lower-floor.ts';
 import { BatonError } from '../../core/errors.ts';
@@ -126,7 +126,7 @@ class Drill {
   /** Follows the execution to its end, telling each step; notes the first signature of the new holder as the chain shows it. */
   async follow(
     execution: ExecutionName,
-  ): Promise<{ end: string; cause: string; steps: Step[]; firstNew: { height: number; atMs: SteadyMs } | null }> {
+  ): Promise<{ end: string; cause: string; steps: ShownStep[]; firstNew: { height: number; atMs: SteadyMs } | null }> {
     const { contextOf, chain, birch } = this.#world;
     const { workflow, lease } = contextOf('requester');
     const answerIfAsked = answersOf(this.#options, this.#world, (sentence) => {
@@ -136,7 +136,7 @@ class Drill {
     let told = 0;
     let releasedAt: number | null = null;
     let firstNew: { height: number; atMs: SteadyMs } | null = null;
-    const tellSteps = async (all: boolean): Promise<Step[]> => {
+    const tellSteps = async (all: boolean): Promise<ShownStep[]> => {
       const steps = stepsOf(await workflow.history(execution)).filter(({ sentence, state }) => sentence !== '' && !quietStates.includes(state));
       const done = all ? steps : steps.slice(0, -1);
       for (const { state, sentence, tookMs } of done.slice(told)) if (!sentence.startsWith('No ')) this.tell(`${state}: ${sentence} (${tookMs} ms)`);

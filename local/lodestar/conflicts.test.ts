@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { conflictsIn, type Published } from './conflicts.ts';
+import { conflictsIn, type PublishedDuty } from './conflicts.ts';
 
-const vote = (source: number, target: number, data: string, of: { validator?: number; by?: string } = {}): Published => ({
+const vote = (source: number, target: number, data: string, of: { validator?: number; by?: string } = {}): PublishedDuty => ({
   kind: 'vote',
   by: of.by ?? 'amber',
   validator: of.validator ?? 8,
@@ -10,8 +10,8 @@ const vote = (source: number, target: number, data: string, of: { validator?: nu
   target,
   data,
 });
-const block = (slot: number, data: string, validator = 8): Published => ({ kind: 'block', by: 'birch', validator, slot, data });
-const kinds = (...all: Published[]): string[] => conflictsIn(all).map(({ kind }) => kind);
+const block = (slot: number, data: string, validator = 8): PublishedDuty => ({ kind: 'block', by: 'birch', validator, slot, data });
+const kinds = (...all: PublishedDuty[]): string[] => conflictsIn(all).map(({ kind }) => kind);
 
 describe('what was published', () => {
   test('conflicts', () => {

@@ -18,7 +18,7 @@ export interface PublishedBlock {
   readonly slot: number;
   readonly data: string;
 }
-export type Published = PublishedVote | PublishedBlock;
+export type PublishedDuty = PublishedVote | PublishedBlock;
 
 export interface Conflict {
   readonly kind: 'double vote' | 'surround' | 'two blocks';
@@ -32,15 +32,15 @@ const votesConflict = (a: PublishedVote, b: PublishedVote): Conflict['kind'] | n
   return surrounds(a, b) || surrounds(b, a) ? 'surround' : null;
 };
 
-const conflictOf = (a: Published, b: Published): Conflict['kind'] | null => {
+const conflictOf = (a: PublishedDuty, b: PublishedDuty): Conflict['kind'] | null => {
   if (a.kind === 'vote' && b.kind === 'vote') return votesConflict(a, b);
   return a.kind === 'block' && b.kind === 'block' && a.slot === b.slot && a.data !== b.data ? 'two blocks' : null;
 };
 
 /** Every pair of messages of one validator that conflicts, whoever published them. */
-export const conflictsIn = (all: readonly Published[]): Conflict[] => {
+export const conflictsIn = (all: readonly PublishedDuty[]): Conflict[] => {
   const found: Conflict[] = [];
-  const byValidator = new Map<number, Published[]>();
+  const byValidator = new Map<number, PublishedDuty[]>();
   for (const one of all) {
     const before = byValidator.get(one.validator) ?? [];
     for (const other of before) {

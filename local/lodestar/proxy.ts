@@ -1,15 +1,15 @@
 import { createServer, request as httpRequest, type IncomingMessage, type ServerResponse } from 'node:http';
 import { closeServer, listen } from '../loopback.ts';
-import type { Published } from './conflicts.ts';
+import type { PublishedDuty } from './conflicts.ts';
 
 /** Stands between a validator client and its beacon node, and writes down every vote and block that the client publishes. */
 
-interface Checkpoint {
+interface EpochCheckpoint {
   readonly epoch: string;
 }
 interface WireVote {
   readonly aggregation_bits: string;
-  readonly data: { readonly slot: string; readonly index: string; readonly source: Checkpoint; readonly target: Checkpoint };
+  readonly data: { readonly slot: string; readonly index: string; readonly source: EpochCheckpoint; readonly target: EpochCheckpoint };
 }
 interface WireBlock {
   readonly message: { readonly slot: string; readonly proposer_index: string };
@@ -42,7 +42,7 @@ export class RecordingProxy {
   });
   /** Who owes the vote of a slot, committee and place; learned from the duties that pass. */
   readonly #owed: Map<string, number>;
-  readonly published: Published[] = [];
+  readonly published: PublishedDuty[] = [];
   /** What was published for a duty that never passed: it could not be told whose it is. */
   unknown = 0;
 

@@ -4,7 +4,7 @@ import { chmodSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'n
 import { createConnection } from 'node:net';
 import { delimiter, join } from 'node:path';
 import { durationMs, type Clock } from '../../core/safety/time.ts';
-import type { Machine, RunResult } from '../machines.ts';
+import type { LocalMachine, ScriptResult } from '../machines.ts';
 import { Link } from './link.ts';
 
 /** One node: a folder with its own processes under a supervisor that stands in for systemd, and its own way to the cloud. */
@@ -30,7 +30,7 @@ const here = import.meta.dirname;
 const readyMs = durationMs(30_000);
 const maxOutput = 100_000;
 
-export class NodeSandbox implements Machine {
+export class NodeSandbox implements LocalMachine {
   readonly root: string;
   readonly #options: SandboxOptions;
   readonly #links = new Map<string, Link>();
@@ -182,7 +182,7 @@ export class NodeSandbox implements Machine {
     this.#frozen = false;
   }
 
-  run(script: string, env: Readonly<Record<string, string>>, timeoutMs: number): Promise<RunResult> {
+  run(script: string, env: Readonly<Record<string, string>>, timeoutMs: number): Promise<ScriptResult> {
     const child = spawn('/bin/sh', ['-c', script], {
       cwd: this.root,
       env: { ...this.env, ...env },

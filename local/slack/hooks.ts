@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { jsonIn } from '../../runtime/reply.ts';
 import { blocks, complaintsOf } from './blocks.ts';
-import type { Answer } from './methods.ts';
+import type { MethodReply } from './methods.ts';
 import type { Workspace } from './workspace.ts';
 
 /** hooks.slack.com/actions: where an app answers to a press, by the response_url that came with it. */
@@ -15,13 +15,13 @@ const said = z.strictObject({
   blocks: blocks.optional(),
 });
 
-const plain = (status: number, body: string): Answer => ({ status, headers: { 'content-type': 'text/html' }, body });
+const plain = (status: number, body: string): MethodReply => ({ status, headers: { 'content-type': 'text/html' }, body });
 
 /** @param authorization a token has no business here: it opens more than this answer. */
 export const answerHook = (
   workspace: Workspace,
   call: { readonly path: string; readonly contentType: string; readonly authorization: string | undefined; readonly body: string },
-): Answer => {
+): MethodReply => {
   if (!call.contentType.startsWith('application/json') || call.authorization !== undefined) return plain(400, 'invalid_payload');
   const found = said.safeParse(jsonIn(call.body), { reportInput: true });
   if (!found.success) return plain(400, complaintsOf(found.error, '').some((one) => one.includes('/blocks')) ? 'invalid_blocks' : 'invalid_payload');

@@ -15,7 +15,7 @@ export interface AppOptions {
 }
 
 /** What the person sees of it. */
-export interface Outcome {
+export interface InteractionOutcome {
   readonly warning?: string;
   /** By the block that is wrong. */
   readonly errors?: Readonly<Record<string, string>>;
@@ -25,7 +25,7 @@ const answerMs = durationMs(3_000);
 const maxReplyBytes = 262_144;
 export const hooksOrigin = 'https://hooks.slack.com';
 
-const trouble: Outcome = { warning: 'We had some trouble connecting. Try again?' };
+const trouble: InteractionOutcome = { warning: 'We had some trouble connecting. Try again?' };
 
 const reaction = z.discriminatedUnion('response_action', [
   z.strictObject({ response_action: z.literal('errors'), errors: z.record(z.string(), z.string().min(1)) }),
@@ -88,7 +88,7 @@ export class Interactions {
     return undefined;
   }
 
-  async #press(person: Person, button: Button, block: Block, of: Readonly<Record<string, unknown>>): Promise<Outcome> {
+  async #press(person: Person, button: Button, block: Block, of: Readonly<Record<string, unknown>>): Promise<InteractionOutcome> {
     const { type, action_id, text, value, style } = button;
     const action = {
       type,
@@ -104,7 +104,11 @@ export class Interactions {
   }
 
   /** @returns undefined when there is no such button. */
-  async pressInMessage(person: Person, message: Message, of: { readonly block: string; readonly action: string }): Promise<Outcome | undefined> {
+  async pressInMessage(
+    person: Person,
+    message: Message,
+    of: { readonly block: string; readonly action: string },
+  ): Promise<InteractionOutcome | undefined> {
     const block = message.blocks?.find(({ block_id: id }) => id === of.block);
     const button = block && buttonsOf(block).find(({ action_id: id }) => id === of.action);
     if (!block || !button) return undefined;
@@ -129,7 +133,7 @@ export class Interactions {
   }
 
   /** @returns undefined when there is no such button. */
-  async pressInView(person: Person, shown: View, of: { readonly block: string; readonly action: string }): Promise<Outcome | undefined> {
+  async pressInView(person: Person, shown: View, of: { readonly block: string; readonly action: string }): Promise<InteractionOutcome | undefined> {
     const block = shown.blocks.find(({ block_id: id }) => id === of.block);
     const button = block && buttonsOf(block).find(({ action_id: id }) => id === of.action);
     if (!block || !button) return undefined;
@@ -154,7 +158,7 @@ export class Interactions {
   }
 
   /** @param values texts by the block they stand in. */
-  async submit(person: Person, shown: View, values: Readonly<Record<string, string>>): Promise<Outcome> {
+  async submit(person: Person, shown: View, values: Readonly<Record<string, string>>): Promise<InteractionOutcome> {
     const errors = this.#missing(shown, values);
     if (Object.keys(errors).length > 0) return { errors };
     const state = Object.fromEntries(
@@ -172,7 +176,7 @@ export class Interactions {
     return text === undefined ? trouble : this.#react(shown, text);
   }
 
-  #react(shown: View, text: string): Outcome {
+  #react(shown: View, text: string): InteractionOutcome {
     if (text === '') {
       this.#workspace.close(shown, false);
       return {};

@@ -5,14 +5,14 @@ import { app, type Message, type View, type Workspace } from './workspace.ts';
 
 /** Slack's Web API by docs.slack.dev/reference/methods: the methods that an app like Baton calls, with what they refuse and how. */
 
-export interface Answer {
+export interface MethodReply {
   readonly status: number;
   readonly headers?: Readonly<Record<string, string>>;
   readonly body: string;
 }
 
-const jsonAnswer = (value: Readonly<Record<string, unknown>>): Answer => ({ status: 200, body: JSON.stringify(value) });
-const refusal = (error: string, complaints: readonly string[] = []): Answer =>
+const jsonAnswer = (value: Readonly<Record<string, unknown>>): MethodReply => ({ status: 200, body: JSON.stringify(value) });
+const refusal = (error: string, complaints: readonly string[] = []): MethodReply =>
   jsonAnswer({
     ok: false,
     error,
@@ -44,7 +44,7 @@ const opened = z.looseObject({ trigger_id: z.string(), view: z.unknown() });
 const updated = z.looseObject({ view_id: z.string().optional(), external_id: z.string().optional(), hash: z.string().optional(), view: z.unknown() });
 const nothing = z.looseObject({});
 
-type Refused = { readonly refused: Answer };
+type Refused = { readonly refused: MethodReply };
 const refused = (error: string, complaints?: readonly string[]): Refused => ({ refused: refusal(error, complaints) });
 
 const messageOf = (message: Message): Record<string, unknown> => ({
@@ -95,11 +95,11 @@ const viewIn = (given: unknown): { readonly sent: z.infer<typeof view> } | Refus
   return found.success ? { sent: found.data } : refused('invalid_arguments', complaintsOf(found.error, '/view'));
 };
 
-type Method = (workspace: Workspace, given: Record<string, unknown>) => Answer;
+type Method = (workspace: Workspace, given: Record<string, unknown>) => MethodReply;
 
 /** Arguments held to their types; `act` judges the rest. */
 const method =
-  <S extends z.ZodType>(schema: S, act: (workspace: Workspace, given: z.output<S>) => Answer): Method =>
+  <S extends z.ZodType>(schema: S, act: (workspace: Workspace, given: z.output<S>) => MethodReply): Method =>
   (workspace, given) => {
     const found = schema.safeParse(given, { reportInput: true });
     return found.success ? act(workspace, found.data) : refusal('invalid_arguments', complaintsOf(found.error, ''));
@@ -173,7 +173,7 @@ const known: Readonly<Record<string, { readonly run: Method; readonly perMinute:
   'auth.test': { run: test, perMinute: 300, burst: 300 },
 };
 
-export interface Call {
+export interface MethodCall {
   readonly method: string;
   readonly httpMethod: string;
   readonly contentType: string;
@@ -209,7 +209,7 @@ export class WebApi {
     return tokens < 1 ? Math.ceil(((1 - tokens) * 60) / perMinute) : 0;
   }
 
-  answer(call: Call): Answer {
+  answer(call: MethodCall): MethodReply {
     if (call.httpMethod !== 'POST') return { status: 405, body: '' };
     const found = known[call.method];
     if (!Object.hasOwn(known, call.method) || found === undefined) return refusal('unknown_method');

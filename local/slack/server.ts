@@ -6,8 +6,8 @@ import { jsonIn } from '../../runtime/reply.ts';
 import { bytesOf, closeServer, listen } from '../loopback.ts';
 import { drawn } from './draw.ts';
 import { answerHook } from './hooks.ts';
-import { Interactions, type AppOptions, type Outcome } from './interactions.ts';
-import { WebApi, type Answer } from './methods.ts';
+import { Interactions, type AppOptions, type InteractionOutcome } from './interactions.ts';
+import { WebApi, type MethodReply } from './methods.ts';
 import { Workspace, type Person, type WorkspaceOptions } from './workspace.ts';
 
 /** A Slack workspace on this machine: its Web API and its hooks for the app, and a page for people. */
@@ -15,7 +15,11 @@ import { Workspace, type Person, type WorkspaceOptions } from './workspace.ts';
 export interface SlackServerOptions extends WorkspaceOptions, AppOptions {
   readonly botToken: string;
   /** Answers in place of Slack; an answer that never comes is a Slack that hangs. */
-  readonly instead?: (call: { readonly method: string; readonly path: string; readonly body: string }) => Promise<Answer> | Answer | undefined;
+  readonly instead?: (call: {
+    readonly method: string;
+    readonly path: string;
+    readonly body: string;
+  }) => Promise<MethodReply> | MethodReply | undefined;
 }
 
 export interface SlackServer {
@@ -60,14 +64,14 @@ const pressed = z.strictObject({ user: z.string(), ts: z.string().optional(), vi
 const submitted = z.strictObject({ user: z.string(), view: z.string(), values: z.record(z.string(), z.string().max(10_000)) });
 const closed = z.strictObject({ user: z.string(), view: z.string() });
 
-const json = (status: number, value: unknown): Answer => ({
+const json = (status: number, value: unknown): MethodReply => ({
   status,
   headers: { 'content-type': 'application/json; charset=utf-8', ...guarded },
   body: JSON.stringify(value),
 });
-const refused = (status: number, error: string): Answer => json(status, { error });
+const refused = (status: number, error: string): MethodReply => json(status, { error });
 
-interface Asked {
+interface ServedRequest {
   readonly method: string;
   readonly path: string;
   readonly query: URLSearchParams;
@@ -99,7 +103,7 @@ class Page {
     response.writeHead(200, { ...guarded, 'content-type': 'text/event-stream' }).write('data: changed\n\n');
   }
 
-  async answer(asked: Asked): Promise<Answer> {
+  async answer(asked: ServedRequest): Promise<MethodReply> {
     const file = files[asked.path];
     if (asked.method === 'GET' && file !== undefined && Object.hasOwn(files, asked.path))
       return { status: 200, headers: { ...guarded, 'content-type': file[1] }, body: readFileSync(join(folder, file[0]), 'utf8') };
@@ -113,7 +117,7 @@ class Page {
     return outcome ? json(200, outcome) : refused(404, 'no such person, message, button or dialog');
   }
 
-  async #act(path: string, given: unknown): Promise<Outcome | undefined> {
+  async #act(path: string, given: unknown): Promise<InteractionOutcome | undefined> {
     if (path === '/page/press') {
       const found = pressed.safeParse(given).data;
       const person = found && this.#workspace.person(found.user);
@@ -155,7 +159,7 @@ export const startSlack = async (options: SlackServerOptions): Promise<SlackServ
   const interactions = new Interactions(workspace, options);
   const api = new WebApi(workspace, options.botToken);
   const page = new Page(workspace, interactions);
-  const answerApp = (asked: Asked): Answer => {
+  const answerApp = (asked: ServedRequest): MethodReply => {
     const { authorization, 'content-type': contentType = '' } = asked.headers;
     // No browser is an app.
     if (asked.headers.origin !== undefined || asked.headers['sec-fetch-site'] !== undefined) return refused(403, 'forbidden');

@@ -1,5 +1,5 @@
 import { dirname } from 'node:path';
-import type { Resolved, Target, Template } from './model.ts';
+import type { Resolved, DeployTarget, Template } from './model.ts';
 import { isTree, onlyKeys, readYamlFile, TemplateError, treeOf } from './read.ts';
 import { Resolution } from './resolution.ts';
 
@@ -10,7 +10,7 @@ import { Resolution } from './resolution.ts';
  *     const { resources } = resolveTemplate(loadTemplate('template.yaml'), { region, account, stack, parameters: { Mode: 'home' } });
  */
 
-export type { Output, Resolved, Resource, Target, Template } from './model.ts';
+export type { StackOutput, Resolved, Resource, DeployTarget, Template } from './model.ts';
 export { TemplateError, type Tree } from './read.ts';
 
 const sections = [
@@ -35,4 +35,4 @@ export const loadTemplate = (file: string): Template => {
 };
 
 /** @throws TemplateError: a parameter, rule, reference, function or type that is not known or does not hold. */
-export const resolveTemplate = (template: Template, target: Target): Resolved => new Resolution(template, target).run();
+export const resolveTemplate = (template: Template, target: DeployTarget): Resolved => new Resolution(template, target).run();

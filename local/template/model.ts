@@ -1,13 +1,13 @@
 import type { ParameterValue } from './parameters.ts';
 import type { Tree } from './read.ts';
-import type { Place } from './shapes.ts';
+import type { StackPlace } from './shapes.ts';
 
 export interface Template {
   readonly folder: string;
   readonly tree: Tree;
 }
 
-export interface Target {
+export interface DeployTarget {
   readonly region: string;
   readonly account: string;
   readonly stack: string;
@@ -26,18 +26,18 @@ export interface Resource {
   readonly Condition?: string;
 }
 
-export interface Output {
+export interface StackOutput {
   readonly Value: string;
   readonly Description?: string;
 }
 
-export interface Resolved extends Place {
+export interface Resolved extends StackPlace {
   readonly stack: string;
   readonly parameters: Readonly<Record<string, ParameterValue>>;
   readonly conditions: Readonly<Record<string, boolean>>;
   /** Only those whose condition holds. */
   readonly resources: Readonly<Record<string, Resource>>;
-  readonly outputs: Readonly<Record<string, Output>>;
+  readonly outputs: Readonly<Record<string, StackOutput>>;
   /** What Ref and GetAtt give. @throws TemplateError when there is no such resource or attribute. */
   readonly ref: (logicalId: string) => string;
   readonly attribute: (logicalId: string, attribute: string) => string;

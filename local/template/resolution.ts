@@ -1,10 +1,10 @@
 import { join } from 'node:path';
 import { assertRules, judge } from './conditions.ts';
 import { globalSections, withGlobals } from './globals.ts';
-import type { Output, Resolved, Resource, Target, Template } from './model.ts';
+import type { StackOutput, Resolved, Resource, DeployTarget, Template } from './model.ts';
 import { parametersOf, type ParameterValue } from './parameters.ts';
 import { onlyKeys, readYamlFile, TemplateError, textOf, treeOf, type Tree } from './read.ts';
-import { madeName, shapes, type Named, type Place, type Shape } from './shapes.ts';
+import { madeName, shapes, type NamedResource, type StackPlace, type Shape } from './shapes.ts';
 import { evaluate, nothing, type Environment } from './values.ts';
 
 /** One deployment of a template, worked out lazily: a name may need a parameter, a condition, or the name of another resource. */
@@ -23,7 +23,7 @@ const resourceKeys = [
 const keeping = ['Delete', 'Retain', 'RetainExceptOnCreate', 'Snapshot'];
 const sectionOf = ({ tree }: Template, name: string): Tree => (tree[name] === undefined ? {} : treeOf(name, tree[name]));
 
-const placeOf = ({ region, account }: Target): Place => {
+const placeOf = ({ region, account }: DeployTarget): StackPlace => {
   const partition = region.startsWith('cn-') ? 'aws-cn' : region.startsWith('us-gov-') ? 'aws-us-gov' : 'aws';
   return { partition, region, account, suffix: partition === 'aws-cn' ? 'amazonaws.com.cn' : 'amazonaws.com' };
 };
@@ -36,8 +36,8 @@ const literal = (at: string, value: unknown, allowed: readonly string[]): string
 
 export class Resolution {
   readonly #template: Template;
-  readonly #target: Target;
-  readonly #place: Place;
+  readonly #target: DeployTarget;
+  readonly #place: StackPlace;
   readonly #parameters: Readonly<Record<string, ParameterValue>>;
   readonly #resources: Tree;
   readonly #conditions = new Map<string, boolean | null>();
@@ -45,7 +45,7 @@ export class Resolution {
   /** From each resource to those that must exist before it. */
   readonly #needs = new Map<string, Set<string>>();
 
-  constructor(template: Template, target: Target) {
+  constructor(template: Template, target: DeployTarget) {
     this.#template = template;
     this.#target = target;
     this.#place = placeOf(target);
@@ -140,7 +140,7 @@ export class Resolution {
     return treeOf(at, withGlobals(sectionOf(this.#template, 'Globals'), type, treeOf(at, own)));
   }
 
-  #named(at: string, id: string): Named & { type: string; shape: Shape } {
+  #named(at: string, id: string): NamedResource & { type: string; shape: Shape } {
     if (!this.#exists(at, id)) throw new TemplateError(at, `${id} is not created here: its condition does not hold`);
     const { type, shape } = this.#shape(id);
     const one = { ...this.#place, stack: this.#target.stack, logicalId: id };
@@ -189,8 +189,8 @@ export class Resolution {
     for (const id of this.#needs.keys()) visit(id, []);
   }
 
-  #outputs(): Record<string, Output> {
-    const made: Record<string, Output> = {};
+  #outputs(): Record<string, StackOutput> {
+    const made: Record<string, StackOutput> = {};
     for (const [name, raw] of Object.entries(sectionOf(this.#template, 'Outputs'))) {
       const at = `Outputs.${name}`;
       const output = treeOf(at, raw);

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 
 /** What Ref and GetAtt give for each type of resource that the template may hold. A type that is not here cannot be resolved. */
 
-export interface Place {
+export interface StackPlace {
   readonly partition: string;
   readonly region: string;
   readonly account: string;
@@ -10,49 +10,49 @@ export interface Place {
 }
 
 /** One resource, seen from its shape. `name` is its physical name: the one it was given, or one as CloudFormation makes it. */
-export interface Named extends Place {
+export interface NamedResource extends StackPlace {
   readonly stack: string;
   readonly logicalId: string;
   readonly name: string;
 }
 
-type Make = (one: Named) => string;
+type MakeAttribute = (one: NamedResource) => string;
 
 export interface Shape {
   /** The property that gives the physical name. */
   readonly naming?: string;
-  readonly ref: Make;
-  readonly attributes: Readonly<Record<string, Make>>;
+  readonly ref: MakeAttribute;
+  readonly attributes: Readonly<Record<string, MakeAttribute>>;
 }
 
-const digest = (one: Omit<Named, 'name' | 'suffix' | 'partition'>): string =>
+const digest = (one: Omit<NamedResource, 'name' | 'suffix' | 'partition'>): string =>
   createHash('sha256').update([one.stack, one.logicalId, one.account, one.region].join('/')).digest('hex');
 
 /** Names of CloudFormation end in random letters; here they are the same for the same place and stack. */
-export const madeName = (one: Omit<Named, 'name'>): string => `${one.stack}-${one.logicalId}-${digest(one).slice(0, 12).toUpperCase()}`;
+export const madeName = (one: Omit<NamedResource, 'name'>): string => `${one.stack}-${one.logicalId}-${digest(one).slice(0, 12).toUpperCase()}`;
 
 const arn =
-  (service: string, resource: Make, where: 'regional' | 'global' = 'regional'): Make =>
+  (service: string, resource: MakeAttribute, where: 'regional' | 'global' = 'regional'): MakeAttribute =>
   (one) =>
     `arn:${one.partition}:${service}:${where === 'regional' ? one.region : ''}:${one.account}:${resource(one)}`;
 
-const name: Make = (one) => one.name;
-const made: Make = (one) => madeName(one);
-const uuid: Make = (one) => digest(one).replace(/^(.{8})(.{4})(.{4})(.{4})(.{12}).*$/, '$1-$2-$3-$4-$5');
-const apiId: Make = (one) => digest(one).slice(0, 10);
+const name: MakeAttribute = (one) => one.name;
+const made: MakeAttribute = (one) => madeName(one);
+const uuid: MakeAttribute = (one) => digest(one).replace(/^(.{8})(.{4})(.{4})(.{4})(.{12}).*$/, '$1-$2-$3-$4-$5');
+const apiId: MakeAttribute = (one) => digest(one).slice(0, 10);
 
 const named = (naming: string, service: string, kind: string, separator = '/'): Shape => {
   const own = arn(service, (one) => `${kind}${separator}${one.name}`);
   return { naming, ref: name, attributes: { Arn: own } };
 };
-const nameless = (ref: Make = made): Shape => ({ ref, attributes: {} });
+const nameless = (ref: MakeAttribute = made): Shape => ({ ref, attributes: {} });
 
 const stateMachineArn = arn('states', (one) => `stateMachine:${one.name}`);
 const topicArn = arn('sns', name);
 const policyArn = arn('iam', (one) => `policy/${one.name}`, 'global');
 const functionShape = named('FunctionName', 'lambda', 'function', ':');
-const queueUrl: Make = (one) => `https://sqs.${one.region}.${one.suffix}/${one.account}/${one.name}`;
-const endpoint: Make = (one) => `https://${apiId(one)}.execute-api.${one.region}.${one.suffix}`;
+const queueUrl: MakeAttribute = (one) => `https://sqs.${one.region}.${one.suffix}/${one.account}/${one.name}`;
+const endpoint: MakeAttribute = (one) => `https://${apiId(one)}.execute-api.${one.region}.${one.suffix}`;
 const tableArn = arn('dynamodb', (one) => `table/${one.name}`);
 const table: Shape = {
   naming: 'TableName',

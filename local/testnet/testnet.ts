@@ -20,7 +20,7 @@ const keeper = '"$@" & pid=$!; cat >/dev/null; kill -9 "$pid"';
 const maxTries = 5;
 const betweenTriesMs = durationMs(200);
 
-export interface Home {
+export interface NodeHome {
   readonly dir: string;
   readonly rpc: string;
   readonly socket: string;
@@ -76,7 +76,7 @@ export class Testnet {
   readonly #nodes: readonly number[];
   /** The homes of the one validator. */
   readonly own: readonly number[];
-  readonly homes: Home[] = [];
+  readonly homes: NodeHome[] = [];
   readonly #peers: ChildProcess[] = [];
   chainId = '';
   publicKey = '';
@@ -131,7 +131,7 @@ export class Testnet {
     for (const one of shared.validators) one.power = '10';
     for (const node of this.#nodes) {
       const port = ports[node] ?? { rpc: 0, p2p: 0 };
-      const home: Home = { dir: this.#homeOf(node), rpc: `http://${this.#places.host(node)}:${port.rpc}`, socket: this.#places.socket(node) };
+      const home: NodeHome = { dir: this.#homeOf(node), rpc: `http://${this.#places.host(node)}:${port.rpc}`, socket: this.#places.socket(node) };
       this.homes.push(home);
       const peers = this.#nodes
         .filter((other) => other !== node)

@@ -13,13 +13,13 @@ const duty = z.strictObject({
   publicKey: z.base64().length(44),
   signature: z.base64().max(100),
 });
-type Duty = z.infer<typeof duty>;
+type TickerDuty = z.infer<typeof duty>;
 
 export interface Equivocation {
   readonly height: number;
   readonly nodes: readonly [string, string];
 }
-export interface Landed {
+export interface LandedDuty {
   readonly height: number;
   readonly node: string;
   readonly atMs: SteadyMs;
@@ -43,9 +43,9 @@ export class Ledger {
   readonly #clock: Clock;
   readonly #servers: ReturnType<typeof createServer>[] = [];
   readonly #stop = new AbortController();
-  readonly #signed = new Map<string, Duty>();
+  readonly #signed = new Map<string, TickerDuty>();
   readonly equivocations: Equivocation[] = [];
-  readonly landed: Landed[] = [];
+  readonly landed: LandedDuty[] = [];
   #height = 1;
   #needed: string | null = null;
   #ticking: Promise<void> = Promise.resolve();
@@ -90,7 +90,7 @@ export class Ledger {
     return this.landed.findLast(({ height }) => this.#signed.has(`${publicKey}/${height}`))?.height ?? 0;
   }
 
-  #accept(given: Duty): number {
+  #accept(given: TickerDuty): number {
     const key = publicKeyOf(Buffer.from(given.publicKey, 'base64'));
     if (!verify(null, dutyMessage(given), key, Buffer.from(given.signature, 'base64'))) return 403;
     if (given.height > this.#height || given.height < this.#height - 1) return 409;

@@ -7,7 +7,7 @@ import { executionName, validatorId } from '../../core/safety/ids.ts';
 import { parseWith } from '../../core/parse.ts';
 import { durationMs, utcOf } from '../../core/safety/time.ts';
 import { console as contract } from '../../functions/contract.ts';
-import { readPage, troubleOf, type ConsoleNeeds, type Wanted } from '../../functions/people/console-read.ts';
+import { readPage, troubleOf, type ConsoleNeeds, type WantedPage } from '../../functions/people/console-read.ts';
 import { Pulses } from '../../functions/between-calls/pulse.ts';
 import type { Deps } from '../../functions/frame/deps.ts';
 import { closeServer, listen } from '../loopback.ts';
@@ -37,7 +37,7 @@ const asked = contract.input.pick({ find: true, show: true, sort: true });
 const invalid = (what: string) => ({ what, code: 'InputInvalid' as const, fix: 'Go back to the fleet: /' });
 
 /** @throws BatonError InputInvalid. */
-export const wantedAt = (address: URL): Wanted => {
+export const wantedAt = (address: URL): WantedPage => {
   const [, kind = '', name = '', ...more] = address.pathname.split('/');
   if (address.pathname === '/') {
     return { page: 'fleet', asked: parseWith(asked, Object.fromEntries(address.searchParams), invalid('address')) };
@@ -56,7 +56,7 @@ export interface WebPage {
 }
 
 interface Reader {
-  readonly wanted: Wanted;
+  readonly wanted: WantedPage;
   readonly response: ServerResponse;
 }
 
@@ -70,7 +70,7 @@ class Web {
     this.#deps = deps;
   }
 
-  async #view(wanted: Wanted): Promise<PageView> {
+  async #view(wanted: WantedPage): Promise<PageView> {
     const { clock } = this.#deps;
     const signal = AbortSignal.any([this.#closed.signal, clock.timeout(readMs)]);
     return readPage(this.#deps, { wanted, pulses: this.#pulses, remainingMs: () => readMs }, signal).catch((error: unknown) =>
@@ -78,7 +78,7 @@ class Web {
     );
   }
 
-  async #follow(wanted: Wanted, response: ServerResponse): Promise<void> {
+  async #follow(wanted: WantedPage, response: ServerResponse): Promise<void> {
     if (this.#readers.size >= maxReaders) {
       response.writeHead(503, headers).end();
       return;

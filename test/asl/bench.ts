@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { assess, executionInput, fence, reinstate, rejoin, releaseKey, requestApproval, settle, takeTerm, verify } from '../../functions/contract.ts';
 import { loadDefinition } from '../../local/asl/definition.ts';
-import { Run, type RunResult, type TaskCall } from '../../local/asl/interpreter.ts';
+import { Interpretation, type RunResult, type TaskCall } from '../../local/asl/interpreter.ts';
 import { type TaskReply, TaskTokens } from '../../local/asl/tokens.ts';
 import { alex, amber, birch, robin } from '../support/core.ts';
 import { VirtualClock } from '../support/virtual-clock.ts';
@@ -116,7 +116,7 @@ export const execute = async (script: Script, more: Record<string, unknown> = {}
     tokens.answer(String(args.Payload['token']), { ok: true, result: requestApproval.answer.parse(step) });
     return { ok: true, result: {} };
   };
-  const run = new Run({
+  const run = new Interpretation({
     definition,
     clock,
     tokens,

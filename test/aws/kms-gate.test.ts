@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { ArbiterStore } from '../../aws/arbiter.ts';
 import { KmsKey } from '../../aws/kms-key.ts';
-import { CometbftGateDriver } from '../../chains/cometbft/member-driver.ts';
+import { CometbftMemberDriver } from '../../chains/cometbft/member-driver.ts';
 import type { ConnectionOptions } from '../../chains/cometbft/privval/connection.ts';
 import type { Vote } from '../../chains/cometbft/privval/read.ts';
 import { signBytes } from '../../chains/cometbft/privval/write.ts';
@@ -114,7 +114,7 @@ describe('the guard takes the key of a membership', () => {
 const memberOn = async (node: NodeId, of: { arn: KmsKeyArn; publicKey: string; arbiter: Pick<ArbiterStore, 'claim'>; as?: string }) => {
   const dialled: ConnectionOptions[] = [];
   const chain = { kind: 'cometbft', chainId: 'c', publicKey: of.publicKey, socket: 'unix:///run/x.sock', rpc: 'http://127.0.0.1:1' } as const;
-  const driver = new CometbftGateDriver({
+  const driver = new CometbftMemberDriver({
     config: { validator: v, node, chain, paths: { stateDir: dir } },
     state: new StateFile(join(dir, `${node}.json`)),
     clock: systemClock,

@@ -20,7 +20,7 @@ import { localEc2 } from '../../local/aws/ec2.ts';
 import { localSns, localSts, type Published } from '../../local/aws/small.ts';
 import { lookBySdk } from '../../cli/doctor/stack-reader-aws.ts';
 import { LocalSsm, readDocument } from '../../local/aws/ssm.ts';
-import type { Machine } from '../../local/machines.ts';
+import type { LocalMachine } from '../../local/machines.ts';
 import { systemClock } from '../../runtime/clock.ts';
 import { amber, birch, cedar, t, v } from '../support/core.ts';
 
@@ -30,7 +30,7 @@ const custodian = 'arn:aws:sts::123456789012:assumed-role/custodian/kim';
 const nodeArn = (node: string): string => `arn:aws:sts::123456789012:assumed-role/node/${node}`;
 const moves = ['ReEncryptFrom', 'ReEncryptTo', 'CreateGrant'];
 
-class TestMachine implements Machine {
+class TestMachine implements LocalMachine {
   up = true;
   power: 'running' | 'stopped' = 'running';
   runs: Record<string, string>[] = [];

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { Tasks } from '../../aws/task-tokens.ts';
+import { TaskAnswers } from '../../aws/task-tokens.ts';
 import { Workflow } from '../../aws/workflow.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { loadDefinition } from '../../local/asl/definition.ts';
@@ -46,7 +46,7 @@ let server: AwsServer;
 let pool: LambdaPool;
 let service: LocalStates;
 let workflow: Workflow;
-let tasks: Tasks;
+let tasks: TaskAnswers;
 const given: string[] = [];
 const ends: unknown[] = [];
 
@@ -82,7 +82,7 @@ beforeAll(async () => {
   server = await startAwsServer([service]);
   const client = new SFNClient({ region: 'us-east-1', endpoint: server.endpoint, credentials: server.principal('arn:x'), maxAttempts: 1 });
   workflow = new Workflow({ client, stateMachine: arn });
-  tasks = new Tasks(client);
+  tasks = new TaskAnswers(client);
 });
 afterAll(async () => {
   await service.stopAll();

@@ -5,7 +5,7 @@ import type { Browser, BrowserContext, Page } from 'playwright-core';
 import { failoverView } from '../../console/failover-view.ts';
 import { fleetView } from '../../console/fleet-view.ts';
 import { pageDocument, styleSheet, type PageView } from '../../console/page.ts';
-import type { Seen } from '../../console/seen.ts';
+import type { ValidatorSnapshot } from '../../console/seen.ts';
 import { validatorView } from '../../console/validator-view.ts';
 import { headers, wantedAt } from '../../local/web/server.ts';
 import { eventsOf, nowMs } from '../support/console.ts';
@@ -28,7 +28,7 @@ export const failoverOf = (running: boolean): PageView => ({
 });
 
 /** The page at an address, of this fleet. */
-export const viewAt = (seen: readonly Seen[], address: URL): PageView => {
+export const viewAt = (seen: readonly ValidatorSnapshot[], address: URL): PageView => {
   const wanted = wantedAt(address);
   if (wanted.page === 'fleet') return { page: 'fleet', view: fleetView(seen, of), asked: wanted.asked };
   if (wanted.page === 'failover') return failoverOf(wanted.execution.endsWith('9c2e'));
@@ -47,7 +47,7 @@ export interface Look {
 /** A tab that shows this fleet. `trouble` grows with what it complains of. */
 export const tabOf = async (
   browser: Browser,
-  seen: readonly Seen[],
+  seen: readonly ValidatorSnapshot[],
   look: Look = {},
 ): Promise<{ page: Page; trouble: string[]; context: BrowserContext }> => {
   const { theme = 'light', width = 1280, script = true } = look;

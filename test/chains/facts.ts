@@ -1,5 +1,5 @@
 import { atOf } from '../../chains/round-cache.ts';
-import type { Before, ChainProbe, Look } from '../../chains/probe.ts';
+import type { Before, ChainProbe, ProbeReading } from '../../chains/probe.ts';
 import { registry } from '../../chains/registry.ts';
 import type { ChainConfig, ValidatorConfig } from '../../core/config/config.ts';
 import { durationMs, elapsedMs } from '../../core/safety/time.ts';
@@ -52,7 +52,7 @@ export const proberOf = (chain: ChainConfig): ((url: string, wanted: Observation
   return async (url, wanted) => {
     const startedMs = systemClock.steadyMs();
     for (;;) {
-      const look: Look = await probe.look(config, atOf(url, systemClock.timeout(durationMs(2_000))), before);
+      const look: ProbeReading = await probe.look(config, atOf(url, systemClock.timeout(durationMs(2_000))), before);
       const nowMs = systemClock.steadyMs();
       before = { memory: look.memory, agoMs: elapsedMs(lookedMs, nowMs) };
       lookedMs = nowMs;

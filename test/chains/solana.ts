@@ -1,6 +1,6 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { NodeParts, Run } from '../../chains/node.ts';
+import type { NodeParts, RunProgram } from '../../chains/node.ts';
 import { SolanaDriver } from '../../chains/solana/driver.ts';
 import type { SolanaNode } from '../../chains/solana/config.ts';
 import { durationMs } from '../../core/safety/time.ts';
@@ -21,7 +21,7 @@ const programs = join(import.meta.dirname, '..', '..', 'local', 'chains', 'solan
 const inside: Readonly<Record<string, Program>> = { 'agave-validator': agaveValidator, fdctl };
 
 /** The stand-ins without a process for each call: the same arguments, the same refusals. Killed like a process when the time is over. */
-const runInside: Run = async ([program = '', ...args], { timeoutMs, input }) => {
+const runInside: RunProgram = async ([program = '', ...args], { timeoutMs, input }) => {
   const ending = new AbortController();
   const ended = inside[program]?.(args, input?.toString('utf8') ?? '').then(
     () => 0,

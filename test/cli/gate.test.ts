@@ -11,7 +11,7 @@ import { amber, birch, reportOf, robin, t, yaml } from '../support/core.ts';
 
 useCli();
 
-const gated = (one: Record<string, unknown>): void => {
+const activeActive = (one: Record<string, unknown>): void => {
   one['custody'] = 'gate';
 };
 const arbiter = () => new ArbiterStore({ client, table: 'baton' });
@@ -26,7 +26,7 @@ const claimed = () =>
 
 describe('apply', () => {
   test('opens the arbiter above what may have been signed; nobody is a member, and there is no lease', async () => {
-    const path = await enrolled(gated);
+    const path = await enrolled(activeActive);
     expect(await arbiter().read(hub)).toMatchObject({ phase: 'open', watermark: floor, claimed: null, version: 1 });
     expect(await baton('gate', 'show', 'hub-1')).toBe(0);
     expect(told).toMatchObject({ validator: 'hub-1', phase: 'open', watermark: floor, signer: null, nodes: [{ member: false }, { member: false }] });
@@ -34,13 +34,13 @@ describe('apply', () => {
     expect(told).toMatchObject({ changes: [{ kind: 'unchanged' }], applied: false });
   });
   test('a change of its configuration leaves the arbiter alone', async () => {
-    const path = await enrolled(gated);
+    const path = await enrolled(activeActive);
     await claimed();
     writeFileSync(
       path,
       stringify(
         yaml((one) => {
-          gated(one);
+          activeActive(one);
           one['policy'] = { approvers: ['role/approver'], maxLag: 7 };
         }),
       ),
@@ -66,7 +66,7 @@ describe('apply', () => {
     await enrolled();
     const { DeleteItemCommand } = await import('@aws-sdk/client-dynamodb');
     await client.send(new DeleteItemCommand({ TableName: 'baton', Key: { pk: { S: 'config#hub-1' } } }));
-    const path = file('other.yaml', stringify(yaml(gated)));
+    const path = file('other.yaml', stringify(yaml(activeActive)));
     expect(await baton('apply', path, '--yes', '--attest', statement)).toBe(4);
     expect(told).toMatchObject({ error: { code: 'CustodyFixed' } });
     expect(await arbiter().read(hub)).toBe(undefined);
@@ -122,7 +122,7 @@ describe('Ethereum', () => {
 
 describe('members', () => {
   test('join and leave while all run, each time with the next version', async () => {
-    await enrolled(gated);
+    await enrolled(activeActive);
     expect(await baton('gate', 'add', 'hub-1', 'birch')).toBe(0);
     expect(told).toEqual({ validator: 'hub-1', node: birch, member: true });
     expect(await members().read(hub, birch)).toMatchObject({ version: 1, sealed: { node: birch, term: 1 }, by: robin });
@@ -135,7 +135,7 @@ describe('members', () => {
     expect(await members().read(hub, birch)).toMatchObject({ version: 3, sealed: { term: 1 } });
   });
   test('are shown with what their guards say', async () => {
-    await enrolled(gated);
+    await enrolled(activeActive);
     await baton('gate', 'add', 'hub-1', 'amber');
     await baton('gate', 'add', 'hub-1', 'birch');
     await claimed();
@@ -153,7 +153,7 @@ describe('members', () => {
     });
   });
   test('of which somebody else writes at the same time are left to that other', async () => {
-    await enrolled(gated);
+    await enrolled(activeActive);
     const sealed = { node: birch, term: t(1), box: 'Ym94', dataKey: 'a2V5', grantToken: 'g' };
     vi.spyOn(MemberStore.prototype, 'read').mockImplementationOnce(async () => {
       await members().write({ validator: hub, node: birch, version: 1, sealed, by: 'kim', atMs: 1 }, null);
@@ -169,7 +169,7 @@ describe('members', () => {
     [['gate', 'open', 'hub-1'], 2, 'InputInvalid'],
     [['gate', 'show', 'hub-9'], 2, 'ValidatorUnknown'],
   ])('%j is refused with %i, %s', async (words, code, name) => {
-    await enrolled(gated);
+    await enrolled(activeActive);
     expect(await baton(...words)).toBe(code);
     expect(told).toMatchObject({ error: { code: name } });
   });
@@ -182,7 +182,7 @@ describe('members', () => {
 
 describe('close', () => {
   test('asks for the name, then closes for ever, and tells the last duty', async () => {
-    await enrolled(gated);
+    await enrolled(activeActive);
     await claimed();
     expect(await baton('gate', 'close', 'hub-1')).toBe(4);
     expect(told).toEqual({ validator: 'hub-1', closed: false, watermark: null });
@@ -195,7 +195,7 @@ describe('close', () => {
     expect(told).toMatchObject({ error: { code: 'ArbiterClosed' } });
   });
   test('without an answer nobody knows, and it says so', async () => {
-    await enrolled(gated);
+    await enrolled(activeActive);
     set({});
     await stopTable();
     expect(await inWords('gate', 'close', 'hub-1', '--yes')).toBe(5);

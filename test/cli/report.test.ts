@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 import type { WorkflowEvent } from '../../aws/workflow.ts';
-import { figuresOf, recoveryMs, sparkline, trendOf, type Run } from '../../cli/report/figures.ts';
+import { figuresOf, recoveryMs, sparkline, trendOf, type FailoverRun } from '../../cli/report/figures.ts';
 import { timingsOf } from '../../cli/report/timings.ts';
 import { VirtualClock } from '../support/virtual-clock.ts';
 import { baton, enrolled, executions, hub, inWords, listed, records, text, told, useCli } from '../support/cli-bench.ts';
@@ -9,7 +9,7 @@ useCli();
 
 const dayMs = 86_400_000;
 const nowMs = new VirtualClock().epochMs();
-const one = (of: Partial<Run> = {}): Run => ({
+const one = (of: Partial<FailoverRun> = {}): FailoverRun => ({
   execution: 'hub-1.t1.ab',
   kind: 'failover',
   startedMs: 1,

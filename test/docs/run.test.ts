@@ -149,7 +149,7 @@ const standsPlanned = async (name: string): Promise<void> => {
 };
 
 /** The same validator with an arbiter. */
-const standsGated = async (): Promise<void> => {
+const standsActiveActive = async (): Promise<void> => {
   const config = configOf((one) => {
     withCedar(one);
     one['custody'] = 'gate';
@@ -175,7 +175,7 @@ test.each([...whole.values()].map((words) => [words.join(' '), words] as const))
     await happened();
     await made(out());
   }
-  if (words[0] === 'gate') await standsGated();
+  if (words[0] === 'gate') await standsActiveActive();
   if (words[0] === 'cancel') await standsPlanned(words[1] ?? '');
   if (words[0] === 'recover') set({ onSleep: async () => void (await cedarReports()) });
   // Whoever watches interrupts at some time.

@@ -7,7 +7,7 @@ import type { Decision } from '../../core/safety/approval.ts';
 import { validatorConfig } from '../../core/config/config.ts';
 import { hashOf } from '../../core/canonical.ts';
 import type { NodeReport } from '../../core/safety/report.ts';
-import { standsOn, type Over } from '../../core/safety/sole-writer.ts';
+import { standsOn, type ReportCondition } from '../../core/safety/sole-writer.ts';
 import { alex, amber, birch, configOf, recordOf, reportOf, sam, t } from '../support/core.ts';
 import { fresh, lossyClient, putRaw, tableName, type Bench } from './bench.ts';
 
@@ -24,7 +24,7 @@ const reportTests = (at: () => Bench): void => {
     const [records, validator] = [new Records(at()), fresh()];
     const one = (sequence: number, after: number, of: Partial<NodeReport> = {}) => reportOf({ validator, writer: writerA, sequence, after, ...of });
     const over = (sequence: number, writer = writerA) => ({ me: writerA, base: { writer, sequence } });
-    const nothing: Over = { me: writerA, base: null };
+    const nothing: ReportCondition = { me: writerA, base: null };
     expect(await records.writeReport(one(1, 0), nothing)).toEqual({ outcome: 'done', rival: null });
     expect(await records.writeReport(one(1, 0), nothing)).toEqual({ outcome: 'unknown' });
     expect(await records.writeReport(one(1, 0, { writer: writerB }), { ...nothing, me: writerB })).toEqual({ outcome: 'refused', found: one(1, 0) });

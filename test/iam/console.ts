@@ -4,7 +4,7 @@ import { LeaseStore } from '../../aws/lease.ts';
 import { Records } from '../../aws/records.ts';
 import { Workflow } from '../../aws/workflow.ts';
 import { everything } from '../../console/fleet.ts';
-import { readPage, type Wanted } from '../../functions/people/console-read.ts';
+import { readPage, type WantedPage } from '../../functions/people/console-read.ts';
 import { Pulses } from '../../functions/between-calls/pulse.ts';
 import { clientsFor, observed, type OnCall } from '../sim/clients.ts';
 import { validator } from '../sim/enrolment.ts';
@@ -43,7 +43,7 @@ export const callsOfConsole = async (onCall: OnCall): Promise<void> => {
     settings: { dryRun: false, approvalRequired: true },
     watchShards: 1,
   };
-  const pages: readonly Wanted[] = [
+  const pages: readonly WantedPage[] = [
     { page: 'fleet', asked: everything },
     { page: 'validator', validator },
     { page: 'failover', execution: run('hub-1.t1.by-hand-1') },

@@ -4,7 +4,7 @@ import { Records } from '../../aws/records.ts';
 import { SlackParameter } from '../../aws/slack-settings.ts';
 import { Slack } from '../../aws/slack.ts';
 import { SlackThreads } from '../../aws/slack-threads.ts';
-import { Tasks } from '../../aws/task-tokens.ts';
+import { TaskAnswers } from '../../aws/task-tokens.ts';
 import { Workflow } from '../../aws/workflow.ts';
 import { chains } from '../../chains/index.ts';
 import type { Plan } from '../../core/failover/plan.ts';
@@ -53,7 +53,7 @@ const partsOf = (world: World, onCall: OnCall, name: 'Slack' | 'RequestApproval'
     measure: unmeasured,
     approvals: new Approvals(table),
     records: new Records(table),
-    answers: new Tasks(clients.sfn),
+    answers: new TaskAnswers(clients.sfn),
     notify: new Notify({ client: clients.sns, topic }),
     slackSettings,
     slack: new Slack({ settings: slackSettings, clock: systemClock, api }),

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { loadTemplate, resolveTemplate, type Resolved, type Target } from '../../local/template/index.ts';
+import { loadTemplate, resolveTemplate, type Resolved, type DeployTarget } from '../../local/template/index.ts';
 
 /** The policies of the template as they would be deployed, and who carries which. */
 
@@ -55,7 +55,7 @@ const template = loadTemplate(file);
 const known = new Map<string, Resolved>();
 
 /** A deployment is worked out once: controls change its policies, not the template. */
-const deployed = (target: Target): Resolved => {
+const deployed = (target: DeployTarget): Resolved => {
   const key = JSON.stringify(target);
   const found = known.get(key) ?? resolveTemplate(template, target);
   known.set(key, found);

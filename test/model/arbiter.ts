@@ -10,7 +10,7 @@ import { idOf, nodeNames } from './fence/world.ts';
  * key to somebody who signs above its last watermark. At most one signature leaves for a duty.
  */
 
-export interface GateScope {
+export interface ArbiterScope {
   readonly signers: 2 | 3;
   readonly heights: number;
   readonly contents: 1 | 2 | 3;
@@ -26,7 +26,7 @@ export interface GateScope {
   readonly broken: 'publish-first' | 'own-signature' | 'claims-after-close' | 'early-mark' | null;
 }
 
-interface GateWorld {
+interface ActiveActiveWorld {
   readonly item: Arbiter;
   readonly wires: readonly DutyClaim[];
   /** The claim each signer waits for, or null. */
@@ -50,14 +50,14 @@ const claimFor = (signer: number, height: number, content: number): DutyClaim =>
   return { ...claim, attempt: attempt(`${signer}/${height}/${content}`) };
 };
 
-const leave = (world: GateWorld, duty: Watermark, signature: string): readonly string[] =>
+const leave = (world: ActiveActiveWorld, duty: Watermark, signature: string): readonly string[] =>
   [...new Set([...world.left, `${heightOf(duty)}/${signature}`])].sort();
 
 const tellOf = (claim: DutyClaim): string => `${claim.claimed.signature} for height ${heightOf(claim.duty)}`;
 
 // Height 1 is the floor: it must always be refused.
-const askSteps = (world: GateWorld, scope: GateScope): Step<GateWorld>[] => {
-  const steps: Step<GateWorld>[] = [];
+const askSteps = (world: ActiveActiveWorld, scope: ArbiterScope): Step<ActiveActiveWorld>[] => {
+  const steps: Step<ActiveActiveWorld>[] = [];
   for (const [signer, waiting] of world.waits.entries()) {
     const name = nodeNames[signer] ?? '';
     const waits = (claim: DutyClaim | null) => world.waits.map((one, at) => (at === signer ? claim : one));
@@ -83,14 +83,14 @@ const wrongAnswer = (item: Arbiter, before: Arbiter, claim: DutyClaim, outcome: 
   return given === null || given.endsWith(`content ${content}`) ? null : `The answer to a claim for content ${content} is: ${given}.`;
 };
 
-const judgeClaim = (item: Arbiter, claim: DutyClaim, { broken }: GateScope): ClaimOutcome => {
+const judgeClaim = (item: Arbiter, claim: DutyClaim, { broken }: ArbiterScope): ClaimOutcome => {
   if (broken !== 'claims-after-close' || item.phase === 'open') return applyClaim(item, claim);
   const outcome = applyClaim({ ...item, phase: 'open' }, claim);
   return outcome.outcome === 'won' ? { ...outcome, item: { ...outcome.item, phase: 'closed' } } : outcome;
 };
 
-const tableSteps = (world: GateWorld, scope: GateScope): Step<GateWorld>[] => {
-  const steps: Step<GateWorld>[] = [];
+const tableSteps = (world: ActiveActiveWorld, scope: ArbiterScope): Step<ActiveActiveWorld>[] => {
+  const steps: Step<ActiveActiveWorld>[] = [];
   for (const claim of world.wires) {
     const outcome = judgeClaim(world.item, claim, scope);
     const item = outcome.outcome === 'won' ? outcome.item : world.item;
@@ -111,9 +111,9 @@ const tableSteps = (world: GateWorld, scope: GateScope): Step<GateWorld>[] => {
 };
 
 /** A person closes the arbiter; what it then says last is where the next holder begins, which signs each duty above it once. */
-const closeSteps = (world: GateWorld, scope: GateScope): Step<GateWorld>[] => {
+const closeSteps = (world: ActiveActiveWorld, scope: ArbiterScope): Step<ActiveActiveWorld>[] => {
   if (!scope.closes) return [];
-  const steps: Step<GateWorld>[] = [];
+  const steps: Step<ActiveActiveWorld>[] = [];
   const closing = applyClosing(world.item, { validator: v, attempt: attempt('close') });
   if (closing.outcome === 'done') {
     const { item, earlier } = closing;
@@ -132,7 +132,7 @@ const closeSteps = (world: GateWorld, scope: GateScope): Step<GateWorld>[] => {
   return steps;
 };
 
-export const gateModel = (name: string, scope: GateScope): Model<GateWorld> => ({
+export const arbiterModel = (name: string, scope: ArbiterScope): Model<ActiveActiveWorld> => ({
   name,
   initial: {
     item: { validator: v, phase: 'open', watermark: floor, claimed: null, version: 1, attempt: attempt('open') },

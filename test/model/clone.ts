@@ -13,8 +13,8 @@ import {
   overOf,
   standsOn,
   whyNotWrite,
-  type Held,
-  type Over,
+  type WriterTiming,
+  type ReportCondition,
   type Remembered,
   type WriterState,
 } from '../../core/safety/sole-writer.ts';
@@ -42,7 +42,7 @@ export interface CloneScope {
 
 interface Sent {
   readonly report: NodeReport;
-  readonly over: Over;
+  readonly over: ReportCondition;
 }
 
 interface Guard {
@@ -84,7 +84,7 @@ const mostLate = 1;
 
 const idOf = (index: number): string => String(index).repeat(32);
 
-const heldOf = (scope: CloneScope): Held => ({ leaseMs: timing.leaseMs, stopMs: timing.stopMs, timed: scope.armed });
+const heldOf = (scope: CloneScope): WriterTiming => ({ leaseMs: timing.leaseMs, stopMs: timing.stopMs, timed: scope.armed });
 
 const proven = (guard: Guard | null, scope: CloneScope): boolean => guard !== null && isProven(guard.state, now, heldOf(scope));
 

@@ -6,7 +6,7 @@ import { cloneModel, type CloneScope } from './clone.ts';
 import { roundsToHeal } from './fence/heal.ts';
 import { fenceModel } from './fence/model.ts';
 import type { Assumption, Scope as FenceScope, World } from './fence/world.ts';
-import { gateModel, type GateScope } from './arbiter.ts';
+import { arbiterModel, type ArbiterScope } from './arbiter.ts';
 import { neededModel, stepsToBlock, type NeededScope } from './needed.ts';
 import { tableModel, type TableScope } from './table.ts';
 import { watermarkModel, type WatermarkScope } from './watermark.ts';
@@ -60,7 +60,7 @@ const tooMany = 20_000_000;
 
 const baseWatermark: WatermarkScope = { nodes: 2, terms: 3, heights: 3, chain: 'cometbft', lag: 1, margin: 2, broken: null };
 const baseApproval: ApprovalScope = { quorum: 2, wires: 2, broken: null };
-const baseGate: GateScope = { signers: 2, heights: 3, contents: 2, wires: 3, closes: false, broken: null };
+const baseGate: ArbiterScope = { signers: 2, heights: 3, contents: 2, wires: 3, closes: false, broken: null };
 
 const watermark = (name: string, about: string, of: Partial<WatermarkScope>): Scope => ({
   name,
@@ -82,10 +82,10 @@ const approval = (name: string, about: string, of: Partial<ApprovalScope>, most 
   model: () => any(approvalModel(name, { ...baseApproval, ...of })),
   most,
 });
-const gate = (name: string, about: string, of: Partial<GateScope>, most = tooMany): Scope => ({
+const gate = (name: string, about: string, of: Partial<ArbiterScope>, most = tooMany): Scope => ({
   name,
   about,
-  model: () => any(gateModel(name, { ...baseGate, ...of })),
+  model: () => any(arbiterModel(name, { ...baseGate, ...of })),
   most,
 });
 
@@ -286,25 +286,25 @@ export const controls: readonly Control[] = [
   {
     name: 'publish-first',
     about: 'a signature leaves before the arbiter has answered',
-    model: () => any(gateModel('publish-first', { ...baseGate, broken: 'publish-first' })),
+    model: () => any(arbiterModel('publish-first', { ...baseGate, broken: 'publish-first' })),
     most: tooMany,
   },
   {
     name: 'own-signature',
     about: 'a signer whose very message is stored publishes its own signature of it, with another time',
-    model: () => any(gateModel('own-signature', { ...baseGate, broken: 'own-signature' })),
+    model: () => any(arbiterModel('own-signature', { ...baseGate, broken: 'own-signature' })),
     most: tooMany,
   },
   {
     name: 'claims-after-close',
     about: 'a closed arbiter still takes claims',
-    model: () => any(gateModel('claims-after-close', { ...baseGate, closes: true, broken: 'claims-after-close' })),
+    model: () => any(arbiterModel('claims-after-close', { ...baseGate, closes: true, broken: 'claims-after-close' })),
     most: tooMany,
   },
   {
     name: 'early-mark',
     about: 'the next holder goes by a watermark that was read before the arbiter was closed',
-    model: () => any(gateModel('early-mark', { ...baseGate, closes: true, broken: 'early-mark' })),
+    model: () => any(arbiterModel('early-mark', { ...baseGate, closes: true, broken: 'early-mark' })),
     most: tooMany,
   },
 ];

@@ -10,8 +10,8 @@ import { documentBugs } from './bugs/documents.ts';
 import { ethereumBugs } from './bugs/ethereum.ts';
 import { evidenceBugs } from './bugs/evidence.ts';
 import { functionBugs } from './bugs/functions.ts';
-import { gateBugs } from './bugs/arbiter.ts';
-import { gatedSignerBugs } from './bugs/member-signer.ts';
+import { arbiterBugs } from './bugs/arbiter.ts';
+import { memberSignerBugs } from './bugs/member-signer.ts';
 import { guardBugs } from './bugs/guard.ts';
 import { holdBugs } from './bugs/right-to-sign.ts';
 import { leaseBugs } from './bugs/lease.ts';
@@ -43,8 +43,8 @@ export const museum: readonly Bug[] = [
   ...relayBugs,
   ...slackBugs,
   ...watermarkBugs,
-  ...gateBugs,
-  ...gatedSignerBugs,
+  ...arbiterBugs,
+  ...memberSignerBugs,
   ...guardBugs,
   ...ethereumBugs,
   ...askBugs,

@@ -10,7 +10,7 @@ import { StateFile } from '../../chains/watermark-file.ts';
 import { term } from '../../core/safety/ids.ts';
 import type { Watermark } from '../../core/safety/watermark.ts';
 import { guardConfigOf } from '../../guard/config.ts';
-import { MemoryFile } from '../../guard/writer-file.ts';
+import { WriterFile } from '../../guard/writer-file.ts';
 import { keepTerm } from '../../guard/term-file.ts';
 import { sample, sampleFile } from './stored.ts';
 import { readFileSync } from 'node:fs';
@@ -49,7 +49,7 @@ test('there is one of every chain and custody', () => {
 
 test.each(Object.keys(folders))('%s: who wrote last is known', (name) => {
   const written = JSON.parse(folders[name]?.['writer.json'] ?? '{}') as object;
-  expect(new MemoryFile({ stateDir: at(name), place: null }).last).toMatchObject(written);
+  expect(new WriterFile({ stateDir: at(name), place: null }).last).toMatchObject(written);
 });
 
 test.each(Object.keys(folders).filter((name) => folders[name]?.['term'] !== undefined))('%s: a term that is over is refused', (name) => {

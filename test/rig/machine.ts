@@ -1,7 +1,7 @@
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import type { Clock } from '../../core/safety/time.ts';
-import type { RunResult } from '../../local/machines.ts';
+import type { ScriptResult } from '../../local/machines.ts';
 import { bootArgv, initOf, runIn, waitUp } from './nspawn.ts';
 
 /** A machine that systemd-nspawn boots, with real units and cgroups, and no network but its own loopback. */
@@ -30,7 +30,7 @@ export class RigMachine {
     }
   }
 
-  run(script: string, env: Readonly<Record<string, string>>, timeoutMs: number): Promise<RunResult> {
+  run(script: string, env: Readonly<Record<string, string>>, timeoutMs: number): Promise<ScriptResult> {
     return runIn(this.#init, script, env, timeoutMs);
   }
 

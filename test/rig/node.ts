@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { existsSync, mkdirSync, rmdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { Clock } from '../../core/safety/time.ts';
-import type { Machine, RunResult } from '../../local/machines.ts';
+import type { LocalMachine, ScriptResult } from '../../local/machines.ts';
 import { cut, heal, nodeAddress, type Direction, type Far, type NodeName } from './net.ts';
 import { bootArgv, runIn, waitUp } from './nspawn.ts';
 
@@ -37,7 +37,7 @@ const run = (...argv: string[]): void => {
   execFileSync(program, args, { stdio: 'pipe', timeout: mountMs });
 };
 
-export class RigNode implements Machine {
+export class RigNode implements LocalMachine {
   readonly name: NodeName;
   readonly root: string;
   readonly #options: RigNodeOptions;
@@ -102,7 +102,7 @@ export class RigNode implements Machine {
   }
 
   /** As somebody who sits at its console. */
-  sh(script: string, timeoutMs = 30_000): Promise<RunResult> {
+  sh(script: string, timeoutMs = 30_000): Promise<ScriptResult> {
     return this.run(script, {}, timeoutMs);
   }
 
@@ -113,7 +113,7 @@ export class RigNode implements Machine {
     return stdout;
   }
 
-  run(script: string, env: Readonly<Record<string, string>>, timeoutMs: number): Promise<RunResult> {
+  run(script: string, env: Readonly<Record<string, string>>, timeoutMs: number): Promise<ScriptResult> {
     if (this.#init === 0) return Promise.resolve({ exitCode: 255, stdout: '', stderr: 'the machine is off' });
     return runIn(this.#init, script, env, timeoutMs);
   }

@@ -1,7 +1,7 @@
 import { execFile, type ChildProcess } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { durationMs, type Clock } from '../../core/safety/time.ts';
-import type { RunResult } from '../../local/machines.ts';
+import type { ScriptResult } from '../../local/machines.ts';
 
 /** What every machine of systemd-nspawn is started with, and how it is looked into. */
 
@@ -26,7 +26,7 @@ export const initOf = ({ pid = 0 }: ChildProcess): number => {
 };
 
 /** A script as root of the machine whose init this is, as its agent would run it. */
-export const runIn = (init: number, script: string, env: Readonly<Record<string, string>>, timeoutMs: number): Promise<RunResult> => {
+export const runIn = (init: number, script: string, env: Readonly<Record<string, string>>, timeoutMs: number): Promise<ScriptResult> => {
   const argv = ['-t', String(init), '-a', '/usr/bin/env', '-i', 'PATH=/usr/sbin:/usr/bin:/sbin:/bin'];
   for (const [name, value] of Object.entries(env)) argv.push(`${name}=${value}`);
   return new Promise((resolve) => {

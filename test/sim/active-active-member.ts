@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { ArbiterStore } from '../../aws/arbiter.ts';
 import { KmsKey } from '../../aws/kms-key.ts';
 import type { AskOnce } from '../../chains/ask-arbiter.ts';
-import { GatedSigner } from '../../chains/cometbft/privval/member-signer.ts';
+import { MemberSigner } from '../../chains/cometbft/privval/member-signer.ts';
 import type { Vote } from '../../chains/cometbft/privval/read.ts';
 import type { Signed } from '../../chains/cometbft/privval/write.ts';
 import type { MemberKey } from '../../chains/member-driver.ts';
@@ -47,7 +47,7 @@ export class Member {
   isMember = true;
   up = false;
   #proc: Proc;
-  #signer: GatedSigner | null = null;
+  #signer: MemberSigner | null = null;
 
   constructor(options: MemberOptions) {
     this.options = options;
@@ -76,11 +76,11 @@ export class Member {
     this.reopen();
   }
 
-  #build(proc: Proc): GatedSigner {
+  #build(proc: Proc): MemberSigner {
     const { wire, services, name, validator, publicKey, plant } = this.options;
     const clients = clientsFor(wire, services, { proc, actor: name, arn: name, timeoutMs: requestMs, line: () => this.line });
     const arbiter = new ArbiterStore({ client: clients.dynamo, table: 'baton' });
-    return new GatedSigner({
+    return new MemberSigner({
       chainId,
       validator,
       node: this.id,

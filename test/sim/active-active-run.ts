@@ -3,7 +3,7 @@ import { liveGate, type GateOutcome } from './active-active-world.ts';
 
 /** `npm run sim -- --gate`: seeds of custody gate, each by itself; a violation prints the command that replays it. */
 
-export interface GateRun {
+export interface ActiveActiveRun {
   /** One seed, with its lines; else so many from `from` on. */
   readonly seed: number | undefined;
   readonly seeds: number;
@@ -28,7 +28,7 @@ const show = ({ lines, violations }: GateOutcome, seed: number, more: string): v
 };
 
 /** False when something was violated. */
-export const runGate = async ({ seed, seeds, from, plant, faults, nowMs }: GateRun): Promise<boolean> => {
+export const runActiveActive = async ({ seed, seeds, from, plant, faults, nowMs }: ActiveActiveRun): Promise<boolean> => {
   const startMs = nowMs();
   const all = { seeds: 0, violations: 0, events: 0, signatures: 0, faults: 0, seedsWithKeyInKms: 0 };
   const last = seed ?? from + seeds - 1;

@@ -58,7 +58,7 @@ const seedOfKey = Buffer.alloc(32, 11);
 const publicKey = rawPublicKeyOf(privateKeyOf(seedOfKey));
 const verifier = publicKeyOf(publicKey);
 
-class GateWorld {
+class ActiveActiveWorld {
   readonly scheduler = new Scheduler();
   readonly random: Prng;
   readonly faults: Faults;
@@ -277,7 +277,7 @@ class GateWorld {
 
 /** One run, named by its seed. */
 export const liveGate = async (options: GateOptions): Promise<GateOutcome> => {
-  const world = new GateWorld(options);
+  const world = new ActiveActiveWorld(options);
   await world.live();
   const { violations, lines, faults, scheduler, left, inKms } = world;
   return { violations, lines, struck: faults.struck, hash: scheduler.hash, events: scheduler.events, left, inKms };

@@ -10,7 +10,7 @@ import { guardConfig, type GuardConfig } from '../../guard/config.ts';
 import { CometbftDriver } from '../../chains/cometbft/driver.ts';
 import { Guard } from '../../guard/guard.ts';
 import { homeOf } from '../../guard/table-file.ts';
-import { MemoryFile } from '../../guard/writer-file.ts';
+import { WriterFile } from '../../guard/writer-file.ts';
 import { refusalCodes } from '../../chains/cometbft/privval/write.ts';
 import { voteTypes, type Proposal, type Vote } from '../../chains/cometbft/privval/read.ts';
 import { Signer } from '../../chains/cometbft/privval/signer.ts';
@@ -141,7 +141,7 @@ export class GuardRun {
       config,
       clock,
       writer: this.#machine.options.random.hex(16),
-      memory: new MemoryFile({ stateDir: dirname(markFile), place: this.#machine.place, disk: this.#machine.disk.asDisk() }),
+      memory: new WriterFile({ stateDir: dirname(markFile), place: this.#machine.place, disk: this.#machine.disk.asDisk() }),
       forget: () => {
         new StateFile(markFile, this.#machine.disk.asDisk()).remove();
       },

@@ -13,7 +13,7 @@ import { Records } from '../../aws/records.ts';
 import { RelayLog } from '../../aws/relay-log.ts';
 import { SlackThreads } from '../../aws/slack-threads.ts';
 import { TableCheck } from '../../aws/table.ts';
-import { Tasks } from '../../aws/task-tokens.ts';
+import { TaskAnswers } from '../../aws/task-tokens.ts';
 import { Workflow } from '../../aws/workflow.ts';
 import { answer } from '../../functions/people/answer.ts';
 import { assess } from '../../functions/failover/assess.ts';
@@ -25,7 +25,7 @@ import { releaseKey } from '../../functions/failover/release-key.ts';
 import { requestApproval } from '../../functions/failover/request-approval.ts';
 import { settle } from '../../functions/failover/settle.ts';
 import { Pulses } from '../../functions/between-calls/pulse.ts';
-import { LastLooks } from '../../functions/between-calls/last-reports.ts';
+import { LastReports } from '../../functions/between-calls/last-reports.ts';
 import { LastHeads } from '../../functions/between-calls/last-heads.ts';
 import type { Deps } from '../../functions/frame/deps.ts';
 import { frameOf, type Act } from '../../functions/frame/handler.ts';
@@ -131,7 +131,7 @@ export class Lambda {
       clock: proc.clock,
       randomHex: (bytes) => random.hex(bytes),
       pulses: new Pulses(),
-      lastLooks: new LastLooks(),
+      lastReports: new LastReports(),
       lastHeads: new LastHeads(),
       settings: { dryRun: false, approvalRequired: false },
       measure: unmeasured,
@@ -148,7 +148,7 @@ export class Lambda {
       fenceTests: new FenceTests(table),
       workflow: new Workflow({ client: clients.sfn, stateMachine }),
       executions: new Workflow({ client: clients.sfn, stateMachine }),
-      answers: new Tasks(clients.sfn),
+      answers: new TaskAnswers(clients.sfn),
       notify: new Notify({ client: clients.sns, topic }),
       slack: { post: async () => null, update: async () => false, reply: async () => false, open: async () => false },
       slackThreads: new SlackThreads({ table, randomHex: (bytes) => random.hex(bytes) }),

@@ -2,7 +2,7 @@ import { parseArgs } from 'node:util';
 import { isMainThread, parentPort, Worker, workerData } from 'node:worker_threads';
 import { systemClock } from '../../runtime/clock.ts';
 import { readPlanned } from './faults.ts';
-import { runGate } from './active-active-run.ts';
+import { runActiveActive } from './active-active-run.ts';
 import { emptyTally, runBatch, type Batch, type Failure, type Share, type Tally } from './jobs.ts';
 import { live, type Outcome } from './life.ts';
 import { scenarioNamed } from './scenarios.ts';
@@ -114,7 +114,7 @@ const main = async (): Promise<void> => {
   if (values.gate) {
     const { plant, fault: faults } = values;
     const of = { seeds: Number(values.seeds ?? 100), from: Number(values.from), plant, faults, nowMs };
-    process.exitCode = (await runGate({ seed: seed === undefined ? undefined : Number(seed), ...of })) ? 0 : 1;
+    process.exitCode = (await runActiveActive({ seed: seed === undefined ? undefined : Number(seed), ...of })) ? 0 : 1;
     return;
   }
   const well = seed === undefined ? await runMany() : await replay(Number(seed));

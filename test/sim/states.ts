@@ -1,5 +1,5 @@
 import type { Definition } from '../../local/asl/definition.ts';
-import { Run, type Checkpoint, type RunResult, type TaskCall } from '../../local/asl/interpreter.ts';
+import { Interpretation, type Checkpoint, type RunResult, type TaskCall } from '../../local/asl/interpreter.ts';
 import { type TaskReply, TaskTokens } from '../../local/asl/tokens.ts';
 import { StateError } from '../../local/asl/state-error.ts';
 import { ServiceError, textOf } from '../../local/aws/server.ts';
@@ -122,7 +122,7 @@ export class SimStates {
 
   #launch(execution: Execution, from: Checkpoint | null): void {
     const { definition, clock, random, scheduler } = this.#options;
-    const run = new Run({
+    const run = new Interpretation({
       definition,
       clock,
       tokens: this.tokens,

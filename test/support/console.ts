@@ -1,4 +1,4 @@
-import type { Seen } from '../../console/seen.ts';
+import type { ValidatorSnapshot } from '../../console/seen.ts';
 import type { NodeId, ValidatorId } from '../../core/safety/ids.ts';
 import type { NodeReport } from '../../core/safety/report.ts';
 import { alex, amber, birch, configOf, fencing, leaseOf, proof, recordOf, reportOf, robin, run, t } from './core.ts';
@@ -8,7 +8,7 @@ import { alex, amber, birch, configOf, fencing, leaseOf, proof, recordOf, report
 export const nowMs = Date.UTC(2026, 10, 28, 4, 12, 33);
 const dayMs = 86_400_000;
 
-const looksOf = (reports: Readonly<Record<string, NodeReport | undefined>>, silent: readonly NodeId[]): Seen['looks'] => [
+const looksOf = (reports: Readonly<Record<string, NodeReport | undefined>>, silent: readonly NodeId[]): ValidatorSnapshot['looks'] => [
   Object.fromEntries(
     Object.entries(reports).map(([node, report]) => [
       node,
@@ -18,13 +18,13 @@ const looksOf = (reports: Readonly<Record<string, NodeReport | undefined>>, sile
   reports,
 ];
 
-export interface SeenChange extends Partial<Omit<Seen, 'looks' | 'validator'>> {
+export interface SeenChange extends Partial<Omit<ValidatorSnapshot, 'looks' | 'validator'>> {
   readonly validator?: string;
   readonly reports?: Readonly<Record<string, NodeReport | undefined>>;
   readonly silent?: readonly NodeId[];
 }
 
-export const seenOf = (change: SeenChange = {}): Seen => {
+export const seenOf = (change: SeenChange = {}): ValidatorSnapshot => {
   const { validator = 'hub-1', reports, silent = [], ...rest } = change;
   const id = validator as ValidatorId;
   const both = reports ?? { [amber]: reportOf(), [birch]: reportOf({ node: birch, signing: false, armed: false }) };
@@ -69,7 +69,7 @@ const moved = (phase: 'FENCING' | 'FENCED' | 'RELEASED', validator: string) =>
   });
 
 /** By the name of its state. */
-export const states: Readonly<Record<string, (validator: string) => Seen>> = {
+export const states: Readonly<Record<string, (validator: string) => ValidatorSnapshot>> = {
   healthy: (validator) => seenOf({ validator }),
   suspect: (validator) => seenOf({ validator, verdict: 'suspect' }),
   failing: (validator) => seenOf({ validator, verdict: 'failing' }),
@@ -92,7 +92,7 @@ export const states: Readonly<Record<string, (validator: string) => Seen>> = {
 };
 
 /** The first of them in each other state, the rest healthy. */
-export const fleetOf = (count: number): Seen[] => {
+export const fleetOf = (count: number): ValidatorSnapshot[] => {
   const others = Object.values(states).slice(1);
   return Array.from({ length: count }, (_, index) => {
     const of = count > 1 ? others[index] : undefined;

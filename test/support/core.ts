@@ -1,4 +1,4 @@
-import type { Question } from '../../core/safety/peer-promises.ts';
+import type { PeerQuestion } from '../../core/safety/peer-promises.ts';
 import type { ApprovalRecord } from '../../core/safety/approval.ts';
 import { validatorsFile } from '../../chains/registry.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
@@ -131,7 +131,7 @@ export const recordOf = (of: Partial<ApprovalRecord> = {}): ApprovalRecord => ({
 });
 
 /** amber asks birch for fifteen seconds of its first term. */
-export const questionOf = (of: Partial<Question> = {}): Question => ({
+export const questionOf = (of: Partial<PeerQuestion> = {}): PeerQuestion => ({
   validator: v,
   asker: amber,
   asked: birch,

@@ -18,7 +18,7 @@ import type { WaitsFor } from '../../core/watch/standstill.ts';
 import type { Observation } from '../../core/watch/verdict.ts';
 import type { Watermark } from '../../core/safety/watermark.ts';
 import { Pulses } from '../../functions/between-calls/pulse.ts';
-import { LastLooks } from '../../functions/between-calls/last-reports.ts';
+import { LastReports } from '../../functions/between-calls/last-reports.ts';
 import { LastHeads } from '../../functions/between-calls/last-heads.ts';
 import type { Deps, Makers } from '../../functions/frame/deps.ts';
 import { alertDeps, noRelay } from './alert-deps.ts';
@@ -201,7 +201,7 @@ export class World {
       randomHex: (bytes) => (this.randoms += 1).toString(16).padStart(2 * bytes, '0'),
       settings: this.settings,
       pulses: new Pulses(),
-      lastLooks: new LastLooks(),
+      lastReports: new LastReports(),
       lastHeads: new LastHeads(),
       measure: this.measured,
       records: records as Records,

@@ -9,7 +9,7 @@ import type { Activation, Driver, Handover, Health } from '../../chains/driver.t
 import { standsOn, type Remembered } from '../../core/safety/sole-writer.ts';
 import { Guard } from '../../guard/guard.ts';
 import type { GuardOptions } from '../../guard/options.ts';
-import type { Home } from '../../guard/table-file.ts';
+import type { HomeTable } from '../../guard/table-file.ts';
 import type { Memory } from '../../guard/writer-file.ts';
 import { Reporter } from '../../guard/report.ts';
 import type { Loop } from '../../guard/watchdog.ts';
@@ -130,7 +130,7 @@ export const withGuard = async (
     deadlineTickMs?: number;
     writer?: string;
     memory?: Memory;
-    home?: Partial<Home>;
+    home?: Partial<HomeTable>;
     termSeen?: number;
     peers?: GuardOptions['peers'];
   } = {},

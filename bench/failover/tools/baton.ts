@@ -10,7 +10,7 @@ import { builtHere } from '../../../local/artifacts.ts';
 import { people, startCloud, type Cloud } from '../../../local/cloud.ts';
 import { drillTiming, enrol, ids, silent, validator } from '../../../local/drill/enrol.ts';
 import { until } from '../../../local/drill/until.ts';
-import type { Machine } from '../../../local/machines.ts';
+import type { LocalMachine } from '../../../local/machines.ts';
 import { rawPublicKeyOf } from '../../../runtime/ed25519.ts';
 import type { RigNode } from '../../../test/rig/node.ts';
 import { installGuard } from '../../../test/rig/world.ts';
@@ -51,7 +51,7 @@ const keyOf = (): { publicKey: string; keyFile: string } => {
 };
 
 /** What EC2 and SSM reach. The provider takes its time to switch the power off. */
-const machineOf = (bench: Bench, node: RigNode): Machine => ({
+const machineOf = (bench: Bench, node: RigNode): LocalMachine => ({
   reachable: () => node.reachable(),
   run: (script, env, timeoutMs) => node.run(script, env, timeoutMs),
   state: () => node.state(),

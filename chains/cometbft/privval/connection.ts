@@ -1,7 +1,7 @@
 import { createConnection, type Socket } from 'node:net';
 import { durationMs, type Clock } from '../../../core/safety/time.ts';
 import { FrameReader } from './frames.ts';
-import { readRequest, type Proposal, type Request, type Vote } from './read.ts';
+import { readRequest, type Proposal, type PrivvalRequest, type Vote } from './read.ts';
 import type { SignOutcome } from './signer.ts';
 import { pongFrame, pubKeyFrame, refusalFrame, signedFrame } from './write.ts';
 
@@ -37,7 +37,7 @@ export class Connection {
     return this.#connectedNow;
   }
 
-  #answer(request: Request): Buffer | Promise<Buffer> {
+  #answer(request: PrivvalRequest): Buffer | Promise<Buffer> {
     const { signer, publicKey } = this.#options;
     if (request.kind === 'ping') return pongFrame();
     // The public key is no secret: without an answer the node would not start, and a standby must run.

@@ -8,10 +8,10 @@ import { privateKeyOf, publicKeyOf } from '../../../runtime/ed25519.ts';
 import { amber, attempt, v } from '../../../test/support/core.ts';
 import { block, dir, publicKey, seed, useFolder, vote } from '../../../test/support/privval.ts';
 import { StateFile } from '../../watermark-file.ts';
-import { GatedSigner } from './member-signer.ts';
+import { MemberSigner } from './member-signer.ts';
 import { extensionBytes, signBytes } from './write.ts';
 
-/** The gated signer with a key that lies elsewhere: signed first, claimed then, and nothing at all when the key does not sign. */
+/** A member's signer with a key that lies elsewhere: signed first, claimed then, and nothing at all when the key does not sign. */
 
 useFolder();
 
@@ -39,7 +39,7 @@ const bench = () => {
   const limits: number[] = [];
   const key = new Key();
   const file = join(dir, 'w.json');
-  const signer = new GatedSigner({
+  const signer = new MemberSigner({
     chainId: 'c',
     validator: v,
     node: amber,

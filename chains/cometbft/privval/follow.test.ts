@@ -9,7 +9,7 @@ import { rawPublicKeyOf } from '../../../runtime/ed25519.ts';
 import { amber, attempt, birch, v } from '../../../test/support/core.ts';
 import type { MemberKey } from '../../member-driver.ts';
 import { StateFile } from '../../watermark-file.ts';
-import { GatedSigner } from './member-signer.ts';
+import { MemberSigner } from './member-signer.ts';
 import type { Vote } from './read.ts';
 
 /** A signer that was not first leaves the others a moment, and takes what they have claimed. */
@@ -58,9 +58,9 @@ const look = async (): Promise<Arbiter | undefined> => {
 let made = 0;
 const signerOn = (node: NodeId, key?: MemberKey) => {
   const file = join(dir, `${(made += 1)}.json`);
-  const load = (): GatedSigner => {
+  const load = (): MemberSigner => {
     const clock = { timeout: () => new AbortController().signal, sleep: async () => undefined };
-    const signer = new GatedSigner({
+    const signer = new MemberSigner({
       chainId: 'c',
       validator: v,
       node,
@@ -76,7 +76,7 @@ const signerOn = (node: NodeId, key?: MemberKey) => {
   };
   return { signer: load(), again: load };
 };
-const signatureOf = async (signer: GatedSigner, duty: Vote): Promise<string> => {
+const signatureOf = async (signer: MemberSigner, duty: Vote): Promise<string> => {
   const outcome = await signer.sign(duty, 'c');
   return outcome.ok ? Buffer.from(outcome.signed.signature).toString('hex') : outcome.reason;
 };

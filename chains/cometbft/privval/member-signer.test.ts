@@ -3,13 +3,21 @@ import { sign, verify } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { applyClaim, applyClosing, applyOpening, type Arbiter, type ClaimOutcome, type DutyClaim, type Unknown } from '../../../core/safety/arbiter.ts';
+import {
+  applyClaim,
+  applyClosing,
+  applyOpening,
+  type Arbiter,
+  type ClaimOutcome,
+  type DutyClaim,
+  type Unknown,
+} from '../../../core/safety/arbiter.ts';
 import type { NodeId } from '../../../core/safety/ids.ts';
 import { privateKeyOf, publicKeyOf } from '../../../runtime/ed25519.ts';
 import { amber, attempt, birch, v } from '../../../test/support/core.ts';
 import { block, dir, hex, nil, proposal, publicKey, seed, useFolder, vote } from '../../../test/support/privval.ts';
 import { StateFile } from '../../watermark-file.ts';
-import { GatedSigner, type GatedOptions } from './member-signer.ts';
+import { MemberSigner, type MemberSignerOptions } from './member-signer.ts';
 import type { Proposal, Vote } from './read.ts';
 import type { SignOutcome } from './signer.ts';
 import { extensionBytes, signBytes } from './write.ts';
@@ -41,8 +49,11 @@ class Table {
   };
 }
 
-const signerOn = (table: Pick<Table, 'claim'>, of: { node?: NodeId; isOpen?: () => boolean; state?: StateFile } & Partial<GatedOptions> = {}) => {
-  const signer = new GatedSigner({
+const signerOn = (
+  table: Pick<Table, 'claim'>,
+  of: { node?: NodeId; isOpen?: () => boolean; state?: StateFile } & Partial<MemberSignerOptions> = {},
+) => {
+  const signer = new MemberSigner({
     chainId: 'c',
     validator: v,
     node: of.node ?? amber,
@@ -62,7 +73,7 @@ const must = (outcome: SignOutcome) => {
   if (!outcome.ok) throw new Error(outcome.reason);
   return outcome.signed;
 };
-const refused = async (signer: GatedSigner, duty: Vote | Proposal, chainId = 'c'): Promise<[number, string] | null> => {
+const refused = async (signer: MemberSigner, duty: Vote | Proposal, chainId = 'c'): Promise<[number, string] | null> => {
   const outcome = await signer.sign(duty, chainId);
   return outcome.ok ? null : [outcome.code, outcome.reason];
 };
@@ -212,7 +223,7 @@ describe('what is never asked', () => {
 });
 
 describe('while the arbiter is asked', () => {
-  test.each<[string, (signer: GatedSigner, open: { now: boolean }) => void]>([
+  test.each<[string, (signer: MemberSigner, open: { now: boolean }) => void]>([
     ['the key was taken away', (signer) => signer.unload()],
     ['the key was taken away and given anew', (signer) => (signer.unload(), signer.load(Buffer.from(seed)))],
     ['the gate was closed', (_, open) => (open.now = false)],

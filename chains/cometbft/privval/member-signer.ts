@@ -20,7 +20,7 @@ import { contentOf, extensionBytes, refusalCodes, signBytes, wantsExtension } fr
  * answer is made again as it was, never signed again, so a lost reply is read back and no signature is made twice.
  */
 
-export interface GatedOptions {
+export interface MemberSignerOptions {
   readonly chainId: string;
   readonly validator: ValidatorId;
   readonly node: NodeId;
@@ -44,7 +44,7 @@ export const distantSignMs = durationMs(1_500);
 /** Signs, or rejects. Another one with each key that is taken in. */
 type SignWith = (message: Uint8Array) => Promise<Buffer>;
 
-interface Judged {
+interface JudgedDuty {
   readonly sought: Sought;
   /** What was signed of this very message before. */
   readonly before: NonNullable<SignState['detail']> | null;
@@ -55,10 +55,10 @@ interface Prepared {
   readonly extensionSignature: Buffer | null;
 }
 
-type Refusal = SignOutcome & { readonly ok: false };
-const refuse = (code: number, reason: string): Refusal => ({ ok: false, code, reason });
+type SignRefusal = SignOutcome & { readonly ok: false };
+const refuse = (code: number, reason: string): SignRefusal => ({ ok: false, code, reason });
 
-const toldBy = (outcome: ClaimOutcome & { outcome: 'refused' }, duty: Watermark): Refusal => {
+const toldBy = (outcome: ClaimOutcome & { outcome: 'refused' }, duty: Watermark): SignRefusal => {
   const { found } = outcome;
   if (found === undefined) return refuse(refusalCodes.arbiter, 'there is no arbiter of this validator');
   if (found.phase === 'closed') return refuse(refusalCodes.arbiter, 'the arbiter of this validator is closed');
@@ -66,8 +66,8 @@ const toldBy = (outcome: ClaimOutcome & { outcome: 'refused' }, duty: Watermark)
   return refuse(refusalCodes.watermark, `the arbiter refuses ${dutyOf(duty)}: ${by} ${dutyOf(found.watermark)}`);
 };
 
-export class GatedSigner {
-  readonly #options: GatedOptions;
+export class MemberSigner {
+  readonly #options: MemberSignerOptions;
   readonly #public: KeyObject;
   #key: SignWith | null = null;
   #last: SignState | null = null;
@@ -75,7 +75,7 @@ export class GatedSigner {
   #queue: Promise<unknown> = Promise.resolve();
   #trouble: string | null = null;
 
-  constructor(options: GatedOptions) {
+  constructor(options: MemberSignerOptions) {
     this.#options = options;
     this.#public = publicKeyOf(options.publicKey);
     this.#arbiter = new ArbiterAsk({ ask: options.claim, look: options.look, clock: options.clock, memory: options.memory });
@@ -147,7 +147,7 @@ export class GatedSigner {
   }
 
   /** What this disk says of the duty: whether it may be signed, and what was signed of it before. */
-  #judge(duty: Vote | Proposal): Judged | Refusal {
+  #judge(duty: Vote | Proposal): JudgedDuty | SignRefusal {
     const { chainId, validator } = this.#options;
     const content = contentOf(duty, chainId);
     const watermark = markOf(duty);
@@ -170,7 +170,7 @@ export class GatedSigner {
   }
 
   /** Its own signature of the duty, made once: on the disk before the arbiter is asked. */
-  async #prepare(duty: Vote | Proposal, key: SignWith, { sought, before }: Judged): Promise<Prepared | Refusal> {
+  async #prepare(duty: Vote | Proposal, key: SignWith, { sought, before }: JudgedDuty): Promise<Prepared | SignRefusal> {
     const { validator, node } = this.#options;
     const { duty: watermark, claimed } = sought;
     const { content } = claimed;
@@ -189,7 +189,7 @@ export class GatedSigner {
     duty: Vote | Proposal,
     key: SignWith,
     fresh: boolean,
-  ): Promise<{ readonly signature: Buffer | null; readonly extensionSignature: Buffer | null } | Refusal> {
+  ): Promise<{ readonly signature: Buffer | null; readonly extensionSignature: Buffer | null } | SignRefusal> {
     const { chainId, isOpen } = this.#options;
     try {
       const [signature, extensionSignature] = await Promise.all([

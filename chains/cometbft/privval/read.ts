@@ -35,7 +35,7 @@ export interface Proposal {
   readonly blockId: BlockId;
   readonly timestamp: Timestamp;
 }
-export type Request =
+export type PrivvalRequest =
   | { readonly kind: 'pubKey'; readonly chainId: string }
   | { readonly kind: 'sign'; readonly duty: Vote | Proposal; readonly chainId: string }
   | { readonly kind: 'ping' };
@@ -189,8 +189,8 @@ const readProposal = (bytes: Uint8Array): Proposal => {
 };
 
 /** One request of the node, from the bytes inside a frame. @throws Error on anything that is none. */
-export const readRequest = (bytes: Uint8Array): Request => {
-  let found: Request | undefined;
+export const readRequest = (bytes: Uint8Array): PrivvalRequest => {
+  let found: PrivvalRequest | undefined;
   const sign = (read: (value: Uint8Array) => Vote | Proposal) =>
     bytesField((message) => {
       let [duty, chainId] = [undefined, ''] as [Vote | Proposal | undefined, string];

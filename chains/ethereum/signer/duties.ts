@@ -54,7 +54,7 @@ const duty = z.discriminatedUnion('type', [
     validator_registration: z.object({ fee_recipient: hexBytes(20), gas_limit: uint64, timestamp: uint64, pubkey: hexBytes(48) }),
   }),
 ]);
-export type Duty = z.infer<typeof duty>;
+export type SigningRequest = z.infer<typeof duty>;
 
 const version = hexBytes(4);
 export const forkInfo = z.object({
@@ -86,7 +86,7 @@ const domains = {
   SYNC_COMMITTEE_SELECTION_PROOF: '08000000',
   SYNC_COMMITTEE_CONTRIBUTION_AND_PROOF: '09000000',
   VALIDATOR_REGISTRATION: '00000001',
-} as const satisfies Record<Duty['type'], string>;
+} as const satisfies Record<SigningRequest['type'], string>;
 
 // 2048 members of a committee; since Electra of all 64 committees of a slot together.
 const committeeBits = 2_048;
@@ -122,7 +122,7 @@ const contributionRoot = (of: z.infer<typeof contribution>): Buffer =>
     vectorRoot(of.signature),
   );
 
-const objectOf = (of: Duty, epochOf: (slot: number) => number): { objectRoot: Buffer; epoch: number | null } => {
+const objectOf = (of: SigningRequest, epochOf: (slot: number) => number): { objectRoot: Buffer; epoch: number | null } => {
   switch (of.type) {
     case 'ATTESTATION':
       return { objectRoot: attestationRoot(of.attestation), epoch: of.attestation.target.epoch };
@@ -153,7 +153,7 @@ const objectOf = (of: Duty, epochOf: (slot: number) => number): { objectRoot: Bu
   }
 };
 
-export const rooted = (of: Duty, epochOf: (slot: number) => number): Rooted => ({ ...objectOf(of, epochOf), domainType: domains[of.type] });
+export const rooted = (of: SigningRequest, epochOf: (slot: number) => number): Rooted => ({ ...objectOf(of, epochOf), domainType: domains[of.type] });
 
 /** The root that is signed: of the object and of the domain, which binds it to its kind, its fork and its chain. */
 export const signingRootOf = (of: {

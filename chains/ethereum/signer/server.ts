@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import type { SignOutcome } from './signer.ts';
+import type { BlsOutcome } from './signer.ts';
 
 /** The signer over HTTP, in the API of Web3Signer, on loopback only. */
 
@@ -31,7 +31,7 @@ const ownHost = /^(127\.0\.0\.1|localhost)(:\d{1,5})?$/;
 /** What is served: its keys, and a signature for each duty that may be signed. */
 export interface Served {
   readonly publicKeys: readonly string[];
-  readonly sign: (publicKey: string, body: unknown) => SignOutcome | Promise<SignOutcome>;
+  readonly sign: (publicKey: string, body: unknown) => BlsOutcome | Promise<BlsOutcome>;
 }
 
 const answer = async (signer: Served, request: IncomingMessage, response: ServerResponse): Promise<void> => {

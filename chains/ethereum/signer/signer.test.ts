@@ -4,7 +4,7 @@ import { copyFileSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { blstBeside, blstIn, loadBls } from './bls.ts';
-import type { EthereumSigner, SignOutcome } from './signer.ts';
+import type { EthereumSigner, BlsOutcome } from './signer.ts';
 import {
   blockOf,
   chainRoot,
@@ -27,7 +27,7 @@ import {
 useEthereumFolder();
 
 const [first, second] = publicKeys;
-const statusOf = (outcome: SignOutcome): number => (outcome.ok ? 200 : outcome.status);
+const statusOf = (outcome: BlsOutcome): number => (outcome.ok ? 200 : outcome.status);
 const ask = (signer: EthereumSigner, body: unknown, key: string = first): number => statusOf(signer.sign(key, body));
 
 describe('the signer', () => {

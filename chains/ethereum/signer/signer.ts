@@ -1,8 +1,8 @@
 import { covers } from '../../../core/safety/watermark.ts';
-import { join, judgeBlock, judgeVote, noHistory, type KeyHistory, type Verdict } from '../eip3076.ts';
+import { join, judgeBlock, judgeVote, noHistory, type KeyHistory, type SlashingVerdict } from '../eip3076.ts';
 import { epochOf, type EthereumMark } from '../mark.ts';
 import type { BlsKey } from './bls.ts';
-import { rooted, signRequest, signingRootOf, type Duty, type SignRequest } from './duties.ts';
+import { rooted, signRequest, signingRootOf, type SigningRequest, type SignRequest } from './duties.ts';
 import { sealedKeys } from './sealed-keys.ts';
 import { hexOf } from './ssz.ts';
 import type { HistoryStore } from './store.ts';
@@ -20,7 +20,7 @@ export interface Slashable {
   readonly signingRoot: string;
 }
 
-export type SignOutcome =
+export type BlsOutcome =
   | { readonly ok: true; readonly signature: string; /** Null for what cannot be slashed. */ readonly slashable: Slashable | null }
   /** The HTTP status as Web3Signer gives it. */
   | { readonly ok: false; readonly status: 400 | 404 | 412 | 500; readonly reason: string };
@@ -44,10 +44,10 @@ export interface SignerOptions {
   readonly isOpen: () => boolean;
 }
 
-const refused = (status: 400 | 404 | 412 | 500, reason: string): SignOutcome => ({ ok: false, status, reason });
+const refused = (status: 400 | 404 | 412 | 500, reason: string): BlsOutcome => ({ ok: false, status, reason });
 
 /** What a duty may be slashed for, or null. */
-const slashable = (duty: Duty): EthereumMark | null => {
+const slashable = (duty: SigningRequest): EthereumMark | null => {
   if (duty.type === 'BLOCK_V2') return { kind: 'eip3076', slot: duty.beacon_block.block_header.slot, source: 0, target: 0 };
   if (duty.type !== 'ATTESTATION') return null;
   return { kind: 'eip3076', slot: 0, source: duty.attestation.source.epoch, target: duty.attestation.target.epoch };
@@ -110,7 +110,7 @@ export class EthereumSigner {
    * Signs one duty or says why not. Synchronous from the check to the durable advance, so both are one step.
    * @param body the request of Web3Signer's API, parsed from JSON.
    */
-  sign(publicKey: string, body: unknown): SignOutcome {
+  sign(publicKey: string, body: unknown): BlsOutcome {
     const name = publicKey.toLowerCase().replace(/^(0x)?/, '0x');
     if (!this.#known.has(name)) return refused(404, 'no such key');
     const parsed = signRequest.safeParse(body);
@@ -123,7 +123,7 @@ export class EthereumSigner {
     return this.#signOnce({ name, key, duty: parsed.data, root });
   }
 
-  #rootOf(request: SignRequest): Buffer | SignOutcome {
+  #rootOf(request: SignRequest): Buffer | BlsOutcome {
     const { genesisValidatorsRoot, genesisForkVersion, slotsPerEpoch } = this.#options;
     const { fork_info: fork } = request;
     if (request.type !== 'VALIDATOR_REGISTRATION' && fork?.genesis_validators_root.toLowerCase() !== genesisValidatorsRoot)
@@ -140,7 +140,7 @@ export class EthereumSigner {
     return given === undefined || given.toLowerCase() === hexOf(root) ? root : refused(400, `the signing root is ${hexOf(root)}, not ${given}`);
   }
 
-  #signOnce(of: { name: string; key: BlsKey; duty: Duty; root: Buffer }): SignOutcome {
+  #signOnce(of: { name: string; key: BlsKey; duty: SigningRequest; root: Buffer }): BlsOutcome {
     const { store, isOpen } = this.#options;
     if (!isOpen()) return refused(412, 'this node does not hold the lease');
     const history = store.get(of.name);
@@ -175,7 +175,7 @@ export class EthereumSigner {
     }
   }
 
-  #judge(history: KeyHistory, duty: Duty, signingRoot: string): { verdict: Verdict; next: KeyHistory } {
+  #judge(history: KeyHistory, duty: SigningRequest, signingRoot: string): { verdict: SlashingVerdict; next: KeyHistory } {
     if (duty.type === 'BLOCK_V2') {
       const block = { slot: duty.beacon_block.block_header.slot, signingRoot };
       return { verdict: judgeBlock(history.block, block), next: { ...history, block } };
@@ -186,7 +186,7 @@ export class EthereumSigner {
   }
 
   // The one mark goes first: whatever stops between the two leaves it too high, never too low.
-  #advance(name: string, next: KeyHistory, duty: Duty): void {
+  #advance(name: string, next: KeyHistory, duty: SigningRequest): void {
     const [before, own] = [this.#mark, slashable(duty)];
     if (before === null || own === null) throw new Error('the mark is not loaded');
     if (!covers(before, own)) {

@@ -15,7 +15,7 @@ const sessionBlocks = 20;
 /** Its own stash and three others. */
 const authorities = 4;
 
-export interface Authored {
+export interface AuthoredBlock {
   readonly height: number;
   readonly node: string;
   readonly key: string;
@@ -100,7 +100,7 @@ export class PolkadotStandIn {
     keys: sessionKeysOf(`other ${index}`),
   }));
   readonly nodes: PolkadotNodeStandIn[] = [];
-  readonly authored: Authored[] = [];
+  readonly authored: AuthoredBlock[] = [];
   /** By height, from 0: the index of its author. */
   readonly blocks: number[] = [0];
   next: string | null;

@@ -12,8 +12,8 @@ const fail = (message: string): never => {
   throw new Error(message);
 };
 
-type Options = NonNullable<ParseArgsConfig['options']>;
-const parse = (args: readonly string[], options: Options, most: number) => {
+type AgaveOptions = NonNullable<ParseArgsConfig['options']>;
+const parse = (args: readonly string[], options: AgaveOptions, most: number) => {
   try {
     const found = parseArgs({ args: [...args], options, allowPositionals: true, strict: true });
     if (found.positionals.length > most) throw new Error(`Found argument '${found.positionals[most]}' which wasn't expected`);

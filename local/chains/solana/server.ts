@@ -18,7 +18,7 @@ const landingSlots = 2;
 const delinquentSlots = 128;
 const genesisHash = '5eykt4UsFv8P8NJdTREpY1vzqKqZKvdpKuc147dw2N9d';
 
-export interface Vote {
+export interface SolanaVote {
   readonly slot: number;
   readonly node: string;
 }
@@ -120,7 +120,7 @@ export class SolanaCluster {
   readonly voteAccount = pairOf().address;
   readonly genesisHash = genesisHash;
   readonly nodes: SolanaNodeStandIn[] = [];
-  readonly votes: Vote[] = [];
+  readonly votes: SolanaVote[] = [];
   slot = 1_000;
   landed = 990;
   credits = 5_000;
@@ -157,7 +157,7 @@ export class SolanaCluster {
     }
   }
 
-  take(vote: Vote): void {
+  take(vote: SolanaVote): void {
     this.votes.push(vote);
   }
 
@@ -168,7 +168,7 @@ export class SolanaCluster {
 
   /** Votes that some other node had voted beyond already: what a tower keeps a validator from. */
   get forgotten(): number {
-    let highest: Vote | null = null;
+    let highest: SolanaVote | null = null;
     let count = 0;
     for (const vote of this.votes) {
       if (highest !== null && vote.slot <= highest.slot && vote.node !== highest.node) count += 1;

@@ -5,7 +5,7 @@ import type { Watermark } from '../../../core/safety/watermark.ts';
 import { localCredentials, startDynamo } from '../../../local/dynamo.ts';
 import { conflictsIn } from '../../../local/lodestar/conflicts.ts';
 import { slotsPerEpoch, type LodestarNet } from '../../../local/lodestar/net.ts';
-import { gateMachine, keyFileOf, openLanes, type GateMachine } from './team.ts';
+import { memberMachine, keyFileOf, openLanes, type MemberMachine } from './team.ts';
 
 /**
  * Active-active on a real Lodestar chain: three machines with the same keys, every block and vote decided by the arbiter. One is killed, and then
@@ -27,7 +27,7 @@ export interface GateReport {
   readonly writes: number;
 }
 
-const missedIn = (machines: readonly GateMachine[], of: { indices: readonly number[]; from: number; to: number }): number => {
+const missedIn = (machines: readonly MemberMachine[], of: { indices: readonly number[]; from: number; to: number }): number => {
   const voted = new Set(
     machines.flatMap(({ proxy }) => proxy.published).flatMap((one) => (one.kind === 'vote' ? [`${one.validator}/${one.target}`] : [])),
   );
@@ -36,12 +36,12 @@ const missedIn = (machines: readonly GateMachine[], of: { indices: readonly numb
   return missed;
 };
 
-const started = async (net: LodestarNet, of: { indices: readonly number[]; arbiter: ArbiterStore }): Promise<GateMachine[]> => {
+const started = async (net: LodestarNet, of: { indices: readonly number[]; arbiter: ArbiterStore }): Promise<MemberMachine[]> => {
   const owed = new Map<string, number>();
   await openLanes(of.arbiter, of.indices, zero);
-  const machines: GateMachine[] = [];
+  const machines: MemberMachine[] = [];
   for (const [at, name] of ['amber', 'birch', 'cedar'].entries()) {
-    const machine = await gateMachine({ net, owed, indices: of.indices, arbiter: of.arbiter, node: nodes[at] ?? nodeId.parse('i-00000000') }, name);
+    const machine = await memberMachine({ net, owed, indices: of.indices, arbiter: of.arbiter, node: nodes[at] ?? nodeId.parse('i-00000000') }, name);
     const key = keyFileOf(of.indices);
     await machine.driver.activate(key);
     key.fill(0);
@@ -51,7 +51,7 @@ const started = async (net: LodestarNet, of: { indices: readonly number[]; arbit
 };
 
 /** @param of.indices which of the chain's validators are on all three. */
-export const runGate = async (net: LodestarNet, of: { say: (line: string) => void; indices: readonly number[] }): Promise<GateReport> => {
+export const runActiveActive = async (net: LodestarNet, of: { say: (line: string) => void; indices: readonly number[] }): Promise<GateReport> => {
   await net.start();
   let writes = 0;
   const dynamo = await startDynamo('baton', (action) => {

@@ -1,12 +1,12 @@
 import { parseArgs } from 'node:util';
 import { durationMs, elapsedMs } from '../../../core/safety/time.ts';
 import { highest, watermarkAfter, type Watermark } from '../../../core/safety/watermark.ts';
-import { conflictsIn, type Published } from '../../../local/lodestar/conflicts.ts';
+import { conflictsIn, type PublishedDuty } from '../../../local/lodestar/conflicts.ts';
 import { installLodestar } from '../../../local/lodestar/install.ts';
 import { LodestarNet, slotsPerEpoch } from '../../../local/lodestar/net.ts';
 import type { RecordingProxy } from '../../../local/lodestar/proxy.ts';
 import { systemClock } from '../../../runtime/clock.ts';
-import { runGate } from './gate.ts';
+import { runActiveActive } from './gate.ts';
 import { keymanagerMachine, open, plainMachine, relinquish, signerMachine, type Machine, type Team } from './team.ts';
 
 /**
@@ -83,7 +83,7 @@ const crashed = async (net: LodestarNet, team: Team, before: Watermark): Promise
 };
 
 /** Which epochs each key did not vote for, from `from` to before `to`. */
-const missedIn = (all: readonly Published[], of: { indices: readonly number[]; from: number; to: number }): number => {
+const missedIn = (all: readonly PublishedDuty[], of: { indices: readonly number[]; from: number; to: number }): number => {
   const voted = new Set(all.flatMap((one) => (one.kind === 'vote' ? [`${one.validator}/${one.target}`] : [])));
   return of.indices.flatMap((index) => range(of.from, of.to - of.from).filter((epoch) => !voted.has(`${index}/${epoch}`))).length;
 };
@@ -133,7 +133,7 @@ const start = async (net: LodestarNet): Promise<{ signer: Team; keymanager: Team
 
 const controlReport = (machines: readonly { readonly proxy: RecordingProxy }[]) => {
   const all = machines.map(({ proxy }) => proxy.published);
-  const counted = (kind: Published['kind']): number[] => all.map((published) => published.filter((one) => one.kind === kind).length);
+  const counted = (kind: PublishedDuty['kind']): number[] => all.map((published) => published.filter((one) => one.kind === kind).length);
   return { votes: counted('vote'), blocks: counted('block'), conflicts: conflictsIn(all.flat()).length };
 };
 
@@ -179,7 +179,7 @@ const main = async (): Promise<void> => {
   for (const name of ends) process.once(name, () => process.exit(1));
   try {
     if (values.gate) {
-      const told = await runGate(net, { say, indices: [...sets.signer, ...sets.keymanager] });
+      const told = await runActiveActive(net, { say, indices: [...sets.signer, ...sets.keymanager] });
       process.stdout.write(`${JSON.stringify(told)}\n`);
       process.exitCode = told.ok ? 0 : told.conflicts > 0 ? 3 : 1;
       return;

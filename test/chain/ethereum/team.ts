@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { loadBls } from '../../../chains/ethereum/signer/bls.ts';
 import { type EthereumNode, node as nodeSchema } from '../../../chains/ethereum/config.ts';
 import type { ArbiterStore } from '../../../aws/arbiter.ts';
-import { EthereumGateDriver } from '../../../chains/ethereum/member-driver.ts';
+import { EthereumMemberDriver } from '../../../chains/ethereum/member-driver.ts';
 import { lanesOf } from '../../../chains/ethereum/lanes.ts';
 import { KeymanagerDriver } from '../../../chains/ethereum/driver-keymanager.ts';
 import { SignerDriver } from '../../../chains/ethereum/driver-signer.ts';
@@ -106,22 +106,22 @@ export const signerMachine = async (of: Places, name: string): Promise<Machine> 
 };
 
 /** Custody gate: the same keys on every machine, and each block or vote claimed from the arbiter. */
-export interface GateMachine {
+export interface MemberMachine {
   readonly name: string;
-  readonly driver: EthereumGateDriver;
+  readonly driver: EthereumMemberDriver;
   readonly proxy: RecordingProxy;
   /** Its way to the arbiter is there. */
   reaches: boolean;
   readonly crash: () => Promise<void>;
 }
 
-export const gateMachine = async (of: Places & { readonly arbiter: ArbiterStore; readonly node: NodeId }, name: string): Promise<GateMachine> => {
+export const memberMachine = async (of: Places & { readonly arbiter: ArbiterStore; readonly node: NodeId }, name: string): Promise<MemberMachine> => {
   const { proxy, url } = await proxyOf(of, name);
   const signerPort = await freePort();
   const config = configOf(of.net, name, await nodeOf(of, { mode: 'signer', signerPort }));
   const stop = new AbortController();
-  const driver = new EthereumGateDriver({
-    config: { validator: gateValidator, node: of.node, chain: config.chain, paths: config.paths },
+  const driver = new EthereumMemberDriver({
+    config: { validator: activeActiveValidator, node: of.node, chain: config.chain, paths: config.paths },
     state: new StateFile(join(config.paths.stateDir, 'watermark.json')),
     clock: systemClock,
     maySign: () => true,
@@ -133,7 +133,7 @@ export const gateMachine = async (of: Places & { readonly arbiter: ArbiterStore;
     url,
     args: ['--externalSigner.url', `http://127.0.0.1:${signerPort}`, '--externalSigner.fetch', '--graffiti', name, ...feeRecipient],
   });
-  const machine: GateMachine = {
+  const machine: MemberMachine = {
     name,
     driver,
     proxy,
@@ -147,12 +147,12 @@ export const gateMachine = async (of: Places & { readonly arbiter: ArbiterStore;
   return machine;
 };
 
-export const gateValidator = validatorId.parse('eth-1');
+export const activeActiveValidator = validatorId.parse('eth-1');
 
 /** Opens every lane of these keys with nothing signed before. */
 export const openLanes = async (arbiter: ArbiterStore, indices: readonly number[], floor: Watermark): Promise<void> => {
   for (const { lane, part } of lanesOf(await publicKeysOf(indices)).all) {
-    const opened = await arbiter.open({ validator: gateValidator, lane, floor: part(floor), attempt: attemptId.parse('open') });
+    const opened = await arbiter.open({ validator: activeActiveValidator, lane, floor: part(floor), attempt: attemptId.parse('open') });
     if (opened.outcome !== 'done') throw new Error(`lane ${lane} was not opened`);
   }
 };

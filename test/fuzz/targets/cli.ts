@@ -11,7 +11,7 @@ import { LeaseStore } from '../../../aws/lease.ts';
 import { MemberStore } from '../../../aws/members.ts';
 import { StartsSeen } from '../../../aws/hourly-limit.ts';
 import { Records } from '../../../aws/records.ts';
-import { Tasks } from '../../../aws/task-tokens.ts';
+import { TaskAnswers } from '../../../aws/task-tokens.ts';
 import { Workflow } from '../../../aws/workflow.ts';
 import { chains } from '../../../chains/index.ts';
 import { unobservable } from '../../../chains/probe.ts';
@@ -150,7 +150,7 @@ const worldFor = ({ command }: Input): { context: Context; table: FakeTable; sta
         records: new Records(at),
         chains: seen,
         measure: unmeasured,
-        answers: new Tasks(workflow as never),
+        answers: new TaskAnswers(workflow as never),
         notify: { send: async () => true },
       },
       whoAmI,

@@ -51,7 +51,7 @@ const mayAsk = ({ node, onControlPlaneLoss, chain, timing, peers }: Asking): boo
   return chain.kind === 'cometbft' && canAsk(timing);
 };
 /** With custody gate the arbiter is the only way to a signature, and one chain alone has signers that ask it. */
-const mayGate = ({ custody, chain, onControlPlaneLoss }: Asking & { readonly custody: string }): boolean =>
+const mayBeActiveActive = ({ custody, chain, onControlPlaneLoss }: Asking & { readonly custody: string }): boolean =>
   custody === 'release' || (chain.kind === 'cometbft' && onControlPlaneLoss === 'stop');
 const isGuardConfig = check.isShape({
   validator: check.isValidatorId,
@@ -129,7 +129,7 @@ const guardConfig = target<Input>({
     const found = guardConfigOf(text, 'guard.json');
     check.must(isGuardConfig, found, 'a configuration');
     hold(mayAsk(found), 'a guard that asks where it must not or cannot');
-    hold(mayGate(found), 'a guard of custody gate that could sign without the arbiter, or not at all');
+    hold(mayBeActiveActive(found), 'a guard of custody gate that could sign without the arbiter, or not at all');
     hold(keeps(found, JSON.parse(text)), 'the configuration says something else than its file');
     return 'accepted';
   },

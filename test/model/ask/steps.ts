@@ -1,4 +1,4 @@
-import { answerTo, isPromised, testimonyOf, whyNotUnanimous, type Answer, type Asked } from '../../../core/safety/peer-promises.ts';
+import { answerTo, isPromised, testimonyOf, whyNotUnanimous, type PeerAnswer, type AskedGuard } from '../../../core/safety/peer-promises.ts';
 import { maySign, newHold, onDeadline, onPromises, onRead, onRelinquished } from '../../../core/safety/right-to-sign.ts';
 import { applyWrite, recordProof, reinstate, release, takeTerm, type Lease, type LeaseWrite } from '../../../core/safety/lease.ts';
 import { proofOfLapse, proofOfRelinquish } from '../../../core/safety/proofs.ts';
@@ -96,12 +96,12 @@ const landed = (node: Node): Partial<Node> => {
   return { report: posted, posted: null, late: null, wrote: true, gate, ...gone };
 };
 
-const answered = (world: AskWorld, scope: AskScope, asker: number, to: number): { given: Answer; peer: Node } | null => {
+const answered = (world: AskWorld, scope: AskScope, asker: number, to: number): { given: PeerAnswer; peer: Node } | null => {
   const [asking, peer] = [world.nodes[asker]?.asking, world.nodes[to]];
   const put = asking?.round.questions.find(({ asked }) => asked === idOf(to));
   if (!peer?.up || !put) return null;
   const heard = scope.broken === 'late-word' || peer.wrote;
-  const of: Asked = {
+  const of: AskedGuard = {
     validator: v,
     hold: peer.hold,
     promises: peer.promises,

@@ -1,4 +1,4 @@
-import { newPromises, type Answer, type Promises, type Round } from '../../../core/safety/peer-promises.ts';
+import { newPromises, type PeerAnswer, type Promises, type PromiseRound } from '../../../core/safety/peer-promises.ts';
 import type { Evidence } from '../../../core/safety/evidence.ts';
 import { maySign, newHold, type HoldState } from '../../../core/safety/right-to-sign.ts';
 import type { Term } from '../../../core/safety/ids.ts';
@@ -33,9 +33,9 @@ export interface AskScope {
 
 /** A round whose answers come one by one. */
 export interface Asking {
-  readonly round: Round;
+  readonly round: PromiseRound;
   readonly slack: number;
-  readonly given: readonly (Answer | null)[];
+  readonly given: readonly (PeerAnswer | null)[];
 }
 
 export interface Node {

@@ -1,14 +1,20 @@
-import { full, quick, type Bug, type Edit } from '../bug.ts';
+import { full, quick, type Bug } from '../bug.ts';
 
 /** Who may say yes, to what, and until when. */
 
-const file = 'core/safety/approval.ts';
+const judging = 'core/safety/approval.ts';
+const counting = 'core/people/count-answer.ts';
 
-const of = (name: string, story: string, edits: readonly (readonly [string, string, Edit['nth']?])[], catchers: Bug['catchers']): Bug => ({
+const of = (
+  name: string,
+  story: string,
+  edits: readonly (readonly [find: string, replace: string, file?: string])[],
+  catchers: Bug['catchers'],
+): Bug => ({
   name,
   area: 'approval',
   story,
-  edits: edits.map(([find, replace, nth]) => ({ file, find, replace, ...(nth ? { nth } : {}) })),
+  edits: edits.map(([find, replace, file = judging]) => ({ file, find, replace })),
   catchers,
 });
 
@@ -35,14 +41,14 @@ export const approvalBugs: readonly Bug[] = [
   of(
     'expired-approval-counts',
     'The state machine has the time-out, so the record does not look at the clock again.',
-    [["  if (given.atMs >= record.expiresAtMs) return refused('ApprovalExpired', 'the time to answer has passed');\n", '']],
+    [["  if (given.atMs >= record.expiresAtMs) return refused('ApprovalExpired', 'the time to answer has passed');\n", '', counting]],
     [quick('approval')],
   ),
   of(
     'requester-approves-in-another-role',
     'The requester is told by their ARN, and the approver role gives them another one.',
     [
-      ['personOf(given.by) === personOf(record.requester)', 'given.by === record.requester'],
+      ['personOf(given.by) === personOf(record.requester)', 'given.by === record.requester', counting],
       ['personOf(by) !== personOf(plan.cause.by)', 'by !== plan.cause.by'],
     ],
     [quick('approval')],
@@ -51,7 +57,7 @@ export const approvalBugs: readonly Bug[] = [
     'one-person-approves-as-two',
     'The quorum counts ARNs: one person with two roles is two people.',
     [
-      ['record.decisions.some(({ by }) => personOf(by) === personOf(given.by))', 'record.decisions.some(({ by }) => by === given.by)'],
+      ['record.decisions.some(({ by }) => personOf(by) === personOf(given.by))', 'record.decisions.some(({ by }) => by === given.by)', counting],
       ['.map(({ by }) => personOf(by)),', '.map(({ by }) => by),'],
     ],
     [full('approval-of-two', 30_000)],
@@ -59,7 +65,7 @@ export const approvalBugs: readonly Bug[] = [
   of(
     'denial-is-outvoted',
     'Only approvals are counted, so a denial just waits for somebody else to say yes.',
-    [["given.answer === 'deny' ? 'denied' : yes", 'yes']],
+    [["given.answer === 'deny' ? 'denied' : yes", 'yes', counting]],
     [quick('approval')],
   ),
 ];

@@ -14,7 +14,7 @@ const of = (name: string, story: string, find: string, replace: string, catcher 
 
 const votes = test('core/safety/arbiter.test.ts', 'a vote follows another with a higher target and no lower source, and nothing else');
 
-export const gateBugs: readonly Bug[] = [
+export const arbiterBugs: readonly Bug[] = [
   of(
     'arbiter-gives-way-to-the-same-duty',
     'A claim that comes again must not fail, so the condition is made "not above" instead of "below".',

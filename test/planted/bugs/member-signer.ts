@@ -9,7 +9,7 @@ const silent = "if (outcome === null) return refuse(refusalCodes.arbiter, 'the a
 const refused = "if (outcome.outcome === 'refused') return toldBy(outcome, prepared.claim.duty);";
 const ceased = "if (this.#key !== key || !isOpen()) return refuse(refusalCodes.notHolder, 'this node ceased to be a member while it signed');";
 
-export const gatedSignerBugs: readonly Bug[] = [
+export const memberSignerBugs: readonly Bug[] = [
   {
     name: 'gated-signer-sends-what-was-refused',
     area: 'gate',

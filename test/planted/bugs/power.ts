@@ -39,8 +39,8 @@ export const powerBugs: readonly Bug[] = [
     [
       {
         file: rules,
-        find: 'if (shown.state !== offStates[said.kind])',
-        replace: "if (shown.state !== offStates[said.kind] && shown.state !== 'PoweringOff')",
+        find: 'if (shown.state !== offWords[said.kind])',
+        replace: "if (shown.state !== offWords[said.kind] && shown.state !== 'PoweringOff')",
       },
     ],
     ruleTests,

@@ -59,8 +59,8 @@ export const releasedBugs: readonly Bug[] = [
     [
       {
         file: 'guard/peers/wire.ts',
-        find: 'signedText(purpose, challenge, line.heard as Question | Answer)',
-        replace: 'signedText(purpose, challenge, (line as unknown as { said: Question }).said)',
+        find: 'signedText(purpose, challenge, line.heard as PeerQuestion | PeerAnswer)',
+        replace: 'signedText(purpose, challenge, (line as unknown as { said: PeerQuestion }).said)',
       },
     ],
     'guard/peers/wire.test.ts',

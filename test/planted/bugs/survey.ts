@@ -3,7 +3,6 @@ import { bugsOf, type Bug } from '../bug.ts';
 /** What people are told, and how an alarm starts a failover. */
 
 const rules = 'core/fleet/survey.ts';
-const read = 'functions/watch/survey-read.ts';
 const alarm = 'functions/watch/start-on-alarm.ts';
 const handOver = 'core/fleet/survey.handover.test.ts';
 
