@@ -26,6 +26,7 @@ export default tseslint.config(
       'object-shorthand': 'error',
     },
   },
+  { files: ['**/*.ts'], ignores: ['test/**', '**/*.test.ts'], rules: { 'no-nested-ternary': 'error' } },
   { files: ['cli/**', 'local/**', 'test/**', 'bench/**', 'guard/main.ts'], rules: { 'no-console': 'off' } },
   {
     files: ['local/slack/page/*.js'],

@@ -88,10 +88,12 @@ export class LeaseStore {
       ExpressionAttributeNames: { '#call': 'call', '#pk': 'pk' },
       ExpressionAttributeValues: toItem({ ':call': id }),
     });
-    return this.#table.client.send(sent, withSignal(signal)).then(
-      () => true,
-      () => false,
-    );
+    try {
+      await this.#table.client.send(sent, withSignal(signal));
+      return true;
+    } catch {
+      return false;
+    }
   }
 
   /** Tries one transition. Never throws: trouble with the table, or an item that cannot be trusted, is the outcome `unknown`, never a refusal. */

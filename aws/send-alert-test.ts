@@ -22,7 +22,8 @@ export interface SendTestNeeds {
  * @throws BatonError AlertFailed when the topic did not take it, LeaseUnreachable when it could not be noted; then nothing was sent.
  */
 export const sendTest = async (by: string, deps: SendTestNeeds, signal?: AbortSignal): Promise<{ readonly id: string }> => {
-  const [id, code] = [deps.randomHex(idBytes), deps.randomHex(codeBytes)];
+  const id = deps.randomHex(idBytes);
+  const code = deps.randomHex(codeBytes);
   await deps.alertTests.begin({ id, code, sentAtMs: deps.clock.epochMs(), by }, signal);
   const message = `This is a test of the way that alerts take to you; nothing is wrong. Type what shows that it came: baton alert-test --ack ${code}`;
   if (await deps.notify.send({ kind: 'test', subject: 'Baton: alert test', message, test: id }, signal)) return { id };

@@ -76,7 +76,8 @@ export class TableCheck {
   async safety(signal?: AbortSignal): Promise<TableSafety> {
     try {
       const found = await this.#describe(signal);
-      const [lock, facts] = [lockOf(found), factsOf(found)];
+      const lock = lockOf(found);
+      const facts = factsOf(found);
       if (lock.state === 'unsafe' || !facts?.restored) return lock;
       if (adoptedHere(facts, await this.adoption(signal))) return lock;
       const sentence = `The table was ${restoredText(facts.restored)}, and nobody has adopted it: nobody is released.`;

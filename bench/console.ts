@@ -95,7 +95,8 @@ const measure = async (browser: Browser, url: string) => {
     keys.push(Math.max(0, ...typing.answersMs));
     clicks.push(Math.max(0, ...(await visit(browser, url, click)).answersMs));
   }
-  const [paintMs, trivialPaintMs] = [median(paints), median(plain)];
+  const paintMs = median(paints);
+  const trivialPaintMs = median(plain);
   return {
     paintMs: round(paintMs),
     trivialPaintMs: round(trivialPaintMs),

@@ -9,10 +9,12 @@ export interface Range {
 /** The median is the middle one, or the mean of the two in the middle. Null of nothing. */
 export const rangeOf = (values: readonly number[]): Range | null => {
   const sorted = values.toSorted((a, b) => a - b);
-  const [min, max] = [sorted[0], sorted.at(-1)];
+  const min = sorted[0];
+  const max = sorted.at(-1);
   if (min === undefined || max === undefined) return null;
   const half = sorted.length / 2;
-  const [lower, upper] = [sorted[Math.ceil(half) - 1] ?? min, sorted[Math.floor(half)] ?? max];
+  const lower = sorted[Math.ceil(half) - 1] ?? min;
+  const upper = sorted[Math.floor(half)] ?? max;
   return { min, median: (lower + upper) / 2, max };
 };
 

@@ -67,7 +67,8 @@ const missedIn = async ({ net }: World, from: number, to: number): Promise<{ mis
 
 const runPhase = async (world: World, phase: Phase): Promise<Row> => {
   const { net, nodes, recorder } = world;
-  const [from, before] = [await net.head(), recorder.answers.length];
+  const from = await net.head();
+  const before = recorder.answers.length;
   await Promise.all(phase.hits.map(([part, name]) => faults[part].begin(nodes[name], world, name)));
   await net.waitHeight(from + phase.blocks);
   await Promise.all(phase.hits.map(([part, name]) => faults[part].end(nodes[name], world, name)));
@@ -109,14 +110,18 @@ const activeActive = async (quick: boolean, signMs: number | null): Promise<bool
     const { net, recorder } = world;
     await backAbove(clock, world, names, await net.head());
     tell('Three nodes sign for one validator; each signature is decided by the arbiter.');
-    const [from, answersBefore] = [await net.head(), recorder.answers.length];
-    const [writesBefore, readsBefore, signedBefore] = [world.writes(), world.reads(), world.signatures()];
+    const from = await net.head();
+    const answersBefore = recorder.answers.length;
+    const writesBefore = world.writes();
+    const readsBefore = world.reads();
+    const signedBefore = world.signatures();
     const rows: Row[] = [];
     for (const phase of phasesOf(quick)) rows.push(await runPhase(world, phase));
     const to = (await net.head()) - 1;
     const answers = recorder.answers.slice(answersBefore);
     const took = answers.flatMap(({ signature, tookMs }) => (signature === null ? [] : [tookMs])).toSorted((a, b) => a - b);
-    const [evidence, conflicts] = [await net.evidence(1, to), recorder.conflicts()];
+    const evidence = await net.evidence(1, to);
+    const conflicts = recorder.conflicts();
     const missed = (spared: boolean): number => rows.filter((one) => one.spared === spared).reduce((sum, one) => sum + one.missed, 0);
     const figures = {
       bench: 'gate-chain',

@@ -9,8 +9,10 @@ const beginning = '# Performance\n\nWritten by the benches themselves ([bench/RE
 
 /** The text with this part in it, in place of the one before. */
 export const withPart = (text: string, name: string, part: string): string => {
-  const [open, close] = [`<!-- ${name} -->`, `<!-- /${name} -->`];
-  const [from, to] = [text.indexOf(open), text.indexOf(close)];
+  const open = `<!-- ${name} -->`;
+  const close = `<!-- /${name} -->`;
+  const from = text.indexOf(open);
+  const to = text.indexOf(close);
   const whole = `${open}\n\n${part.trim()}\n\n${close}`;
   return from < 0 || to < from ? `${text.trimEnd()}\n\n${whole}\n` : `${text.slice(0, from)}${whole}${text.slice(to + close.length)}`;
 };

@@ -17,7 +17,11 @@ export interface Plot {
 }
 
 const width = 860;
-const [left, right, top, rowPx, bottom] = [350, 120, 56, 30, 60];
+const left = 350;
+const right = 120;
+const top = 56;
+const rowPx = 30;
+const bottom = 60;
 const barPx = 14;
 
 const escape = (text: string): string => text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;').replaceAll('"', '&quot;');

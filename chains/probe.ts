@@ -70,8 +70,9 @@ export const unobservable = (why: string, before: Before | null): ProbeReading =
 export const stillHead = ({ memory, agoMs }: Before, head: number, haltAfterMs: number): ProbeReading => {
   const stillMs = memory.stillMs + agoMs;
   const halted = stillMs >= haltAfterMs;
+  const beforeHalt = memory.observation === 'signing' ? 'signing' : 'unobservable';
   // Between two blocks a validator that signed the last one is still signing; one that did not is not counted twice.
-  const observation: Observation = halted ? 'halted' : memory.observation === 'signing' ? 'signing' : 'unobservable';
+  const observation: Observation = halted ? 'halted' : beforeHalt;
   const sentence = halted ? `The head stands at ${head} since ${Math.round(stillMs / 1_000)} s.` : `No new block since ${head}.`;
   return { result: { observation, head, lastSigned: memory.lastSigned, sentence }, memory: { ...memory, head, stillMs, observation } };
 };

@@ -167,7 +167,9 @@ const registerBreaker = (program: Command, run: Run): void => {
     .option('--reason <text>', 'what you saw or found, for the record; needed with --clear and --lift');
   showing.action(
     run((context) => {
-      const [number, validator, reason] = [option(showing, 'clear'), option(showing, 'lift'), option(showing, 'reason')];
+      const number = option(showing, 'clear');
+      const validator = option(showing, 'lift');
+      const reason = option(showing, 'reason');
       return breaker(context, {
         trip: flag(showing, 'trip'),
         ...(number === undefined ? {} : { clear: number }),
@@ -187,7 +189,8 @@ const registerAlertTest = (program: Command, run: Run): void => {
     .option('--status', 'the newest test: who has acknowledged it, which destinations took it; sends nothing');
   testing.action(
     run((context) => {
-      const [ack, { wait, status: shown }] = [option(testing, 'ack'), testing.opts<{ wait?: true; status?: true }>()];
+      const ack = option(testing, 'ack');
+      const { wait, status: shown } = testing.opts<{ wait?: true; status?: true }>();
       return alertTest(context, { wait: wait === true, status: shown === true, ...(ack === undefined ? {} : { ack }) });
     }),
   );
@@ -232,7 +235,8 @@ const registerAnswers = (program: Command, run: Run): void => {
     if (kind.name === 'deny') command.option('--attestation', 'deny the attestation instead of the plan');
     command.action(
       run((context, name) => {
-        const [plan, statement] = [option(command, 'plan'), option(command, 'statement')];
+        const plan = option(command, 'plan');
+        const statement = option(command, 'statement');
         const purpose = command.opts<Record<string, unknown>>()['attestation'] === true ? 'attestation' : kind.purpose;
         return answer(context, name ?? '', {
           answer: kind.answer,

@@ -12,7 +12,8 @@ const mostAtOnce = 20;
 /** Enough for a few blocks. Where they hold no signature, more time tells nothing that matters. */
 const blocksMs = durationMs(30_000);
 /** So long after the head stood still it counts as a halt: a little more. */
-const [spareMs, longestMs] = [5_000, 120_000];
+const spareMs = 5_000;
+const longestMs = 120_000;
 
 const haltMs = ({ policy }: ValidatorConfig): DurationMs => durationMs(Math.min(policy.haltAfterMs + spareMs, longestMs));
 

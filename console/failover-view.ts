@@ -24,6 +24,11 @@ export const waitingStates: readonly string[] = ['RequestApproval', 'RequestAtte
 
 const seconds = (ms: number): string => `${(ms / 1_000).toFixed(1)} s`;
 
+const whoMaySign = (released: boolean, proven: boolean): string => {
+  if (released) return 'The new holder may sign.';
+  return proven ? 'Nobody may sign until the key is released.' : 'Nobody new may sign before there is proof.';
+};
+
 const headlineOf = (status: string, steps: readonly ShownStep[], marks: readonly Mark[], lengthMs: number): string => {
   const last = steps.at(-1);
   const released = marks.some(({ name }) => name === 'release');
@@ -31,11 +36,7 @@ const headlineOf = (status: string, steps: readonly ShownStep[], marks: readonly
   if (status === 'RUNNING') {
     if (!last) return 'It has begun.';
     if (waitingStates.includes(last.state)) return `It waits for people in ${last.state}, since ${seconds(last.tookMs)}.`;
-    const who = released
-      ? 'The new holder may sign.'
-      : proven
-        ? 'Nobody may sign until the key is released.'
-        : 'Nobody new may sign before there is proof.';
+    const who = whoMaySign(released, proven);
     return `It is in ${last.state}, since ${seconds(last.tookMs)}. ${who}`;
   }
   if (status === 'SUCCEEDED') return `It succeeded in ${seconds(lengthMs)}.`;

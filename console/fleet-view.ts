@@ -84,10 +84,15 @@ const membersOf = (seen: ValidatorSnapshot, { nodes }: ValidatorConfig): string 
   return signing.length === 0 ? 'no member, as far as is known' : `${signing.join(', ')}: each signature by the arbiter`;
 };
 
+const whyUnknown = (trouble: ValidatorSnapshot['trouble']): string => {
+  if (trouble.unseen) return 'not read';
+  return trouble.broken === null ? 'nobody: not enrolled' : 'cannot be read';
+};
+
 const signsOf = (seen: ValidatorSnapshot, health: ShownHealth): { holder: string | null; signs: string } => {
   const { lease, looks, trouble, config } = seen;
   if (config?.custody === 'gate') return { holder: null, signs: membersOf(seen, config) };
-  if (!lease) return { holder: null, signs: trouble.unseen ? 'not read' : trouble.broken === null ? 'nobody: not enrolled' : 'cannot be read' };
+  if (!lease) return { holder: null, signs: whyUnknown(trouble) };
   const holder = nameOf(seen, lease.holder);
   if (lease.phase === 'FENCED') return { holder: null, signs: `nobody: ${holder} is fenced` };
   if (lease.phase === 'FENCING') return { holder: null, signs: `nobody new: ${holder} is being fenced` };
@@ -200,13 +205,14 @@ export const rowOf = (seen: ValidatorSnapshot, of: { readonly watchAlive: boolea
   const remarks = remarksOf(seen, { health, why, waits, could, atMs });
   const [last = null] = history.toSorted((a, b) => b.atMs - a.atMs);
   const level: Level = remarks[0]?.level ?? 'calm';
+  const asking = waits && seen.open ? seen.open.execution : null;
   return {
     validator,
     chain: config ? chainLabel(config.chain) : 'not known',
     ...signsOf(seen, health),
     term: lease?.term ?? null,
     phase: lease?.phase ?? null,
-    moving: lease && lease.phase !== 'HELD' ? lease.claim : waits && seen.open ? seen.open.execution : null,
+    moving: lease && lease.phase !== 'HELD' ? lease.claim : asking,
     health,
     healthWhy: why,
     paused: seen.pause !== undefined,
@@ -226,6 +232,11 @@ const counted = (rows: readonly Row[], words: readonly (readonly [word: string, 
     const count = rows.filter(is).length;
     return count === 0 ? [] : [`${count} ${word}`];
   });
+
+const waitingSentence = (waiting: number, rows: readonly Row[]): string => {
+  if (waiting === 0) return 'Nothing waits for you.';
+  return rows.length === 1 ? 'It waits for you.' : `${waiting} ${waiting === 1 ? 'waits' : 'wait'} for you.`;
+};
 
 const headlineOf = (rows: readonly Row[]): string => {
   if (rows.length === 0) return 'No validator is configured.';
@@ -258,8 +269,7 @@ const headlineOf = (rows: readonly Row[]): string => {
         );
   const waiting = rows.filter(({ waits }) => waits !== null).length;
   const ready = stuck.length === 0 ? [rows.length === 1 ? 'It could fail over now.' : 'Each could fail over now.'] : moves.map((one) => `${one}.`);
-  const waits =
-    waiting === 0 ? 'Nothing waits for you.' : rows.length === 1 ? 'It waits for you.' : `${waiting} ${waiting === 1 ? 'waits' : 'wait'} for you.`;
+  const waits = waitingSentence(waiting, rows);
   return [signing === rows.length ? all : some, ...ready, waits].join(' ');
 };
 

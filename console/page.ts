@@ -32,7 +32,10 @@ interface PageParts {
   readonly body: Html;
 }
 
-const levelOfEnd = (status: string): Level => (status === 'SUCCEEDED' ? 'calm' : status === 'RUNNING' || status === 'UNKNOWN' ? 'look' : 'act');
+const levelOfEnd = (status: string): Level => {
+  if (status === 'SUCCEEDED') return 'calm';
+  return status === 'RUNNING' || status === 'UNKNOWN' ? 'look' : 'act';
+};
 
 const couldWords = { yes: 'could fail over now', no: 'could not fail over now', unknown: 'could perhaps fail over: not known' } as const;
 

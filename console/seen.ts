@@ -53,6 +53,7 @@ export const headOf = (seen: ValidatorSnapshot): number | null => {
 export const whyNotReady = (seen: ValidatorSnapshot, config: ValidatorConfig, node: NodeId): string | null => {
   const [, reports] = seen.looks;
   const build = seen.lease && reports[seen.lease.holder]?.build;
-  const [silent, quarantined] = [silentOf(seen).includes(node), seen.quarantined.includes(node)];
+  const silent = silentOf(seen).includes(node);
+  const quarantined = seen.quarantined.includes(node);
   return notReady({ config, node, report: reports[node], head: headOf(seen), build, silent, quarantined });
 };

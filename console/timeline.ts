@@ -63,6 +63,11 @@ const clock = (ms: number): string => (ms < 120_000 ? `${ms / 1_000} s` : `${Mat
 
 const markSigns: Readonly<Record<Mark['name'], string>> = { evidence: '◆', release: '▶', 'first signature': '✓' };
 
+const anchorOf = (index: number, ms: number, lengthMs: number): string => {
+  if (index === 0) return 'start';
+  return ms > lengthMs * 0.96 ? 'end' : 'middle';
+};
+
 export const timeline = (view: FailoverView): Html | null => {
   const lengthMs = Math.max(1, view.lengthMs);
   const lanes = lanesOf(view.steps, lengthMs);
@@ -71,7 +76,8 @@ export const timeline = (view: FailoverView): Html | null => {
   const high = top + lanes.length * laneHigh;
   const bar = (lane: TimelineRow, index: number): Html[] =>
     lane.bars.map(({ fromMs, toMs }) => {
-      const kind = waitingStates.includes(lane.state) ? 'w' : view.status === 'RUNNING' && index === lanes.length - 1 ? 'run' : 's';
+      const working = view.status === 'RUNNING' && index === lanes.length - 1 ? 'run' : 's';
+      const kind = waitingStates.includes(lane.state) ? 'w' : working;
       // What takes no time is still to be seen.
       const wide = `${Math.max(0.6, (100 * (toMs - fromMs)) / lengthMs).toFixed(2)}%`;
       const fill = kind === 'w' ? html` fill="url(#bt-hatch)"` : null;
@@ -94,7 +100,7 @@ export const timeline = (view: FailoverView): Html | null => {
     >`;
   };
   const tick = (ms: number, index: number): Html => {
-    const anchor = index === 0 ? 'start' : ms > lengthMs * 0.96 ? 'end' : 'middle';
+    const anchor = anchorOf(index, ms, lengthMs);
     return html`<line class="g" x1="${share(ms)}" x2="${share(ms)}" y1="${top}" y2="${high}" /><text
         class="a"
         x="${share(ms)}"

@@ -7,18 +7,25 @@ import type { Fact, NodeView, Row, Supposed, ValidatorView } from './view.ts';
 
 /** Everything that the page of one validator says. */
 
+const guardStateOf = (reported: boolean, silent: boolean, watched: boolean): NodeView['guard'] => {
+  if (!reported) return 'never reported';
+  if (!silent) return 'alive';
+  return watched ? 'silent' : 'unknown';
+};
+
 const nodeView = (seen: ValidatorSnapshot, config: ValidatorConfig, { id, name }: ValidatorConfig['nodes'][number]): NodeView => {
   const report = seen.looks[1][id];
   const silent = silentOf(seen).includes(id);
   const head = headOf(seen);
-  const guard = !report ? 'never reported' : !silent ? 'alive' : seen.watched ? 'silent' : 'unknown';
+  const guard = guardStateOf(report !== undefined, silent, seen.watched);
   const height = report?.height ?? null;
+  const reportedGate = report?.signing ? 'open' : 'closed';
   return {
     name,
     id,
     holder: id === seen.lease?.holder,
     guard,
-    gate: guard !== 'alive' || !report ? 'unknown' : report.signing ? 'open' : 'closed',
+    gate: guard !== 'alive' || !report ? 'unknown' : reportedGate,
     armedTerm: report?.armed === true ? (report.armedTerm ?? null) : null,
     synced: report?.synced ?? null,
     height,
@@ -35,13 +42,14 @@ const fact = (name: string, value: string | number | null | undefined): Fact[] =
 const leaseFacts = (seen: ValidatorSnapshot): Fact[] => {
   const { lease } = seen;
   if (!lease) return [];
+  const claimRuns = seen.claimRunning ? 'yes' : 'no: it has ended';
   return [
     ...fact('term', lease.term),
     ...fact('phase', lease.phase),
     ...fact('recorded active', `${nameOf(seen, lease.holder)} (${lease.holder})`),
     ...(lease.candidate === lease.holder ? [] : fact('candidate', `${nameOf(seen, lease.candidate)} (${lease.candidate})`)),
     ...fact('claim', lease.claim),
-    ...fact('claim runs', lease.phase === 'HELD' ? null : seen.claimRunning ? 'yes' : 'no: it has ended'),
+    ...fact('claim runs', lease.phase === 'HELD' ? null : claimRuns),
     ...fact('released in term', lease.releasedTerm),
     ...fact('watermark', lease.watermark && `${lease.watermark.kind === 'consensus' ? 'height' : 'slot'} ${heightOf(lease.watermark)}`),
     ...fact('version', lease.version),

@@ -23,6 +23,11 @@ const known = (value: string | number | null, unit = ''): string => (value === n
 const readyTag = ({ notReady }: NodeView): Html =>
   notReady === null ? tag('✓', 'good', 'could sign') : html`${tag('✕', 'bad', 'not ready')} <span class="dim">${notReady}</span>`;
 
+const syncedOf = (node: NodeView): string => {
+  if (node.synced === null) return 'not known';
+  return node.synced ? 'yes' : 'no';
+};
+
 const nodeLine = (node: NodeView): Html =>
   html`<tr role="row">
     <th role="rowheader" scope="row">
@@ -31,7 +36,7 @@ const nodeLine = (node: NodeView): Html =>
     <td role="cell"><span class="k">Guard </span>${tag(...guardTones[node.guard], node.guard)}</td>
     <td role="cell"><span class="k">Gate </span>${tag(...gateTones[node.gate], node.gate)}</td>
     <td role="cell"><span class="k">Armed </span>${node.armedTerm === null ? 'no' : `term ${node.armedTerm}`}</td>
-    <td role="cell"><span class="k">Synced </span>${node.synced === null ? 'not known' : node.synced ? 'yes' : 'no'}</td>
+    <td role="cell"><span class="k">Synced </span>${syncedOf(node)}</td>
     <td role="cell" class="num"><span class="k">Height </span>${known(node.height)}</td>
     <td role="cell" class="num"><span class="k">Lag </span>${known(node.lag)}</td>
     <td role="cell"><span class="k">Version </span>${known(node.build)}</td>
@@ -76,13 +81,18 @@ const answers = (supposed: readonly Supposed[]): Html =>
         </tbody>
       </table>`;
 
+const toneOfLevel = (level: string): string => {
+  if (level === 'act') return 'bad';
+  return level === 'look' ? 'warn' : 'dim';
+};
+
 const remarks = ({ remarks: all }: Row): Html | null =>
   all.length === 0
     ? null
     : html`<ul class="cards">
         ${all.map(
           ({ level, text, command: line }) =>
-            html`<li class="card ${level === 'act' ? 'bad' : level === 'look' ? 'warn' : 'dim'}">
+            html`<li class="card ${toneOfLevel(level)}">
               <p>${levelTag(level)} ${text}</p>
               ${line !== null && html`<p>${command(line)}</p>`}
             </li>`,

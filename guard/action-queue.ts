@@ -16,26 +16,28 @@ export class ActionQueue {
     this.#say = say;
   }
 
-  /** False when too much waits already; what fails is said and keeps nothing from following. */
+  /** False when the queue is full. An action that fails is logged, and the next one still runs. */
   add(name: string, act: () => Promise<void>): boolean {
     if (this.#queued >= maxQueued) {
       this.#say(`Too much waits to be done: ${name} is left to the next cycle.`);
       return false;
     }
     this.#queued += 1;
-    this.#queue = this.#queue
-      .then(() => {
-        this.#sinceMs = this.#clock.steadyMs();
-        return act();
-      })
-      .catch((error: unknown) => {
-        this.#say(`${name} failed: ${(error as Error).message}`);
-      })
-      .finally(() => {
-        this.#sinceMs = null;
-        this.#queued -= 1;
-      });
+    this.#queue = this.#runAfter(this.#queue, name, act);
     return true;
+  }
+
+  async #runAfter(before: Promise<void>, name: string, act: () => Promise<void>): Promise<void> {
+    try {
+      await before;
+      this.#sinceMs = this.#clock.steadyMs();
+      await act();
+    } catch (error) {
+      this.#say(`${name} failed: ${(error as Error).message}`);
+    } finally {
+      this.#sinceMs = null;
+      this.#queued -= 1;
+    }
   }
 
   /** Nothing is done, and nothing waits to be. */
@@ -48,7 +50,7 @@ export class ActionQueue {
     return this.#queue;
   }
 
-  /** One that does not end keeps all others waiting, a close among them. */
+  /** An action that hangs blocks all later ones, including a close. */
   isStuck(longestMs: number): boolean {
     return this.#sinceMs !== null && elapsedMs(this.#sinceMs, this.#clock.steadyMs()) > longestMs;
   }

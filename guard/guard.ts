@@ -75,7 +75,7 @@ export class Guard {
     };
   }
 
-  /** Why it holds nothing, each time it is another reason. */
+  /** Logs why the guard holds no term, once for each new reason. */
   #sayWhy(why: string): void {
     if (why === this.#why) return;
     this.#why = why;
@@ -108,7 +108,7 @@ export class Guard {
         this.#options.peers?.run(this.#view(), either),
       ]);
     } finally {
-      // Also when one of them has died of an error: nothing looks at the deadline then, and a read of those that live must not open again.
+      // A loop that throws may leave the deadline unwatched, so all loops end and the gate closes.
       ending.abort();
       this.#driver.closeGate();
       this.#hold = { ...this.#hold, term: null, deadlineMs: null };
@@ -133,7 +133,8 @@ export class Guard {
     const sentMs = clock.steadyMs();
     const within = AbortSignal.any([signal, clock.timeout(config.timing.readTimeoutMs)]);
     try {
-      const lease = (await this.#pacer.isQuiet(this.#hold.term !== null, within)) ? this.#pacer.lease : await this.#options.readLease(within);
+      const isQuiet = await this.#pacer.isQuiet(this.#hold.term !== null, within);
+      const lease = isQuiet ? this.#pacer.lease : await this.#options.readLease(within);
       if (signal.aborted) return;
       this.#readFailed = false;
       const step = onRead(this.#hold, { sentMs, lease }, config.timing);
@@ -162,14 +163,15 @@ export class Guard {
   #tick(signal: AbortSignal): void {
     if (this.#hold.term === null || this.#maySignNow()) return;
     const unproven = this.#options.reporter.whyUnproven();
-    this.#take(unproven === null ? onDeadline(this.#hold, this.#options.clock.steadyMs()) : onUnproven(this.#hold, unproven), signal);
+    const step = unproven === null ? onDeadline(this.#hold, this.#options.clock.steadyMs()) : onUnproven(this.#hold, unproven);
+    this.#take(step, signal);
   }
 
   #take(step: HoldStep, signal: AbortSignal): void {
     this.#hold = step.state;
     const unproven = this.#options.reporter.whyUnproven();
     if (unproven !== null && step.action === 'open') {
-      // Held by a lease that names this node, which another guard may have the name of.
+      // The lease names this node, but a copy of the machine may run a guard under the same name.
       this.#hold = { ...step.state, term: null, deadlineMs: null };
       this.#sayWhy(unproven);
       return;
@@ -181,13 +183,18 @@ export class Guard {
     }
     const { term } = step.state;
     const { lease } = this.#pacer;
-    if (step.action === 'open' && term !== null && lease && !this.#actions.add('open', () => this.#open(term, lease, signal))) this.#letGo(term);
+    if (step.action === 'open' && term !== null && lease) {
+      const queued = this.#actions.add('open', () => this.#open(term, lease, signal));
+      if (!queued) this.#letGo(term);
+    }
     const owed = step.relinquish;
-    if (owed !== null && owed > this.#owed && unproven === null && this.#actions.add('relinquish', () => this.#relinquish(owed, signal)))
-      this.#owed = owed;
+    if (owed !== null && owed > this.#owed && unproven === null) {
+      const queued = this.#actions.add('relinquish', () => this.#relinquish(owed, signal));
+      if (queued) this.#owed = owed;
+    }
   }
 
-  /** Nothing is held that is not open: the next read tries again. */
+  /** Drops a term that could not be opened, so that the next read tries again. */
   #letGo(term: Term): void {
     if (this.#hold.term === term) this.#hold = { ...this.#hold, term: null, deadlineMs: null };
   }
@@ -318,13 +325,16 @@ export class Guard {
       this.#tellLostTerm();
       const now = `${health.synced} ${health.distress ?? ''} ${reporter.distress ?? ''}`;
       const everyMs = this.#pacer.reportEveryMs(holds, failed);
-      if (this.#pacer.takeWanted() || unproven || now !== told || elapsedMs(lastMs, clock.steadyMs()) >= everyMs) {
+      const isDue = elapsedMs(lastMs, clock.steadyMs()) >= everyMs;
+      if (this.#pacer.takeWanted() || unproven || now !== told || isDue) {
         told = now;
         lastMs = clock.steadyMs();
         failed = !(await this.#tryReport(signal));
       }
       this.#options.onCycle?.('report');
-      await clock.sleep(durationMs(Math.min(distressEveryMs, everyMs / 2)), AbortSignal.any([signal, this.#pacer.wanted])).catch(() => undefined);
+      const pauseMs = durationMs(Math.min(distressEveryMs, everyMs / 2));
+      const wakeUp = AbortSignal.any([signal, this.#pacer.wanted]);
+      await clock.sleep(pauseMs, wakeUp).catch(() => undefined);
     }
   }
 }

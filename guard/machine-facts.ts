@@ -1,4 +1,4 @@
-import { lstatSync, readdirSync, readFileSync, realpathSync } from 'node:fs';
+import { lstatSync, readdirSync, readFileSync, realpathSync, type Stats } from 'node:fs';
 import { release } from 'node:os';
 import { normalize } from 'node:path';
 import { clockSamples, type ClockSample } from '../runtime/clock.ts';
@@ -83,9 +83,15 @@ const absent = <T>(ask: () => T): T | null => {
   }
 };
 
+const kindOf = (found: Stats): 'link' | 'folder' | 'file' | 'other' => {
+  if (found.isSymbolicLink()) return 'link';
+  if (found.isDirectory()) return 'folder';
+  return found.isFile() ? 'file' : 'other';
+};
+
 const factsOf = (path: string): FileFacts => {
   const found = lstatSync(path);
-  const kind = found.isSymbolicLink() ? 'link' : found.isDirectory() ? 'folder' : found.isFile() ? 'file' : 'other';
+  const kind = kindOf(found);
   return { kind, mode: found.mode, uid: found.uid };
 };
 

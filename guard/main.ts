@@ -76,7 +76,9 @@ type Runs = Pick<Guard, 'run'>;
 const partsOf = (config: GuardConfig, notify: ServiceNotify, startAnew?: () => void) => {
   const region = regionOf(config);
   const table = { client: guardDynamo(config.timing.readTimeoutMs, { region }), table: config.table };
-  const [records, lease, { stateDir }] = [new Records(table), new LeaseStore(table), config.paths];
+  const records = new Records(table);
+  const lease = new LeaseStore(table);
+  const { stateDir } = config.paths;
   const keys = new Keys({ client: kms({ region }), keyId: config.keyId });
   const state = new StateFile(join(config.paths.stateDir, 'watermark.json'));
   const watchdog = new Watchdog({
@@ -158,7 +160,8 @@ const memberGuardOf = (
   { driverOf, publicKey }: { driverOf: (options: MemberDriverOptions) => MemberDriver; publicKey: string | null },
 ): Runs => {
   const { table, keys, state, watchdog, reporter } = partsOf(config, notify);
-  const [arbiter, members] = [new ArbiterStore(table), new MemberStore(table)];
+  const arbiter = new ArbiterStore(table);
+  const members = new MemberStore(table);
   const { validator, node } = config;
   return new MemberGuard({
     config,
@@ -197,7 +200,8 @@ const driverFor = async (config: GuardConfig): Promise<Driver> => {
 const guardFor = async (config: GuardConfig, notify: ServiceNotify, startAnew: () => void): Promise<Runs> => {
   const chain = chainOf({ id: config.validator, chain: config.chain });
   if (config.custody === 'gate' && chain.memberDriver) {
-    const [driverOf, publicKey] = [await chain.memberDriver(), chain.publicKeyOf(config.chain)];
+    const driverOf = await chain.memberDriver();
+    const publicKey = chain.publicKeyOf(config.chain);
     return memberGuardOf(config, notify, { driverOf, publicKey });
   }
   return guardOf(config, notify, { driverOf: await chain.driver(), startAnew });

@@ -17,7 +17,9 @@ export interface PreflightInput {
 
 type Check = (asked: PreflightInput) => readonly BatonError[];
 
-const [othersWrite, othersAny, sticky] = [0o022, 0o077, 0o1000];
+const othersWrite = 0o022;
+const othersAny = 0o077;
+const sticky = 0o1000;
 const octal = (mode: number): string => `0${(mode & 0o7777).toString(8)}`;
 const quoted = (path: string): string => `'${path.replaceAll("'", String.raw`'\''`)}'`;
 

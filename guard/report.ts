@@ -63,14 +63,16 @@ export interface ReporterOptions {
 }
 
 /** Whether the table has acknowledged a report. @param say told why when another guard writes in its place. */
-export const isAcknowledged = (written: Promise<void>, say: (why: string) => void): Promise<boolean> =>
-  written.then(
-    () => true,
-    (error: unknown) => {
-      if (['NodeCloned', 'TableReplaced'].includes((error as Error).name)) say((error as Error).message);
-      return false;
-    },
-  );
+export const isAcknowledged = async (written: Promise<void>, say: (why: string) => void): Promise<boolean> => {
+  try {
+    await written;
+    return true;
+  } catch (error) {
+    const { name, message } = error as Error;
+    if (['NodeCloned', 'TableReplaced'].includes(name)) say(message);
+    return false;
+  }
+};
 
 /** How long the word of another guard is passed on. */
 const rivalShownMs = 120_000;

@@ -40,13 +40,15 @@ export type FenceQuestion = 'fence.off' | 'fence.state' | 'fence.test';
 const one = (header: string | string[] | undefined): string => (typeof header === 'string' ? header : '');
 
 const isSame = (a: string, b: string): boolean => {
-  const [left, right] = [Buffer.from(a), Buffer.from(b)];
+  const left = Buffer.from(a);
+  const right = Buffer.from(b);
   return left.length === right.length && timingSafeEqual(left, right);
 };
 
 /** Whether one of the signatures is made with one of the secrets over exactly this answer. Its second is signed, and compared with no clock. */
 const isSigned = ({ headers, body }: Pick<Reply, 'headers' | 'body'>, secrets: readonly string[], id: string): boolean => {
-  const [given, seconds] = [one(headers['webhook-id']), one(headers['webhook-timestamp'])];
+  const given = one(headers['webhook-id']);
+  const seconds = one(headers['webhook-timestamp']);
   if (given !== id || !/^\d{1,12}$/.test(seconds)) return false;
   const signatures = one(headers['webhook-signature']).split(' ').slice(0, mostSignatures);
   const expected = secrets.map((secret) => signatureOf(secret, { id, seconds: Number(seconds), body }));
@@ -95,7 +97,8 @@ export class WebhookSwitch implements PowerSwitch<WebhookPower> {
       // A new one for each question, so that no earlier answer fits, be it of this very term.
       const asked = { validator, node, term, nonce: randomHex(nonceBytes) };
       const at = clock.epochMs();
-      const [id, seconds] = [`msg_${asked.nonce}`, Math.floor(at / 1_000)];
+      const id = `msg_${asked.nonce}`;
+      const seconds = Math.floor(at / 1_000);
       const body = JSON.stringify({ type, ...asked, at: new Date(at).toISOString() });
       const headers = {
         'content-type': 'application/json',

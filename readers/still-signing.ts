@@ -61,11 +61,13 @@ export const lookForSigns = async (
   of: { readonly config: ValidatorConfig; readonly compared?: Compared | undefined; readonly forMs: DurationMs },
   signal: AbortSignal,
 ): Promise<{ signs: Signs; compared: Compared; alive: boolean }> => {
-  const [looks, startedMs] = [Math.floor(of.forMs / betweenLooksMs), deps.clock.steadyMs()];
+  const looks = Math.floor(of.forMs / betweenLooksMs);
+  const startedMs = deps.clock.steadyMs();
   const isOver = (): boolean => elapsedMs(startedMs, deps.clock.steadyMs()) >= of.forMs;
   const first = await lookOnce(deps, { config: of.config, compared: of.compared ?? {} }, signal);
   let { signs, compared } = first;
-  let [blind, alive] = [signs.state === 'unseen' ? 1 : 0, 0];
+  let blind = signs.state === 'unseen' ? 1 : 0;
+  let alive = 0;
   const isTold = (): boolean => ends.includes(signs.state) || blind >= looksAtNothing || alive >= signaturesOfLife;
   for (let look = 0; look < looks && !isOver() && !isTold(); look += 1) {
     await deps.clock.sleep(betweenLooksMs, signal);

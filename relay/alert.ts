@@ -117,7 +117,8 @@ const aboutOf = (of: { stack: string; kind: NoticeKind; id: string; test?: strin
 const textOf = (sns: SnsMessage, subject: string): string => cut(sns.Message.trim() === '' ? subject : sns.Message, longestText);
 
 const noticeOf = (sns: SnsMessage, stack: string, kind: NoticeKind, common: Pick<Alert, 'id' | 'at' | 'stack' | 'subject'>): Alert => {
-  const [validator, execution] = [attribute(sns, 'validator', validatorId), attribute(sns, 'execution', executionName)];
+  const validator = attribute(sns, 'validator', validatorId);
+  const execution = attribute(sns, 'execution', executionName);
   const test = attribute(sns, 'test', testId);
   const about = {
     ...(validator === undefined ? {} : { validator }),
@@ -134,6 +135,11 @@ const noticeOf = (sns: SnsMessage, stack: string, kind: NoticeKind, common: Pick
     key: aboutOf({ stack, kind, id: common.id, ...about }),
     links: execution === undefined ? [] : [executionLink(sns.TopicArn, stack, execution)],
   };
+};
+
+const severityOf = (name: string): 'warning' | 'critical' | 'error' => {
+  if (name === canWait) return 'warning';
+  return pages.includes(name) ? 'critical' : 'error';
 };
 
 /** One message as an alert. @param stack name of the stack whose topic it came by. */
@@ -161,7 +167,7 @@ export const alertOf = (sns: SnsMessage, stack: string): Alert => {
     ...common,
     kind: 'alarm',
     over: state === 'OK',
-    severity: name === canWait ? 'warning' : pages.includes(name) ? 'critical' : 'error',
+    severity: severityOf(name),
     subject: cut(`${state}: ${alarm}`, longestSubject),
     text: cut([about, why].filter((part) => typeof part === 'string' && part !== '').join('\n\n') || `${alarm} is ${state}.`, longestText),
     alarm,

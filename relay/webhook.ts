@@ -8,7 +8,8 @@ import { isPublic } from './public-address.ts';
 /** Any receiver that speaks HTTPS, signed by the scheme of Standard Webhooks. */
 
 const longestUrl = 1_000;
-const [leastSecretBytes, mostSecretBytes] = [24, 64];
+const leastSecretBytes = 24;
+const mostSecretBytes = 64;
 const prefix = 'whsec_';
 
 const bytesOf = (secret: string): Buffer => Buffer.from(secret.slice(prefix.length), 'base64');

@@ -31,7 +31,8 @@ const suspendShowsMs = 50;
  * @throws Error when the coarse one was there at the start and gives no number now: without it a suspend would make a lease longer.
  */
 export const steadyOf = (clocks: { fineMs: () => number; bootMs: () => number | undefined }): (() => SteadyMs) => {
-  const [fineAtStart, bootAtStart] = [clocks.fineMs(), clocks.bootMs()];
+  const fineAtStart = clocks.fineMs();
+  const bootAtStart = clocks.bootMs();
   let lastMs = 0;
   return () => {
     const fine = clocks.fineMs() - fineAtStart;
@@ -50,7 +51,8 @@ export interface ClockSample {
 
 /** What is wrong with clocks of which these samples were taken one after the other, with time between them; null when nothing is. */
 export const clockFault = (samples: readonly ClockSample[]): string | null => {
-  const [first, last] = [samples[0], samples.at(-1)];
+  const first = samples[0];
+  const last = samples.at(-1);
   if (!first || !last) return 'not there';
   if (samples.some(({ bootMs: coarse }) => coarse === null)) return 'without one that counts a suspended machine (/proc/uptime)';
   const pairs = samples.flatMap(({ fineMs: fine, bootMs: coarse }) => (coarse === null ? [] : [{ fine, coarse }]));
@@ -60,7 +62,8 @@ export const clockFault = (samples: readonly ClockSample[]): string | null => {
     return before !== undefined && (now.fine < before.fine || now.coarse < before.coarse);
   });
   if (goesBack) return 'going backwards';
-  const [fine, coarse] = [last.fineMs - first.fineMs, (last.bootMs ?? Number.NaN) - (first.bootMs ?? Number.NaN)];
+  const fine = last.fineMs - first.fineMs;
+  const coarse = (last.bootMs ?? Number.NaN) - (first.bootMs ?? Number.NaN);
   if (fine <= 0) return 'standing still';
   // Ahead is a suspend. Behind, it would not see one.
   return fine - coarse > suspendShowsMs ? `slower where it counts a suspended machine (${Math.round(coarse)} ms in ${Math.round(fine)} ms)` : null;

@@ -15,6 +15,11 @@ const environment = (extra: Readonly<Record<string, string>> | undefined): NodeJ
   ...extra,
 });
 
+const exitCodeOf = (error: { readonly code?: unknown } | null): number => {
+  if (error === null) return 0;
+  return typeof error.code === 'number' ? error.code : 127;
+};
+
 /**
  * Runs a program without a shell, bounded in time and output. Never rejects: a program that cannot run, or was killed, has exit code 127.
  * @param options.input its standard input, which it gets the end of: secrets go there, and touch neither arguments nor files.
@@ -32,7 +37,7 @@ export const runCommand = (
       args,
       { timeout, killSignal: 'SIGKILL', maxBuffer: maxOutputBytes, env: environment(options.env) },
       (error, stdout) => {
-        const code = error === null ? 0 : typeof error.code === 'number' ? error.code : 127;
+        const code = exitCodeOf(error);
         resolve({ exitCode: code, stdout });
       },
     );

@@ -9,7 +9,9 @@ import { delimited } from '../../chains/cometbft/privval/write.ts';
 /** The node's side of CometBFT's privval socket: listens, and asks whatever signer dials in to sign one prevote for each height. */
 
 export const chainId = 'bench';
-const [signVoteRequest, signedVoteResponse, errorField] = [3, 4, 2];
+const signVoteRequest = 3;
+const signedVoteResponse = 4;
+const errorField = 2;
 
 const requestOf = (height: number, hash: Buffer): Buffer => {
   const writer = new BinaryWriter();

@@ -73,10 +73,9 @@ export const breakdownOf = ({ outcomes }: Cell): Readonly<Record<string, number>
   const found = phases.map(([name, from, to]) => {
     const lengths = outcomes.flatMap(({ steps, tookOverMs, faultMs }) => {
       const entered = (state: string): number | undefined => steps.find((one) => one.name === state)?.atMs;
-      const [begun, ended] = [
-        from === null ? 0 : entered(from),
-        to === null ? (tookOverMs === null ? undefined : tookOverMs - faultMs) : entered(to),
-      ];
+      const begun = from === null ? 0 : entered(from);
+      const wholeMs = tookOverMs === null ? undefined : tookOverMs - faultMs;
+      const ended = to === null ? wholeMs : entered(to);
       return begun === undefined || ended === undefined ? [] : [ended - begun];
     });
     return [name, Math.round(rangeOf(lengths)?.median ?? 0)] as const;
@@ -101,7 +100,8 @@ export const summaryOf = (cells: readonly Cell[]): Summary => {
     const cell = cells.find(({ tool, scenario }) => tool.name === name && scenario === 'crash');
     return cell ? (downtimeOf(cell).range?.median ?? null) : null;
   };
-  const [ours, theirs] = [crash('baton'), crash('pacemaker')];
+  const ours = crash('baton');
+  const theirs = crash('pacemaker');
   const batons = cells.filter(isBaton).flatMap(({ outcomes }) => outcomes);
   const controls = cells.filter(({ tool }) => tool.control === true);
   const medians: Record<string, Record<string, number | null>> = {};
@@ -186,7 +186,8 @@ ${madeText(made)}
 
 /** The parts of docs/performance.md that are this bench's, of what has run. */
 export const partsOf = (cells: readonly Cell[], made: Made, isSlow: (scenario: string) => boolean): Readonly<Record<string, string>> => {
-  const [slow, fast] = [cells.filter(({ scenario }) => isSlow(scenario)), cells.filter(({ scenario }) => !isSlow(scenario))];
+  const slow = cells.filter(({ scenario }) => isSlow(scenario));
+  const fast = cells.filter(({ scenario }) => !isSlow(scenario));
   return {
     ...(fast.length === 0 ? {} : { failover: fastPage(fast, made) }),
     ...(slow.length === 0 ? {} : { 'failover-back': slowPage(slow, made) }),

@@ -85,7 +85,8 @@ export const makeBench = async (options: BenchOptions): Promise<Bench> => {
     node.write('/etc/machine-id', `${Buffer.from(name.padEnd(16)).toString('hex')}\n`);
     return node;
   };
-  const [amber, birch] = [make(names[0]), make(names[1])];
+  const amber = make(names[0]);
+  const birch = make(names[1]);
   const cutPower = async (node: RigNode): Promise<void> => {
     await clock.sleep(durationMs(options.fenceMs));
     await node.losePower();

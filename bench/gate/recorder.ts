@@ -33,7 +33,8 @@ const bytesIn = (bytes: Uint8Array): Map<number, Uint8Array> => {
   return found;
 };
 
-const [signedVote, signedProposal] = [4, 6];
+const signedVote = 4;
+const signedProposal = 6;
 
 /** The signature of an answer, or why there is none; undefined for an answer to something else. */
 const answerIn = (frame: Uint8Array): Pick<Answered, 'signature' | 'reason'> | undefined => {
@@ -67,7 +68,8 @@ export class Recorder {
 
   #join(name: string, signer: Socket, node: Socket): void {
     const asked: { duty: string; height: number; atMs: SteadyMs }[] = [];
-    const [requests, answers] = [new FrameReader(), new FrameReader()];
+    const requests = new FrameReader();
+    const answers = new FrameReader();
     const wire = (from: Socket, to: Socket, note: (chunk: Buffer) => void): void => {
       this.#sockets.add(from);
       from.on('data', (chunk: Buffer) => {

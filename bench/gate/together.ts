@@ -35,7 +35,8 @@ export const measureTogether = async (of: { looks: boolean; folder: string; leng
     );
     await arbiter.counted();
     const tookMs: number[] = [];
-    let [duties, signedByAll] = [0, 0];
+    let duties = 0;
+    let signedByAll = 0;
     const beganMs = clock.steadyMs();
     while (elapsedMs(beganMs, clock.steadyMs()) < lengthMs) {
       const askedMs = clock.steadyMs();

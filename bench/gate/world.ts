@@ -55,7 +55,8 @@ const moves = ['ReEncryptFrom', 'ReEncryptTo', 'CreateGrant', 'GenerateDataKey']
 
 /** The table, KMS and STS; writes to the arbiter are counted. @param signMs how long KMS takes for a signature. */
 const startServices = async (clock: Clock, deployment: Deployment, signMs: number) => {
-  let [writes, reads] = [0, 0];
+  let writes = 0;
+  let reads = 0;
   // Guards update nothing else: their reports are put.
   const dynamo = await startDynamo(deployment.table, (action) => {
     if (action === 'UpdateItem') writes += 1;
@@ -92,7 +93,8 @@ const setUpNode = async (of: {
   ];
   sandbox.unit(nodeUnit, { argv: wrapped('broken-node', `rm -f ${net.homes[home]?.socket ?? ''};`, net.argvOf(home)), restart: 'always' });
   await sandbox.powerOn();
-  const [keyDir, stateDir] = [join(sandbox.root, 'run', 'baton', id), join(sandbox.root, 'var', 'lib', 'baton', id)];
+  const keyDir = join(sandbox.root, 'run', 'baton', id);
+  const stateDir = join(sandbox.root, 'var', 'lib', 'baton', id);
   for (const folder of [keyDir, stateDir]) mkdirSync(folder, { recursive: true, mode: 0o700 });
   const { chainId, publicKey } = net;
   const config = sandbox.write(

@@ -62,8 +62,10 @@ const measure = async (runs: number, only: string | undefined, budget: Budget): 
   }
   return all.map(({ of, bundle, clients, trivial }): Row => {
     const { own, trivial: plain } = took.get(of.name) ?? { own: [], trivial: [] };
-    const [initMs, trivialInitMs] = [range(own.map((one) => one.initMs)), range(plain.map((one) => one.initMs))];
-    const [cpuMs, trivialCpuMs] = [range(own.map((one) => one.cpuMs)), range(plain.map((one) => one.cpuMs))];
+    const initMs = range(own.map((one) => one.initMs));
+    const trivialInitMs = range(plain.map((one) => one.initMs));
+    const cpuMs = range(own.map((one) => one.cpuMs));
+    const trivialCpuMs = range(plain.map((one) => one.cpuMs));
     const name = of.name.replace(/^baton-/, '');
     return {
       ...{ name, clients, bytes: bundle.bytes, initMs, warmMs: warmOf(own) },

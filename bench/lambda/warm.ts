@@ -16,7 +16,8 @@ import { startOnce } from './sandboxes.ts';
  */
 
 const driven = { validator: 'hub-1', term: 7, claim: 'hub-1.t6.0a1b2c3d' };
-const [holder, candidate] = ['i-0a11ce0000000001', 'i-0b0b000000000002'];
+const holder = 'i-0a11ce0000000001';
+const candidate = 'i-0b0b000000000002';
 const cause = { kind: 'operator', by: 'robin', reason: 'a bench' };
 const asked = { validator: 'hub-1', kind: 'failover', execution: driven.claim, cause };
 const approval = { required: false, quorum: 1, approvers: [] };
@@ -49,7 +50,8 @@ const measure = async (runs: number): Promise<Row[]> => {
     const rows: Row[] = [];
     for (const [name, event] of Object.entries(events)) {
       const at = functions.findIndex(({ handler: [stem] }) => stem === name);
-      const [of, bundle] = [functions[at], bundles[at]];
+      const of = functions[at];
+      const bundle = bundles[at];
       if (!of || !bundle) throw new Error(`there is no function ${name}`);
       const env = {
         ...of.variables,

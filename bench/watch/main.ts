@@ -114,7 +114,8 @@ const limits = { validators: 1_000, roundMs: 5_000, peakRssMb: 256 };
 if (import.meta.main) {
   const options = { quick: { type: 'boolean' }, write: { type: 'boolean' }, 'per-chain': { type: 'string', default: '100' } } as const;
   const { values } = parseArgs({ options });
-  const [quick, perChain] = [values.quick === true, Number(values['per-chain'])];
+  const quick = values.quick === true;
+  const perChain = Number(values['per-chain']);
   await bundleWatcher();
   const rounds = quick ? 3 : 6;
   const shared = perChain > 1;

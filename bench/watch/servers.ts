@@ -83,7 +83,8 @@ const start = async ({ validators, perChain, failingEach }: Wanted): Promise<Rea
   const client = new DynamoDBClient({ endpoint, ...localCredentials });
   const items: Record<string, unknown>[] = [];
   for (let from = 0; from < validators; from += perChain) {
-    const [chainId, to] = [`chain-${from}`, Math.min(validators, from + perChain)];
+    const chainId = `chain-${from}`;
+    const to = Math.min(validators, from + perChain);
     const signers = [...addressesOf(from, to), ...addressesOf(1_000_000, 1_000_000 + Math.max(0, committee - (to - from)))];
     const silent = new Set(failingEach === 0 ? [] : signers.slice(0, to - from).filter((_, at) => (from + at) % failingEach === 0));
     const urls = await Promise.all(vantages.map(() => serve(chainId, signers, silent)));

@@ -21,9 +21,11 @@ const state = z.object({
 });
 
 /** Of CometBFT's steps: from the prevote on a node waits for votes, until it has a block to commit. */
-const [prevoteStep, commitStep] = [4, 8];
+const prevoteStep = 4;
+const commitStep = 8;
 /** As Baton counts them: core/safety/watermark.ts. */
-const [prevote, precommit] = [2, 3];
+const prevote = 2;
+const precommit = 3;
 /** Digits of an address in the text of a vote. */
 const shownDigits = 12;
 

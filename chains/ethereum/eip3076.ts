@@ -52,7 +52,8 @@ const higherBlock = (a: SignedBlock | null, b: SignedBlock | null): SignedBlock 
 // The highest source and the highest target may be of two votes: then it is no vote that could be repeated.
 const higherVote = (a: SignedVote | null, b: SignedVote | null): SignedVote | null => {
   if (a === null || b === null) return a ?? b;
-  const [source, target] = [Math.max(a.source, b.source), Math.max(a.target, b.target)];
+  const source = Math.max(a.source, b.source);
+  const target = Math.max(a.target, b.target);
   const whole = [a, b].filter((one) => one.source === source && one.target === target);
   const roots = new Set(whole.map(({ signingRoot }) => signingRoot));
   return { source, target, signingRoot: roots.size === 1 ? (whole[0]?.signingRoot ?? null) : null };

@@ -62,7 +62,8 @@ const readVotes = async (
   of: { indices: readonly number[]; from: number; dutiesFrom: number; to: number; slotsPerEpoch: number },
 ): Promise<DutiesSeen> => {
   const duties: AttesterDuty[] = [];
-  const [first, last] = [epochOf(of.dutiesFrom, of.slotsPerEpoch), epochOf(of.to, of.slotsPerEpoch)];
+  const first = epochOf(of.dutiesFrom, of.slotsPerEpoch);
+  const last = epochOf(of.to, of.slotsPerEpoch);
   for (let epoch = first; epoch <= last; epoch += 1) duties.push(...(await beacon.duties(at, { epoch, indices: of.indices })));
   let lastSigned: number | null = null;
   for (let slot = of.from; slot <= of.to; slot += 1) {

@@ -50,6 +50,11 @@ export interface Out {
   readonly kickedOut: string | null;
 }
 
+const kickoutName = (reason: string | object | undefined): string | null => {
+  if (reason === undefined) return null;
+  return typeof reason === 'string' ? reason : (Object.keys(reason)[0] ?? '');
+};
+
 /** What it has done; or, when the account is none of the present validators, why. */
 export const workAt = async (ask: Ask, of: { url: string; account: string }, signal: AbortSignal): Promise<Work | Out> => {
   const told = validators.parse(await ask(of.url, { method: 'validators', params: [null] }, signal));
@@ -59,7 +64,7 @@ export const workAt = async (ask: Ask, of: { url: string; account: string }, sig
   const [one] = found;
   if (one === undefined) {
     const reason = told.prev_epoch_kickout.find(({ account_id: account }) => account === of.account)?.reason;
-    return { kickedOut: reason === undefined ? null : typeof reason === 'string' ? reason : (Object.keys(reason)[0] ?? '') };
+    return { kickedOut: kickoutName(reason) };
   }
   const produced = one.num_produced_blocks + one.num_produced_chunks + one.num_produced_endorsements;
   const expected = one.num_expected_blocks + one.num_expected_chunks + one.num_expected_endorsements;

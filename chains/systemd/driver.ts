@@ -126,12 +126,8 @@ export class SystemdDriver implements Driver {
     const { exitCode, stdout } = await runCommand(config.chain.healthCommand, { timeoutMs: config.timing.stopMs });
     const told = exitCode === 0 ? readHealth(stdout) : null;
     const state = active ? await systemctl.property(config.unit, 'ActiveState') : 'not asked';
-    const distress =
-      active && state !== 'active'
-        ? `ValidatorDown: ${config.unit} is ${state}.`
-        : told === null
-          ? 'HealthUnknown: the health command gave no answer.'
-          : null;
+    const unknown = told === null ? 'HealthUnknown: the health command gave no answer.' : null;
+    const distress = active && state !== 'active' ? `ValidatorDown: ${config.unit} is ${state}.` : unknown;
     return { synced: told?.synced ?? false, height: told?.height ?? null, distress };
   }
 }

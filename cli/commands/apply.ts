@@ -77,7 +77,8 @@ const requireKey = async (context: Context, config: ValidatorConfig): Promise<vo
   const vault = await context.records.readVault(config.id);
   if (!vault && config.kmsKey === undefined)
     throw new BatonError('KeyMissing', `${config.id}: no key is sealed`, { fix: `baton seal ${config.id} --key-file FILE, then run this again` });
-  const [publicKey, sealed] = [chainOf(config).publicKeyOf(config.chain), vault?.publicKey];
+  const publicKey = chainOf(config).publicKeyOf(config.chain);
+  const sealed = vault?.publicKey;
   if (publicKey !== null && sealed !== undefined && sealed !== publicKey) {
     throw new BatonError('KeyInvalid', `${config.id}: the key of the chain is ${publicKey}, the sealed one is ${sealed}`, {
       field: 'chain',

@@ -125,11 +125,13 @@ class RealDrill {
   /** Waits until this node could take over: its report rises and nothing speaks against it. @returns why it cannot, or null. */
   async untilReady(node: NodeId, holder: NodeId): Promise<string | null> {
     const { clock, chains } = this.#context;
-    const [config, nodes] = [this.#config, [node, holder]];
+    const config = this.#config;
+    const nodes = [node, holder];
     const startedMs = clock.steadyMs();
     const head = (): Promise<number | null> => chains.headOf(config, this.#signal);
     // What rises later must have been where the chain was then: reports are some seconds old.
-    let [headBefore, before] = [await head(), await readReports(this.#context, config.id, nodes, this.#signal)];
+    let headBefore = await head();
+    let before = await readReports(this.#context, config.id, nodes, this.#signal);
     for (let look = 1; ; look += 1) {
       await clock.sleep(lookMs, this.#signal);
       const after = await readReports(this.#context, config.id, nodes, this.#signal);

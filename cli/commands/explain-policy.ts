@@ -150,10 +150,10 @@ export const explainPolicy = async (context: Context, name: string): Promise<Ans
       ...nodes.map(
         (node) => `  ${node.name}: ${node.notReady === null ? 'ready' : `not ready, ${node.notReady}`}${node.holder ? ' (the recorded active)' : ''}`,
       ),
-      ...outcomes.flatMap(({ when, code, sentence, next, asksPeople }) => [
-        `If ${when}: ${code === null ? (asksPeople ? 'people are asked. ' : 'it goes on by itself. ') : `${code}. `}${sentence}`,
-        ...(next === null ? [] : [`  next: ${next}`]),
-      ]),
+      ...outcomes.flatMap(({ when, code, sentence, next, asksPeople }) => {
+        const goesOn = asksPeople ? 'people are asked' : 'it goes on by itself';
+        return [`If ${when}: ${code ?? goesOn}. ${sentence}`, ...(next === null ? [] : [`  next: ${next}`])];
+      }),
       'DryRun and ApprovalRequired of the stack are not seen from here, nor is the chain.',
     ],
     json: {

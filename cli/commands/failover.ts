@@ -24,7 +24,8 @@ export interface FailoverOptions {
 const windowOf = ({ at, window }: FailoverOptions, nowMs: EpochMs): MoveWindow | undefined => {
   if (at !== undefined && window !== undefined)
     throw new BatonError('InputInvalid', '--at and --window say different things', { field: '--at', fix: 'Give one of them.' });
-  return at === undefined ? (window === undefined ? undefined : parseWindow(window, nowMs)) : parseAt(at, nowMs);
+  if (at === undefined) return window === undefined ? undefined : parseWindow(window, nowMs);
+  return parseAt(at, nowMs);
 };
 
 const followMs = durationMs(1_000);

@@ -50,7 +50,8 @@ const arbiterOf = async (context: GateContext, config: ValidatorConfig): Promise
 const stateOf = (member: Member | undefined, report: NodeReport | undefined): string => {
   if (!mayAsk(member)) return 'no member';
   if (!report) return 'member; its guard has never reported';
-  const doing = report.signing ? (member?.kmsKey === undefined ? 'signs' : 'signs with the key in KMS') : 'has no key yet';
+  const signs = member?.kmsKey === undefined ? 'signs' : 'signs with the key in KMS';
+  const doing = report.signing ? signs : 'has no key yet';
   return `member, ${doing}${report.synced ? '' : ', not synced'}${report.distress === null ? '' : `: ${report.distress}`}`;
 };
 

@@ -28,7 +28,10 @@ const keptDays = 90;
 const days = z.coerce.number().int().min(1).max(365);
 const objective = z.coerce.number().min(1).max(86_400);
 
-const kindOf = (name: string): FailoverRun['kind'] => (isDrill(name) ? 'drill' : /^[a-z0-9-]+\.t\d+\.by-hand-/.test(name) ? 'by-hand' : 'failover');
+const kindOf = (name: string): FailoverRun['kind'] => {
+  if (isDrill(name)) return 'drill';
+  return /^[a-z0-9-]+\.t\d+\.by-hand-/.test(name) ? 'by-hand' : 'failover';
+};
 
 const runOf = async (context: Context, of: Listed): Promise<FailoverRun> => {
   const name = executionName.parse(of.name);

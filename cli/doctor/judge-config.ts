@@ -21,7 +21,8 @@ const behind = (principal: string): { who: string; session: boolean } => {
 export const roleBehind = (principal: string): string => behind(principal).who;
 
 const shareAGrant = (a: string, b: string): boolean => {
-  const [one, other] = [behind(a), behind(b)];
+  const one = behind(a);
+  const other = behind(b);
   return a === b || (one.who === other.who && !(one.session && other.session));
 };
 

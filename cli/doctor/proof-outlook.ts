@@ -55,8 +55,10 @@ export interface OutlookInput {
 type ExplainedOutlook = readonly [outlook: Outlook, sentence: string];
 
 /** The word of EC2 for it; null when that is not known, or it is no instance of EC2. */
-const stateOf = ({ machine }: Lost): string | null =>
-  machine === null || !('value' in machine) ? null : machine.value === undefined ? 'none' : machine.value.state;
+const stateOf = ({ machine }: Lost): string | null => {
+  if (machine === null || !('value' in machine)) return null;
+  return machine.value === undefined ? 'none' : machine.value.state;
+};
 
 const goneStates: readonly (string | null)[] = ['none', 'shutting-down', 'terminated'];
 const isGone = (lost: Lost): boolean => goneStates.includes(stateOf(lost));

@@ -64,7 +64,8 @@ export const addedTo = (text: string, answers: InitAnswers, file: string): Made 
   else if (isSeq(document.get('validators'))) document.addIn(['validators'], document.createNode(answers.validator));
   const after = made(document.toString(format), file);
   const same = (id: string, index: number): boolean => {
-    const [old, now] = [before.validators[index], after.file.validators[index]];
+    const old = before.validators[index];
+    const now = after.file.validators[index];
     const wanted = 'node' in answers && answers.node.validator === id && now ? { ...now, nodes: now.nodes.slice(0, -1) } : now;
     return canonicalJson(old) === canonicalJson(wanted);
   };

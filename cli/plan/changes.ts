@@ -60,7 +60,9 @@ const requireKnown = (config: ValidatorConfig): void => {
 };
 
 const changeOf = async (context: Reads, config: ValidatorConfig): Promise<StoredChange> => {
-  const [stored, lease, found] = [await context.records.readConfig(config.id), await context.lease.read(config.id), await readLast(context, config)];
+  const stored = await context.records.readConfig(config.id);
+  const lease = await context.lease.read(config.id);
+  const found = await readLast(context, config);
   const activeActive = config.custody === 'gate';
   requireCustody(config, { stored: stored?.config.custody, other: (activeActive ? lease : found) !== undefined });
   if (lease && !config.nodes.some((node) => node.id === lease.holder)) {
@@ -71,7 +73,8 @@ const changeOf = async (context: Reads, config: ValidatorConfig): Promise<Stored
   }
   if (stored) requireKnown(stored.config);
   const over = stored?.hash ?? null;
-  const kind: ChangeKind = !(activeActive ? found : lease) ? 'enrol' : over === hashOf(config) ? 'unchanged' : 'change';
+  const ifEnrolled = over === hashOf(config) ? 'unchanged' : 'change';
+  const kind: ChangeKind = !(activeActive ? found : lease) ? 'enrol' : ifEnrolled;
   const fields = stored ? fieldChanges(stored.config, config) : newFields(config);
   const change: Change = {
     config,

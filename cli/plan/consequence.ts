@@ -48,8 +48,10 @@ const nodes: Tell = ({ op, path, after, before }) => {
     return risky(`The key will be released to ${unquoted(after)}; what is released now stays with ${unquoted(before)}.`);
   if (field === 'power' && op !== '-' && ['kind', 'url', 'system', 'uuid'].includes(String(part)))
     return risky(`The machine whose power is cut for ${name} is told by this. Then: baton fence-test VALIDATOR --node ${name}`);
-  if (field === 'power' && part === undefined && op !== '-')
-    return after === 'true' ? plain(`EC2 may switch ${name} off to fence it.`) : op === '~' ? plain(`EC2 will not switch ${name} off.`) : null;
+  if (field === 'power' && part === undefined && op !== '-') {
+    if (after === 'true') return plain(`EC2 may switch ${name} off to fence it.`);
+    return op === '~' ? plain(`EC2 will not switch ${name} off.`) : null;
+  }
   return null;
 };
 

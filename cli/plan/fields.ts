@@ -35,14 +35,23 @@ const leavesOf = (value: unknown, path = ''): Leaves => {
 
 const withoutEntry = (path: string): string => path.replace(/\.\[.*\]$/s, '');
 
-const order = (a: FieldChange, b: FieldChange): number => (a.path === b.path ? (a.op < b.op ? 1 : -1) : a.path < b.path ? -1 : 1);
+const order = (a: FieldChange, b: FieldChange): number => {
+  if (a.path === b.path) return a.op < b.op ? 1 : -1;
+  return a.path < b.path ? -1 : 1;
+};
+
+const opOf = (before: string | null, after: string | null): FieldChange['op'] => {
+  if (before === null) return '+';
+  return after === null ? '-' : '~';
+};
 
 const compare = (old: Leaves, next: Leaves): FieldChange[] =>
   [...new Set([...old.keys(), ...next.keys()])]
     .flatMap((key): FieldChange[] => {
-      const [before, after] = [old.get(key) ?? null, next.get(key) ?? null];
+      const before = old.get(key) ?? null;
+      const after = next.get(key) ?? null;
       if (before === after) return [];
-      return [{ op: before === null ? '+' : after === null ? '-' : '~', path: withoutEntry(key), before, after }];
+      return [{ op: opOf(before, after), path: withoutEntry(key), before, after }];
     })
     .sort(order);
 

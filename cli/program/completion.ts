@@ -24,9 +24,14 @@ interface CompletedCommand {
 
 const files = ['file', 'template'];
 
+const kindOfValue = (named: string | undefined): 'none' | 'file' | 'text' => {
+  if (named === undefined) return 'none';
+  return files.includes(named) ? 'file' : 'text';
+};
+
 const optionOf = (option: Option): KnownOption => {
   const named = /[<[]([a-z]+)/.exec(option.flags)?.[1];
-  const value = option.argChoices ?? (named === undefined ? 'none' : files.includes(named) ? 'file' : 'text');
+  const value = option.argChoices ?? kindOfValue(named);
   return { flag: option.long ?? option.flags, about: option.description, value };
 };
 
@@ -85,16 +90,21 @@ complete -F _baton baton
 
 const quoted = (text: string): string => `'${text.replaceAll("'", String.raw`'\''`)}'`;
 
+const zshValue = (value: string | readonly string[]): string => {
+  if (value === 'file') return '_files';
+  return typeof value === 'string' ? ':' : `compadd -- ${value.join(' ')}`;
+};
+
+const zshArgument = (argument: CompletedCommand['argument']): string => {
+  if (argument === 'file') return '      _files\n';
+  return argument === 'text' ? '' : `      compadd -- ${argument.join(' ')}\n`;
+};
+
 const zsh = (all: CompletedCommand, commands: readonly CompletedCommand[]): string => {
   const described = (name: string, about: string): string => quoted(`${name}:${about.replaceAll(':', String.raw`\:`)}`);
   const one = ({ name, options, argument }: CompletedCommand): string => {
-    const values = options
-      .filter(({ value }) => value !== 'none')
-      .map(
-        ({ flag, value }) =>
-          `        ${flag}) ${value === 'file' ? '_files' : typeof value === 'string' ? ':' : `compadd -- ${value.join(' ')}`}; return ;;`,
-      );
-    const rest = argument === 'file' ? '      _files\n' : argument === 'text' ? '' : `      compadd -- ${argument.join(' ')}\n`;
+    const values = options.filter(({ value }) => value !== 'none').map(({ flag, value }) => `        ${flag}) ${zshValue(value)}; return ;;`);
+    const rest = zshArgument(argument);
     const flags = options.map(({ flag, about }) => described(flag, about)).join(' ');
     const choose = values.length === 0 ? '' : `      case $words[CURRENT-1] in\n${values.join('\n')}\n      esac\n`;
     return `    ${name})\n${choose}      flags=(${flags})\n      _describe option flags\n${rest}      ;;`;
@@ -118,15 +128,26 @@ compdef _baton baton
 `;
 };
 
+const fishValue = (value: string | readonly string[]): string => {
+  if (value === 'none') return '';
+  if (value === 'file') return ' -r -F';
+  return typeof value === 'string' ? ' -x' : ` -x -a '${value.join(' ')}'`;
+};
+
+const fishArgument = (argument: CompletedCommand['argument']): string[] => {
+  if (argument === 'file') return [' -F'];
+  return argument === 'text' ? [] : [` -a '${argument.join(' ')}'`];
+};
+
 const fish = (all: CompletedCommand, commands: readonly CompletedCommand[]): string => {
   const text = (about: string): string => `'${about.replaceAll('\\', '\\\\').replaceAll("'", String.raw`\'`)}'`;
   const line = (when: string, { flag, about, value }: KnownOption): string => {
-    const takes = value === 'none' ? '' : value === 'file' ? ' -r -F' : typeof value === 'string' ? ' -x' : ` -x -a '${value.join(' ')}'`;
+    const takes = fishValue(value);
     return `complete -c baton -n ${when} -l ${flag.slice(2)}${takes} -d ${text(about)}`;
   };
   const of = ({ name, options, argument }: CompletedCommand): string[] => {
     const when = `'__fish_seen_subcommand_from ${name}'`;
-    const rest = argument === 'file' ? [' -F'] : argument === 'text' ? [] : [` -a '${argument.join(' ')}'`];
+    const rest = fishArgument(argument);
     return [...rest.map((part) => `complete -c baton -n ${when}${part}`), ...options.map((option) => line(when, option))];
   };
   return `${[

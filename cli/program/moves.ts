@@ -22,7 +22,8 @@ const registerRecover = (program: Command, run: Run): void => {
     .option('--wait', 'up to ten minutes until it is ready, and then to the end of the failover');
   recovering.action(
     run((context, name) => {
-      const [id, principal] = [option(recovering, 'id'), option(recovering, 'principal')];
+      const id = option(recovering, 'id');
+      const principal = option(recovering, 'principal');
       return recover(context, name ?? '', {
         to: option(recovering, 'to') ?? '',
         reason: option(recovering, 'reason') ?? '',
@@ -52,7 +53,9 @@ export const registerMoves = (program: Command, run: Run): void => {
     }
     moving.action(
       run((context, name) => {
-        const [to, at, window] = [option(moving, 'to'), option(moving, 'at'), option(moving, 'window')];
+        const to = option(moving, 'to');
+        const at = option(moving, 'at');
+        const window = option(moving, 'window');
         return failover(context, name ?? '', {
           kind,
           reason: option(moving, 'reason') ?? kind,

@@ -29,7 +29,9 @@ const registerApply = (program: Command, run: Run): void => {
     .option('--accept-floor <height>', 'take a floor far above the head, of which apply has told the height; several between commas');
   applying.action(
     run((context, file) => {
-      const [attest, planned, acceptFloor] = [option(applying, 'attest'), option(applying, 'plan'), option(applying, 'acceptFloor')];
+      const attest = option(applying, 'attest');
+      const planned = option(applying, 'plan');
+      const acceptFloor = option(applying, 'acceptFloor');
       return apply(context, file ?? '', {
         yes: flag(applying, 'yes'),
         ...(attest === undefined ? {} : { attest }),
@@ -49,7 +51,8 @@ const registerAdopt = (program: Command, run: Run): void => {
     .option('--yes', 'adopt without a question');
   adopting.action(
     run((context, file) => {
-      const [without, statement] = [option(adopting, 'without'), option(adopting, 'statement')];
+      const without = option(adopting, 'without');
+      const statement = option(adopting, 'statement');
       return adoptTable(context, file ?? '', {
         yes: flag(adopting, 'yes'),
         ...(without === undefined ? {} : { without }),
@@ -73,7 +76,9 @@ const registerSeal = (program: Command, run: Run): void => {
     .option('--replace', 'replace a key that is sealed already');
   sealing.action(
     run((context, name) => {
-      const [state, passwords, acceptFloor] = [option(sealing, 'state'), option(sealing, 'passwordFile'), option(sealing, 'acceptFloor')];
+      const state = option(sealing, 'state');
+      const passwords = option(sealing, 'passwordFile');
+      const acceptFloor = option(sealing, 'acceptFloor');
       return seal(context, name ?? '', option(sealing, 'keyFile') ?? '', {
         replace: flag(sealing, 'replace'),
         ...(state === undefined ? {} : { state }),

@@ -54,8 +54,13 @@ const sameMachine = (found: NodeConfig, { id, principal, power }: PlaceOptions, 
   return found;
 };
 
+const missingOption = (id: string | undefined, principal: string | undefined): string | null => {
+  if (id === undefined) return '--id';
+  return principal === undefined ? '--principal' : null;
+};
+
 const newNode = ({ to, id, principal, power }: PlaceOptions): NodeConfig => {
-  const missing = id === undefined ? '--id' : principal === undefined ? '--principal' : null;
+  const missing = missingOption(id, principal);
   if (missing !== null || nodeId.safeParse(to).success) {
     throw new BatonError('InputInvalid', `${to.slice(0, 80)} is no node of it yet: its name, id and principal are needed`, {
       field: missing ?? '--to',
@@ -101,7 +106,8 @@ export const place = async (context: Context, validator: ValidatorId, options: P
   const changes = await changesIn(context, text, options.file);
   requireAlone(changes, { validator, name, file: options.file });
   for (const line of changes.changes.filter(({ kind }) => kind !== 'unchanged').flatMap(changeLines)) context.output.progress(line);
-  const [wrote, applies] = [text !== before, mayApply(hand)];
+  const wrote = text !== before;
+  const applies = mayApply(hand);
   const question = [...(wrote ? [`write this to ${options.file}`] : []), ...(applies ? ['apply it'] : [])].join(' and ');
   if (question !== '' && !options.yes && !(await context.confirm(`${question.replace(/^./, (letter) => letter.toUpperCase())}?`)))
     return { place: 'nowhere' };

@@ -65,11 +65,12 @@ export const look = async (context: Context, validator: ValidatorId, of: { to: N
   const node = holderOf(config, lease);
   const { agents, machines, head: chainHead } = await readMachines(context, config);
   const head = valueOf(chainHead) ?? null;
+  const instance = 'value' in machines ? { value: machines.value[node.id] } : machines;
   const lost = {
     report: reports[node.id],
     silent: silent.includes(node.id),
     agent: 'value' in agents ? { value: agents.value[node.id] } : agents,
-    machine: node.id.startsWith('i-') ? ('value' in machines ? { value: machines.value[node.id] } : machines) : null,
+    machine: node.id.startsWith('i-') ? instance : null,
   };
   const chain = chainOf(config);
   const input = { config, lease, node, lost, to: to.id, caller, stack: context.look.stack, guardSigns: chain.guardSigns(config.chain) };

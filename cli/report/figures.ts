@@ -30,8 +30,10 @@ export interface Figures {
 }
 
 /** While a drill waits for an answer the active signs on: that time is no downtime. Of a failover it is. */
-export const recoveryMs = ({ kind, toSignatureMs, askedMs }: FailoverRun): number | null =>
-  toSignatureMs === null ? null : kind === 'failover' ? toSignatureMs : Math.max(0, toSignatureMs - askedMs);
+export const recoveryMs = ({ kind, toSignatureMs, askedMs }: FailoverRun): number | null => {
+  if (toSignatureMs === null) return null;
+  return kind === 'failover' ? toSignatureMs : Math.max(0, toSignatureMs - askedMs);
+};
 
 /** Of an even number the greater of the two in the middle: no time is told that never was. */
 const medianOf = (sorted: readonly number[]): number | null => sorted[Math.floor(sorted.length / 2)] ?? null;

@@ -175,8 +175,9 @@ const judgeWatchVerdict = (of: AssessInput, { term, phase, holder }: Lease): Jud
   const seen = [`${recent.length} within a day`, ...(unsettled === null ? [] : [unsettled])].join('; ');
   const told = unsettled ?? `${recent.length} failovers within a day`;
   const often = refuse('CircuitBreaker', `${told}: a person must look first.`, `baton failover ${config.id}`);
+  const recovered = verdict === 'healthy' || verdict === 'suspect' ? alive : null;
   return [
-    judge('verdict', verdict, 'failing', verdict === 'unobservable' ? blind : verdict === 'healthy' || verdict === 'suspect' ? alive : null),
+    judge('verdict', verdict, 'failing', verdict === 'unobservable' ? blind : recovered),
     judge('circuit-breaker', seen, `fewer than ${maxPerDay}, each settled`, unsettled !== null || recent.length >= maxPerDay ? often : null),
     judge('cool-down', moved.length === 0 ? 'none within a day' : ago, `${coolDownMs / 1_000} s between two`, agoMs < coolDownMs ? soon : null),
   ];

@@ -175,7 +175,8 @@ export const fenceTotals = (all: readonly FencesSeen[], nowMs: number): { readon
 export const sayFences = ({ config, record }: FencesSeen, nowMs: number): { readonly ok: boolean; readonly sentence: string } => {
   const wanted = wantedFences(config);
   if (wanted.length === 0) return { ok: true, sentence: 'No fence of it acts on a machine: there is nothing to test.' };
-  const [failed, hours] = [failedOf(wanted, record), untestedHours(wanted, record, nowMs)];
+  const failed = failedOf(wanted, record);
+  const hours = untestedHours(wanted, record, nowMs);
   const nameOf = (id: NodeId): string => config.nodes.find((node) => node.id === id)?.name ?? id;
   const told = failed.map(({ node, kind, code }) => `${nameOf(node)} ${kind} (${code})`).join(', ');
   if (failed.length > 0) return { ok: false, sentence: `${failed.length} of ${wanted.length} fences failed their last test: ${told}.` };

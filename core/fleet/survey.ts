@@ -192,7 +192,8 @@ export const judgeMembers = (seen: ReportSnapshots & Pick<Surveyed, 'config'>, {
   const shared = { ...quiet, validator: config.id, paused, signers: [] };
   if (paused) return shared;
   const nodes = config.nodes.map(({ id }) => id);
-  const [silent, last] = [silentIn(nodes, watchedIn(seen)), looks.at(-1)];
+  const silent = silentIn(nodes, watchedIn(seen));
+  const last = looks.at(-1);
   const signing = nodes.filter((id) => !silent.includes(id) && last?.[id]?.signing === true);
   return {
     ...shared,

@@ -52,6 +52,7 @@ export const decide = (record: ApprovalRecord, given: Decision): DecideOutcome =
   if (wrong !== null) return refused('ApprovalInvalid', wrong);
   const decisions = [...record.decisions, given];
   const yes = decisions.filter(({ answer }) => answer === 'approve').length;
-  const state = given.answer === 'deny' ? 'denied' : yes >= record.quorum ? 'approved' : 'pending';
+  const byQuorum = yes >= record.quorum ? 'approved' : 'pending';
+  const state = given.answer === 'deny' ? 'denied' : byQuorum;
   return { outcome: 'counted', record: { ...record, decisions, state, version: record.version + 1 } };
 };

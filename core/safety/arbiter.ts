@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { attemptId, nodeId, validatorId, type AttemptId, type NodeId, type ValidatorId } from './ids.ts';
-import { compare, covers, watermark, type Watermark } from './watermark.ts';
+import { compare, covers, watermark, type Watermark, isSameMark } from './watermark.ts';
 
 /**
  * Custody `gate` (active-active): several nodes run signers for one validator, and every signature asks the arbiter. The arbiter is one item
@@ -36,10 +36,7 @@ export const claimed = z.strictObject({
 });
 export type Claimed = z.infer<typeof claimed>;
 
-/**
- * Which of a validator's orders of duties an item decides: on Ethereum each key has one for its blocks and one for its votes. None where there is
- * but one.
- */
+/** One sequence of duties, with an arbiter item of its own. On Ethereum each key has one lane for blocks and one for votes. Other chains need none. */
 export const lane = z.string().regex(/^[a-z0-9]{1,120}$/);
 export type Lane = z.infer<typeof lane>;
 
@@ -102,12 +99,7 @@ export type ArbiterOutcome =
   | { readonly outcome: 'done'; readonly item: Arbiter; readonly earlier: boolean }
   | { readonly outcome: 'refused'; readonly found: Arbiter | undefined };
 
-const isSame = (a: Watermark, b: Watermark): boolean => a.kind === b.kind && covers(a, b) && covers(b, a);
-
-/**
- * A duty that may follow what the mark says: of another kind never. A vote on Ethereum needs a higher target and no lower source: neither a double
- * vote is left then, nor one that surrounds another.
- */
+/** True when the duty may follow the mark. A vote on Ethereum needs a higher target and no lower source, which rules out double and surround votes. */
 export const isAbove = (duty: Watermark, mark: Watermark): boolean => {
   if (duty.kind === 'eip3076') return mark.kind === duty.kind && covers(duty, mark) && duty.target > mark.target;
   return duty.kind === mark.kind && compare(duty, mark) > 0;
@@ -118,14 +110,11 @@ export const isAbove = (duty: Watermark, mark: Watermark): boolean => {
  * and lost its reply is found again, and so is that of another signer.
  */
 export const judgeRefused = (found: Arbiter | undefined, claim: Sought): ClaimOutcome =>
-  found?.phase === 'open' && found.claimed && isSame(found.watermark, claim.duty) && found.claimed.content === claim.claimed.content
+  found?.phase === 'open' && found.claimed && isSameMark(found.watermark, claim.duty) && found.claimed.content === claim.claimed.content
     ? { outcome: 'repeat', claimed: found.claimed }
     : { outcome: 'refused', found };
 
-/**
- * What a consistent read of the item says of a message before anybody claims it: what a claim would be answered now that cannot win, or null when
- * it could win. A read costs a fifth of a write, and gives nothing that a refused claim would not give.
- */
+/** Judges a message by a consistent read, before any claim: null when a claim could win, else what a refused claim would give. A read costs a fifth of a write. */
 export const judgeLook = (found: Arbiter | undefined, sought: Sought): ClaimOutcome | null =>
   found?.phase === 'open' && isAbove(sought.duty, found.watermark) ? null : judgeRefused(found, sought);
 

@@ -38,7 +38,7 @@ export const sealed = z.strictObject({
   /** The data key, encrypted by KMS under exactly {validator, node, term}. */
   dataKey: z.string().max(8_000),
   grantToken: z.string().max(3_000),
-  /** What the holder before has handed over: no secret, and judged by the driver of the new one. 16 KB. */
+  /** The previous holder's own record of its votes, up to 16 KB. It is no secret; the new holder's driver judges it. */
   handover: z.base64().max(21_848).optional(),
 });
 export type Sealed = z.infer<typeof sealed>;
@@ -58,7 +58,7 @@ export const lease = z.strictObject({
   sealed: sealed.optional(),
   /** Nothing at or below this may be signed by the holder of this term. */
   watermark: watermark.optional(),
-  /** Another one than before wakes the guards (core/guard/pace.ts). Says nothing of who may sign, and no transition looks at it. */
+  /** A new value wakes the guards (core/guard/pace.ts). No transition reads it. */
   call: z
     .string()
     .regex(/^[a-f0-9]{16}$/, 'expected 16 hex digits')

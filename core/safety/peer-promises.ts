@@ -41,10 +41,10 @@ export interface Promises {
 }
 
 /**
- * What a guard takes for promised when its first report is acknowledged: it has forgotten what it promised in its last life. Where that life
- * has not provably ended, or could not say itself that nothing is promised, a copy of this machine may be promising on, cut off from the table.
- * @param of.before the report that it took over; `of.ended`: its writer ran here and has ended, or a person says so. `of.promiseMs`: the
- * longest promise there is.
+ * What a guard assumes it has promised when it starts, because promises are not kept on disk. If the previous guard has not provably ended, a copy of this machine may still give promises.
+ * @param of.before the report that this guard took over.
+ * @param of.ended the previous guard ran here and has ended, or a person says so.
+ * @param of.promiseMs the longest possible promise.
  */
 export const newPromises = (
   of: { before: NodeReport | undefined; ended: boolean; timing: Pick<Timing, 'drift' | 'marginMs'>; promiseMs?: DurationMs },
@@ -58,7 +58,7 @@ export const newPromises = (
 /** Whether a promise may be live. While it is, the guard's report says so. */
 export const isPromised = (promises: Promises | null, nowMs: SteadyMs): boolean => promises === null || nowMs < promises.untilMs;
 
-/** What a report says about promises: both at one instant. A flag from before a promise with a floor from after it would be false. */
+/** Floor and promise flag for a report, taken at one instant. An older flag beside a newer floor could hide a live promise. */
 export const testimonyOf = (hold: Pick<HoldState, 'floor'>, promises: Promises | null, nowMs: SteadyMs): Pick<NodeReport, 'floor' | 'promised'> => ({
   floor: hold.floor,
   promised: isPromised(promises, nowMs),
@@ -75,7 +75,7 @@ export interface AskedGuard {
   readonly peers: readonly NodeId[];
 }
 
-/** A late report of an earlier life can land until one of this life is acknowledged, and would say that nothing is promised. */
+/** Until the table acknowledges a report of this guard, a late one of the previous guard could land and deny all promises. */
 const isHeard = ({ mode, ackedMs }: AskedGuard['writer'], nowMs: SteadyMs): boolean =>
   mode === 'writer' && ackedMs !== null && elapsedMs(ackedMs, nowMs) < longestSilenceMs;
 
@@ -136,7 +136,8 @@ export const whyNotUnanimous = (round: PromiseRound, asks: readonly NodeId[], gi
     const index = round.questions.findIndex(
       ({ asked: to, term: of, promiseMs }) => to === node && of === round.term && promiseMs === round.promiseMs,
     );
-    const [put, said] = [round.questions[index], given[index] ?? null];
+    const put = round.questions[index];
+    const said = given[index] ?? null;
     if (put === undefined) return `${node} was not asked`;
     if (!answers(put, said)) return `${node} ${said?.outcome === 'refused' ? `refuses: ${said.why}` : 'gives no answer that counts'}`;
   }

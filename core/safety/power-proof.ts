@@ -140,10 +140,7 @@ const shownBy = (ask: PowerAsk, said: SaidBy<'redfish' | 'webhook'>): PowerShown
   };
 };
 
-/**
- * Why a machine that was never called anything but off in this term may run all the same, or null. A controller can be wrong about its machine, and then
- * is so from the first: what speaks for it is that the chassis has no power either, and that the guard has not been heard since the term was taken.
- */
+/** Why a machine may still run although its controller has said "off" throughout this term, or null. A confused controller says just that. So the chassis must be off too, and the guard must not have reported since the term was taken. */
 const whyPerhapsOn = (lease: Lease, said: SaidBy<'redfish' | 'webhook'>, report: NodeReport | undefined): string | null => {
   if (said.wasOn) return null;
   const early = `${names[said.kind]} said ${offWords[said.kind]} before the power was cut`;

@@ -108,9 +108,9 @@ export const proofOfStop = (
 };
 
 /**
- * Why a holder that asks the others may still go on, or null. It needs all that it declared; the candidate is one of them, has read this term,
- * so that it promises to nobody below it any more, and says that no promise is live. The candidate's word is taken for this alone: whoever is
- * to get the key is trusted with it. A node that the holder never asked can say nothing about it.
+ * Why a holder under policy `ask` may still sign, or null.
+ *
+ * That holder needs a promise from every node that it declared, so one missing promise stops it. The candidate is such a witness if it is among those nodes, has read this term, and reports no live promise. Baton trusts its word here because it is about to trust it with the key.
  */
 const mayGoOn = (lease: Lease, asks: readonly NodeId[], candidate: NodeReport | undefined): string | null => {
   if (lease.candidate === lease.holder || !asks.includes(lease.candidate))

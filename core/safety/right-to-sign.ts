@@ -4,8 +4,9 @@ import { addMs, durationMs, steadyMs, type DurationMs, type SteadyMs } from './t
 import { usablePromiseMs, type Timing } from './timing.ts';
 
 /**
- * The guard's rule: when this node may sign. A read lease: it may sign until
- * `start of its last good read + lease − stop`, and never after it has seen that it should not.
+ * The guard's rule: when this node may sign.
+ *
+ * Nobody may be able to reach a failed node, so it must stop by itself. Each good read of the lease buys it a short time: until `start of that read + lease − stop`. When reads fail, the time runs out. When a read shows another holder or a newer term, the node stops at once.
  */
 export interface HoldState {
   readonly node: NodeId;

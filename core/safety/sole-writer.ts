@@ -10,10 +10,10 @@ import { lapseMs, type Timing } from './timing.ts';
  *
  *     new ── takes over what has ended, or has stood still for longer than its writer can hold ──► writer ── its write is refused ──► displaced
  *
- * Each write names what it stands on, so that two machines set going from one memory, which share the id and every number, meet in a refusal.
+ * Each write names the report that it replaces. Two machines resumed from one memory image share the id and every number, yet the table refuses one of them.
  */
 
-/** What the table must hold for a write to count: what the last acknowledged one left, or a later try of the same guard that was not heard of. */
+/** The condition of a report's write: the table holds this guard's last acknowledged report, or a later one whose reply was lost. */
 export interface ReportCondition {
   readonly me: string;
   /** Null: no item. A writer of null: the item of a guard that named none. */
@@ -41,11 +41,11 @@ export interface WriterState {
   readonly seen: { readonly report: NodeReport | undefined; readonly sinceMs: SteadyMs } | null;
   /** When the last acknowledged write was sent. Null until there is one, and again when another guard has written. */
   readonly ackedMs: SteadyMs | null;
-  /** False after a lapse until a second report stands on the first: a copy that lapsed too may have been answered in between. */
+  /** False after a lapse, until two reports in a row are acknowledged: a copy of this guard may have written in between. */
   readonly firm: boolean;
   /** Highest number of a write that was sent. */
   readonly sent: number;
-  /** What displaced it was no guard: the table was put back to an earlier state. */
+  /** A restored table displaced this guard, not a rival. */
   readonly wentBack: boolean;
 }
 
@@ -68,7 +68,7 @@ export interface Remembered {
   readonly place: string;
 }
 
-/** True when this disk is that of the writer: whoever went on from a copy of it has sent higher numbers since. */
+/** True when the report was written from this very disk. A guard on a copy of it would have sent higher numbers. */
 export const continues = (report: NodeReport, remembered: Remembered | null): boolean =>
   remembered !== null && remembered.writer === report.writer && remembered.acked <= report.sequence && report.sequence <= remembered.sent;
 
@@ -93,10 +93,7 @@ const mayHoldOn = (report: NodeReport, lease: Lease | undefined): boolean => {
   return !(settled && lease.holder !== report.node && lease.term > armedTerm);
 };
 
-/**
- * How long a report must stand still until its writer is surely closed. One that holds nothing is closed already, but may live and report seldom: it is
- * not to be displaced by a copy of itself.
- */
+/** How long a report must stay unchanged before its writer has surely stopped. A standby reports seldom, so it gets more time: a copy must not displace a live guard. */
 const stillMs = (report: NodeReport, { timing, seldomMs }: Pick<TakeoverInput, 'timing' | 'seldomMs'>): DurationMs => {
   const closedMs = lapseMs(durationMs(report.leaseMs), timing);
   return mayHold(report) ? closedMs : durationMs(Math.max(closedMs, lapseMs(seldomMs, timing)));
@@ -152,25 +149,24 @@ export const isProven = ({ ackedMs, firm }: WriterState, nowMs: SteadyMs, { leas
 /** @param of.sentMs when it was sent; `of.leaseMs` and `of.stopMs` as for `isProven`. */
 export const onAcknowledged = (state: WriterState, report: NodeReport, of: WriterTiming & { sentMs: SteadyMs }): WriterState => {
   if (state.mode === 'displaced') return state;
-  // Of a guard that is new none was acknowledged before.
+  // A new guard has no earlier acknowledgement that could have lapsed.
   const firm = !state.firm || isProven(state, of.sentMs, of);
   return { ...state, mode: 'writer', seen: { report, sinceMs: of.sentMs }, ackedMs: of.sentMs, firm };
 };
 
-/** The number of a node's report only rises, whoever writes it: one that has fallen, or is gone, is that of a copy. */
+/** A report's sequence only rises. If it has fallen or the report is gone, the table was restored. */
 const isOlder = ({ seen }: WriterState, found: NodeReport | undefined): boolean =>
   seen?.report !== undefined && (found === undefined || found.sequence < seen.report.sequence);
 
-/** Every try of this guard is allowed for by the condition, and is made once: what refuses it was written by another, or put back. */
+/** The condition allows all of this guard's own writes. A refusal therefore means a rival guard or a restored table. */
 export const onRefused = (state: WriterState, found: NodeReport | undefined, nowMs: SteadyMs): WriterState => {
   const wentBack = isOlder(state, found);
   return state.mode === 'new' && !wentBack ? onSeen(state, found, nowMs) : { ...state, mode: 'displaced', ackedMs: null, wentBack };
 };
 
 /**
- * What a guard says when it takes over, and what was said in its node's name does not go on here: the term that was declared is never opened again,
- * and the last duty in it is not known.
- * @param past the term up to which it gives up whatever its node was given (`givenUp` of core/safety/table-identity.ts); 0 when only the disk is asked.
+ * The term that a starting guard gives up because its disk does not match the node's last report. It never opens that term again, and the last duty in it is unknown.
+ * @param past the result of `givenUp` in table-identity.ts; 0 when only the disk is judged.
  */
 export const lostTermOf = (report: NodeReport | undefined, remembered: Remembered | null, past = 0): Pick<NodeReport, 'relinquished'> => {
   const declared = report === undefined || continues(report, remembered) ? 0 : (report.armedTerm ?? 0);

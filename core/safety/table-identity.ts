@@ -4,17 +4,15 @@ import type { Lease } from './lease.ts';
 import type { NodeReport } from './report.ts';
 
 /**
- * Which table the leases lie in. A restore makes another table, also under the same name, and whoever still rests on the one before signs by leases
- * that this one does not have. So nobody is released in a table until every node of the validator is known to rest on it.
+ * Which table holds the leases.
+ *
+ * A restore makes a new table, even under the same name. A guard that still reads the old one signs by a lease that no failover can change. So Baton releases no key until every node of the validator is known to read ("rest on") this table.
  */
 
 /** As DynamoDB gives it: another one for each table that was ever made. */
 export const tableId = z.string().regex(/^[A-Za-z0-9-]{1,64}$/, 'expected the TableId of DynamoDB');
 
-/**
- * A guard's word on where it has rested since it started, and the highest term that its disk has seen in any table. In an item of its own: earlier
- * builds refuse a report with a field that they do not know.
- */
+/** The table that a guard has read since it started, and the highest term that its disk has seen in any table. It is an item of its own, because the first release refuses reports with unknown fields. */
 export const rest = z.object({ table: tableId, term: z.number().int().min(0) });
 export type TableClaim = z.infer<typeof rest>;
 
@@ -29,7 +27,7 @@ export interface TableFacts {
 
 const stated = z.object({ validator: validatorId, node: nodeId, statement: z.string().max(1_000), by: z.string().max(2_048), atMs: z.number() });
 
-/** That people have taken a restored table for theirs, stored in it: of another table it says nothing, so that a copy of it is void. */
+/** Records that people adopted a restored table. It names that table, so a copy of this item in another table is void. */
 export const adoption = z.object({
   table: tableId,
   /** Whose nodes were held against validators.yaml. */
@@ -59,10 +57,7 @@ export interface TableStanding {
   readonly adoption: Adoption | undefined;
   readonly reports: Readonly<Record<string, PlacedReport | undefined>>;
   readonly lease: Pick<Lease, 'holder' | 'releasedTerm'>;
-  /**
-   * The recorded active has given up this very term here, or may yet: whoever does that reads this table. No other proof tells where its guard rests, and
-   * one that is started again on the table before would sign by the lease there.
-   */
+  /** The recorded active has relinquished this term, or still may, which shows that it reads this table. No other proof shows that: a stopped guard could start again on the old table. */
   readonly relinquishes: boolean;
 }
 
@@ -129,7 +124,7 @@ export const whyNotHere = (of: TableStanding): NotHere | null => {
   return null;
 };
 
-/** A node that lies about its terms could else use all of them up. */
+/** Without this limit, a node that lies could use up all terms. */
 const mostAhead = 1_000_000;
 
 /** The next term: above the lease's, and above each that a node has seen, whatever table that was in. */

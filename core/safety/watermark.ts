@@ -7,9 +7,9 @@ const counter = z.number().int().min(0).max(Number.MAX_SAFE_INTEGER);
 export const eip3076 = z.strictObject({ kind: z.literal('eip3076'), slot: counter, source: counter, target: counter });
 
 /**
- * The highest duty that may have been signed. Three shapes: `consensus` (height, round, step: CometBFT), `slot` (one counter: any daemon whose
- * duties are numbered) and `eip3076` (Ethereum: the highest slot of a block, source and target epoch of an attestation, over all keys of the
- * validator). Compared only within one shape; the parts of the third are kept apart, for none of them stands for another.
+ * The highest duty that may have been signed. Only marks of one kind can be compared.
+ *
+ * `consensus` is CometBFT's height, round and step. `slot` is one counter, for any daemon with numbered duties. `eip3076` is Ethereum's highest block slot, source epoch and target epoch over all keys; each part is compared by itself.
  */
 export const watermark = z.discriminatedUnion('kind', [
   z.strictObject({
@@ -95,11 +95,7 @@ export interface NodeHeights {
   readonly maxLag: number;
 }
 
-/**
- * The head, with the word of nodes that have seen more of the chain: vantages that lag would put the floor below what the fenced node signed.
- * A node that is further than honest views lie apart shows that one of them is wrong, and not which: NaN, no release. It is not followed there,
- * for no floor ever falls again.
- */
+/** The head, raised to what the nodes report: vantages that lag would put the floor below what the fenced node signed. A node more than `maxLag` ahead gives NaN and no release, because either side may be wrong and a floor that is too high stays. */
 const headWith = (head: number, nodes: NodeHeights | undefined): number => {
   const highestSeen = Math.max(head, ...(nodes?.heights ?? []).map((height) => height ?? head));
   return highestSeen > head + (nodes?.maxLag ?? 0) ? Number.NaN : highestSeen;
@@ -177,7 +173,8 @@ export const justBelow = (duty: Watermark): Watermark | null =>
 /** What the signer remembers of the last duty it signed. */
 export interface LastDuty {
   readonly watermark: Watermark;
-  /** Hash of the duty's content without its timestamp. */ readonly content: string;
+  /** Hash of the duty's content without its timestamp. */
+  readonly content: string;
 }
 
 /**

@@ -112,8 +112,9 @@ export interface MessageContext {
 const headOf = (record: ShownRecord, shown: MessageContext): string => {
   const isLate = shown.nowMs >= record.expiresAtMs;
   const of = words[record.purpose];
+  const inTime = shown.over === true ? 'Withdrawn' : of.asked;
   const heads = {
-    pending: isLate ? 'Expired' : shown.over === true ? 'Withdrawn' : of.asked,
+    pending: isLate ? 'Expired' : inTime,
     expired: 'Expired',
     approved: of.yes,
     denied: 'Denied',

@@ -8,7 +8,8 @@ export type WaitsFor = 'validator' | 'others' | null;
 /** Of the vantages that look at a round in progress: as many as a verdict needs must agree, and none may say the other. */
 export const agreedOn = (told: readonly WaitsFor[], needed: number): WaitsFor => {
   const count = (what: WaitsFor): number => told.filter((one) => one === what).length;
-  const [validator, others] = [count('validator'), count('others')];
+  const validator = count('validator');
+  const others = count('others');
   if (validator >= needed && others === 0) return 'validator';
   return others >= needed && validator === 0 ? 'others' : null;
 };

@@ -1,15 +1,10 @@
-import type { z } from 'zod';
 import { alertTest as contract } from '../contract.ts';
-import { handlerOf, type Act } from '../frame/handler.ts';
+import { handlerOf, type Task } from '../frame/handler.ts';
 import * as make from '../frame/make.ts';
 import { sendTest } from '../../aws/send-alert-test.ts';
 
 /** Sends one test the way that alerts take, each time that the schedule asks. Nobody's acknowledgement of an older one counts for it. */
-export const alertTest: Act<
-  z.output<typeof contract.input>,
-  z.input<typeof contract.output>,
-  'clock' | 'randomHex' | 'alertTests' | 'notify'
-> = async (_input, deps, signal) => {
+export const alertTest: Task<typeof contract, 'clock' | 'randomHex' | 'alertTests' | 'notify'> = async (_input, deps, signal) => {
   const { id } = await sendTest('the schedule', deps, signal);
   return { sentence: `Sent the alert test ${id}; it waits for baton alert-test --ack CODE.` };
 };

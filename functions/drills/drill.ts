@@ -1,11 +1,10 @@
-import type { z } from 'zod';
 import { drillsDue, type DrillSeen, type DrillStart } from '../../core/fleet/drills-due.ts';
 import { type EpochMs, durationMs } from '../../core/safety/time.ts';
 import { drill as contract } from '../contract.ts';
 import { mapConcurrently } from '../../runtime/map-concurrently.ts';
 import { frozenNow } from '../../readers/breaker.ts';
 import type { Deps } from '../frame/deps.ts';
-import { handlerOf, type Act } from '../frame/handler.ts';
+import { handlerOf, type Task } from '../frame/handler.ts';
 import * as make from '../frame/make.ts';
 import { judgementOf, lookOn, mostAtOnce, readOne, type Reading, type SurveyNeeds } from '../watch/survey-read.ts';
 
@@ -27,7 +26,7 @@ const start = ({ workflow }: Pick<Deps, 'workflow'>, one: DrillStart, signal: Ab
 };
 
 /** Starts at most one drill, when nothing else runs, waits, or needs care. It goes through Assess, approval and fencing like every other plan. */
-export const drill: Act<z.output<typeof contract.input>, z.input<typeof contract.output>, SurveyNeeds> = async (_, deps, signal, remainingMs) => {
+export const drill: Task<typeof contract, SurveyNeeds> = async (_, deps, signal, remainingMs) => {
   const { clock, records, workflow } = deps;
   const frozen = await frozenNow(deps, signal);
   if (frozen) return { execution: null, sentence: frozen.sentence };

@@ -1,10 +1,9 @@
-import type { z } from 'zod';
 import { BatonError } from '../../core/errors.ts';
 import type { FenceTestRecord } from '../../core/fleet/fence-test.ts';
 import { fenceTest as contract } from '../contract.ts';
 import { mapConcurrently } from '../../runtime/map-concurrently.ts';
 import { tryFences, type TrialNeeds } from './try-fences.ts';
-import { handlerOf, type Act } from '../frame/handler.ts';
+import { handlerOf, type Task } from '../frame/handler.ts';
 import { needConfig } from '../../readers/validator.ts';
 import * as make from '../frame/make.ts';
 
@@ -27,9 +26,10 @@ const sentenceOf = (records: readonly FenceTestRecord[], untested: readonly stri
  * Tries every fence that acts on a machine, as far as it goes without stopping anything, and notes what it found. A validator whose turn does not come
  * is not noted as tested: Survey sees how old its last success is.
  */
-export const fenceTest: Act<z.output<typeof contract.input>, z.input<typeof contract.output>, TrialNeeds> = async (input, deps, signal) => {
+export const fenceTest: Task<typeof contract, TrialNeeds> = async (input, deps, signal) => {
   const fleet = input.validator === undefined ? await deps.records.readFleet(signal) : [input.validator];
-  const [id, by] = [deps.randomHex(idBytes), input.by ?? 'the schedule'];
+  const id = deps.randomHex(idBytes);
+  const by = input.by ?? 'the schedule';
   const untested: string[] = [];
   const records: FenceTestRecord[] = [];
   await mapConcurrently(fleet, mostAtOnce, async (validator) => {

@@ -7,7 +7,7 @@ import { accepts } from '../../core/safety/proofs.ts';
 import { epochMs } from '../../core/safety/time.ts';
 import type { Deps } from '../frame/deps.ts';
 import { assess as contract } from '../contract.ts';
-import { handlerOf, type Act } from '../frame/handler.ts';
+import { handlerOf, type Task } from '../frame/handler.ts';
 import { needConfig } from '../../readers/validator.ts';
 import * as make from '../frame/make.ts';
 import { frozenNow } from '../../readers/breaker.ts';
@@ -30,9 +30,8 @@ const windowOf = async (
     : { notAfterMs: epochMs(Date.parse(notAfter)), cancelled: !stillStands(await records.readPlanned(validator, signal), execution) };
 
 /** Looks afresh, reads what is stored, and lets core decide. A refusal is an answer, not an error. */
-export const assess: Act<
-  z.output<typeof contract.input>,
-  z.input<typeof contract.output>,
+export const assess: Task<
+  typeof contract,
   'clock' | 'randomHex' | 'settings' | 'records' | 'lease' | 'limits' | 'chains' | 'workflow' | 'tableCheck'
 > = async (input, deps, signal) => {
   const [{ config, hash }, lease, seen] = await Promise.all([
@@ -63,6 +62,7 @@ export const assess: Act<
   ]);
   const awaited = input.lowerFloor === true ? await deps.chains.awaited(config, signal) : null;
   const waitsFor = await waitsForOf(deps, { config, told, lease, reports: risen.reports }, signal);
+
   const assessment = assessRequest({
     config,
     configHash: hash,
@@ -84,13 +84,15 @@ export const assess: Act<
     claimRunning,
     here,
   });
+
   const asked = { config, execution: input.execution, cause: input.cause };
   if (assessment.decision === 'refused') {
     await giveBack(deps, asked, assessment.code, signal);
     return assessment;
   }
   const held = await overLimit(deps, asked, signal);
-  return held === null ? assessment : { decision: 'refused', code: 'HeldBack', sentence: held, next: 'baton breaker', gates: assessment.gates };
+  if (held === null) return assessment;
+  return { decision: 'refused', code: 'HeldBack', sentence: held, next: 'baton breaker', gates: assessment.gates };
 };
 
 export const handler = handlerOf({ name: 'Assess', ...contract, warm: 'config' }, assess, {

@@ -1,4 +1,3 @@
-import type { z } from 'zod';
 import { recordProof } from '../../core/safety/lease.ts';
 import { attemptId } from '../../core/safety/ids.ts';
 import type { NodeReport } from '../../core/safety/report.ts';
@@ -6,7 +5,7 @@ import { durationMs, elapsedMs } from '../../core/safety/time.ts';
 import { endAll } from '../../power/switch.ts';
 import { fence as contract } from '../contract.ts';
 import { seekProof, type Pass } from './seek-proof.ts';
-import { handlerOf, type Act } from '../frame/handler.ts';
+import { handlerOf, type Task } from '../frame/handler.ts';
 import { needConfig, needDriven } from '../../readers/validator.ts';
 import * as make from '../frame/make.ts';
 
@@ -14,64 +13,60 @@ import * as make from '../frame/make.ts';
 const passMs = durationMs(3_000);
 const maxLooks = 60;
 
-type FenceOutcome = z.input<typeof contract.output>;
-
-const seek: Act<
-  z.output<typeof contract.input>,
-  FenceOutcome,
+/** Seeks proof that the recorded active cannot sign, and records the first one in the lease. */
+const seek: Task<
+  typeof contract,
   'clock' | 'measure' | 'records' | 'lease' | 'approvals' | 'fenceCommand' | 'power' | 'remotePower' | 'tableCheck'
 > = async (input, deps, signal) => {
   const { clock, records } = deps;
   const startedMs = clock.steadyMs();
   const [driven, { config }] = await Promise.all([needDriven(deps, input, signal), needConfig(deps, input.validator, signal)]);
-  const sum = (): number => input.waitedMs + elapsedMs(startedMs, clock.steadyMs());
-  const told = () => ({ pass: input.pass + 1, waitedMs: sum() });
+  const waitedMs = (): number => input.waitedMs + elapsedMs(startedMs, clock.steadyMs());
+  const progress = () => ({ pass: input.pass + 1, waitedMs: waitedMs() });
   const attestation = input.approvalId === null ? undefined : await deps.approvals.read(input.approvalId, signal);
+
   let firstReport: NodeReport | undefined;
   let lastReport: NodeReport | undefined;
-  let [lease, reason] = [driven, ''];
+  let lease = driven;
+  let reason = '';
   const pass: Pass = { ordered: false };
   const of = { deps, config, attestation, pass, signal };
   for (let look = 0; look < maxLooks; look += 1) {
     if (look > 0) lease = await needDriven(deps, input, signal);
     if (lease.phase !== 'FENCING') {
       const kind = lease.evidence?.kind ?? 'attested';
-      return { state: 'fenced', kind, ...told(), sentence: `${lease.holder} is fenced already: ${lease.evidence?.how ?? ''}` };
+      return { state: 'fenced', kind, ...progress(), sentence: `${lease.holder} is fenced already: ${lease.evidence?.how ?? ''}` };
     }
     // A report that cannot be read is no report: silence, not an error of the other kinds of evidence.
     lastReport = await records.readReport(input.validator, lease.holder, signal).catch(() => undefined);
     firstReport ??= lastReport;
-    const proof = await seekProof({ ...of, lease, report: lastReport, waitedMs: sum() }, config.policy.evidence);
+    const proof = await seekProof({ ...of, lease, report: lastReport, waitedMs: waitedMs() }, config.policy.evidence);
     if (proof.outcome === 'proof') {
-      await deps.lease.mustWrite(
-        recordProof(input, { evidence: proof.evidence, attempt: attemptId.parse(`${input.claim}/RecordProof/${input.term}`) }),
-        signal,
-      );
-      deps.measure.split('FenceMs', proof.evidence.kind, sum());
-      return {
-        state: 'fenced',
-        kind: proof.evidence.kind,
-        ...told(),
-        sentence: `${lease.holder} is fenced (${proof.evidence.kind}): ${proof.evidence.how}`,
-      };
+      const { evidence } = proof;
+      const attempt = attemptId.parse(`${input.claim}/RecordProof/${input.term}`);
+      await deps.lease.mustWrite(recordProof(input, { evidence, attempt }), signal);
+      deps.measure.split('FenceMs', evidence.kind, waitedMs());
+      const sentence = `${lease.holder} is fenced (${evidence.kind}): ${evidence.how}`;
+      return { state: 'fenced', kind: evidence.kind, ...progress(), sentence };
     }
     reason = proof.reason;
     if (elapsedMs(startedMs, clock.steadyMs()) >= passMs) break;
     await clock.sleep(config.timing.fencePollMs, signal);
   }
-  if (sum() < config.timing.fenceDeadlineMs) return { state: 'pending', ...told(), sentence: `No proof yet. ${reason}` };
+
+  if (waitedMs() < config.timing.fenceDeadlineMs) return { state: 'pending', ...progress(), sentence: `No proof yet. ${reason}` };
   const holderAlive = firstReport !== undefined && lastReport !== undefined && lastReport.sequence > firstReport.sequence;
   return {
     state: 'exhausted',
     attestable: config.policy.evidence.includes('attested'),
     attestSeconds: Math.ceil(config.policy.approvalMs / 1_000),
     holderAlive,
-    ...told(),
+    ...progress(),
     sentence: `No accepted proof within ${config.timing.fenceDeadlineMs / 1_000} s. ${reason}`,
   };
 };
 
-/** One pass. What it kept open with a controller ends with it. */
+/** One pass. It closes its sessions with management controllers, however it ends. */
 export const fence: typeof seek = async (input, deps, ...rest) => {
   try {
     return await seek(input, deps, ...rest);

@@ -13,18 +13,22 @@ const noFloor = (head: number | null, { heights, maxLag }: NodeHeights): string 
   return `${unknown} the vantages show head ${head} while a node has reported ${Math.max(...heights.map((height) => height ?? 0))}, more than ${maxLag} ahead`;
 };
 
-/** The fenced node's report. None is no obstacle, for it may never have had a guard; one that cannot be read now may say more than the vantages. */
-const lastWordOf = async ({ records }: Pick<Deps, 'records'>, { validator, holder }: Lease, signal: AbortSignal): Promise<NodeReport | undefined> => {
+/** The fenced node's report. A node without a guard has none. A failed read throws, because the report may show a greater height than the vantages. */
+const lastReportOf = async (
+  { records }: Pick<Deps, 'records'>,
+  { validator, holder }: Lease,
+  signal: AbortSignal,
+): Promise<NodeReport | undefined> => {
   try {
     return await records.readReport(validator, holder, signal);
   } catch (error) {
-    // Whatever it wrote, it can never be read.
+    // A retry cannot mend a malformed report.
     if (error instanceof BatonError && error.code === 'LeaseInvalid') return undefined;
     throw error;
   }
 };
 
-/** Fewer than a look goes through, by the blocks that may come while it is asked. */
+/** Fewer blocks than one probe reads, which leaves room for those that arrive meanwhile. */
 const recentHeights = 3;
 
 interface ClaimedMark {
@@ -35,10 +39,7 @@ interface ClaimedMark {
   readonly head: number | null;
 }
 
-/**
- * The last duty as the proof tells it, when the chain does not speak against it. More blocks may have come since than are looked through: where none of
- * the last ones holds a signature, all that lies up to the head is over, and the record tells what lies above it.
- */
+/** The last duty that the proof names, unless the chain contradicts it. The chain may have gone further than a probe reads. If its newest blocks hold no signature, the floor is then the higher of head and record. */
 const soundOf = async (
   { chains }: Pick<Deps, 'chains'>,
   { config, mark, before, head }: ClaimedMark,
@@ -67,14 +68,14 @@ export const needFloor = async (
   const { config, lease, head } = of;
   const { policy } = config;
   const duty = dutyKindOf(config);
-  const fenced = await lastWordOf(deps, lease, signal);
+  const fenced = await lastReportOf(deps, lease, signal);
   const nodes = { heights: [of.candidate?.height, fenced?.height], maxLag: policy.maxLag };
   const told = lease.evidence?.watermark;
   const mark = told?.kind === duty.kind ? told : undefined;
   const before = lease.watermark ?? null;
   const sound = mark && (await soundOf(deps, { config, mark, before, head }, signal));
   const evidence = sound === undefined ? {} : { watermark: sound };
-  // What it tells may be too little, and is never too much.
+  // The node's record may be too low but never too high, so it is a lower bound.
   const least = highest(before, mark ?? null);
   const floor = floorAfter({ before: least, duty, evidence, head, margin: policy.watermarkMargin, nodes });
   if (floor !== null) return floor;

@@ -6,7 +6,7 @@ import { durationMs } from '../../core/safety/time.ts';
 import { markWord } from '../../core/safety/watermark.ts';
 import { rejoin as contract } from '../contract.ts';
 import type { Deps } from '../frame/deps.ts';
-import { handlerOf, type Act } from '../frame/handler.ts';
+import { handlerOf, type Task } from '../frame/handler.ts';
 import { needConfig, needDriven } from '../../readers/validator.ts';
 import * as make from '../frame/make.ts';
 import { untilDone } from './run-document.ts';
@@ -28,11 +28,7 @@ const endQuarantine = async ({ records, clock }: Pick<Deps, 'records' | 'clock'>
 };
 
 /** Asks the old node to become a standby. One that cannot be reached stays fenced, which is safe: that is no failure of the failover. */
-export const rejoin: Act<
-  z.output<typeof contract.input>,
-  z.input<typeof contract.output>,
-  'clock' | 'records' | 'lease' | 'power' | 'rejoinCommand'
-> = async (input, deps, signal, remainingMs) => {
+export const rejoin: Task<typeof contract, 'clock' | 'records' | 'lease' | 'power' | 'rejoinCommand'> = async (input, deps, signal, remainingMs) => {
   const lease = await needDriven(deps, input, signal);
   const quarantined = (why: string): z.input<typeof contract.output> => ({
     state: 'quarantined',
@@ -43,6 +39,7 @@ export const rejoin: Act<
   const node = config.nodes.find(({ id }) => id === input.node);
   if (!node) return quarantined('it is not a node of this validator any more');
   if (node.power === true && downInstanceStates.includes(await deps.power.state(input.node, signal))) return quarantined('it is powered off');
+
   const nonceOf = (attempt: number): string =>
     createHash('sha256')
       .update(['rejoin', input.validator, input.term, input.claim, ...(attempt === 0 ? [] : [attempt])].join('/'))
@@ -58,7 +55,7 @@ export const rejoin: Act<
       clock: deps.clock,
       send,
       result: (commandId) => deps.rejoinCommand.result({ commandId, node: input.node }, signal),
-      // What the node holds against its own record, or against this term, it holds against every try.
+      // A node that refuses because of its record or the term would refuse every retry too.
       isFinal: (ended) => ended.outcome === 'failed' && (ended.code ?? 'Refused') !== 'Refused',
       limitMs: Math.min(waitMs, remainingMs()),
       signal,

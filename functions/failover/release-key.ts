@@ -1,25 +1,40 @@
-import type { z } from 'zod';
 import { notReady } from '../../core/failover/preconditions.ts';
 import { BatonError } from '../../core/errors.ts';
 import { attemptId } from '../../core/safety/ids.ts';
-import { release } from '../../core/safety/lease.ts';
+import { release, type Lease } from '../../core/safety/lease.ts';
 import { accepts } from '../../core/safety/proofs.ts';
 import { dutyOf } from '../../core/safety/watermark.ts';
 import { releaseKey as contract } from '../contract.ts';
 import { needClosedBreaker } from '../../readers/breaker.ts';
 import { withHandover, needFloor } from './next-floor.ts';
-import { handlerOf, type Act } from '../frame/handler.ts';
+import { handlerOf, type Task } from '../frame/handler.ts';
 import { needConfig, needDriven } from '../../readers/validator.ts';
 import { quarantinedOf } from '../../readers/quarantine.ts';
 import * as make from '../frame/make.ts';
 import { needHere } from '../../readers/table-identity.ts';
+import type { Evidence } from '../../core/safety/evidence.ts';
+import type { ValidatorConfig } from '../../core/config/config.ts';
+
+/**
+ * The one rule: the recorded active is proven fenced in this term, by evidence that the policy accepts.
+ * @throws BatonError EvidenceRefused.
+ */
+const needProof = (lease: Lease, config: ValidatorConfig): Evidence => {
+  const fix = `baton failover ${lease.validator}`;
+  const { evidence } = lease;
+  if (lease.phase !== 'FENCED' || !evidence || evidence.term !== lease.term || evidence.node !== lease.holder) {
+    const why = `there is no proof in term ${lease.term} that ${lease.holder} is fenced (phase ${lease.phase})`;
+    throw new BatonError('EvidenceRefused', why, { fix });
+  }
+  if (!accepts(config.policy, evidence.kind)) {
+    const why = `evidence ${evidence.kind} is not accepted by the policy of ${config.id}`;
+    throw new BatonError('EvidenceRefused', why, { field: 'policy.evidence', fix });
+  }
+  return evidence;
+};
 
 /** Seals the key for the candidate and this term, then publishes it with the new holder in one write. Only from FENCED. */
-export const releaseKey: Act<
-  z.output<typeof contract.input>,
-  z.input<typeof contract.output>,
-  'clock' | 'records' | 'lease' | 'chains' | 'keys' | 'tableCheck'
-> = async (input, deps, signal) => {
+export const releaseKey: Task<typeof contract, 'clock' | 'records' | 'lease' | 'chains' | 'keys' | 'tableCheck'> = async (input, deps, signal) => {
   const lease = await needDriven(deps, input, signal);
   if (lease.phase === 'RELEASED')
     return { holder: lease.holder, watermark: lease.watermark ?? null, sentence: `${lease.holder} has been released already in term ${lease.term}.` };
@@ -29,17 +44,9 @@ export const releaseKey: Act<
     deps.records.readReport(input.validator, input.candidate, signal),
     quarantinedOf(deps, input.validator, [input.candidate], signal),
   ]);
+
   const again = `baton failover ${input.validator}`;
-  const { evidence } = lease;
-  if (lease.phase !== 'FENCED' || !evidence || evidence.term !== lease.term || evidence.node !== lease.holder) {
-    const why = `there is no proof in term ${lease.term} that ${lease.holder} is fenced (phase ${lease.phase})`;
-    throw new BatonError('EvidenceRefused', why, { fix: again });
-  }
-  if (!accepts(config.policy, evidence.kind))
-    throw new BatonError('EvidenceRefused', `evidence ${evidence.kind} is not accepted by the policy of ${config.id}`, {
-      field: 'policy.evidence',
-      fix: again,
-    });
+  const evidence = needProof(lease, config);
   const candidate = config.nodes.find(({ id }) => id === input.candidate);
   if (lease.candidate !== input.candidate || !candidate)
     throw new BatonError('CandidateNotReady', `${input.candidate} is not the candidate of term ${lease.term}`, { fix: again });
@@ -48,6 +55,7 @@ export const releaseKey: Act<
   const head = await deps.chains.headOf(config, signal);
   const reason = notReady({ config, node: input.candidate, report, head, build: undefined, quarantined: quarantined.length > 0 });
   if (reason !== null) throw new BatonError('CandidateNotReady', `${input.candidate} is not ready: ${reason}`, { fix: again });
+
   const watermark = await needFloor(deps, { config, lease, head, candidate: report }, signal);
   const { kind, term } = evidence;
   const [sealed] = await Promise.all([
@@ -56,15 +64,11 @@ export const releaseKey: Act<
   ]);
   // As late as can be: a grant alone is worth nothing.
   await needClosedBreaker(deps, {}, signal);
-  const next = await deps.lease.mustWrite(
-    release(input, {
-      candidate: input.candidate,
-      sealed: evidence.kind === 'relinquished' ? await withHandover(deps, lease, sealed, signal) : sealed,
-      watermark,
-      attempt: attemptId.parse(`${input.claim}/Release/${input.term}`),
-    }),
-    signal,
-  );
+  const handed = kind === 'relinquished' ? await withHandover(deps, lease, sealed, signal) : sealed;
+  const attempt = attemptId.parse(`${input.claim}/Release/${input.term}`);
+  const write = release(input, { candidate: input.candidate, sealed: handed, watermark, attempt });
+  const next = await deps.lease.mustWrite(write, signal);
+
   return {
     holder: next.holder,
     watermark,

@@ -8,7 +8,7 @@ import { riskOfLowering } from '../../core/failover/lower-floor.ts';
 import { atStake } from '../../core/watch/still-signing.ts';
 import { slackMessageOf } from '../../core/slack/message.ts';
 import { requestApproval as contract } from '../contract.ts';
-import { handlerOf, type Act } from '../frame/handler.ts';
+import { handlerOf, type Task } from '../frame/handler.ts';
 import { needConfig } from '../../readers/validator.ts';
 import { linkOf } from '../people/slack-show.ts';
 import * as make from '../frame/make.ts';
@@ -28,9 +28,8 @@ const aboutOf = (config: ValidatorConfig, input: z.output<typeof contract.input>
 };
 
 /** Stores what waits for people and tells them. The id is one-way from the task token, so that a retry of the same task finds its own record. */
-export const requestApproval: Act<
-  z.output<typeof contract.input>,
-  z.input<typeof contract.output>,
+export const requestApproval: Task<
+  typeof contract,
   'clock' | 'records' | 'chains' | 'approvals' | 'notify' | 'slack' | 'slackThreads' | 'stateMachine'
 > = async (input, deps, signal) => {
   const { plan, planHash, purpose } = input;

@@ -38,10 +38,10 @@ export interface ProofSearch {
 
 const none = (reason: string): Proof => ({ outcome: 'none', reason });
 
-const stop = async (look: ProofSearch): Promise<Proof> => {
-  if (look.waitedMs < look.config.timing.softFenceMs) return none('the guard is asked first');
-  look.pass.tries ??= await readTries(look);
-  return stopByCommand(look, look.pass.tries);
+const stop = async (search: ProofSearch): Promise<Proof> => {
+  if (search.waitedMs < search.config.timing.softFenceMs) return none('the guard is asked first');
+  search.pass.tries ??= await readTries(search);
+  return stopByCommand(search, search.pass.tries);
 };
 
 const powerOff = async ({ deps, config, lease, report, waitedMs, pass, signal }: ProofSearch): Promise<Proof> => {
@@ -52,7 +52,9 @@ const powerOff = async ({ deps, config, lease, report, waitedMs, pass, signal }:
   const ask = { validator: lease.validator, node: lease.holder, term: lease.term, power };
   const by = switchOf(deps, power);
   pass.ordered = pass.ordered || (await by.off(ask, signal));
-  return proofOfPower(lease, { ask, ordered: pass.ordered, said: await by.state(ask, signal), report, atMs: deps.clock.epochMs() });
+  const { ordered } = pass;
+  const said = await by.state(ask, signal);
+  return proofOfPower(lease, { ask, ordered, said, report, atMs: deps.clock.epochMs() });
 };
 
 /** The word of the candidate is read after the term was taken, and only where it is needed. One that cannot be read is none. */
@@ -66,7 +68,7 @@ const lapse = async ({ deps, config, lease, report, waitedMs, signal }: ProofSea
   return elsewhere === null ? proof : none(elsewhere);
 };
 
-const seekers: Record<EvidenceKind, (look: ProofSearch) => Promise<Proof>> = {
+const seekers: Record<EvidenceKind, (search: ProofSearch) => Promise<Proof>> = {
   relinquished: async ({ deps, lease, report }) => proofOfRelinquish(lease, report, { atMs: deps.clock.epochMs() }),
   stopped: stop,
   'powered-off': powerOff,
@@ -74,25 +76,37 @@ const seekers: Record<EvidenceKind, (look: ProofSearch) => Promise<Proof>> = {
   attested: async ({ deps, lease, attestation }) => proofOfAttestation(lease, attestation, { atMs: deps.clock.epochMs() }),
 };
 
-const chosen = (proofs: readonly (readonly [EvidenceKind, Proof])[]): Proof => {
+/** Waits for every kind: the first proof among them, or all their reasons. */
+const whenAllEnded = async (sought: readonly { kind: EvidenceKind; proof: Promise<Proof> }[]): Promise<Proof> => {
+  const proofs = await Promise.all(sought.map(async ({ kind, proof }) => [kind, await proof] as const));
   const found = proofs.find(([, { outcome }]) => outcome === 'proof');
   return found?.[1] ?? none(proofs.map(([kind, proof]) => `${kind}: ${(proof as { reason: string }).reason}`).join('; '));
 };
 
-/**
- * The first accepted proof, or why each kind is none. Of what is known at once the policy's order decides, a relinquish among it; whichever of the others
- * is proof is not held up by one that is slow to answer.
- */
-export const seekProof = async (look: ProofSearch, kinds: readonly EvidenceKind[]): Promise<Proof> => {
-  const enough = new AbortController();
-  const own = { ...look, signal: AbortSignal.any([look.signal, enough.signal]) };
-  const wanted = kinds.filter((kind) => accepts(look.config.policy, kind));
-  const sought = wanted.map((kind) => ({ kind, proof: seekers[kind](own).catch((error: unknown) => none((error as Error).message)) }));
-  const whole = Promise.all(sought.map(async ({ kind, proof }) => [kind, await proof] as const)).then(chosen);
+/** Seeks one kind of evidence. An error is a reason, never a proof. */
+const seekOne = async (kind: EvidenceKind, search: ProofSearch): Promise<Proof> => {
   try {
-    return await Promise.race([...sought.map(async ({ proof }) => proof.then((found) => (found.outcome === 'proof' ? found : whole))), whole]);
+    return await seekers[kind](search);
+  } catch (error) {
+    return none((error as Error).message);
+  }
+};
+
+/** The first accepted proof, or why each kind is none. The policy's order decides between proofs that are known at once. A slow service holds up no other proof. */
+export const seekProof = async (search: ProofSearch, kinds: readonly EvidenceKind[]): Promise<Proof> => {
+  const enough = new AbortController();
+  const own = { ...search, signal: AbortSignal.any([search.signal, enough.signal]) };
+  const wanted = kinds.filter((kind) => accepts(search.config.policy, kind));
+  const sought = wanted.map((kind) => ({ kind, proof: seekOne(kind, own) }));
+  const whole = whenAllEnded(sought);
+  const early = sought.map(async ({ proof }) => {
+    const found = await proof;
+    return found.outcome === 'proof' ? found : whole;
+  });
+  try {
+    return await Promise.race([...early, whole]);
   } finally {
-    // What is under way ends: an order that a frozen function gives later would be one of another time.
+    // Lambda freezes what is still under way, and could send such an order during a later term.
     enough.abort();
   }
 };

@@ -1,17 +1,13 @@
-import type { z } from 'zod';
 import { attemptId } from '../../core/safety/ids.ts';
 import { settle as settleWrite } from '../../core/safety/lease.ts';
 import { settle as contract } from '../contract.ts';
-import { handlerOf, type Act } from '../frame/handler.ts';
+import { handlerOf, type Task } from '../frame/handler.ts';
 import * as make from '../frame/make.ts';
 
 /** RELEASED → HELD, after Verify saw it sign. */
-export const settle: Act<z.output<typeof contract.input>, z.input<typeof contract.output>, 'clock' | 'records' | 'lease'> = async (
-  input,
-  deps,
-  signal,
-) => {
-  const lease = await deps.lease.mustWrite(settleWrite(input, { attempt: attemptId.parse(`${input.claim}/Settle/${input.term}`) }), signal);
+export const settle: Task<typeof contract, 'clock' | 'records' | 'lease'> = async (input, deps, signal) => {
+  const attempt = attemptId.parse(`${input.claim}/Settle/${input.term}`);
+  const lease = await deps.lease.mustWrite(settleWrite(input, { attempt }), signal);
   await deps.records.addHistory(input.validator, { execution: input.claim, atMs: deps.clock.epochMs() }, signal);
   return { sentence: `${lease.holder} holds term ${lease.term} of ${lease.validator}.` };
 };

@@ -1,4 +1,3 @@
-import type { z } from 'zod';
 import { approves } from '../../core/safety/approval.ts';
 import { fenceOnly } from '../../core/failover/breaker.ts';
 import { BatonError } from '../../core/errors.ts';
@@ -11,7 +10,7 @@ import { accepts } from '../../core/safety/proofs.ts';
 import { termAfter } from '../../core/safety/table-identity.ts';
 import { takeTerm as contract } from '../contract.ts';
 import { needClosedBreaker } from '../../readers/breaker.ts';
-import { handlerOf, type Act } from '../frame/handler.ts';
+import { handlerOf, type Task } from '../frame/handler.ts';
 import { needConfig } from '../../readers/validator.ts';
 import * as make from '../frame/make.ts';
 import { untilBlock, untilQuiet } from './quiet-time.ts';
@@ -40,15 +39,16 @@ const toDoOf = ({ holder, candidate, lower }: Pick<Plan, 'holder' | 'candidate' 
   return candidate === holder ? `${holder} is to get a new one` : `${holder} is to be fenced, ${candidate} is to sign`;
 };
 
-/** Takes exactly the assessed term and phase. Plan and approval are judged again from the table: a task's output is not trusted. */
-export const takeTerm: Act<
-  z.output<typeof contract.input>,
-  z.input<typeof contract.output>,
-  'records' | 'lease' | 'approvals' | 'settings' | 'clock' | 'randomHex' | 'chains' | 'tableCheck'
-> = async ({ plan, planHash, approvalId, quiet: waiting }, deps, signal) => {
+/**
+ * The configuration, if neither it nor the plan has changed since Assess.
+ * @throws BatonError PlanChanged.
+ */
+const needSamePlan = async (
+  deps: Pick<Deps, 'records'>,
+  { plan, planHash }: { readonly plan: Plan; readonly planHash: string },
+  signal: AbortSignal,
+): Promise<ValidatorConfig> => {
   const again = `baton failover ${plan.validator}`;
-  if (deps.settings.dryRun)
-    throw new BatonError('DryRun', `dry run: the term of ${plan.validator} is not taken`, { fix: 'Deploy the stack with DryRun=false.' });
   if (hashOf(plan) !== planHash)
     throw new BatonError('PlanChanged', `the plan does not have the hash ${planHash.slice(0, 12)} that was approved`, {
       field: 'planHash',
@@ -60,8 +60,24 @@ export const takeTerm: Act<
       field: 'plan.config',
       fix: again,
     });
-  // Before anything is judged. A failover does not wait for it: the watch keeps the guards awake while it sees a failure.
-  if (plan.kind === 'switchover') await wake(deps, config, signal).then(() => untilBlock(deps, config, signal));
+  return config;
+};
+
+/** Takes exactly the assessed term and phase. It judges plan and approval again from the table, and trusts no task's output. */
+export const takeTerm: Task<
+  typeof contract,
+  'records' | 'lease' | 'approvals' | 'settings' | 'clock' | 'randomHex' | 'chains' | 'tableCheck'
+> = async ({ plan, planHash, approvalId, quiet: waiting }, deps, signal) => {
+  if (deps.settings.dryRun)
+    throw new BatonError('DryRun', `dry run: the term of ${plan.validator} is not taken`, { fix: 'Deploy the stack with DryRun=false.' });
+  const config = await needSamePlan(deps, { plan, planHash }, signal);
+
+  // Waiting comes first, so that what is judged below is fresh. In a failover the watch has woken the guards already.
+  if (plan.kind === 'switchover') {
+    await wake(deps, config, signal);
+    await untilBlock(deps, config, signal);
+  }
+
   const [record, pause, seen] = await Promise.all([
     approvalId === null ? undefined : deps.approvals.read(approvalId, signal),
     deps.records.readPause(plan.validator, signal),
@@ -69,30 +85,31 @@ export const takeTerm: Act<
   ]);
   if (plan.approval.required || deps.settings.approvalRequired || config.policy.mode !== 'auto') {
     const verdict = approves({ record, plan, planHash });
-    if (!verdict.ok) throw new BatonError('ApprovalInvalid', `the plan is not approved: ${verdict.reason}`, { fix: again });
+    if (!verdict.ok)
+      throw new BatonError('ApprovalInvalid', `the plan is not approved: ${verdict.reason}`, { fix: `baton failover ${plan.validator}` });
   }
   const paused = holding(pause, deps.clock.epochMs());
   if (paused)
     throw new BatonError('Paused', `${plan.validator} was paused by ${paused.by}: ${paused.reason}`, { fix: `baton resume ${plan.validator}` });
-  await needClosedBreaker(
-    deps,
-    { may: (frozen) => fenceOnly(frozen, { validator: plan.validator, byHand: plan.cause.kind === 'operator' }) },
-    signal,
-  );
+  const byHand = plan.cause.kind === 'operator';
+  await needClosedBreaker(deps, { may: (frozen) => fenceOnly(frozen, { validator: plan.validator, byHand }) }, signal);
   if (!seen) throw new BatonError('LeaseMissing', `${plan.validator} has no lease`, { fix: 'baton apply validators.yaml' });
-  const reports = await needHere(deps, { config, lease: seen, relinquishes: accepts(config.policy, 'relinquished') }, signal);
+  const relinquishes = accepts(config.policy, 'relinquished');
+  const reports = await needHere(deps, { config, lease: seen, relinquishes }, signal);
+
   const quiet = await untilQuiet(deps, { config, plan, seen, waiting }, signal);
   if (quiet.later) return { state: 'later', ...quiet.later };
+
+  const attempt = attemptId.parse(`${plan.execution}/TakeTerm/${plan.term}`);
   // The condition of the write is the plan's own term and phase, whatever the item holds by now.
-  const write = takeTermWrite(
-    { ...seen, term: plan.term, phase: plan.phase },
-    { claim: plan.execution, candidate: plan.candidate, attempt: attemptId.parse(`${plan.execution}/TakeTerm/${plan.term}`) },
-  );
+  const write = takeTermWrite({ ...seen, term: plan.term, phase: plan.phase }, { claim: plan.execution, candidate: plan.candidate, attempt });
   const { validator, term, claim, holder, candidate } = await deps.lease.mustWrite(
     { ...write, set: { ...write.set, term: termAfter({ term: plan.term }, reports) } },
     signal,
   );
-  const sentence = `Took term ${term} of ${validator}: ${toDoOf({ ...plan, holder, candidate })}.${quiet.sentence}`;
+
+  const toDo = toDoOf({ ...plan, holder, candidate });
+  const sentence = `Took term ${term} of ${validator}: ${toDo}.${quiet.sentence}`;
   return { state: 'taken', validator, term, claim, holder, candidate, sentence };
 };
 

@@ -22,6 +22,13 @@ export type Act<In, Out, Need extends keyof Deps = keyof Deps> = (
   remainingMs: () => number,
 ) => Promise<Out>;
 
+/** The same, with the input and output of one entry of contract.ts. */
+export type Task<Contract extends { input: z.ZodType; output: z.ZodType }, Need extends keyof Deps> = Act<
+  z.output<Contract['input']>,
+  z.input<Contract['output']>,
+  Need
+>;
+
 /** What the frame itself works with. */
 export type Framed = 'clock' | 'measure';
 
@@ -33,7 +40,7 @@ export interface Verb<I extends z.ZodType, O extends z.ZodType> {
   readonly warm?: WarmRead;
 }
 
-/** What runs in every minute: that it was done is told by figures of its own, and AWS counts how long it took. */
+/** These run every minute and have metrics of their own, so the frame does not count their successes. */
 const unceasing = ['Watch', 'Survey'];
 
 const logger = new Logger();
@@ -73,7 +80,7 @@ export const logged = (name: string, { clock, measure }: Pick<Deps, Framed>) => 
 type WarmParts = Partial<Pick<Deps, 'records' | 'slackSettings'>>;
 
 const mostMs = durationMs(2_000);
-/** By it Node loads what asks chains; nothing leaves the process. */
+/** Fetching this makes Node load its HTTP client; no request leaves the process. */
 const nowhere = 'data:,';
 /** No validator can have this name. */
 const nobody = '-' as ValidatorId;

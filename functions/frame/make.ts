@@ -63,7 +63,8 @@ export const rejoinCommand = (): Command => new Command({ client: clients.ssm(),
 export const keys = (): Keys => new Keys({ client: clients.kms(), keyId: variable('BATON_KMS_KEY') });
 export const power = (): Power => new Power({ client: clients.ec2() });
 export const remotePower = (): RemoteSwitches => {
-  const [path, loopback] = [variable('BATON_POWER_PATH'), variable('BATON_RELAY_REACH') === 'loopback'];
+  const path = variable('BATON_POWER_PATH');
+  const loopback = variable('BATON_RELAY_REACH') === 'loopback';
   const sightings = new PowerSightings(table());
   const ssm = clients.ssm();
   const secretOf = <S extends z.ZodType>(schema: S): ReadSecret<z.output<S>> => {
@@ -99,7 +100,8 @@ export const tableCheck = (): TableCheck => new TableCheck(table(), clock());
 export const alertTests = (): AlertTests => new AlertTests(table());
 export const relayLog = (): RelayLog => new RelayLog(table());
 export const relay = (): Relay => {
-  const [name, reach] = [variable('BATON_RELAY_PARAMETER'), variable('BATON_RELAY_REACH')];
+  const name = variable('BATON_RELAY_PARAMETER');
+  const reach = variable('BATON_RELAY_REACH');
   const fix = 'Put the parameter again as docs/alerts.md says.';
   const secrets = new SecretParameter({ client: clients.ssm(), name, schema: destinations.relaySettings(reach), clock: clock(), fix });
   return { stack: name.split('/')[1] ?? '', hosts: destinations.publicHosts, reach, settings: (signal) => secrets.read(signal) };

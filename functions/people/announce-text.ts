@@ -42,7 +42,8 @@ export interface Ended {
 /** Who signs now, what proved the fence, how long it took, and what to type next. */
 export const endText = ({ validator, execution, found, events }: Ended): SlackMessage => {
   const [, what = found.cause ?? '', who, next] = parts.exec(found.cause ?? '') ?? [];
-  const [evidence, tookMs] = [evidenceOf(events), signingAfterMs(events)];
+  const evidence = evidenceOf(events);
+  const tookMs = signingAfterMs(events);
   const asked = `baton status ${validator}`;
   const line = (name: string, value: string): string => `*${name}* ${escaped(value, 500)}`;
   const isDone = found.status === 'SUCCEEDED';

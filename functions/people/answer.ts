@@ -2,16 +2,13 @@ import type { z } from 'zod';
 import { answerRequest } from '../../core/people/answer.ts';
 import { answer as contract } from '../contract.ts';
 import { giveAnswer } from './give-answer.ts';
-import type { Act } from '../frame/handler.ts';
 import { bodyOf, callerOf, httpHandlerOf } from '../frame/http.ts';
 import * as make from '../frame/make.ts';
+import type { Task } from '../frame/handler.ts';
 
 /** Counts the answer of a person whom API Gateway has identified by the signature of the request. */
-export const answer: Act<
-  z.output<typeof contract.input>,
-  z.input<typeof contract.output>,
-  'clock' | 'records' | 'chains' | 'approvals' | 'answers' | 'measure' | 'notify'
-> = (input, deps, signal) => giveAnswer(input, deps, signal);
+export const answer: Task<typeof contract, 'clock' | 'records' | 'chains' | 'approvals' | 'answers' | 'measure' | 'notify'> = (input, deps, signal) =>
+  giveAnswer(input, deps, signal);
 
 const makers = {
   clock: make.clock,

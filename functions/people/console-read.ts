@@ -58,7 +58,8 @@ const noteWatch = async (deps: Pick<Deps, 'records' | 'clock' | 'watchShards'>, 
 /** Any that lives looks at everything that falls to none: health is known while one does. */
 const watchSeen = (deps: Pick<Deps, 'watchShards'>, pulses: Pulses, atMs: SteadyMs): Omit<FleetReading, 'seen'> & { readonly known: boolean } => {
   const found = watchersOf(deps).map((name) => ({ name, pulse: pulses.watch.of(name, atMs) }));
-  const [alive, known] = [found.some(({ pulse }) => pulse === 'alive'), found.every(({ pulse }) => pulse !== 'unknown')];
+  const alive = found.some(({ pulse }) => pulse === 'alive');
+  const known = found.every(({ pulse }) => pulse !== 'unknown');
   const silent = found.filter(({ pulse }) => pulse === 'silent').map(({ name }) => name);
   return { watchAlive: alive || (known ? false : null), silentWatchers: alive ? silent : [], known };
 };

@@ -1,4 +1,3 @@
-import type { z } from 'zod';
 import type { Relayed } from '../../aws/alert-test.ts';
 import { BatonError } from '../../core/errors.ts';
 import { durationMs } from '../../core/safety/time.ts';
@@ -6,7 +5,7 @@ import { alertOf, type Alert } from '../../relay/index.ts';
 import { sendTo, type SendOutcome } from '../../relay/send.ts';
 import { relay as contract } from '../contract.ts';
 import type { Deps } from '../frame/deps.ts';
-import { handlerOf, type Act } from '../frame/handler.ts';
+import { handlerOf, type Task } from '../frame/handler.ts';
 import * as make from '../frame/make.ts';
 
 /** Time kept to note who has taken the alert. */
@@ -46,11 +45,7 @@ const passOn = async (alert: Alert, deps: RelayDeps, signal: AbortSignal, until:
 };
 
 /** Passes on what is published to the topic. When a destination did not take it the function fails after the others have it: Lambda asks again. */
-export const relay: Act<
-  z.output<typeof contract.input>,
-  z.input<typeof contract.output>,
-  'clock' | 'relay' | 'relayLog' | 'alertTests' | 'measure'
-> = async (input, deps, signal, remainingMs) => {
+export const relay: Task<typeof contract, 'clock' | 'relay' | 'relayLog' | 'alertTests' | 'measure'> = async (input, deps, signal, remainingMs) => {
   const until = AbortSignal.any([signal, deps.clock.timeout(durationMs(Math.max(0, remainingMs() - noteMs)))]);
   const outcomes: SendOutcome[] = [];
   for (const { Sns: sns } of input.Records) outcomes.push(...(await passOn(alertOf(sns, deps.relay.stack), deps, signal, until)));

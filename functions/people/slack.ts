@@ -1,11 +1,11 @@
 import * as z from 'zod';
 import { isFromSlack, requestOf } from '../../core/slack/request.ts';
 import { slack as contract } from '../contract.ts';
-import type { Act } from '../frame/handler.ts';
 import { bytesOf, httpHandlerOf, unidentified } from '../frame/http.ts';
 import * as make from '../frame/make.ts';
 import { submit } from './slack-form.ts';
 import { press } from './slack-press.ts';
+import type { Task } from '../frame/handler.ts';
 
 /** A message of ours comes back with the press; it is far smaller. */
 const maxBodyBytes = 131_072;
@@ -16,9 +16,8 @@ const notSlack = () => unidentified('the request is not signed by Slack', 'Check
  * Counts the answer of a person who pressed a button in Slack, or who sent our dialog. Slack's signature is the only authority: nothing is read
  * before it is checked.
  */
-export const slack: Act<
-  z.output<typeof contract.input>,
-  z.input<typeof contract.output>,
+export const slack: Task<
+  typeof contract,
   'clock' | 'records' | 'chains' | 'approvals' | 'answers' | 'measure' | 'notify' | 'slack' | 'slackSettings' | 'slackThreads' | 'stateMachine'
 > = async (input, deps, signal) => {
   const settings = await deps.slackSettings.read(signal);

@@ -65,7 +65,8 @@ export const tellHeld = async (
 ): Promise<void> => {
   const { held, config, seen } = of;
   const { limits } = deps;
-  const [chain, nowMs] = [chainLabel(config.chain), deps.clock.epochMs()];
+  const chain = chainLabel(config.chain);
+  const nowMs = deps.clock.epochMs();
   const telling = { id: deps.randomHex(8), by: held.by };
   if (!(await limits.beginTelling(chain, { telling, nowMs }, signal))) return;
   const record = await limits.read(chain, signal);
@@ -127,7 +128,8 @@ export const giveBack = async (deps: Pick<Deps, 'clock' | 'limits'>, asked: Star
 /** The last word on the limit, whoever started it: a watcher of an earlier release counts nothing. @returns why it is held back, or null. */
 export const overLimit = async (deps: Pick<Deps, 'clock' | 'limits'>, asked: StartRequest, signal: AbortSignal): Promise<string | null> => {
   if (!isLimited(asked)) return null;
-  const [chain, nowMs] = [chainLabel(asked.config.chain), deps.clock.epochMs()];
+  const chain = chainLabel(asked.config.chain);
+  const nowMs = deps.clock.epochMs();
   if (liftedUntil(await deps.limits.readLifted(chain, signal), nowMs) !== null) return null;
   if ((await deps.limits.count(chain, { execution: asked.execution, nowMs }, signal)) !== null) return null;
   return `As many failovers of ${chain} as may start by themselves within an hour were started.`;

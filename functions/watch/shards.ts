@@ -95,7 +95,8 @@ export class Shards {
 
   /** Those of the fleet that fall to this watcher. */
   mine(fleet: readonly ValidatorId[]): readonly ValidatorId[] {
-    const [live, own] = [this.#live(), this.#part.shard];
+    const live = this.#live();
+    const own = this.#part.shard;
     if (live.length === 1) return fleet;
     const alike = live.every((shard) => shard === own || this.#plans.get(shard) === this.#plan.digest);
     return fleet.filter((one) => plannedShard(this.#plan, one, live) === own || (!alike && shardOf(one, live) === own));

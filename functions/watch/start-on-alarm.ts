@@ -1,11 +1,10 @@
 import { createHash } from 'node:crypto';
-import type { z } from 'zod';
 import { chainLabel } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
 import { validatorId, type ValidatorId } from '../../core/safety/ids.ts';
 import { failoverName } from '../../core/failover/execution-names.ts';
 import { startOnAlarm as contract } from '../contract.ts';
-import { handlerOf, type Act } from '../frame/handler.ts';
+import { handlerOf, type Task } from '../frame/handler.ts';
 import { needConfig } from '../../readers/validator.ts';
 import { startByItself, tellHeld } from './hourly-limit.ts';
 import * as make from '../frame/make.ts';
@@ -22,9 +21,8 @@ const validatorIn = (alarm: string, prefix: string): ValidatorId => {
 };
 
 /** One event starts one execution, however often it is delivered. Whether anything may be moved, Assess decides. */
-export const startOnAlarm: Act<
-  z.output<typeof contract.input>,
-  z.input<typeof contract.output>,
+export const startOnAlarm: Task<
+  typeof contract,
   'clock' | 'randomHex' | 'records' | 'lease' | 'limits' | 'workflow' | 'notify' | 'alarmPrefix'
 > = async (input, deps, signal) => {
   const { alarmName, state } = input.detail;

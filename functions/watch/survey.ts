@@ -1,11 +1,10 @@
-import type { z } from 'zod';
 import { sentenceOf, totalsOf, type Totals } from '../../core/fleet/survey-totals.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { survey as contract } from '../contract.ts';
 import { alertTestOf, measureFences } from './survey-tests.ts';
 import { frozenNow } from '../../readers/breaker.ts';
 import { suspectTwo, judgementOf, lookOn, measureOne, readAll, type SurveyNeeds } from './survey-read.ts';
-import { handlerOf, type Act } from '../frame/handler.ts';
+import { handlerOf, type Task } from '../frame/handler.ts';
 import { LastReports } from '../between-calls/last-reports.ts';
 import * as make from '../frame/make.ts';
 
@@ -19,9 +18,8 @@ const seenHere = new LastReports();
  * Once a minute: reads what stands in the table, sees whose guard has reported since the minute before, and says what a person should know. Two
  * signers freeze the fleet; it changes nothing else.
  */
-export const survey: Act<
-  z.output<typeof contract.input>,
-  z.input<typeof contract.output>,
+export const survey: Task<
+  typeof contract,
   SurveyNeeds | 'measure' | 'tableCheck' | 'alertTests' | 'fenceTests' | 'validatorsMeasured' | 'lastReports'
 > = async (input, deps, signal, remainingMs) => {
   const { clock, measure, records } = deps;

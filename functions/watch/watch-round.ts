@@ -152,7 +152,7 @@ export const watchOne = async (
   deps.lastHeads.keep(heads, memories, lookedMs);
   const samples = [...before.samples, seen.sample].slice(-keptSamples(config.policy.verdict));
   const now = verdict(samples, config.policy.verdict, before.state);
-  const episode = now.state === 'healthy' ? '' : before.episode === '' ? deps.randomHex(4) : before.episode;
+  const episode = now.state === 'healthy' ? '' : before.episode || deps.randomHex(4);
   // Custody gate has no lease, and nothing that moves.
   const bad = config.custody === 'release' && (now.state === 'suspect' || now.state === 'failing');
   const stands = config.custody === 'release' && now.state === 'halted';

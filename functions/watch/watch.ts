@@ -1,10 +1,9 @@
-import type { z } from 'zod';
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import { chainLabel } from '../../core/config/config.ts';
 import { durationMs, elapsedMs, type DurationMs } from '../../core/safety/time.ts';
 import { watch as contract } from '../contract.ts';
 import type { Deps } from '../frame/deps.ts';
-import { handlerOf, type Act } from '../frame/handler.ts';
+import { handlerOf, type Task } from '../frame/handler.ts';
 import * as make from '../frame/make.ts';
 import { tellHeld } from './hourly-limit.ts';
 import { homeVantage, measureRound, type Watched, type WatchNeeds } from './watch-round.ts';
@@ -38,7 +37,7 @@ const tellAll = async (deps: Pick<Deps, WatchNeeds>, watched: readonly Watched[]
  * Started each minute; looks every few seconds until the next invocation takes over. It goes on past the minute until then, so there is
  * no gap; each round is counted only while the watch is ours, so there is no overlap.
  */
-export const watch: Act<z.output<typeof contract.input>, z.input<typeof contract.output>, WatchNeeds> = async (input, deps, signal, remainingMs) => {
+export const watch: Task<typeof contract, WatchNeeds> = async (input, deps, signal, remainingMs) => {
   const { clock } = deps;
   const vantage = input.vantage ?? homeVantage;
   const { shard = 0, shards = 1 } = input;
@@ -48,10 +47,12 @@ export const watch: Act<z.output<typeof contract.input>, z.input<typeof contract
   // The only watcher reads all of each configuration: it looks at them all.
   const everyMs =
     shards === 1 ? await smallestProbeMs(deps, fleet, signal) : Math.min(defaultProbeMs, (await sharing.share(fleet, signal)) ?? defaultProbeMs);
-  const [name, owner] = [watcherName(vantage, shard), deps.randomHex(8)];
+  const name = watcherName(vantage, shard);
+  const owner = deps.randomHex(8);
   await deps.records.takeWatcher(name, { owner, plan: sharing.plan() }, signal);
   const watching = new Watching(deps, vantage, signal);
-  let [rounds, looked] = [0, fleet.length];
+  let rounds = 0;
+  let looked = fleet.length;
   const told = (how: string) => ({ rounds, started: watching.started, sentence: `Looked ${rounds} times at ${looked} validators; ${how}.` });
   try {
     for (; rounds < maxRounds && remainingMs() > 2 * everyMs; rounds += 1) {

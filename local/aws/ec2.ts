@@ -113,7 +113,8 @@ class LocalEc2 {
   }
 
   #describe(id: string): string {
-    const [state, of] = [this.#viewOf(id), this.#launchedOf(id)];
+    const state = this.#viewOf(id);
+    const of = this.#launchedOf(id);
     const reason = of.reason ?? (this.#ordered.has(id) ? 'Client.UserInitiatedShutdown' : '');
     // As docs/deploy.md has every node tagged.
     const tags = Object.entries({ baton: stack, ...(of.group === undefined ? {} : { 'aws:autoscaling:groupName': of.group }) });

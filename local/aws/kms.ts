@@ -114,7 +114,8 @@ export class LocalKms implements Service {
 
   #reEncrypt(input: KmsInput, caller: Caller): unknown {
     this.#checkKey(input, 'DestinationKeyId');
-    const [from, to] = [contextOf(input['SourceEncryptionContext']), contextOf(input['DestinationEncryptionContext'])];
+    const from = contextOf(input['SourceEncryptionContext']);
+    const to = contextOf(input['DestinationEncryptionContext']);
     this.#authorize(caller, 'ReEncryptFrom', from);
     this.#authorize(caller, 'ReEncryptTo', to);
     const blob = this.#encrypt(this.#decrypt(text(input, 'CiphertextBlob'), from), to);

@@ -193,7 +193,8 @@ export class LocalSsm implements Service {
     const found = this.#sent.filter(
       (one) => (wanted === undefined || one.document === wanted) && (input['InstanceId'] === undefined || one.node === input['InstanceId']),
     );
-    const [from, max] = [Number(input['NextToken'] ?? 0), Number(input['MaxResults'] ?? 50)];
+    const from = Number(input['NextToken'] ?? 0);
+    const max = Number(input['MaxResults'] ?? 50);
     const page = found.toReversed().slice(from, from + max);
     return {
       Commands: page.map(({ id, document, node, comment, status }) => ({

@@ -127,7 +127,8 @@ export class LocalStates implements Service {
   }
 
   #start(input: StatesInput): unknown {
-    const [name, text] = [textOf(input, 'name'), textOf(input, 'input') || '{}'];
+    const name = textOf(input, 'name');
+    const text = textOf(input, 'input') || '{}';
     const { arn: machine, clock } = this.#options;
     if (input['stateMachineArn'] !== machine) throw new ServiceError('StateMachineDoesNotExist', 'State Machine Does Not Exist');
     if (!/^[A-Za-z0-9_.-]{1,80}$/.test(name)) throw new ServiceError('InvalidName', `Invalid Name: '${name}'`);
@@ -161,7 +162,8 @@ export class LocalStates implements Service {
 
   #history(input: StatesInput): unknown {
     const { events } = this.#find(input);
-    const [from, max] = [Number(input['nextToken'] ?? 0), Number(input['maxResults'] ?? 100)];
+    const from = Number(input['nextToken'] ?? 0);
+    const max = Number(input['maxResults'] ?? 100);
     return {
       events: events.slice(from, from + max).map((event) => toWire(event, this.#options.arn.split(':')[3] ?? '')),
       ...(from + max < events.length ? { nextToken: String(from + max) } : {}),
@@ -173,7 +175,8 @@ export class LocalStates implements Service {
     if (input['stateMachineArn'] !== this.#options.arn) throw new ServiceError('StateMachineDoesNotExist', 'State Machine Does Not Exist');
     const wanted = textOf(input, 'statusFilter');
     const all = [...this.#executions.values()].filter(({ status }) => wanted === '' || status === wanted).toReversed();
-    const [from, max] = [Number(input['nextToken'] ?? 0), Number(input['maxResults'] ?? 100)];
+    const from = Number(input['nextToken'] ?? 0);
+    const max = Number(input['maxResults'] ?? 100);
     const executions = all.slice(from, from + max).map(({ arn }) => {
       const { input: _input, output: _output, error: _error, cause: _cause, ...one } = this.#describe({ executionArn: arn }) as StatesInput;
       return one;

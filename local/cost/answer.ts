@@ -13,7 +13,9 @@ const told = (lines: readonly Line[]) => lines.map(({ what, usd }) => ({ what, u
 
 /** @param blockMs the time between two blocks or slots, where custody gate asks the arbiter; as on each main chain when undefined. */
 export const costOf = async (configs: readonly ValidatorConfig[], blockMs: number | undefined) => {
-  const [prices, resolved, minute] = [readPrices(), resolvedStack(), await countMinute(configs)];
+  const prices = readPrices();
+  const resolved = resolvedStack();
+  const minute = await countMinute(configs);
   const stack = stackLines(resolved, minute, prices);
   const measured = Math.min(configs.length, Number(resolved.parameters['ValidatorsMeasured']));
   const own = { what: `metrics of their own, of the first ${measured} validators`, usd: measured * ownMetrics(minute, prices) };

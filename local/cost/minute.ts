@@ -110,7 +110,8 @@ interface Counts {
 
 /** Answers as the table would and counts its units by the kind of item. */
 const countingTable = (fleet: ReadonlyMap<string, ValidatorConfig>, counts: Counts, tick: () => number): DynamoDBClient => {
-  let [looks, atMs] = [0, 0];
+  let looks = 0;
+  let atMs = 0;
   const stored = (pk: string): Record<string, unknown> | undefined => {
     const [kind = '', validator = '', node = ''] = pk.split('#');
     if (kind === 'fleet') return { validators: [...fleet.keys()] };
@@ -178,7 +179,8 @@ const quiet = { alert: false, failed: false };
 export const guardMinute = ({ custody, nodes: { length }, timing }: ValidatorConfig): { reads: number; writes: number } => {
   const per = (lengthMs: number): number => 60_000 / lengthMs;
   const looks = per(readInMs(quiet, timing));
-  const [holderMs, standbyMs] = [reportEveryMs({ ...quiet, holds: true }, timing), reportEveryMs({ ...quiet, holds: false }, timing)];
+  const holderMs = reportEveryMs({ ...quiet, holds: true }, timing);
+  const standbyMs = reportEveryMs({ ...quiet, holds: false }, timing);
   if (custody === 'gate') return { reads: length * looks, writes: length * per(standbyMs) };
   return { reads: looks * (1 + ((length - 1) * (mostPeeks / 2 + 1)) / (mostPeeks + 1)), writes: per(holderMs) + (length - 1) * per(standbyMs) };
 };

@@ -33,7 +33,10 @@ const rows = (lines: readonly Line[]): string[] => [
 ];
 
 export const costTable = async (): Promise<string> => {
-  const [prices, resolved, plain, gate] = [readPrices(), resolvedStack(), plainConfig('hub-1'), activeActiveConfig()];
+  const prices = readPrices();
+  const resolved = resolvedStack();
+  const plain = plainConfig('hub-1');
+  const gate = activeActiveConfig();
   const measured = Number(resolved.parameters['ValidatorsMeasured']);
   const minute = await countMinute([plain, plainConfig('hub-2'), plainConfig('hub-3'), gate]);
   const of = { chains: registry, blockMs: undefined };
@@ -41,7 +44,9 @@ export const costTable = async (): Promise<string> => {
     const counted = minute.validators.get(config.id);
     return counted ? validatorLines(config, counted, prices, of) : [];
   };
-  const [stack, validator, activeActive] = [stackLines(resolved, minute, prices), lines(plain), lines(gate)];
+  const stack = stackLines(resolved, minute, prices);
+  const validator = lines(plain);
+  const activeActive = lines(gate);
   const own = ownMetrics(minute, prices);
   const all = (count: number, each: readonly Line[]): number => total(stack) + count * total(each) + Math.min(count, measured) * own;
   const fleet = (count: number): string =>

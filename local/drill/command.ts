@@ -63,17 +63,21 @@ const slackAtTerminal = (say: (line: string) => void): NonNullable<DrillOptions[
 
 const seconds = (ms: number | null): string => (ms === null ? 'none' : `${(ms / 1_000).toFixed(1)} s`);
 
+const closingLine = (result: DrillResult): string => {
+  if (result.scenario === 'no-guard')
+    return `This was the negative control: it fails with exit code ${exitCodes.signedTwice} when the detector works. It took ${seconds(result.totalMs)}.`;
+  return result.end === result.expectedEnd
+    ? `It ended as it must: ${result.end}. The drill took ${seconds(result.totalMs)}.`
+    : `It ended in ${result.end}, expected ${result.expectedEnd}.`;
+};
+
 const linesOf = (result: DrillResult): string[] => [
   '',
   result.sentence,
   ...(result.verdictToSignatureMs === null
     ? []
     : [`Fault to verdict: ${seconds(result.faultToVerdictMs)}. Verdict to first new signature: ${seconds(result.verdictToSignatureMs)}.`]),
-  result.scenario === 'no-guard'
-    ? `This was the negative control: it fails with exit code ${exitCodes.signedTwice} when the detector works. It took ${seconds(result.totalMs)}.`
-    : result.end === result.expectedEnd
-      ? `It ended as it must: ${result.end}. The drill took ${seconds(result.totalMs)}.`
-      : `It ended in ${result.end}, expected ${result.expectedEnd}.`,
+  closingLine(result),
 ];
 
 /** `--real`: a validator of the stack, there and back. @throws BatonError InputInvalid. */
@@ -99,6 +103,11 @@ const onlyWithReal = (flags: Flags): void => {
         field: `--${name}`,
         fix: 'Add --real to move a real validator, or leave it out.',
       });
+};
+
+const exitCodeOfDrill = (result: DrillResult): number => {
+  if (result.signedTwice) return exitCodes.signedTwice;
+  return result.ok ? exitCodes.done : exitCodes.notReached;
 };
 
 const drillHere = async (flags: Flags, json: boolean, output: Output): Promise<void> => {
@@ -135,7 +144,7 @@ const drillHere = async (flags: Flags, json: boolean, output: Output): Promise<v
     output.answer({
       lines: linesOf(result),
       json: { ...result },
-      exitCode: result.signedTwice ? exitCodes.signedTwice : result.ok ? exitCodes.done : exitCodes.notReached,
+      exitCode: exitCodeOfDrill(result),
     });
   } catch (error) {
     output.failure(error);

@@ -16,7 +16,8 @@ export interface DrillSlack {
 const channel = 'C0BATON';
 
 export const startDrillSlack = async (clock: Clock): Promise<DrillSlack> => {
-  const [signingSecret, botToken] = [randomHex(16), `xoxb-${randomHex(16)}`];
+  const signingSecret = randomHex(16);
+  const botToken = `xoxb-${randomHex(16)}`;
   let requestUrl = '';
   const server = await startSlack({
     clock,

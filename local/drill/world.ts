@@ -56,7 +56,8 @@ const setUpNode = async (chain: DrillChain, node: DrillNode, guarded: boolean, d
   sandbox.unit(chain.unitName, { ...unit, ...(guarded && !alwaysRuns ? { bindsTo: guardUnit } : {}) });
   await sandbox.powerOn();
   if (!guarded) return;
-  const [keyDir, stateDir] = [`/run/baton/${validator}`, `/var/lib/baton/${validator}`];
+  const keyDir = `/run/baton/${validator}`;
+  const stateDir = `/var/lib/baton/${validator}`;
   for (const folder of [keyDir, stateDir]) mkdirSync(join(sandbox.root, folder), { recursive: true, mode: 0o700 });
   const config = sandbox.write(
     `etc/baton/${validator}.json`,
@@ -120,7 +121,8 @@ export const makeWorld = async (options: WorldOptions): Promise<World> => {
       ends.push(() => sandbox.close());
       return { name, id: ids[name], sandbox };
     };
-    const [amber, birch] = [nodeOf('amber'), nodeOf('birch')];
+    const amber = nodeOf('amber');
+    const birch = nodeOf('birch');
     for (const node of [amber, birch]) await setUpNode(chain, node, guarded, cloud.deployment, options.guardMain);
     await chain.start();
     const contextOf = (person: keyof typeof people): Context => cloud.contextFor(people[person], silent(progress));

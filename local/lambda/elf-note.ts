@@ -5,7 +5,9 @@
 
 const headerBytes = 64;
 const entryBytes = 56;
-const [load, note, table] = [1, 4, 6];
+const load = 1;
+const note = 4;
+const table = 6;
 /** The largest page of any machine that Node has a build for. */
 const pageBytes = 65_536;
 

@@ -65,7 +65,8 @@ export class LodestarNet {
 
   async start(): Promise<void> {
     const { validators, ownValidators, clock } = this.#options;
-    const [rest, p2p] = [await freePort(), await freePort()];
+    const rest = await freePort();
+    const p2p = await freePort();
     this.url = `http://127.0.0.1:${rest}`;
     const own = ownValidators === 0 ? [] : ['--startValidators', `0..${ownValidators - 1}`, '--beaconNodes', this.url];
     this.run('beacon', [

@@ -130,11 +130,21 @@ const commandOf = ({ name }: Unit): string => {
   return argv === undefined ? '' : `{ path=${argv[0] ?? ''} ; argv[]=${argv.join(' ')} ; ignore_errors=no ; pid=0 }`;
 };
 
+const subStateOf = (active: string): string => {
+  if (active === 'active') return 'running';
+  return active === 'inactive' ? 'dead' : active;
+};
+
+const loadStateOf = (name: string): string => {
+  if (isMasked(name)) return 'masked';
+  return fileOf(name) ? 'loaded' : 'not-found';
+};
+
 const show = (unit: Unit, { properties, named }: { properties: readonly string[]; named: boolean }): string => {
   const values: Record<string, string> = {
     ActiveState: unit.active,
-    SubState: unit.active === 'active' ? 'running' : unit.active === 'inactive' ? 'dead' : unit.active,
-    LoadState: isMasked(unit.name) ? 'masked' : fileOf(unit.name) ? 'loaded' : 'not-found',
+    SubState: subStateOf(unit.active),
+    LoadState: loadStateOf(unit.name),
     TasksCurrent: groupLives(unit.pgid) ? '1' : '0',
     MainPID: String(unit.child?.pid ?? 0),
     ControlGroup: '',

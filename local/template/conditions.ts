@@ -13,7 +13,8 @@ const operands = (at: string, argument: unknown): readonly unknown[] => {
 const compared = (env: Environment, at: string, argument: unknown): readonly unknown[] =>
   exactly(at, argument, 2).map((one) => {
     const value = evaluate(env, at, one);
-    return Array.isArray(value) ? value.map(String) : isTree(value) ? value : String(value);
+    if (Array.isArray(value)) return value.map(String);
+    return isTree(value) ? value : String(value);
   });
 
 const members = (at: string, value: unknown): readonly unknown[] => listOf(at, value);

@@ -23,8 +23,13 @@ const resourceKeys = [
 const keeping = ['Delete', 'Retain', 'RetainExceptOnCreate', 'Snapshot'];
 const sectionOf = ({ tree }: Template, name: string): Tree => (tree[name] === undefined ? {} : treeOf(name, tree[name]));
 
+const partitionOf = (region: string): string => {
+  if (region.startsWith('cn-')) return 'aws-cn';
+  return region.startsWith('us-gov-') ? 'aws-us-gov' : 'aws';
+};
+
 const placeOf = ({ region, account }: DeployTarget): StackPlace => {
-  const partition = region.startsWith('cn-') ? 'aws-cn' : region.startsWith('us-gov-') ? 'aws-us-gov' : 'aws';
+  const partition = partitionOf(region);
   return { partition, region, account, suffix: partition === 'aws-cn' ? 'amazonaws.com.cn' : 'amazonaws.com' };
 };
 

@@ -86,7 +86,8 @@ const int =
   };
 
 const readTimestamp = (bytes: Uint8Array): Timestamp => {
-  let [seconds, nanos] = [0n, 0];
+  let seconds = 0n;
+  let nanos = 0;
   readFields(bytes, {
     1: long((value) => {
       seconds = value;

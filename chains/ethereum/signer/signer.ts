@@ -187,7 +187,8 @@ export class EthereumSigner {
 
   // The one mark goes first: whatever stops between the two leaves it too high, never too low.
   #advance(name: string, next: KeyHistory, duty: SigningRequest): void {
-    const [before, own] = [this.#mark, slashable(duty)];
+    const before = this.#mark;
+    const own = slashable(duty);
     if (before === null || own === null) throw new Error('the mark is not loaded');
     if (!covers(before, own)) {
       const raised = join(before, own);

@@ -28,7 +28,8 @@ export interface SessionKeys {
   readonly babe: string;
 }
 export const sessionKeysOf = (name: string): SessionKeys => {
-  const [grandpa, babe] = [hex(`${name} gran`), hex(`${name} babe`)];
+  const grandpa = hex(`${name} gran`);
+  const babe = hex(`${name} babe`);
   return { all: `0x${grandpa}${babe}`, grandpa: `0x${grandpa}`, babe: `0x${babe}` };
 };
 

@@ -23,7 +23,8 @@ export const fdctl = async ([command, ...args]: readonly string[], input: string
   const [, configFile = ''] = at < 0 ? [] : args.splice(at, 2);
   if (!existsSync(configFile)) fail('could not read configuration file');
   const [, ledger] = /^\s*\[ledger\]\s+path = "([^"]+)"/m.exec(readFileSync(configFile, 'utf8')) ?? [];
-  const [force, requireTower] = [take('--force'), take('--require-tower')];
+  const force = take('--force');
+  const requireTower = take('--require-tower');
   const [path] = args;
   if (args.length !== 1 || path === undefined || path.startsWith('--')) fail('Usage: fdctl set-identity <keypair> [--require-tower]');
   const pair = readPair(path === '-' ? input : readFileSync(String(path), 'utf8'));

@@ -65,7 +65,7 @@ export const approvalBugs: readonly Bug[] = [
   of(
     'denial-is-outvoted',
     'Only approvals are counted, so a denial just waits for somebody else to say yes.',
-    [["given.answer === 'deny' ? 'denied' : yes", 'yes', counting]],
+    [["given.answer === 'deny' ? 'denied' : byQuorum", 'byQuorum', counting]],
     [quick('approval')],
   ),
 ];

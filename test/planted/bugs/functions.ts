@@ -56,7 +56,7 @@ export const functionBugs: readonly Bug[] = [
   of(
     'any-kind-of-evidence-is-sought',
     'More kinds of evidence make a faster failover; that the policy of the validator lists those it trusts is forgotten.',
-    [{ file: fencePass, find: 'kinds.filter((kind) => accepts(look.config.policy, kind))', replace: '(Object.keys(seekers) as EvidenceKind[])' }],
+    [{ file: fencePass, find: 'kinds.filter((kind) => accepts(search.config.policy, kind))', replace: '(Object.keys(seekers) as EvidenceKind[])' }],
     fenceTests,
     'only accepted kinds are tried',
     [sim('--seeds', '20')],

@@ -218,8 +218,8 @@ export const guardBugs: readonly Bug[] = [
     [
       {
         file: guard,
-        find: '    } finally {\n      // Also when',
-        replace: '      await Promise.all([]);\n    } catch (error) {\n      throw error;\n    }\n    {\n      // Also when',
+        find: '    } finally {\n      // A loop that throws',
+        replace: '      await Promise.all([]);\n    } catch (error) {\n      throw error;\n    }\n    {\n      // A loop that throws',
       },
     ],
     tests,
