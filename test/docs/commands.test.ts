@@ -59,7 +59,7 @@ describe('scripts that the documents name', () => {
   const elsewhere: Readonly<Record<string, string>> = {
     schema: 'test/docs/schema.test.ts',
     cost: 'test/docs/cost.test.ts',
-    baton: 'test/docs/run.test.ts',
+    baton: 'test/docs/run.slow.test.ts',
     'bench:chain': 'test/bench/chain.test.ts',
     'bench:console': 'bench/console.ts',
     'bench:warm': 'bench/lambda/warm.ts',

@@ -4,7 +4,7 @@ import { bugsOf, quick, type Bug } from '../bug.ts';
 
 const file = 'core/safety/sole-writer.ts';
 const tests = 'core/safety/sole-writer.test.ts';
-const guardTests = 'guard/clone.test.ts';
+const guardTests = 'guard/clone.slow.test.ts';
 
 const of = bugsOf('guard');
 

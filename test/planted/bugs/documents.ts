@@ -4,8 +4,8 @@ import { bugsOf, type Bug } from '../bug.ts';
 
 const fence = 'documents/fence.yaml';
 
-const tests = 'test/documents/documents.test.ts';
-const outsideTests = 'test/documents/outside.test.ts';
+const tests = 'test/documents/documents.slow.test.ts';
+const outsideTests = 'test/documents/outside.slow.test.ts';
 
 const of = bugsOf('documents');
 

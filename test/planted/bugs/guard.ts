@@ -5,7 +5,7 @@ import { bugsOf, type Bug } from '../bug.ts';
 const tests = 'guard/guard.test.ts';
 const signerTests = 'chains/cometbft/privval/signer.test.ts';
 const diskTests = 'chains/watermark-file-disk.test.ts';
-const driverTests = 'test/node/systemd-driver.test.ts';
+const driverTests = 'test/node/systemd-driver.slow.test.ts';
 
 const of = bugsOf('guard');
 

@@ -22,7 +22,7 @@ export const recoverBugs: readonly Bug[] = [
     'recover-takes-an-old-report',
     'The fresh machine has reported that it is synced; whether its guard has said so today is not looked at.',
     [{ file: 'cli/recover/read.ts', find: 'silent: silent.includes(to.id),', replace: 'silent: false,' }],
-    'test/cli/recover-steps.test.ts',
+    'test/cli/recover-steps.slow.test.ts',
     'an old report is no sign of life',
   ),
   of(
@@ -42,7 +42,7 @@ export const recoverBugs: readonly Bug[] = [
     'recover-applies-the-whole-file',
     'What is only added takes nothing away, so it may be applied with the fresh machine: an approver that somebody left in the file, too.',
     [{ file: 'cli/recover/next-step.ts', find: "op === '+' && path.startsWith(`nodes.${name}.`)", replace: "op === '+'" }],
-    'test/cli/recover.test.ts',
+    'test/cli/recover.slow.test.ts',
     'a file that says something else too',
   ),
 ];

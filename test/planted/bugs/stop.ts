@@ -4,8 +4,8 @@ import { bugsOf, type Bug } from '../bug.ts';
 
 const document = 'documents/fence.yaml';
 const commands = 'functions/failover/fence-command.ts';
-const outside = 'test/documents/outside.test.ts';
-const documentTests = 'test/documents/documents.test.ts';
+const outside = 'test/documents/outside.slow.test.ts';
+const documentTests = 'test/documents/documents.slow.test.ts';
 const systemctlTests = 'test/documents/systemctl.test.ts';
 const commandTests = 'functions/failover/fence-command.test.ts';
 

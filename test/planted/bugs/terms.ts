@@ -4,7 +4,7 @@ import { bugsOf, type Bug } from '../bug.ts';
 
 const fence = 'documents/fence.yaml';
 const rejoin = 'documents/rejoin.yaml';
-const tests = 'test/documents/terms.test.ts';
+const tests = 'test/documents/terms.slow.test.ts';
 
 const of = bugsOf('documents');
 
