@@ -1,9 +1,9 @@
 import { defineConfig } from 'vitest/config';
 
 /** What they set would be met by other files: a silent logger, a clock of their own. */
-const apart = ['test/fuzz/fuzz.test.ts', 'test/sim/*.test.ts'];
+const apart = ['test/fuzz/fuzz.test.ts', 'test/sim/sim.test.ts'];
 
-// `quick` and `apart` are what `npm test` runs; `slow` needs Java, Go or minutes, `browser` needs Chromium, `rig` root and systemd-nspawn:
+// `quick` and `apart` are what `npm test` runs; `slow` needs Java, Go or many seconds, `browser` needs Chromium, `rig` root and systemd-nspawn:
 // .ci/run runs all of them.
 export default defineConfig({
   test: {

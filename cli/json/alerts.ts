@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { clearance, suspicion } from '../../core/failover/breaker.ts';
 
-/** The part of json.ts about what alarms people. */
+/** What `--json` prints about alerts and the breaker. */
 
 const text = z.string();
 const ms = z.number();

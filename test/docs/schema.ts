@@ -104,7 +104,8 @@ export const wholeProgram = (): Command => {
 const failures = (): Failure[] => {
   const file = 'core/errors.ts';
   const text = readFileSync(join(root, file), 'utf8');
-  const found = new Map([...text.matchAll(/^ {2}\/\*\* (.+) \*\/\n {2}'(\w+)',$/gm)].map(([, about = '', code = '']) => [code, about]));
+  const comments = [...text.matchAll(/^ {2}\/\*\*(.+?)\*\/\n {2}'(\w+)',$/gms)];
+  const found = new Map(comments.map(([, about = '', code = '']) => [code, about.replaceAll(/\n +\*/g, '').trim()]));
   return errorCodes.map((code) => {
     const about = found.get(code);
     if (about === undefined) throw new Error(`${file}: ${code} says nothing about itself`);

@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs';
+import { readFileSync, globSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { performance } from 'node:perf_hooks';
 import { parseArgs } from 'node:util';
@@ -57,7 +57,7 @@ const tell = (mutants: readonly Mutant[]): void => {
     console.log(`${mutant.status} ${mutant.file}:${mutant.line} ${mutant.mutatorName} → ${oneLine(mutant.replacement)}`);
   for (const file of files) {
     const count = countOf(mutants.filter((mutant) => mutant.file === file));
-    console.log(`${file.padEnd(28)} ${scoreOf(count).toFixed(2).padStart(6)}  ${count.killed + count.timeout} of ${count.mutants}`);
+    console.log(`${file.padEnd(40)} ${scoreOf(count).toFixed(2).padStart(6)}  ${count.killed + count.timeout} of ${count.mutants}`);
   }
 };
 
@@ -77,6 +77,10 @@ const run = async (target: Target): Promise<{ count: Count; failed: boolean }> =
 };
 
 if (asked.mutate && asked.only === undefined) throw new Error('--mutate needs --only: which tests are to notice it?');
+for (const pattern of asked.mutate ?? []) {
+  // Stryker only warns of it. What follows a colon is a range of lines.
+  if (globSync(pattern.replace(/:.*/, ''), { cwd: root }).length === 0) throw new Error(`--mutate ${pattern}: there is no such file`);
+}
 const started = performance.now();
 const results = new Map<string, Count & { score: number }>();
 let failed = false;

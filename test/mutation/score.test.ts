@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { countOf, proofFaults, scoreOf, type Mutant } from './score.ts';
-import { targetNamed } from './targets.ts';
+import { targetNamed, targets } from './targets.ts';
+import { globSync } from 'node:fs';
 
 const mutant = (status: string, line = 1): Mutant => ({ file: 'core/a.ts', line, status, mutatorName: 'Regex', replacement: 'x' });
 
@@ -36,4 +37,14 @@ describe('an exception', () => {
 test('a target is known by its name', () => {
   expect(targetNamed('core').least).toBe(100);
   expect(() => targetNamed('cores')).toThrow('--only cores: expected one of core');
+});
+
+test('every pattern of a target finds files, so a moved file cannot lose its check in silence', () => {
+  const patterns = targets.flatMap(({ mutate, tests }) => [...mutate, ...tests]);
+  const expanded = patterns.flatMap((pattern) => {
+    const [, before, choices = '', after = ''] = /^!?([^{]*)(?:\{(.*)\}(.*))?$/.exec(pattern) ?? [];
+    return choices.split(',').map((choice) => `${before}${choice}${after}`);
+  });
+  const cwd = new URL('../..', import.meta.url);
+  expect(expanded.filter((pattern) => !pattern.startsWith('**') && globSync(pattern, { cwd }).length === 0)).toEqual([]);
 });

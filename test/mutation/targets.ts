@@ -11,34 +11,30 @@ export interface Target {
 
 /** What people are told, and what is practised and kept: no right to sign hangs on it. .ci/run leaves it out for time. */
 const told = [
-  ...[
-    'slack',
-    'slack-names',
-    'slack-message',
-    'doctor',
-    'doctor-config',
-    'finding',
-    'survey',
-    'survey-totals',
-    'bundle',
-    'drill',
-    'window',
-    'notice',
-    'errors',
-    'history',
-    'fence-test',
-  ].map((name) => `core/${name}.ts`),
+  'core/errors.ts',
+  'core/slack/*.ts',
+  'core/fleet/*.ts',
+  'core/config/{slack-names,daily-window}.ts',
+  'core/people/notice.ts',
+  'core/failover/history.ts',
+  'cli/doctor/{judge-validator,judge-config,finding}.ts',
+  'cli/bundle/format.ts',
   ...['alert-test', 'fence-tests', 'fence-tester', 'notify', 'parameter', 'relay-log', 'slack', 'slack-threads'].map((name) => `aws/${name}.ts`),
 ];
 const besidesTold = told.map((file) => `!${file}`);
 
+/** Pure rules that only the command line uses. They are held as strictly as core/. */
+const rulesOfCli = ['cli/doctor/{judge-kms,proof-outlook}.ts', 'cli/recover/next-step.ts'];
+const testsOfRules = ['core/**/*.test.ts', 'cli/doctor/{judge-*,finding,proof-outlook}.test.ts', 'cli/{bundle,recover}/*.test.ts'];
+const noTests = '!**/*.test.ts';
+
 export const targets: readonly Target[] = [
-  { name: 'core', mutate: ['core/*.ts', '!core/*.test.ts', ...besidesTold], tests: ['core/*.test.ts'], least: 100 },
-  { name: 'told', mutate: told, tests: ['core/*.test.ts', 'aws/*.test.ts'], least: 95 },
+  { name: 'core', mutate: ['core/**/*.ts', ...rulesOfCli, noTests, ...besidesTold], tests: testsOfRules, least: 100 },
+  { name: 'told', mutate: [...told, noTests], tests: [...testsOfRules, 'aws/*.test.ts'], least: 95 },
   // What the adapters read of a reply lies in runtime/, for the probes of chains read it too.
   {
     name: 'aws',
-    mutate: ['aws/*.ts', '!aws/*.test.ts', ...besidesTold, 'runtime/reply.ts'],
+    mutate: ['aws/*.ts', noTests, ...besidesTold, 'runtime/reply.ts'],
     tests: ['aws/*.test.ts', 'runtime/reply.test.ts'],
     least: 95,
   },

@@ -77,7 +77,7 @@ export const commandOf = (catcher: Catcher): string => {
     case 'sim':
       return `npm run sim -- ${catcher.args.map((one) => (/[^\w-]/.test(one) ? `'${one}'` : one)).join(' ')}`;
     case 'test':
-      return `npm test -- ${catcher.file} -t "${catcher.name}"`;
+      return `npm ${catcher.file.endsWith('.slow.test.ts') ? 'run test:slow' : 'test'} -- ${catcher.file} -t "${catcher.name}"`;
     case 'asl':
       return `npm test -- ${aslTests}`;
   }

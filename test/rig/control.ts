@@ -1,5 +1,4 @@
-import type { Edit } from '../planted/bug.ts';
-import { edited } from '../planted/bug.ts';
+import { type Edit, edited } from '../planted/bug.ts';
 import { until } from '../../local/drill/until.ts';
 import type { Removal, RigScenario, Row } from './scenario.ts';
 import type { RigWorld } from './world.ts';

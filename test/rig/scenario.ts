@@ -1,6 +1,5 @@
 import type { EvidenceKind } from '../../core/safety/evidence.ts';
-import type { Enrolled } from '../../local/drill/enrol.ts';
-import type { RigWorld } from './world.ts';
+import type { RigWorld, RigSetup } from './world.ts';
 
 /** What a scenario of the rig is: what is done to the machines, how it must end, and what a run without its safety mechanism is. */
 
@@ -21,12 +20,9 @@ export type Removal =
   /** No guard and no proof: both nodes have the key, and the standby is started when the active cannot be seen. */
   | 'proof';
 
-export interface RigScenario extends Enrolled {
+export interface RigScenario extends RigSetup {
   readonly name: string;
   readonly about: string;
-  /** Ticker: a daemon that has the key and signs by itself. CometBFT: the guard is the signer. */
-  readonly chain: 'cometbft' | 'ticker';
-  readonly disk: 'memory' | 'image';
   /** Before anything is healthy. */
   readonly before: ((world: RigWorld) => Promise<void>) | null;
   /** Once all is healthy. */

@@ -9,12 +9,11 @@ import { nodePrincipal, people, startCloud, type Cloud } from '../../local/cloud
 import { cometbftView, lastSignedIn } from '../../local/drill/chain-cometbft.ts';
 import { tickerView } from '../../local/drill/chain-ticker.ts';
 import type { ChainView } from '../../local/drill/chain.ts';
-import { drillTiming, enrol, ids, silent, validator } from '../../local/drill/enrol.ts';
+import { drillTiming, enrol, ids, silent, validator, type Enrolled } from '../../local/drill/enrol.ts';
 import { active, standby, Testnet } from '../../local/testnet/testnet.ts';
 import { chainAddress, cloudAddress, layNetwork, ledgerAddress, nodeAddress, type NodeName } from './net.ts';
 import { RigNode } from './node.ts';
 import { peersOf } from './peers.ts';
-import type { RigScenario } from './scenario.ts';
 
 /** Two machines, a chain and the local cloud; everything is installed as an operator installs it. */
 
@@ -41,12 +40,19 @@ export interface RigWorld {
   close(): Promise<void>;
 }
 
+/** What the machines are built from. */
+export interface RigSetup extends Enrolled {
+  /** Ticker: a daemon that has the key and signs by itself. CometBFT: the guard is the signer. */
+  readonly chain: 'cometbft' | 'ticker';
+  readonly disk: 'memory' | 'image';
+}
+
 export interface RigWorldOptions {
   readonly dir: string;
   readonly rootfs: string;
   readonly group: string;
   readonly clock: Clock;
-  readonly scenario: RigScenario;
+  readonly scenario: RigSetup;
   /** False: both nodes have the key, and no guard. */
   readonly guarded: boolean;
   /** The script of the fence document, changed by a control. */

@@ -2,7 +2,8 @@ import { describe, expect, test } from 'vitest';
 import type { Ec2Shown } from '../../core/safety/power-proof.ts';
 import type { Act } from '../../functions/frame/handler.ts';
 import { live } from './life.ts';
-import { scenarioNamed, type Scenario } from './scenarios.ts';
+import { scenarioNamed } from './scenarios.ts';
+import type { Scenario } from './world.ts';
 
 /** EC2 as it is drawn: with old views, with instances that are hibernated, and with others that are started again. */
 

@@ -17,10 +17,13 @@ import { Signer } from '../../chains/cometbft/privval/signer.ts';
 import { Reporter } from '../../guard/report.ts';
 import { keepTerm, termSeen } from '../../guard/term-file.ts';
 import { StateFile } from '../../chains/watermark-file.ts';
-import { clientsFor, type Clients } from './clients.ts';
-import type { Machine } from './machine.ts';
+import { clientsFor, type Clients, type Services } from './clients.ts';
 import { Proc } from './proc.ts';
-import type { Caller } from './wire.ts';
+import type { Caller, Wire, whole } from './wire.ts';
+import type { NodeConfig, ValidatorConfig } from '../../core/config/config.ts';
+import type { Prng } from './prng.ts';
+import type { Scheduler } from './scheduler.ts';
+import type { SimDisk } from './disk.ts';
 
 /** One run of the real guard, with the real driver, signer, reporter and state file, on a simulated machine. */
 
@@ -34,7 +37,36 @@ export const keyId = 'key-1';
 
 const configs = new WeakMap<object, GuardConfig>();
 
-const guardConfigOf = (machine: Machine): GuardConfig => {
+export interface MachineOptions {
+  readonly config: ValidatorConfig;
+  readonly node: NodeConfig;
+  readonly rate: number;
+  readonly aheadMs: number;
+  readonly scheduler: Scheduler;
+  readonly random: Prng;
+  readonly wire: Wire;
+  readonly services: () => Services;
+  readonly head: () => number;
+  readonly say: (sentence: string) => void;
+  /** What its node tells of the round in progress. */
+  readonly round: () => unknown;
+  readonly onSigned: (duty: Vote | Proposal, signature: string) => void;
+  readonly onDurable: (text: string) => void;
+}
+
+/** What a guard sees of its machine. */
+interface GuardHost {
+  readonly options: MachineOptions;
+  readonly disk: SimDisk;
+  readonly name: string;
+  readonly place: string;
+  readonly line: typeof whole;
+  readonly nodeUp: boolean;
+  readonly synced: boolean;
+  killNode(downMs: number): void;
+}
+
+const guardConfigOf = (machine: GuardHost): GuardConfig => {
   const { config, node } = machine.options;
   const known = configs.get(node);
   if (known) return known;
@@ -78,11 +110,11 @@ export class GuardRun {
   displaced = false;
   /** The guard before it, which has not provably ended. */
   unproven: string | null = null;
-  readonly #machine: Machine;
+  readonly #machine: GuardHost;
   readonly #stopper = new AbortController();
   #signer: Signer | null = null;
 
-  constructor(machine: Machine) {
+  constructor(machine: GuardHost) {
     this.#machine = machine;
     const { scheduler, rate, aheadMs } = machine.options;
     this.proc = new Proc(scheduler, `guard ${machine.name}`, { rate, aheadMs });

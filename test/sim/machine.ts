@@ -1,34 +1,13 @@
-import type { NodeConfig, ValidatorConfig } from '../../core/config/config.ts';
 import type { Proposal, Vote } from '../../chains/cometbft/privval/read.ts';
 import { SimDisk } from './disk.ts';
-import { GuardRun, markFile, statementFile } from './guard-run.ts';
-import type { Services } from './clients.ts';
-import type { Prng } from './prng.ts';
+import { GuardRun, markFile, statementFile, type MachineOptions } from './guard-run.ts';
 import { Proc } from './proc.ts';
-import type { Scheduler } from './scheduler.ts';
-import { whole, type Wire } from './wire.ts';
+import { whole } from './wire.ts';
 
 /** One node: power, network, disk, the validator's process, its guard, and SSM's agent. */
 
 /** `hibernated`: off, with its memory on its disk. */
 export type Power = 'running' | 'stopping' | 'stopped' | 'hibernated' | 'pending';
-
-export interface MachineOptions {
-  readonly config: ValidatorConfig;
-  readonly node: NodeConfig;
-  readonly rate: number;
-  readonly aheadMs: number;
-  readonly scheduler: Scheduler;
-  readonly random: Prng;
-  readonly wire: Wire;
-  readonly services: () => Services;
-  readonly head: () => number;
-  readonly say: (sentence: string) => void;
-  /** What its node tells of the round in progress. */
-  readonly round: () => unknown;
-  readonly onSigned: (duty: Vote | Proposal, signature: string) => void;
-  readonly onDurable: (text: string) => void;
-}
 
 const restartMs = 1_000;
 const catchUpMs = 1_500;

@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest';
 import { amber } from '../support/core.ts';
 import { live } from './life.ts';
-import { scenarioNamed, type Scenario } from './scenarios.ts';
+import { scenarioNamed } from './scenarios.ts';
+import type { Scenario } from './world.ts';
 
 /** The chain makes no block without the validator, and its node dies at any moment: also when a vote was signed and has not got out. */
 

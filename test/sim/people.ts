@@ -19,14 +19,20 @@ import type { ApprovalRecord } from '../../core/safety/approval.ts';
 import { BatonError, errorCodes } from '../../core/errors.ts';
 import { unseenWords } from '../../core/people/statement.ts';
 import { durationMs } from '../../core/safety/time.ts';
-import { clientsFor } from './clients.ts';
+import { clientsFor, type Services } from './clients.ts';
 import { validator } from './enrolment.ts';
 import { keyId, tableName } from './guard-run.ts';
-import { stateMachine, topic } from './lambda.ts';
+import { stateMachine, topic, type Lambda } from './lambda.ts';
 import { Proc } from './proc.ts';
-import type { Answerer } from './scenarios.ts';
-import { whole, type Caller } from './wire.ts';
-import type { World } from './world.ts';
+import type { Answerer, Setup } from './setup.ts';
+import { whole, type Caller, type Wire } from './wire.ts';
+import type { Cause } from '../../core/failover/plan.ts';
+import type { Chain } from './chain.ts';
+import type { Faults } from './faults.ts';
+import type { Judge } from './judge.ts';
+import type { Machine } from './machine.ts';
+import type { Prng } from './prng.ts';
+import type { Scheduler } from './scheduler.ts';
 
 /** People: who asks for a failover, who approves and attests, each with the real commands. */
 
@@ -56,10 +62,28 @@ const failureIn = ({ error, cause }: { error: string; cause: string }): BatonErr
   return new BatonError(code, errorMessage, { fix: 'Answer again.' });
 };
 
-export class People {
-  readonly #world: World;
+/** What people see of the world, and do to it. */
+interface Surroundings {
+  readonly scheduler: Scheduler;
+  readonly random: Prng;
+  readonly wire: Wire;
+  readonly services: Services;
+  readonly chain: Chain;
+  readonly lambda: Lambda;
+  readonly faults: Faults;
+  readonly judge: Judge;
+  readonly machines: ReadonlyMap<string, Machine>;
+  readonly scenario: Setup;
+  readonly switches: { readonly falseAttestation: boolean };
+  readonly healing: boolean;
+  say(sentence: string): void;
+  start(context: Context, kind: 'failover' | 'switchover', cause: Cause, episode: string): Promise<void>;
+}
 
-  constructor(world: World) {
+export class People {
+  readonly #world: Surroundings;
+
+  constructor(world: Surroundings) {
     this.#world = world;
   }
 

@@ -9,10 +9,10 @@ import { clientsFor, type Serve } from './clients.ts';
 import { validator } from './enrolment.ts';
 import { tableName } from './guard-run.ts';
 import { Proc } from './proc.ts';
-import { scenarioNamed, type Scenario } from './scenarios.ts';
+import { scenarioNamed } from './scenarios.ts';
+import { type Scenario, World } from './world.ts';
 import { Table } from './table.ts';
 import { whole } from './wire.ts';
-import { World } from './world.ts';
 
 /**
  * The lease table is restored as another one while some still rest on the one before: the real functions, guards and signers, on virtual time.

@@ -1,7 +1,7 @@
 import { toItem } from '../../aws/items.ts';
 import type { Starts } from '../../core/failover/hourly-limit.ts';
-import { scenarioNamed, type Scenario } from './scenarios.ts';
-import type { World } from './world.ts';
+import { scenarioNamed } from './scenarios.ts';
+import type { Scenario, World } from './world.ts';
 
 /** All vantages are wrong about a whole chain: this validator is one of many that seem to fail, and not among the first. */
 

@@ -1,7 +1,8 @@
 import { familyKinds } from './faults.ts';
-import type { WorldOptions } from './world.ts';
+import type { WorldOptions, Scenario } from './world.ts';
 import { Prng } from './prng.ts';
-import { scenarios, type Answerer, type Scenario } from './scenarios.ts';
+import { scenarios } from './scenarios.ts';
+import type { Answerer } from './setup.ts';
 
 /** One seed, one run: scenario, policy, answers and the chance of each kind of fault are all drawn from it. */
 

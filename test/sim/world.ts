@@ -2,7 +2,7 @@ import { unmarshall } from '@aws-sdk/util-dynamodb';
 import { keyOf } from '../../aws/items.ts';
 import type { Context } from '../../cli/context.ts';
 import type { ApprovalRecord } from '../../core/safety/approval.ts';
-import type { ValidatorConfig } from '../../core/config/config.ts';
+import type { ValidatorConfig, NodeConfig } from '../../core/config/config.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import { failoverName } from '../../core/failover/execution-names.ts';
 import type { Cause } from '../../core/failover/plan.ts';
@@ -18,13 +18,12 @@ import { Faults, type HostFault, type Planned } from './faults.ts';
 import { Judge } from './judge.ts';
 import { SimKms } from './kms.ts';
 import { Lambda, type LambdaOptions } from './lambda.ts';
-import type { Machine } from './machine.ts';
-import { machineOf } from './machines.ts';
+import { Machine } from './machine.ts';
 import { denied, mayPerson } from './permissions.ts';
 import { People, robin } from './people.ts';
 import { Prng } from './prng.ts';
 import { Proc } from './proc.ts';
-import { configOf, nodeIds, type Scenario } from './scenarios.ts';
+import { configOf, nodeIds, type Setup } from './setup.ts';
 import { Scheduler } from './scheduler.ts';
 import { drawnFaults, SimSsm } from './ssm.ts';
 import { SimStates, type Execution } from './states.ts';
@@ -46,6 +45,11 @@ export interface Switches {
   readonly maxViewLag: number;
 }
 export const kept: Switches = { drift: 0.05, falseAttestation: false, activeLies: false, maxViewLag: 1 };
+
+export interface Scenario extends Setup {
+  /** In the end people repair every machine. */
+  readonly begin: (world: World) => void;
+}
 
 export interface WorldOptions {
   readonly seed: number;
@@ -296,3 +300,32 @@ export class World {
     await context.workflow.start({ name: failoverName({ validator, term: lease.term, episode }), input: { validator, kind, cause } });
   }
 }
+
+/** A machine of this world, told about to everybody who watches. */
+const machineOf = (world: World, node: NodeConfig): Machine => {
+  const { scheduler, random, wire, config, scenario, switches } = world;
+  const machine: Machine = new Machine({
+    config,
+    node,
+    // A guard whose clock is slow believes longer that it may sign; a function whose clock is fast believes earlier that it may not.
+    rate: scenario.clocks === 'worst' ? 1 - switches.drift : 1 + random.between(-switches.drift, switches.drift),
+    aheadMs: random.between(-2_000, 2_000),
+    scheduler,
+    random,
+    wire,
+    services: () => world.services,
+    head: () => world.chain.head,
+    say: (sentence) => {
+      world.say(sentence);
+    },
+    round: () => world.chain.round(),
+    onSigned: (duty, signature) => {
+      world.judge.onSigned(machine, duty, signature);
+      world.chain.onSigned(node.name, duty);
+    },
+    onDurable: (text) => {
+      world.judge.onDurable(node.name, text);
+    },
+  });
+  return machine;
+};

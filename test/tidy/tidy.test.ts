@@ -4,7 +4,7 @@ import { dirname, join, normalize } from 'node:path';
 import ts from 'typescript';
 import { describe, expect, test } from 'vitest';
 
-/** Walks the tree and holds layout, sizes, banned calls and the inward dependency rule. */
+/** Walks the tree and holds layout, names, banned calls and the inward dependency rule. */
 
 const root = join(import.meta.dirname, '..', '..');
 const tracked = execFileSync('git', ['ls-files', '--cached', '--others', '--exclude-standard'], { cwd: root, encoding: 'utf8' })
@@ -44,6 +44,7 @@ const topFiles = [
   'LICENSE',
   '.npmrc',
   '.gitignore',
+  '.git-blame-ignore-revs',
   'eslint.config.js',
   '.prettierrc.json',
   '.prettierignore',
@@ -63,12 +64,19 @@ const inward: Record<string, readonly string[]> = {
   relay: ['core', 'runtime'],
   // How the public internet is told from the inside, and how webhooks are signed.
   power: ['core', 'runtime', 'relay'],
+  readers: ['core', 'runtime', 'chains', 'aws'],
   functions: ['readers', 'core', 'runtime', 'chains', 'aws', 'console', 'relay', 'power'],
   guard: ['core', 'runtime', 'chains', 'aws'],
   cli: ['readers', 'core', 'runtime', 'chains', 'aws', 'console', 'functions', 'local'],
   local: ['core', 'runtime', 'chains', 'aws', 'console', 'functions', 'guard', 'cli'],
   bench: ['core', 'runtime', 'chains', 'aws', 'cli', 'console', 'functions', 'guard', 'local', 'test'],
 };
+/** Rooms of a folder, from the bottom up. A room imports only from itself and those before it. '' is the folder's own files. */
+const rooms: Record<string, readonly string[]> = {
+  core: ['safety', '', 'config', 'guard', 'watch', 'people', 'slack', 'failover', 'fleet'],
+  functions: ['', 'between-calls', 'frame', 'watch', 'people', 'failover', 'drills'],
+};
+const roomOf = (file: string): string => dirname(file).split('/')[1] ?? '';
 const mayUseSdk = ['aws', 'guard', 'cli', 'local', 'test', 'bench'];
 
 interface Import {
@@ -77,6 +85,17 @@ interface Import {
 }
 const importsOf = (file: string): Import[] =>
   ts.preProcessFile(read(file), true, true).importedFiles.map(({ fileName }) => ({ file, from: fileName }));
+
+/** The files of this tree that each file imports. */
+const graph = new Map(
+  shipped.map((file) => [
+    file,
+    importsOf(file)
+      .filter(({ from }) => from.startsWith('.'))
+      .map(({ from }) => join(dirname(file), from)),
+  ]),
+);
+const edges = [...graph].flatMap(([file, targets]) => targets.map((target) => ({ file, target })));
 
 const matches = (files: readonly string[], pattern: RegExp): string[] =>
   files.flatMap((file) =>
@@ -98,6 +117,35 @@ describe('layout', () => {
     });
     expect(wrong).toEqual([]);
   });
+  test.each(Object.entries(rooms))('no import runs upward between the rooms of %s', (folder, order) => {
+    expect(shipped.filter((file) => folderOf(file) === folder && !order.includes(roomOf(file)))).toEqual([]);
+    const within = edges.filter(({ file, target }) => folderOf(file) === folder && folderOf(target) === folder);
+    expect(within.filter(({ file, target }) => order.indexOf(roomOf(target)) > order.indexOf(roomOf(file)))).toEqual([]);
+  });
+  test('no two files import each other', () => {
+    expect(edges.filter(({ file, target }) => file < target && graph.get(target)?.includes(file))).toEqual([]);
+  });
+  test('no folder is a catch-all', () => {
+    expect(tracked.filter((file) => /(^|\/)(shared|common|utils?|helpers|misc|lib)\//.test(file))).toEqual([]);
+  });
+  test('the safety kernel imports only itself and zod, and its README lists every file', () => {
+    const kernel = shipped.filter((file) => file.startsWith('core/safety/'));
+    expect(kernel.flatMap(importsOf).filter(({ from }) => !from.startsWith('./') && from !== 'zod')).toEqual([]);
+    const list = read('core/safety/README.md');
+    const linked = [...list.matchAll(/\]\(([^)#]+)/g)].map(([, to = '']) => join('core/safety', to));
+    expect(kernel.filter((file) => !linked.includes(file))).toEqual([]);
+    expect(linked.filter((file) => !existsSync(join(root, file)))).toEqual([]);
+  });
+  test("the README's map names every folder and room", () => {
+    const inner = Object.entries(rooms).flatMap(([folder, order]) => order.map((room) => join(folder, room)));
+    expect([...folders, ...inner].filter((folder) => !read('README.md').includes(`\`${folder}/\``))).toEqual([]);
+  });
+  test('one name is one type', () => {
+    const names = shipped
+      .filter((file) => !['test', 'bench'].includes(folderOf(file)))
+      .flatMap((file) => [...read(file).matchAll(/^(?:export )?(?:interface|type|class) (\w+)/gm)].map(([, name]) => name));
+    expect(names.filter((name, index) => names.indexOf(name) !== index)).toEqual([]);
+  });
   test('core imports only itself, zod and node:crypto', () => {
     const wrong = shipped
       .filter((file) => folderOf(file) === 'core')
@@ -118,19 +166,16 @@ describe('layout', () => {
     expect(Object.keys(dependencies ?? {}).filter((name) => name.startsWith('@cloud-copilot/'))).toEqual([]);
     expect(devDependencies?.['@cloud-copilot/iam-simulate']).toMatch(/^\d+\.\d+\.\d+$/);
   });
-  test('what runs on one machine is reached only from the drill and the cost', () => {
+  test('of the command line, only its entry point reaches the local cloud', () => {
     const wrong = shipped
       .flatMap(importsOf)
-      .filter(
-        ({ file, from }) =>
-          folderOf(normalize(join(dirname(file), from))) === 'local' && folderOf(file) === 'cli' && !/^cli\/(drill|cost|baton)/.test(file),
-      );
+      .filter(({ file, from }) => folderOf(normalize(join(dirname(file), from))) === 'local' && folderOf(file) === 'cli' && file !== 'cli/baton.ts');
     expect(wrong).toEqual([]);
   });
 });
 
 describe('lines', () => {
-  test('lines have at most 160 characters', () => {
+  test('a text that the formatter cannot break has at most 160 characters', () => {
     expect(matches(sources, /^.{161,}$/)).toEqual([]);
   });
 });
