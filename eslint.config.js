@@ -2,21 +2,44 @@ import js from '@eslint/js';
 import tseslint from 'typescript-eslint';
 
 export default tseslint.config(
-  { ignores: ['node_modules/**', '.cache/**', 'dist/**', 'coverage/**', '.aws-sam/**', '.stryker-tmp/**', 'reports/**', '**/*.mjs'] },
+  {
+    ignores: [
+      'node_modules/**',
+      '.cache/**',
+      'dist/**',
+      'coverage/**',
+      '.aws-sam/**',
+      '.stryker-tmp/**',
+      'reports/**',
+      '**/*.mjs',
+    ],
+  },
   js.configs.recommended,
   ...tseslint.configs.recommendedTypeChecked,
   {
     files: ['**/*.ts'],
-    languageOptions: { parserOptions: { projectService: true, tsconfigRootDir: import.meta.dirname } },
+    languageOptions: {
+      parserOptions: { projectService: true, tsconfigRootDir: import.meta.dirname },
+    },
     rules: {
       '@typescript-eslint/no-floating-promises': [
         'error',
-        { allowForKnownSafeCalls: [{ from: 'package', name: ['test', 'describe', 'it'], package: 'vitest' }] },
+        {
+          allowForKnownSafeCalls: [
+            { from: 'package', name: ['test', 'describe', 'it'], package: 'vitest' },
+          ],
+        },
       ],
       '@typescript-eslint/no-misused-promises': 'error',
-      '@typescript-eslint/switch-exhaustiveness-check': ['error', { considerDefaultExhaustiveForUnions: true }],
+      '@typescript-eslint/switch-exhaustiveness-check': [
+        'error',
+        { considerDefaultExhaustiveForUnions: true },
+      ],
       '@typescript-eslint/consistent-type-imports': ['error', { fixStyle: 'inline-type-imports' }],
-      '@typescript-eslint/no-unused-vars': ['error', { argsIgnorePattern: '^_', varsIgnorePattern: '^_', caughtErrorsIgnorePattern: '^_' }],
+      '@typescript-eslint/no-unused-vars': [
+        'error',
+        { argsIgnorePattern: '^_', varsIgnorePattern: '^_', caughtErrorsIgnorePattern: '^_' },
+      ],
       '@typescript-eslint/require-await': 'off',
       '@typescript-eslint/only-throw-error': 'error',
       '@typescript-eslint/prefer-promise-reject-errors': 'off',
@@ -26,11 +49,24 @@ export default tseslint.config(
       'object-shorthand': 'error',
     },
   },
-  { files: ['**/*.ts'], ignores: ['test/**', '**/*.test.ts'], rules: { 'no-nested-ternary': 'error' } },
-  { files: ['cli/**', 'local/**', 'test/**', 'bench/**', 'guard/main.ts'], rules: { 'no-console': 'off' } },
+  {
+    files: ['**/*.ts'],
+    ignores: ['test/**', '**/*.test.ts'],
+    rules: { 'no-nested-ternary': 'error' },
+  },
+  {
+    files: ['cli/**', 'local/**', 'test/**', 'bench/**', 'guard/main.ts'],
+    rules: { 'no-console': 'off' },
+  },
   {
     files: ['local/slack/page/*.js'],
-    languageOptions: { globals: { document: 'readonly', fetch: 'readonly', EventSource: 'readonly' } },
+    languageOptions: {
+      globals: { document: 'readonly', fetch: 'readonly', EventSource: 'readonly' },
+    },
   },
-  { files: ['**/*.js'], ...tseslint.configs.disableTypeChecked, languageOptions: { globals: { process: 'readonly', console: 'readonly' } } },
+  {
+    files: ['**/*.js'],
+    ...tseslint.configs.disableTypeChecked,
+    languageOptions: { globals: { process: 'readonly', console: 'readonly' } },
+  },
 );

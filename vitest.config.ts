@@ -3,8 +3,8 @@ import { defineConfig } from 'vitest/config';
 /** What they set would be met by other files: a silent logger, a clock of their own. */
 const apart = ['test/fuzz/fuzz.test.ts', 'test/sim/sim.test.ts'];
 
-// `quick` and `apart` are what `npm test` runs; `slow` needs Java, Go or many seconds, `browser` needs Chromium, `rig` root and systemd-nspawn:
-// .ci/run runs all of them.
+// `quick` and `apart` are what `npm test` runs; `slow` needs Java, Go or many seconds, `browser`
+// needs Chromium, `rig` root and systemd-nspawn: .ci/run runs all of them.
 export default defineConfig({
   test: {
     // All of the cores: most files wait for processes and timers of their own.
@@ -13,10 +13,19 @@ export default defineConfig({
       {
         test: {
           name: 'quick',
-          // Files keep nothing in modules that another file could meet; loading them anew for each file took as long as the tests.
+          // Files keep nothing in modules that another file could meet; loading them anew for each
+          // file took as long as the tests.
           isolate: false,
-          include: ['{core,chains,functions,readers,aws,console,relay,power,guard,cli,local,runtime,test}/**/*.test.ts'],
-          exclude: ['**/*.slow.test.ts', '**/*.browser.test.ts', '**/*.rig.test.ts', ...apart, 'node_modules/**'],
+          include: [
+            '{core,chains,functions,readers,aws,console,relay,power,guard,cli,local,runtime,test}/**/*.test.ts',
+          ],
+          exclude: [
+            '**/*.slow.test.ts',
+            '**/*.browser.test.ts',
+            '**/*.rig.test.ts',
+            ...apart,
+            'node_modules/**',
+          ],
           testTimeout: 120_000,
         },
       },
@@ -24,7 +33,9 @@ export default defineConfig({
       {
         test: {
           name: 'slow',
-          include: ['{core,chains,functions,readers,aws,console,relay,power,guard,cli,local,runtime,test}/**/*.slow.test.ts'],
+          include: [
+            '{core,chains,functions,readers,aws,console,relay,power,guard,cli,local,runtime,test}/**/*.slow.test.ts',
+          ],
           exclude: ['node_modules/**'],
           testTimeout: 300_000,
           hookTimeout: 300_000,
@@ -42,7 +53,14 @@ export default defineConfig({
         },
       },
       // One machine at a time: what waits for systemd is not to wait for another machine too.
-      { test: { name: 'rig', include: ['test/rig/*.rig.test.ts'], exclude: ['node_modules/**'], fileParallelism: false } },
+      {
+        test: {
+          name: 'rig',
+          include: ['test/rig/*.rig.test.ts'],
+          exclude: ['node_modules/**'],
+          fileParallelism: false,
+        },
+      },
     ],
   },
 });

@@ -7,14 +7,20 @@ import { toItem } from './items.ts';
 
 const id = '0a1b2c3d4e5f6071';
 const sent = { id, code: '0123abcd', sentAtMs: 5, by: robin };
-const relays = { chat: { kind: 'telegram', taken: false, how: 'refused it (status 401)', atMs: 7 } };
+const relays = {
+  chat: { kind: 'telegram', taken: false, how: 'refused it (status 401)', atMs: 7 },
+};
 const acknowledged = { code: '0123abcd', atMs: 6, by: alex };
 const stored = (of: Record<string, unknown>) => toItem({ pk: 'alert-test', ...of });
-const refused = (of?: Record<string, unknown>): Answer => new Refusal('ConditionalCheckFailedException', of ? { Item: stored(of) } : {});
+const refused = (of?: Record<string, unknown>): Answer =>
+  new Refusal('ConditionalCheckFailedException', of ? { Item: stored(of) } : {});
 
 const testsWith = (answer: Answer) => {
   const { sent: requests, options } = wired(() => answer);
-  return { requests, tests: new AlertTests({ client: new DynamoDBClient(options), table: 'baton' }) };
+  return {
+    requests,
+    tests: new AlertTests({ client: new DynamoDBClient(options), table: 'baton' }),
+  };
 };
 
 describe('the stored test', () => {
@@ -24,12 +30,21 @@ describe('the stored test', () => {
     ['without a name', { code: '0123abcd', sentAtMs: 5, by: robin }],
     ['unanswered since an older one', { ...sent, unansweredSinceMs: 0 }],
     ['told of by the relay', { ...sent, relays }],
-    ['on its way, the one before acknowledged', { ...sent, acknowledged: { ...acknowledged, code: 'ffffffff' } }],
+    [
+      'on its way, the one before acknowledged',
+      { ...sent, acknowledged: { ...acknowledged, code: 'ffffffff' } },
+    ],
   ])('is read when it is %s', async (_, of) => {
     const { requests, tests } = testsWith({ Item: stored(of) });
     const signal = someSignal();
     expect(await tests.read(signal)).toEqual(of);
-    expect(requests).toEqual([{ action: 'GetItem', input: { TableName: 'baton', Key: { pk: { S: 'alert-test' } }, ConsistentRead: true }, signal }]);
+    expect(requests).toEqual([
+      {
+        action: 'GetItem',
+        input: { TableName: 'baton', Key: { pk: { S: 'alert-test' } }, ConsistentRead: true },
+        signal,
+      },
+    ]);
   });
   test('is nothing when none was sent', async () => {
     expect(await testsWith({}).tests.read()).toBeUndefined();
@@ -46,11 +61,31 @@ describe('the stored test', () => {
     ['a short name', { ...sent, id: id.slice(1) }, 'id'],
     ['a long name', { ...sent, id: `${id}0` }, 'id'],
     ['a name in capitals', { ...sent, id: id.toUpperCase() }, 'id'],
-    ['a destination of no kind', { ...sent, relays: { chat: { ...relays.chat, kind: '' } } }, 'relays.chat.kind'],
-    ['a kind without end', { ...sent, relays: { chat: { ...relays.chat, kind: 'k'.repeat(41) } } }, 'relays.chat.kind'],
-    ['a destination without a word', { ...sent, relays: { chat: { ...relays.chat, how: '' } } }, 'relays.chat.how'],
-    ['words without end', { ...sent, relays: { chat: { ...relays.chat, how: 'x'.repeat(201) } } }, 'relays.chat.how'],
-    ['a destination of a long name', { ...sent, relays: { ['n'.repeat(41)]: relays.chat } }, 'relays'],
+    [
+      'a destination of no kind',
+      { ...sent, relays: { chat: { ...relays.chat, kind: '' } } },
+      'relays.chat.kind',
+    ],
+    [
+      'a kind without end',
+      { ...sent, relays: { chat: { ...relays.chat, kind: 'k'.repeat(41) } } },
+      'relays.chat.kind',
+    ],
+    [
+      'a destination without a word',
+      { ...sent, relays: { chat: { ...relays.chat, how: '' } } },
+      'relays.chat.how',
+    ],
+    [
+      'words without end',
+      { ...sent, relays: { chat: { ...relays.chat, how: 'x'.repeat(201) } } },
+      'relays.chat.how',
+    ],
+    [
+      'a destination of a long name',
+      { ...sent, relays: { ['n'.repeat(41)]: relays.chat } },
+      'relays',
+    ],
     ['an acknowledgement of nothing', { ...sent, acknowledged: {} }, 'acknowledged.code'],
   ])('with %s is not trusted', async (_, of, field) => {
     await expect(testsWith({ Item: stored(of) }).tests.read()).rejects.toMatchObject({
@@ -59,7 +94,9 @@ describe('the stored test', () => {
     });
   });
   test('names its sender in full', async () => {
-    const longest = { ['n'.repeat(40)]: { ...relays.chat, kind: 'k'.repeat(40), how: 'x'.repeat(200), atMs: 0 } };
+    const longest = {
+      ['n'.repeat(40)]: { ...relays.chat, kind: 'k'.repeat(40), how: 'x'.repeat(200), atMs: 0 },
+    };
     const of = { ...sent, sentAtMs: 0, by: 'x'.repeat(2_048), relays: longest };
     expect(await testsWith({ Item: stored(of) }).tests.read()).toEqual(of);
   });
@@ -86,7 +123,12 @@ describe('a new test', () => {
             '#since': 'unansweredSinceMs',
             '#relays': 'relays',
           },
-          ExpressionAttributeValues: { ':id': { S: id }, ':code': { S: '0123abcd' }, ':sentAtMs': { N: '5' }, ':by': { S: robin } },
+          ExpressionAttributeValues: {
+            ':id': { S: id },
+            ':code': { S: '0123abcd' },
+            ':sentAtMs': { N: '5' },
+            ':by': { S: robin },
+          },
         },
         signal,
       },
@@ -125,7 +167,9 @@ describe('what the relay tells', () => {
     expect(await testsWith(refused()).tests.noteRelays(id, relays)).toBe(false);
   });
   test('that gets no answer is told', async () => {
-    await expect(testsWith(new Error('socket hang up')).tests.noteRelays(id, relays)).rejects.toMatchObject({
+    await expect(
+      testsWith(new Error('socket hang up')).tests.noteRelays(id, relays),
+    ).rejects.toMatchObject({
       code: 'LeaseUnreachable',
       message: 'no answer from the table to: write alert-test',
     });
@@ -144,8 +188,13 @@ describe('an acknowledgement', () => {
           TableName: 'baton',
           Key: { pk: { S: 'alert-test' } },
           UpdateExpression: 'SET #acknowledged = :acknowledged REMOVE #since',
-          ConditionExpression: '#code = :code AND (attribute_not_exists(#acknowledged) OR #acknowledged.#code <> :code)',
-          ExpressionAttributeNames: { '#code': 'code', '#acknowledged': 'acknowledged', '#since': 'unansweredSinceMs' },
+          ConditionExpression:
+            '#code = :code AND (attribute_not_exists(#acknowledged) OR #acknowledged.#code <> :code)',
+          ExpressionAttributeNames: {
+            '#code': 'code',
+            '#acknowledged': 'acknowledged',
+            '#since': 'unansweredSinceMs',
+          },
           ExpressionAttributeValues: toItem({ ':code': '0123abcd', ':acknowledged': acknowledged }),
           ReturnValuesOnConditionCheckFailure: 'ALL_OLD',
         },
@@ -154,7 +203,13 @@ describe('an acknowledgement', () => {
     ]);
   });
   test('given before tells what was noted then', async () => {
-    expect(await testsWith(refused({ ...sent, acknowledged })).tests.acknowledge({ ...acknowledged, atMs: 9, by: sam })).toEqual(acknowledged);
+    expect(
+      await testsWith(refused({ ...sent, acknowledged })).tests.acknowledge({
+        ...acknowledged,
+        atMs: 9,
+        by: sam,
+      }),
+    ).toEqual(acknowledged);
   });
   test.each<[string, Record<string, unknown> | undefined]>([
     ['when none was sent', undefined],
@@ -170,10 +225,14 @@ describe('an acknowledgement', () => {
     });
   });
   test('that meets an item of a hand is not called wrong', async () => {
-    await expect(testsWith(refused({ code: 'x' })).tests.acknowledge(acknowledged)).rejects.toMatchObject({ code: 'LeaseInvalid' });
+    await expect(
+      testsWith(refused({ code: 'x' })).tests.acknowledge(acknowledged),
+    ).rejects.toMatchObject({ code: 'LeaseInvalid' });
   });
   test('that gets no answer is told', async () => {
-    await expect(testsWith(new Error('socket hang up')).tests.acknowledge(acknowledged)).rejects.toMatchObject({
+    await expect(
+      testsWith(new Error('socket hang up')).tests.acknowledge(acknowledged),
+    ).rejects.toMatchObject({
       code: 'LeaseUnreachable',
       message: 'no answer from the table to: write alert-test',
     });

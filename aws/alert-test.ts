@@ -8,7 +8,12 @@ const words = z.string().min(1).max(2_048);
 const atMs = z.number().int().min(0);
 
 /** What became of the test on one way: a destination of the relay, by its name. */
-const relayed = z.strictObject({ kind: z.string().min(1).max(40), taken: z.boolean(), how: z.string().min(1).max(200), atMs });
+const relayed = z.strictObject({
+  kind: z.string().min(1).max(40),
+  taken: z.boolean(),
+  how: z.string().min(1).max(200),
+  atMs,
+});
 export type Relayed = z.infer<typeof relayed>;
 
 const alertTest = z.strictObject({
@@ -21,9 +26,14 @@ const alertTest = z.strictObject({
   code,
   sentAtMs: atMs,
   by: words,
-  /** The last test that somebody got: of this code, or of an older one while this one is on its way. */
+  /**
+   * The last test that somebody got: of this code, or of an older one while this one is on its way.
+   */
   acknowledged: z.strictObject({ code, atMs, by: words }).optional(),
-  /** When the first test was sent that nobody has acknowledged, nor one after it; absent when the newest one is. */
+  /**
+   * When the first test was sent that nobody has acknowledged, nor one after it; absent when the
+   * newest one is.
+   */
   unansweredSinceMs: atMs.optional(),
   /** Absent until a relay has told. */
   relays: z.record(z.string().max(40), relayed).optional(),
@@ -48,10 +58,17 @@ export class AlertTests {
     return readParsed(this.#table, pk, alertTest, signal);
   }
 
-  /** A new test; its code is from now on the only one that counts. What was acknowledged before stays known. */
-  async begin(of: Required<Pick<AlertTest, 'id' | 'code' | 'sentAtMs' | 'by'>>, signal?: AbortSignal): Promise<void> {
+  /**
+   * A new test; its code is from now on the only one that counts. What was acknowledged before
+   * stays known.
+   */
+  async begin(
+    of: Required<Pick<AlertTest, 'id' | 'code' | 'sentAtMs' | 'by'>>,
+    signal?: AbortSignal,
+  ): Promise<void> {
     const set = {
-      UpdateExpression: 'SET #id = :id, #code = :code, #sentAtMs = :sentAtMs, #by = :by, #since = if_not_exists(#since, :sentAtMs) REMOVE #relays',
+      UpdateExpression:
+        'SET #id = :id, #code = :code, #sentAtMs = :sentAtMs, #by = :by, #since = if_not_exists(#since, :sentAtMs) REMOVE #relays',
       ExpressionAttributeNames: {
         '#id': 'id',
         '#code': 'code',
@@ -60,7 +77,12 @@ export class AlertTests {
         '#since': 'unansweredSinceMs',
         '#relays': 'relays',
       },
-      ExpressionAttributeValues: toItem({ ':id': of.id, ':code': of.code, ':sentAtMs': of.sentAtMs, ':by': of.by }),
+      ExpressionAttributeValues: toItem({
+        ':id': of.id,
+        ':code': of.code,
+        ':sentAtMs': of.sentAtMs,
+        ':by': of.by,
+      }),
     };
     await updateItem(this.#table, pk, set, { what: 'write', signal });
   }
@@ -70,7 +92,11 @@ export class AlertTests {
    * @returns false when another test has begun meanwhile: of that one this says nothing.
    * @throws BatonError LeaseUnreachable.
    */
-  async noteRelays(id: string, relays: Readonly<Record<string, Relayed>>, signal?: AbortSignal): Promise<boolean> {
+  async noteRelays(
+    id: string,
+    relays: Readonly<Record<string, Relayed>>,
+    signal?: AbortSignal,
+  ): Promise<boolean> {
     const set = {
       UpdateExpression: 'SET #relays = :relays',
       ConditionExpression: '#id = :id',
@@ -95,7 +121,11 @@ export class AlertTests {
     const set = {
       UpdateExpression: 'SET #acknowledged = :acknowledged REMOVE #since',
       ConditionExpression: [known, unacknowledged].join(' AND '),
-      ExpressionAttributeNames: { '#code': 'code', '#acknowledged': 'acknowledged', '#since': 'unansweredSinceMs' },
+      ExpressionAttributeNames: {
+        '#code': 'code',
+        '#acknowledged': 'acknowledged',
+        '#since': 'unansweredSinceMs',
+      },
       ExpressionAttributeValues: toItem({ ':code': of.code, ':acknowledged': of }),
       ReturnValuesOnConditionCheckFailure: 'ALL_OLD' as const,
     };

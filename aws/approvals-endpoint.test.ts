@@ -7,10 +7,30 @@ import { authorizationOf } from '../test/support/sigv4.ts';
 import { HttpAnswers, type AnswersOptions } from './approvals-endpoint.ts';
 
 const url = 'https://abc123.execute-api.eu-central-1.amazonaws.com';
-const keys = { accessKeyId: 'AKIDEXAMPLE', secretAccessKey: 'wJalrXUtnFEMI/K7MDENG+bPxRfiCYEXAMPLEKEY' };
-const request: AnswerRequest = { validator: v, purpose: 'approval', answer: 'approve', plan: 'f'.repeat(12), statement: 'é' };
-const reply: AnswerReply = { state: 'approved', counted: 1, quorum: 1, execution: run('one'), validator: v };
-const failure = { code: 'PlanChanged', message: 'not that one', fix: 'Read the plan.', field: 'plan' };
+const keys = {
+  accessKeyId: 'AKIDEXAMPLE',
+  secretAccessKey: 'wJalrXUtnFEMI/K7MDENG+bPxRfiCYEXAMPLEKEY',
+};
+const request: AnswerRequest = {
+  validator: v,
+  purpose: 'approval',
+  answer: 'approve',
+  plan: 'f'.repeat(12),
+  statement: 'é',
+};
+const reply: AnswerReply = {
+  state: 'approved',
+  counted: 1,
+  quorum: 1,
+  execution: run('one'),
+  validator: v,
+};
+const failure = {
+  code: 'PlanChanged',
+  message: 'not that one',
+  fix: 'Read the plan.',
+  field: 'plan',
+};
 const again = 'Answer again: an answer is counted once per person.';
 
 interface Sent {
@@ -36,7 +56,8 @@ const clock: Clock = {
     return signal;
   },
 };
-const json = (status: number, body: unknown): Response => new Response(typeof body === 'string' ? body : JSON.stringify(body), { status });
+const json = (status: number, body: unknown): Response =>
+  new Response(typeof body === 'string' ? body : JSON.stringify(body), { status });
 
 /** What the network answers, try by try; the last for all that follow. */
 const answering = (...told: (() => Told)[]): void => {
@@ -48,7 +69,9 @@ const answering = (...told: (() => Told)[]): void => {
   });
 };
 const give = (of: Partial<AnswersOptions> = {}) =>
-  new HttpAnswers({ url, region: undefined, clock, credentials: async () => keys, ...of }).give(request);
+  new HttpAnswers({ url, region: undefined, clock, credentials: async () => keys, ...of }).give(
+    request,
+  );
 
 beforeEach(() => {
   [sent, slept, timeouts, nowMs] = [[], [], [], Date.UTC(2026, 10, 25, 7, 30, 5)];
@@ -76,7 +99,13 @@ describe('a request', () => {
     expect(sent).toEqual([
       {
         url: `${url}/answers`,
-        init: { method: 'POST', headers: { ...headers, authorization }, body, redirect: 'manual', signal: timeouts[0]?.signal },
+        init: {
+          method: 'POST',
+          headers: { ...headers, authorization },
+          body,
+          redirect: 'manual',
+          signal: timeouts[0]?.signal,
+        },
       },
     ]);
     expect([slept, timeouts.map(({ ms }) => ms)]).toEqual([[], [20_000]]);
@@ -91,7 +120,9 @@ describe('a request', () => {
     vi.stubEnv('AWS_SECRET_ACCESS_KEY', 'secret');
     answering(() => json(200, reply));
     await new HttpAnswers({ url, region: undefined, clock }).give(request);
-    expect(sent[0]?.init.headers['authorization']).toContain('Credential=AKFROMENV/20261125/eu-central-1/execute-api/aws4_request');
+    expect(sent[0]?.init.headers['authorization']).toContain(
+      'Credential=AKFROMENV/20261125/eu-central-1/execute-api/aws4_request',
+    );
   });
   test('is not sent when nobody knows who answers', async () => {
     answering(() => json(200, reply));
@@ -129,9 +160,24 @@ describe('the endpoint', () => {
   });
   test.each<[string, string | undefined, string, string]>([
     [`${url}/`, 'us-east-1', `${url}/answers`, 'eu-central-1'],
-    ['https://a.execute-api.cn-north-1.amazonaws.com.cn', undefined, 'https://a.execute-api.cn-north-1.amazonaws.com.cn/answers', 'cn-north-1'],
-    ['https://approvals.example.com', 'us-west-2', 'https://approvals.example.com/answers', 'us-west-2'],
-    ['https://execute-api.eu-west-1.example.com', 'us-west-2', 'https://execute-api.eu-west-1.example.com/answers', 'us-west-2'],
+    [
+      'https://a.execute-api.cn-north-1.amazonaws.com.cn',
+      undefined,
+      'https://a.execute-api.cn-north-1.amazonaws.com.cn/answers',
+      'cn-north-1',
+    ],
+    [
+      'https://approvals.example.com',
+      'us-west-2',
+      'https://approvals.example.com/answers',
+      'us-west-2',
+    ],
+    [
+      'https://execute-api.eu-west-1.example.com',
+      'us-west-2',
+      'https://execute-api.eu-west-1.example.com/answers',
+      'us-west-2',
+    ],
     ['http://127.0.0.1:7001', 'us-east-1', 'http://127.0.0.1:7001/answers', 'us-east-1'],
     ['http://[::1]:7001', 'us-east-1', 'http://[::1]:7001/answers', 'us-east-1'],
     ['http://localhost', 'us-east-1', 'http://localhost/answers', 'us-east-1'],
@@ -142,7 +188,9 @@ describe('the endpoint', () => {
     expect(sent[0]?.init.headers['authorization']).toContain(`/20261125/${signedFor}/execute-api/`);
   });
   test('that does not tell its Region needs it from the environment', () => {
-    expect(() => new HttpAnswers({ url: 'https://approvals.example.com', region: undefined, clock })).toThrow(
+    expect(
+      () => new HttpAnswers({ url: 'https://approvals.example.com', region: undefined, clock }),
+    ).toThrow(
       expect.objectContaining({
         code: 'InputInvalid',
         message: 'approvals.example.com does not name its Region',
@@ -158,7 +206,10 @@ describe('another try', () => {
   test.each<[string, () => Told]>([
     ['no answer', () => lost],
     ['429', () => json(429, { message: 'Too Many Requests' })],
-    ['503', () => json(503, { code: 'WorkflowFailed', message: 'no answer', fix: 'Answer again.' })],
+    [
+      '503',
+      () => json(503, { code: 'WorkflowFailed', message: 'no answer', fix: 'Answer again.' }),
+    ],
     ['503 of the gateway', () => json(503, { message: 'Service Unavailable' })],
   ])('is made after %s, twice, each signed anew', async (_, trouble) => {
     answering(trouble, trouble, () => json(200, reply));
@@ -167,7 +218,11 @@ describe('another try', () => {
       [500, 2_000],
       [20_000, 20_000, 20_000],
     ]);
-    expect(sent.map(({ init }) => init.headers['x-amz-date'])).toEqual(['20261125T073005Z', '20261125T073005Z', '20261125T073007Z']);
+    expect(sent.map(({ init }) => init.headers['x-amz-date'])).toEqual([
+      '20261125T073005Z',
+      '20261125T073005Z',
+      '20261125T073007Z',
+    ]);
     expect(new Set(sent.map(({ init }) => init.signal)).size).toBe(3);
   });
   test('is not made a fourth time: whether it was counted is unknown', async () => {
@@ -188,11 +243,14 @@ describe('another try', () => {
     await expect(give()).rejects.toMatchObject({ code: 'PlanChanged' });
     expect(sent.length).toBe(2);
   });
-  test.each([400, 401, 403, 404, 409, 410, 500, 502, 504])('is not made after %i', async (status) => {
-    answering(() => json(status, failure));
-    await expect(give()).rejects.toMatchObject({ code: 'PlanChanged' });
-    expect([sent.length, slept]).toEqual([1, []]);
-  });
+  test.each([400, 401, 403, 404, 409, 410, 500, 502, 504])(
+    'is not made after %i',
+    async (status) => {
+      answering(() => json(status, failure));
+      await expect(give()).rejects.toMatchObject({ code: 'PlanChanged' });
+      expect([sent.length, slept]).toEqual([1, []]);
+    },
+  );
 });
 
 describe('a refusal', () => {
@@ -205,13 +263,30 @@ describe('a refusal', () => {
     ['not there', { message: failure.message, fix: failure.fix }],
   ])('whose code is %s keeps its words', async (_, body) => {
     answering(() => json(500, body));
-    await expect(give()).rejects.toMatchObject({ code: 'WorkflowFailed', message: 'not that one', fix: 'Read the plan.' });
+    await expect(give()).rejects.toMatchObject({
+      code: 'WorkflowFailed',
+      message: 'not that one',
+      fix: 'Read the plan.',
+    });
   });
-  const allowed = 'Answer in a role that may (aws sts get-caller-identity shows yours), and check the clock of this machine.';
+  const allowed =
+    'Answer in a role that may (aws sts get-caller-identity shows yours), and check the clock of this machine.';
   const mend = 'export BATON_APPROVALS_URL=… (ApprovalsUrl in the outputs of the deployed stack)';
   test.each<[number, unknown, string, string, string]>([
-    [401, { message: 'Unauthorized' }, 'ApproverNotAllowed', 'the approvals endpoint answers 401 "Unauthorized"', allowed],
-    [403, { message: 'Forbidden' }, 'ApproverNotAllowed', 'the approvals endpoint answers 403 "Forbidden"', allowed],
+    [
+      401,
+      { message: 'Unauthorized' },
+      'ApproverNotAllowed',
+      'the approvals endpoint answers 401 "Unauthorized"',
+      allowed,
+    ],
+    [
+      403,
+      { message: 'Forbidden' },
+      'ApproverNotAllowed',
+      'the approvals endpoint answers 403 "Forbidden"',
+      allowed,
+    ],
     [403, { message: 7 }, 'ApproverNotAllowed', 'the approvals endpoint answers 403', allowed],
     [
       404,
@@ -220,16 +295,52 @@ describe('a refusal', () => {
       'BATON_APPROVALS_URL is not the approvals endpoint: the approvals endpoint answers 404 "Not Found"',
       mend,
     ],
-    [500, { message: 'Internal Server Error' }, 'WorkflowFailed', 'the approvals endpoint answers 500 "Internal Server Error"', again],
+    [
+      500,
+      { message: 'Internal Server Error' },
+      'WorkflowFailed',
+      'the approvals endpoint answers 500 "Internal Server Error"',
+      again,
+    ],
     [502, '<html>', 'WorkflowFailed', 'the approvals endpoint answers 502', again],
     [302, '', 'WorkflowFailed', 'the approvals endpoint answers 302', again],
-    [500, { message: '\u001b[2J' }, 'WorkflowFailed', String.raw`the approvals endpoint answers 500 "\u001b[2J"`, again],
-    [500, { message: 'x'.repeat(301) }, 'WorkflowFailed', `the approvals endpoint answers 500 "${'x'.repeat(300)}"`, again],
-    [500, { ...failure, message: '' }, 'WorkflowFailed', 'the approvals endpoint answers 500 ""', again],
+    [
+      500,
+      { message: '\u001b[2J' },
+      'WorkflowFailed',
+      String.raw`the approvals endpoint answers 500 "\u001b[2J"`,
+      again,
+    ],
+    [
+      500,
+      { message: 'x'.repeat(301) },
+      'WorkflowFailed',
+      `the approvals endpoint answers 500 "${'x'.repeat(300)}"`,
+      again,
+    ],
+    [
+      500,
+      { ...failure, message: '' },
+      'WorkflowFailed',
+      'the approvals endpoint answers 500 ""',
+      again,
+    ],
     [201, reply, 'WorkflowFailed', 'the approvals endpoint answers 201', again],
     [200, '', 'WorkflowFailed', 'the approvals endpoint answers 200', again],
-    [200, { ...reply, state: 'parked' }, 'WorkflowFailed', 'the approvals endpoint answers 200', again],
-    [200, { ...reply, validator: 'hub-2' }, 'WorkflowFailed', 'the approvals endpoint answers 200', again],
+    [
+      200,
+      { ...reply, state: 'parked' },
+      'WorkflowFailed',
+      'the approvals endpoint answers 200',
+      again,
+    ],
+    [
+      200,
+      { ...reply, validator: 'hub-2' },
+      'WorkflowFailed',
+      'the approvals endpoint answers 200',
+      again,
+    ],
     [200, failure, 'WorkflowFailed', 'the approvals endpoint answers 200 "not that one"', again],
   ])('%i %j of somebody else is told in few words', async (status, body, code, message, fix) => {
     answering(() => json(status, body));
@@ -238,7 +349,10 @@ describe('a refusal', () => {
   });
   test('without a body is still one', async () => {
     answering(() => new Response(null, { status: 500 }));
-    await expect(give()).rejects.toMatchObject({ code: 'WorkflowFailed', message: 'the approvals endpoint answers 500' });
+    await expect(give()).rejects.toMatchObject({
+      code: 'WorkflowFailed',
+      message: 'the approvals endpoint answers 500',
+    });
   });
 });
 
@@ -250,8 +364,13 @@ describe('what comes back is bounded', () => {
       new ReadableStream({
         pull: (controller) => {
           const size = chunks[at];
-          if (size === undefined) controller.close();
-          else controller.enqueue(new TextEncoder().encode(at === 0 ? text.padEnd(size) : ' '.repeat(size)));
+          if (size === undefined) {
+            controller.close();
+          } else {
+            controller.enqueue(
+              new TextEncoder().encode(at === 0 ? text.padEnd(size) : ' '.repeat(size)),
+            );
+          }
           at += 1;
         },
       }),
@@ -265,7 +384,8 @@ describe('what comes back is bounded', () => {
     answering(() => streamOf(30_000, 2_769));
     await expect(give()).rejects.toMatchObject({
       code: 'LeaseUnreachable',
-      message: 'the approvals endpoint gives no answer: Error: the answer is larger than 32768 bytes',
+      message:
+        'the approvals endpoint gives no answer: Error: the answer is larger than 32768 bytes',
     });
   });
 });

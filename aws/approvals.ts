@@ -1,4 +1,8 @@
 import * as z from 'zod';
+import { canonicalJson } from '../core/canonical.ts';
+import { BatonError } from '../core/errors.ts';
+import { parseWith } from '../core/parse.ts';
+import { decide } from '../core/people/count-answer.ts';
 import {
   approvalRecord,
   shownRecord,
@@ -8,11 +12,7 @@ import {
   type ShownRecord,
   type WaitingRecord,
 } from '../core/safety/approval.ts';
-import { decide } from '../core/people/count-answer.ts';
-import { BatonError } from '../core/errors.ts';
 import type { ValidatorId } from '../core/safety/ids.ts';
-import { parseWith } from '../core/parse.ts';
-import { canonicalJson } from '../core/canonical.ts';
 import { compared, type Compared } from '../core/watch/still-signing.ts';
 import { absent, fromItem, keyOf, putItem, readItem, readParsed, type Table } from './items.ts';
 
@@ -21,12 +21,22 @@ const pointer = z.strictObject({ open: z.string().regex(/^[a-f0-9]{32}$/) });
 const shownFields = Object.keys(waitingRecord.shape);
 const messageFields = Object.keys(shownRecord.shape);
 const looksOf = (id: string): string => `looks#${id}`;
-/** Each lost race is an answer of somebody else that was counted, and a quorum is at most 10: one more try always ends. */
+/**
+ * Each lost race is an answer of somebody else that was counted, and a quorum is at most 10: one
+ * more try always ends.
+ */
 const maxTries = 11;
 
-/** A record that cannot be read would stop the execution that waits for it: what no read would take is not written. */
+/**
+ * A record that cannot be read would stop the execution that waits for it: what no read would take
+ * is not written.
+ */
 const readable = (record: ApprovalRecord): ApprovalRecord => {
-  parseWith(approvalRecord, record, { what: `approval of ${record.validator}`, code: 'InputInvalid', fix: 'Shorten what is stated.' });
+  parseWith(approvalRecord, record, {
+    what: `approval of ${record.validator}`,
+    code: 'InputInvalid',
+    fix: 'Shorten what is stated.',
+  });
   return record;
 };
 
@@ -42,11 +52,26 @@ export class Approvals {
     return readParsed(this.#table, keyOf.approval(id), approvalRecord, signal, { id });
   }
 
-  /** Stores a record that waits, once; then points the validator at it. The same id again changes nothing of a record that is answered. */
+  /**
+   * Stores a record that waits, once; then points the validator at it. The same id again changes
+   * nothing of a record that is answered.
+   */
   async create(record: ApprovalRecord, signal?: AbortSignal): Promise<void> {
-    const made = await putItem(this.#table, keyOf.approval(record.id), readable(record), absent, signal);
+    const made = await putItem(
+      this.#table,
+      keyOf.approval(record.id),
+      readable(record),
+      absent,
+      signal,
+    );
     if (made.outcome === 'refused' && made.found?.state !== 'pending') return;
-    await putItem(this.#table, keyOf.approvals(record.validator), { open: record.id }, null, signal);
+    await putItem(
+      this.#table,
+      keyOf.approvals(record.validator),
+      { open: record.id },
+      null,
+      signal,
+    );
   }
 
   /** A record without its task token, which does not leave the table. */
@@ -57,7 +82,10 @@ export class Approvals {
   }
 
   /** The newest record of this validator, whatever its state. */
-  async findOpen(validator: ValidatorId, signal?: AbortSignal): Promise<ApprovalRecord | undefined> {
+  async findOpen(
+    validator: ValidatorId,
+    signal?: AbortSignal,
+  ): Promise<ApprovalRecord | undefined> {
     const found = await readParsed(this.#table, keyOf.approvals(validator), pointer, signal);
     return found ? this.read(found.open, signal) : undefined;
   }
@@ -76,11 +104,17 @@ export class Approvals {
   }
 
   /**
-   * What the chain showed before of the validator that an attestation is about. It lies beside the record: readers of earlier versions know no field
-   * for it. Undefined when there is nothing that could be used.
+   * What the chain showed before of the validator that an attestation is about. It lies beside the
+   * record: readers of earlier versions know no field for it. Undefined when there is nothing that
+   * could be used.
    */
   async looks(id: string, signal?: AbortSignal): Promise<Compared | undefined> {
-    const found = await readParsed(this.#table, looksOf(id), z.object({ looks: compared }), signal).catch(() => undefined);
+    const found = await readParsed(
+      this.#table,
+      looksOf(id),
+      z.object({ looks: compared }),
+      signal,
+    ).catch(() => undefined);
     return found?.looks;
   }
 
@@ -89,22 +123,47 @@ export class Approvals {
   }
 
   /**
-   * Counts one answer by one conditional write on the record's state and version; when another answer came in between, it is judged anew.
-   * An answer that is there already because its reply was lost is counted once.
+   * Counts one answer by one conditional write on the record's state and version; when another
+   * answer came in between, it is judged anew. An answer that is there already because its reply
+   * was lost is counted once.
    * @throws BatonError ApprovalUnknown, or the refusal of core `decide`.
    */
   async decide(id: string, given: Decision, signal?: AbortSignal): Promise<ApprovalRecord> {
     for (let tries = 0; tries < maxTries; tries += 1) {
       const record = await this.read(id, signal);
-      if (!record) throw new BatonError('ApprovalUnknown', 'there is no such approval', { fix: 'baton status' });
-      if (tries > 0 && record.decisions.some((one) => canonicalJson(one) === canonicalJson(given))) return record;
+      if (!record) {
+        throw new BatonError('ApprovalUnknown', 'there is no such approval', {
+          fix: 'baton status',
+        });
+      }
+      if (
+        tries > 0 &&
+        record.decisions.some((one) => canonicalJson(one) === canonicalJson(given))
+      ) {
+        return record;
+      }
       const judged = decide(record, given);
-      if (judged.outcome === 'refused') throw new BatonError(judged.code, judged.reason, { fix: `baton status ${record.validator}` });
+      if (judged.outcome === 'refused') {
+        throw new BatonError(judged.code, judged.reason, {
+          fix: `baton status ${record.validator}`,
+        });
+      }
       const unanswered = ['#version = :seen', '#state = :pending'].join(' AND ');
-      const condition = { text: unanswered, values: { ':seen': record.version, ':pending': 'pending' } };
-      const written = await putItem(this.#table, keyOf.approval(id), readable(judged.record), condition, signal);
+      const condition = {
+        text: unanswered,
+        values: { ':seen': record.version, ':pending': 'pending' },
+      };
+      const written = await putItem(
+        this.#table,
+        keyOf.approval(id),
+        readable(judged.record),
+        condition,
+        signal,
+      );
       if (written.outcome === 'done') return judged.record;
     }
-    throw new BatonError('LeaseUnreachable', `${maxTries} other answers came in between`, { fix: 'Answer again.' });
+    throw new BatonError('LeaseUnreachable', `${maxTries} other answers came in between`, {
+      fix: 'Answer again.',
+    });
   }
 }

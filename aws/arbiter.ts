@@ -1,4 +1,9 @@
-import { ConditionalCheckFailedException, UpdateItemCommand, type UpdateItemCommandInput } from '@aws-sdk/client-dynamodb';
+import {
+  ConditionalCheckFailedException,
+  UpdateItemCommand,
+  type UpdateItemCommandInput,
+} from '@aws-sdk/client-dynamodb';
+import { parseWith } from '../core/parse.ts';
 import {
   arbiter,
   claimed,
@@ -15,10 +20,9 @@ import {
   type Unknown,
 } from '../core/safety/arbiter.ts';
 import type { ValidatorId } from '../core/safety/ids.ts';
-import { parseWith } from '../core/parse.ts';
 import { watermark, type Watermark } from '../core/safety/watermark.ts';
-import { fromItem, keyOf, readParsed, toItem, type Table } from './items.ts';
 import type { Item } from './batch.ts';
+import { fromItem, keyOf, readParsed, toItem, type Table } from './items.ts';
 import { withSignal } from './signal.ts';
 
 /**
@@ -33,13 +37,21 @@ import { withSignal } from './signal.ts';
 const own = (field: string): string => `#watermark.#${field}`;
 
 /**
- * Every way to lie below a duty: equal in the first parts of the mark and less in the next, as `compare` of core/safety/watermark.ts has it; of a vote, as
- * `isAbove` of core/safety/arbiter.ts has it. Written without brackets, since AND binds before OR.
+ * Every way to lie below a duty: equal in the first parts of the mark and less in the next, as
+ * `compare` of core/safety/watermark.ts has it; of a vote, as `isAbove` of core/safety/arbiter.ts
+ * has it. Written without brackets, since AND binds before OR.
  */
 const waysBelow = ({ kind, ...parts }: Watermark): readonly (readonly string[])[] => {
-  if (kind === 'eip3076') return [[`${own('slot')} <= :slot`, `${own('source')} <= :source`, `${own('target')} < :target`]];
+  if (kind === 'eip3076') {
+    return [
+      [`${own('slot')} <= :slot`, `${own('source')} <= :source`, `${own('target')} < :target`],
+    ];
+  }
   const names = Object.keys(parts);
-  return names.map((part, index) => [...names.slice(0, index).map((before) => `${own(before)} = :${before}`), `${own(part)} < :${part}`]);
+  return names.map((part, index) => [
+    ...names.slice(0, index).map((before) => `${own(before)} = :${before}`),
+    `${own(part)} < :${part}`,
+  ]);
 };
 
 const partsOf = (mark: Watermark): Readonly<Record<string, number>> => {
@@ -47,7 +59,8 @@ const partsOf = (mark: Watermark): Readonly<Record<string, number>> => {
   return parts;
 };
 
-const namesOf = (fields: readonly string[]): Record<string, string> => Object.fromEntries(fields.map((field) => [`#${field}`, field]));
+const namesOf = (fields: readonly string[]): Record<string, string> =>
+  Object.fromEntries(fields.map((field) => [`#${field}`, field]));
 const valuesOf = (of: Readonly<Record<string, unknown>>): Item =>
   toItem(Object.fromEntries(Object.entries(of).map(([name, value]) => [`:${name}`, value])));
 
@@ -59,10 +72,17 @@ interface ArbiterKey {
 interface ArbiterUpdate {
   readonly place: ArbiterKey;
   readonly set: Readonly<Record<string, unknown>>;
-  readonly condition: { readonly text: string; readonly names: readonly string[]; readonly values: Readonly<Record<string, unknown>> };
+  readonly condition: {
+    readonly text: string;
+    readonly names: readonly string[];
+    readonly values: Readonly<Record<string, unknown>>;
+  };
 }
 
-const compile = ({ place, set, condition }: ArbiterUpdate, table: string): UpdateItemCommandInput => ({
+const compile = (
+  { place, set, condition }: ArbiterUpdate,
+  table: string,
+): UpdateItemCommandInput => ({
   TableName: table,
   Key: { pk: { S: keyOf.arbiter(place.validator, place.lane) } },
   UpdateExpression: `SET ${Object.keys(set)
@@ -75,17 +95,30 @@ const compile = ({ place, set, condition }: ArbiterUpdate, table: string): Updat
   ReturnValuesOnConditionCheckFailure: 'ALL_OLD',
 });
 
-export const compileOpening = ({ validator, lane, attempt, floor }: Opening, table: string): UpdateItemCommandInput =>
+export const compileOpening = (
+  { validator, lane, attempt, floor }: Opening,
+  table: string,
+): UpdateItemCommandInput =>
   compile(
     {
       place: { validator, lane },
-      set: { validator, ...(lane === undefined ? {} : { lane }), phase: 'open', watermark: floor, claimed: null, attempt },
+      set: {
+        validator,
+        ...(lane === undefined ? {} : { lane }),
+        phase: 'open',
+        watermark: floor,
+        claimed: null,
+        attempt,
+      },
       condition: { text: 'attribute_not_exists(#pk)', names: ['pk'], values: {} },
     },
     table,
   );
 
-export const compileClaim = ({ validator, lane, attempt, duty, claimed: mine }: DutyClaim, table: string): UpdateItemCommandInput => {
+export const compileClaim = (
+  { validator, lane, attempt, duty, claimed: mine }: DutyClaim,
+  table: string,
+): UpdateItemCommandInput => {
   const parts = partsOf(duty);
   const isOpen = '#phase = :open';
   const countsAlike = `${own('kind')} = :kind`;
@@ -105,7 +138,10 @@ export const compileClaim = ({ validator, lane, attempt, duty, claimed: mine }: 
   );
 };
 
-export const compileClosing = ({ validator, lane, attempt }: Closing, table: string): UpdateItemCommandInput =>
+export const compileClosing = (
+  { validator, lane, attempt }: Closing,
+  table: string,
+): UpdateItemCommandInput =>
   compile(
     {
       place: { validator, lane },
@@ -116,7 +152,11 @@ export const compileClosing = ({ validator, lane, attempt }: Closing, table: str
   );
 
 // An arbiter that cannot be read stops every signer: what no read would take is not written.
-const mine = (what: string) => ({ what, code: 'LeaseInvalid' as const, fix: 'This is a defect of Baton: report it.' });
+const mine = (what: string) => ({
+  what,
+  code: 'LeaseInvalid' as const,
+  fix: 'This is a defect of Baton: report it.',
+});
 
 export class ArbiterStore {
   readonly #table: Table;
@@ -127,10 +167,16 @@ export class ArbiterStore {
 
   /** A consistent read. @throws BatonError LeaseUnreachable or LeaseInvalid. */
   read(validator: ValidatorId, signal?: AbortSignal, lane?: Lane): Promise<Arbiter | undefined> {
-    return readParsed(this.#table, keyOf.arbiter(validator, lane), arbiter, signal, { validator, lane });
+    return readParsed(this.#table, keyOf.arbiter(validator, lane), arbiter, signal, {
+      validator,
+      lane,
+    });
   }
 
-  /** Opens it with what may have been signed before, if there is none. Never throws: trouble is `unknown`. */
+  /**
+   * Opens it with what may have been signed before, if there is none. Never throws: trouble is
+   * `unknown`.
+   */
   async open(opening: Opening, signal?: AbortSignal): Promise<ArbiterOutcome | Unknown> {
     const write = () => {
       parseWith(watermark, opening.floor, mine('Open'));
@@ -138,10 +184,15 @@ export class ArbiterStore {
     };
     const answer = await this.#send(opening, write, signal);
     if (answer.outcome === 'unknown') return answer;
-    return answer.accepted ? { outcome: 'done', item: answer.item, earlier: false } : judgeNotOpened(answer.item, opening);
+    return answer.accepted
+      ? { outcome: 'done', item: answer.item, earlier: false }
+      : judgeNotOpened(answer.item, opening);
   }
 
-  /** Claims one duty. One request, never repeated by itself. Never throws: trouble is `unknown`, and then nothing may leave. */
+  /**
+   * Claims one duty. One request, never repeated by itself. Never throws: trouble is `unknown`, and
+   * then nothing may leave.
+   */
   async claim(claim: DutyClaim, signal?: AbortSignal): Promise<ClaimOutcome | Unknown> {
     const write = () => {
       parseWith(watermark, claim.duty, mine('Claim'));
@@ -153,17 +204,24 @@ export class ArbiterStore {
     const judged = judgeRefused(answer.item, claim);
     if (!answer.accepted) return judged;
     // What is stored must be what was sent: it is all that the other signers will be told.
-    if (judged.outcome !== 'repeat' || judged.claimed.signature !== claim.claimed.signature)
+    if (judged.outcome !== 'repeat' || judged.claimed.signature !== claim.claimed.signature) {
       return { outcome: 'unknown', cause: new Error('the answer holds another claim') };
+    }
     return { outcome: 'won', item: answer.item, claimed: judged.claimed };
   }
 
   /** Closes it for ever: a fence for all signers at once. Never throws: trouble is `unknown`. */
   async close(closing: Closing, signal?: AbortSignal): Promise<ArbiterOutcome | Unknown> {
-    const answer = await this.#send(closing, () => compileClosing(closing, this.#table.table), signal);
+    const answer = await this.#send(
+      closing,
+      () => compileClosing(closing, this.#table.table),
+      signal,
+    );
     if (answer.outcome === 'unknown') return answer;
     if (!answer.accepted) return judgeNotClosed(answer.item);
-    if (answer.item.phase !== 'closed') return { outcome: 'unknown', cause: new Error('the answer says that it is open') };
+    if (answer.item.phase !== 'closed') {
+      return { outcome: 'unknown', cause: new Error('the answer says that it is open') };
+    }
     return { outcome: 'done', item: answer.item, earlier: false };
   }
 
@@ -171,10 +229,18 @@ export class ArbiterStore {
     { validator, lane }: ArbiterKey,
     write: () => UpdateItemCommandInput,
     signal: AbortSignal | undefined,
-  ): Promise<{ outcome: 'answered'; accepted: true; item: Arbiter } | { outcome: 'answered'; accepted: false; item: Arbiter | undefined } | Unknown> {
-    const parse = (item: Item): Arbiter => fromItem(item, arbiter, keyOf.arbiter(validator, lane), { validator, lane });
+  ): Promise<
+    | { outcome: 'answered'; accepted: true; item: Arbiter }
+    | { outcome: 'answered'; accepted: false; item: Arbiter | undefined }
+    | Unknown
+  > {
+    const parse = (item: Item): Arbiter =>
+      fromItem(item, arbiter, keyOf.arbiter(validator, lane), { validator, lane });
     try {
-      const { Attributes } = await this.#table.client.send(new UpdateItemCommand(write()), withSignal(signal));
+      const { Attributes } = await this.#table.client.send(
+        new UpdateItemCommand(write()),
+        withSignal(signal),
+      );
       if (!Attributes) return { outcome: 'unknown', cause: new Error('the answer holds no item') };
       return { outcome: 'answered', accepted: true, item: parse(Attributes) };
     } catch (cause) {

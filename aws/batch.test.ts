@@ -13,24 +13,46 @@ const tableWith = (reply: Reply): { table: Table; sent: BatchGetItemCommandInput
   const client = {
     send: async ({ input }: { input: BatchGetItemCommandInput }) => {
       sent.push(input);
-      const { found, left = [] } = reply((input.RequestItems?.['baton']?.Keys ?? []).map(({ pk }) => pk?.S ?? ''));
+      const { found, left = [] } = reply(
+        (input.RequestItems?.['baton']?.Keys ?? []).map(({ pk }) => pk?.S ?? ''),
+      );
       return {
         Responses: { baton: found.map(itemOf) },
-        ...(left.length === 0 ? {} : { UnprocessedKeys: { baton: { Keys: left.map((pk) => ({ pk: { S: pk } })) } } }),
+        ...(left.length === 0
+          ? {}
+          : { UnprocessedKeys: { baton: { Keys: left.map((pk) => ({ pk: { S: pk } })) } } }),
       };
     },
   } as unknown as DynamoDBClient;
   const at = { client, table: 'baton' };
   return { table: { ...at, batch: new BatchReads(at) }, sent };
 };
-const read = (table: Table, keys: readonly string[]): Promise<(Item | undefined)[]> => Promise.all(keys.map((pk) => readItem(table, pk)));
-const sizes = (sent: readonly BatchGetItemCommandInput[]): (number | undefined)[] => sent.map((one) => one.RequestItems?.['baton']?.Keys?.length);
+const read = (table: Table, keys: readonly string[]): Promise<(Item | undefined)[]> =>
+  Promise.all(keys.map((pk) => readItem(table, pk)));
+const sizes = (sent: readonly BatchGetItemCommandInput[]): (number | undefined)[] =>
+  sent.map((one) => one.RequestItems?.['baton']?.Keys?.length);
 
 describe('reads of many items', () => {
   test('of the same moment go together, consistently, and each gets its own or nothing', async () => {
-    const { table, sent } = tableWith((keys) => ({ found: keys.filter((pk) => pk !== 'b').toReversed() }));
-    expect(await read(table, ['a', 'b', 'c', 'a'])).toEqual([itemOf('a'), undefined, itemOf('c'), itemOf('a')]);
-    expect(sent).toEqual([{ RequestItems: { baton: { Keys: [{ pk: { S: 'a' } }, { pk: { S: 'b' } }, { pk: { S: 'c' } }], ConsistentRead: true } } }]);
+    const { table, sent } = tableWith((keys) => ({
+      found: keys.filter((pk) => pk !== 'b').toReversed(),
+    }));
+    expect(await read(table, ['a', 'b', 'c', 'a'])).toEqual([
+      itemOf('a'),
+      undefined,
+      itemOf('c'),
+      itemOf('a'),
+    ]);
+    expect(sent).toEqual([
+      {
+        RequestItems: {
+          baton: {
+            Keys: [{ pk: { S: 'a' } }, { pk: { S: 'b' } }, { pk: { S: 'c' } }],
+            ConsistentRead: true,
+          },
+        },
+      },
+    ]);
   });
   test('a hundred at a time', async () => {
     const { table, sent } = tableWith((keys) => ({ found: keys }));
@@ -67,14 +89,23 @@ describe('reads of many items', () => {
     });
     const found = await Promise.allSettled(['a', 'b'].map((pk) => readItem(table, pk)));
     expect(found).toMatchObject([
-      { status: 'rejected', reason: { code: 'LeaseUnreachable', message: 'no answer from the table to: read a' } },
-      { status: 'rejected', reason: { code: 'LeaseUnreachable', message: 'no answer from the table to: read b' } },
+      {
+        status: 'rejected',
+        reason: { code: 'LeaseUnreachable', message: 'no answer from the table to: read a' },
+      },
+      {
+        status: 'rejected',
+        reason: { code: 'LeaseUnreachable', message: 'no answer from the table to: read b' },
+      },
     ]);
   });
   test('signals are kept apart: one that ends its wait ends no other', async () => {
     const { table, sent } = tableWith((keys) => ({ found: keys }));
     const signals = [new AbortController().signal, new AbortController().signal];
-    expect(await Promise.all(signals.map((signal) => readItem(table, 'a', signal)))).toEqual([itemOf('a'), itemOf('a')]);
+    expect(await Promise.all(signals.map((signal) => readItem(table, 'a', signal)))).toEqual([
+      itemOf('a'),
+      itemOf('a'),
+    ]);
     expect(sizes(sent)).toEqual([1, 1]);
   });
 });
@@ -88,7 +119,13 @@ test('what has not changed is not parsed again; what cannot be parsed is tried e
       if (text === 'bad') throw new Error('bad');
       return `${text}!`;
     });
-  expect([of('a', 'one'), of('a', 'one'), of('b', 'one'), of('a', 'two'), of('a', 'one')]).toEqual(['one!', 'one!', 'one!', 'two!', 'one!']);
+  expect([of('a', 'one'), of('a', 'one'), of('b', 'one'), of('a', 'two'), of('a', 'one')]).toEqual([
+    'one!',
+    'one!',
+    'one!',
+    'two!',
+    'one!',
+  ]);
   expect(parsed).toBe(4);
   expect(() => of('c', 'bad')).toThrow('bad');
   expect(() => of('c', 'bad')).toThrow('bad');

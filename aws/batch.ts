@@ -1,7 +1,14 @@
-import { BatchGetItemCommand, type AttributeValue, type DynamoDBClient } from '@aws-sdk/client-dynamodb';
+import {
+  BatchGetItemCommand,
+  type AttributeValue,
+  type DynamoDBClient,
+} from '@aws-sdk/client-dynamodb';
 import { withSignal } from './signal.ts';
 
-/** Single reads of many, sent together: those that are asked for at the same moment. Each is consistent, as if it were alone. */
+/**
+ * Single reads of many, sent together: those that are asked for at the same moment. Each is
+ * consistent, as if it were alone.
+ */
 
 export type Item = Record<string, AttributeValue>;
 
@@ -44,7 +51,9 @@ export class BatchReads {
     void Promise.resolve().then(() => {
       this.#waiting.delete(signal);
       const keys = [...batch];
-      for (let from = 0; from < keys.length; from += mostKeys) void this.#send(new Map(keys.slice(from, from + mostKeys)), signal);
+      for (let from = 0; from < keys.length; from += mostKeys) {
+        void this.#send(new Map(keys.slice(from, from + mostKeys)), signal);
+      }
     });
     return batch;
   }
@@ -52,7 +61,9 @@ export class BatchReads {
   async #send(left: Map<string, PendingRead>, signal: AbortSignal | undefined): Promise<void> {
     try {
       for (let tries = 0; left.size > 0; tries += 1) {
-        if (tries >= maxTries) throw new Error(`${left.size} of the items were left out ${maxTries} times`);
+        if (tries >= maxTries) {
+          throw new Error(`${left.size} of the items were left out ${maxTries} times`);
+        }
         const { found, missing } = await this.#ask([...left.keys()], signal);
         for (const [pk, { resolve }] of left) {
           if (missing.has(pk)) continue;
@@ -65,11 +76,20 @@ export class BatchReads {
     }
   }
 
-  async #ask(keys: readonly string[], signal: AbortSignal | undefined): Promise<{ found: Map<string, Item>; missing: Set<string> }> {
+  async #ask(
+    keys: readonly string[],
+    signal: AbortSignal | undefined,
+  ): Promise<{ found: Map<string, Item>; missing: Set<string> }> {
     const { client, table } = this.#table;
-    const wants = { [table]: { Keys: keys.map((pk) => ({ pk: { S: pk } })), ConsistentRead: true } };
-    const { Responses: all, UnprocessedKeys: left } = await client.send(new BatchGetItemCommand({ RequestItems: wants }), withSignal(signal));
-    // Asked by its name, the table answers by its name; asked by its ARN, by whichever of the two: it is the only one.
+    const wants = {
+      [table]: { Keys: keys.map((pk) => ({ pk: { S: pk } })), ConsistentRead: true },
+    };
+    const { Responses: all, UnprocessedKeys: left } = await client.send(
+      new BatchGetItemCommand({ RequestItems: wants }),
+      withSignal(signal),
+    );
+    // Asked by its name, the table answers by its name; asked by its ARN, by whichever of the two:
+    // it is the only one.
     const [items = []] = Object.values(all ?? {});
     const [unprocessed] = Object.values(left ?? {});
     return {

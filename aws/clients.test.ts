@@ -4,17 +4,26 @@ import { dynamo, ec2, guardDynamo, kms, sfn, sns, ssm, sts } from './clients.ts'
 interface Made {
   readonly config: {
     readonly maxAttempts: () => Promise<number>;
-    readonly requestHandler: { handle(request: never): Promise<unknown>; httpHandlerConfigs(): object };
+    readonly requestHandler: {
+      handle(request: never): Promise<unknown>;
+      httpHandlerConfigs(): object;
+    };
   };
   destroy(): void;
 }
 
-/** What the SDK will hold the client to. The handler settles its limits when it is first used; that request goes nowhere. */
+/**
+ * What the SDK will hold the client to. The handler settles its limits when it is first used; that
+ * request goes nowhere.
+ */
 const limitsOf = async (client: unknown): Promise<object> => {
   const made = client as Made;
   const { config } = made;
   await config.requestHandler.handle({} as never).catch(() => undefined);
-  const found = { ...config.requestHandler.httpHandlerConfigs(), maxAttempts: await config.maxAttempts() };
+  const found = {
+    ...config.requestHandler.httpHandlerConfigs(),
+    maxAttempts: await config.maxAttempts(),
+  };
   made.destroy();
   return found;
 };
@@ -29,7 +38,12 @@ describe('each client has a time-out that is an error, and a bound on its tries'
     ['SNS', sns, 5_000],
     ['STS', sts, 3_000],
   ])('%s', async (_, make, requestTimeout) => {
-    expect(await limitsOf(make())).toMatchObject({ maxAttempts: 3, connectionTimeout: 1_000, requestTimeout, throwOnRequestTimeout: true });
+    expect(await limitsOf(make())).toMatchObject({
+      maxAttempts: 3,
+      connectionTimeout: 1_000,
+      requestTimeout,
+      throwOnRequestTimeout: true,
+    });
   });
   test.each([
     ['DynamoDB', dynamo],
@@ -37,12 +51,20 @@ describe('each client has a time-out that is an error, and a bound on its tries'
     ['KMS', kms],
     ['the guard’s table', (place: { region: string }) => guardDynamo(750, place)],
   ])('%s of another Region', async (_, make) => {
-    const there = make({ region: 'eu-north-1' }) as unknown as { config: { region: () => Promise<string> }; destroy(): void };
+    const there = make({ region: 'eu-north-1' }) as unknown as {
+      config: { region: () => Promise<string> };
+      destroy(): void;
+    };
     expect(await there.config.region()).toBe('eu-north-1');
     there.destroy();
   });
   test('the guard tries once, within its own read time-out', async () => {
-    const limits = { maxAttempts: 1, connectionTimeout: 750, requestTimeout: 750, throwOnRequestTimeout: true };
+    const limits = {
+      maxAttempts: 1,
+      connectionTimeout: 750,
+      requestTimeout: 750,
+      throwOnRequestTimeout: true,
+    };
     expect(await limitsOf(guardDynamo(750))).toMatchObject(limits);
   });
 });

@@ -17,7 +17,9 @@ export const described = z
               InstanceLifecycle: z.string().nullish(),
               RootDeviceType: z.string().nullish(),
               SpotInstanceRequestId: z.string().nullish(),
-              Tags: z.array(z.object({ Key: z.string().prefault(''), Value: z.string().prefault('') })).nullish(),
+              Tags: z
+                .array(z.object({ Key: z.string().prefault(''), Value: z.string().prefault('') }))
+                .nullish(),
             }),
           )
           .prefault([]),

@@ -3,7 +3,11 @@ import { expect, test } from 'vitest';
 import { FenceTester } from './fence-tester.ts';
 
 const testerWith = (answer: unknown) => {
-  const sent: { readonly FunctionName?: string; readonly InvocationType?: string; readonly Payload?: Uint8Array }[] = [];
+  const sent: {
+    readonly FunctionName?: string;
+    readonly InvocationType?: string;
+    readonly Payload?: Uint8Array;
+  }[] = [];
   const client = {
     send: async ({ input }: { input: (typeof sent)[number] }) => {
       sent.push(input);
@@ -19,7 +23,9 @@ const payload = (value: unknown) => Buffer.from(JSON.stringify(value));
 test('the function is asked once, and waited for', async () => {
   const { sent, tester } = testerWith({ StatusCode: 200, Payload: payload({ validators: 1 }) });
   await tester.run(ask);
-  expect(sent).toMatchObject([{ FunctionName: 'baton-fence-test', InvocationType: 'RequestResponse' }]);
+  expect(sent).toMatchObject([
+    { FunctionName: 'baton-fence-test', InvocationType: 'RequestResponse' },
+  ]);
   expect(JSON.parse(String(sent[0]?.Payload))).toEqual(ask);
 });
 test.each([
@@ -28,12 +34,20 @@ test.each([
     { FunctionError: 'Unhandled', Payload: payload({ errorMessage: 'no fence could be tried' }) },
     'baton-fence-test failed: no fence could be tried',
   ],
-  ['one that was cut off', { FunctionError: 'Unhandled', Payload: Buffer.from('{') }, 'baton-fence-test failed: it tells no reason'],
+  [
+    'one that was cut off',
+    { FunctionError: 'Unhandled', Payload: Buffer.from('{') },
+    'baton-fence-test failed: it tells no reason',
+  ],
   [
     'one that may not be asked',
     Object.assign(new Error('secret'), { name: 'AccessDeniedException' }),
     'baton-fence-test could not be asked: AccessDeniedException',
   ],
 ])('%s', async (_, answer, message) => {
-  await expect(testerWith(answer).tester.run(ask)).rejects.toMatchObject({ code: 'CommandFailed', message, fix: 'baton doctor' });
+  await expect(testerWith(answer).tester.run(ask)).rejects.toMatchObject({
+    code: 'CommandFailed',
+    message,
+    fix: 'baton doctor',
+  });
 });

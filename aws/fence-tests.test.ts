@@ -22,18 +22,25 @@ test('what a test found is read from the validator’s own item', async () => {
   const { sent, tests } = testsWith({ Item: toItem({ pk: 'fence-test#hub-1', ...record }) });
   const signal = someSignal();
   expect(await tests.read(v, signal)).toEqual(record);
-  expect(sent).toMatchObject([{ action: 'GetItem', input: { Key: { pk: { S: 'fence-test#hub-1' } }, ConsistentRead: true } }]);
+  expect(sent).toMatchObject([
+    { action: 'GetItem', input: { Key: { pk: { S: 'fence-test#hub-1' } }, ConsistentRead: true } },
+  ]);
   expect(await testsWith({}).tests.read(v)).toBeUndefined();
 });
 test('what a hand has broken, or moved from another validator, is none', async () => {
-  for (const change of [{ results: 'all work' }, { validator: 'hub-2' }, { id: 'x' }])
-    await expect(testsWith({ Item: toItem({ pk: 'fence-test#hub-1', ...record, ...change }) }).tests.read(v)).rejects.toMatchObject({
+  for (const change of [{ results: 'all work' }, { validator: 'hub-2' }, { id: 'x' }]) {
+    await expect(
+      testsWith({ Item: toItem({ pk: 'fence-test#hub-1', ...record, ...change }) }).tests.read(v),
+    ).rejects.toMatchObject({
       code: 'LeaseInvalid',
     });
+  }
 });
 test('is written in place of the one before', async () => {
   const { sent, tests } = testsWith({});
   await tests.write(record);
-  expect(sent).toMatchObject([{ action: 'PutItem', input: { Item: toItem({ pk: 'fence-test#hub-1', ...record }) } }]);
+  expect(sent).toMatchObject([
+    { action: 'PutItem', input: { Item: toItem({ pk: 'fence-test#hub-1', ...record }) } },
+  ]);
   expect(JSON.stringify(sent[0])).not.toContain('ConditionExpression');
 });

@@ -12,10 +12,15 @@ export class FenceTests {
 
   /** @throws BatonError LeaseUnreachable, or LeaseInvalid when a hand has broken it. */
   read(validator: ValidatorId, signal?: AbortSignal): Promise<FenceTestRecord | undefined> {
-    return readParsed(this.#table, keyOf.fenceTest(validator), fenceTestRecord, signal, { validator });
+    return readParsed(this.#table, keyOf.fenceTest(validator), fenceTestRecord, signal, {
+      validator,
+    });
   }
 
-  /** In place of the one before: two tests at once are one too many, and the later one counts. @throws BatonError LeaseUnreachable. */
+  /**
+   * In place of the one before: two tests at once are one too many, and the later one counts.
+   * @throws BatonError LeaseUnreachable.
+   */
   async write(record: FenceTestRecord, signal?: AbortSignal): Promise<void> {
     await putItem(this.#table, keyOf.fenceTest(record.validator), record, null, signal);
   }

@@ -1,5 +1,4 @@
 import { BatonError } from '../core/errors.ts';
-import type { ExecutionName } from '../core/safety/ids.ts';
 import {
   lifted,
   starts,
@@ -12,16 +11,22 @@ import {
   type Starts,
   type Telling,
 } from '../core/failover/hourly-limit.ts';
+import type { ExecutionName } from '../core/safety/ids.ts';
 import type { EpochMs } from '../core/safety/time.ts';
 import { absent, putItem, readParsed, type Table } from './items.ts';
 
-/** Under `breaker#`, so that whoever may read what freezes the fleet may read this too. Functions write the first, people the second. */
+/**
+ * Under `breaker#`, so that whoever may read what freezes the fleet may read this too. Functions
+ * write the first, people the second.
+ */
 const keyOf = {
   starts: (chain: string) => `breaker#starts#${chain}`,
   lifted: (chain: string) => `breaker#lifted#${chain}`,
 } as const;
 
-/** Each try that fails is another's that went through, and few go through before all are held back. */
+/**
+ * Each try that fails is another's that went through, and few go through before all are held back.
+ */
 const maxTries = 30;
 
 interface StartBatch {
@@ -50,7 +55,10 @@ export class StartsSeen {
   }
 }
 
-/** The same, counted by chain over all watchers: each change is one write over exactly what was read. */
+/**
+ * The same, counted by chain over all watchers: each change is one write over exactly what was
+ * read.
+ */
 export class Limits extends StartsSeen {
   readonly #most: number;
   /** By chain: those that are counted together as soon as the ones before them are. */
@@ -64,10 +72,15 @@ export class Limits extends StartsSeen {
   }
 
   /**
-   * The place of this execution in the count, or null when there is none left. Those that one process asks for at once are counted in one write.
+   * The place of this execution in the count, or null when there is none left. Those that one
+   * process asks for at once are counted in one write.
    * @throws BatonError LeaseUnreachable or LeaseInvalid: then nobody knows, and nothing may start.
    */
-  async count(chain: string, of: { readonly execution: ExecutionName; readonly nowMs: EpochMs }, signal?: AbortSignal): Promise<StartSlot | null> {
+  async count(
+    chain: string,
+    of: { readonly execution: ExecutionName; readonly nowMs: EpochMs },
+    signal?: AbortSignal,
+  ): Promise<StartSlot | null> {
     const group = this.#next.get(chain) ?? this.#open(chain, of.nowMs, signal);
     group.wanted.add(of.execution);
     return (await group.counted).get(of.execution) ?? null;
@@ -113,28 +126,64 @@ export class Limits extends StartsSeen {
     of: { readonly execution: ExecutionName; readonly calls: boolean; readonly nowMs: EpochMs },
     signal?: AbortSignal,
   ): Promise<void> {
-    await this.#change(chain, (record) => withoutStart(record, of, { most: this.#most, nowMs: of.nowMs }), signal);
+    await this.#change(
+      chain,
+      (record) => withoutStart(record, of, { most: this.#most, nowMs: of.nowMs }),
+      signal,
+    );
   }
 
   /** True for the one who is to tell people that something is held back. */
-  beginTelling(chain: string, of: { readonly telling: Telling; readonly nowMs: EpochMs }, signal?: AbortSignal): Promise<boolean> {
-    return this.#change(chain, (record) => withTelling(record, of.telling, { most: this.#most, nowMs: of.nowMs }), signal);
+  beginTelling(
+    chain: string,
+    of: { readonly telling: Telling; readonly nowMs: EpochMs },
+    signal?: AbortSignal,
+  ): Promise<boolean> {
+    return this.#change(
+      chain,
+      (record) => withTelling(record, of.telling, { most: this.#most, nowMs: of.nowMs }),
+      signal,
+    );
   }
 
   /** People could not be told. */
-  async forgetTelling(chain: string, of: { readonly telling: Telling; readonly nowMs: EpochMs }, signal?: AbortSignal): Promise<void> {
-    await this.#change(chain, (record) => withoutTelling(record, of.telling, { most: this.#most, nowMs: of.nowMs }), signal);
+  async forgetTelling(
+    chain: string,
+    of: { readonly telling: Telling; readonly nowMs: EpochMs },
+    signal?: AbortSignal,
+  ): Promise<void> {
+    await this.#change(
+      chain,
+      (record) => withoutTelling(record, of.telling, { most: this.#most, nowMs: of.nowMs }),
+      signal,
+    );
   }
 
   /** False when there is nothing to change. */
-  async #change(chain: string, next: (record: Starts | undefined) => Starts | null, signal: AbortSignal | undefined): Promise<boolean> {
+  async #change(
+    chain: string,
+    next: (record: Starts | undefined) => Starts | null,
+    signal: AbortSignal | undefined,
+  ): Promise<boolean> {
     for (let tries = 0; tries < maxTries; tries += 1) {
       const record = await this.read(chain, signal);
       const wanted = next(record);
       if (wanted === null) return false;
-      const condition = record === undefined ? absent : { text: '#version = :before', values: { ':before': record.version } };
-      if ((await putItem(this.table, keyOf.starts(chain), wanted, condition, signal)).outcome === 'done') return true;
+      const condition =
+        record === undefined
+          ? absent
+          : { text: '#version = :before', values: { ':before': record.version } };
+      if (
+        (await putItem(this.table, keyOf.starts(chain), wanted, condition, signal)).outcome ===
+        'done'
+      ) {
+        return true;
+      }
     }
-    throw new BatonError('LeaseUnreachable', `the count of ${chain} was changed ${maxTries} times in between`, { fix: 'Run it again.' });
+    throw new BatonError(
+      'LeaseUnreachable',
+      `the count of ${chain} was changed ${maxTries} times in between`,
+      { fix: 'Run it again.' },
+    );
   }
 }

@@ -4,7 +4,8 @@ import { alex } from '../test/support/core.ts';
 import { Refusal, wired, type Answer } from '../test/support/wire.ts';
 import { whoAmI } from './identity.ts';
 
-const askWith = (answer: Answer): Promise<string> => whoAmI(new STSClient(wired(() => answer).options));
+const askWith = (answer: Answer): Promise<string> =>
+  whoAmI(new STSClient(wired(() => answer).options));
 const identity = (inner: string): string =>
   `<GetCallerIdentityResponse><GetCallerIdentityResult>${inner}</GetCallerIdentityResult></GetCallerIdentityResponse>`;
 
@@ -14,7 +15,12 @@ test('the caller is who STS says', async () => {
 
 test.each<[string, Answer, string, object]>([
   ['a refusal', new Refusal('ExpiredToken'), 'ExpiredToken', { name: 'ExpiredToken' }],
-  ['an answer that names nobody', identity('<UserId>U</UserId>'), 'Error', { message: 'the answer holds no ARN' }],
+  [
+    'an answer that names nobody',
+    identity('<UserId>U</UserId>'),
+    'Error',
+    { message: 'the answer holds no ARN' },
+  ],
 ])('%s is told with how to log in', async (_, answer, name, cause) => {
   await expect(askWith(answer)).rejects.toMatchObject({
     code: 'InputInvalid',

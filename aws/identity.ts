@@ -7,7 +7,10 @@ export const nobodyKnown = (cause: unknown): BatonError =>
     fix: 'Log in (for example: aws sso login) and run it again.',
   });
 
-/** The caller's ARN as STS tells it. @throws BatonError InputInvalid when there are no valid credentials. */
+/**
+ * The caller's ARN as STS tells it.
+ * @throws BatonError InputInvalid when there are no valid credentials.
+ */
 export const whoAmI = async (client: STSClient): Promise<string> => {
   try {
     const { Arn } = await client.send(new GetCallerIdentityCommand({}));

@@ -1,13 +1,19 @@
 import type { AttributeValue } from '@aws-sdk/client-dynamodb';
 import { describe, expect, test } from 'vitest';
+import { lease } from '../core/safety/lease.ts';
 import { nodeReport } from '../core/safety/report.ts';
 import { leaseOf, reportOf } from '../test/support/core.ts';
-import { lease } from '../core/safety/lease.ts';
 import { fromItem, toItem } from './items.ts';
 
-/** What the fuzzer found in reading items: all of it is LeaseInvalid, and none of it another error or a value. */
+/**
+ * What the fuzzer found in reading items: all of it is LeaseInvalid, and none of it another error
+ * or a value.
+ */
 
-const leaseItem = (field: string, value: AttributeValue) => ({ ...toItem({ ...leaseOf() }), [field]: value });
+const leaseItem = (field: string, value: AttributeValue) => ({
+  ...toItem({ ...leaseOf() }),
+  [field]: value,
+});
 
 describe('an item that cannot be trusted', () => {
   test.each<[string, AttributeValue]>([
@@ -18,17 +24,29 @@ describe('an item that cannot be trusted', () => {
     ['a type that is not known', { $unknown: ['X', 1] } as unknown as AttributeValue],
     ['a value without a type', {} as AttributeValue],
   ])('%s', (_, value) => {
-    expect(() => fromItem(leaseItem('term', value), lease, 'lease#hub-1')).toThrow(expect.objectContaining({ code: 'LeaseInvalid' }));
+    expect(() => fromItem(leaseItem('term', value), lease, 'lease#hub-1')).toThrow(
+      expect.objectContaining({ code: 'LeaseInvalid' }),
+    );
   });
   test('fields that hide as those of a prototype', () => {
     const item = toItem({ ...reportOf() });
-    const hidden = JSON.parse('{"__proto__":{"M":{"term":{"N":"2"},"watermark":{"NULL":true}}}}') as Record<string, AttributeValue>;
-    expect(() => fromItem({ ...item, relinquished: { M: hidden } }, nodeReport, 'node')).toThrow(expect.objectContaining({ code: 'LeaseInvalid' }));
-    expect(() => fromItem({ ...item, list: { L: [{ M: hidden }] } }, nodeReport, 'node')).toThrow('it holds a value that cannot be read');
+    const hidden = JSON.parse(
+      '{"__proto__":{"M":{"term":{"N":"2"},"watermark":{"NULL":true}}}}',
+    ) as Record<string, AttributeValue>;
+    expect(() => fromItem({ ...item, relinquished: { M: hidden } }, nodeReport, 'node')).toThrow(
+      expect.objectContaining({ code: 'LeaseInvalid' }),
+    );
+    expect(() => fromItem({ ...item, list: { L: [{ M: hidden }] } }, nodeReport, 'node')).toThrow(
+      'it holds a value that cannot be read',
+    );
   });
   test('whole numbers and fractions that a double holds are read as they are', () => {
-    expect(fromItem(leaseItem('term', { N: '9007199254740991' }), lease, 'x').term).toBe(Number.MAX_SAFE_INTEGER);
-    expect(fromItem(toItem({ ...reportOf({ diskFreeBytes: 0.5 }) }), nodeReport, 'x').diskFreeBytes).toBe(0.5);
+    expect(fromItem(leaseItem('term', { N: '9007199254740991' }), lease, 'x').term).toBe(
+      Number.MAX_SAFE_INTEGER,
+    );
+    expect(
+      fromItem(toItem({ ...reportOf({ diskFreeBytes: 0.5 }) }), nodeReport, 'x').diskFreeBytes,
+    ).toBe(0.5);
   });
 });
 
@@ -41,7 +59,9 @@ test('why an item cannot be read stands behind the error', () => {
     }
   };
   expect(causeOf('term', { N: '9007199254740993' })).toEqual(new Error('a number is out of range'));
-  expect(causeOf('evidence', { M: JSON.parse('{"__proto__":{"N":"1"}}') as Record<string, AttributeValue> })).toEqual(
-    new Error('a field is called __proto__'),
-  );
+  expect(
+    causeOf('evidence', {
+      M: JSON.parse('{"__proto__":{"N":"1"}}') as Record<string, AttributeValue>,
+    }),
+  ).toEqual(new Error('a field is called __proto__'));
 });

@@ -3,7 +3,16 @@ import { describe, expect, test } from 'vitest';
 import { z } from 'zod';
 import { BatonError } from '../core/errors.ts';
 import { Refusal, someSignal, wired, type Answer } from '../test/support/wire.ts';
-import { fromItem, invalid, keyOf, putItem, readItem, readParsed, toItem, unreachable } from './items.ts';
+import {
+  fromItem,
+  invalid,
+  keyOf,
+  putItem,
+  readItem,
+  readParsed,
+  toItem,
+  unreachable,
+} from './items.ts';
 
 const tableWith = (answer: Answer) => {
   const { sent, options } = wired(() => answer);
@@ -15,7 +24,8 @@ const byHand = [
   'A newer version of Baton wrote this item, or somebody did by hand. Upgrade this program, or pause the validator and mend the item.',
   'Put no older copy back: docs/runbooks/TableUnsafe.md.',
 ].join(' ');
-const checkTable = 'Check DynamoDB in this Region and the role of the caller, then run it again: every write finds out whether it happened earlier.';
+const checkTable =
+  'Check DynamoDB in this Region and the role of the caller, then run it again: every write finds out whether it happened earlier.';
 const noAnswers: [string, Answer, string][] = [
   ['a refusal', new Refusal('AccessDeniedException'), 'AccessDeniedException'],
   ['a throttle', new Refusal('ThrottlingException'), 'ThrottlingException'],
@@ -68,7 +78,12 @@ test('a field that is not there is left out of the item', () => {
 
 test('the two kinds of trouble are told apart, each with its cause and what to do', () => {
   const cause = new Error('why');
-  expect(invalid('lease#hub-1', 'no term', cause)).toMatchObject({ code: 'LeaseInvalid', message: 'lease#hub-1: no term', fix: byHand, cause });
+  expect(invalid('lease#hub-1', 'no term', cause)).toMatchObject({
+    code: 'LeaseInvalid',
+    message: 'lease#hub-1: no term',
+    fix: byHand,
+    cause,
+  });
   expect(unreachable('read fleet', cause)).toMatchObject({
     code: 'LeaseUnreachable',
     message: 'no answer from the table to: read fleet',
@@ -79,12 +94,35 @@ test('the two kinds of trouble are told apart, each with its cause and what to d
 
 describe('an item', () => {
   test('is what it holds without its key', () => {
-    expect(fromItem(stored, schema, 'x#1', { validator: 'hub-1', term: 2 })).toEqual({ validator: 'hub-1', term: 2 });
+    expect(fromItem(stored, schema, 'x#1', { validator: 'hub-1', term: 2 })).toEqual({
+      validator: 'hub-1',
+      term: 2,
+    });
   });
-  test.each<[string, Record<string, AttributeValue>, Record<string, unknown>, string, string | undefined]>([
-    ['speaks for another', stored, { term: 2, validator: 'hub-2' }, 'x#1: validator is not hub-2, as its key says', undefined],
-    ['speaks for nobody', { term: { N: '2' } }, { validator: 'hub-1' }, 'x#1: validator is not hub-1, as its key says', undefined],
-    ['does not fit', { ...stored, term: { S: 'two' } }, {}, 'x#1: term is "two": Invalid input: expected number, received string', 'term'],
+  test.each<
+    [string, Record<string, AttributeValue>, Record<string, unknown>, string, string | undefined]
+  >([
+    [
+      'speaks for another',
+      stored,
+      { term: 2, validator: 'hub-2' },
+      'x#1: validator is not hub-2, as its key says',
+      undefined,
+    ],
+    [
+      'speaks for nobody',
+      { term: { N: '2' } },
+      { validator: 'hub-1' },
+      'x#1: validator is not hub-1, as its key says',
+      undefined,
+    ],
+    [
+      'does not fit',
+      { ...stored, term: { S: 'two' } },
+      {},
+      'x#1: term is "two": Invalid input: expected number, received string',
+      'term',
+    ],
     [
       'holds a number that cannot be read',
       { ...stored, term: { N: '9007199254740993.5' } },
@@ -95,7 +133,9 @@ describe('an item', () => {
   ])('that %s is not trusted', (_, item, own, message, field) => {
     const read = (): unknown => fromItem(item, schema, 'x#1', own);
     expect(read).toThrow(BatonError);
-    expect(read).toThrow(expect.objectContaining({ code: 'LeaseInvalid', message, fix: byHand, field }) as Error);
+    expect(read).toThrow(
+      expect.objectContaining({ code: 'LeaseInvalid', message, fix: byHand, field }) as Error,
+    );
   });
 });
 
@@ -104,11 +144,19 @@ describe('a read', () => {
     const { sent, table } = tableWith({ Item: stored });
     const signal = someSignal();
     expect(await readItem(table, 'x#1', signal)).toEqual(stored);
-    expect(sent).toEqual([{ action: 'GetItem', input: { TableName: 'baton', Key: { pk: { S: 'x#1' } }, ConsistentRead: true }, signal }]);
+    expect(sent).toEqual([
+      {
+        action: 'GetItem',
+        input: { TableName: 'baton', Key: { pk: { S: 'x#1' } }, ConsistentRead: true },
+        signal,
+      },
+    ]);
   });
   test('may be of named fields alone', async () => {
     const { sent, table } = tableWith({ Item: { term: { N: '2' } } });
-    expect(await readItem(table, 'x#1', undefined, { only: ['term', 'state'] })).toEqual({ term: { N: '2' } });
+    expect(await readItem(table, 'x#1', undefined, { only: ['term', 'state'] })).toEqual({
+      term: { N: '2' },
+    });
     expect(sent[0]?.input).toEqual({
       TableName: 'baton',
       Key: { pk: { S: 'x#1' } },
@@ -131,16 +179,24 @@ describe('a read', () => {
   test('is parsed, held to its key, and can be given up', async () => {
     const { sent, table } = tableWith({ Item: stored });
     const signal = someSignal();
-    expect(await readParsed(table, 'x#1', schema, signal, { validator: 'hub-1' })).toEqual({ validator: 'hub-1', term: 2 });
+    expect(await readParsed(table, 'x#1', schema, signal, { validator: 'hub-1' })).toEqual({
+      validator: 'hub-1',
+      term: 2,
+    });
     expect(sent[0]?.signal).toBe(signal);
-    await expect(readParsed(table, 'x#1', schema, signal, { validator: 'hub-2' })).rejects.toMatchObject({ code: 'LeaseInvalid' });
+    await expect(
+      readParsed(table, 'x#1', schema, signal, { validator: 'hub-2' }),
+    ).rejects.toMatchObject({ code: 'LeaseInvalid' });
   });
 });
 
 describe('a write', () => {
   const value = { validator: 'hub-1', term: 2 };
   const condition = { text: 'attribute_not_exists(#pk) OR #term < :term', values: { ':term': 2 } };
-  const asked = { TableName: 'baton', Item: { pk: { S: 'x#1' }, validator: { S: 'hub-1' }, term: { N: '2' } } };
+  const asked = {
+    TableName: 'baton',
+    Item: { pk: { S: 'x#1' }, validator: { S: 'hub-1' }, term: { N: '2' } },
+  };
   const refusedWith = (Item?: Record<string, AttributeValue>) =>
     tableWith(new Refusal('ConditionalCheckFailedException', Item ? { Item } : {})).table;
 
@@ -168,11 +224,18 @@ describe('a write', () => {
   });
   test('that is refused tells what stands there', async () => {
     const found = { pk: 'x#1', validator: 'hub-1', term: 3 };
-    expect(await putItem(refusedWith({ ...stored, term: { N: '3' } }), 'x#1', value, condition)).toEqual({ outcome: 'refused', found });
-    expect(await putItem(refusedWith(), 'x#1', value, condition)).toEqual({ outcome: 'refused', found: undefined });
+    expect(
+      await putItem(refusedWith({ ...stored, term: { N: '3' } }), 'x#1', value, condition),
+    ).toEqual({ outcome: 'refused', found });
+    expect(await putItem(refusedWith(), 'x#1', value, condition)).toEqual({
+      outcome: 'refused',
+      found: undefined,
+    });
   });
   test('that is refused because it happened earlier is done', async () => {
-    expect(await putItem(refusedWith(stored), 'x#1', { ...value, more: undefined }, condition)).toEqual({ outcome: 'done' });
+    expect(
+      await putItem(refusedWith(stored), 'x#1', { ...value, more: undefined }, condition),
+    ).toEqual({ outcome: 'done' });
   });
   test('that is refused by an item that cannot be read is neither', async () => {
     const unreadable = { ...stored, term: { N: '9007199254740993.5' } };

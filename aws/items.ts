@@ -10,12 +10,14 @@ import {
 import { marshall, unmarshall } from '@aws-sdk/util-dynamodb';
 import { isDeepStrictEqual } from 'node:util';
 import type { z } from 'zod';
-import { parseWritten, withUnread } from '../core/other-builds.ts';
 import { BatonError } from '../core/errors.ts';
+import { parseWritten, withUnread } from '../core/other-builds.ts';
 import type { BatchReads, Item } from './batch.ts';
 import { withSignal } from './signal.ts';
 
-/** The table: one partition key `pk`, so that IAM can hold each node to its own item by leading key. */
+/**
+ * The table: one partition key `pk`, so that IAM can hold each node to its own item by leading key.
+ */
 export interface Table {
   readonly client: DynamoDBClient;
   readonly table: string;
@@ -26,7 +28,8 @@ export interface Table {
 export const keyOf = {
   lease: (validator: string) => `lease#${validator}`,
   /** Custody gate: what decides each signature. */
-  arbiter: (validator: string, lane?: string) => `arbiter#${validator}${lane === undefined ? '' : `#${lane}`}`,
+  arbiter: (validator: string, lane?: string) =>
+    `arbiter#${validator}${lane === undefined ? '' : `#${lane}`}`,
   /** Custody gate: the key, sealed for one node. */
   member: (validator: string, node: string) => `member#${validator}#${node}`,
   node: (validator: string, node: string) => `node#${validator}#${node}`,
@@ -43,7 +46,8 @@ export const keyOf = {
   approval: (id: string) => `approval#${id}`,
   approvals: (validator: string) => `approvals#${validator}`,
   /** Each command of a term has one; the first has no number. */
-  fence: (validator: string, term: number, attempt = 0) => `fence#${validator}#${term}${attempt === 0 ? '' : `#${attempt}`}`,
+  fence: (validator: string, term: number, attempt = 0) =>
+    `fence#${validator}#${term}${attempt === 0 ? '' : `#${attempt}`}`,
   watch: (validator: string, vantage: string) => `watch#${validator}#${vantage}`,
   watcher: (vantage: string) => `watcher#${vantage}`,
   history: (validator: string) => `history#${validator}`,
@@ -54,13 +58,15 @@ export const keyOf = {
   slack: (execution: string) => `slack#${execution}`,
 } as const;
 
-export const toItem = (value: Record<string, unknown>): Item => marshall(value, { removeUndefinedValues: true });
+export const toItem = (value: Record<string, unknown>): Item =>
+  marshall(value, { removeUndefinedValues: true });
 
 /**
- * A whole item, with what a newer build had written into what it is made of. Not for the lease: guards of earlier builds refuse it with a field that
- * they do not know.
+ * A whole item, with what a newer build had written into what it is made of. Not for the lease:
+ * guards of earlier builds refuse it with a field that they do not know.
  */
-export const storedOf = (value: Record<string, unknown>, pk: string): Item => toItem({ ...(withUnread(value) as Record<string, unknown>), pk });
+export const storedOf = (value: Record<string, unknown>, pk: string): Item =>
+  toItem({ ...(withUnread(value) as Record<string, unknown>), pk });
 
 const byHand = [
   'A newer version of Baton wrote this item, or somebody did by hand. Upgrade this program, or pause the validator and mend the item.',
@@ -71,20 +77,26 @@ const byHand = [
 export const invalid = (what: string, reason: string, cause?: unknown): BatonError =>
   new BatonError('LeaseInvalid', `${what}: ${reason}`, { fix: byHand, cause });
 
-// The table keeps 38 digits. A whole number that a double does not hold exactly is not what was stored.
+// The table keeps 38 digits. A whole number that a double does not hold exactly is not what was
+// stored.
 const exactly = (text: string): number => {
   const value = Number(text);
-  if (!Number.isFinite(value) || (Number.isInteger(value) && String(value) !== text)) throw new Error('a number is out of range');
+  if (!Number.isFinite(value) || (Number.isInteger(value) && String(value) !== text)) {
+    throw new Error('a number is out of range');
+  }
   return value;
 };
 
 const hidesFields = ({ M, L }: AttributeValue): boolean =>
-  (M !== undefined && Object.entries(M).some(([field, value]) => field === '__proto__' || hidesFields(value))) || (L?.some(hidesFields) ?? false);
+  (M !== undefined &&
+    Object.entries(M).some(([field, value]) => field === '__proto__' || hidesFields(value))) ||
+  (L?.some(hidesFields) ?? false);
 
 /** The values of a stored item. A number that is not exact in JavaScript is a hand's work too. */
 const valuesOf = (item: Item, what: string): Record<string, unknown> => {
   try {
-    // The converter would make its fields those of a prototype: seen by some readers and not by others.
+    // The converter would make its fields those of a prototype: seen by some readers and not by
+    // others.
     if (hidesFields({ M: item })) throw new Error('a field is called __proto__');
     return unmarshall(item, { wrapNumbers: exactly });
   } catch (cause) {
@@ -93,11 +105,17 @@ const valuesOf = (item: Item, what: string): Record<string, unknown> => {
 };
 
 /**
- * A stored item without its key, or LeaseInvalid: what the table holds is never trusted unparsed. Fields of a newer build are left out, unless the
- * item says in `needs` that its reader must know them.
- * `own` are fields that must repeat what the key says, so that an item copied under another key speaks for nobody.
+ * A stored item without its key, or LeaseInvalid: what the table holds is never trusted unparsed.
+ * Fields of a newer build are left out, unless the item says in `needs` that its reader must know
+ * them. `own` are fields that must repeat what the key says, so that an item copied under another
+ * key speaks for nobody.
  */
-export const fromItem = <S extends z.ZodType>(item: Item, schema: S, what: string, own: Readonly<Record<string, unknown>> = {}): z.output<S> => {
+export const fromItem = <S extends z.ZodType>(
+  item: Item,
+  schema: S,
+  what: string,
+  own: Readonly<Record<string, unknown>> = {},
+): z.output<S> => {
   const { pk: _pk, ...rest } = valuesOf(item, what);
   const known = Object.entries(own).find(([field, value]) => rest[field] !== value);
   if (known) throw invalid(what, `${known[0]} is not ${String(known[1])}, as its key says`);
@@ -118,12 +136,20 @@ export const readItem = async (
   { client, table, batch }: Table,
   pk: string,
   signal?: AbortSignal,
-  { only, eventual = false }: { readonly only?: readonly string[]; readonly eventual?: boolean } = {},
+  {
+    only,
+    eventual = false,
+  }: { readonly only?: readonly string[]; readonly eventual?: boolean } = {},
 ): Promise<Item | undefined> => {
   try {
     if (batch && !only && !eventual) return await batch.read(pk, signal);
     const { Item: found } = await client.send(
-      new GetItemCommand({ TableName: table, Key: { pk: { S: pk } }, ConsistentRead: !eventual, ...(only ? onlyParts(only) : {}) }),
+      new GetItemCommand({
+        TableName: table,
+        Key: { pk: { S: pk } },
+        ConsistentRead: !eventual,
+        ...(only ? onlyParts(only) : {}),
+      }),
       withSignal(signal),
     );
     return found;
@@ -159,9 +185,11 @@ export interface Condition {
 export const absent: Condition = { text: 'attribute_not_exists(#pk)', values: {} };
 
 export type PutOutcome =
-  { readonly outcome: 'done' } | { readonly outcome: 'refused'; readonly found: Readonly<Record<string, unknown>> | undefined };
+  | { readonly outcome: 'done' }
+  | { readonly outcome: 'refused'; readonly found: Readonly<Record<string, unknown>> | undefined };
 
-const namesIn = (text: string): Record<string, string> => Object.fromEntries([...text.matchAll(/#\w+/g)].map(([name]) => [name, name.slice(1)]));
+const namesIn = (text: string): Record<string, string> =>
+  Object.fromEntries([...text.matchAll(/#\w+/g)].map(([name]) => [name, name.slice(1)]));
 
 export const conditionParts = ({ text, values }: Condition) => ({
   ConditionExpression: text,
@@ -171,8 +199,10 @@ export const conditionParts = ({ text, values }: Condition) => ({
 });
 
 /**
- * One conditional PutItem. Refused although exactly this item is stored means: done earlier, its reply was lost.
- * @throws BatonError LeaseUnreachable when the table gives no answer, LeaseInvalid when what stands there cannot be read.
+ * One conditional PutItem. Refused although exactly this item is stored means: done earlier, its
+ * reply was lost.
+ * @throws BatonError LeaseUnreachable when the table gives no answer, LeaseInvalid when what stands
+ * there cannot be read.
  */
 export const putItem = async (
   { client, table }: Table,
@@ -184,18 +214,26 @@ export const putItem = async (
   const item = storedOf(value, pk);
   const conditional = condition === null ? {} : conditionParts(condition);
   try {
-    await client.send(new PutItemCommand({ TableName: table, Item: item, ...conditional }), withSignal(signal));
+    await client.send(
+      new PutItemCommand({ TableName: table, Item: item, ...conditional }),
+      withSignal(signal),
+    );
     return { outcome: 'done' };
   } catch (cause) {
-    if (!(cause instanceof ConditionalCheckFailedException)) throw unreachable(`write ${pk}`, cause);
+    if (!(cause instanceof ConditionalCheckFailedException)) {
+      throw unreachable(`write ${pk}`, cause);
+    }
     const found = cause.Item && valuesOf(cause.Item, pk);
-    return isDeepStrictEqual(found, unmarshall(item)) ? { outcome: 'done' } : { outcome: 'refused', found };
+    return isDeepStrictEqual(found, unmarshall(item))
+      ? { outcome: 'done' }
+      : { outcome: 'refused', found };
   }
 };
 
 /**
  * One UpdateItem; `what` says for people what it does.
- * @throws ConditionalCheckFailedException as it came when its condition does not hold; BatonError LeaseUnreachable when the table gives no answer.
+ * @throws ConditionalCheckFailedException as it came when its condition does not hold; BatonError
+ * LeaseUnreachable when the table gives no answer.
  */
 export const updateItem = async (
   { client, table }: Table,
@@ -204,8 +242,13 @@ export const updateItem = async (
   of: { readonly what: string; readonly signal: AbortSignal | undefined },
 ): Promise<void> => {
   try {
-    await client.send(new UpdateItemCommand({ TableName: table, Key: { pk: { S: pk } }, ...update }), withSignal(of.signal));
+    await client.send(
+      new UpdateItemCommand({ TableName: table, Key: { pk: { S: pk } }, ...update }),
+      withSignal(of.signal),
+    );
   } catch (cause) {
-    throw cause instanceof ConditionalCheckFailedException ? cause : unreachable(`${of.what} ${pk}`, cause);
+    throw cause instanceof ConditionalCheckFailedException
+      ? cause
+      : unreachable(`${of.what} ${pk}`, cause);
   }
 };

@@ -6,12 +6,16 @@ import { Keys } from './keys.ts';
 
 const base64 = (text: string): string => Buffer.from(text).toString('base64');
 const plainKey = Buffer.alloc(32, 7).toString('base64');
-/** `the key of hub-1`, encrypted under that data key by another hand: twelve bytes of nonce, the text, sixteen of tag. */
+/**
+ * `the key of hub-1`, encrypted under that data key by another hand: twelve bytes of nonce, the
+ * text, sixteen of tag.
+ */
 const boxOfHub1 = 'AQEBAQEBAQEBAQEBAonsl/valS6+svxJBVVdAEqveLMIMlTTM1/mDbPWBBQ=';
 const boxOfHub2 = 'AQEBAQEBAQEBAQEBAonsl/valS6+svxJBVVdAN5aPrBQ4zmucOHnsEVfGWg=';
 const principal = `arn:aws:sts::123456789012:assumed-role/node/${birch}`;
 const inFull = { validator: 'hub-1', node: birch, term: '2' };
-const failedFix = 'Check the key policy and the caller’s role, then run it again; nothing was released.';
+const failedFix =
+  'Check the key policy and the caller’s role, then run it again; nothing was released.';
 const lost = new Error('socket hang up');
 
 /** Keys over a real client; `plain` are the data keys that its answers held. */
@@ -42,7 +46,11 @@ describe('sealing', () => {
     const { sent, box } = sealed(made);
     expect((await box).dataKey).toBe(base64('data key at rest'));
     expect(sent).toEqual([
-      { action: 'GenerateDataKey', input: { KeyId: 'key-1', KeySpec: 'AES_256', EncryptionContext: { validator: 'hub-1' } }, signal: undefined },
+      {
+        action: 'GenerateDataKey',
+        input: { KeyId: 'key-1', KeySpec: 'AES_256', EncryptionContext: { validator: 'hub-1' } },
+        signal: undefined,
+      },
     ]);
   });
   test('gives what opens again, and no two boxes are alike', async () => {
@@ -50,7 +58,10 @@ describe('sealing', () => {
     expect(one.box).not.toBe(two.box);
     for (const { box } of [one, two]) {
       const { keys } = keysWith(() => ({ Plaintext: plainKey }));
-      const opened = await keys.open({ sealed: { node: birch, term: t(2), box, dataKey: base64('k'), grantToken: 'g' }, validator: v });
+      const opened = await keys.open({
+        sealed: { node: birch, term: t(2), box, dataKey: base64('k'), grantToken: 'g' },
+        validator: v,
+      });
       expect(opened.toString()).toBe('the key of hub-1');
     }
   });
@@ -78,10 +89,25 @@ describe('sealing', () => {
     expect(sent).toEqual([]);
   });
   test.each<[string, Answer, string, object]>([
-    ['a refusal', new Refusal('AccessDeniedException'), 'AccessDeniedException', { name: 'AccessDeniedException' }],
+    [
+      'a refusal',
+      new Refusal('AccessDeniedException'),
+      'AccessDeniedException',
+      { name: 'AccessDeniedException' },
+    ],
     ['no answer', lost, 'Error', { message: 'socket hang up' }],
-    ['an answer without a data key', { CiphertextBlob: 'YQ==' }, 'Error', { message: 'the answer holds no data key' }],
-    ['an answer without the encrypted one', { Plaintext: plainKey }, 'Error', { message: 'the answer holds no encrypted data key' }],
+    [
+      'an answer without a data key',
+      { CiphertextBlob: 'YQ==' },
+      'Error',
+      { message: 'the answer holds no data key' },
+    ],
+    [
+      'an answer without the encrypted one',
+      { Plaintext: plainKey },
+      'Error',
+      { message: 'the answer holds no encrypted data key' },
+    ],
   ])('%s is told', async (_, answer, name, cause) => {
     await expect(sealed(answer).box).rejects.toMatchObject({
       code: 'KeyServiceFailed',
@@ -97,7 +123,8 @@ describe('releasing', () => {
   const of = { vault, validator: v, node: birch, term: t(2), principal };
   const moved = { CiphertextBlob: base64('data key for birch') };
   const granted = { GrantToken: 'grant-token', GrantId: 'g' };
-  const released = (reEncrypt: Answer, createGrant: Answer) => keysWith(({ action }) => (action === 'ReEncrypt' ? reEncrypt : createGrant));
+  const released = (reEncrypt: Answer, createGrant: Answer) =>
+    keysWith(({ action }) => (action === 'ReEncrypt' ? reEncrypt : createGrant));
 
   test('binds the data key to validator, node and term, and lets exactly this principal decrypt exactly that', async () => {
     const { sent, keys } = released(moved, granted);
@@ -136,8 +163,12 @@ describe('releasing', () => {
   });
   test('names the grant anew for another term and for another principal', async () => {
     const { sent, keys } = released(moved, granted);
-    for (const change of [{}, { term: t(3) }, { principal: `${principal}2` }]) await keys.releaseTo({ ...of, ...change });
-    const names = sent.filter(({ action }) => action === 'CreateGrant').map(({ input }) => input['Name']);
+    for (const change of [{}, { term: t(3) }, { principal: `${principal}2` }]) {
+      await keys.releaseTo({ ...of, ...change });
+    }
+    const names = sent
+      .filter(({ action }) => action === 'CreateGrant')
+      .map(({ input }) => input['Name']);
     expect(new Set(names).size).toBe(3);
   });
   test('makes no grant when the data key was not moved', async () => {
@@ -146,10 +177,28 @@ describe('releasing', () => {
     expect(sent.map(({ action }) => action)).toEqual(['ReEncrypt']);
   });
   test.each<[string, Answer, Answer, string, object]>([
-    ['a grant that is refused', moved, new Refusal('LimitExceededException'), 'LimitExceededException', { name: 'LimitExceededException' }],
+    [
+      'a grant that is refused',
+      moved,
+      new Refusal('LimitExceededException'),
+      'LimitExceededException',
+      { name: 'LimitExceededException' },
+    ],
     ['a grant without an answer', moved, lost, 'Error', { message: 'socket hang up' }],
-    ['a grant without a token', moved, { GrantId: 'g' }, 'Error', { message: 'the answer holds no grant token' }],
-    ['no moved data key', {}, granted, 'Error', { message: 'the answer holds no encrypted data key' }],
+    [
+      'a grant without a token',
+      moved,
+      { GrantId: 'g' },
+      'Error',
+      { message: 'the answer holds no grant token' },
+    ],
+    [
+      'no moved data key',
+      {},
+      granted,
+      'Error',
+      { message: 'the answer holds no encrypted data key' },
+    ],
   ])('%s is told, and nothing is given out', async (_, reEncrypt, createGrant, name, cause) => {
     await expect(released(reEncrypt, createGrant).keys.releaseTo(of)).rejects.toMatchObject({
       code: 'KeyServiceFailed',
@@ -161,7 +210,13 @@ describe('releasing', () => {
 });
 
 describe('opening', () => {
-  const sealed = { node: birch, term: t(2), box: boxOfHub1, dataKey: base64('data key for birch'), grantToken: 'grant-token' };
+  const sealed = {
+    node: birch,
+    term: t(2),
+    box: boxOfHub1,
+    dataKey: base64('data key for birch'),
+    grantToken: 'grant-token',
+  };
   const answer = { Plaintext: plainKey };
 
   test('asks with the grant token, for exactly this validator, node and term', async () => {
@@ -171,7 +226,12 @@ describe('opening', () => {
     expect(sent).toEqual([
       {
         action: 'Decrypt',
-        input: { CiphertextBlob: base64('data key for birch'), KeyId: 'key-1', GrantTokens: ['grant-token'], EncryptionContext: inFull },
+        input: {
+          CiphertextBlob: base64('data key for birch'),
+          KeyId: 'key-1',
+          GrantTokens: ['grant-token'],
+          EncryptionContext: inFull,
+        },
         signal,
       },
     ]);
@@ -179,11 +239,18 @@ describe('opening', () => {
   test('leaves nothing of the data key in memory, whether it fits or not', async () => {
     const { plain, keys } = keysWith(() => answer);
     await keys.open({ sealed, validator: v });
-    await expect(keys.open({ sealed: { ...sealed, box: boxOfHub2 }, validator: v })).rejects.toThrow('does not open');
+    await expect(
+      keys.open({ sealed: { ...sealed, box: boxOfHub2 }, validator: v }),
+    ).rejects.toThrow('does not open');
     expect(plain).toEqual([zeros, zeros]);
   });
   test.each<[string, Answer, string, object]>([
-    ['a refusal', new Refusal('AccessDeniedException'), 'AccessDeniedException', { name: 'AccessDeniedException' }],
+    [
+      'a refusal',
+      new Refusal('AccessDeniedException'),
+      'AccessDeniedException',
+      { name: 'AccessDeniedException' },
+    ],
     ['no answer', lost, 'Error', { message: 'socket hang up' }],
     ['an answer without a data key', {}, 'Error', { message: 'the answer holds no data key' }],
   ])('%s is told', async (_, said, name, cause) => {
@@ -199,7 +266,9 @@ describe('opening', () => {
     ['a box that was cut short', { box: boxOfHub1.slice(0, -4) }],
     ['an empty box', { box: '' }],
   ])('%s does not open, and how to seal anew is told', async (_, changed) => {
-    await expect(keysWith(() => answer).keys.open({ sealed: { ...sealed, ...changed }, validator: v })).rejects.toMatchObject({
+    await expect(
+      keysWith(() => answer).keys.open({ sealed: { ...sealed, ...changed }, validator: v }),
+    ).rejects.toMatchObject({
       code: 'KeyInvalid',
       message: 'the sealed key of hub-1 does not open',
       fix: 'Seal it anew: baton seal hub-1 --key-file FILE --replace',

@@ -1,15 +1,22 @@
-import { CreateGrantCommand, DecryptCommand, GenerateDataKeyCommand, ReEncryptCommand, type KMSClient } from '@aws-sdk/client-kms';
+import {
+  CreateGrantCommand,
+  DecryptCommand,
+  GenerateDataKeyCommand,
+  ReEncryptCommand,
+  type KMSClient,
+} from '@aws-sdk/client-kms';
 import { createCipheriv, createDecipheriv } from 'node:crypto';
+import { hashOf } from '../core/canonical.ts';
 import { BatonError } from '../core/errors.ts';
 import type { NodeId, Term, ValidatorId } from '../core/safety/ids.ts';
 import type { Sealed } from '../core/safety/lease.ts';
-import { hashOf } from '../core/canonical.ts';
 import { randomHex } from '../runtime/clock.ts';
 import { withSignal } from './signal.ts';
 
 /**
- * Keys at rest and on their way. At rest: AES-256-GCM under a data key that KMS binds to {validator}. At release the data key is
- * re-encrypted to {validator, node, term}, and a grant with exactly that constraint goes to the node's principal.
+ * Keys at rest and on their way. At rest: AES-256-GCM under a data key that KMS binds to
+ * {validator}. At release the data key is re-encrypted to {validator, node, term}, and a grant with
+ * exactly that constraint goes to the node's principal.
  */
 
 export interface Box {
@@ -27,7 +34,11 @@ const tagBytes = 16;
 export const maxPlaintextBytes = 65_536;
 
 const atRest = (validator: ValidatorId): Record<string, string> => ({ validator });
-const released = (validator: ValidatorId, node: NodeId, term: Term): Record<string, string> => ({ validator, node, term: String(term) });
+const released = (validator: ValidatorId, node: NodeId, term: Term): Record<string, string> => ({
+  validator,
+  node,
+  term: String(term),
+});
 
 const failed = (what: string, cause: unknown): BatonError =>
   new BatonError('KeyServiceFailed', `KMS did not ${what}: ${(cause as Error).name}`, {
@@ -41,7 +52,10 @@ const must = <T>(value: T | undefined, what: string): T => {
 };
 
 /** Wipes the data key, which is the SDK's own copy: another copy would outlive it in memory. */
-const encrypt = (of: { validator: ValidatorId; plaintext: Buffer }, dataKey: Uint8Array): Buffer => {
+const encrypt = (
+  of: { validator: ValidatorId; plaintext: Buffer },
+  dataKey: Uint8Array,
+): Buffer => {
   try {
     const nonce = Buffer.from(randomHex(nonceBytes), 'hex');
     const cipher = createCipheriv('aes-256-gcm', dataKey, nonce).setAAD(Buffer.from(of.validator));
@@ -60,26 +74,46 @@ export class Keys {
     this.#keyId = options.keyId;
   }
 
-  /** Encrypts key material for the vault. The caller wipes `plaintext`. @throws BatonError KeyTooLarge or KeyServiceFailed. */
+  /**
+   * Encrypts key material for the vault. The caller wipes `plaintext`.
+   * @throws BatonError KeyTooLarge or KeyServiceFailed.
+   */
   async seal(of: { validator: ValidatorId; plaintext: Buffer }): Promise<Box> {
     if (of.plaintext.length === 0 || of.plaintext.length > maxPlaintextBytes) {
-      throw new BatonError('KeyTooLarge', `the key has ${of.plaintext.length} bytes, expected 1 to ${maxPlaintextBytes}`, {
-        fix: 'Give the key file itself.',
-      });
+      throw new BatonError(
+        'KeyTooLarge',
+        `the key has ${of.plaintext.length} bytes, expected 1 to ${maxPlaintextBytes}`,
+        {
+          fix: 'Give the key file itself.',
+        },
+      );
     }
     try {
       const answer = await this.#client.send(
-        new GenerateDataKeyCommand({ KeyId: this.#keyId, KeySpec: 'AES_256', EncryptionContext: atRest(of.validator) }),
+        new GenerateDataKeyCommand({
+          KeyId: this.#keyId,
+          KeySpec: 'AES_256',
+          EncryptionContext: atRest(of.validator),
+        }),
       );
       const box = encrypt(of, must(answer.Plaintext, 'data key'));
-      return { box: box.toString('base64'), dataKey: Buffer.from(must(answer.CiphertextBlob, 'encrypted data key')).toString('base64') };
+      return {
+        box: box.toString('base64'),
+        dataKey: Buffer.from(must(answer.CiphertextBlob, 'encrypted data key')).toString('base64'),
+      };
     } catch (cause) {
       throw failed('make a data key', cause);
     }
   }
 
-  /** Seals the vault's key for one node and one term. The grant alone is useless; it is published with the lease. */
-  async releaseTo(of: { vault: Box; validator: ValidatorId; node: NodeId; term: Term; principal: string }, signal?: AbortSignal): Promise<Sealed> {
+  /**
+   * Seals the vault's key for one node and one term. The grant alone is useless; it is published
+   * with the lease.
+   */
+  async releaseTo(
+    of: { vault: Box; validator: ValidatorId; node: NodeId; term: Term; principal: string },
+    signal?: AbortSignal,
+  ): Promise<Sealed> {
     const context = released(of.validator, of.node, of.term);
     const options = withSignal(signal);
     try {
@@ -116,8 +150,14 @@ export class Keys {
     }
   }
 
-  /** Opens what was sealed for this very node and term. The caller wipes the result. @throws BatonError KeyServiceFailed or KeyInvalid. */
-  async open(of: { sealed: Sealed; validator: ValidatorId }, signal?: AbortSignal): Promise<Buffer> {
+  /**
+   * Opens what was sealed for this very node and term. The caller wipes the result.
+   * @throws BatonError KeyServiceFailed or KeyInvalid.
+   */
+  async open(
+    of: { sealed: Sealed; validator: ValidatorId },
+    signal?: AbortSignal,
+  ): Promise<Buffer> {
     let dataKey: Uint8Array;
     try {
       const answer = await this.#client.send(
@@ -135,9 +175,14 @@ export class Keys {
     }
     try {
       const bytes = Buffer.from(of.sealed.box, 'base64');
-      const decipher = createDecipheriv('aes-256-gcm', dataKey, bytes.subarray(0, nonceBytes)).setAAD(Buffer.from(of.validator));
+      const decipher = createDecipheriv(
+        'aes-256-gcm',
+        dataKey,
+        bytes.subarray(0, nonceBytes),
+      ).setAAD(Buffer.from(of.validator));
       decipher.setAuthTag(bytes.subarray(-tagBytes));
-      // All of the key comes from update, and final only judges the tag: the caller wipes the one copy.
+      // All of the key comes from update, and final only judges the tag: the caller wipes the one
+      // copy.
       const key = decipher.update(bytes.subarray(nonceBytes, -tagBytes));
       decipher.final();
       return key;

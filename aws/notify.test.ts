@@ -8,24 +8,41 @@ const notifyWith = (answer: Answer) => {
   const { sent, options } = wired(() => answer);
   return { sent, notify: new Notify({ client: new SNSClient(options), topic }) };
 };
-const published = '<PublishResponse><PublishResult><MessageId>1</MessageId></PublishResult></PublishResponse>';
+const published =
+  '<PublishResponse><PublishResult><MessageId>1</MessageId></PublishResult></PublishResponse>';
 
 test('a notice goes to the topic, with no more of its subject than SNS takes', async () => {
   const { sent, notify } = notifyWith(published);
   const signal = someSignal();
-  expect(await notify.send({ kind: 'test', subject: `${'s'.repeat(99)}xy`, message: 'Nobody signs.' }, signal)).toBe(true);
+  expect(
+    await notify.send(
+      { kind: 'test', subject: `${'s'.repeat(99)}xy`, message: 'Nobody signs.' },
+      signal,
+    ),
+  ).toBe(true);
   const attributes = {
     'MessageAttributes.entry.1.Name': 'kind',
     'MessageAttributes.entry.1.Value.DataType': 'String',
     'MessageAttributes.entry.1.Value.StringValue': 'test',
   };
-  const input = { TopicArn: topic, Subject: `${'s'.repeat(99)}x`, Message: 'Nobody signs.', ...attributes };
+  const input = {
+    TopicArn: topic,
+    Subject: `${'s'.repeat(99)}x`,
+    Message: 'Nobody signs.',
+    ...attributes,
+  };
   expect(sent).toEqual([{ action: 'Publish', input, signal }]);
 });
 
 test('what a notice is about goes with it as attributes', async () => {
   const { sent, notify } = notifyWith(published);
-  await notify.send({ kind: 'trouble', subject: 's', message: 'm', validator: 'hub-1', execution: 'hub-1-t1-abc' });
+  await notify.send({
+    kind: 'trouble',
+    subject: 's',
+    message: 'm',
+    validator: 'hub-1',
+    execution: 'hub-1-t1-abc',
+  });
   expect(sent[0]?.input).toMatchObject({
     'MessageAttributes.entry.1.Name': 'kind',
     'MessageAttributes.entry.1.Value.StringValue': 'trouble',
@@ -40,5 +57,7 @@ test.each<[string, Answer]>([
   ['refused', new Refusal('NotFound')],
   ['lost', new Error('socket hang up')],
 ])('a notice that is %s is an answer, never an error', async (_, answer) => {
-  expect(await notifyWith(answer).notify.send({ kind: 'test', subject: 's', message: 'm' })).toBe(false);
+  expect(await notifyWith(answer).notify.send({ kind: 'test', subject: 's', message: 'm' })).toBe(
+    false,
+  );
 });

@@ -5,14 +5,22 @@ import { withSignal } from './signal.ts';
 const longestSubject = 100;
 
 /** Who passes a notice on reads what it is about here, never in its words. */
-const attributesOf = ({ kind, validator, execution, test }: Notice): Record<string, { DataType: 'String'; StringValue: string }> =>
+const attributesOf = ({
+  kind,
+  validator,
+  execution,
+  test,
+}: Notice): Record<string, { DataType: 'String'; StringValue: string }> =>
   Object.fromEntries(
     Object.entries({ kind, validator, execution, test }).flatMap(([name, value]) =>
       value === undefined ? [] : [[name, { DataType: 'String' as const, StringValue: value }]],
     ),
   );
 
-/** Tells people. A notice that cannot be sent never stops the work it is about: the answer says whether it left. */
+/**
+ * Tells people. A notice that cannot be sent never stops the work it is about: the answer says
+ * whether it left.
+ */
 export class Notify {
   readonly #client: SNSClient;
   readonly #topic: string;

@@ -10,20 +10,29 @@ const name = '/baton/relay';
 const fix = 'Put the parameter again as docs/alerts.md says.';
 const schema = z.strictObject({ all: z.array(z.strictObject({ key: z.string().length(8) })) });
 const good = { all: [{ key: 'SECRET00' }] };
-const holding = (value: unknown): Answer => ({ Parameter: { Name: name, Value: typeof value === 'string' ? value : JSON.stringify(value) } });
+const holding = (value: unknown): Answer => ({
+  Parameter: { Name: name, Value: typeof value === 'string' ? value : JSON.stringify(value) },
+});
 const parameterWith = (answer: (index: number) => Answer) => {
   const { sent, options } = wired((_, index) => answer(index));
   const clock = new VirtualClock();
-  return { sent, clock, parameter: new SecretParameter({ client: new SSMClient(options), name, schema, clock, fix }) };
+  return {
+    sent,
+    clock,
+    parameter: new SecretParameter({ client: new SSMClient(options), name, schema, clock, fix }),
+  };
 };
-const wait = (clock: VirtualClock, ms: number): Promise<void> => clock.run(clock.sleep(durationMs(ms)));
+const wait = (clock: VirtualClock, ms: number): Promise<void> =>
+  clock.run(clock.sleep(durationMs(ms)));
 
 describe('the parameter', () => {
   test('is read decrypted, by its name', async () => {
     const { sent, parameter } = parameterWith(() => holding(good));
     const signal = someSignal();
     expect(await parameter.read(signal)).toEqual(good);
-    expect(sent).toEqual([{ action: 'GetParameter', input: { Name: name, WithDecryption: true }, signal }]);
+    expect(sent).toEqual([
+      { action: 'GetParameter', input: { Name: name, WithDecryption: true }, signal },
+    ]);
   });
   test('is read again after a minute, so that a new secret counts', async () => {
     const next = { all: [] };
@@ -56,8 +65,16 @@ describe('what it holds', () => {
     ['no JSON', holding('SECRET00'), 'parameter /baton/relay is not JSON'],
     ['nothing', {}, 'parameter /baton/relay is not JSON'],
     ['a text', holding('"SECRET00"'), 'parameter /baton/relay: the whole is not as expected'],
-    ['one field more', holding({ ...good, SECRET00: 1 }), 'parameter /baton/relay: the whole is not as expected'],
-    ['a wrong field', holding({ all: [{ key: 'SECRET00' }, { key: 'SECRET000' }] }), 'parameter /baton/relay: all.1.key is not as expected'],
+    [
+      'one field more',
+      holding({ ...good, SECRET00: 1 }),
+      'parameter /baton/relay: the whole is not as expected',
+    ],
+    [
+      'a wrong field',
+      holding({ all: [{ key: 'SECRET00' }, { key: 'SECRET000' }] }),
+      'parameter /baton/relay: all.1.key is not as expected',
+    ],
   ])('is told by the name of the field alone: %s', async (_, answer, message) => {
     const failure: unknown = await parameterWith(() => answer)
       .parameter.read()

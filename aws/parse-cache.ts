@@ -1,6 +1,9 @@
 import type { Item } from './batch.ts';
 
-/** What items said when they were read last, by their key: an item that has not changed is not parsed again. */
+/**
+ * What items said when they were read last, by their key: an item that has not changed is not
+ * parsed again.
+ */
 export class ParseCache<T> {
   readonly #known = new Map<string, { readonly text: string; readonly parsed: T }>();
 

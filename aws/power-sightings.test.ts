@@ -9,7 +9,10 @@ const of = { validator: v, node: amber, term: t(2) };
 const pk = 'fence#hub-1#2#power';
 const sightingsWith = (answer: Answer) => {
   const { sent, options } = wired(() => answer);
-  return { sent, sightings: new PowerSightings({ client: new DynamoDBClient(options), table: 'baton' }) };
+  return {
+    sent,
+    sightings: new PowerSightings({ client: new DynamoDBClient(options), table: 'baton' }),
+  };
 };
 
 test('a machine that was seen on is noted beside the fence of its term', async () => {
@@ -26,11 +29,19 @@ test('its chassis is noted by itself', async () => {
 
 test('and is known by whoever looks, for exactly this node', async () => {
   const { sent, sightings } = sightingsWith({ Item: toItem({ pk, node: amber }) });
-  expect([await sightings.has(of, someSignal()), await sightings.has({ ...of, node: birch }, someSignal())]).toEqual([true, false]);
-  expect(sent[0]).toMatchObject({ action: 'GetItem', input: { Key: { pk: { S: pk } }, ConsistentRead: true } });
+  expect([
+    await sightings.has(of, someSignal()),
+    await sightings.has({ ...of, node: birch }, someSignal()),
+  ]).toEqual([true, false]);
+  expect(sent[0]).toMatchObject({
+    action: 'GetItem',
+    input: { Key: { pk: { S: pk } }, ConsistentRead: true },
+  });
   expect(await sightingsWith({}).sightings.has(of, someSignal())).toBe(false);
 });
 
 test('a table that gives no answer has seen nothing', async () => {
-  await expect(sightingsWith(new Refusal('InternalServerError')).sightings.has(of, someSignal())).rejects.toMatchObject({ code: 'LeaseUnreachable' });
+  await expect(
+    sightingsWith(new Refusal('InternalServerError')).sightings.has(of, someSignal()),
+  ).rejects.toMatchObject({ code: 'LeaseUnreachable' });
 });

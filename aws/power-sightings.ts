@@ -6,7 +6,10 @@ type Of = Pick<PowerAsk, 'validator' | 'node' | 'term'> & { readonly part?: stri
 
 const sighting = z.looseObject({ node: z.string() });
 
-/** Beside the fence command of the same term: a machine was called on since the term was taken, so what is called off later has gone off. */
+/**
+ * Beside the fence command of the same term: a machine was called on since the term was taken, so
+ * what is called off later has gone off.
+ */
 export class PowerSightings {
   readonly #table: Table;
 

@@ -4,7 +4,11 @@ import { amber, birch } from '../test/support/core.ts';
 import { Power } from './power.ts';
 
 const stateOf = (...instances: { InstanceId: string; State: unknown }[]): Promise<string> =>
-  new Power({ client: { send: async () => ({ Reservations: [{ Instances: instances }] }) } as unknown as EC2Client }).state(amber);
+  new Power({
+    client: {
+      send: async () => ({ Reservations: [{ Instances: instances }] }),
+    } as unknown as EC2Client,
+  }).state(amber);
 
 test.each<[string, unknown, string]>([
   ['a word', { Name: 'stopped' }, 'stopped'],

@@ -16,7 +16,9 @@ interface Machine {
 const machine = ({ id, state }: Machine): string =>
   `<item><instanceId>${id}</instanceId>${state === undefined ? '' : `<instanceState><name>${state}</name></instanceState>`}</item>`;
 const shown = (...reservations: Machine[][]): string => {
-  const items = reservations.map((machines) => `<item><instancesSet>${machines.map(machine).join('')}</instancesSet></item>`);
+  const items = reservations.map(
+    (machines) => `<item><instancesSet>${machines.map(machine).join('')}</instancesSet></item>`,
+  );
   return `<DescribeInstancesResponse><reservationSet>${items.join('')}</reservationSet></DescribeInstancesResponse>`;
 };
 
@@ -34,17 +36,28 @@ describe('off', () => {
     const { sent, power } = powerWith(stopping({ id: amber, state: 'stopping' }));
     const signal = someSignal();
     expect(await power.off(amber, signal)).toBe('stopping');
-    expect(sent).toEqual([{ action: 'StopInstances', input: { 'InstanceId.1': amber, Force: 'true', SkipOsShutdown: 'true' }, signal }]);
+    expect(sent).toEqual([
+      {
+        action: 'StopInstances',
+        input: { 'InstanceId.1': amber, Force: 'true', SkipOsShutdown: 'true' },
+        signal,
+      },
+    ]);
   });
   test.each<[string, Answer]>([
     ['of another machine', stopping({ id: birch, state: 'stopped' })],
-    ['that names it twice', stopping({ id: amber, state: 'stopped' }, { id: amber, state: 'stopped' })],
+    [
+      'that names it twice',
+      stopping({ id: amber, state: 'stopped' }, { id: amber, state: 'stopped' }),
+    ],
     ['without a machine', '<StopInstancesResponse/>'],
   ])('tells no state by an answer %s', async (_, answer) => {
     expect(await powerWith(answer).power.off(amber)).toBe('unknown');
   });
   test('that EC2 refuses is told with the machine, the reason and the command to type', async () => {
-    await expect(powerWith(new Refusal('IncorrectInstanceState')).power.off(amber)).rejects.toMatchObject({
+    await expect(
+      powerWith(new Refusal('IncorrectInstanceState')).power.off(amber),
+    ).rejects.toMatchObject({
       code: 'PowerFailed',
       message: `EC2 did not take the order to stop ${amber}: IncorrectInstanceState`,
       fix: `aws ec2 stop-instances --force --instance-ids ${amber}`,
@@ -58,15 +71,25 @@ describe('the state', () => {
     const { sent, power } = powerWith(shown([{ id: amber, state: 'running' }]));
     const signal = someSignal();
     await power.state(amber, signal);
-    expect(sent).toEqual([{ action: 'DescribeInstances', input: { 'InstanceId.1': amber }, signal }]);
+    expect(sent).toEqual([
+      { action: 'DescribeInstances', input: { 'InstanceId.1': amber }, signal },
+    ]);
   });
-  test.each(['running', 'stopping', 'shutting-down', 'stopped', 'terminated'])('%s is EC2’s own word', async (state) => {
-    expect(await powerWith(shown([{ id: amber, state }])).power.state(amber)).toBe(state);
-  });
+  test.each(['running', 'stopping', 'shutting-down', 'stopped', 'terminated'])(
+    '%s is EC2’s own word',
+    async (state) => {
+      expect(await powerWith(shown([{ id: amber, state }])).power.state(amber)).toBe(state);
+    },
+  );
   test('is found among what else is shown', async () => {
-    const { power } = powerWith(shown([{ id: birch, state: 'stopped' }], [], [{ id: amber, state: 'running' }]));
+    const { power } = powerWith(
+      shown([{ id: birch, state: 'stopped' }], [], [{ id: amber, state: 'running' }]),
+    );
     expect(await power.state(amber)).toBe('running');
-    const answer = shown([{ id: amber, state: 'running' }]).replace('<item>', '<item><reservationId>r-1</reservationId></item><item>');
+    const answer = shown([{ id: amber, state: 'running' }]).replace(
+      '<item>',
+      '<item><reservationId>r-1</reservationId></item><item>',
+    );
     expect(await powerWith(answer).power.state(amber)).toBe('running');
   });
   test('comes with all that tells whether the memory was kept', async () => {
@@ -81,13 +104,21 @@ describe('the state', () => {
       spot: true,
     });
     const plain = { state: 'stopped', hibernates: false, reason: '', spot: false };
-    expect(await powerWith(shown([{ id: amber, state: 'stopped' }])).power.look(amber)).toEqual(plain);
+    expect(await powerWith(shown([{ id: amber, state: 'stopped' }])).power.look(amber)).toEqual(
+      plain,
+    );
   });
   test.each<[string, Answer]>([
     ['another machine that is stopped', shown([{ id: birch, state: 'stopped' }])],
-    ['the machine shown twice', shown([{ id: amber, state: 'stopped' }], [{ id: amber, state: 'stopped' }])],
+    [
+      'the machine shown twice',
+      shown([{ id: amber, state: 'stopped' }], [{ id: amber, state: 'stopped' }]),
+    ],
     ['a machine without a state', shown([{ id: amber }])],
-    ['a reservation without machines', '<DescribeInstancesResponse><reservationSet><item/></reservationSet></DescribeInstancesResponse>'],
+    [
+      'a reservation without machines',
+      '<DescribeInstancesResponse><reservationSet><item/></reservationSet></DescribeInstancesResponse>',
+    ],
     ['no reservation', '<DescribeInstancesResponse/>'],
     ['a refusal', new Refusal('InvalidInstanceID.NotFound')],
     ['no answer', new Error('socket hang up')],
@@ -96,19 +127,30 @@ describe('the state', () => {
   });
 });
 
-const unprotected = '<DescribeInstanceAttributeResponse><disableApiStop><value>false</value></disableApiStop></DescribeInstanceAttributeResponse>';
+const unprotected =
+  '<DescribeInstanceAttributeResponse><disableApiStop><value>false</value></disableApiStop></DescribeInstanceAttributeResponse>';
 
 describe('the test', () => {
   const testWith = (dry: Answer, answer: Answer = shown([{ id: amber, state: 'running' }])) => {
-    const others: Record<string, Answer> = { StopInstances: dry, DescribeInstanceAttribute: unprotected };
+    const others: Record<string, Answer> = {
+      StopInstances: dry,
+      DescribeInstanceAttribute: unprotected,
+    };
     const { sent, options } = wired(({ action }) => others[action] ?? answer);
     return { sent, tested: new Power({ client: new EC2Client(options) }).test(amber) };
   };
   test('is a dry run of exactly the order, and a state', async () => {
     const { sent, tested } = testWith(new Refusal('DryRunOperation'));
-    expect(await tested).toEqual({ works: true, code: 'works', how: 'EC2 would take the order to stop it, and shows it as running.' });
+    expect(await tested).toEqual({
+      works: true,
+      code: 'works',
+      how: 'EC2 would take the order to stop it, and shows it as running.',
+    });
     expect(sent.map(({ action, input }) => [action, input])).toEqual([
-      ['StopInstances', { 'InstanceId.1': amber, Force: 'true', SkipOsShutdown: 'true', DryRun: 'true' }],
+      [
+        'StopInstances',
+        { 'InstanceId.1': amber, Force: 'true', SkipOsShutdown: 'true', DryRun: 'true' },
+      ],
       ['DescribeInstances', { 'InstanceId.1': amber }],
       ['DescribeInstanceAttribute', { InstanceId: amber, Attribute: 'disableApiStop' }],
     ]);
@@ -134,10 +176,19 @@ describe('the test', () => {
     });
   });
   test('an instance that EC2 would not stop is no success', async () => {
-    const answer = shown([{ id: amber, state: 'running' }]).replace('</item>', '<rootDeviceType>instance-store</rootDeviceType></item>');
-    expect(await testWith(new Refusal('DryRunOperation'), answer).tested).toMatchObject({ works: false, code: 'PowerUnusable' });
+    const answer = shown([{ id: amber, state: 'running' }]).replace(
+      '</item>',
+      '<rootDeviceType>instance-store</rootDeviceType></item>',
+    );
+    expect(await testWith(new Refusal('DryRunOperation'), answer).tested).toMatchObject({
+      works: false,
+      code: 'PowerUnusable',
+    });
   });
   test('an order that would be taken for a machine without a state is no success', async () => {
-    expect(await testWith(new Refusal('DryRunOperation'), shown()).tested).toMatchObject({ works: false, code: 'PowerUnusable' });
+    expect(await testWith(new Refusal('DryRunOperation'), shown()).tested).toMatchObject({
+      works: false,
+      code: 'PowerUnusable',
+    });
   });
 });

@@ -10,16 +10,25 @@ import { Records, type History } from './records.ts';
 
 const v2 = validatorId.parse('hub-2');
 
-/** A table whose reads find `items` in turn, then the last for ever; `overtakes` of the writes come too late. */
+/**
+ * A table whose reads find `items` in turn, then the last for ever; `overtakes` of the writes come
+ * too late.
+ */
 const listed = (overtakes: number, ...items: (Record<string, unknown> | undefined)[]) => {
   let [reads, writes] = [0, 0];
   const { sent, options } = wired(({ action }) => {
-    if (action === 'PutItem') return (writes += 1) > overtakes ? {} : new Refusal('ConditionalCheckFailedException');
+    if (action === 'PutItem') {
+      return (writes += 1) > overtakes ? {} : new Refusal('ConditionalCheckFailedException');
+    }
     const found = items[Math.min(reads++, items.length - 1)];
     return found ? { Item: toItem(found) } : {};
   });
   const written = () => sent.filter(({ action }) => action === 'PutItem').map(({ input }) => input);
-  return { sent, written, records: new Records({ client: new DynamoDBClient(options), table: 'baton' }) };
+  return {
+    sent,
+    written,
+    records: new Records({ client: new DynamoDBClient(options), table: 'baton' }),
+  };
 };
 
 describe('the fleet', () => {
@@ -89,7 +98,11 @@ describe('the history', () => {
     expect(written()[0]).toMatchObject({
       Item: toItem(failovers(one, old(2), old(1))),
       ConditionExpression: '#failovers[0].#execution = :execution AND #failovers[0].#atMs = :atMs',
-      ExpressionAttributeNames: { '#failovers': 'failovers', '#execution': 'execution', '#atMs': 'atMs' },
+      ExpressionAttributeNames: {
+        '#failovers': 'failovers',
+        '#execution': 'execution',
+        '#atMs': 'atMs',
+      },
       ExpressionAttributeValues: { ':execution': { S: 'x-2' }, ':atMs': { N: '2' } },
     });
   });
@@ -100,7 +113,10 @@ describe('the history', () => {
     await records.addHistory(v, { execution: 'x-15', atMs: 99 });
     expect(written().map(({ Item }) => Item)).toEqual([
       toItem({ pk: 'history#hub-1', ...failovers(one, ...found.slice(0, 19)) }),
-      toItem({ pk: 'history#hub-1', ...failovers({ execution: 'x-15', atMs: 99 }, ...found.filter(({ atMs }) => atMs !== 15)) }),
+      toItem({
+        pk: 'history#hub-1',
+        ...failovers({ execution: 'x-15', atMs: 99 }, ...found.filter(({ atMs }) => atMs !== 15)),
+      }),
     ]);
   });
   test('that holds it after a lost race was written by a request whose reply was lost', async () => {

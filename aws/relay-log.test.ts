@@ -4,8 +4,11 @@ import { Refusal, someSignal, wired, type Answer, type Sent } from '../test/supp
 import { toItem } from './items.ts';
 import { RelayLog } from './relay-log.ts';
 
-const messagesOf = (count: number) => Array.from({ length: count }, (_, index) => ({ id: `m${index}`, taken: ['hook'] }));
-const itemOf = (version: number, messages: readonly unknown[]): Answer => ({ Item: toItem({ pk: 'relay', version, messages }) });
+const messagesOf = (count: number) =>
+  Array.from({ length: count }, (_, index) => ({ id: `m${index}`, taken: ['hook'] }));
+const itemOf = (version: number, messages: readonly unknown[]): Answer => ({
+  Item: toItem({ pk: 'relay', version, messages }),
+});
 
 const logWith = (answer: (sent: Sent, index: number) => Answer) => {
   const { sent, options } = wired(answer);
@@ -20,7 +23,8 @@ const logOver = (version: number, messages: readonly unknown[], clashes = 0) => 
     return left >= 0 ? new Refusal('ConditionalCheckFailedException') : {};
   });
 };
-const written = (sent: readonly Sent[]) => sent.filter(({ action }) => action === 'PutItem').map(({ input }) => input);
+const written = (sent: readonly Sent[]) =>
+  sent.filter(({ action }) => action === 'PutItem').map(({ input }) => input);
 
 describe('who has taken it', () => {
   test.each([
@@ -30,7 +34,13 @@ describe('who has taken it', () => {
     const { sent, log } = logOver(3, messagesOf(3));
     const signal = someSignal();
     expect(await log.takenBy(id, signal)).toEqual(names);
-    expect(sent).toEqual([{ action: 'GetItem', input: { TableName: 'baton', Key: { pk: { S: 'relay' } }, ConsistentRead: true }, signal }]);
+    expect(sent).toEqual([
+      {
+        action: 'GetItem',
+        input: { TableName: 'baton', Key: { pk: { S: 'relay' } }, ConsistentRead: true },
+        signal,
+      },
+    ]);
   });
   test('is nobody before the first message', async () => {
     expect(await logOver(0, []).log.takenBy('m1')).toEqual([]);
@@ -44,13 +54,19 @@ describe('who has taken it', () => {
     ['no version', 0.5, []],
     ['version nought', 0, []],
     ['fifty-one messages', 1, messagesOf(51)],
-    ['eleven names', 1, [{ id: 'm', taken: Array.from({ length: 11 }, (_, index) => `n${index}`) }]],
+    [
+      'eleven names',
+      1,
+      [{ id: 'm', taken: Array.from({ length: 11 }, (_, index) => `n${index}`) }],
+    ],
     ['a name without letters', 1, [{ id: 'm', taken: [''] }]],
     ['a long name', 1, [{ id: 'm', taken: ['n'.repeat(41)] }]],
     ['no id', 1, [{ id: '', taken: [] }]],
     ['a long id', 1, [{ id: 'm'.repeat(101), taken: [] }]],
   ])('of an item with %s is not trusted', async (_, version, messages) => {
-    await expect(logWith(() => itemOf(version, messages)).log.takenBy('m')).rejects.toMatchObject({ code: 'LeaseInvalid' });
+    await expect(logWith(() => itemOf(version, messages)).log.takenBy('m')).rejects.toMatchObject({
+      code: 'LeaseInvalid',
+    });
   });
 });
 
@@ -82,13 +98,18 @@ describe('a note', () => {
     const { sent, log } = logOver(0, []);
     expect(await log.note('m0', ['hook'])).toBe(true);
     expect(written(sent)).toMatchObject([
-      { Item: toItem({ pk: 'relay', version: 1, messages: [{ id: 'm0', taken: ['hook'] }] }), ConditionExpression: 'attribute_not_exists(#pk)' },
+      {
+        Item: toItem({ pk: 'relay', version: 1, messages: [{ id: 'm0', taken: ['hook'] }] }),
+        ConditionExpression: 'attribute_not_exists(#pk)',
+      },
     ]);
   });
   test('makes room: the oldest goes', async () => {
     const { sent, log } = logOver(9, messagesOf(50));
     await log.note('new', ['hook']);
-    const [{ Item: item }] = written(sent) as [{ Item: { messages: { L: { M: { id: { S: string } } }[] } } }];
+    const [{ Item: item }] = written(sent) as [
+      { Item: { messages: { L: { M: { id: { S: string } } }[] } } },
+    ];
     const ids = item.messages.L.map(({ M: { id } }) => id.S);
     expect([ids.length, ids[0], ids.at(-1)]).toEqual([50, 'm1', 'new']);
   });
@@ -99,6 +120,8 @@ describe('a note', () => {
     expect([await many.log.note('m', ['hook']), written(many.sent).length]).toEqual([false, 5]);
   });
   test('that gets no answer is told', async () => {
-    await expect(logWith(() => new Error('socket hang up')).log.note('m', ['hook'])).rejects.toMatchObject({ code: 'LeaseUnreachable' });
+    await expect(
+      logWith(() => new Error('socket hang up')).log.note('m', ['hook']),
+    ).rejects.toMatchObject({ code: 'LeaseUnreachable' });
   });
 });

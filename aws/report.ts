@@ -2,14 +2,28 @@ import { ConditionalCheckFailedException, PutItemCommand } from '@aws-sdk/client
 import { isDeepStrictEqual } from 'node:util';
 import { nodeReport, type NodeReport } from '../core/safety/report.ts';
 import type { ReportCondition, WriteReply } from '../core/safety/sole-writer.ts';
-import { conditionParts, fromItem, keyOf, storedOf, unreachable, type Condition, type Table } from './items.ts';
 import type { Item } from './batch.ts';
+import {
+  conditionParts,
+  fromItem,
+  keyOf,
+  storedOf,
+  unreachable,
+  type Condition,
+  type Table,
+} from './items.ts';
 import { withSignal } from './signal.ts';
 
-/** A node's own item, written by its guard: `standsOn` of core/safety/sole-writer.ts, as a condition of the table. */
+/**
+ * A node's own item, written by its guard: `standsOn` of core/safety/sole-writer.ts, as a condition
+ * of the table.
+ */
 
 /** The very report that was read, and nothing else. */
-export const exactly = ({ writer, sequence }: NodeReport): ReportCondition => ({ me: '-', base: { writer: writer ?? null, sequence } });
+export const exactly = ({ writer, sequence }: NodeReport): ReportCondition => ({
+  me: '-',
+  base: { writer: writer ?? null, sequence },
+});
 
 const conditionOf = ({ me, base }: ReportCondition, sequence: number): Condition => {
   const ownTry = '#writer = :me AND #after = :after AND #sequence < :sequence';
@@ -18,13 +32,19 @@ const conditionOf = ({ me, base }: ReportCondition, sequence: number): Condition
   const writer = base.writer === null ? 'attribute_not_exists(#writer)' : '#writer = :writer';
   return {
     text: `(${writer} AND #sequence = :base) OR (${ownTry})`,
-    values: { ...own, ':base': base.sequence, ...(base.writer === null ? {} : { ':writer': base.writer }) },
+    values: {
+      ...own,
+      ':base': base.sequence,
+      ...(base.writer === null ? {} : { ':writer': base.writer }),
+    },
   };
 };
 
 /**
- * One request. Refused although exactly this item stands there is `unknown`: it may be a copy of the writer that put it there.
- * @throws BatonError LeaseUnreachable when the table gives no answer, LeaseInvalid when what stands there cannot be read.
+ * One request. Refused although exactly this item stands there is `unknown`: it may be a copy of
+ * the writer that put it there.
+ * @throws BatonError LeaseUnreachable when the table gives no answer, LeaseInvalid when what stands
+ * there cannot be read.
  */
 export const putReport = async (
   { client, table }: Table,
@@ -34,15 +54,23 @@ export const putReport = async (
 ): Promise<WriteReply> => {
   const pk = keyOf.node(report.validator, report.node);
   const conditional = over === undefined ? {} : conditionParts(conditionOf(over, report.sequence));
-  const parsed = (item: Item): NodeReport => fromItem(item, nodeReport, pk, { validator: report.validator, node: report.node });
+  const parsed = (item: Item): NodeReport =>
+    fromItem(item, nodeReport, pk, { validator: report.validator, node: report.node });
   try {
     const { Attributes: before } = await client.send(
-      new PutItemCommand({ TableName: table, Item: storedOf(report, pk), ...conditional, ReturnValues: 'ALL_OLD' }),
+      new PutItemCommand({
+        TableName: table,
+        Item: storedOf(report, pk),
+        ...conditional,
+        ReturnValues: 'ALL_OLD',
+      }),
       withSignal(signal),
     );
     return { outcome: 'done', rival: before?.['rival']?.S ?? null };
   } catch (cause) {
-    if (!(cause instanceof ConditionalCheckFailedException)) throw unreachable(`write ${pk}`, cause);
+    if (!(cause instanceof ConditionalCheckFailedException)) {
+      throw unreachable(`write ${pk}`, cause);
+    }
     const found = cause.Item && parsed(cause.Item);
     const { rival: _, ...word } = found ?? {};
     return isDeepStrictEqual(word, report) ? { outcome: 'unknown' } : { outcome: 'refused', found };

@@ -4,7 +4,9 @@ import { slackChannel, slackTeam } from '../core/config/slack-names.ts';
 import type { Clock } from '../core/safety/time.ts';
 import { SecretParameter } from './parameter.ts';
 
-/** The secrets of Slack, from one encrypted parameter. They are in no message, no error and no log. */
+/**
+ * The secrets of Slack, from one encrypted parameter. They are in no message, no error and no log.
+ */
 
 export const slackSettings = z.strictObject({
   /** Two while one replaces the other. */
@@ -32,7 +34,10 @@ export class SlackParameter {
   constructor(options: SlackParameterOptions) {
     const fix = 'Put the parameter again as docs/slack.md says.';
     const again = 'Press again; or answer with baton approve or baton deny.';
-    this.#parameter = options.name === '' ? null : new SecretParameter({ ...options, schema: slackSettings, fix, again });
+    this.#parameter =
+      options.name === ''
+        ? null
+        : new SecretParameter({ ...options, schema: slackSettings, fix, again });
   }
 
   /**

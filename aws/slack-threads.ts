@@ -1,9 +1,12 @@
 import * as z from 'zod';
-import { BatonError } from '../core/errors.ts';
 import { slackMessageAt, type SlackMessageAt } from '../core/config/slack-names.ts';
+import { BatonError } from '../core/errors.ts';
 import { absent, keyOf, putItem, readParsed, type Table } from './items.ts';
 
-/** What Slack shows about each execution: its messages, and what was said already. No answer depends on it. */
+/**
+ * What Slack shows about each execution: its messages, and what was said already. No answer depends
+ * on it.
+ */
 
 const message = slackMessageAt.extend({
   approval: z.string().regex(/^[a-f0-9]{32}$/),
@@ -39,16 +42,25 @@ export class SlackThreads {
 
   /** @param execution its name; empty for what is said about no execution. */
   async read(execution: string, signal?: AbortSignal): Promise<Thread> {
-    const { messages, said } = (await this.#stored(execution, signal)) ?? { messages: [], said: [] };
+    const { messages, said } = (await this.#stored(execution, signal)) ?? {
+      messages: [],
+      said: [],
+    };
     return { messages, said };
   }
 
   /** Keeps where a message is, once. */
-  async add(execution: string, at: SlackMessageAt & { readonly approval: string }, signal?: AbortSignal): Promise<void> {
+  async add(
+    execution: string,
+    at: SlackMessageAt & { readonly approval: string },
+    signal?: AbortSignal,
+  ): Promise<void> {
     await this.#change(
       execution,
       ({ messages, said }) =>
-        messages.some(({ ts }) => ts === at.ts) ? null : { said, messages: [...messages, { ...at, closed: false }].slice(-mostMessages) },
+        messages.some(({ ts }) => ts === at.ts)
+          ? null
+          : { said, messages: [...messages, { ...at, closed: false }].slice(-mostMessages) },
       signal,
     );
   }
@@ -59,7 +71,10 @@ export class SlackThreads {
       execution,
       ({ messages, said }) =>
         messages.some((one) => one.ts === closed && !one.closed)
-          ? { said, messages: messages.map((one) => (one.ts === closed ? { ...one, closed: true } : one)) }
+          ? {
+              said,
+              messages: messages.map((one) => (one.ts === closed ? { ...one, closed: true } : one)),
+            }
           : null,
       signal,
     );
@@ -69,7 +84,8 @@ export class SlackThreads {
   claim(execution: string, mark: string, signal?: AbortSignal): Promise<boolean> {
     return this.#change(
       execution,
-      ({ messages, said }) => (said.includes(mark) ? null : { messages, said: [...said, mark].slice(-mostSaid) }),
+      ({ messages, said }) =>
+        said.includes(mark) ? null : { messages, said: [...said, mark].slice(-mostSaid) },
       signal,
     );
   }
@@ -78,7 +94,8 @@ export class SlackThreads {
   async forget(execution: string, mark: string, signal?: AbortSignal): Promise<void> {
     await this.#change(
       execution,
-      ({ messages, said }) => (said.includes(mark) ? { messages, said: said.filter((one) => one !== mark) } : null),
+      ({ messages, said }) =>
+        said.includes(mark) ? { messages, said: said.filter((one) => one !== mark) } : null,
       signal,
     );
   }
@@ -87,8 +104,15 @@ export class SlackThreads {
     return readParsed(this.#table, keyOf.slack(execution), thread, signal);
   }
 
-  /** One conditional write; false when there is nothing to change. @throws BatonError LeaseUnreachable. */
-  async #change(execution: string, change: (thread: Thread) => Thread | null, signal: AbortSignal | undefined): Promise<boolean> {
+  /**
+   * One conditional write; false when there is nothing to change.
+   * @throws BatonError LeaseUnreachable.
+   */
+  async #change(
+    execution: string,
+    change: (thread: Thread) => Thread | null,
+    signal: AbortSignal | undefined,
+  ): Promise<boolean> {
     const attempt = this.#randomHex(8);
     for (let tries = 0; tries < maxTries; tries += 1) {
       const found = await this.#stored(execution, signal);
@@ -96,11 +120,22 @@ export class SlackThreads {
       if (found?.attempt === attempt) return true;
       const changed = change(found ?? { messages: [], said: [] });
       if (changed === null) return false;
-      const condition = found === undefined ? absent : { text: '#version = :seen', values: { ':seen': found.version } };
-      const value = { ...found, messages: changed.messages, said: changed.said, version: (found?.version ?? 0) + 1, attempt };
+      const condition =
+        found === undefined
+          ? absent
+          : { text: '#version = :seen', values: { ':seen': found.version } };
+      const value = {
+        ...found,
+        messages: changed.messages,
+        said: changed.said,
+        version: (found?.version ?? 0) + 1,
+        attempt,
+      };
       const written = await putItem(this.#table, keyOf.slack(execution), value, condition, signal);
       if (written.outcome === 'done') return true;
     }
-    throw new BatonError('LeaseUnreachable', `${maxTries} other writes came in between`, { fix: 'It is tried again.' });
+    throw new BatonError('LeaseUnreachable', `${maxTries} other writes came in between`, {
+      fix: 'It is tried again.',
+    });
   }
 }

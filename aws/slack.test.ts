@@ -1,15 +1,18 @@
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { BatonError } from '../core/errors.ts';
-import { slackMessageOf } from '../core/slack/message.ts';
 import { epochMs, steadyMs, type Clock } from '../core/safety/time.ts';
+import { slackMessageOf } from '../core/slack/message.ts';
 import { recordOf } from '../test/support/core.ts';
 import { botToken, channel, signingSecret, SlackStandIn, team } from '../test/support/slack.ts';
-import type { SlackSettings } from './slack-settings.ts';
 import { Slack } from './slack.ts';
+import type { SlackSettings } from './slack-settings.ts';
 
 const settings: SlackSettings = { signingSecrets: [signingSecret], botToken, team, channel };
 const shown = { nowMs: 1_700_000_000_000, link: 'https://console.example.com/one' };
-const message = slackMessageOf(recordOf({ expiresAtMs: 2_000_000_000_000, accepts: ['stopped'] }), shown);
+const message = slackMessageOf(
+  recordOf({ expiresAtMs: 2_000_000_000_000, accepts: ['stopped'] }),
+  shown,
+);
 const final = slackMessageOf(recordOf({ state: 'denied' }), shown);
 
 let standIn: SlackStandIn;
@@ -26,7 +29,9 @@ const clock: Clock = {
   },
   timeout: (length) => {
     timeouts.push(length);
-    return expired ? AbortSignal.abort(new DOMException('timed out', 'TimeoutError')) : new AbortController().signal;
+    return expired
+      ? AbortSignal.abort(new DOMException('timed out', 'TimeoutError'))
+      : new AbortController().signal;
   },
 };
 const slackWith = (read: () => Promise<SlackSettings | null> = async () => settings): Slack =>
@@ -78,12 +83,15 @@ describe('a message', () => {
   });
   test.each<[string, () => Promise<SlackSettings | null>]>([
     ['is no Slack', async () => null],
-    ['are no settings that can be read', () => Promise.reject(new BatonError('WorkflowFailed', 'no answer', { fix: 'Again.' }))],
+    [
+      'are no settings that can be read',
+      () => Promise.reject(new BatonError('WorkflowFailed', 'no answer', { fix: 'Again.' })),
+    ],
   ])('does not leave where there %s', async (_, read) => {
-    expect([await slackWith(read).post(message, until()), await slackWith(read).update({ channel, ts: '1.1' }, final, until())]).toEqual([
-      null,
-      false,
-    ]);
+    expect([
+      await slackWith(read).post(message, until()),
+      await slackWith(read).update({ channel, ts: '1.1' }, final, until()),
+    ]).toEqual([null, false]);
     expect(standIn.calls).toEqual([]);
   });
   test('is sent to Slack unless it is told otherwise, without following anybody elsewhere', async () => {
@@ -98,12 +106,18 @@ describe('a message', () => {
       return settings;
     };
     const signal = until();
-    expect(await new Slack({ settings: { read }, clock }).post(message, signal)).toEqual({ channel, ts: '1.1' });
+    expect(await new Slack({ settings: { read }, clock }).post(message, signal)).toEqual({
+      channel,
+      ts: '1.1',
+    });
     expect(asked).toEqual([signal]);
     expect(sent.map(({ url }) => url)).toEqual(['https://slack.com/api/chat.postMessage']);
     expect(sent[0]?.init).toEqual({
       method: 'POST',
-      headers: { 'content-type': 'application/json; charset=utf-8', authorization: `Bearer ${botToken}` },
+      headers: {
+        'content-type': 'application/json; charset=utf-8',
+        authorization: `Bearer ${botToken}`,
+      },
       body: JSON.stringify({ channel, ...message, unfurl_links: false, unfurl_media: false }),
       redirect: 'error',
       signal: expect.any(AbortSignal) as AbortSignal,
@@ -120,7 +134,10 @@ describe('when Slack is in trouble', () => {
     expect([await slackWith().post(message, until()), standIn.calls.length]).toEqual([null, 6]);
   });
   test('a fault without a body is tried again too', async () => {
-    const told = [new Response(null, { status: 503 }), new Response(JSON.stringify({ ok: true, channel, ts: '1.1' }))];
+    const told = [
+      new Response(null, { status: 503 }),
+      new Response(JSON.stringify({ ok: true, channel, ts: '1.1' })),
+    ];
     vi.stubGlobal('fetch', async () => told.shift());
     expect(await slackWith().post(message, until())).toEqual({ channel, ts: '1.1' });
   });
@@ -141,8 +158,18 @@ describe('when Slack is in trouble', () => {
     expect([slept, standIn.calls.length]).toEqual([[ms], 2]);
   });
   test.each([201, 302, 400, 404, 428, 499])('%i is not tried again', async (status) => {
-    standIn.script = [{ status, headers: { location: '/api/chat.postMessage' }, body: JSON.stringify({ ok: true, channel, ts: '1.1' }) }];
-    expect([await slackWith().post(message, until()), standIn.calls.length, slept]).toEqual([null, 1, []]);
+    standIn.script = [
+      {
+        status,
+        headers: { location: '/api/chat.postMessage' },
+        body: JSON.stringify({ ok: true, channel, ts: '1.1' }),
+      },
+    ];
+    expect([await slackWith().post(message, until()), standIn.calls.length, slept]).toEqual([
+      null,
+      1,
+      [],
+    ]);
   });
   test.each<[string, string]>([
     ['no JSON', 'ok'],
@@ -153,14 +180,19 @@ describe('when Slack is in trouble', () => {
     ['no place', JSON.stringify({ ok: true })],
     ['a channel of another form', JSON.stringify({ ok: true, channel: '#x', ts: '1.1' })],
     ['a time of another form', JSON.stringify({ ok: true, channel, ts: 1.1 })],
-    ['more than anybody reads', JSON.stringify({ ok: true, channel, ts: '1.1', message: 'x'.repeat(131_072) })],
+    [
+      'more than anybody reads',
+      JSON.stringify({ ok: true, channel, ts: '1.1', message: 'x'.repeat(131_072) }),
+    ],
   ])('an answer that is %s is none', async (_, body) => {
     standIn.script = [{ status: 200, body }];
     expect([await slackWith().post(message, until()), standIn.calls.length]).toEqual([null, 1]);
   });
   test('as much as it may say is read', async () => {
     const told = JSON.stringify({ ok: true, channel, ts: '1.1', message: '' });
-    standIn.script = [{ status: 200, body: told.replace('""', `"${'x'.repeat(131_072 - told.length)}"`) }];
+    standIn.script = [
+      { status: 200, body: told.replace('""', `"${'x'.repeat(131_072 - told.length)}"`) },
+    ];
     expect(await slackWith().post(message, until())).toEqual({ channel, ts: '1.1' });
   });
   test('what does not answer in time is given up', async () => {
@@ -168,7 +200,10 @@ describe('when Slack is in trouble', () => {
     expect([await slackWith().post(message, until()), slept]).toEqual([null, []]);
   });
   test('whoever waits may end it, also between two tries', async () => {
-    expect([await slackWith().post(message, AbortSignal.abort()), standIn.calls.length]).toEqual([null, 0]);
+    expect([await slackWith().post(message, AbortSignal.abort()), standIn.calls.length]).toEqual([
+      null,
+      0,
+    ]);
     const controller = new AbortController();
     standIn.script = [{ status: 503 }];
     const ending = {
@@ -178,7 +213,11 @@ describe('when Slack is in trouble', () => {
         signal?.throwIfAborted();
       },
     };
-    const slack = new Slack({ settings: { read: async () => settings }, clock: ending, api: `${standIn.url}/api` });
+    const slack = new Slack({
+      settings: { read: async () => settings },
+      clock: ending,
+      api: `${standIn.url}/api`,
+    });
     expect([await slack.post(message, controller.signal), standIn.calls.length]).toEqual([null, 1]);
   });
   test('a line that is cut is no answer', async () => {
@@ -187,7 +226,10 @@ describe('when Slack is in trouble', () => {
     await standIn.start();
     const fetched = vi.fn(() => Promise.reject(new TypeError('fetch failed')));
     vi.stubGlobal('fetch', fetched);
-    expect([await slack.post(message, until()), await slack.update({ channel, ts: '1.1' }, final, until())]).toEqual([null, false]);
+    expect([
+      await slack.post(message, until()),
+      await slack.update({ channel, ts: '1.1' }, final, until()),
+    ]).toEqual([null, false]);
     expect(fetched.mock.calls.length).toBe(2);
   });
 });
@@ -207,12 +249,22 @@ describe('a dialog', () => {
     expect(await slack.open('1.2.abd', { ...dialog, type: 'home' }, until())).toBe(false);
     expect(standIn.views.length).toBe(1);
   });
-  test.each([429, 500, 503])('is not tried again after %i: what opens it is good for three seconds', async (status) => {
-    standIn.script = [{ status }];
-    expect([await slackWith().open('1.2.abc', dialog, until()), standIn.calls.length, slept]).toEqual([false, 1, []]);
-  });
+  test.each([429, 500, 503])(
+    'is not tried again after %i: what opens it is good for three seconds',
+    async (status) => {
+      standIn.script = [{ status }];
+      expect([
+        await slackWith().open('1.2.abc', dialog, until()),
+        standIn.calls.length,
+        slept,
+      ]).toEqual([false, 1, []]);
+    },
+  );
   test('is none where there is no Slack', async () => {
-    expect([await slackWith(async () => null).open('1.2.abc', dialog, until()), standIn.calls]).toEqual([false, []]);
+    expect([
+      await slackWith(async () => null).open('1.2.abc', dialog, until()),
+      standIn.calls,
+    ]).toEqual([false, []]);
   });
 });
 
@@ -223,7 +275,10 @@ describe('whoever pressed', () => {
   });
   test('is told again after a fault', async () => {
     standIn.script = [{ status: 500 }];
-    expect([await slackWith().reply(`${standIn.url}/actions`, 'Not counted.', until()), slept]).toEqual([true, [500]]);
+    expect([
+      await slackWith().reply(`${standIn.url}/actions`, 'Not counted.', until()),
+      slept,
+    ]).toEqual([true, [500]]);
   });
   test('is told nothing by a place that takes nothing', async () => {
     standIn.script = [{ status: 404, body: 'expired_url' }];

@@ -1,10 +1,18 @@
-import { GetCommandInvocationCommand, ListCommandsCommand, SendCommandCommand, type SSMClient } from '@aws-sdk/client-ssm';
+import {
+  GetCommandInvocationCommand,
+  ListCommandsCommand,
+  SendCommandCommand,
+  type SSMClient,
+} from '@aws-sdk/client-ssm';
 import * as z from 'zod';
 import { BatonError } from '../core/errors.ts';
 import type { NodeId, Term, ValidatorId } from '../core/safety/ids.ts';
 import { withSignal } from './signal.ts';
 
-/** What became of a command on one node. Only `done` can carry evidence; `failed` and `unknown` prove nothing. */
+/**
+ * What became of a command on one node. Only `done` can carry evidence; `failed` and `unknown`
+ * prove nothing.
+ */
 export type CommandResult =
   | { readonly outcome: 'done'; readonly output: unknown }
   | { readonly outcome: 'pending' }
@@ -39,7 +47,11 @@ const doneWith = (text: string): CommandResult => {
   }
 };
 
-const refusal = z.looseObject({ ok: z.literal(false), reason: z.string().min(1), code: z.string().max(40).optional() });
+const refusal = z.looseObject({
+  ok: z.literal(false),
+  reason: z.string().min(1),
+  code: z.string().max(40).optional(),
+});
 
 /** Why a document did not do its work: its own reason, or else the last that it said. */
 const failedWith = (text: string): CommandResult => {
@@ -47,10 +59,17 @@ const failedWith = (text: string): CommandResult => {
   const told = refusal.safeParse(result.outcome === 'done' ? result.output : undefined);
   if (!told.success) return { outcome: 'failed', reason: text.slice(0, longestReason) };
   const { reason, code } = told.data;
-  return { outcome: 'failed', reason: reason.slice(0, longestReason), ...(code === undefined ? {} : { code }) };
+  return {
+    outcome: 'failed',
+    reason: reason.slice(0, longestReason),
+    ...(code === undefined ? {} : { code }),
+  };
 };
 
-/** One SSM document. SendCommand has no client token, so an earlier send is looked for by the nonce in its comment. */
+/**
+ * One SSM document. SendCommand has no client token, so an earlier send is looked for by the nonce
+ * in its comment.
+ */
 export class Command {
   readonly #options: CommandOptions;
 
@@ -78,9 +97,18 @@ export class Command {
     return undefined;
   }
 
-  /** Sends it to this node, or finds the send that was made before; `inspect` takes no term. @throws BatonError CommandFailed; it may be sent already. */
+  /**
+   * Sends it to this node, or finds the send that was made before; `inspect` takes no term.
+   * @throws BatonError CommandFailed; it may be sent already.
+   */
   async sendOnce(
-    of: { node: NodeId; validator: ValidatorId; term?: Term; nonce: string; more?: Readonly<Record<string, string>> },
+    of: {
+      node: NodeId;
+      validator: ValidatorId;
+      term?: Term;
+      nonce: string;
+      more?: Readonly<Record<string, string>>;
+    },
     signal?: AbortSignal,
   ): Promise<string> {
     const comment = `baton ${of.nonce}`;
@@ -97,7 +125,9 @@ export class Command {
             Validator: [of.validator],
             ...(of.term === undefined ? {} : { Term: [String(of.term)] }),
             Nonce: [of.nonce],
-            ...Object.fromEntries(Object.entries(of.more ?? {}).map(([name, value]) => [name, [value]])),
+            ...Object.fromEntries(
+              Object.entries(of.more ?? {}).map(([name, value]) => [name, [value]]),
+            ),
           },
         }),
         withSignal(signal),
@@ -105,28 +135,39 @@ export class Command {
       if (sent?.CommandId === undefined) throw new Error('the answer holds no command id');
       return sent.CommandId;
     } catch (cause) {
-      throw new BatonError('CommandFailed', `${this.#options.document} could not be sent to ${of.node}: ${(cause as Error).name}`, {
-        cause,
-        fix: `Check that the node is online in SSM: aws ssm describe-instance-information --filters Key=InstanceIds,Values=${of.node}`,
-      });
+      throw new BatonError(
+        'CommandFailed',
+        `${this.#options.document} could not be sent to ${of.node}: ${(cause as Error).name}`,
+        {
+          cause,
+          fix: `Check that the node is online in SSM: aws ssm describe-instance-information --filters Key=InstanceIds,Values=${of.node}`,
+        },
+      );
     }
   }
 
   /** How it stands with a command on exactly this node. Never throws: trouble is `unknown`. */
-  async result(of: { commandId: string; node: NodeId }, signal?: AbortSignal): Promise<CommandResult> {
+  async result(
+    of: { commandId: string; node: NodeId },
+    signal?: AbortSignal,
+  ): Promise<CommandResult> {
     try {
       const found = await this.#options.client.send(
         new GetCommandInvocationCommand({ CommandId: of.commandId, InstanceId: of.node }),
         withSignal(signal),
       );
       const status = found.Status ?? 'unknown';
-      if (found.InstanceId !== of.node || found.CommandId !== of.commandId)
+      if (found.InstanceId !== of.node || found.CommandId !== of.commandId) {
         return { outcome: 'unknown', reason: 'the answer is of another command or node' };
+      }
       if (running.includes(status)) return { outcome: 'pending' };
       const told = lastLine(found.StandardOutputContent ?? '');
-      // SSM calls what was never delivered, or not for this machine, Failed too: only the details tell it from what has run there.
+      // SSM calls what was never delivered, or not for this machine, Failed too: only the details
+      // tell it from what has run there.
       const details = found.StatusDetails ?? status;
-      if (status === 'Failed' && details === status) return failedWith(told === '' ? lastLine(found.StandardErrorContent ?? '') : told);
+      if (status === 'Failed' && details === status) {
+        return failedWith(told === '' ? lastLine(found.StandardErrorContent ?? '') : told);
+      }
       if (status !== 'Success') return { outcome: 'unknown', reason: `SSM says ${details}` };
       return doneWith(told);
     } catch (cause) {

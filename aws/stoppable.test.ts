@@ -5,10 +5,17 @@ import { Refusal, wired, type Answer } from '../test/support/wire.ts';
 import type { DescribedInstance } from './ec2-instance.ts';
 import { whyUnstoppable } from './stoppable.ts';
 
-/** What a dry run passes over. What EC2 does not tell is no reason to believe that it would stop the machine. */
+/**
+ * What a dry run passes over. What EC2 does not tell is no reason to believe that it would stop the
+ * machine.
+ */
 
 const running: DescribedInstance = { InstanceId: amber, State: { Name: 'running' } };
-const spot: DescribedInstance = { ...running, InstanceLifecycle: 'spot', SpotInstanceRequestId: 'sir-1' };
+const spot: DescribedInstance = {
+  ...running,
+  InstanceLifecycle: 'spot',
+  SpotInstanceRequestId: 'sir-1',
+};
 const unprotected = '<R><disableApiStop><value>false</value></disableApiStop></R>';
 
 const judge = (of: DescribedInstance, answers: Record<string, Answer>) => {
@@ -17,11 +24,19 @@ const judge = (of: DescribedInstance, answers: Record<string, Answer>) => {
 };
 
 test.each<[string, Answer, string, string]>([
-  ['a right that is missing', new Refusal('UnauthorizedOperation'), 'PowerNotAllowed', 'EC2 would not tell whether'],
+  [
+    'a right that is missing',
+    new Refusal('UnauthorizedOperation'),
+    'PowerNotAllowed',
+    'EC2 would not tell whether',
+  ],
   ['a service that is away', new Refusal('InternalError'), 'PowerUnreachable', 'InternalError'],
   ['an answer without the attribute', '<R/>', 'PowerUnusable', 'EC2 does not tell whether'],
 ])('%s leaves open whether there is stop protection', async (_, answer, code, words) => {
-  expect(await judge(running, { DescribeInstanceAttribute: answer })).toEqual({ code, how: expect.stringContaining(words) as string });
+  expect(await judge(running, { DescribeInstanceAttribute: answer })).toEqual({
+    code,
+    how: expect.stringContaining(words) as string,
+  });
 });
 
 test.each<[string, DescribedInstance, Answer, string]>([
@@ -42,7 +57,8 @@ test('a plain instance can be stopped', async () => {
   expect(await judge(running, { DescribeInstanceAttribute: unprotected })).toBeNull();
 });
 
-const protects = (on: boolean): string => `<R><disableApiStop><value>${on}</value></disableApiStop></R>`;
+const protects = (on: boolean): string =>
+  `<R><disableApiStop><value>${on}</value></disableApiStop></R>`;
 const requestOf = (type: string, interruption: string): string =>
   `<R><spotInstanceRequestSet><item><spotInstanceRequestId>sir-1</spotInstanceRequestId><type>${type}</type>` +
   `<instanceInterruptionBehavior>${interruption}</instanceInterruptionBehavior></item></spotInstanceRequestSet></R>`;
@@ -80,10 +96,21 @@ test('stop protection is refused, with the command that turns it off', async () 
 });
 
 test.each<[string, string, string | null]>([
-  ['one-time', 'terminate', `${amber} is a Spot instance of a one-time request, so EC2 cannot stop it. Launch one on demand.`],
-  ['persistent', 'hibernate', `EC2 hibernates the Spot instance ${amber} when it interrupts it, so stopped does not prove that its memory is gone.`],
+  [
+    'one-time',
+    'terminate',
+    `${amber} is a Spot instance of a one-time request, so EC2 cannot stop it. Launch one on demand.`,
+  ],
+  [
+    'persistent',
+    'hibernate',
+    `EC2 hibernates the Spot instance ${amber} when it interrupts it, so stopped does not prove that its memory is gone.`,
+  ],
   ['persistent', 'stop', null],
 ])('a Spot request that is %s, with %s', async (type, interruption, how) => {
-  const answers = { DescribeInstanceAttribute: protects(false), DescribeSpotInstanceRequests: requestOf(type, interruption) };
+  const answers = {
+    DescribeInstanceAttribute: protects(false),
+    DescribeSpotInstanceRequests: requestOf(type, interruption),
+  };
   expect(await judge(spot, answers)).toEqual(how === null ? null : { code: 'PowerUnusable', how });
 });

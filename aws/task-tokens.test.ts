@@ -16,7 +16,13 @@ describe('an answer', () => {
   test('is handed to the task of this token', async () => {
     const { sent, tasks } = tasksWith({});
     await tasks.sendAnswer('token-1', { approved: true });
-    expect(sent).toEqual([{ action: 'SendTaskSuccess', input: { taskToken: 'token-1', output: '{"approved":true}' }, signal: undefined }]);
+    expect(sent).toEqual([
+      {
+        action: 'SendTaskSuccess',
+        input: { taskToken: 'token-1', output: '{"approved":true}' },
+        signal: undefined,
+      },
+    ]);
   });
   test('can be given up', async () => {
     const { sent, tasks } = tasksWith({});
@@ -24,14 +30,19 @@ describe('an answer', () => {
     await tasks.sendAnswer('token-1', {}, signal);
     expect(sent[0]?.signal).toBe(signal);
   });
-  test.each(['TaskTimedOut', 'TaskDoesNotExist', 'InvalidToken'])('after %s it comes too late', async (code) => {
-    await expect(tasksWith(new Refusal(code)).tasks.sendAnswer('token-1', {})).rejects.toMatchObject({
-      code: 'ApprovalExpired',
-      message: 'the execution no longer waits for this answer',
-      fix: 'baton status',
-      cause: { name: code },
-    });
-  });
+  test.each(['TaskTimedOut', 'TaskDoesNotExist', 'InvalidToken'])(
+    'after %s it comes too late',
+    async (code) => {
+      await expect(
+        tasksWith(new Refusal(code)).tasks.sendAnswer('token-1', {}),
+      ).rejects.toMatchObject({
+        code: 'ApprovalExpired',
+        message: 'the execution no longer waits for this answer',
+        fix: 'baton status',
+        cause: { name: code },
+      });
+    },
+  );
   test.each(failures)('%s is told, and the answer may be given again', async (_, answer, cause) => {
     await expect(tasksWith(answer).tasks.sendAnswer('token-1', {})).rejects.toMatchObject({
       code: 'WorkflowFailed',

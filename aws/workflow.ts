@@ -49,7 +49,10 @@ const detailsOf = (event: HistoryEvent): { error?: string; cause?: string } => {
     event.lambdaFunctionFailedEventDetails ??
     event.taskTimedOutEventDetails ??
     {};
-  return { ...(found.error === undefined ? {} : { error: found.error }), ...(found.cause === undefined ? {} : { cause: found.cause }) };
+  return {
+    ...(found.error === undefined ? {} : { error: found.error }),
+    ...(found.cause === undefined ? {} : { cause: found.cause }),
+  };
 };
 
 const told = (event: HistoryEvent): WorkflowEvent => {
@@ -66,7 +69,10 @@ const told = (event: HistoryEvent): WorkflowEvent => {
 };
 
 const fullOf = (event: HistoryEvent): FullEvent => {
-  const [, details] = Object.entries(event).find(([name, value]) => name.endsWith('EventDetails') && value !== undefined) ?? [];
+  const [, details] =
+    Object.entries(event).find(
+      ([name, value]) => name.endsWith('EventDetails') && value !== undefined,
+    ) ?? [];
   return {
     id: event.id ?? 0,
     type: event.type ?? '',
@@ -99,16 +105,27 @@ export class Workflow {
   }
 
   /** Starts an execution once: false when one of this name was started before. */
-  async start(of: { name: ExecutionName; input: Record<string, unknown> }, signal?: AbortSignal): Promise<boolean> {
+  async start(
+    of: { name: ExecutionName; input: Record<string, unknown> },
+    signal?: AbortSignal,
+  ): Promise<boolean> {
     try {
       await this.#client.send(
-        new StartExecutionCommand({ stateMachineArn: this.#stateMachine, name: of.name, input: JSON.stringify(of.input) }),
+        new StartExecutionCommand({
+          stateMachineArn: this.#stateMachine,
+          name: of.name,
+          input: JSON.stringify(of.input),
+        }),
         withSignal(signal),
       );
       return true;
     } catch (cause) {
       if ((cause as Error).name === 'ExecutionAlreadyExists') return false;
-      throw failed(`${of.name} could not be started`, cause, 'Run it again: the same name starts it only once.');
+      throw failed(
+        `${of.name} could not be started`,
+        cause,
+        'Run it again: the same name starts it only once.',
+      );
     }
   }
 
@@ -121,7 +138,10 @@ export class Workflow {
         output,
         startDate,
         stopDate,
-      } = await this.#client.send(new DescribeExecutionCommand({ executionArn: this.#arnOf(name) }), withSignal(signal));
+      } = await this.#client.send(
+        new DescribeExecutionCommand({ executionArn: this.#arnOf(name) }),
+        withSignal(signal),
+      );
       const sentence = sentenceIn(output);
       return {
         status,
@@ -132,7 +152,11 @@ export class Workflow {
         ...(stopDate === undefined ? {} : { stoppedMs: stopDate.getTime() }),
       };
     } catch (cause) {
-      throw failed(`${name} could not be looked up`, cause, 'Check the name: baton status shows the claim of each validator.');
+      throw failed(
+        `${name} could not be looked up`,
+        cause,
+        'Check the name: baton status shows the claim of each validator.',
+      );
     }
   }
 
@@ -156,7 +180,11 @@ export class Workflow {
   async running(signal?: AbortSignal): Promise<ExecutionName[]> {
     try {
       const { executions = [] } = await this.#client.send(
-        new ListExecutionsCommand({ stateMachineArn: this.#stateMachine, statusFilter: 'RUNNING', maxResults: mostRunning }),
+        new ListExecutionsCommand({
+          stateMachineArn: this.#stateMachine,
+          statusFilter: 'RUNNING',
+          maxResults: mostRunning,
+        }),
         withSignal(signal),
       );
       return executions.flatMap(({ name }) => executionName.safeParse(name).data ?? []);
@@ -169,12 +197,19 @@ export class Workflow {
     return this.#events(name, told, signal);
   }
 
-  /** The same events with all their details, for the record of an incident. Task tokens may stand in them. */
+  /**
+   * The same events with all their details, for the record of an incident. Task tokens may stand in
+   * them.
+   */
   fullHistory(name: ExecutionName): Promise<FullEvent[]> {
     return this.#events(name, fullOf);
   }
 
-  async #events<T>(name: ExecutionName, map: (event: HistoryEvent) => T, signal?: AbortSignal): Promise<T[]> {
+  async #events<T>(
+    name: ExecutionName,
+    map: (event: HistoryEvent) => T,
+    signal?: AbortSignal,
+  ): Promise<T[]> {
     const events: T[] = [];
     let next: string | undefined;
     for (let page = 0; page < maxPages; page += 1) {
@@ -199,10 +234,14 @@ export class Workflow {
   }
 
   /**
-   * Executions that run now, or those that were started since `sinceMs`, newest first; at most 30,000. The service's list may lag behind by seconds.
+   * Executions that run now, or those that were started since `sinceMs`, newest first; at most
+   * 30,000. The service's list may lag behind by seconds.
    * @throws BatonError WorkflowFailed.
    */
-  async list(of: { readonly running: true } | { readonly sinceMs: number }, signal?: AbortSignal): Promise<Listed[]> {
+  async list(
+    of: { readonly running: true } | { readonly sinceMs: number },
+    signal?: AbortSignal,
+  ): Promise<Listed[]> {
     const all: Listed[] = [];
     const sinceMs = 'sinceMs' in of ? of.sinceMs : 0;
     let next: string | undefined;
@@ -219,7 +258,9 @@ export class Workflow {
         );
         const found = (answer.executions ?? []).map(listedOf);
         all.push(...found.filter(({ startedMs }) => startedMs >= sinceMs));
-        if (answer.nextToken === undefined || found.some(({ startedMs }) => startedMs < sinceMs)) return all;
+        if (answer.nextToken === undefined || found.some(({ startedMs }) => startedMs < sinceMs)) {
+          return all;
+        }
         next = answer.nextToken;
       } catch (cause) {
         throw failed('the executions could not be listed', cause, 'Run it again.');

@@ -1,7 +1,11 @@
 import { once } from 'node:events';
 import type { ChildProcess } from 'node:child_process';
 
-/** The next message of a child process. @param who it is, for people. @throws Error when it ends before. */
+/**
+ * The next message of a child process.
+ * @param who it is, for people.
+ * @throws Error when it ends before.
+ */
 export const answered = async <T>(child: ChildProcess, who: string): Promise<T> => {
   const over = new AbortController();
   const { signal } = over;

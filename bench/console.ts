@@ -12,8 +12,9 @@ import { launch } from '../test/browser/chromium.ts';
 import { fleetOf, nowMs } from '../test/support/console.ts';
 
 /**
- * How fast the page of a thousand validators is: made, sent, drawn, and answered by, each beside a page of one sentence in the same run.
- * `npm run bench:console` prints the figures, and at last one line of JSON.
+ * How fast the page of a thousand validators is: made, sent, drawn, and answered by, each beside a
+ * page of one sentence in the same run. `npm run bench:console` prints the figures, and at last one
+ * line of JSON.
  */
 
 const validators = 1_000;
@@ -21,15 +22,27 @@ const runs = 5;
 const typed = 'hub-77';
 
 const seen = fleetOf(validators);
-const view = { page: 'fleet', view: fleetView(seen, { watchAlive: true, atMs: nowMs, dryRun: false }) } as const;
-const mode = { kind: 'widget', endpoint: 'arn:aws:lambda:us-east-1:123456789012:function:baton-console', theme: 'light' } as const;
-const trivial = '<!doctype html><html lang="en"><head><meta charset="utf-8"><title>One</title></head><body><h1>One sentence.</h1></body></html>';
+const view = {
+  page: 'fleet',
+  view: fleetView(seen, { watchAlive: true, atMs: nowMs, dryRun: false }),
+} as const;
+const mode = {
+  kind: 'widget',
+  endpoint: 'arn:aws:lambda:us-east-1:123456789012:function:baton-console',
+  theme: 'light',
+} as const;
+const trivial =
+  '<!doctype html><html lang="en"><head><meta charset="utf-8"><title>One</title></head><body><h1>One sentence.</h1></body></html>';
 const client = readFileSync(join(import.meta.dirname, '..', 'console', 'client.mjs'), 'utf8');
 
-const median = (values: readonly number[]): number => values.toSorted((a, b) => a - b)[Math.floor(values.length / 2)] ?? 0;
+const median = (values: readonly number[]): number =>
+  values.toSorted((a, b) => a - b)[Math.floor(values.length / 2)] ?? 0;
 const round = (value: number): number => Math.round(value * 10) / 10;
 
-/** Notes the largest paint, and the slowest answer to a key or a click, as Event Timing tells it: steps of 8 ms, and nothing below 16. */
+/**
+ * Notes the largest paint, and the slowest answer to a key or a click, as Event Timing tells it:
+ * steps of 8 ms, and nothing below 16.
+ */
 const observe = `
   window.figures = { paintMs: 0, answersMs: [] };
   new PerformanceObserver((list) => { for (const one of list.getEntries()) window.figures.paintMs = one.startTime; })
@@ -45,12 +58,18 @@ interface Figures {
 
 const figuresOf = async (page: Page): Promise<Figures> => {
   // Entries come after the frame that they are of.
-  await page.evaluate('new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(done)))');
+  await page.evaluate(
+    'new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(done)))',
+  );
   await systemClock.sleep(durationMs(100));
   return page.evaluate('window.figures');
 };
 
-const visit = async (browser: Browser, url: string, act: (page: Page) => Promise<void>): Promise<Figures> => {
+const visit = async (
+  browser: Browser,
+  url: string,
+  act: (page: Page) => Promise<void>,
+): Promise<Figures> => {
   const context = await browser.newContext({ viewport: { width: 1280, height: 800 } });
   try {
     const page = await context.newPage();
@@ -128,7 +147,9 @@ try {
     widgetMs: round(timed(() => widget(view, mode))),
     ...inBrowser,
   };
-  for (const [name, value] of Object.entries(figures)) process.stdout.write(`${name.padEnd(16)} ${value}\n`);
+  for (const [name, value] of Object.entries(figures)) {
+    process.stdout.write(`${name.padEnd(16)} ${value}\n`);
+  }
   process.stdout.write(`${JSON.stringify(figures)}\n`);
 } finally {
   await browser.close();

@@ -13,17 +13,21 @@ import { faults, phasesOf, type Phase } from './gate/faults.ts';
 import { names, nodeUnit, startWorld, type World } from './gate/world.ts';
 
 /**
- * Active-active on a real CometBFT chain: one validator on three nodes with three guards, each signature decided by the arbiter, while each signer,
- * node and way to the arbiter is killed in turn, and two at once. `npm run bench:gate-chain` prints a table, and at last one line of JSON. It fails
- * when a duty was signed twice, or when more blocks were missed under a single fault than a validator missed that had none. `--quick` is shorter,
- * and fails for the first alone; `--kms` has the key in the KMS of this machine, which takes `--kms-ms` for a signature;
- * `--control` runs the nodes without a gate, each with the key on its disk, and must find evidence.
+ * Active-active on a real CometBFT chain: one validator on three nodes with three guards, each
+ * signature decided by the arbiter, while each signer, node and way to the arbiter is killed in
+ * turn, and two at once. `npm run bench:gate-chain` prints a table, and at last one line of JSON.
+ * It fails when a duty was signed twice, or when more blocks were missed under a single fault than
+ * a validator missed that had none. `--quick` is shorter, and fails for the first alone; `--kms`
+ * has the key in the KMS of this machine, which takes `--kms-ms` for a signature; `--control` runs
+ * the nodes without a gate, each with the key on its disk, and must find evidence.
  */
 
 const clock = systemClock;
 const startedMs = clock.steadyMs();
 const tell = (line: string): void => {
-  process.stderr.write(`${(elapsedMs(startedMs, clock.steadyMs()) / 1_000).toFixed(1).padStart(6)}  ${line}\n`);
+  process.stderr.write(
+    `${(elapsedMs(startedMs, clock.steadyMs()) / 1_000).toFixed(1).padStart(6)}  ${line}\n`,
+  );
 };
 
 /** Blocks until a vote that was there in time has landed in one. */
@@ -35,7 +39,10 @@ interface Row {
   readonly fault: string;
   readonly blocks: number;
   readonly missed: number;
-  /** The most that one of the other validators missed of the same blocks: with a key on their disk and no fault, so by the machine's load. */
+  /**
+   * The most that one of the other validators missed of the same blocks: with a key on their disk
+   * and no fault, so by the machine's load.
+   */
   readonly othersMissed: number;
   readonly spared: boolean;
   readonly refused: number;
@@ -43,7 +50,9 @@ interface Row {
 
 /** What was asked for a height that was missed, in order: for whoever wants to know why. */
 const storyOf = ({ recorder }: World, height: number): string[] => {
-  const asked = recorder.answers.filter((one) => one.height === height).toSorted((a, b) => a.atMs - b.atMs);
+  const asked = recorder.answers
+    .filter((one) => one.height === height)
+    .toSorted((a, b) => a.atMs - b.atMs);
   const first = asked[0]?.atMs ?? clock.steadyMs();
   return [
     `missed ${height}:`,
@@ -54,7 +63,11 @@ const storyOf = ({ recorder }: World, height: number): string[] => {
   ];
 };
 
-const missedIn = async ({ net }: World, from: number, to: number): Promise<{ missed: number[]; othersMissed: number }> => {
+const missedIn = async (
+  { net }: World,
+  from: number,
+  to: number,
+): Promise<{ missed: number[]; othersMissed: number }> => {
   const missed: number[] = [];
   const others = new Map<string, number>();
   for (let height = from; height <= to; height += 1) {
@@ -81,27 +94,51 @@ const runPhase = async (world: World, phase: Phase): Promise<Row> => {
   );
   await net.waitHeight((await net.head()) + settleBlocks);
   const to = (await net.head()) - 1;
-  const refused = recorder.answers.slice(before).filter(({ signature }) => signature === null).length;
+  const refused = recorder.answers
+    .slice(before)
+    .filter(({ signature }) => signature === null).length;
   const { missed, othersMissed } = await missedIn(world, from + 1, to);
-  const row = { fault: phase.name, blocks: to - from, missed: missed.length, othersMissed, spared: phase.spared, refused };
-  tell(`${row.fault}: ${row.blocks} blocks, ${row.missed} missed (${row.othersMissed} by another validator), ${row.refused} requests refused`);
+  const row = {
+    fault: phase.name,
+    blocks: to - from,
+    missed: missed.length,
+    othersMissed,
+    spared: phase.spared,
+    refused,
+  };
+  tell(
+    `${row.fault}: ${row.blocks} blocks, ${row.missed} missed (${row.othersMissed} by another validator), ${row.refused} requests refused`,
+  );
   for (const height of missed) for (const line of storyOf(world, height)) tell(`    ${line}`);
   return row;
 };
 
 /** Requests that were refused, by why. */
 const whyRefused = (reasons: readonly string[]): Record<string, number> => {
-  const kinds = { behind: 'the arbiter refuses', silent: 'the arbiter does not answer', noMember: 'this node is no member' };
-  const count = (start: string): number => reasons.filter((reason) => reason.startsWith(start)).length;
-  const counted = Object.fromEntries(Object.entries(kinds).map(([name, start]) => [name, count(start)]));
-  return { ...counted, other: reasons.length - Object.values(counted).reduce((sum, one) => sum + one, 0) };
+  const kinds = {
+    behind: 'the arbiter refuses',
+    silent: 'the arbiter does not answer',
+    noMember: 'this node is no member',
+  };
+  const count = (start: string): number =>
+    reasons.filter((reason) => reason.startsWith(start)).length;
+  const counted = Object.fromEntries(
+    Object.entries(kinds).map(([name, start]) => [name, count(start)]),
+  );
+  return {
+    ...counted,
+    other: reasons.length - Object.values(counted).reduce((sum, one) => sum + one, 0),
+  };
 };
 
 const table = (rows: readonly Row[]): string =>
   [
     '| fault | blocks | missed | missed by another validator | refused requests |',
     '|---|---|---|---|---|',
-    ...rows.map(({ fault, blocks, missed, othersMissed, refused }) => `| ${fault} | ${blocks} | ${missed} | ${othersMissed} | ${refused} |`),
+    ...rows.map(
+      ({ fault, blocks, missed, othersMissed, refused }) =>
+        `| ${fault} | ${blocks} | ${missed} | ${othersMissed} | ${refused} |`,
+    ),
   ].join('\n');
 
 const activeActive = async (quick: boolean, signMs: number | null): Promise<boolean> => {
@@ -119,10 +156,13 @@ const activeActive = async (quick: boolean, signMs: number | null): Promise<bool
     for (const phase of phasesOf(quick)) rows.push(await runPhase(world, phase));
     const to = (await net.head()) - 1;
     const answers = recorder.answers.slice(answersBefore);
-    const took = answers.flatMap(({ signature, tookMs }) => (signature === null ? [] : [tookMs])).toSorted((a, b) => a - b);
+    const took = answers
+      .flatMap(({ signature, tookMs }) => (signature === null ? [] : [tookMs]))
+      .toSorted((a, b) => a - b);
     const evidence = await net.evidence(1, to);
     const conflicts = recorder.conflicts();
-    const missed = (spared: boolean): number => rows.filter((one) => one.spared === spared).reduce((sum, one) => sum + one.missed, 0);
+    const missed = (spared: boolean): number =>
+      rows.filter((one) => one.spared === spared).reduce((sum, one) => sum + one.missed, 0);
     const figures = {
       bench: 'gate-chain',
       quick,
@@ -134,17 +174,35 @@ const activeActive = async (quick: boolean, signMs: number | null): Promise<bool
       missedUnderMore: missed(false),
       missedByOthers: rows.reduce((sum, one) => sum + one.othersMissed, 0),
       signatures: took.length,
-      refused: whyRefused(answers.flatMap(({ signature, reason }) => (signature === null ? [reason] : []))),
-      signingMs: { p50: round(percentile(took, 0.5)), p99: round(percentile(took, 0.99)), max: round(took.at(-1) ?? 0) },
+      refused: whyRefused(
+        answers.flatMap(({ signature, reason }) => (signature === null ? [reason] : [])),
+      ),
+      signingMs: {
+        p50: round(percentile(took, 0.5)),
+        p99: round(percentile(took, 0.99)),
+        max: round(took.at(-1) ?? 0),
+      },
       writesPerBlock: round((world.writes() - writesBefore) / Math.max(1, to - from)),
       readsPerBlock: round((world.reads() - readsBefore) / Math.max(1, to - from)),
-      ...(signMs === null ? {} : { kmsSignMs: signMs, kmsSignaturesPerBlock: round((world.signatures() - signedBefore) / Math.max(1, to - from)) }),
+      ...(signMs === null
+        ? {}
+        : {
+            kmsSignMs: signMs,
+            kmsSignaturesPerBlock: round(
+              (world.signatures() - signedBefore) / Math.max(1, to - from),
+            ),
+          }),
       seconds: Math.round(elapsedMs(startedMs, clock.steadyMs()) / 1_000),
       rows: rows.map(({ spared: _, ...row }) => row),
     };
     process.stdout.write(`${table(rows)}\n${JSON.stringify(figures)}\n`);
-    // What a validator without any fault misses too is the machine's doing. A few blocks on a busy machine show the one thing that may never be.
-    return evidence === 0 && conflicts.length === 0 && (quick || rows.every((one) => !one.spared || one.missed <= one.othersMissed));
+    // What a validator without any fault misses too is the machine's doing. A few blocks on a busy
+    // machine show the one thing that may never be.
+    return (
+      evidence === 0 &&
+      conflicts.length === 0 &&
+      (quick || rows.every((one) => !one.spared || one.missed <= one.othersMissed))
+    );
   } finally {
     await world.close();
   }
@@ -155,13 +213,23 @@ const controlMs = 120_000;
 /** The same nodes with the key on each disk, and nothing that decides between them. */
 const control = async (): Promise<boolean> => {
   const dir = mkdtempSync(join(tmpdir(), 'gate-'));
-  const net = new Testnet({ dir: join(dir, 'c'), binary: await cometbftBinary(tell), clock, standbys: 1 });
+  const net = new Testnet({
+    dir: join(dir, 'c'),
+    binary: await cometbftBinary(tell),
+    clock,
+    standbys: 1,
+  });
   const sandboxes: NodeSandbox[] = [];
   try {
     await net.prepare({ guarded: false });
     net.startPeers();
     for (const [index, home] of net.own.entries()) {
-      const sandbox = new NodeSandbox({ root: join(dir, String(index)), clock, endpoints: {}, env: {} });
+      const sandbox = new NodeSandbox({
+        root: join(dir, String(index)),
+        clock,
+        endpoints: {},
+        env: {},
+      });
       sandboxes.push(sandbox);
       await sandbox.prepare();
       sandbox.unit(nodeUnit, { argv: net.argvOf(home) });
@@ -177,7 +245,9 @@ const control = async (): Promise<boolean> => {
       evidence = head < 1 ? 0 : await net.evidence(1, head);
     }
     const seconds = Math.round(elapsedMs(beganMs, clock.steadyMs()) / 1_000);
-    process.stdout.write(`${JSON.stringify({ bench: 'gate-chain-control', signers: net.own.length, evidence, head: await net.head(), seconds })}\n`);
+    process.stdout.write(
+      `${JSON.stringify({ bench: 'gate-chain-control', signers: net.own.length, evidence, head: await net.head(), seconds })}\n`,
+    );
     return evidence > 0;
   } finally {
     for (const sandbox of sandboxes) await sandbox.close();
@@ -186,9 +256,20 @@ const control = async (): Promise<boolean> => {
   }
 };
 
-/** AWS states no latency for Sign: this one is assumed, several times a round trip within a Region. */
+/**
+ * AWS states no latency for Sign: this one is assumed, several times a round trip within a Region.
+ */
 const assumedSignMs = '50';
 const flag = { type: 'boolean', default: false } as const;
-const { values } = parseArgs({ options: { quick: flag, control: flag, kms: flag, 'kms-ms': { type: 'string', default: assumedSignMs } } });
+const { values } = parseArgs({
+  options: {
+    quick: flag,
+    control: flag,
+    kms: flag,
+    'kms-ms': { type: 'string', default: assumedSignMs },
+  },
+});
 const signMs = values.kms ? durationMs(Number(values['kms-ms'])) : null;
-process.exitCode = (await (values.control ? control() : activeActive(values.quick, signMs))) ? 0 : 1;
+process.exitCode = (await (values.control ? control() : activeActive(values.quick, signMs)))
+  ? 0
+  : 1;

@@ -5,7 +5,8 @@ import { dirname, join } from 'node:path';
 
 const root = join(import.meta.dirname, '..');
 const page = join(root, 'docs', 'performance.md');
-const beginning = '# Performance\n\nWritten by the benches themselves ([bench/README.md](../bench/README.md)), each between its own markers.\n';
+const beginning =
+  '# Performance\n\nWritten by the benches themselves ([bench/README.md](../bench/README.md)), each between its own markers.\n';
 
 /** The text with this part in it, in place of the one before. */
 export const withPart = (text: string, name: string, part: string): string => {
@@ -14,11 +15,16 @@ export const withPart = (text: string, name: string, part: string): string => {
   const from = text.indexOf(open);
   const to = text.indexOf(close);
   const whole = `${open}\n\n${part.trim()}\n\n${close}`;
-  return from < 0 || to < from ? `${text.trimEnd()}\n\n${whole}\n` : `${text.slice(0, from)}${whole}${text.slice(to + close.length)}`;
+  return from < 0 || to < from
+    ? `${text.trimEnd()}\n\n${whole}\n`
+    : `${text.slice(0, from)}${whole}${text.slice(to + close.length)}`;
 };
 
 export const writePart = (name: string, part: string): void => {
-  writeFileSync(page, withPart(existsSync(page) ? readFileSync(page, 'utf8') : beginning, name, part));
+  writeFileSync(
+    page,
+    withPart(existsSync(page) ? readFileSync(page, 'utf8') : beginning, name, part),
+  );
 };
 
 /** In docs/img. */

@@ -1,4 +1,7 @@
-/** Plots as SVG text: one row for each thing, its range as a line, its median as a bar, on a logarithmic axis. Legible on light and on dark ground. */
+/**
+ * Plots as SVG text: one row for each thing, its range as a line, its median as a bar, on a
+ * logarithmic axis. Legible on light and on dark ground.
+ */
 
 export interface Bar {
   readonly label: string;
@@ -24,12 +27,20 @@ const rowPx = 30;
 const bottom = 60;
 const barPx = 14;
 
-const escape = (text: string): string => text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;').replaceAll('"', '&quot;');
-const shown = (value: number): string => (value >= 10 ? value.toFixed(0) : value.toFixed(value >= 1 ? 1 : 2));
+const escape = (text: string): string =>
+  text
+    .replaceAll('&', '&amp;')
+    .replaceAll('<', '&lt;')
+    .replaceAll('>', '&gt;')
+    .replaceAll('"', '&quot;');
+const shown = (value: number): string =>
+  value >= 10 ? value.toFixed(0) : value.toFixed(value >= 1 ? 1 : 2);
 
 /** Whole powers of ten around all values. */
 const decadesOf = (bars: readonly Bar[]): { from: number; to: number } => {
-  const values = bars.flatMap(({ range }) => (range === null ? [] : [range.min, range.max])).filter((value) => value > 0);
+  const values = bars
+    .flatMap(({ range }) => (range === null ? [] : [range.min, range.max]))
+    .filter((value) => value > 0);
   if (values.length === 0) return { from: 0, to: 1 };
   const from = Math.floor(Math.log10(Math.min(...values)));
   return { from, to: Math.max(from + 1, Math.ceil(Math.log10(Math.max(...values)))) };
@@ -50,7 +61,9 @@ const style = `
 /** The text of an SVG file. */
 export const plotOf = ({ title, unit, caption, bars }: Plot): string => {
   const { from, to } = decadesOf(bars);
-  const xOf = (value: number): number => left + ((Math.log10(Math.max(value, 10 ** from)) - from) / (to - from)) * (width - left - right);
+  const xOf = (value: number): number =>
+    left +
+    ((Math.log10(Math.max(value, 10 ** from)) - from) / (to - from)) * (width - left - right);
   const height = top + bars.length * rowPx + bottom;
   const foot = height - bottom;
   const at = (value: number): string => value.toFixed(1);
@@ -63,12 +76,15 @@ export const plotOf = ({ title, unit, caption, bars }: Plot): string => {
   const rows = bars.map(({ label, ours, range, note }, index) => {
     const y = top + index * rowPx + rowPx / 2;
     const name = `<text x="${left - 12}" y="${y + 4}" text-anchor="end">${escape(label)}</text>`;
-    if (range === null) return `${name}<text class="quiet" x="${left + 6}" y="${y + 4}">${escape(note)}</text>`;
+    if (range === null) {
+      return `${name}<text class="quiet" x="${left + 6}" y="${y + 4}">${escape(note)}</text>`;
+    }
     const end = xOf(range.median);
     const bar = `<rect class="${ours ? 'ours' : 'other'}" x="${left}" y="${y - barPx / 2}" width="${at(Math.max(1, end - left))}" height="${barPx}" rx="2"/>`;
     const whole = `<line class="range" x1="${at(xOf(range.min))}" x2="${at(xOf(range.max))}" y1="${y}" y2="${y}"/>`;
     const ends = [range.min, range.max].map(
-      (value) => `<line class="range" x1="${at(xOf(value))}" x2="${at(xOf(value))}" y1="${y - 4}" y2="${y + 4}"/>`,
+      (value) =>
+        `<line class="range" x1="${at(xOf(value))}" x2="${at(xOf(value))}" y1="${y - 4}" y2="${y + 4}"/>`,
     );
     const told = note === '' ? '' : ` <tspan class="quiet">${escape(note)}</tspan>`;
     const figure = `<text x="${at(Math.max(end, xOf(range.max)) + 8)}" y="${y + 4}">${shown(range.median)}${told}</text>`;

@@ -1,7 +1,12 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { applyClaim, type Arbiter, type ClaimOutcome, type DutyClaim } from '../core/safety/arbiter.ts';
+import {
+  applyClaim,
+  type Arbiter,
+  type ClaimOutcome,
+  type DutyClaim,
+} from '../core/safety/arbiter.ts';
 import type { NodeId } from '../core/safety/ids.ts';
 import { systemClock } from '../runtime/clock.ts';
 import { amber, attempt, birch, v } from '../test/support/core.ts';
@@ -9,12 +14,15 @@ import { chainRoot, keyFile, publicKeys, voteOf } from '../test/support/ethereum
 import { block, dir, publicKey, seed, useFolder, vote } from '../test/support/privval.ts';
 import { ArbiterMemory } from './arbiter-memory.ts';
 import { MemberSigner } from './cometbft/privval/member-signer.ts';
-import { EthereumMemberDriver } from './ethereum/member-driver.ts';
-import { lanesOf } from './ethereum/lanes.ts';
 import { node as ethereumNode } from './ethereum/config.ts';
+import { lanesOf } from './ethereum/lanes.ts';
+import { EthereumMemberDriver } from './ethereum/member-driver.ts';
 import { StateFile } from './watermark-file.ts';
 
-/** The arbiter's table comes back from an earlier time, and a member starts anew: what another one signed since is signed by no second one. */
+/**
+ * The arbiter's table comes back from an earlier time, and a member starts anew: what another one
+ * signed since is signed by no second one.
+ */
 
 useFolder();
 
@@ -55,7 +63,14 @@ describe('on CometBFT', () => {
   const opened = (): void => {
     items.clear();
     const watermark = { kind: 'consensus', height: 1, round: 0, step: 3 } as const;
-    items.set('', { validator: v, phase: 'open', watermark, claimed: null, version: 1, attempt: attempt('open') });
+    items.set('', {
+      validator: v,
+      phase: 'open',
+      watermark,
+      claimed: null,
+      version: 1,
+      attempt: attempt('open'),
+    });
   };
   test('a block that lost at a height does not win there afterwards', async () => {
     opened();
@@ -87,7 +102,11 @@ describe('on CometBFT', () => {
     await asks(signerOn(birch), 8, 1);
     expect(readFileSync(file, 'utf8')).not.toBe(copy.toString('utf8'));
     writeFileSync(file, copy);
-    expect([await asks(signerOn(birch), 8, 2), await asks(signerOn(birch), 7, 2), await asks(signerOn(birch), 9, 2)]).toEqual([false, false, true]);
+    expect([
+      await asks(signerOn(birch), 8, 2),
+      await asks(signerOn(birch), 7, 2),
+      await asks(signerOn(birch), 9, 2),
+    ]).toEqual([false, false, true]);
   });
   test('a member that has seen more writes than there are signs nothing', async () => {
     opened();
@@ -105,7 +124,15 @@ test('on Ethereum a vote that lost for an epoch does not win there afterwards', 
   items.clear();
   for (const { lane, part } of lanesOf(publicKeys).all) {
     const watermark = part({ kind: 'eip3076', slot: 10, source: 1, target: 2 });
-    items.set(lane, { validator: v, lane, phase: 'open', watermark, claimed: null, version: 1, attempt: attempt('open') });
+    items.set(lane, {
+      validator: v,
+      lane,
+      phase: 'open',
+      watermark,
+      claimed: null,
+      version: 1,
+      attempt: attempt('open'),
+    });
   }
   const putBack = backup();
   const chain = ethereumNode.parse({

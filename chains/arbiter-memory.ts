@@ -5,8 +5,9 @@ import { addMs, durationMs, steadyMs, type Clock, type SteadyMs } from '../core/
 import { replaceDurably } from '../runtime/durable.ts';
 
 /**
- * How many writes the arbiter has shown, by lane, for the next life of this signer: one that shows fewer came back from an earlier time. A table that is
- * put back is minutes old, so this is written once a minute at most.
+ * How many writes the arbiter has shown, by lane, for the next life of this signer: one that shows
+ * fewer came back from an earlier time. A table that is put back is minutes old, so this is written
+ * once a minute at most.
  */
 
 const everyMs = durationMs(60_000);
@@ -54,7 +55,12 @@ export class ArbiterMemory {
     this.#nextMs = addMs(nowMs, everyMs);
     const text = JSON.stringify(Object.fromEntries(this.#seen));
     try {
-      replaceDurably({ file: this.#file, temporary: `${this.#file}.tmp`, text, what: 'what the arbiter has shown' });
+      replaceDurably({
+        file: this.#file,
+        temporary: `${this.#file}.tmp`,
+        text,
+        what: 'what the arbiter has shown',
+      });
     } catch {
       // A disk that takes nothing stops the signer by its own record.
     }

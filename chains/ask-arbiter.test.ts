@@ -1,10 +1,24 @@
 import { expect, test } from 'vitest';
-import { applyClaim, claimOf, type Arbiter, type ClaimOutcome, type DutyClaim, type Unknown } from '../core/safety/arbiter.ts';
+import {
+  applyClaim,
+  claimOf,
+  type Arbiter,
+  type ClaimOutcome,
+  type DutyClaim,
+  type Unknown,
+} from '../core/safety/arbiter.ts';
 import { amber, attempt, v } from '../test/support/core.ts';
 import { VirtualClock } from '../test/support/virtual-clock.ts';
 import { ArbiterAsk } from './ask-arbiter.ts';
 
-const opened: Arbiter = { validator: v, phase: 'open', watermark: { kind: 'slot', slot: 10 }, claimed: null, version: 1, attempt: attempt('open') };
+const opened: Arbiter = {
+  validator: v,
+  phase: 'open',
+  watermark: { kind: 'slot', slot: 10 },
+  claimed: null,
+  version: 1,
+  attempt: attempt('open'),
+};
 const claim = (slot: number, lane?: string): DutyClaim =>
   claimOf({
     validator: v,
@@ -31,7 +45,10 @@ const world = (fates: ('silent' | 'lost')[] = []) => {
 
 test('it is asked twice at most, and a lost reply is found again', async () => {
   const once = world(['lost']);
-  expect(await once.arbiter.ask(claim(11))).toMatchObject({ outcome: 'repeat', claimed: { signature: 'QQ==' } });
+  expect(await once.arbiter.ask(claim(11))).toMatchObject({
+    outcome: 'repeat',
+    claimed: { signature: 'QQ==' },
+  });
   expect([once.at.asked, once.at.item.version]).toEqual([2, 2]);
   const never = world(['silent', 'silent', 'silent']);
   expect(await never.arbiter.ask(claim(11))).toEqual(silent);
@@ -51,8 +68,12 @@ test('an arbiter that came back from an earlier time lets nothing leave', async 
     outcome: 'unknown',
     cause: { name: 'ArbiterWentBack', message: 'it shows 3 writes after 4' },
   });
-  expect(await arbiter.ask(claim(5))).toMatchObject({ outcome: 'unknown', cause: { name: 'ArbiterWentBack' } });
-  // Once it has as many writes again it is no longer told apart; by then a claim is as new as what was lost.
+  expect(await arbiter.ask(claim(5))).toMatchObject({
+    outcome: 'unknown',
+    cause: { name: 'ArbiterWentBack' },
+  });
+  // Once it has as many writes again it is no longer told apart; by then a claim is as new as what
+  // was lost.
   expect(await arbiter.ask(claim(20))).toMatchObject({ outcome: 'won', item: { version: 4 } });
 });
 
@@ -61,5 +82,8 @@ test('each lane counts for itself', async () => {
   await arbiter.ask(claim(11, 'avote'));
   await arbiter.ask(claim(12, 'avote'));
   at.item = opened;
-  expect(await arbiter.ask(claim(11, 'bvote'))).toMatchObject({ outcome: 'won', item: { version: 2 } });
+  expect(await arbiter.ask(claim(11, 'bvote'))).toMatchObject({
+    outcome: 'won',
+    item: { version: 2 },
+  });
 });

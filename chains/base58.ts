@@ -1,6 +1,9 @@
 import { base58 as library } from '@scure/base';
 
-/** Base58 as Bitcoin, Solana and NEAR write keys. It has no checksum: who reads a key checks its length. */
+/**
+ * Base58 as Bitcoin, Solana and NEAR write keys. It has no checksum: who reads a key checks its
+ * length.
+ */
 
 /** Longer texts are no key. */
 const maxLetters = 200;

@@ -1,8 +1,8 @@
 import type { z } from 'zod';
 import type { ChainRules } from '../core/config/chain-rules.ts';
 import type { ChainConfig } from '../core/config/config.ts';
-import type { Watermark } from '../core/safety/watermark.ts';
 import type { Lane } from '../core/safety/arbiter.ts';
+import type { Watermark } from '../core/safety/watermark.ts';
 import type { Driver, DriverOptions } from './driver.ts';
 import type { MemberDriver, MemberDriverOptions } from './member-driver.ts';
 import type { ChainProbe } from './probe.ts';
@@ -15,7 +15,10 @@ export interface Lanes {
   readonly whole: (parts: readonly Watermark[]) => Watermark;
 }
 
-/** The one shape of every chain. `chains/NAME/index.ts` exports one, and `chains/registry.ts` names it. */
+/**
+ * The one shape of every chain. `chains/NAME/index.ts` exports one, and `chains/registry.ts` names
+ * it.
+ */
 export interface Chain extends ChainRules {
   /** `chain` in the guard's configuration file. */
   readonly node: z.ZodObject<{ readonly kind: z.ZodLiteral<string> }>;
@@ -26,11 +29,17 @@ export interface Chain extends ChainRules {
   readonly memberDriver?: () => Promise<(options: MemberDriverOptions) => MemberDriver>;
   /** Custody `gate`: what the arbiter keeps apart, where it is more than one order of duties. */
   readonly lanes?: (chain: ChainConfig) => Lanes;
-  /** The public key that the sealed key must have, as `baton seal` tells it; null where that cannot be told. Of either file's `chain`. */
+  /**
+   * The public key that the sealed key must have, as `baton seal` tells it; null where that cannot
+   * be told. Of either file's `chain`.
+   */
   readonly publicKeyOf: (chain: ChainConfig) => string | null;
   /** What `baton init` fills in; capitals stand for what it cannot know. */
   readonly setup: {
-    readonly node: (chain: ChainConfig, asked: { readonly socket?: string | undefined }) => Record<string, unknown>;
+    readonly node: (
+      chain: ChainConfig,
+      asked: { readonly socket?: string | undefined },
+    ) => Record<string, unknown>;
     /** What follows `--key-file`. */
     readonly seal: string;
   };
@@ -47,9 +56,15 @@ export interface Chain extends ChainRules {
   };
   /** The node runs on active and standby alike; else the guard starts it for the holder alone. */
   readonly standbyRuns?: true;
-  /** The validator signs for each block, and not between two: a planned move begins best right after one. */
+  /**
+   * The validator signs for each block, and not between two: a planned move begins best right after
+   * one.
+   */
   readonly signsEachBlock?: true;
-  /** Folders of the node, beside the guard's own, in which the driver writes for the user of the node. */
+  /**
+   * Folders of the node, beside the guard's own, in which the driver writes for the user of the
+   * node.
+   */
   readonly writesIn?: (node: ChainConfig) => readonly string[];
   /** True when the text of a key file is surely the key of another validator. */
   readonly isAnothersKey?: (text: string, node: ChainConfig) => boolean;

@@ -20,15 +20,22 @@ export interface Activation {
   /** For drivers that keep a record of their own. */
   readonly term?: Term;
   /**
-   * A guard that has ended declared this term before, so this node may have signed in it, and a power cut may have taken the daemon's own record of
-   * that: it signs only above all that it can have signed.
+   * A guard that has ended declared this term before, so this node may have signed in it, and a
+   * power cut may have taken the daemon's own record of that: it signs only above all that it can
+   * have signed.
    */
   readonly again?: boolean;
-  /** What the holder before has handed over. Trusted for nothing but what the driver itself can check. */
+  /**
+   * What the holder before has handed over. Trusted for nothing but what the driver itself can
+   * check.
+   */
   readonly handover?: Buffer | null;
 }
 
-/** What the next holder needs to sign at once, with the term in which this node signed: it is worth nothing for another one. */
+/**
+ * What the next holder needs to sign at once, with the term in which this node signed: it is worth
+ * nothing for another one.
+ */
 export interface Handover {
   readonly term: Term;
   /** At most 16 KB. */
@@ -43,18 +50,31 @@ export interface Driver {
   prepare(floor: Watermark, term?: Term): void;
   /** Lets it sign. @throws when it cannot; then nothing signs. */
   activate(of: Activation, signal: AbortSignal): Promise<void>;
-  /** At once and without waiting: from here on no signature leaves, as far as this process decides. */
+  /**
+   * At once and without waiting: from here on no signature leaves, as far as this process decides.
+   */
   closeGate(): void;
-  /** Resolves only when it is verified that nothing can sign and the key is gone. @throws when that cannot be shown. */
+  /**
+   * Resolves only when it is verified that nothing can sign and the key is gone.
+   * @throws when that cannot be shown.
+   */
   demote(signal: AbortSignal): Promise<void>;
-  /** The last duty that may have been signed; null when it is not known exactly. Asked after `demote`. */
+  /**
+   * The last duty that may have been signed; null when it is not known exactly. Asked after
+   * `demote`.
+   */
   watermark(): Promise<Watermark | null>;
   /** True when a duty was signed before and the record of it is gone. */
   lostWatermark(): boolean;
   /** Asked after `demote`; null when it is not whole and final. */
   handover?(): Promise<Handover | null>;
   health(active: boolean, signal: AbortSignal): Promise<Health>;
-  /** Planned work, asked for on the node: the validator restarts when the chain has nothing due of it. @returns what will happen. @throws Error when not. */
+  /**
+   * Planned work, asked for on the node: the validator restarts when the chain has nothing due of
+   * it.
+   * @returns what will happen.
+   * @throws Error when not.
+   */
   restartQuietly?(signal: AbortSignal): Promise<string>;
   /** Takes that back. */
   cancelRestart?(): Promise<string>;

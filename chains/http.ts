@@ -3,11 +3,17 @@ import { systemClock } from '../runtime/clock.ts';
 import { textOf } from '../runtime/reply.ts';
 import { Turns } from '../runtime/turns.ts';
 
-/** Asking a chain's endpoint: bounded in time, size and number, no redirects. What comes back is never trusted: callers parse it. */
+/**
+ * Asking a chain's endpoint: bounded in time, size and number, no redirects. What comes back is
+ * never trusted: callers parse it.
+ */
 
 const requestMs = durationMs(2_000);
 const maxBodyBytes = 2_000_000;
-/** Requests under way, each with a connection: to one endpoint, and to all. Lambda gives a function 1,024 file descriptors. */
+/**
+ * Requests under way, each with a connection: to one endpoint, and to all. Lambda gives a function
+ * 1,024 file descriptors.
+ */
 const turns = new Turns({ each: 8, all: 256 });
 
 export interface HttpLimits {
@@ -16,7 +22,8 @@ export interface HttpLimits {
 }
 
 /** A path of a base URL, which may have a path itself. */
-export const pathOf = (base: string, path: string): URL => new URL(path.replace(/^\//, ''), base.endsWith('/') ? base : `${base}/`);
+export const pathOf = (base: string, path: string): URL =>
+  new URL(path.replace(/^\//, ''), base.endsWith('/') ? base : `${base}/`);
 
 /**
  * One request: GET, or POST of `body` as JSON. Its time begins with its turn.
@@ -33,10 +40,15 @@ export const request = async (
     const response = await fetch(url, {
       signal: AbortSignal.any([signal, systemClock.timeout(limits.requestMs)]),
       redirect: 'error',
-      headers: { accept: 'application/json', ...(of.body === undefined ? {} : { 'content-type': 'application/json' }) },
+      headers: {
+        accept: 'application/json',
+        ...(of.body === undefined ? {} : { 'content-type': 'application/json' }),
+      },
       ...(of.body === undefined ? {} : { method: 'POST', body: JSON.stringify(of.body) }),
     });
-    if (response.ok) return { status: response.status, text: await textOf(response, limits.maxBytes) };
+    if (response.ok) {
+      return { status: response.status, text: await textOf(response, limits.maxBytes) };
+    }
     await response.body?.cancel();
     return { status: response.status, text: '' };
   } finally {
@@ -45,7 +57,13 @@ export const request = async (
 };
 
 /** The JSON of an answer. @throws Error when it is no success. */
-export const jsonOf = ({ status, text }: { readonly status: number; readonly text: string }): unknown => {
+export const jsonOf = ({
+  status,
+  text,
+}: {
+  readonly status: number;
+  readonly text: string;
+}): unknown => {
   if (status < 200 || status > 299) throw new Error(`HTTP ${status}`);
   return JSON.parse(text) as unknown;
 };

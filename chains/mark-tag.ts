@@ -1,8 +1,12 @@
 import { highest, markWord, watermark, type Watermark } from '../core/safety/watermark.ts';
 
-/** The newest mark as the word of a tag (runtime/tag.ts), with the begin of the hash of what was signed there: `consensus-105-0-3.5f2a9c1d`. */
+/**
+ * The newest mark as the word of a tag (runtime/tag.ts), with the begin of the hash of what was
+ * signed there: `consensus-105-0-3.5f2a9c1d`.
+ */
 
-const numbers = /^(?:(consensus|eip3076)-(\d{1,16})-(\d{1,16})-(\d{1,16})|slot-(\d{1,16}))\.([0-9a-f]{8}|none)$/;
+const numbers =
+  /^(?:(consensus|eip3076)-(\d{1,16})-(\d{1,16})-(\d{1,16})|slot-(\d{1,16}))\.([0-9a-f]{8}|none)$/;
 
 export interface TaggedMark {
   readonly watermark: Watermark;
@@ -12,7 +16,8 @@ export interface TaggedMark {
 const contentWord = (content: string | null): string => content?.slice(0, 8) ?? 'none';
 
 /** @param content hash of what was signed; null when that is not known. */
-export const tagOf = (mark: Watermark, content: string | null): string => `${markWord(mark)}.${contentWord(content)}`;
+export const tagOf = (mark: Watermark, content: string | null): string =>
+  `${markWord(mark)}.${contentWord(content)}`;
 
 /** Null for what no guard has written. */
 export const readTag = (word: string): TaggedMark | null => {
@@ -27,6 +32,12 @@ export const readTag = (word: string): TaggedMark | null => {
   return found.success ? { watermark: found.data, content } : null;
 };
 
-/** The lowest mark that covers what all of these say. @throws RangeError when they are of two kinds. */
+/**
+ * The lowest mark that covers what all of these say.
+ * @throws RangeError when they are of two kinds.
+ */
 export const highestOf = (words: readonly string[]): Watermark | null =>
-  words.reduce<Watermark | null>((mark, word) => highest(mark, readTag(word)?.watermark ?? null), null);
+  words.reduce<Watermark | null>(
+    (mark, word) => highest(mark, readTag(word)?.watermark ?? null),
+    null,
+  );

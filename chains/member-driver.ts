@@ -6,7 +6,10 @@ import type { LookOnce } from './ask-arbiter.ts';
 import type { Health } from './driver.ts';
 import type { StateFile } from './watermark-file.ts';
 
-/** A key that never leaves where it lies. What `sign` resolves with is a signature of the message by it, and verified; else it rejects. */
+/**
+ * A key that never leaves where it lies. What `sign` resolves with is a signature of the message by
+ * it, and verified; else it rejects.
+ */
 export interface DistantKey {
   sign(message: Uint8Array, signal: AbortSignal): Promise<Buffer>;
 }
@@ -14,15 +17,23 @@ export interface DistantKey {
 /** What a member signs with: the key itself, or the way to where it lies. */
 export type MemberKey = Buffer | DistantKey;
 
-/** How the guard of custody `gate` lets one kind of validator sign: every signature asks the arbiter, so there is no floor and no deadline. */
+/**
+ * How the guard of custody `gate` lets one kind of validator sign: every signature asks the
+ * arbiter, so there is no floor and no deadline.
+ */
 export interface MemberDriver {
   /** Runs until the signal: what must be there on members and others alike. */
   run(signal: AbortSignal): Promise<void>;
   /** Lets it sign. The caller wipes the key. @throws when it cannot; then nothing signs. */
   activate(key: MemberKey, signal: AbortSignal): Promise<void>;
-  /** At once and without waiting: from here on no signature leaves, as far as this process decides. */
+  /**
+   * At once and without waiting: from here on no signature leaves, as far as this process decides.
+   */
   closeGate(): void;
-  /** Resolves only when it is verified that nothing can sign and the key is gone. @throws when that cannot be shown. */
+  /**
+   * Resolves only when it is verified that nothing can sign and the key is gone.
+   * @throws when that cannot be shown.
+   */
   demote(signal: AbortSignal): Promise<void>;
   health(active: boolean, signal: AbortSignal): Promise<Health>;
 }

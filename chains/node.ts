@@ -1,11 +1,24 @@
 import { chownSync } from 'node:fs';
-import { addMs, durationMs, elapsedMs, type Clock, type DurationMs, type SteadyMs } from '../core/safety/time.ts';
+import {
+  addMs,
+  durationMs,
+  elapsedMs,
+  type Clock,
+  type DurationMs,
+  type SteadyMs,
+} from '../core/safety/time.ts';
 import { runCommand } from '../runtime/commands.ts';
 import type { Activation, DriverOptions } from './driver.ts';
 
-/** What a driver is made from: the node's systemd, its programs and its folders. Adapters in the guard, stand-ins in tests. */
+/**
+ * What a driver is made from: the node's systemd, its programs and its folders. Adapters in the
+ * guard, stand-ins in tests.
+ */
 
-/** systemd's view of units. `isDown` is true only when systemd says that the unit is down and nothing of it runs. */
+/**
+ * systemd's view of units. `isDown` is true only when systemd says that the unit is down and
+ * nothing of it runs.
+ */
 export interface Units {
   start(unit: string): Promise<boolean>;
   stop(unit: string): Promise<void>;
@@ -14,7 +27,10 @@ export interface Units {
   property(unit: string, name: string): Promise<string>;
 }
 
-/** Runs a program without a shell, bounded in time and output. Never rejects. `input` is its standard input: keys go there, not into files. */
+/**
+ * Runs a program without a shell, bounded in time and output. Never rejects. `input` is its
+ * standard input: keys go there, not into files.
+ */
 export type RunProgram = (
   argv: readonly string[],
   options: { timeoutMs: number; input?: Buffer },
@@ -27,11 +43,19 @@ export interface NodeParts {
   readonly clock: Clock;
   readonly units: Units;
   readonly run: RunProgram;
-  /** Takes the stored watermark away: it would be taken for the exact one while the daemon signs by itself. */
+  /**
+   * Takes the stored watermark away: it would be taken for the exact one while the daemon signs by
+   * itself.
+   */
   readonly forget: () => void;
 }
 
-export const partsOf = ({ config, state, clock, systemctl }: Omit<DriverOptions, 'maySign'>): NodeParts => ({
+export const partsOf = ({
+  config,
+  state,
+  clock,
+  systemctl,
+}: Omit<DriverOptions, 'maySign'>): NodeParts => ({
   unit: config.unit,
   stopMs: config.timing.stopMs,
   paths: config.paths,
@@ -49,15 +73,27 @@ export const userOf = async ({
   units,
   run,
   stopMs,
-}: Pick<NodeParts, 'unit' | 'units' | 'run' | 'stopMs'>): Promise<{ uid: number; gid: number } | null> => {
+}: Pick<NodeParts, 'unit' | 'units' | 'run' | 'stopMs'>): Promise<{
+  uid: number;
+  gid: number;
+} | null> => {
   const name = await units.property(unit, 'User');
   const asked = name === '' ? 'root' : name;
-  const [uid, gid] = await Promise.all(['-u', '-g'].map(async (what) => (await run(['id', what, asked], { timeoutMs: stopMs })).stdout.trim()));
-  return /^\d+$/.test(uid ?? '') && /^\d+$/.test(gid ?? '') ? { uid: Number(uid), gid: Number(gid) } : null;
+  const [uid, gid] = await Promise.all(
+    ['-u', '-g'].map(async (what) =>
+      (await run(['id', what, asked], { timeoutMs: stopMs })).stdout.trim(),
+    ),
+  );
+  return /^\d+$/.test(uid ?? '') && /^\d+$/.test(gid ?? '')
+    ? { uid: Number(uid), gid: Number(gid) }
+    : null;
 };
 
 /** The node's user may read what lies there, and nobody else but root. */
-export const giveTo = (user: { uid: number; gid: number } | null, ...paths: readonly string[]): void => {
+export const giveTo = (
+  user: { uid: number; gid: number } | null,
+  ...paths: readonly string[]
+): void => {
   if (user === null) return;
   for (const path of paths) chownSync(path, user.uid, user.gid);
 };
@@ -66,8 +102,16 @@ const pollMs = durationMs(50);
 /** As long as the guard waits for a stop that overruns its time. */
 const overrun = 4;
 
-/** Stops the unit, kills what is left after half of the time. @throws when systemd does not say that it is down. */
-export const bringDown = async ({ unit, units, stopMs, clock }: Pick<NodeParts, 'unit' | 'units' | 'stopMs' | 'clock'>): Promise<void> => {
+/**
+ * Stops the unit, kills what is left after half of the time.
+ * @throws when systemd does not say that it is down.
+ */
+export const bringDown = async ({
+  unit,
+  units,
+  stopMs,
+  clock,
+}: Pick<NodeParts, 'unit' | 'units' | 'stopMs' | 'clock'>): Promise<void> => {
   const startedMs = clock.steadyMs();
   if (await units.isDown(unit)) return;
   await Promise.race([units.stop(unit), clock.sleep(durationMs(stopMs / 2))]);
@@ -86,8 +130,9 @@ export const bringDown = async ({ unit, units, stopMs, clock }: Pick<NodeParts, 
 const upMs = durationMs(1_000);
 
 /**
- * Where a node stands that runs on active and standby alike, and that the guard alone starts. One thing is done after the other: a start that is
- * under way must not come after a demotion that has seen the unit down.
+ * Where a node stands that runs on active and standby alike, and that the guard alone starts. One
+ * thing is done after the other: a start that is under way must not come after a demotion that has
+ * seen the unit down.
  */
 export class Standing {
   #turns: Promise<unknown> = Promise.resolve();
@@ -135,20 +180,26 @@ export class Standing {
   }
 
   /**
-   * Keeps the unit up until the signal, but while it is opened or closed, and where `may` says that it must stay down. A unit that is masked does
-   * not start.
+   * Keeps the unit up until the signal, but while it is opened or closed, and where `may` says that
+   * it must stay down. A unit that is masked does not start.
    */
   async keepUp(
-    of: Pick<NodeParts, 'unit' | 'units' | 'clock'> & { readonly may: () => boolean; readonly start?: () => Promise<boolean> },
+    of: Pick<NodeParts, 'unit' | 'units' | 'clock'> & {
+      readonly may: () => boolean;
+      readonly start?: () => Promise<boolean>;
+    },
     signal: AbortSignal,
   ): Promise<void> {
     const { unit, units, clock } = of;
     const may = (): boolean => (this.#demoted || (this.#opened && !this.#closing)) && of.may();
     while (!signal.aborted) {
-      if (may())
+      if (may()) {
         await this.#take(async () => {
-          if (may() && (await units.isDown(unit)) && may()) await (of.start?.() ?? units.start(unit));
+          if (may() && (await units.isDown(unit)) && may()) {
+            await (of.start?.() ?? units.start(unit));
+          }
         });
+      }
       await clock.sleep(upMs, signal).catch(() => undefined);
     }
   }
@@ -161,8 +212,9 @@ export class Standing {
 }
 
 /**
- * Where a daemon that signs by itself may begin in a term which an earlier guard of this node has opened. It may have signed up to the head, and a power
- * cut may have taken its own record of that, so it begins above the head and a margin. That is found once, or each new try would move it.
+ * Where a daemon that signs by itself may begin in a term which an earlier guard of this node has
+ * opened. It may have signed up to the head, and a power cut may have taken its own record of that,
+ * so it begins above the head and a margin. That is found once, or each new try would move it.
  */
 export class EarlierLife {
   readonly #margin: number;
@@ -173,18 +225,29 @@ export class EarlierLife {
     this.#margin = margin;
   }
 
-  /** The height or slot that has to be passed. @param head of the chain, asked for only when it counts. */
-  async floorOf({ floor, again, term }: Pick<Activation, 'floor' | 'again' | 'term'>, head: () => Promise<number>): Promise<number> {
+  /**
+   * The height or slot that has to be passed.
+   * @param head of the chain, asked for only when it counts.
+   */
+  async floorOf(
+    { floor, again, term }: Pick<Activation, 'floor' | 'again' | 'term'>,
+    head: () => Promise<number>,
+  ): Promise<number> {
     if (floor.kind !== 'slot') throw new Error(`the floor is no height but ${floor.kind}`);
     if (again !== true) return floor.slot;
-    if (this.#found === null || this.#found.term !== term) this.#found = { term, slot: (await head()) + this.#margin };
+    if (this.#found === null || this.#found.term !== term) {
+      this.#found = { term, slot: (await head()) + this.#margin };
+    }
     return Math.max(floor.slot, this.#found.slot);
   }
 }
 
 const longestRestMs = 30_000;
 
-/** A daemon that nobody can ask stays down for some time from the start of its guard: what it signed before that is then too old to bind it. */
+/**
+ * A daemon that nobody can ask stays down for some time from the start of its guard: what it signed
+ * before that is then too old to bind it.
+ */
 export class Rest {
   readonly #clock: Clock;
   readonly #endMs: SteadyMs;
@@ -194,7 +257,9 @@ export class Rest {
     this.#endMs = addMs(clock.steadyMs(), lengthMs);
   }
 
-  /** @throws Error when it takes longer than an action may: the next read of the lease tries again. */
+  /**
+   * @throws Error when it takes longer than an action may: the next read of the lease tries again.
+   */
   async end(isClosing: () => boolean, signal: AbortSignal): Promise<void> {
     const clock = this.#clock;
     const leftMs = (): number => this.#endMs - clock.steadyMs();
@@ -202,7 +267,11 @@ export class Rest {
       if (isClosing()) throw new Error('closed before it was started');
       return leftMs() <= 0;
     });
-    if (!ended) throw new Error(`it signed in this term before its guard ended, and rests for ${Math.ceil(leftMs() / 1_000)} s more`);
+    if (!ended) {
+      throw new Error(
+        `it signed in this term before its guard ended, and rests for ${Math.ceil(leftMs() / 1_000)} s more`,
+      );
+    }
   }
 }
 

@@ -4,7 +4,10 @@ import * as z from 'zod';
 import { term, type Term } from '../core/safety/ids.ts';
 import { replaceDurably } from '../runtime/durable.ts';
 
-/** For daemons that keep a record of their own of what they signed: of which term it is, and whether it is whole. On the disk before the first duty. */
+/**
+ * For daemons that keep a record of their own of what they signed: of which term it is, and whether
+ * it is whole. On the disk before the first duty.
+ */
 
 const ownRecord = z.strictObject({
   /** The term in which this node was opened last, or was about to be. */
@@ -36,7 +39,12 @@ export class RecordFile {
   /** Durable when it returns. @throws when the disk did not take it: then nothing may be signed. */
   save(of: { term: Term; exact: boolean }): void {
     const text = `${JSON.stringify({ term: of.term, exact: of.exact })}\n`;
-    replaceDurably({ file: join(this.#folder, name), temporary: join(this.#folder, `.${name}.tmp`), text, what: 'the record of the term' });
+    replaceDurably({
+      file: join(this.#folder, name),
+      temporary: join(this.#folder, `.${name}.tmp`),
+      text,
+      what: 'the record of the term',
+    });
   }
 }
 

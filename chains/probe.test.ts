@@ -31,23 +31,39 @@ let config: ValidatorConfig;
 const ofNothing = 'E3B0C44298FC1C149AFBF4C8996FB92427AE41E4649B934CA495991B7852B855';
 const reply = (path: string, query: URLSearchParams): unknown => {
   const height = Number(query.get('height'));
-  if (path === '/status')
+  if (path === '/status') {
     return {
-      result: { node_info: { network: world.network }, sync_info: { latest_block_height: String(world.head), catching_up: world.catchingUp } },
+      result: {
+        node_info: { network: world.network },
+        sync_info: { latest_block_height: String(world.head), catching_up: world.catchingUp },
+      },
     };
+  }
   if (path === '/commit') {
-    const mine = world.signed.has(height) ? [{ block_id_flag: world.flag, validator_address: me }] : [{ block_id_flag: 1, validator_address: '' }];
+    const mine = world.signed.has(height)
+      ? [{ block_id_flag: world.flag, validator_address: me }]
+      : [{ block_id_flag: 1, validator_address: '' }];
     return {
       result: {
         signed_header: {
-          header: { height: String(height), evidence_hash: height === 9 && world.evidence !== null ? 'AB' : ofNothing },
+          header: {
+            height: String(height),
+            evidence_hash: height === 9 && world.evidence !== null ? 'AB' : ofNothing,
+          },
           commit: { signatures: [{ block_id_flag: 2, validator_address: 'OTHER' }, ...mine] },
         },
       },
     };
   }
   if (path === '/block') return { result: { block: { evidence: { evidence: world.evidence } } } };
-  if (path === '/validators') return { result: { validators: [{ address: 'OTHER' }, ...(world.inSet ? [{ address: me }] : [])], total: '2' } };
+  if (path === '/validators') {
+    return {
+      result: {
+        validators: [{ address: 'OTHER' }, ...(world.inSet ? [{ address: me }] : [])],
+        total: '2',
+      },
+    };
+  }
   if (path === '/head') return { height: world.head };
   return { deep: { 'a/b': world.progress } };
 };
@@ -59,7 +75,9 @@ beforeAll(async () => {
       return;
     }
     const { pathname, searchParams } = new URL(request.url ?? '/', 'http://x');
-    response.setHeader('content-type', 'application/json').end(JSON.stringify(reply(pathname, searchParams)));
+    response
+      .setHeader('content-type', 'application/json')
+      .end(JSON.stringify(reply(pathname, searchParams)));
   }).listen(0, '127.0.0.1');
   await once(server, 'listening');
   config = configOf((one) => {
@@ -88,17 +106,27 @@ beforeEach(() => {
     evidence: null,
   });
 });
-const look = (of: ValidatorConfig, before: Before | null = null, vantage = 'east'): Promise<ProbeReading> => chains.look(of, vantage, before, signal);
+const look = (
+  of: ValidatorConfig,
+  before: Before | null = null,
+  vantage = 'east',
+): Promise<ProbeReading> => chains.look(of, vantage, before, signal);
 const after = (seen: ProbeReading, agoMs = 5_000): Before => ({ memory: seen.memory, agoMs });
 
 test('the address is CometBFT’s', () => {
   expect(me).toMatch(/^[0-9A-F]{40}$/);
-  expect(addressOf(Buffer.alloc(32).toString('base64'))).toBe('66687AADF862BD776C8FC18B8E9F8E2008971485');
+  expect(addressOf(Buffer.alloc(32).toString('base64'))).toBe(
+    '66687AADF862BD776C8FC18B8E9F8E2008971485',
+  );
 });
 
 describe('cometbft', () => {
   test('its signature in a final commit is signing; a vote for nil is too', async () => {
-    expect((await look(config)).result).toMatchObject({ observation: 'signing', head: 10, lastSigned: 9 });
+    expect((await look(config)).result).toMatchObject({
+      observation: 'signing',
+      head: 10,
+      lastSigned: 9,
+    });
     world.flag = 3;
     expect((await look(config)).result.observation).toBe('signing');
   });
@@ -114,14 +142,23 @@ describe('cometbft', () => {
   test('one signature among the new commits is enough', async () => {
     const first = await look(config);
     Object.assign(world, { head: 13, signed: new Set([9, 12]) });
-    expect((await look(config, after(first))).result).toMatchObject({ observation: 'signing', lastSigned: 12 });
+    expect((await look(config, after(first))).result).toMatchObject({
+      observation: 'signing',
+      lastSigned: 12,
+    });
   });
   test('outside the validator set nothing can be told', async () => {
     Object.assign(world, { signed: new Set(), inSet: false });
-    expect((await look(config)).result).toMatchObject({ observation: 'unobservable', sentence: `${me} is not in the validator set.` });
+    expect((await look(config)).result).toMatchObject({
+      observation: 'unobservable',
+      sentence: `${me} is not in the validator set.`,
+    });
   });
   const voted = (validator_address: string): unknown[] => [
-    { type: 'tendermint/DuplicateVoteEvidence', value: { vote_a: { validator_address }, vote_b: { validator_address } } },
+    {
+      type: 'tendermint/DuplicateVoteEvidence',
+      value: { vote_a: { validator_address }, vote_b: { validator_address } },
+    },
   ];
   test('evidence of a double signature in a block is told, signing or not', async () => {
     world.evidence = voted(me);
@@ -131,14 +168,21 @@ describe('cometbft', () => {
     expect((await look(config)).result).toMatchObject({ observation: 'failing', slashed });
     world.inSet = false;
     expect((await look(config)).result).toMatchObject({ observation: 'unobservable', slashed });
-    world.evidence = [{ type: 'tendermint/LightClientAttackEvidence', value: { byzantine_validators: [{ address: me }] } }];
+    world.evidence = [
+      {
+        type: 'tendermint/LightClientAttackEvidence',
+        value: { byzantine_validators: [{ address: me }] },
+      },
+    ];
     expect((await look(config)).result).toMatchObject({ slashed });
   });
   test('evidence against others is nothing to this validator; what cannot be read may be against it', async () => {
     world.evidence = voted('OTHER');
     expect((await look(config)).result).not.toHaveProperty('slashed');
     world.evidence = 'nonsense';
-    expect((await look(config)).result).toMatchObject({ slashed: 'Block 9 holds evidence of a double signature, and whose could not be read.' });
+    expect((await look(config)).result).toMatchObject({
+      slashed: 'Block 9 holds evidence of a double signature, and whose could not be read.',
+    });
   });
   test('a head that stands still is a halt only after its time', async () => {
     const first = await look(config);
@@ -233,28 +277,50 @@ describe('cometbft', () => {
   test('signed above: one vantage is enough for yes, more than half must have seen everything for no', async () => {
     expect(await chains.signedAbove(config, 8, signal)).toBe(true);
     expect(await chains.signedAbove(config, 9, signal)).toBe(false);
-    expect(await chains.signedAbove({ ...config, vantages: config.vantages.slice(1) }, 9, signal)).toBe(null);
+    expect(
+      await chains.signedAbove({ ...config, vantages: config.vantages.slice(1) }, 9, signal),
+    ).toBe(null);
     // The last five commits are looked at: 6 to 10.
     world.signed = new Set();
     expect(await chains.signedAbove(config, 5, signal)).toBe(false);
     expect(await chains.signedAbove(config, 4, signal)).toBe(null);
   });
   test('landed counts only signatures above the baseline, the head’s own too', async () => {
-    expect(await chains.landed(config, 'east', 9, signal)).toEqual({ signed: false, head: 10, whole: true });
+    expect(await chains.landed(config, 'east', 9, signal)).toEqual({
+      signed: false,
+      head: 10,
+      whole: true,
+    });
     world.signed = new Set([10]);
-    expect(await chains.landed(config, 'east', 9, signal)).toEqual({ signed: true, head: 10, whole: true });
-    expect(await chains.landed(config, 'gone', 9, signal)).toEqual({ signed: false, head: null, whole: false });
+    expect(await chains.landed(config, 'east', 9, signal)).toEqual({
+      signed: true,
+      head: 10,
+      whole: true,
+    });
+    expect(await chains.landed(config, 'gone', 9, signal)).toEqual({
+      signed: false,
+      head: null,
+      whole: false,
+    });
   });
   test('the head needs more than half of the vantages', async () => {
     expect(await chains.headOf(config, signal)).toBe(10);
-    expect(await chains.headOf({ ...config, vantages: config.vantages.slice(1) }, signal)).toBe(null);
+    expect(await chains.headOf({ ...config, vantages: config.vantages.slice(1) }, signal)).toBe(
+      null,
+    );
   });
 });
 
 describe('systemd', () => {
   const daemon = (): ValidatorConfig => ({
     ...config,
-    chain: { kind: 'systemd', progressPath: '/progress', progressPointer: '/deep/a~1b', headPath: '/head', headPointer: '/height' },
+    chain: {
+      kind: 'systemd',
+      progressPath: '/progress',
+      progressPointer: '/deep/a~1b',
+      headPath: '/head',
+      headPointer: '/height',
+    },
   });
   test('progress is signing; a head that moves alone is failing; a head that stands still is neither', async () => {
     const first = await look(daemon());
@@ -283,8 +349,16 @@ describe('systemd', () => {
     expect(await chains.signedAbove(daemon(), 10, signal)).toBe(false);
   });
   test('landed is a duty above the baseline', async () => {
-    expect(await chains.landed(daemon(), 'east', 9, signal)).toEqual({ signed: true, head: 10, whole: true });
-    expect(await chains.landed(daemon(), 'east', 10, signal)).toEqual({ signed: false, head: 10, whole: true });
+    expect(await chains.landed(daemon(), 'east', 9, signal)).toEqual({
+      signed: true,
+      head: 10,
+      whole: true,
+    });
+    expect(await chains.landed(daemon(), 'east', 10, signal)).toEqual({
+      signed: false,
+      head: 10,
+      whole: true,
+    });
   });
   test.each([
     ['/a/b', { a: { b: 1 } }, 1],

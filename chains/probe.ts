@@ -1,10 +1,13 @@
 import type { ValidatorConfig } from '../core/config/config.ts';
 import type { DurationMs } from '../core/safety/time.ts';
-import type { Observation } from '../core/watch/verdict.ts';
 import type { Watermark } from '../core/safety/watermark.ts';
+import type { Observation } from '../core/watch/verdict.ts';
 import type { At } from './round-cache.ts';
 
-/** The one shape of every chain's probe, seen from one vantage. Nothing here ever throws for trouble with the network. */
+/**
+ * The one shape of every chain's probe, seen from one vantage. Nothing here ever throws for trouble
+ * with the network.
+ */
 
 /** What a vantage remembers of its look before. Plain JSON. */
 export interface ProbeMemory {
@@ -52,32 +55,67 @@ export interface ChainProbe {
   /** Has the validator's signature landed above this height, and where is the head? */
   landed(config: ValidatorConfig, url: string, above: number, signal: AbortSignal): Promise<Landed>;
   head(config: ValidatorConfig, url: string, signal: AbortSignal): Promise<number | null>;
-  /** The duty of this validator that the round in progress lacks and waits for; null for none, and where this vantage cannot tell. */
+  /**
+   * The duty of this validator that the round in progress lacks and waits for; null for none, and
+   * where this vantage cannot tell.
+   */
   awaited?(config: ValidatorConfig, url: string, signal: AbortSignal): Promise<Watermark | null>;
   /**
-   * Where the chain tells ahead when nothing is due of the validator: in how many milliseconds a planned move begins best, of those that lie
-   * within `withinMs`; 0 for now, null when this vantage does not tell.
+   * Where the chain tells ahead when nothing is due of the validator: in how many milliseconds a
+   * planned move begins best, of those that lie within `withinMs`; 0 for now, null when this
+   * vantage does not tell.
    */
-  quietIn?(config: ValidatorConfig, url: string, withinMs: DurationMs, signal: AbortSignal): Promise<number | null>;
+  quietIn?(
+    config: ValidatorConfig,
+    url: string,
+    withinMs: DurationMs,
+    signal: AbortSignal,
+  ): Promise<number | null>;
 }
 
 export const unobservable = (why: string, before: Before | null): ProbeReading => ({
   result: { observation: 'unobservable', head: null, lastSigned: null, sentence: why },
-  memory: { head: before?.memory.head ?? null, lastSigned: before?.memory.lastSigned ?? null, stillMs: 0, observation: 'unobservable' },
+  memory: {
+    head: before?.memory.head ?? null,
+    lastSigned: before?.memory.lastSigned ?? null,
+    stillMs: 0,
+    observation: 'unobservable',
+  },
 });
 
-/** The head did not move: nothing new can be told, until it has stood still long enough to be a halt. */
-export const stillHead = ({ memory, agoMs }: Before, head: number, haltAfterMs: number): ProbeReading => {
+/**
+ * The head did not move: nothing new can be told, until it has stood still long enough to be a
+ * halt.
+ */
+export const stillHead = (
+  { memory, agoMs }: Before,
+  head: number,
+  haltAfterMs: number,
+): ProbeReading => {
   const stillMs = memory.stillMs + agoMs;
   const halted = stillMs >= haltAfterMs;
   const beforeHalt = memory.observation === 'signing' ? 'signing' : 'unobservable';
-  // Between two blocks a validator that signed the last one is still signing; one that did not is not counted twice.
+  // Between two blocks a validator that signed the last one is still signing; one that did not is
+  // not counted twice.
   const observation: Observation = halted ? 'halted' : beforeHalt;
-  const sentence = halted ? `The head stands at ${head} since ${Math.round(stillMs / 1_000)} s.` : `No new block since ${head}.`;
-  return { result: { observation, head, lastSigned: memory.lastSigned, sentence }, memory: { ...memory, head, stillMs, observation } };
+  const sentence = halted
+    ? `The head stands at ${head} since ${Math.round(stillMs / 1_000)} s.`
+    : `No new block since ${head}.`;
+  return {
+    result: { observation, head, lastSigned: memory.lastSigned, sentence },
+    memory: { ...memory, head, stillMs, observation },
+  };
 };
 
-export const moved = (head: number, lastSigned: number | null, signed: boolean, sentence: string): ProbeReading => {
+export const moved = (
+  head: number,
+  lastSigned: number | null,
+  signed: boolean,
+  sentence: string,
+): ProbeReading => {
   const observation: Observation = signed ? 'signing' : 'failing';
-  return { result: { observation, head, lastSigned, sentence }, memory: { head, lastSigned, stillMs: 0, observation } };
+  return {
+    result: { observation, head, lastSigned, sentence },
+    memory: { head, lastSigned, stillMs: 0, observation },
+  };
 };

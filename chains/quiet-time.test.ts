@@ -67,7 +67,10 @@ describe('the best window', () => {
     ).toEqual(best);
   });
   test('stays the best when it is reached', () => {
-    const gaps = fc.array(fc.tuple(fc.integer({ min: 1, max: 400 }), fc.integer({ min: 1, max: 200 })), { minLength: 1, maxLength: 20 });
+    const gaps = fc.array(
+      fc.tuple(fc.integer({ min: 1, max: 400 }), fc.integer({ min: 1, max: 200 })),
+      { minLength: 1, maxLength: 20 },
+    );
     fc.assert(
       fc.property(gaps, fc.integer({ min: 0, max: 25 }), (pairs, late) => {
         let at = 100;
@@ -77,7 +80,9 @@ describe('the best window', () => {
           return window;
         });
         const chosen = bestWindow(windows, of);
-        if (chosen === null || chosen.start === of.head || chosen.end <= chosen.start + late) return;
+        if (chosen === null || chosen.start === of.head || chosen.end <= chosen.start + late) {
+          return;
+        }
         const head = chosen.start + late;
         const then = bestWindow(windows, { ...of, head, within: of.within - (head - of.head) });
         expect(then?.start).toBe(head);
@@ -107,6 +112,8 @@ describe('what lies between leader slots', () => {
       ],
     ],
   ])('%j', (due, windows) => {
-    expect(windowsBetween(due, { head: 100, end: 200 }).map(({ start, end }) => [start, end])).toEqual(windows);
+    expect(
+      windowsBetween(due, { head: 100, end: 200 }).map(({ start, end }) => [start, end]),
+    ).toEqual(windows);
   });
 });

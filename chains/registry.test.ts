@@ -24,14 +24,20 @@ test('a chain that this version does not know is told', () => {
   expect(() => chainOf({ id: 'hub-1', chain: { kind: 'dogecoin' } })).toThrow(
     expect.objectContaining({
       code: 'ChainUnknown',
-      message: expect.stringContaining('hub-1: this version knows no chain of kind dogecoin') as string,
+      message: expect.stringContaining(
+        'hub-1: this version knows no chain of kind dogecoin',
+      ) as string,
     }),
   );
-  expect(() => chainOf({ id: 'hub-1', chain: { kind: 'toString' } })).toThrow(expect.objectContaining({ code: 'ChainUnknown' }));
+  expect(() => chainOf({ id: 'hub-1', chain: { kind: 'toString' } })).toThrow(
+    expect.objectContaining({ code: 'ChainUnknown' }),
+  );
 });
 
 test('custody gate can be had exactly where there is a signer that asks the arbiter, and there the guard is the signer', () => {
-  for (const chain of Object.values(registry)) expect(chain.memberDriver !== undefined, chain.kind).toBe(chain.arbiter !== undefined);
+  for (const chain of Object.values(registry)) {
+    expect(chain.memberDriver !== undefined, chain.kind).toBe(chain.arbiter !== undefined);
+  }
   expect(registry['cometbft']?.arbiter?.({ kind: 'cometbft' })).toBe(true);
   expect(registry['systemd']?.arbiter).toBe(undefined);
 });
@@ -48,11 +54,21 @@ describe('chain', () => {
   holdsRows(schema, base, [
     ['chain.kind', ['cometbft'], ['', 'dogecoin']],
     ['chain.chainId', ['x', long(50)], ['', long(51)]],
-    ['chain.publicKey', [`${'A'.repeat(43)}=`], [`${'A'.repeat(39)}=`, 'A'.repeat(48), `${'!'.repeat(43)}=`]],
+    [
+      'chain.publicKey',
+      [`${'A'.repeat(43)}=`],
+      [`${'A'.repeat(39)}=`, 'A'.repeat(48), `${'!'.repeat(43)}=`],
+    ],
   ]);
   const systemd = (): unknown => ({
     ...base(),
-    chain: { kind: 'systemd', progressPath: '/a', progressPointer: '/b', headPath: '/c', headPointer: '/d' },
+    chain: {
+      kind: 'systemd',
+      progressPath: '/a',
+      progressPointer: '/b',
+      headPath: '/c',
+      headPointer: '/d',
+    },
   });
   holdsRows(
     schema,
@@ -67,12 +83,22 @@ describe('chain', () => {
   const key = (fill: string): string => `0x${fill.repeat(48)}`;
   const ethereum = (): unknown => ({
     ...base(),
-    chain: { kind: 'ethereum', mode: 'signer', publicKeys: [key('ab')], genesisValidatorsRoot: `0x${'0a'.repeat(32)}`, slotsPerEpoch: 32 },
+    chain: {
+      kind: 'ethereum',
+      mode: 'signer',
+      publicKeys: [key('ab')],
+      genesisValidatorsRoot: `0x${'0a'.repeat(32)}`,
+      slotsPerEpoch: 32,
+    },
   });
   const roots = [`0x${'0A'.repeat(32)}`, `0x${'0a'.repeat(31)}`, '0a'.repeat(32)];
   holdsRows(schema, ethereum, [
     ['chain.mode', ['signer', 'keymanager'], ['', 'gate']],
-    ['chain.publicKeys', [[key('ab'), key('ac')]], [[], [key('ab'), key('ab')], [key('AB')], [key('ab').slice(2)], ['0x']]],
+    [
+      'chain.publicKeys',
+      [[key('ab'), key('ac')]],
+      [[], [key('ab'), key('ab')], [key('AB')], [key('ab').slice(2)], ['0x']],
+    ],
     ['chain.genesisValidatorsRoot', [`0x${'0b'.repeat(32)}`], roots],
     ['chain.slotsPerEpoch', [1, 8, 1_024], [0, 1_025, 1.5]],
   ]);

@@ -1,6 +1,6 @@
+import { rulesOf } from '../core/config/chain-rules.ts';
 import { validatorsFileOf, type ChainConfig, type ValidatorConfig } from '../core/config/config.ts';
 import { chainSchemaOf } from '../core/config/validators-file.ts';
-import { rulesOf } from '../core/config/chain-rules.ts';
 import type { DutyNumbering } from '../core/safety/watermark.ts';
 import type { Chain } from './chain.ts';
 import { cometbft } from './cometbft/index.ts';
@@ -24,7 +24,9 @@ export const registry: Readonly<Record<string, Chain>> = {
 export const validatorsFile = validatorsFileOf(chainSchemaOf(registry));
 
 /** @throws BatonError ChainUnknown. */
-export const chainOf = (config: { readonly id: string; readonly chain: ChainConfig }): Chain => rulesOf(config, registry);
+export const chainOf = (config: { readonly id: string; readonly chain: ChainConfig }): Chain =>
+  rulesOf(config, registry);
 
 /** How the duties of this validator are numbered. @throws BatonError ChainUnknown. */
-export const dutyKindOf = (config: ValidatorConfig): DutyNumbering => chainOf(config).duty(config.chain);
+export const dutyKindOf = (config: ValidatorConfig): DutyNumbering =>
+  chainOf(config).duty(config.chain);

@@ -6,7 +6,9 @@ import { configOf } from '../test/support/core.ts';
 import { addressOf } from './cometbft/probe.ts';
 import { chains, RoundCache } from './index.ts';
 
-/** What several validators ask of one place is asked once, and never in the name of another place. */
+/**
+ * What several validators ask of one place is asked once, and never in the name of another place.
+ */
 
 const keys = [1, 2, 3].map((fill) => Buffer.alloc(32, fill).toString('base64'));
 const signers = keys.slice(0, 2).map(addressOf);
@@ -17,9 +19,20 @@ let servers: Server[] = [];
 let urls: string[] = [];
 
 const reply = (path: string): unknown => {
-  if (path === '/status') return { result: { node_info: { network: 'hub' }, sync_info: { latest_block_height: '10', catching_up: false } } };
-  if (path.startsWith('/validators')) return { result: { validators: keys.map((key) => ({ address: addressOf(key) })), total: '3' } };
-  const commit = { signatures: signers.map((address) => ({ block_id_flag: 2, validator_address: address })) };
+  if (path === '/status') {
+    return {
+      result: {
+        node_info: { network: 'hub' },
+        sync_info: { latest_block_height: '10', catching_up: false },
+      },
+    };
+  }
+  if (path.startsWith('/validators')) {
+    return { result: { validators: keys.map((key) => ({ address: addressOf(key) })), total: '3' } };
+  }
+  const commit = {
+    signatures: signers.map((address) => ({ block_id_flag: 2, validator_address: address })),
+  };
   return { result: { signed_header: { header: { height: path.split('=')[1] }, commit } } };
 };
 
@@ -48,7 +61,9 @@ const of = (key: string | undefined, chainId = 'hub') =>
     ];
   });
 const lookAt = async (round: RoundCache | undefined, vantage: string): Promise<string[]> => {
-  const looks = await Promise.all(keys.map((key) => chains.look(of(key), vantage, null, signal, round)));
+  const looks = await Promise.all(
+    keys.map((key) => chains.look(of(key), vantage, null, signal, round)),
+  );
   return looks.map(({ result }) => result.observation);
 };
 
@@ -79,7 +94,11 @@ test('the next round asks anew; whoever looks without a round does too', async (
 
 test('trouble is shared too, in this round alone', async () => {
   broken = true;
-  expect(await lookAt(new RoundCache(), 'east')).toEqual(['unobservable', 'unobservable', 'unobservable']);
+  expect(await lookAt(new RoundCache(), 'east')).toEqual([
+    'unobservable',
+    'unobservable',
+    'unobservable',
+  ]);
   expect(asked).toEqual(['east /status']);
   broken = false;
   expect(await lookAt(new RoundCache(), 'east')).toEqual(['signing', 'signing', 'failing']);
@@ -88,7 +107,9 @@ test('trouble is shared too, in this round alone', async () => {
 test('a validator of another chain takes no answer of this one for its own', async () => {
   const round = new RoundCache();
   expect(await lookAt(round, 'east')).toEqual(['signing', 'signing', 'failing']);
-  expect((await chains.look(of(keys[0], 'other'), 'east', null, signal, round)).result).toMatchObject({
+  expect(
+    (await chains.look(of(keys[0], 'other'), 'east', null, signal, round)).result,
+  ).toMatchObject({
     observation: 'unobservable',
     sentence: 'Error: it is on chain hub',
   });
@@ -96,11 +117,20 @@ test('a validator of another chain takes no answer of this one for its own', asy
 
 test('an endpoint that hangs takes no turn from another', async () => {
   const open: (() => void)[] = [];
-  const hole = createServer((_, response) => open.push(() => response.end())).listen(0, '127.0.0.1');
+  const hole = createServer((_, response) => open.push(() => response.end())).listen(
+    0,
+    '127.0.0.1',
+  );
   await once(hole, 'listening');
   const url = `http://127.0.0.1:${(hole.address() as { port: number }).port}`;
   const stuck = configOf((one) => {
-    one['chain'] = { kind: 'systemd', headPath: '/h', headPointer: '/a', progressPath: '/p', progressPointer: '/a' };
+    one['chain'] = {
+      kind: 'systemd',
+      headPath: '/h',
+      headPointer: '/a',
+      progressPath: '/p',
+      progressPointer: '/a',
+    };
     one['vantages'] = [{ name: 'east', url }];
   });
   const over = new AbortController();
@@ -109,6 +139,8 @@ test('an endpoint that hangs takes no turn from another', async () => {
   // Eight of the three hundred were sent; the others wait for them.
   expect(open.length).toBeLessThanOrEqual(8);
   over.abort();
-  expect(new Set((await Promise.all(waiting)).map(({ result }) => result.observation))).toEqual(new Set(['unobservable']));
+  expect(new Set((await Promise.all(waiting)).map(({ result }) => result.observation))).toEqual(
+    new Set(['unobservable']),
+  );
   await closeServer(hole);
 });

@@ -1,8 +1,9 @@
 import type { Ask } from './rpc.ts';
 
 /**
- * What one place of watching has answered in one round of looks. Validators of the same chain ask the same there: it is asked once, and all of
- * them are given what came, be it an answer or trouble.
+ * What one place of watching has answered in one round of looks. Validators of the same chain ask
+ * the same there: it is asked once, and all of them are given what came, be it an answer or
+ * trouble.
  */
 export interface VantageCache {
   once<T>(question: string, ask: () => Promise<T>): Promise<T>;
@@ -33,12 +34,23 @@ class Shared implements VantageCache {
   }
 }
 
-/** One round of looks. What was answered in one vantage is never used for another: two that agree must have seen it themselves. */
+/**
+ * One round of looks. What was answered in one vantage is never used for another: two that agree
+ * must have seen it themselves.
+ */
 export class RoundCache {
   readonly #places = new Map<string, Shared>();
 
   /** @param of.kind of the chain: each kind parses its answers in its own way. */
-  at({ kind, vantage, url }: { readonly kind: string; readonly vantage: string; readonly url: string }): VantageCache {
+  at({
+    kind,
+    vantage,
+    url,
+  }: {
+    readonly kind: string;
+    readonly vantage: string;
+    readonly url: string;
+  }): VantageCache {
     const key = JSON.stringify([kind, vantage, url]);
     const known = this.#places.get(key) ?? new Shared();
     this.#places.set(key, known);

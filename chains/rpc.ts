@@ -20,9 +20,16 @@ export class RpcRefused extends Error {
   }
 }
 
-export type Ask = (url: string, of: { method: string; params?: unknown }, signal: AbortSignal) => Promise<unknown>;
+export type Ask = (
+  url: string,
+  of: { method: string; params?: unknown },
+  signal: AbortSignal,
+) => Promise<unknown>;
 
-/** The `result` of a call. @throws RpcRefused when the endpoint answers with an error, Error on trouble of any other kind. */
+/**
+ * The `result` of a call.
+ * @throws RpcRefused when the endpoint answers with an error, Error on trouble of any other kind.
+ */
 export const callRpc: Ask = async (url, { method, params }, signal) => {
   const body = { jsonrpc: '2.0', id, method, ...(params === undefined ? {} : { params }) };
   const reply = envelope.parse(jsonOf(await request(new URL(url), { body }, signal)));

@@ -1,25 +1,35 @@
 import { createServer } from 'node:http';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import type { ValidatorConfig } from '../core/config/config.ts';
-import type { Compared, Signs } from '../core/watch/still-signing.ts';
 import { durationMs } from '../core/safety/time.ts';
-import { lookForSigns } from '../readers/still-signing.ts';
+import type { Compared, Signs } from '../core/watch/still-signing.ts';
 import { closeServer, listen } from '../local/loopback.ts';
+import { lookForSigns } from '../readers/still-signing.ts';
 import { configOf } from '../test/support/core.ts';
 import { VirtualClock } from '../test/support/virtual-clock.ts';
 import { addressOf } from './cometbft/probe.ts';
 import { chains } from './index.ts';
 
-/** Whether a validator signs now, by the real probes against chains on HTTP: one that is signed for each block, and one that shows progress alone. */
+/**
+ * Whether a validator signs now, by the real probes against chains on HTTP: one that is signed for
+ * each block, and one that shows progress alone.
+ */
 
 const me = addressOf('bjmAUf0BvrKRp3EMLyFLZ5PJbkJQ1HLGJcMsQ8rGzTQ=');
 const world = { head: 10, until: 9, progress: 10 };
 const replies: Readonly<Record<string, (height: number) => unknown>> = {
-  '/status': () => ({ result: { node_info: { network: 'hub' }, sync_info: { latest_block_height: String(world.head), catching_up: false } } }),
+  '/status': () => ({
+    result: {
+      node_info: { network: 'hub' },
+      sync_info: { latest_block_height: String(world.head), catching_up: false },
+    },
+  }),
   '/validators': () => ({ result: { validators: [{ address: me }], total: '1' } }),
   '/commit': (height) => {
     const signatures = [{ block_id_flag: height <= world.until ? 2 : 1, validator_address: me }];
-    return { result: { signed_header: { header: { height: String(height) }, commit: { signatures } } } };
+    return {
+      result: { signed_header: { header: { height: String(height) }, commit: { signatures } } },
+    };
   },
   '/head': () => ({ height: world.head }),
   '/own': () => ({ duty: world.progress }),
@@ -39,13 +49,21 @@ beforeEach(() => {
 
 const never = new AbortController().signal;
 /** One look after each change of the world, so many seconds after the one before. */
-const statesOf = async (config: ValidatorConfig, seconds: number, changes: readonly Partial<typeof world>[]): Promise<Signs['state'][]> => {
+const statesOf = async (
+  config: ValidatorConfig,
+  seconds: number,
+  changes: readonly Partial<typeof world>[],
+): Promise<Signs['state'][]> => {
   const clock = new VirtualClock();
   const states: Signs['state'][] = [];
   let compared: Compared | undefined;
   for (const change of changes) {
     Object.assign(world, change);
-    const found = await lookForSigns({ chains, clock }, { config: { ...config, vantages }, compared, forMs: durationMs(0) }, never);
+    const found = await lookForSigns(
+      { chains, clock },
+      { config: { ...config, vantages }, compared, forMs: durationMs(0) },
+      never,
+    );
     compared = found.compared;
     states.push(found.signs.state);
     await clock.run(clock.sleep(durationMs(seconds * 1_000)));
@@ -55,14 +73,29 @@ const statesOf = async (config: ValidatorConfig, seconds: number, changes: reado
 
 describe('a validator that signs each block', () => {
   test('signs until three blocks have come without it', async () => {
-    expect(await statesOf(configOf(), 6, [{}, { head: 11 }, { head: 12 }, { head: 13 }])).toEqual(['signs', 'open', 'open', 'stopped']);
+    expect(await statesOf(configOf(), 6, [{}, { head: 11 }, { head: 12 }, { head: 13 }])).toEqual([
+      'signs',
+      'open',
+      'open',
+      'stopped',
+    ]);
   });
   test('that signs on is never cleared', async () => {
     const heads = [10, 12, 15, 40, 41].map((head) => ({ head, until: head - 1 }));
-    expect(await statesOf(configOf(), 6, heads)).toEqual(['signs', 'signs', 'signs', 'signs', 'signs']);
+    expect(await statesOf(configOf(), 6, heads)).toEqual([
+      'signs',
+      'signs',
+      'signs',
+      'signs',
+      'signs',
+    ]);
   });
   test('that misses two blocks is not taken for stopped', async () => {
-    expect(await statesOf(configOf(), 6, [{}, { head: 12 }, { head: 13, until: 12 }])).toEqual(['signs', 'open', 'signs']);
+    expect(await statesOf(configOf(), 6, [{}, { head: 12 }, { head: 13, until: 12 }])).toEqual([
+      'signs',
+      'open',
+      'signs',
+    ]);
   });
   test('of a chain that stands still is cleared by nothing', async () => {
     expect(await statesOf(configOf(), 31, [{}, {}, {}])).toEqual(['signs', 'signs', 'still']);
@@ -70,11 +103,35 @@ describe('a validator that signs each block', () => {
 });
 
 describe('a daemon that shows its progress alone', () => {
-  const chain = { kind: 'systemd', progressPath: '/own', progressPointer: '/duty', headPath: '/head', headPointer: '/height' };
+  const chain = {
+    kind: 'systemd',
+    progressPath: '/own',
+    progressPointer: '/duty',
+    headPath: '/head',
+    headPointer: '/height',
+  };
   test('is given the time after which the watch would call it failing', async () => {
     const config = configOf((one) => void (one['chain'] = chain));
-    const slow = [{}, { head: 20 }, { head: 30 }, { head: 40, progress: 11 }, { head: 50 }, { head: 70 }];
-    expect(await statesOf(config, 7, slow)).toEqual(['signs', 'open', 'open', 'signs', 'open', 'open']);
-    expect(await statesOf(config, 8, [{ head: 80 }, { head: 90 }, { head: 100 }])).toEqual(['open', 'open', 'stopped']);
+    const slow = [
+      {},
+      { head: 20 },
+      { head: 30 },
+      { head: 40, progress: 11 },
+      { head: 50 },
+      { head: 70 },
+    ];
+    expect(await statesOf(config, 7, slow)).toEqual([
+      'signs',
+      'open',
+      'open',
+      'signs',
+      'open',
+      'open',
+    ]);
+    expect(await statesOf(config, 8, [{ head: 80 }, { head: 90 }, { head: 100 }])).toEqual([
+      'open',
+      'open',
+      'stopped',
+    ]);
   });
 });

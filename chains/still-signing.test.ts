@@ -9,7 +9,10 @@ import { VirtualClock } from '../test/support/virtual-clock.ts';
 import { chains } from './index.ts';
 import { silenceOf } from './still-signing.ts';
 
-/** Whether one key signs that votes once an epoch, in slot 3 of 8: blocks that are only the newest would not show it. */
+/**
+ * Whether one key signs that votes once an epoch, in slot 3 of 8: blocks that are only the newest
+ * would not show it.
+ */
 
 const world = beaconWorld();
 const [key = ''] = publicKeys;
@@ -19,7 +22,13 @@ beforeAll(async () => {
   const served = await serveBeacon(world);
   close = served.close;
   config = configOf((one) => {
-    one['chain'] = { kind: 'ethereum', mode: 'signer', publicKeys: [key], genesisValidatorsRoot: chainRoot, slotsPerEpoch: 8 };
+    one['chain'] = {
+      kind: 'ethereum',
+      mode: 'signer',
+      publicKeys: [key],
+      genesisValidatorsRoot: chainRoot,
+      slotsPerEpoch: 8,
+    };
     one['vantages'] = [{ name: 'east', url: served.url }];
   });
 });
@@ -34,7 +43,11 @@ const at = async (...heads: number[]) => {
   let found: Awaited<ReturnType<typeof lookForSigns>> | undefined;
   for (const head of heads) {
     world.head = head;
-    found = await lookForSigns(deps, { config, compared: found?.compared, forMs: durationMs(0) }, never);
+    found = await lookForSigns(
+      deps,
+      { config, compared: found?.compared, forMs: durationMs(0) },
+      never,
+    );
   }
   return found?.signs;
 };
@@ -42,7 +55,10 @@ const at = async (...heads: number[]) => {
 describe('a vote an epoch', () => {
   test('that landed shows that it signs, until the next one is due', async () => {
     world.voted.add(35);
-    expect(await at(40, 42, 44)).toMatchObject({ state: 'signs', sentence: 'The chain shows its signature at 35, seen from east.' });
+    expect(await at(40, 42, 44)).toMatchObject({
+      state: 'signs',
+      sentence: 'The chain shows its signature at 35, seen from east.',
+    });
   });
   test('that is missed shows that it has stopped, and one look does not', async () => {
     world.voted.add(35);
@@ -66,7 +82,14 @@ describe('how long a silence tells that it has stopped', () => {
   test('three blocks where each is signed; else the time after which the watch calls it failing', () => {
     expect(silenceOf(configOf())).toEqual({ blocks: 3, ms: 0 });
     expect(silenceOf(config)).toEqual({ blocks: 1, ms: 0 });
-    const paths = { progressPath: '/own', progressPointer: '/duty', headPath: '/head', headPointer: '/height' };
-    expect(silenceOf(configOf((one) => void (one['chain'] = { kind: 'systemd', ...paths })))).toEqual({ blocks: 1, ms: 15_000 });
+    const paths = {
+      progressPath: '/own',
+      progressPointer: '/duty',
+      headPath: '/head',
+      headPointer: '/height',
+    };
+    expect(
+      silenceOf(configOf((one) => void (one['chain'] = { kind: 'systemd', ...paths }))),
+    ).toEqual({ blocks: 1, ms: 15_000 });
   });
 });

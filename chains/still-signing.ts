@@ -1,23 +1,34 @@
 import type { ValidatorConfig } from '../core/config/config.ts';
-import type { Silence } from '../core/watch/still-signing.ts';
 import { durationMs, type DurationMs } from '../core/safety/time.ts';
-import { atOf, type At } from './round-cache.ts';
+import type { Silence } from '../core/watch/still-signing.ts';
 import { newestVote } from './ethereum/newest-vote.ts';
 import type { Chains } from './index.ts';
 import type { Before, ProbeReading } from './probe.ts';
 import { registry } from './registry.ts';
+import { atOf, type At } from './round-cache.ts';
 
-/** How to tell of each chain whether a validator signs now: some sign for each block, some so rarely that a look must know where to look. */
+/**
+ * How to tell of each chain whether a validator signs now: some sign for each block, some so rarely
+ * that a look must know where to look.
+ */
 
 /** A validator that is well misses a block now and then, and hardly ever three in a row. */
 const blocksInARow = 3;
 
-const newest: Readonly<Record<string, (config: ValidatorConfig, at: At, before: Before | null) => Promise<ProbeReading>>> = { ethereum: newestVote };
+const newest: Readonly<
+  Record<string, (config: ValidatorConfig, at: At, before: Before | null) => Promise<ProbeReading>>
+> = { ethereum: newestVote };
 
-/** What must pass in silence. Where signatures come at their own pace, it is the time after which the operator lets the watch call it failing. */
+/**
+ * What must pass in silence. Where signatures come at their own pace, it is the time after which
+ * the operator lets the watch call it failing.
+ */
 export const silenceOf = ({ chain, timing, policy }: ValidatorConfig): Silence => {
   if (registry[chain.kind]?.signsEachBlock === true) return { blocks: blocksInARow, ms: 0 };
-  return { blocks: 1, ms: Object.hasOwn(newest, chain.kind) ? 0 : timing.probeMs * policy.verdict.failing };
+  return {
+    blocks: 1,
+    ms: Object.hasOwn(newest, chain.kind) ? 0 : timing.probeMs * policy.verdict.failing,
+  };
 };
 
 /** After which time it is worth another look. */
@@ -27,10 +38,16 @@ export const againMs = ({ chain, timing, policy }: ValidatorConfig): DurationMs 
 /** One look from one vantage, whatever the chain. */
 export const lookFor = (
   chains: Pick<Chains, 'look'>,
-  of: { readonly config: ValidatorConfig; readonly vantage: ValidatorConfig['vantages'][number]; readonly before: Before | null },
+  of: {
+    readonly config: ValidatorConfig;
+    readonly vantage: ValidatorConfig['vantages'][number];
+    readonly before: Before | null;
+  },
   signal: AbortSignal,
 ): Promise<ProbeReading> => {
   const { config, vantage, before } = of;
   const own = Object.hasOwn(newest, config.chain.kind) ? newest[config.chain.kind] : undefined;
-  return own ? own(config, atOf(vantage.url, signal), before) : chains.look(config, vantage.name, before, signal);
+  return own
+    ? own(config, atOf(vantage.url, signal), before)
+    : chains.look(config, vantage.name, before, signal);
 };

@@ -1,4 +1,14 @@
-import { cpSync, existsSync, linkSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  cpSync,
+  existsSync,
+  linkSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import type { Watermark } from '../core/safety/watermark.ts';
@@ -7,7 +17,10 @@ import { Prng } from '../test/sim/prng.ts';
 import { dir, useFolder } from '../test/support/privval.ts';
 import { realDisk, StateFile, type Disk, type SignState } from './watermark-file.ts';
 
-/** The watermark on the disk: what is called in which order, what a copy that is put back can do, and what stops the guard. */
+/**
+ * The watermark on the disk: what is called in which order, what a copy that is put back can do,
+ * and what stops the guard.
+ */
 
 useFolder();
 
@@ -17,7 +30,8 @@ const stateOf = (height: number, fill = 'a'): SignState => ({
   watermark: { kind: 'consensus', height, round: 0, step: 2 },
   detail: { content: fill.repeat(64), signature: 'AA==', seconds: '1', nanos: 0 },
 });
-const heightIn = (state: SignState | null): number | null => (state?.watermark.kind === 'consensus' ? state.watermark.height : null);
+const heightIn = (state: SignState | null): number | null =>
+  state?.watermark.kind === 'consensus' ? state.watermark.height : null;
 const tags = (): string[] => readdirSync(dir).filter((name) => name.includes('@'));
 
 /** A guard that signs these heights, one after the other. */
@@ -39,16 +53,34 @@ describe('the watermark', () => {
     file.save(mark);
     called.length = 0;
     file.save({ watermark: { kind: 'slot', slot: 8 }, detail: null });
-    // Its content, then its name in the folder: both outlive a power cut. The tag costs one rename and no sync.
-    expect(called).toEqual(['openSync', 'writeSync', 'fsyncSync', 'closeSync', 'renameSync', 'renameSync', 'openSync', 'fsyncSync', 'closeSync']);
-    expect(new StateFile(fileOf()).load()).toEqual({ watermark: { kind: 'slot', slot: 8 }, detail: null });
+    // Its content, then its name in the folder: both outlive a power cut. The tag costs one rename
+    // and no sync.
+    expect(called).toEqual([
+      'openSync',
+      'writeSync',
+      'fsyncSync',
+      'closeSync',
+      'renameSync',
+      'renameSync',
+      'openSync',
+      'fsyncSync',
+      'closeSync',
+    ]);
+    expect(new StateFile(fileOf()).load()).toEqual({
+      watermark: { kind: 'slot', slot: 8 },
+      detail: null,
+    });
   });
   test('that cannot be read is not the same as none, and nobody is told to put a copy there', () => {
     const file = new StateFile(fileOf());
     expect(file.load()).toBe(null);
     mkdirSync(fileOf());
     expect(() => file.load()).toThrow('cannot be read');
-    expect(() => file.load()).toThrow(expect.objectContaining({ fix: expect.stringContaining('Do not put a copy there') as string }));
+    expect(() => file.load()).toThrow(
+      expect.objectContaining({
+        fix: expect.stringContaining('Do not put a copy there') as string,
+      }),
+    );
   });
   test('of a folder that somebody took away is none', () => {
     const file = new StateFile(fileOf());
@@ -59,12 +91,18 @@ describe('the watermark', () => {
   test('reads for an earlier guard as it did', () => {
     signed(5);
     const [first = '', second = ''] = readFileSync(fileOf(), 'utf8').split('\n');
-    expect([JSON.parse(first), JSON.parse(second)]).toEqual([stateOf(5).watermark, stateOf(5).detail]);
+    expect([JSON.parse(first), JSON.parse(second)]).toEqual([
+      stateOf(5).watermark,
+      stateOf(5).detail,
+    ]);
   });
 });
 
 describe('a copy that is put back', () => {
-  /** Each puts an earlier state back, the way somebody might; `copy` holds what the folder held at height 5. */
+  /**
+   * Each puts an earlier state back, the way somebody might; `copy` holds what the folder held at
+   * height 5.
+   */
   const ways: readonly [string, (copy: string) => void][] = [
     ['over the file', (copy) => cpSync(join(copy, 'watermark.json'), fileOf())],
     ['by mv', (copy) => renameSync(join(copy, 'watermark.json'), fileOf())],
@@ -77,19 +115,25 @@ describe('a copy that is put back', () => {
     ],
     ['with its tag beside it', (copy) => cpSync(copy, dir, { recursive: true, force: true })],
   ];
-  test.each(ways)('%s: what was signed since is known, and nothing of it is given again', (_, putBack) => {
-    signed(5);
-    const copy = `${dir}-copy`;
-    cpSync(dir, copy, { recursive: true });
-    signed(6, 7);
-    putBack(copy);
-    rmSync(copy, { recursive: true, force: true });
-    expect(new StateFile(fileOf()).load()).toEqual({ watermark: stateOf(7).watermark, detail: null });
-    // And it goes on from there, with one tag.
-    signed(8);
-    expect(new StateFile(fileOf()).load()).toEqual(stateOf(8));
-    expect(tags()).toHaveLength(1);
-  });
+  test.each(ways)(
+    '%s: what was signed since is known, and nothing of it is given again',
+    (_, putBack) => {
+      signed(5);
+      const copy = `${dir}-copy`;
+      cpSync(dir, copy, { recursive: true });
+      signed(6, 7);
+      putBack(copy);
+      rmSync(copy, { recursive: true, force: true });
+      expect(new StateFile(fileOf()).load()).toEqual({
+        watermark: stateOf(7).watermark,
+        detail: null,
+      });
+      // And it goes on from there, with one tag.
+      signed(8);
+      expect(new StateFile(fileOf()).load()).toEqual(stateOf(8));
+      expect(tags()).toHaveLength(1);
+    },
+  );
   test('of the whole folder is no record of the last duty: its tag is a copy too', () => {
     signed(5);
     const copy = `${dir}-copy`;
@@ -114,7 +158,10 @@ describe('a copy that is put back', () => {
     signed(5);
     const text = readFileSync(fileOf(), 'utf8');
     writeFileSync(fileOf(), text.replace('a'.repeat(64), 'b'.repeat(64)));
-    expect(new StateFile(fileOf()).load()).toEqual({ watermark: stateOf(5).watermark, detail: null });
+    expect(new StateFile(fileOf()).load()).toEqual({
+      watermark: stateOf(5).watermark,
+      detail: null,
+    });
   });
 });
 
@@ -150,7 +197,9 @@ describe('a tag', () => {
       if (/@.*@/.test(from)) throw Object.assign(new Error('EXDEV'), { code: 'EXDEV' });
       realDisk.renameSync(from, to);
     };
-    new StateFile(fileOf(), { ...realDisk, renameSync: renameSync as Disk['renameSync'] }).save(stateOf(6));
+    new StateFile(fileOf(), { ...realDisk, renameSync: renameSync as Disk['renameSync'] }).save(
+      stateOf(6),
+    );
     expect(new StateFile(fileOf()).load()).toEqual(stateOf(6));
     expect(tags()).toHaveLength(1);
   });
@@ -188,27 +237,38 @@ describe('the power goes', () => {
       'of the first one in a folder of an earlier guard',
       5,
       (disk) => {
-        disk.put(file, `${JSON.stringify(stateOf(5).watermark)}\n${JSON.stringify(stateOf(5).detail)}\n`);
+        disk.put(
+          file,
+          `${JSON.stringify(stateOf(5).watermark)}\n${JSON.stringify(stateOf(5).detail)}\n`,
+        );
       },
     ],
   ];
-  test.each(befores)('at any call %s: nothing that was signed is forgotten, and the guard goes on', (_, signedBefore, prepare) => {
-    for (const at of calls)
-      for (let seed = 0; seed < 30; seed += 1) {
-        const disk = new SimDisk({ random: new Prng(at * 100 + seed), onTear: () => undefined, onDurable: () => undefined });
-        prepare(disk);
-        disk.tearAfter = at;
-        let last = signedBefore;
-        try {
-          new StateFile(file, disk.asDisk()).save(stateOf(7));
-          last = 7;
-        } catch {
-          // Its signature never left.
+  test.each(befores)(
+    'at any call %s: nothing that was signed is forgotten, and the guard goes on',
+    (_, signedBefore, prepare) => {
+      for (const at of calls) {
+        for (let seed = 0; seed < 30; seed += 1) {
+          const disk = new SimDisk({
+            random: new Prng(at * 100 + seed),
+            onTear: () => undefined,
+            onDurable: () => undefined,
+          });
+          prepare(disk);
+          disk.tearAfter = at;
+          let last = signedBefore;
+          try {
+            new StateFile(file, disk.asDisk()).save(stateOf(7));
+            last = 7;
+          } catch {
+            // Its signature never left.
+          }
+          disk.crash();
+          const found = new StateFile(file, disk.asDisk());
+          expect(heightIn(found.known()) ?? 0).toBeGreaterThanOrEqual(last ?? 0);
+          if (last !== null) expect(heightIn(found.load()) ?? 0).toBeGreaterThanOrEqual(last);
         }
-        disk.crash();
-        const found = new StateFile(file, disk.asDisk());
-        expect(heightIn(found.known()) ?? 0).toBeGreaterThanOrEqual(last ?? 0);
-        if (last !== null) expect(heightIn(found.load()) ?? 0).toBeGreaterThanOrEqual(last);
       }
-  });
+    },
+  );
 });

@@ -8,9 +8,11 @@ import { Tag, tagDisk, type TagDisk } from '../runtime/tag.ts';
 import { highestOf, readTag, tagOf } from './mark-tag.ts';
 
 /**
- * The durable watermark. Line 1 is the watermark alone, so that the fence document can read it with a shell; line 2 is what is needed to
- * give the same signature again; line 3 says that a tag stands beside the file, which earlier guards neither write nor read. File and tag are on the
- * disk before `save` returns. The higher of both counts: a file that was put back from a copy is behind its tag.
+ * The durable watermark. Line 1 is the watermark alone, so that the fence document can read it with
+ * a shell; line 2 is what is needed to give the same signature again; line 3 says that a tag stands
+ * beside the file, which earlier guards neither write nor read. File and tag are on the disk before
+ * `save` returns. The higher of both counts: a file that was put back from a copy is behind its
+ * tag.
  */
 
 const detail = z
@@ -28,7 +30,9 @@ const detail = z
 
 export interface SignState {
   readonly watermark: Watermark;
-  /** Null when the watermark came from elsewhere: nothing to repeat. */ readonly detail: z.infer<typeof detail>;
+  /** Null when the watermark came from elsewhere: nothing to repeat. */ readonly detail: z.infer<
+    typeof detail
+  >;
 }
 
 /** The calls to the disk, so that their order can be tested. */
@@ -38,7 +42,13 @@ export interface Disk extends DurableDisk, TagDisk {
   readonly mkdirSync: typeof mkdirSync;
 }
 
-export const realDisk: Disk = { ...durableDisk, ...tagDisk, readFileSync: (file, encoding) => readFileSync(file, encoding), rmSync, mkdirSync };
+export const realDisk: Disk = {
+  ...durableDisk,
+  ...tagDisk,
+  readFileSync: (file, encoding) => readFileSync(file, encoding),
+  rmSync,
+  mkdirSync,
+};
 
 const broken = (file: string, cause: unknown): BatonError =>
   new BatonError('GuardRefused', `the watermark in ${file} cannot be read`, {
@@ -50,7 +60,10 @@ const broken = (file: string, cause: unknown): BatonError =>
 export const stateOf = (text: string, file: string): SignState => {
   try {
     const [first = '', second = ''] = text.split('\n');
-    return { watermark: watermark.parse(JSON.parse(first)), detail: detail.parse(JSON.parse(second)) };
+    return {
+      watermark: watermark.parse(JSON.parse(first)),
+      detail: detail.parse(JSON.parse(second)),
+    };
   } catch (cause) {
     throw broken(file, cause);
   }
@@ -58,7 +71,9 @@ export const stateOf = (text: string, file: string): SignState => {
 
 /** With its parts in the order that the fence document looks for. */
 const inOrder = (mark: Watermark): Watermark => {
-  if (mark.kind === 'consensus') return { kind: mark.kind, height: mark.height, round: mark.round, step: mark.step };
+  if (mark.kind === 'consensus') {
+    return { kind: mark.kind, height: mark.height, round: mark.round, step: mark.step };
+  }
   if (mark.kind === 'slot') return { kind: mark.kind, slot: mark.slot };
   return { kind: mark.kind, slot: mark.slot, source: mark.source, target: mark.target };
 };
@@ -84,15 +99,20 @@ export class StateFile {
   }
 
   /**
-   * The last duty; null when there is no record, or when what is there may be older than the last one.
-   * @throws BatonError GuardRefused when there is one that cannot be read: then nothing may be signed.
+   * The last duty; null when there is no record, or when what is there may be older than the last
+   * one.
+   * @throws BatonError GuardRefused when there is one that cannot be read: then nothing may be
+   * signed.
    */
   load(): SignState | null {
     const found = this.#find();
     return found?.isLast === true ? found.state : null;
   }
 
-  /** All that the disk tells, though it may not be the last duty: for who begins above a floor. @throws as `load`. */
+  /**
+   * All that the disk tells, though it may not be the last duty: for who begins above a floor.
+   * @throws as `load`.
+   */
   known(): SignState | null {
     return this.#find()?.state ?? null;
   }
@@ -106,7 +126,10 @@ export class StateFile {
       if (mark === null) return null;
       const isOfEarlierGuard = words.length === 0 && text?.split('\n')[2] !== tagged;
       const isLast = state !== null && (own !== null || isOfEarlierGuard);
-      return { state: state !== null && isWhole(state, words) ? state : { watermark: mark, detail: null }, isLast };
+      return {
+        state: state !== null && isWhole(state, words) ? state : { watermark: mark, detail: null },
+        isLast,
+      };
     } catch (cause) {
       throw broken(this.#file, cause);
     }

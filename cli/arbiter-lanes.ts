@@ -12,12 +12,17 @@ const mostAtOnce = 20;
 
 type LanePart = { readonly lane?: Lane; readonly part: (whole: Watermark) => Watermark };
 
-const lanesOf = ({ id, chain }: ValidatorConfig): Lanes | undefined => chainOf({ id, chain }).lanes?.(chain);
+const lanesOf = ({ id, chain }: ValidatorConfig): Lanes | undefined =>
+  chainOf({ id, chain }).lanes?.(chain);
 
-const placesOf = (config: ValidatorConfig): readonly LanePart[] => lanesOf(config)?.all ?? [{ part: (whole) => whole }];
+const placesOf = (config: ValidatorConfig): readonly LanePart[] =>
+  lanesOf(config)?.all ?? [{ part: (whole) => whole }];
 
 /** Does it for each of the items, some at a time. @throws what the first of them threw. */
-export const forEachLane = async <T>(config: ValidatorConfig, act: (place: LanePart) => Promise<T>): Promise<T[]> => {
+export const forEachLane = async <T>(
+  config: ValidatorConfig,
+  act: (place: LanePart) => Promise<T>,
+): Promise<T[]> => {
   const done = await mapConcurrently(placesOf(config), mostAtOnce, async (place) => {
     try {
       return { value: await act(place) };
@@ -32,7 +37,10 @@ export const forEachLane = async <T>(config: ValidatorConfig, act: (place: LaneP
 };
 
 /** The last item that is opened: when it is there, all are. */
-export const readLast = ({ arbiter }: Pick<Context, 'arbiter'>, config: ValidatorConfig): Promise<Arbiter | undefined> =>
+export const readLast = (
+  { arbiter }: Pick<Context, 'arbiter'>,
+  config: ValidatorConfig,
+): Promise<Arbiter | undefined> =>
   arbiter.read(config.id, undefined, placesOf(config).at(-1)?.lane);
 
 export interface WholeArbiter {
@@ -45,7 +53,10 @@ export interface WholeArbiter {
 }
 
 /** @returns undefined when any of its items is not there. */
-export const wholeOf = (config: ValidatorConfig, found: readonly (Arbiter | undefined)[]): WholeArbiter | undefined => {
+export const wholeOf = (
+  config: ValidatorConfig,
+  found: readonly (Arbiter | undefined)[],
+): WholeArbiter | undefined => {
   const items = found.filter((one) => one !== undefined);
   const [first] = items;
   if (first === undefined || items.length < found.length) return undefined;

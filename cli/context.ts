@@ -1,33 +1,33 @@
 import { createInterface } from 'node:readline/promises';
 import { z } from 'zod';
-import { HttpAnswers } from '../aws/approvals-endpoint.ts';
 import { AlertTests } from '../aws/alert-test.ts';
 import { Approvals } from '../aws/approvals.ts';
+import { HttpAnswers } from '../aws/approvals-endpoint.ts';
 import { ArbiterStore } from '../aws/arbiter.ts';
 import { dynamo, ec2, kms, sfn, sns, ssm, sts } from '../aws/clients.ts';
 import { FenceTester } from '../aws/fence-tester.ts';
 import { FenceTests } from '../aws/fence-tests.ts';
+import { StartsSeen } from '../aws/hourly-limit.ts';
 import { whoAmI } from '../aws/identity.ts';
 import { Keys } from '../aws/keys.ts';
 import { KmsKeys } from '../aws/kms-key.ts';
 import { LeaseStore } from '../aws/lease.ts';
-import { StartsSeen } from '../aws/hourly-limit.ts';
 import { MemberStore } from '../aws/members.ts';
 import { Notify } from '../aws/notify.ts';
 import { Records } from '../aws/records.ts';
 import { TableCheck } from '../aws/table.ts';
 import { Workflow } from '../aws/workflow.ts';
 import { chains, type Chains } from '../chains/index.ts';
-import type { Answers } from '../core/people/answer.ts';
 import type { ValidatorConfig } from '../core/config/config.ts';
 import { BatonError } from '../core/errors.ts';
-import { validatorId, type ValidatorId } from '../core/safety/ids.ts';
 import { parseWith } from '../core/parse.ts';
+import type { Answers } from '../core/people/answer.ts';
+import { validatorId, type ValidatorId } from '../core/safety/ids.ts';
 import type { Clock } from '../core/safety/time.ts';
 import { systemClock } from '../runtime/clock.ts';
 import { cloudwatch, lambda, scheduler } from './doctor/clients.ts';
-import { lookBySdk } from './doctor/stack-reader-aws.ts';
 import type { StackLook } from './doctor/stack-reader.ts';
+import { lookBySdk } from './doctor/stack-reader-aws.ts';
 import type { Output } from './output.ts';
 
 /** What every command works with. Tests build their own. */
@@ -59,9 +59,13 @@ export interface Context {
   readonly output: Output;
   /** The caller's ARN, as STS tells it. */
   readonly whoAmI: () => Promise<string>;
-  /** Asks a person for a yes, or for exactly this word; false when there is no terminal to ask at. */
+  /**
+   * Asks a person for a yes, or for exactly this word; false when there is no terminal to ask at.
+   */
   readonly confirm: (question: string, word?: string) => Promise<boolean>;
-  /** Asks a person for a line, without spaces around it; null when there is no terminal to ask at. */
+  /**
+   * Asks a person for a line, without spaces around it; null when there is no terminal to ask at.
+   */
   readonly ask: (question: string) => Promise<string | null>;
   /** Aborts when somebody interrupts the command, instead of ending it. */
   readonly interrupted: () => AbortSignal;
@@ -75,10 +79,14 @@ const environment = z.object({
 });
 
 const notSet = (field: string): BatonError =>
-  new BatonError('InputInvalid', `${field} is not set or not valid: expected the value from the stack's outputs`, {
-    field,
-    fix: `export ${field}=… (see the outputs of the deployed stack)`,
-  });
+  new BatonError(
+    'InputInvalid',
+    `${field} is not set or not valid: expected the value from the stack's outputs`,
+    {
+      field,
+      fix: `export ${field}=… (see the outputs of the deployed stack)`,
+    },
+  );
 
 const confirmAtTerminal = async (question: string, word?: string): Promise<boolean> => {
   if (!process.stdin.isTTY) return false;
@@ -114,17 +122,27 @@ const interrupted = (): AbortSignal => {
 /** Only who answers needs the endpoint: it is looked for at the first answer. */
 const answersAt = (url: string | undefined): Answers => ({
   give: async (request) => {
-    if (url !== undefined && url !== '')
-      return new HttpAnswers({ url, region: process.env['AWS_REGION'] ?? process.env['AWS_DEFAULT_REGION'], clock: systemClock }).give(request);
-    throw new BatonError('InputInvalid', 'BATON_APPROVALS_URL is not set: approve, deny and attest need it', {
-      field: 'BATON_APPROVALS_URL',
-      fix: 'export BATON_APPROVALS_URL=… (ApprovalsUrl in the outputs of the deployed stack)',
-    });
+    if (url !== undefined && url !== '') {
+      return new HttpAnswers({
+        url,
+        region: process.env['AWS_REGION'] ?? process.env['AWS_DEFAULT_REGION'],
+        clock: systemClock,
+      }).give(request);
+    }
+    throw new BatonError(
+      'InputInvalid',
+      'BATON_APPROVALS_URL is not set: approve, deny and attest need it',
+      {
+        field: 'BATON_APPROVALS_URL',
+        fix: 'export BATON_APPROVALS_URL=… (ApprovalsUrl in the outputs of the deployed stack)',
+      },
+    );
   },
 });
 
 /** The state machine is called STACK-failover. */
-export const stackNamed = (stateMachine: string): string => (stateMachine.split(':').at(-1) ?? '').replace(/-failover$/, '');
+export const stackNamed = (stateMachine: string): string =>
+  (stateMachine.split(':').at(-1) ?? '').replace(/-failover$/, '');
 
 const topicHere = (): string | undefined => {
   const topic = process.env['BATON_TOPIC'];
@@ -133,7 +151,15 @@ const topicHere = (): string | undefined => {
 
 const lookHere = (of: { BATON_STATE_MACHINE: string; BATON_KMS_KEY: string }): StackLook =>
   lookBySdk({
-    clients: { ssm: ssm(), kms: kms(), cloudwatch: cloudwatch(), sns: sns(), scheduler: scheduler(), sts: sts(), ec2: ec2() },
+    clients: {
+      ssm: ssm(),
+      kms: kms(),
+      cloudwatch: cloudwatch(),
+      sns: sns(),
+      scheduler: scheduler(),
+      sts: sts(),
+      ec2: ec2(),
+    },
     stack: stackNamed(of.BATON_STATE_MACHINE),
     keyId: of.BATON_KMS_KEY,
     topic: topicHere(),
@@ -157,7 +183,10 @@ export const contextFromEnvironment = (output: Output): Context => {
     answers: answersAt(found.data.BATON_APPROVALS_URL),
     alertTests: new AlertTests({ client, table }),
     fenceTests: new FenceTests({ client, table }),
-    fenceTester: new FenceTester({ client: lambda(), name: `${stackNamed(found.data.BATON_STATE_MACHINE)}-fence-test` }),
+    fenceTester: new FenceTester({
+      client: lambda(),
+      name: `${stackNamed(found.data.BATON_STATE_MACHINE)}-fence-test`,
+    }),
     tableCheck: new TableCheck({ client, table }),
     chains,
     look: lookHere(found.data),
@@ -178,28 +207,40 @@ export const contextFromEnvironment = (output: Output): Context => {
   };
 };
 
-export const parseValidator = (text: string): ValidatorId => parseWith(validatorId, text, { what: 'VALIDATOR', code: 'InputInvalid' });
+export const parseValidator = (text: string): ValidatorId =>
+  parseWith(validatorId, text, { what: 'VALIDATOR', code: 'InputInvalid' });
 
 const words = z.string().min(1).max(1_000);
 
-/** What a person states, as the records can hold it. @throws BatonError InputInvalid: an item that is longer could be written and never read. */
+/**
+ * What a person states, as the records can hold it.
+ * @throws BatonError InputInvalid: an item that is longer could be written and never read.
+ */
 export const parseWords = (text: string, option: string): string =>
   parseWith(words, text, { what: option, code: 'InputInvalid', fix: `Shorten ${option}.` });
 
 /** @throws BatonError ValidatorUnknown. */
-export const configOf = async ({ records }: Pick<Context, 'records'>, validator: ValidatorId): Promise<{ config: ValidatorConfig; hash: string }> => {
+export const configOf = async (
+  { records }: Pick<Context, 'records'>,
+  validator: ValidatorId,
+): Promise<{ config: ValidatorConfig; hash: string }> => {
   const found = await records.readConfig(validator);
-  if (!found)
+  if (!found) {
     throw new BatonError('ValidatorUnknown', `no validator ${validator} is configured`, {
       fix: 'Type `baton status` for the known ones, or `baton apply validators.yaml` to add it.',
     });
+  }
   return found;
 };
 
 /** @throws BatonError NothingToMove: with custody gate every member signs. */
 export const needRelease = ({ id, custody }: ValidatorConfig): void => {
   if (custody === 'release') return;
-  throw new BatonError('NothingToMove', `${id} has custody gate: every member signs, so there is nothing to move`, { fix: `baton gate show ${id}` });
+  throw new BatonError(
+    'NothingToMove',
+    `${id} has custody gate: every member signs, so there is nothing to move`,
+    { fix: `baton gate show ${id}` },
+  );
 };
 
 export { nodeLabel } from '../core/config/config.ts';

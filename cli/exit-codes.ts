@@ -37,7 +37,13 @@ const badInput: readonly ErrorCode[] = [
   'AlertTestUnknown',
   'MoveUnknown',
 ];
-const unreachable: readonly ErrorCode[] = ['LeaseUnreachable', 'KeyServiceFailed', 'CommandFailed', 'PowerFailed', 'AlertFailed'];
+const unreachable: readonly ErrorCode[] = [
+  'LeaseUnreachable',
+  'KeyServiceFailed',
+  'CommandFailed',
+  'PowerFailed',
+  'AlertFailed',
+];
 const notReached: readonly ErrorCode[] = ['WorkflowFailed', 'DrillFailed'];
 
 export const exitCodeOf = (code: ErrorCode): number => {

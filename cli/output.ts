@@ -13,7 +13,10 @@ export interface Output {
   answer(answer: Answer): void;
   failure(error: unknown): void;
   progress(line: string): void;
-  /** One of many answers: on a terminal in the place of the one before, elsewhere only what is new in it. `at` says when. */
+  /**
+   * One of many answers: on a terminal in the place of the one before, elsewhere only what is new
+   * in it. `at` says when.
+   */
   show(answer: Answer, at: string): void;
 }
 
@@ -36,7 +39,10 @@ const processStreams: Streams = {
 
 const drawOver = '\u001B[H\u001B[2J';
 
-/** What is new in each answer: its lines that did not stand in the one before, or the whole object when it is another one. */
+/**
+ * What is new in each answer: its lines that did not stand in the one before, or the whole object
+ * when it is another one.
+ */
 const showing = (options: { json: boolean }, streams: Streams): Output['show'] => {
   let before: readonly string[] = [];
   return ({ lines, json }, at) => {
@@ -51,14 +57,24 @@ const showing = (options: { json: boolean }, streams: Streams): Output['show'] =
   };
 };
 
-const describe = (error: unknown): { code: string; message: string; fix: string; field?: string; exitCode: number } => {
+const describe = (
+  error: unknown,
+): { code: string; message: string; fix: string; field?: string; exitCode: number } => {
   if (error instanceof BatonError) return { ...error.toJSON(), exitCode: exitCodeOf(error.code) };
   const message = error instanceof Error ? `${error.name}: ${error.message}` : String(error);
-  return { code: 'Unexpected', message, fix: 'Run the command again with --verbose, and report it if it stays.', exitCode: exitCodes.unexpected };
+  return {
+    code: 'Unexpected',
+    message,
+    fix: 'Run the command again with --verbose, and report it if it stays.',
+    exitCode: exitCodes.unexpected,
+  };
 };
 
 /** @param streams where it writes; the process by default. */
-export const outputFor = (options: { json: boolean; verbose: boolean }, streams: Streams = processStreams): Output => ({
+export const outputFor = (
+  options: { json: boolean; verbose: boolean },
+  streams: Streams = processStreams,
+): Output => ({
   answer: ({ lines, json, exitCode }) => {
     streams.out(options.json ? `${JSON.stringify(json)}\n` : `${lines.join('\n')}\n`);
     streams.setExitCode(exitCode ?? exitCodes.done);

@@ -2,7 +2,10 @@ import { BatonError } from '../core/errors.ts';
 import { isPlaceholder } from '../core/people/statement.ts';
 import { parseWords, type Context } from './context.ts';
 
-/** Words on which something rests: as the option gives them, or asked at the terminal. @throws BatonError InputInvalid for none, or for an example of ours. */
+/**
+ * Words on which something rests: as the option gives them, or asked at the terminal.
+ * @throws BatonError InputInvalid for none, or for an example of ours.
+ */
 export const wordsFor = async (
   context: Pick<Context, 'ask'>,
   given: string | undefined,
@@ -10,7 +13,11 @@ export const wordsFor = async (
 ): Promise<string> => {
   const said = given ?? (await context.ask(question)) ?? '';
   const fix = `Say it in your own words after ${option}, or at a terminal.`;
-  if (said !== '' && isPlaceholder(said, []))
-    throw new BatonError('InputInvalid', 'that is only the example that Baton shows', { field: option, fix });
+  if (said !== '' && isPlaceholder(said, [])) {
+    throw new BatonError('InputInvalid', 'that is only the example that Baton shows', {
+      field: option,
+      fix,
+    });
+  }
   return parseWords(said, option);
 };

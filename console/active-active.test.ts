@@ -8,7 +8,10 @@ import { validatorView } from './validator-view.ts';
 
 const kmsKey = 'arn:aws:kms:eu-central-1:123456789012:key/0a1b2c3d-0000-4000-8000-0123456789ab';
 const of = { watchAlive: true, atMs: nowMs, dryRun: false };
-const activeActive = (change: Parameters<typeof seenOf>[0] = {}, more: Record<string, unknown> = {}) =>
+const activeActive = (
+  change: Parameters<typeof seenOf>[0] = {},
+  more: Record<string, unknown> = {},
+) =>
   seenOf({
     config: configOf((one) => void Object.assign(one, { custody: 'gate', ...more })),
     lease: undefined,
@@ -17,12 +20,20 @@ const activeActive = (change: Parameters<typeof seenOf>[0] = {}, more: Record<st
   });
 
 test('the row names the members that sign, and finds nothing wrong with that', () => {
-  expect(rowOf(activeActive(), of)).toMatchObject({ holder: null, signs: 'amber, birch: each signature by the arbiter', level: 'calm', remarks: [] });
-  expect(rowOf(activeActive({ silent: [birch] }), of).signs).toBe('amber: each signature by the arbiter');
+  expect(rowOf(activeActive(), of)).toMatchObject({
+    holder: null,
+    signs: 'amber, birch: each signature by the arbiter',
+    level: 'calm',
+    remarks: [],
+  });
+  expect(rowOf(activeActive({ silent: [birch] }), of).signs).toBe(
+    'amber: each signature by the arbiter',
+  );
   expect(rowOf(activeActive({ reports: {} }), of).signs).toBe('no member, as far as is known');
 });
 test('the page says where the key lies', () => {
-  const custody = (more: Record<string, unknown>) => validatorView(activeActive({}, more), of).policy.find(({ name }) => name === 'custody')?.value;
+  const custody = (more: Record<string, unknown>) =>
+    validatorView(activeActive({}, more), of).policy.find(({ name }) => name === 'custody')?.value;
   expect(custody({})).toBe('gate: several nodes sign, with the key in each guard');
   expect(custody({ kmsKey })).toBe(`gate: several nodes sign, with the key in KMS (${kmsKey})`);
   expect(validatorView(seenOf(), of).policy.some(({ name }) => name === 'custody')).toBe(false);

@@ -14,7 +14,14 @@ let rows = [];
 const readRows = () => {
   rows = [...root.querySelectorAll('table.fleet tbody tr')].map((element) => {
     const { find, show, need, last } = element.dataset;
-    return { element, find, shows: show.split(' '), need: Number(need), last: Number(last), name: find.split(' ', 1)[0] };
+    return {
+      element,
+      find,
+      shows: show.split(' '),
+      need: Number(need),
+      last: Number(last),
+      name: find.split(' ', 1)[0],
+    };
   });
 };
 
@@ -101,10 +108,15 @@ root.addEventListener('click', async (event) => {
 });
 
 // The same element as before, by what it is called: news do not move the keyboard.
-const nameOf = (element) => element && root.contains(element) && (element.name || element.getAttribute('href') || element.getAttribute('aria-label'));
+const nameOf = (element) =>
+  element &&
+  root.contains(element) &&
+  (element.name || element.getAttribute('href') || element.getAttribute('aria-label'));
 const focusAgain = (name, selection) => {
   if (!name) return;
-  const found = [...root.querySelectorAll('a, button, input, select, summary')].find((one) => nameOf(one) === name);
+  const found = [...root.querySelectorAll('a, button, input, select, summary')].find(
+    (one) => nameOf(one) === name,
+  );
   found?.focus({ preventScroll: true });
   if (selection && found?.setSelectionRange) found.setSelectionRange(...selection);
 };
@@ -112,15 +124,20 @@ const focusAgain = (name, selection) => {
 const show = (text) => {
   const before = document.getElementById('bt-headline').textContent;
   const focused = document.activeElement;
-  const [name, selection] = [nameOf(focused), focused?.name === 'find' ? [focused.selectionStart, focused.selectionEnd] : null];
+  const [name, selection] = [
+    nameOf(focused),
+    focused?.name === 'find' ? [focused.selectionStart, focused.selectionEnd] : null,
+  ];
   const open = [...root.querySelectorAll('details')].map((one) => one.open);
   const kept = wanted();
   const page = new DOMParser().parseFromString(text, 'text/html');
   root.replaceChildren(...page.body.childNodes);
   begin();
-  for (const [index, one] of [...root.querySelectorAll('details')].entries()) one.open = open[index] ?? false;
+  for (const [index, one] of [...root.querySelectorAll('details')].entries())
+    one.open = open[index] ?? false;
   if (kept) {
-    for (const field of ['find', 'show', 'sort']) root.querySelector(`form.find [name=${field}]`).value = kept[field];
+    for (const field of ['find', 'show', 'sort'])
+      root.querySelector(`form.find [name=${field}]`).value = kept[field];
     filter();
   }
   focusAgain(name, selection);
@@ -155,5 +172,7 @@ if (root.dataset.live) {
     source.close();
     stale(JSON.parse(event.data));
   });
-  source.addEventListener('error', () => stale(`! No news: what you see is as of ${root.querySelector('time').textContent}.`));
+  source.addEventListener('error', () =>
+    stale(`! No news: what you see is as of ${root.querySelector('time').textContent}.`),
+  );
 }

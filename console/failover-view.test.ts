@@ -5,8 +5,15 @@ import { textOf } from './html.ts';
 import { lanesOf, ticksOf, timeline } from './timeline.ts';
 
 const name = 'hub-1.t1.9c2e';
-const ended = () => failoverView(name, { status: 'SUCCEEDED', sentence: 'birch signs.' }, eventsOf(false), nowMs + 60_000);
-const running = (atMs = nowMs + 29_000) => failoverView(name, { status: 'RUNNING' }, eventsOf(true), atMs);
+const ended = () =>
+  failoverView(
+    name,
+    { status: 'SUCCEEDED', sentence: 'birch signs.' },
+    eventsOf(false),
+    nowMs + 60_000,
+  );
+const running = (atMs = nowMs + 29_000) =>
+  failoverView(name, { status: 'RUNNING' }, eventsOf(true), atMs);
 
 describe('a failover', () => {
   test('that ended well', () => {
@@ -27,7 +34,11 @@ describe('a failover', () => {
     ]);
   });
   test('that runs tells the state it is in, and grows', () => {
-    expect(running()).toMatchObject({ headline: 'It is in Verify, since 2.9 s. The new holder may sign.', end: null, lengthMs: 29_000 });
+    expect(running()).toMatchObject({
+      headline: 'It is in Verify, since 2.9 s. The new holder may sign.',
+      end: null,
+      lengthMs: 29_000,
+    });
     expect(running(nowMs + 31_000).lengthMs).toBe(31_000);
     // By a clock behind that of the workflow service.
     expect(running(nowMs).lengthMs).toBe(26_110);
@@ -40,11 +51,18 @@ describe('a failover', () => {
       { type: 'ExecutionStarted', atMs: nowMs },
       { type: 'TaskStateEntered', atMs: nowMs, state },
     ];
-    expect(failoverView(name, { status: 'RUNNING' }, events, nowMs + 5_000).headline).toBe(headline);
+    expect(failoverView(name, { status: 'RUNNING' }, events, nowMs + 5_000).headline).toBe(
+      headline,
+    );
   });
   test('that failed before a release says so', () => {
     const events = eventsOf(false).slice(0, 5);
-    const view = failoverView(name, { status: 'FAILED', error: 'Denied', cause: 'alex said no.' }, events, nowMs);
+    const view = failoverView(
+      name,
+      { status: 'FAILED', error: 'Denied', cause: 'alex said no.' },
+      events,
+      nowMs,
+    );
     expect(view).toMatchObject({
       headline: 'It ended FAILED after 21.6 s. No right to sign was given.',
       end: 'Denied: alex said no.',
@@ -53,11 +71,22 @@ describe('a failover', () => {
     });
   });
   test('that is forgotten', () => {
-    expect(failoverView('by-hand', undefined, [], nowMs)).toMatchObject({ status: 'UNKNOWN', validator: 'by-hand', steps: [], startedMs: null });
+    expect(failoverView('by-hand', undefined, [], nowMs)).toMatchObject({
+      status: 'UNKNOWN',
+      validator: 'by-hand',
+      steps: [],
+      startedMs: null,
+    });
   });
   test('whose outputs are no JSON has no moments', () => {
-    const events = eventsOf(false).map((one) => (one.output === undefined ? one : { ...one, output: '{' }));
-    expect(failoverView(name, { status: 'SUCCEEDED' }, events, nowMs).marks.map(({ name: mark }) => mark)).toEqual(['release']);
+    const events = eventsOf(false).map((one) =>
+      one.output === undefined ? one : { ...one, output: '{' },
+    );
+    expect(
+      failoverView(name, { status: 'SUCCEEDED' }, events, nowMs).marks.map(
+        ({ name: mark }) => mark,
+      ),
+    ).toEqual(['release']);
   });
 });
 
@@ -84,7 +113,12 @@ describe('its picture', () => {
     });
   });
   test('keeps apart what lies apart', () => {
-    const steps = [0, 10_000].map((startedMs) => ({ state: 'Fence', startedMs, tookMs: 1_000, sentence: '' }));
+    const steps = [0, 10_000].map((startedMs) => ({
+      state: 'Fence',
+      startedMs,
+      tookMs: 1_000,
+      sentence: '',
+    }));
     expect(lanesOf(steps, 11_000)[0]?.bars).toEqual([
       { fromMs: 0, toMs: 1_000 },
       { fromMs: 10_000, toMs: 11_000 },
@@ -97,13 +131,19 @@ describe('its picture', () => {
           throw new Error('no picture');
         })(),
     );
-    expect(text).toContain('RequestApproval · 21.4 s · waits for people; TakeTerm · 0.1 s; Fence · 4.2 s · 6 passes;');
-    expect(text).toContain('evidence after 25.9 s, release after 26.1 s, first signature after 29.0 s');
+    expect(text).toContain(
+      'RequestApproval · 21.4 s · waits for people; TakeTerm · 0.1 s; Fence · 4.2 s · 6 passes;',
+    );
+    expect(text).toContain(
+      'evidence after 25.9 s, release after 26.1 s, first signature after 29.0 s',
+    );
     expect(text.match(/url\(#bt-hatch\)/g)?.length).toBe(1);
     expect(text).toContain('role="img" aria-labelledby="bt-time-t bt-time-d"');
   });
   test('has at most eight ticks, however long it took', () => {
-    for (const ms of [0, 1, 90, 31_390, 900_000, 86_400_000, 1e12]) expect(ticksOf(ms).length).toBeLessThanOrEqual(8);
+    for (const ms of [0, 1, 90, 31_390, 900_000, 86_400_000, 1e12]) {
+      expect(ticksOf(ms).length).toBeLessThanOrEqual(8);
+    }
     expect(ticksOf(31_390)).toEqual([0, 10_000, 20_000, 30_000]);
   });
   test('of nothing is none', () => {

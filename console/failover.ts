@@ -47,7 +47,9 @@ const steps = (view: FailoverView): Html =>
             <th role="rowheader" scope="row">${lane.state}</th>
             <td role="cell" class="num">+${seconds(lane.bars[0]?.fromMs ?? 0)}</td>
             <td role="cell" class="num">${seconds(lane.tookMs)}</td>
-            <td role="cell" class="num">${lane.passes}<span class="k"> ${lane.passes === 1 ? 'pass' : 'passes'}</span></td>
+            <td role="cell" class="num">
+              ${lane.passes}<span class="k"> ${lane.passes === 1 ? 'pass' : 'passes'}</span>
+            </td>
             <td role="cell" class="wide">${lane.sentence}</td>
           </tr>`,
       )}
@@ -80,7 +82,9 @@ export const failoverBody = (mode: Mode, view: FailoverView): Html =>
       html`<section aria-labelledby="bt-time">
           <h2 id="bt-time">Timeline</h2>
           ${timeline(view)}
-          <p class="legend dim"><span class="sw s"></span>works <span class="sw w"></span>waits for people</p>
+          <p class="legend dim">
+            <span class="sw s"></span>works <span class="sw w"></span>waits for people
+          </p>
         </section>
         <section aria-labelledby="bt-steps">
           <h2 id="bt-steps">Step by step</h2>

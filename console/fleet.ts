@@ -1,6 +1,16 @@
 import { html, type Html } from './html.ts';
 import { link, type Mode } from './links.ts';
-import { clipped, columns, command, couldTag, healthTag, levelTag, levelSigns, tag, when } from './parts.ts';
+import {
+  clipped,
+  columns,
+  command,
+  couldTag,
+  healthTag,
+  levelTag,
+  levelSigns,
+  tag,
+  when,
+} from './parts.ts';
 import { levels, type FleetFilter, type FleetView, type Level, type Row } from './view.ts';
 
 /** The page of the whole fleet: what needs somebody first, then all of it in one table. */
@@ -14,7 +24,9 @@ const longFleet = 60;
 
 const needsSomebody = ({ level }: Row): boolean => level === 'act' || level === 'look';
 
-const shows: Readonly<Record<FleetFilter['show'], readonly [words: string, is: (row: Row) => boolean]>> = {
+const shows: Readonly<
+  Record<FleetFilter['show'], readonly [words: string, is: (row: Row) => boolean]>
+> = {
   all: ['All', () => true],
   attention: ['Need somebody', needsSomebody],
   stuck: ['Could not fail over', ({ couldMove: { answer } }) => answer !== 'yes'],
@@ -23,7 +35,15 @@ const shows: Readonly<Record<FleetFilter['show'], readonly [words: string, is: (
 
 /** What a row can be found by. */
 const findable = (row: Row): string =>
-  [row.validator, row.chain, row.holder ?? '', row.health, row.phase ?? '', row.paused ? 'paused' : '', row.waits ? 'waits' : '']
+  [
+    row.validator,
+    row.chain,
+    row.holder ?? '',
+    row.health,
+    row.phase ?? '',
+    row.paused ? 'paused' : '',
+    row.waits ? 'waits' : '',
+  ]
     .join(' ')
     .toLowerCase();
 
@@ -31,9 +51,12 @@ const findable = (row: Row): string =>
 const need = ({ level, waits }: Row): number => 2 * levels.indexOf(level) + (waits ? 0 : 1);
 
 const orders: Readonly<Record<FleetFilter['sort'], (a: Row, b: Row) => number>> = {
-  attention: (a, b) => need(a) - need(b) || a.validator.localeCompare(b.validator, 'en', { numeric: true }),
+  attention: (a, b) =>
+    need(a) - need(b) || a.validator.localeCompare(b.validator, 'en', { numeric: true }),
   name: (a, b) => a.validator.localeCompare(b.validator, 'en', { numeric: true }),
-  last: (a, b) => (b.last?.atMs ?? 0) - (a.last?.atMs ?? 0) || a.validator.localeCompare(b.validator, 'en', { numeric: true }),
+  last: (a, b) =>
+    (b.last?.atMs ?? 0) - (a.last?.atMs ?? 0) ||
+    a.validator.localeCompare(b.validator, 'en', { numeric: true }),
 };
 
 const isFound = (row: Row, { find, show }: FleetFilter): boolean =>
@@ -45,7 +68,10 @@ const isFound = (row: Row, { find, show }: FleetFilter): boolean =>
 
 const card = (mode: Mode, row: Row): Html =>
   html`<li class="card ${levelSigns[row.level][1]}">
-    <h3>${link(mode, { page: 'validator', validator: row.validator }, row.validator)} ${levelTag(row.level)}</h3>
+    <h3>
+      ${link(mode, { page: 'validator', validator: row.validator }, row.validator)}
+      ${levelTag(row.level)}
+    </h3>
     ${row.remarks.slice(0, mostRemarks).map(
       (one) =>
         html`<p>${one.text}</p>
@@ -56,10 +82,11 @@ const card = (mode: Mode, row: Row): Html =>
 
 const attention = (mode: Mode, rows: readonly Row[]): Html => {
   const needing = rows.filter(needsSomebody).toSorted(orders.attention);
-  if (needing.length === 0)
+  if (needing.length === 0) {
     return html`<p class="rest">
       <span class="t good"><i aria-hidden="true">✓</i>Nothing needs anybody.</span>
     </p>`;
+  }
   const more = needing.length - mostCards;
   return html`<section aria-labelledby="bt-need">
     <h2 id="bt-need">Need somebody <b class="n">${needing.length}</b></h2>
@@ -72,9 +99,14 @@ const attention = (mode: Mode, rows: readonly Row[]): Html => {
 
 const lineOf = (mode: Mode, row: Row, atMs: number, hidden: boolean): Html => {
   const { couldMove: could, waits, last } = row;
-  const signs = row.holder === null ? html`<b>${row.signs}</b>` : html`<b>${row.holder}</b> <span class="dim">${row.signs}</span>`;
+  const signs =
+    row.holder === null
+      ? html`<b>${row.signs}</b>`
+      : html`<b>${row.holder}</b> <span class="dim">${row.signs}</span>`;
   const phase = row.term !== null && html`<small>term ${row.term} ${row.phase}</small>`;
-  const kinds = (Object.keys(shows) as FleetFilter['show'][]).filter((show) => shows[show][1](row)).join(' ');
+  const kinds = (Object.keys(shows) as FleetFilter['show'][])
+    .filter((show) => shows[show][1](row))
+    .join(' ');
   return html`<tr
     role="row"
     class="${row.level}"
@@ -84,10 +116,19 @@ const lineOf = (mode: Mode, row: Row, atMs: number, hidden: boolean): Html => {
     data-last="${last?.atMs ?? 0}"
     ${hidden && html` hidden`}
   >
-    <th role="rowheader" scope="row">${link(mode, { page: 'validator', validator: row.validator }, row.validator)}<small>${row.chain}</small></th>
+    <th role="rowheader" scope="row">
+      ${link(mode, { page: 'validator', validator: row.validator }, row.validator)}<small
+        >${row.chain}</small
+      >
+    </th>
     <td role="cell">${signs}${phase}</td>
-    <td role="cell">${healthTag(row.health)}${row.paused && html` <span class="t dim"><i aria-hidden="true">‖</i>paused</span>`}</td>
-    <td role="cell"><span class="k">Fail over </span>${couldTag(could)} <span class="dim">${clipped(could.reason)}</span></td>
+    <td role="cell">
+      ${healthTag(row.health)}${row.paused && html` <span class="t dim"><i aria-hidden="true">‖</i>paused</span>`}
+    </td>
+    <td role="cell">
+      <span class="k">Fail over </span>${couldTag(could)}
+      <span class="dim">${clipped(could.reason)}</span>
+    </td>
     <td role="cell" ${waits === null && html` class="none"`}>
       ${waits ? html`${tag('▲', 'wait', waits.purpose)} ${command(waits.command)}` : html`<span class="dim">nothing</span>`}
     </td>
@@ -98,15 +139,28 @@ const lineOf = (mode: Mode, row: Row, atMs: number, hidden: boolean): Html => {
   </tr> `;
 };
 
-const options = (chosen: string, all: readonly (readonly [value: string, words: string])[]): Html[] =>
-  all.map(([value, words]) => html`<option value="${value}" ${value === chosen && html` selected`}>${words}</option>`);
+const options = (
+  chosen: string,
+  all: readonly (readonly [value: string, words: string])[],
+): Html[] =>
+  all.map(
+    ([value, words]) =>
+      html`<option value="${value}" ${value === chosen && html` selected`}>${words}</option>`,
+  );
 
 const search = (mode: Mode, rows: readonly Row[], asked: FleetFilter): Html => {
   const counts = (Object.keys(shows) as FleetFilter['show'][]).map(
     (show) => [show, `${shows[show][0]} (${rows.filter(shows[show][1]).length})`] as const,
   );
   const fields = html`<label
-      >Find <input type="search" name="find" value="${asked.find}" maxlength="80" autocomplete="off" spellcheck="false"
+      >Find
+      <input
+        type="search"
+        name="find"
+        value="${asked.find}"
+        maxlength="80"
+        autocomplete="off"
+        spellcheck="false"
     /></label>
     <label
       >Show
@@ -124,8 +178,14 @@ const search = (mode: Mode, rows: readonly Row[], asked: FleetFilter): Html => {
         ])}
       </select></label
     >`;
-  if (mode.kind === 'widget') return html`<form class="find">${fields} <span class="btn">${link(mode, { page: 'fleet' }, 'Show')}</span></form>`;
-  return html`<form class="find" role="search" method="get" action="/">${fields}<button type="submit">Show</button></form>`;
+  if (mode.kind === 'widget') {
+    return html`<form class="find">
+      ${fields} <span class="btn">${link(mode, { page: 'fleet' }, 'Show')}</span>
+    </form>`;
+  }
+  return html`<form class="find" role="search" method="get" action="/">
+    ${fields}<button type="submit">Show</button>
+  </form>`;
 };
 
 const table = (mode: Mode, view: FleetView, asked: FleetFilter): Html => {
@@ -155,20 +215,26 @@ const table = (mode: Mode, view: FleetView, asked: FleetFilter): Html => {
 
 /** The inside of `main`. */
 export const fleetBody = (mode: Mode, view: FleetView, asked: FleetFilter): Html => {
-  if (view.rows.length === 0)
+  if (view.rows.length === 0) {
     return html`<p>Nothing is watched yet.</p>
       <p>${command('baton apply validators.yaml')}</p>`;
-  const why = view.watchAlive === null ? 'The watch was not looked at long enough.' : 'The watch takes no round: runbook WatcherSilent.';
+  }
+  const why =
+    view.watchAlive === null
+      ? 'The watch was not looked at long enough.'
+      : 'The watch takes no round: runbook WatcherSilent.';
   return html`${view.watchAlive !== true && html`<p class="banner warn"><b>? Health is unknown.</b> ${why}</p>`}
   ${
     view.silentWatchers.length > 0 &&
     html`<p class="banner warn">
-      <b>! Silent: ${view.silentWatchers.join(', ')}.</b> The other watchers look at its validators: runbook WatcherSilent.
+      <b>! Silent: ${view.silentWatchers.join(', ')}.</b> The other watchers look at its validators:
+      runbook WatcherSilent.
     </p>`
   }
-  ${view.dryRun && html`<p class="banner"><b>‖ Dry run.</b> Baton tells what it would do and moves nothing.</p>`} ${attention(mode, view.rows)}
-  ${table(mode, view, asked)}`;
+  ${view.dryRun && html`<p class="banner"><b>‖ Dry run.</b> Baton tells what it would do and moves nothing.</p>`}
+  ${attention(mode, view.rows)} ${table(mode, view, asked)}`;
 };
 
 /** The worst that the fleet shows. */
-export const worstOf = (rows: readonly Row[]): Level => levels.find((level) => rows.some((row) => row.level === level)) ?? 'calm';
+export const worstOf = (rows: readonly Row[]): Level =>
+  levels.find((level) => rows.some((row) => row.level === level)) ?? 'calm';

@@ -12,10 +12,13 @@ describe('a value', () => {
   ])('%s never becomes markup', (value, escaped) => {
     expect(shown(value)).toBe(`<p title="${escaped}">${escaped}</p>`);
   });
-  test.each(['\u202egnp.exe', '\u0000', '\u200b', '\u2066', '\u001b[31m'])('that hides itself or turns the line is made visible: %j', (value) => {
-    expect(shown(value)).toContain('\ufffd');
-    expect(shown(value)).not.toContain(value.slice(0, 1));
-  });
+  test.each(['\u202egnp.exe', '\u0000', '\u200b', '\u2066', '\u001b[31m'])(
+    'that hides itself or turns the line is made visible: %j',
+    (value) => {
+      expect(shown(value)).toContain('\ufffd');
+      expect(shown(value)).not.toContain(value.slice(0, 1));
+    },
+  );
   test('keeps the lines of what somebody wrote', () => {
     expect(textOf(html`<p>${'one\n  two'}</p>`)).toBe('<p>one\n  two</p>');
   });

@@ -1,4 +1,7 @@
-/** HTML in which every value is escaped: there is no other way to make it, so no name or reason of anybody becomes markup. */
+/**
+ * HTML in which every value is escaped: there is no other way to make it, so no name or reason of
+ * anybody becomes markup.
+ */
 
 class Markup {
   readonly text: string;
@@ -12,12 +15,20 @@ class Markup {
 export type Html = Markup;
 export type Value = Html | string | number | null | undefined | false | readonly Value[];
 
-const entities: Readonly<Record<string, string>> = { '&': '&amp;', '<': '&lt;', '>': '&gt;', '"': '&quot;', "'": '&#39;' };
+const entities: Readonly<Record<string, string>> = {
+  '&': '&amp;',
+  '<': '&lt;',
+  '>': '&gt;',
+  '"': '&quot;',
+  "'": '&#39;',
+};
 
 /** Text as it is shown: what would turn the reading direction or hide itself is made visible. */
 const escaped = (text: string): string =>
   text
-    .replaceAll(/[\p{Cc}\u061c\u200b-\u200f\u2028-\u202e\u2060-\u2069\ufeff]/gu, (found) => (found === '\n' || found === '\t' ? found : '\ufffd'))
+    .replaceAll(/[\p{Cc}\u061c\u200b-\u200f\u2028-\u202e\u2060-\u2069\ufeff]/gu, (found) =>
+      found === '\n' || found === '\t' ? found : '\ufffd',
+    )
     .replaceAll(/[&<>"']/g, (found) => entities[found] ?? '');
 
 const shown = (value: Value): string => {
@@ -37,7 +48,8 @@ const squeezed = (template: TemplateStringsArray): readonly string[] => {
 };
 
 /**
- * A template whose values are text, numbers, other HTML, lists of these, or nothing (null, undefined, false).
+ * A template whose values are text, numbers, other HTML, lists of these, or nothing (null,
+ * undefined, false).
  * @throws Error when a value stands as an attribute without quotes.
  */
 export const html = (template: TemplateStringsArray, ...values: readonly Value[]): Html => {

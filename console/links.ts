@@ -1,7 +1,10 @@
 import { html, type Html, type Value } from './html.ts';
 import type { FleetFilter } from './view.ts';
 
-/** How one page leads to another: by addresses in a browser, by calls of the function in a widget of CloudWatch. */
+/**
+ * How one page leads to another: by addresses in a browser, by calls of the function in a widget of
+ * CloudWatch.
+ */
 
 export type Mode =
   | { readonly kind: 'page' }
@@ -21,10 +24,20 @@ const addressOf = (to: LinkTarget): string => {
   return query === '' ? '/' : `/?${query}`;
 };
 
-/** In a widget the element before `cwdb-action` becomes what is chosen; it has no address, for an address would leave the dashboard. */
-export const link = (mode: Mode, to: LinkTarget, label: Value, of: { readonly current?: boolean } = {}): Html => {
+/**
+ * In a widget the element before `cwdb-action` becomes what is chosen; it has no address, for an
+ * address would leave the dashboard.
+ */
+export const link = (
+  mode: Mode,
+  to: LinkTarget,
+  label: Value,
+  of: { readonly current?: boolean } = {},
+): Html => {
   const current = of.current === true && html` aria-current="true"`;
   if (mode.kind === 'page') return html`<a href="${addressOf(to)}" ${current}>${label}</a>`;
-  const call = html`<cwdb-action action="call" endpoint="${mode.endpoint}">${JSON.stringify(to)}</cwdb-action>`;
+  const call = html`<cwdb-action action="call" endpoint="${mode.endpoint}"
+    >${JSON.stringify(to)}</cwdb-action
+  >`;
   return html`<a class="go" role="button" tabindex="0" ${current}>${label}</a>${call}`;
 };

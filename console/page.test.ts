@@ -17,13 +17,25 @@ const fleet = (seen: readonly ValidatorSnapshot[], asked: Partial<FleetFilter> =
   view: fleetView(seen, of),
   asked: { ...everything, ...asked },
 });
-const one = (seen: ValidatorSnapshot): PageView => ({ page: 'validator', view: validatorView(seen, of) });
-const failover: PageView = { page: 'failover', view: failoverView('hub-1.t1.9c2e', { status: 'RUNNING' }, eventsOf(true), nowMs + 29_000) };
-const trouble: PageView = { page: 'trouble', view: { atMs: nowMs, code: 'LeaseUnreachable', message: 'no answer', next: 'baton status' } };
+const one = (seen: ValidatorSnapshot): PageView => ({
+  page: 'validator',
+  view: validatorView(seen, of),
+});
+const failover: PageView = {
+  page: 'failover',
+  view: failoverView('hub-1.t1.9c2e', { status: 'RUNNING' }, eventsOf(true), nowMs + 29_000),
+};
+const trouble: PageView = {
+  page: 'trouble',
+  view: { atMs: nowMs, code: 'LeaseUnreachable', message: 'no answer', next: 'baton status' },
+};
 const all: readonly [string, PageView][] = [
   ['fleet', fleet(fleetOf(17))],
   ['empty fleet', fleet([])],
-  ...Object.entries(states).map(([state, make]): [string, PageView] => [`validator that is ${state}`, one(make('hub-1'))]),
+  ...Object.entries(states).map(([state, make]): [string, PageView] => [
+    `validator that is ${state}`,
+    one(make('hub-1')),
+  ]),
   ['failover', failover],
   ['trouble', trouble],
 ];
@@ -31,20 +43,27 @@ const all: readonly [string, PageView][] = [
 describe.each(all)('the page of a %s', (_, view) => {
   test('needs no script, and loads nothing, as a widget', () => {
     const text = widget(view, mode);
-    expect(text).not.toMatch(/<script|<iframe|<use|<link|<img|\son\w+=|@import|url\((?!#)|href="http|src=/i);
+    expect(text).not.toMatch(
+      /<script|<iframe|<use|<link|<img|\son\w+=|@import|url\((?!#)|href="http|src=/i,
+    );
     expect(text).toMatch(/^<div class="cwdb-no-default-styles"><\/div>\s*<style>/);
     expect(text).toContain('data-theme="dark"');
   });
   test('leads by calls of the function, and each call is JSON that the function takes', () => {
     const text = widget(view, mode);
     expect(text).not.toContain('<a href');
-    for (const [, call = ''] of text.matchAll(/<cwdb-action action="call" endpoint="arn:[^"]+">(.*?)<\/cwdb-action>/g))
+    for (const [, call = ''] of text.matchAll(
+      /<cwdb-action action="call" endpoint="arn:[^"]+">(.*?)<\/cwdb-action>/g,
+    )) {
       expect(JSON.parse(call.replaceAll('&quot;', '"'))).toHaveProperty('page');
+    }
   });
   test('has no style or handler of an element, as a document', () => {
     const text = pageDocument(view, '/events?of=%2F');
     expect(text).not.toMatch(/\sstyle=|\son\w+=|<script(?! src="\/console\.js" defer><\/script>)/);
-    for (const tagName of ['main', 'h1', 'header', 'nav']) expect(text.split(`<${tagName}`).length, tagName).toBe(2);
+    for (const tagName of ['main', 'h1', 'header', 'nav']) {
+      expect(text.split(`<${tagName}`).length, tagName).toBe(2);
+    }
   });
 });
 
@@ -70,7 +89,12 @@ describe('hostile words', () => {
     [
       { type: 'ExecutionStarted', atMs: nowMs },
       { type: 'TaskStateEntered', atMs: nowMs, state: hostile },
-      { type: 'TaskStateExited', atMs: nowMs + 5, state: hostile, output: JSON.stringify({ sentence: hostile }) },
+      {
+        type: 'TaskStateExited',
+        atMs: nowMs + 5,
+        state: hostile,
+        output: JSON.stringify({ sentence: hostile }),
+      },
     ],
     nowMs,
   );
@@ -78,7 +102,10 @@ describe('hostile words', () => {
     ['fleet', fleet([seen], { find: '"><script>alert(3)</script>' })],
     ['validator', one(seen)],
     ['failover', { page: 'failover', view }],
-    ['trouble', { page: 'trouble', view: { atMs: nowMs, code: hostile, message: hostile, next: hostile } }],
+    [
+      'trouble',
+      { page: 'trouble', view: { atMs: nowMs, code: hostile, message: hostile, next: hostile } },
+    ],
   ])('on the page of a %s stay words', (_, page) => {
     for (const text of [widget(page, mode), pageDocument(page, null)]) {
       expect(text).not.toMatch(/<script>|<img/);
@@ -103,7 +130,9 @@ describe('the fleet', () => {
   });
   test('stands in the order that was asked for', () => {
     const order = (sort: FleetFilter['sort']): string[] =>
-      [...widget(fleet(fleetOf(12), { sort }), mode).matchAll(/data-find="(\S+)/g)].map(([, name = '']) => name);
+      [...widget(fleet(fleetOf(12), { sort }), mode).matchAll(/data-find="(\S+)/g)].map(
+        ([, name = '']) => name,
+      );
     expect(order('attention').slice(0, 3)).toEqual(['hub-10', 'hub-11', 'hub-2']);
     expect(order('name').slice(0, 3)).toEqual(['hub-1', 'hub-2', 'hub-3']);
     expect(order('last').at(-1)).toBe('hub-5');
@@ -119,21 +148,36 @@ describe('the fleet', () => {
   });
   test('says it when health is not known', () => {
     const view = fleetView([seenOf()], { ...of, watchAlive: false });
-    expect(widget({ page: 'fleet', view }, mode)).toContain('The watch takes no round: runbook WatcherSilent.');
+    expect(widget({ page: 'fleet', view }, mode)).toContain(
+      'The watch takes no round: runbook WatcherSilent.',
+    );
   });
   test('says it when nothing would be moved', () => {
     const view = fleetView([seenOf()], { ...of, dryRun: true });
-    expect(widget({ page: 'fleet', view }, mode)).toContain('<b>‖ Dry run.</b> Baton tells what it would do and moves nothing.');
+    expect(widget({ page: 'fleet', view }, mode)).toContain(
+      '<b>‖ Dry run.</b> Baton tells what it would do and moves nothing.',
+    );
   });
 });
 
 test('no colour stands without its word, for tones are set on signs that a word follows', () => {
-  for (const [, view] of all)
-    for (const [, after = ''] of widget(view, mode).matchAll(/<span class="t \w+"><i aria-hidden="true">[^<]+<\/i>([^<]*)/g))
+  for (const [, view] of all) {
+    for (const [, after = ''] of widget(view, mode).matchAll(
+      /<span class="t \w+"><i aria-hidden="true">[^<]+<\/i>([^<]*)/g,
+    )) {
       expect(after).not.toBe('');
+    }
+  }
 });
 
 test('the style knows both themes, less motion, and the place it is given', () => {
-  for (const part of ['prefers-reduced-motion', '@container', 'light-dark(', '[data-theme=dark]', 'forced-colors'])
+  for (const part of [
+    'prefers-reduced-motion',
+    '@container',
+    'light-dark(',
+    '[data-theme=dark]',
+    'forced-colors',
+  ]) {
     expect(styleSheet()).toContain(part);
+  }
 });

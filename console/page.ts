@@ -37,10 +37,17 @@ const levelOfEnd = (status: string): Level => {
   return status === 'RUNNING' || status === 'UNKNOWN' ? 'look' : 'act';
 };
 
-const couldWords = { yes: 'could fail over now', no: 'could not fail over now', unknown: 'could perhaps fail over: not known' } as const;
+const couldWords = {
+  yes: 'could fail over now',
+  no: 'could not fail over now',
+  unknown: 'could perhaps fail over: not known',
+} as const;
 
 const validatorHeadline = ({ row }: ValidatorView): string => {
-  const who = row.holder === null ? `${row.signs.slice(0, 1).toUpperCase()}${row.signs.slice(1)}` : `${row.holder} ${row.signs}`;
+  const who =
+    row.holder === null
+      ? `${row.signs.slice(0, 1).toUpperCase()}${row.signs.slice(1)}`
+      : `${row.holder} ${row.signs}`;
   return `${row.validator} is ${row.health}. ${who}. It ${couldWords[row.couldMove.answer]}.${row.waits === null ? '' : ' It waits for you.'}`;
 };
 
@@ -48,7 +55,13 @@ const partsOf = (mode: Mode, of: PageView): PageParts => {
   switch (of.page) {
     case 'fleet': {
       const { view } = of;
-      return { title: 'Fleet', headline: view.headline, level: worstOf(view.rows), trail: null, body: fleetBody(mode, view, of.asked ?? everything) };
+      return {
+        title: 'Fleet',
+        headline: view.headline,
+        level: worstOf(view.rows),
+        trail: null,
+        body: fleetBody(mode, view, of.asked ?? everything),
+      };
     }
     case 'validator': {
       const { validator, level } = of.view.row;
@@ -62,7 +75,10 @@ const partsOf = (mode: Mode, of: PageView): PageParts => {
     }
     case 'failover': {
       const { execution, headline, status, validator } = of.view;
-      const above = validator !== null && html`${link(mode, { page: 'validator', validator }, validator)} <span aria-hidden="true">›</span> `;
+      const above =
+        validator !== null &&
+        html`${link(mode, { page: 'validator', validator }, validator)}
+          <span aria-hidden="true">›</span> `;
       return {
         title: execution,
         headline,
@@ -90,13 +106,19 @@ const inside = (mode: Mode, of: PageView): { readonly title: string; readonly co
   const { title, headline, level, trail, body } = partsOf(mode, of);
   const [sign, tone] = levelSigns[level];
   const home = trail === null ? html`<b>Baton</b>` : link(mode, { page: 'fleet' }, 'Fleet');
-  const crumbs = html`<nav aria-label="Where you are">${home}${trail && html` <span aria-hidden="true">›</span> ${trail}`}</nav>`;
+  const crumbs = html`<nav aria-label="Where you are">
+    ${home}${trail && html` <span aria-hidden="true">›</span> ${trail}`}
+  </nav>`;
   const content = html`<header>
       ${crumbs}
-      <p class="at">as of <time datetime="${new Date(of.view.atMs).toISOString()}">${utcOf(of.view.atMs)}</time></p>
+      <p class="at">
+        as of <time datetime="${new Date(of.view.atMs).toISOString()}">${utcOf(of.view.atMs)}</time>
+      </p>
     </header>
     <main id="bt-main" tabindex="-1">
-      <h1 class="${tone}"><i aria-hidden="true">${sign}</i><span id="bt-headline">${headline}</span></h1>
+      <h1 class="${tone}">
+        <i aria-hidden="true">${sign}</i><span id="bt-headline">${headline}</span>
+      </h1>
       ${body}
     </main>`;
   return { title, content };
@@ -106,7 +128,8 @@ const inside = (mode: Mode, of: PageView): { readonly title: string; readonly co
 export const pageInside = (of: PageView): string => textOf(inside({ kind: 'page' }, of).content);
 
 /**
- * A document that takes its style and its script from `/console.css` and `/console.js`, and works without the script.
+ * A document that takes its style and its script from `/console.css` and `/console.js`, and works
+ * without the script.
  * @param live the address from which news come, or null.
  */
 export const pageDocument = (of: PageView, live: string | null): string => {
@@ -135,7 +158,10 @@ export const pageDocument = (of: PageView, live: string | null): string => {
 /** The style sheet of both. */
 export const styleSheet = (): string => textOf(style);
 
-/** What a custom widget shows: no script, nothing from elsewhere. Every call of it goes back to `mode.endpoint`. */
+/**
+ * What a custom widget shows: no script, nothing from elsewhere. Every call of it goes back to
+ * `mode.endpoint`.
+ */
 export const widget = (of: PageView, mode: Extract<Mode, { kind: 'widget' }>): string =>
   textOf(
     html`<div class="cwdb-no-default-styles"></div>

@@ -2,7 +2,10 @@ import { utcOf } from '../core/safety/time.ts';
 import { html, type Html } from './html.ts';
 import type { CouldMove, Fact, ShownHealth, Level } from './view.ts';
 
-/** Small pieces that every page is made of. A colour never stands alone: there is a sign and a word with it. */
+/**
+ * Small pieces that every page is made of. A colour never stands alone: there is a sign and a word
+ * with it.
+ */
 
 const healthSigns: Readonly<Record<ShownHealth, readonly [sign: string, tone: string]>> = {
   healthy: ['✓', 'good'],
@@ -17,22 +20,30 @@ const couldSigns: Readonly<Record<CouldMove['answer'], readonly [sign: string, t
   no: ['✕', 'bad'],
   unknown: ['?', 'dim'],
 };
-export const levelSigns: Readonly<Record<Level, readonly [sign: string, tone: string, word: string]>> = {
+export const levelSigns: Readonly<
+  Record<Level, readonly [sign: string, tone: string, word: string]>
+> = {
   act: ['▲', 'bad', 'act'],
   look: ['!', 'warn', 'look'],
   note: ['‖', 'dim', 'note'],
   calm: ['✓', 'good', 'calm'],
 };
 
-export const tag = (sign: string, tone: string, word: string): Html => html`<span class="t ${tone}"><i aria-hidden="true">${sign}</i>${word}</span>`;
+export const tag = (sign: string, tone: string, word: string): Html =>
+  html`<span class="t ${tone}"><i aria-hidden="true">${sign}</i>${word}</span>`;
 
 export const healthTag = (health: ShownHealth): Html => tag(...healthSigns[health], health);
 export const couldTag = ({ answer }: CouldMove): Html => tag(...couldSigns[answer], answer);
 export const levelTag = (level: Level): Html => tag(...levelSigns[level]);
 
-/** What comes next: a line to type, or words. The button that copies a line is made by the page's script. */
+/**
+ * What comes next: a line to type, or words. The button that copies a line is made by the page's
+ * script.
+ */
 export const command = (line: string): Html =>
-  /^(baton|sudo) /.test(line) ? html`<code class="cmd">${line}</code>` : html`<span class="dim">${line}</span>`;
+  /^(baton|sudo) /.test(line)
+    ? html`<code class="cmd">${line}</code>`
+    : html`<span class="dim">${line}</span>`;
 
 const units = [
   [86_400_000, 'd'],
@@ -49,10 +60,14 @@ export const ago = (thenMs: number, nowMs: number): string => {
 };
 
 export const when = (thenMs: number, nowMs: number): Html =>
-  html`<time datetime="${new Date(thenMs).toISOString()}" title="${utcOf(thenMs)}">${ago(thenMs, nowMs)}</time>`;
+  html`<time datetime="${new Date(thenMs).toISOString()}" title="${utcOf(thenMs)}"
+    >${ago(thenMs, nowMs)}</time
+  >`;
 
 export const seconds = (ms: number): string =>
-  ms < 60_000 ? `${(ms / 1_000).toFixed(1)} s` : `${Math.floor(ms / 60_000)} min ${Math.round((ms % 60_000) / 1_000)} s`;
+  ms < 60_000
+    ? `${(ms / 1_000).toFixed(1)} s`
+    : `${Math.floor(ms / 60_000)} min ${Math.round((ms % 60_000) / 1_000)} s`;
 
 /** A table of names and values, or nothing. */
 export const facts = (caption: string, all: readonly Fact[]): Html | null =>
@@ -74,9 +89,11 @@ export const facts = (caption: string, all: readonly Fact[]): Html | null =>
       </table>`;
 
 /** The heads of a table's columns. */
-export const columns = (...names: readonly string[]): Html[] => names.map((name) => html`<th role="columnheader" scope="col">${name}</th>`);
+export const columns = (...names: readonly string[]): Html[] =>
+  names.map((name) => html`<th role="columnheader" scope="col">${name}</th>`);
 
 const mostInARow = 200;
 
 /** What would make a row of a thousand too long; the validator's own page has the whole. */
-export const clipped = (text: string): string => (text.length > mostInARow ? `${text.slice(0, mostInARow)}…` : text);
+export const clipped = (text: string): string =>
+  text.length > mostInARow ? `${text.slice(0, mostInARow)}…` : text;

@@ -8,7 +8,18 @@ test('the page begins with what stops all failovers, once for the whole fleet', 
   const none = { suspicions: undefined, clearance: undefined };
   const stop = stopBy({ by: robin, reason: 'A wrong view.', atMs: nowMs });
   const frozen = frozenBy({ ...none, suspicions: withSuspicion(none, stop) ?? undefined });
-  const view = fleetView([seenOf({ frozen }), seenOf({ frozen })], { watchAlive: true, atMs: nowMs, dryRun: false });
-  expect(view.headline).toMatch(/^robin stopped all failovers \(2026-11-28 04:12:33 UTC\): A wrong view\. All 2 sign\. /);
-  expect(view.rows[0]?.remarks).toMatchObject([{ text: expect.stringContaining('robin stopped all failovers') as string, command: 'baton breaker' }]);
+  const view = fleetView([seenOf({ frozen }), seenOf({ frozen })], {
+    watchAlive: true,
+    atMs: nowMs,
+    dryRun: false,
+  });
+  expect(view.headline).toMatch(
+    /^robin stopped all failovers \(2026-11-28 04:12:33 UTC\): A wrong view\. All 2 sign\. /,
+  );
+  expect(view.rows[0]?.remarks).toMatchObject([
+    {
+      text: expect.stringContaining('robin stopped all failovers') as string,
+      command: 'baton breaker',
+    },
+  ]);
 });

@@ -1,8 +1,9 @@
 import { constant } from './html.ts';
 
 /**
- * The style of every page. All of it lies under `.bt`, for a widget shares its document with the console around it, and sizes follow the
- * place the page is given, not the window. Every pair of colours here has a contrast of 4.5 or more in both themes.
+ * The style of every page. All of it lies under `.bt`, for a widget shares its document with the
+ * console around it, and sizes follow the place the page is given, not the window. Every pair of
+ * colours here has a contrast of 4.5 or more in both themes.
  */
 export const style = constant`
 .bt,.bt *{box-sizing:border-box}

@@ -3,7 +3,10 @@ import { html, type Html } from './html.ts';
 import { seconds } from './parts.ts';
 import type { FailoverView, Mark, ShownStep } from './view.ts';
 
-/** The time of a failover as a picture. Places are shares of the width, so that words keep their size on a telephone. */
+/**
+ * The time of a failover as a picture. Places are shares of the width, so that words keep their
+ * size on a telephone.
+ */
 
 /** Choices take no time and only repeat what was said before them. */
 export const choices: readonly string[] = [
@@ -31,7 +34,10 @@ export interface TimelineRow {
 
 export const lanesOf = (steps: readonly ShownStep[], lengthMs: number): TimelineRow[] => {
   const gapMs = lengthMs / 200;
-  const lanes = new Map<string, { passes: number; tookMs: number; bars: { fromMs: number; toMs: number }[]; sentence: string }>();
+  const lanes = new Map<
+    string,
+    { passes: number; tookMs: number; bars: { fromMs: number; toMs: number }[]; sentence: string }
+  >();
   for (const { state, startedMs, tookMs, sentence } of steps) {
     if (choices.includes(state)) continue;
     const lane = lanes.get(state) ?? { passes: 0, tookMs: 0, bars: [], sentence: '' };
@@ -49,19 +55,29 @@ export const lanesOf = (steps: readonly ShownStep[], lengthMs: number): Timeline
 const top = 58;
 const laneHigh = 34;
 const axisHigh = 26;
-const stepsMs = [100, 200, 500, 1_000, 2_000, 5_000, 10_000, 30_000, 60_000, 120_000, 300_000, 600_000, 1_800_000, 3_600_000, 21_600_000, 86_400_000];
+const stepsMs = [
+  100, 200, 500, 1_000, 2_000, 5_000, 10_000, 30_000, 60_000, 120_000, 300_000, 600_000, 1_800_000,
+  3_600_000, 21_600_000, 86_400_000,
+];
 
 /** At most six, and the first is the beginning. */
 export const ticksOf = (lengthMs: number): number[] => {
   const everyMs = stepsMs.find((ms) => lengthMs / ms <= 6) ?? lengthMs;
   const ticks: number[] = [];
-  for (let atMs = 0; atMs <= lengthMs && ticks.length < 8; atMs += Math.max(1, everyMs)) ticks.push(atMs);
+  for (let atMs = 0; atMs <= lengthMs && ticks.length < 8; atMs += Math.max(1, everyMs)) {
+    ticks.push(atMs);
+  }
   return ticks;
 };
 
-const clock = (ms: number): string => (ms < 120_000 ? `${ms / 1_000} s` : `${Math.round(ms / 6_000) / 10} min`);
+const clock = (ms: number): string =>
+  ms < 120_000 ? `${ms / 1_000} s` : `${Math.round(ms / 6_000) / 10} min`;
 
-const markSigns: Readonly<Record<Mark['name'], string>> = { evidence: '◆', release: '▶', 'first signature': '✓' };
+const markSigns: Readonly<Record<Mark['name'], string>> = {
+  evidence: '◆',
+  release: '▶',
+  'first signature': '✓',
+};
 
 const anchorOf = (index: number, ms: number, lengthMs: number): string => {
   if (index === 0) return 'start';
@@ -92,10 +108,20 @@ export const timeline = (view: FailoverView): Html | null => {
       />`;
     });
   const words = ({ state, tookMs, passes }: TimelineRow): string =>
-    [state, seconds(tookMs), ...(passes > 1 ? [`${passes} passes`] : []), ...(waitingStates.includes(state) ? ['waits for people'] : [])].join(' · ');
+    [
+      state,
+      seconds(tookMs),
+      ...(passes > 1 ? [`${passes} passes`] : []),
+      ...(waitingStates.includes(state) ? ['waits for people'] : []),
+    ].join(' · ');
   const mark = ({ name, atMs }: Mark, index: number): Html => {
     const right = atMs > lengthMs / 2;
-    return html`<text class="mt" x="${share(atMs)}" dx="${right ? -5 : 5}" y="${14 + index * 16}" text-anchor="${right ? 'end' : 'start'}"
+    return html`<text
+      class="mt"
+      x="${share(atMs)}"
+      dx="${right ? -5 : 5}"
+      y="${14 + index * 16}"
+      text-anchor="${right ? 'end' : 'start'}"
       >${markSigns[name]} ${name} ${seconds(atMs)}</text
     >`;
   };
@@ -110,16 +136,29 @@ export const timeline = (view: FailoverView): Html | null => {
       >`;
   };
   const line = ({ atMs }: Mark, index: number): Html =>
-    html`<line class="m" x1="${share(atMs)}" x2="${share(atMs)}" y1="${6 + index * 16}" y2="${high}" />`;
+    html`<line
+      class="m"
+      x1="${share(atMs)}"
+      x2="${share(atMs)}"
+      y1="${6 + index * 16}"
+      y2="${high}"
+    />`;
   return html`<div class="time">
     <svg role="img" aria-labelledby="bt-time-t bt-time-d" width="100%" height="${high + axisHigh}">
       <title id="bt-time-t">Timeline of ${view.execution}</title>
       <desc id="bt-time-d">
-        ${lanes.map(words).join('; ')}. ${view.marks.map(({ name, atMs }) => `${name} after ${seconds(atMs)}`).join(', ')}. The table below says the
-        same.
+        ${lanes.map(words).join('; ')}.
+        ${view.marks.map(({ name, atMs }) => `${name} after ${seconds(atMs)}`).join(', ')}. The
+        table below says the same.
       </desc>
       <defs>
-        <pattern id="bt-hatch" width="7" height="7" patternUnits="userSpaceOnUse" patternTransform="rotate(45)">
+        <pattern
+          id="bt-hatch"
+          width="7"
+          height="7"
+          patternUnits="userSpaceOnUse"
+          patternTransform="rotate(45)"
+        >
           <rect class="h1" width="7" height="7" />
           <rect class="h2" width="3" height="7" />
         </pattern>

@@ -2,7 +2,14 @@ import type { ValidatorConfig } from '../core/config/config.ts';
 import { utcOf } from '../core/safety/time.ts';
 import { heightOf } from '../core/safety/watermark.ts';
 import { byPerson, rowOf, supposeOf } from './fleet-view.ts';
-import { headOf, nameOf, silentOf, whyNotReady, withNames, type ValidatorSnapshot } from './seen.ts';
+import {
+  headOf,
+  nameOf,
+  silentOf,
+  whyNotReady,
+  withNames,
+  type ValidatorSnapshot,
+} from './seen.ts';
 import type { Fact, NodeView, Row, Supposed, ValidatorView } from './view.ts';
 
 /** Everything that the page of one validator says. */
@@ -13,7 +20,11 @@ const guardStateOf = (reported: boolean, silent: boolean, watched: boolean): Nod
   return watched ? 'silent' : 'unknown';
 };
 
-const nodeView = (seen: ValidatorSnapshot, config: ValidatorConfig, { id, name }: ValidatorConfig['nodes'][number]): NodeView => {
+const nodeView = (
+  seen: ValidatorSnapshot,
+  config: ValidatorConfig,
+  { id, name }: ValidatorConfig['nodes'][number],
+): NodeView => {
   const report = seen.looks[1][id];
   const silent = silentOf(seen).includes(id);
   const head = headOf(seen);
@@ -47,11 +58,17 @@ const leaseFacts = (seen: ValidatorSnapshot): Fact[] => {
     ...fact('term', lease.term),
     ...fact('phase', lease.phase),
     ...fact('recorded active', `${nameOf(seen, lease.holder)} (${lease.holder})`),
-    ...(lease.candidate === lease.holder ? [] : fact('candidate', `${nameOf(seen, lease.candidate)} (${lease.candidate})`)),
+    ...(lease.candidate === lease.holder
+      ? []
+      : fact('candidate', `${nameOf(seen, lease.candidate)} (${lease.candidate})`)),
     ...fact('claim', lease.claim),
     ...fact('claim runs', lease.phase === 'HELD' ? null : claimRuns),
     ...fact('released in term', lease.releasedTerm),
-    ...fact('watermark', lease.watermark && `${lease.watermark.kind === 'consensus' ? 'height' : 'slot'} ${heightOf(lease.watermark)}`),
+    ...fact(
+      'watermark',
+      lease.watermark &&
+        `${lease.watermark.kind === 'consensus' ? 'height' : 'slot'} ${heightOf(lease.watermark)}`,
+    ),
     ...fact('version', lease.version),
   ];
 };
@@ -72,7 +89,9 @@ const evidenceFacts = (seen: ValidatorSnapshot): Fact[] => {
 const policyFacts = ({ custody, kmsKey, policy, timing }: ValidatorConfig): Fact[] => [
   ...fact(
     'custody',
-    custody === 'gate' ? `gate: several nodes sign, with the key ${kmsKey === undefined ? 'in each guard' : `in KMS (${kmsKey})`}` : null,
+    custody === 'gate'
+      ? `gate: several nodes sign, with the key ${kmsKey === undefined ? 'in each guard' : `in KMS (${kmsKey})`}`
+      : null,
   ),
   ...fact('mode', policy.mode),
   ...fact('approvers', policy.approvers.join(', ') || 'nobody'),
@@ -95,19 +114,41 @@ const pauseFacts = ({ pause }: ValidatorSnapshot): Fact[] =>
       ]
     : [];
 
-const supposedOf = (seen: ValidatorSnapshot, config: ValidatorConfig, row: Row, atMs: number): Supposed[] => {
+const supposedOf = (
+  seen: ValidatorSnapshot,
+  config: ValidatorConfig,
+  row: Row,
+  atMs: number,
+): Supposed[] => {
   const byWatch = { kind: 'verdict' as const, by: 'watch', reason: 'supposed' };
   const now = row.health === 'unknown' ? 'unobservable' : row.health;
   const cases = [
     { when: 'the watch finds it failing', kind: 'failover', verdict: 'failing', cause: byWatch },
     { when: 'a person asks for a failover now', kind: 'failover', verdict: now, cause: byPerson },
-    { when: 'a person asks for a switchover now', kind: 'switchover', verdict: now, cause: byPerson },
+    {
+      when: 'a person asks for a switchover now',
+      kind: 'switchover',
+      verdict: now,
+      cause: byPerson,
+    },
   ] as const;
   return cases.map(({ when, ...of }) => {
     const found = supposeOf(seen, config, { ...of, atMs });
-    if (found.decision === 'refused') return { when, code: found.code, sentence: withNames(seen, found.sentence), next: found.next };
+    if (found.decision === 'refused') {
+      return {
+        when,
+        code: found.code,
+        sentence: withNames(seen, found.sentence),
+        next: found.next,
+      };
+    }
     const asked = found.approvalRequired ? 'People are asked. ' : 'It goes on by itself. ';
-    return { when, code: null, sentence: asked + withNames(seen, found.sentence.replace(/ Reason: supposed$/, '')), next: null };
+    return {
+      when,
+      code: null,
+      sentence: asked + withNames(seen, found.sentence.replace(/ Reason: supposed$/, '')),
+      next: null,
+    };
   });
 };
 
@@ -116,11 +157,16 @@ const commandsOf = (seen: ValidatorSnapshot, row: Row): ValidatorView['commands'
   return [
     ...(row.waits
       ? [
-          { what: row.waits.purpose === 'approval' ? 'approve' : 'attest', command: row.waits.command },
+          {
+            what: row.waits.purpose === 'approval' ? 'approve' : 'attest',
+            command: row.waits.command,
+          },
           { what: 'deny', command: `baton deny ${validator}` },
         ]
       : []),
-    ...(row.moving === null ? [] : [{ what: 'follow the failover', command: `baton explain ${row.moving}` }]),
+    ...(row.moving === null
+      ? []
+      : [{ what: 'follow the failover', command: `baton explain ${row.moving}` }]),
     { what: 'look', command: `baton doctor ${validator}` },
     { what: 'fail over', command: `baton failover ${validator} --reason "why"` },
     { what: 'planned move', command: `baton switchover ${validator} --reason "why"` },
@@ -146,7 +192,10 @@ export const validatorView = (
     policy: config ? policyFacts(config) : [],
     pause: pauseFacts(seen),
     // Without all of it nobody can say what Assess would answer.
-    supposed: config && !seen.trouble.unseen && seen.trouble.broken === null && seen.watched ? supposedOf(seen, config, row, of.atMs) : [],
+    supposed:
+      config && !seen.trouble.unseen && seen.trouble.broken === null && seen.watched
+        ? supposedOf(seen, config, row, of.atMs)
+        : [],
     moves: seen.history.toSorted((a, b) => b.atMs - a.atMs),
     commands: commandsOf(seen, row),
   };

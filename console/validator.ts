@@ -18,10 +18,13 @@ const gateTones: Readonly<Record<NodeView['gate'], readonly [sign: string, tone:
   unknown: ['?', 'dim'],
 };
 
-const known = (value: string | number | null, unit = ''): string => (value === null ? 'not known' : `${value}${unit}`);
+const known = (value: string | number | null, unit = ''): string =>
+  value === null ? 'not known' : `${value}${unit}`;
 
 const readyTag = ({ notReady }: NodeView): Html =>
-  notReady === null ? tag('✓', 'good', 'could sign') : html`${tag('✕', 'bad', 'not ready')} <span class="dim">${notReady}</span>`;
+  notReady === null
+    ? tag('✓', 'good', 'could sign')
+    : html`${tag('✕', 'bad', 'not ready')} <span class="dim">${notReady}</span>`;
 
 const syncedOf = (node: NodeView): string => {
   if (node.synced === null) return 'not known';
@@ -31,16 +34,22 @@ const syncedOf = (node: NodeView): string => {
 const nodeLine = (node: NodeView): Html =>
   html`<tr role="row">
     <th role="rowheader" scope="row">
-      ${node.name}${node.holder && html` <span class="t wait"><i aria-hidden="true">◆</i>active</span>`}<small>${node.id}</small>
+      ${node.name}${node.holder && html` <span class="t wait"><i aria-hidden="true">◆</i>active</span>`}<small
+        >${node.id}</small
+      >
     </th>
     <td role="cell"><span class="k">Guard </span>${tag(...guardTones[node.guard], node.guard)}</td>
     <td role="cell"><span class="k">Gate </span>${tag(...gateTones[node.gate], node.gate)}</td>
-    <td role="cell"><span class="k">Armed </span>${node.armedTerm === null ? 'no' : `term ${node.armedTerm}`}</td>
+    <td role="cell">
+      <span class="k">Armed </span>${node.armedTerm === null ? 'no' : `term ${node.armedTerm}`}
+    </td>
     <td role="cell"><span class="k">Synced </span>${syncedOf(node)}</td>
     <td role="cell" class="num"><span class="k">Height </span>${known(node.height)}</td>
     <td role="cell" class="num"><span class="k">Lag </span>${known(node.lag)}</td>
     <td role="cell"><span class="k">Version </span>${known(node.build)}</td>
-    <td role="cell" class="wide">${node.distress !== null && html`<b class="bad-ink">asks for help: ${node.distress}</b> `}${readyTag(node)}</td>
+    <td role="cell" class="wide">
+      ${node.distress !== null && html`<b class="bad-ink">asks for help: ${node.distress}</b> `}${readyTag(node)}
+    </td>
   </tr> `;
 
 const nodeTable = (nodes: readonly NodeView[]): Html | null =>
@@ -66,12 +75,17 @@ const nodeTable = (nodes: readonly NodeView[]): Html | null =>
 const answerLine = ({ when: name, code, sentence, next }: Supposed): Html =>
   html`<tr>
     <th scope="row">If ${name}</th>
-    <td>${code === null ? tag('✓', 'good', 'goes on') : tag('✕', 'bad', code)} ${sentence}${next !== null && html`<br />${command(next)}`}</td>
+    <td>
+      ${code === null ? tag('✓', 'good', 'goes on') : tag('✕', 'bad', code)}
+      ${sentence}${next !== null && html`<br />${command(next)}`}
+    </td>
   </tr>`;
 
 const answers = (supposed: readonly Supposed[]): Html =>
   supposed.length === 0
-    ? html`<p class="dim">? Not everything could be read: nobody can say what a failover would meet.</p>`
+    ? html`<p class="dim">
+        ? Not everything could be read: nobody can say what a failover would meet.
+      </p>`
     : html`<table class="facts">
         <caption>
           What a failover would be answered, if the chain is as the watch last saw it
@@ -103,7 +117,10 @@ const summary = (mode: Mode, row: Row): Html =>
   html`<dl class="sum">
     <div>
       <dt>Who signs</dt>
-      <dd><b>${row.holder ?? row.signs}</b>${row.holder !== null && html` <span class="dim">${row.signs}</span>`}</dd>
+      <dd>
+        <b>${row.holder ?? row.signs}</b
+        >${row.holder !== null && html` <span class="dim">${row.signs}</span>`}
+      </dd>
     </div>
     <div>
       <dt>Health</dt>
@@ -125,8 +142,8 @@ const summary = (mode: Mode, row: Row): Html =>
 
 /** The inside of `main`. */
 export const validatorBody = (mode: Mode, view: ValidatorView): Html =>
-  html`${view.dryRun && html`<p class="banner"><b>‖ Dry run.</b> Baton tells what it would do and moves nothing.</p>`} ${summary(mode, view.row)}
-    ${remarks(view.row)} ${nodeTable(view.nodes)}
+  html`${view.dryRun && html`<p class="banner"><b>‖ Dry run.</b> Baton tells what it would do and moves nothing.</p>`}
+    ${summary(mode, view.row)} ${remarks(view.row)} ${nodeTable(view.nodes)}
     <div class="cols">
       <section aria-labelledby="bt-gates">
         <h2 id="bt-gates">If a failover is asked for</h2>
@@ -152,7 +169,8 @@ export const validatorBody = (mode: Mode, view: ValidatorView): Html =>
       <section aria-labelledby="bt-lease">
         <h2 id="bt-lease">Lease</h2>
         ${facts('What the lease says', view.lease) ?? html`<p class="dim">There is no lease: nobody may sign.</p>`}
-        ${facts('The pause that holds', view.pause)} ${facts('The proof that this term rests on', view.evidence)}
+        ${facts('The pause that holds', view.pause)}
+        ${facts('The proof that this term rests on', view.evidence)}
       </section>
       <section aria-labelledby="bt-policy">
         <h2 id="bt-policy">Policy</h2>

@@ -2,12 +2,21 @@ import type { EvidenceKind } from '../core/safety/evidence.ts';
 import type { Phase } from '../core/safety/lease.ts';
 import type { VerdictState } from '../core/watch/verdict.ts';
 
-/** What the pages show. Plain data, made by fleet-view.ts, validator-view.ts and failover-view.ts, and rendered by the rest of this folder. */
+/**
+ * What the pages show. Plain data, made by fleet-view.ts, validator-view.ts and failover-view.ts,
+ * and rendered by the rest of this folder.
+ */
 
-/** What is known of the validator's signatures. `unknown` is a word of its own: nobody looked, or nobody could tell. */
+/**
+ * What is known of the validator's signatures. `unknown` is a word of its own: nobody looked, or
+ * nobody could tell.
+ */
 export type ShownHealth = VerdictState | 'unknown';
 
-/** `act`: a person must do something. `look`: something is not as it should be. `note`: it is so by intention. */
+/**
+ * `act`: a person must do something. `look`: something is not as it should be. `note`: it is so by
+ * intention.
+ */
 export type Level = 'act' | 'look' | 'note' | 'calm';
 export const levels = ['act', 'look', 'note', 'calm'] as const satisfies readonly Level[];
 
@@ -41,7 +50,11 @@ export interface Row {
   readonly paused: boolean;
   readonly couldMove: CouldMove;
   /** What waits for people, or null. */
-  readonly waits: { readonly purpose: 'approval' | 'attestation'; readonly sentence: string; readonly command: string } | null;
+  readonly waits: {
+    readonly purpose: 'approval' | 'attestation';
+    readonly sentence: string;
+    readonly command: string;
+  } | null;
   readonly last: { readonly execution: string; readonly atMs: number } | null;
   /** The worst first. */
   readonly remarks: readonly Remark[];

@@ -5,7 +5,11 @@ import { drillName, failoverName, isDrill } from './failover/execution-names.ts'
 
 test('an error is named by its code and says what, why, where and the fix', () => {
   const cause = new Error('refused');
-  const error = new BatonError('StaleTerm', 'term 2 is over', { fix: 'Run baton status hub-1.', field: 'term', cause });
+  const error = new BatonError('StaleTerm', 'term 2 is over', {
+    fix: 'Run baton status hub-1.',
+    field: 'term',
+    cause,
+  });
   expect(error).toBeInstanceOf(Error);
   expect([error.name, error.code, error.message, error.fix, error.field, error.cause]).toEqual([
     'StaleTerm',
@@ -15,13 +19,22 @@ test('an error is named by its code and says what, why, where and the fix', () =
     'term',
     cause,
   ]);
-  expect(error.toJSON()).toStrictEqual({ code: 'StaleTerm', message: 'term 2 is over', fix: 'Run baton status hub-1.', field: 'term' });
+  expect(error.toJSON()).toStrictEqual({
+    code: 'StaleTerm',
+    message: 'term 2 is over',
+    fix: 'Run baton status hub-1.',
+    field: 'term',
+  });
 });
 
 test('an error without cause and field has neither', () => {
   const error = new BatonError('Paused', 'hub-1 is paused', { fix: 'Run baton resume hub-1.' });
   expect('cause' in error).toBe(false);
-  expect(error.toJSON()).toStrictEqual({ code: 'Paused', message: 'hub-1 is paused', fix: 'Run baton resume hub-1.' });
+  expect(error.toJSON()).toStrictEqual({
+    code: 'Paused',
+    message: 'hub-1 is paused',
+    fix: 'Run baton resume hub-1.',
+  });
 });
 
 test('an execution’s name is deterministic and bounded', () => {
@@ -38,15 +51,21 @@ test('an execution’s name is deterministic and bounded', () => {
     field: 'episode',
     fix: 'Shorten the episode.',
   });
-  expect(() => failoverName({ validator: v, term: t(3), episode: 'x'.repeat(80) })).toThrow('is not valid');
+  expect(() => failoverName({ validator: v, term: t(3), episode: 'x'.repeat(80) })).toThrow(
+    'is not valid',
+  );
 });
 
 test('the name of a drill tells that it is one, and which way', () => {
-  expect(drillName({ validator: v, term: t(3), way: 'back', mark: '20260304' })).toBe('hub-1.t3.drill-back-20260304');
+  expect(drillName({ validator: v, term: t(3), way: 'back', mark: '20260304' })).toBe(
+    'hub-1.t3.drill-back-20260304',
+  );
   for (const way of ['there', 'back', 'real'] as const) {
     const name = drillName({ validator: v, term: t(12), way, mark: 'ab' });
     expect(isDrill(name)).toBe(true);
-    for (const other of ['there', 'back', 'real'] as const) expect(isDrill(name, other)).toBe(other === way);
+    for (const other of ['there', 'back', 'real'] as const) {
+      expect(isDrill(name, other)).toBe(other === way);
+    }
   }
   const others = [
     'enrol',

@@ -39,7 +39,10 @@ export const errorCodes = [
   'ApproverNotAllowed',
   /** The validator is paused. */
   'Paused',
-  /** The breaker of the fleet is open: no term is taken and no key released until a person has cleared it. */
+  /**
+   * The breaker of the fleet is open: no term is taken and no key released until a person has
+   * cleared it.
+   */
   'FleetFrozen',
   /** What was to be cleared is not what is suspected now. */
   'BreakerChanged',
@@ -49,7 +52,10 @@ export const errorCodes = [
   'CandidateNotReady',
   /** What was found is no proof of this term, or none that the policy accepts. */
   'EvidenceRefused',
-  /** As policy and machine are, nothing could prove that the recorded active cannot sign: nothing was started. */
+  /**
+   * As policy and machine are, nothing could prove that the recorded active cannot sign: nothing
+   * was started.
+   */
   'EvidenceImpossible',
   /** The chain shows the validator's signatures: what is stated or to be written would be false. */
   'HolderSigns',
@@ -69,13 +75,19 @@ export const errorCodes = [
   'ProbeFailed',
   /** The guard does not start: its configuration or its state is unsafe. */
   'GuardRefused',
-  /** Others could write to the configuration, the keys or the watermark of a guard, or to a folder above them. */
+  /**
+   * Others could write to the configuration, the keys or the watermark of a guard, or to a folder
+   * above them.
+   */
   'PathUnsafe',
   /** The folder of the keys is on a disk. */
   'KeyStorageUnsafe',
   /** Keys in memory could be written to a disk. */
   'SwapUnsafe',
-  /** The machine is set up to write its memory, keys and all, to a disk, and to go on later where it was. */
+  /**
+   * The machine is set up to write its memory, keys and all, to a disk, and to go on later where it
+   * was.
+   */
   'HibernationUnsafe',
   /** The clocks of the node do not only go forward, or none of them counts a suspended machine. */
   'ClockUnsafe',
@@ -91,7 +103,10 @@ export const errorCodes = [
   'ValidatorUnknown',
   /** The lease table is no lock. */
   'TableUnsafe',
-  /** The table, or the lease in it, was restored or replaced, and not every node is known to rest on it: nobody is released. */
+  /**
+   * The table, or the lease in it, was restored or replaced, and not every node is known to rest on
+   * it: nobody is released.
+   */
   'TableReplaced',
   /** It is not the code of the newest alert test. */
   'AlertTestUnknown',
@@ -101,9 +116,15 @@ export const errorCodes = [
   'MovePlanned',
   /** No move of this name is planned: baton status shows those that are. */
   'MoveUnknown',
-  /** The custody of a validator never changes: the arbiter would have to be closed, or the holder fenced, and the validator enrolled anew. */
+  /**
+   * The custody of a validator never changes: the arbiter would have to be closed, or the holder
+   * fenced, and the validator enrolled anew.
+   */
   'CustodyFixed',
-  /** Custody gate: all members sign, so there is nothing to move, and whoever is down is to be mended. */
+  /**
+   * Custody gate: all members sign, so there is nothing to move, and whoever is down is to be
+   * mended.
+   */
   'NothingToMove',
   /** Custody gate: there is no arbiter, so nothing is signed. */
   'ArbiterMissing',
@@ -114,7 +135,10 @@ export const errorCodes = [
 /** Stable code of a failure: also the error name that the state machine matches. */
 export type ErrorCode = (typeof errorCodes)[number];
 
-/** Parts of a failure message: `fix` is the next command or edit, in words a tired person can follow. */
+/**
+ * Parts of a failure message: `fix` is the next command or edit, in words a tired person can
+ * follow.
+ */
 export interface ErrorParts {
   readonly fix: string;
   readonly cause?: unknown;
@@ -136,6 +160,11 @@ export class BatonError extends Error {
   }
 
   toJSON(): { code: ErrorCode; message: string; fix: string; field?: string } {
-    return { code: this.code, message: this.message, fix: this.fix, ...(this.field === undefined ? {} : { field: this.field }) };
+    return {
+      code: this.code,
+      message: this.message,
+      fix: this.fix,
+      ...(this.field === undefined ? {} : { field: this.field }),
+    };
   }
 }

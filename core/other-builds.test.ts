@@ -7,17 +7,28 @@ const schema = z.strictObject({
   term: z.number(),
   phase: z.enum(['HELD', 'FENCED']).optional(),
   entries: z.array(entry).optional(),
-  mark: z.discriminatedUnion('kind', [z.strictObject({ kind: z.literal('slot'), slot: z.number() })]).optional(),
+  mark: z
+    .discriminatedUnion('kind', [z.strictObject({ kind: z.literal('slot'), slot: z.number() })])
+    .optional(),
   power: z.union([z.boolean(), entry]).optional(),
   custody: z.literal('release').optional(),
 });
-const read = (value: unknown): z.output<typeof schema> => parseWritten(schema, value, { what: 'lease#v', code: 'LeaseInvalid', fix: 'By hand.' });
+const read = (value: unknown): z.output<typeof schema> =>
+  parseWritten(schema, value, { what: 'lease#v', code: 'LeaseInvalid', fix: 'By hand.' });
 
 describe('what another build wrote', () => {
   test.each<[string, object, object]>([
     ['at the top', { term: 2, colour: 'red' }, { term: 2 }],
-    ['in a list', { term: 2, entries: [{ by: 'a', colour: 'red' }, { by: 'b' }] }, { term: 2, entries: [{ by: 'a' }, { by: 'b' }] }],
-    ['in one of several shapes', { term: 2, mark: { kind: 'slot', slot: 1, colour: 'red' } }, { term: 2, mark: { kind: 'slot', slot: 1 } }],
+    [
+      'in a list',
+      { term: 2, entries: [{ by: 'a', colour: 'red' }, { by: 'b' }] },
+      { term: 2, entries: [{ by: 'a' }, { by: 'b' }] },
+    ],
+    [
+      'in one of several shapes',
+      { term: 2, mark: { kind: 'slot', slot: 1, colour: 'red' } },
+      { term: 2, mark: { kind: 'slot', slot: 1 } },
+    ],
     ['in a union', { term: 2, power: { by: 'a', colour: 'red' } }, { term: 2, power: { by: 'a' } }],
     [
       'at several depths',
@@ -31,18 +42,34 @@ describe('what another build wrote', () => {
   });
 
   test.each<[string, unknown, string]>([
-    ['a wrong value', { term: 'two' }, 'lease#v: term is "two": Invalid input: expected number, received string'],
+    [
+      'a wrong value',
+      { term: 'two' },
+      'lease#v: term is "two": Invalid input: expected number, received string',
+    ],
     [
       'a wrong value beside an unknown field',
       { term: 'two', colour: 'red' },
       'lease#v: term is "two": Invalid input: expected number, received string',
     ],
-    ['a word that is not known', { term: 2, phase: 'PARKED' }, 'lease#v: phase is "PARKED": Invalid option: expected one of "HELD"|"FENCED"'],
-    ['a shape that is not known', { term: 2, mark: { kind: 'era', era: 1 } }, 'lease#v: mark.kind is "era": Invalid discriminator value'],
+    [
+      'a word that is not known',
+      { term: 2, phase: 'PARKED' },
+      'lease#v: phase is "PARKED": Invalid option: expected one of "HELD"|"FENCED"',
+    ],
+    [
+      'a shape that is not known',
+      { term: 2, mark: { kind: 'era', era: 1 } },
+      'lease#v: mark.kind is "era": Invalid discriminator value',
+    ],
     ['nothing', null, 'lease#v: is null: Invalid input: expected object, received null'],
   ])('is refused with %s', (_, written, message) => {
     expect(() => read(written)).toThrow(
-      expect.objectContaining({ code: 'LeaseInvalid', message: expect.stringContaining(message) as string, fix: 'By hand.' }),
+      expect.objectContaining({
+        code: 'LeaseInvalid',
+        message: expect.stringContaining(message) as string,
+        fix: 'By hand.',
+      }),
     );
   });
 
@@ -58,11 +85,23 @@ describe('what another build wrote', () => {
 
   test.each<[string, object, string]>([
     ['a field that is not known', { term: 2, colour: 'red', needs: ['term', 'colour'] }, 'colour'],
-    ['a field in a list that is not known', { term: 2, entries: [{ by: 'a', colour: 'red' }], needs: ['colour'] }, 'colour'],
+    [
+      'a field in a list that is not known',
+      { term: 2, entries: [{ by: 'a', colour: 'red' }], needs: ['colour'] },
+      'colour',
+    ],
     ['a word that is not known', { term: 2, phase: 'PARKED', needs: ['PARKED'] }, 'PARKED'],
     ['a field whose name is known elsewhere', { term: 2, by: 'a', needs: ['by'] }, 'by'],
-    ['what is only a word of a person', { term: 2, entries: [{ by: 'colour' }], needs: ['colour'] }, 'colour'],
-    ['two things that are not known', { term: 2, needs: ['colour', 'term', 'size'] }, 'colour, size'],
+    [
+      'what is only a word of a person',
+      { term: 2, entries: [{ by: 'colour' }], needs: ['colour'] },
+      'colour',
+    ],
+    [
+      'two things that are not known',
+      { term: 2, needs: ['colour', 'term', 'size'] },
+      'colour, size',
+    ],
     ['more than fits into a sentence', { term: 2, needs: ['x'.repeat(400)] }, 'x'.repeat(300)],
     ['what is only a place in a list', { term: 2, entries: [{ by: 'a' }], needs: ['0'] }, '0'],
     ['what stands nowhere in it', { term: 2, needs: ['quorum of regions'] }, 'quorum of regions'],
@@ -81,16 +120,30 @@ describe('what another build wrote', () => {
 });
 
 describe('a change of what another build wrote', () => {
-  const written = { term: 2, colour: 'red', needs: ['term'], entries: [{ by: 'a', size: 1 }, { by: 'b' }], power: { by: 'c', size: 3 } };
+  const written = {
+    term: 2,
+    colour: 'red',
+    needs: ['term'],
+    entries: [{ by: 'a', size: 1 }, { by: 'b' }],
+    power: { by: 'c', size: 3 },
+  };
   test('is stored with all that was not known', () => {
     const found = read(written);
     const next = { ...found, term: 3, entries: [...(found.entries ?? []), { by: 'new' }] };
     expect(schema.safeParse(next).success).toBe(true);
-    expect(withUnread(next)).toEqual({ ...written, term: 3, entries: [...written.entries, { by: 'new' }] });
+    expect(withUnread(next)).toEqual({
+      ...written,
+      term: 3,
+      entries: [...written.entries, { by: 'new' }],
+    });
   });
   test('keeps nothing of an entry that was taken out, and nothing where another value stands', () => {
     const found = read(written);
-    expect(withUnread({ ...found, entries: [], power: false })).toEqual({ ...written, entries: [], power: false });
+    expect(withUnread({ ...found, entries: [], power: false })).toEqual({
+      ...written,
+      entries: [],
+      power: false,
+    });
   });
   test('of something new keeps nothing of the one before', () => {
     read(written);
@@ -102,7 +155,11 @@ describe('a change of what another build wrote', () => {
   });
   test('leaves what is no plain object as it is', () => {
     const bytes = new Uint8Array([1]);
-    expect(withUnread({ bytes, none: null, list: [1, 'a'] })).toEqual({ bytes, none: null, list: [1, 'a'] });
+    expect(withUnread({ bytes, none: null, list: [1, 'a'] })).toEqual({
+      bytes,
+      none: null,
+      list: [1, 'a'],
+    });
   });
 });
 
@@ -130,12 +187,19 @@ describe('what two shapes of a union would take but for unknown fields', () => {
   test('is read by none whose own fields are wrong in it', () => {
     const painted = z.strictObject({ by: z.string(), colour: z.string().optional() });
     const sized = painted.extend({ size: z.number().optional() });
-    const found = parseWritten(z.union([dated, painted, sized]), { by: 'a', at: 'noon', colour: 'red', weight: 1 }, of);
+    const found = parseWritten(
+      z.union([dated, painted, sized]),
+      { by: 'a', at: 'noon', colour: 'red', weight: 1 },
+      of,
+    );
     expect(JSON.parse(JSON.stringify(found))).toEqual({ by: 'a', colour: 'red' });
   });
   test('is refused when a value is wrong in each of them', () => {
-    for (const wrong of [{ by: 1, colour: 'red' }, { count: 'a', colour: 'red' }, 7])
-      expect(() => parseWritten(either, wrong, of)).toThrow(expect.objectContaining({ code: 'LeaseInvalid' }));
+    for (const wrong of [{ by: 1, colour: 'red' }, { count: 'a', colour: 'red' }, 7]) {
+      expect(() => parseWritten(either, wrong, of)).toThrow(
+        expect.objectContaining({ code: 'LeaseInvalid' }),
+      );
+    }
   });
 });
 
@@ -144,9 +208,15 @@ test('a reader of a part takes the rest as it is, whatever is needed of it', () 
   const loose = z.looseObject({ kind: z.string() });
   const of = { what: 'config', code: 'LeaseInvalid' } as const;
   expect(parseWritten(part, { term: 2, colour: 'red', needs: ['colour'] }, of).term).toBe(2);
-  expect(parseWritten(loose, { kind: 'slot', colour: 'red', needs: ['colour'] }, of)).toMatchObject({ kind: 'slot', colour: 'red' });
-  expect(parseWritten(loose, { kind: 'slot', more: [{ colour: 'red' }], needs: ['colour'] }, of)).toMatchObject({ kind: 'slot' });
-  expect(() => parseWritten(part, { term: 2, needs: ['colour'] }, of)).toThrow('for readers that know colour');
+  expect(parseWritten(loose, { kind: 'slot', colour: 'red', needs: ['colour'] }, of)).toMatchObject(
+    { kind: 'slot', colour: 'red' },
+  );
+  expect(
+    parseWritten(loose, { kind: 'slot', more: [{ colour: 'red' }], needs: ['colour'] }, of),
+  ).toMatchObject({ kind: 'slot' });
+  expect(() => parseWritten(part, { term: 2, needs: ['colour'] }, of)).toThrow(
+    'for readers that know colour',
+  );
 });
 
 test('a schema that names itself is known too', () => {
@@ -158,17 +228,23 @@ test('a schema that names itself is known too', () => {
   });
   const of = { what: 'config', code: 'LeaseInvalid' } as const;
   expect(parseWritten(tree, { by: 'a', needs: ['inner'] }, of).by).toBe('a');
-  expect(() => parseWritten(tree, { by: 'a', needs: ['colour'] }, of)).toThrow('for readers that know colour');
+  expect(() => parseWritten(tree, { by: 'a', needs: ['colour'] }, of)).toThrow(
+    'for readers that know colour',
+  );
 });
 
 test('what this build could have written is parsed once', () => {
   let parsed = 0;
   const counted = z.strictObject({ by: z.string().refine(() => (parsed += 1) > 0) });
-  expect(parseWritten(counted, { by: 'a' }, { what: 'config', code: 'LeaseInvalid' })).toEqual({ by: 'a' });
+  expect(parseWritten(counted, { by: 'a' }, { what: 'config', code: 'LeaseInvalid' })).toEqual({
+    by: 'a',
+  });
   expect(parsed).toBe(1);
 });
 
 test('a reader that makes a word of an object has no place for what it does not know', () => {
   const word = entry.transform(({ by }) => by);
-  expect(parseWritten(word, { by: 'a', colour: 'red' }, { what: 'config', code: 'LeaseInvalid' })).toBe('a');
+  expect(
+    parseWritten(word, { by: 'a', colour: 'red' }, { what: 'config', code: 'LeaseInvalid' }),
+  ).toBe('a');
 });

@@ -3,13 +3,15 @@ import { BatonError, type ErrorCode } from './errors.ts';
 import { parseWith } from './parse.ts';
 
 /**
- * What one build of Baton writes, another one reads: a guard under a newer stack, or a stack that was taken back.
+ * What one build of Baton writes, another one reads: a guard under a newer stack, or a stack that
+ * was taken back.
  *
  *     a field that the reader does not know ──▶ ignored, unless the writer names it in `needs` ──▶ refused: upgrade this program
  *     a field that it knows, with a wrong value ──▶ refused
  *
- * The schemas are strict for what this build writes itself. What was ignored goes along, out of sight, with the object that it stood in: a copy
- * (`{ ...record, state }`) that is stored in its place says it again.
+ * The schemas are strict for what this build writes itself. What was ignored goes along, out of
+ * sight, with the object that it stood in: a copy (`{ ...record, state }`) that is stored in its
+ * place says it again.
  */
 
 const unread = Symbol('what another build wrote here');
@@ -24,7 +26,11 @@ interface Field {
 
 /** Nothing is wrong but fields that are not known. */
 const onlyUnknown = (issues: readonly Issue[]): boolean =>
-  issues.every((issue) => issue.code === 'unrecognized_keys' || (issue.code === 'invalid_union' && issue.errors.some(onlyUnknown)));
+  issues.every(
+    (issue) =>
+      issue.code === 'unrecognized_keys' ||
+      (issue.code === 'invalid_union' && issue.errors.some(onlyUnknown)),
+  );
 
 const unknownIn = (issues: readonly Issue[], at: Path = []): Field[] =>
   issues.flatMap((issue) => {
@@ -36,9 +42,11 @@ const unknownIn = (issues: readonly Issue[], at: Path = []): Field[] =>
     return ways.sort((one, other) => one.length - other.length)[0] ?? [];
   });
 
-const isObject = (value: unknown): value is Record<PropertyKey, unknown> => value !== null && typeof value === 'object';
+const isObject = (value: unknown): value is Record<PropertyKey, unknown> =>
+  value !== null && typeof value === 'object';
 
-const inside = (value: unknown, path: Path): unknown => path.reduce<unknown>((found, part) => (isObject(found) ? found[part] : undefined), value);
+const inside = (value: unknown, path: Path): unknown =>
+  path.reduce<unknown>((found, part) => (isObject(found) ? found[part] : undefined), value);
 
 interface Taken extends Field {
   readonly value: unknown;
@@ -62,20 +70,34 @@ const addFields = (value: unknown, to: Set<unknown>): void => {
   }
 };
 
-/** Adds every field and every word that a schema names, at whatever depth: what Zod calls `shape`, `entries` of an enum and `values` of a literal. */
+/**
+ * Adds every field and every word that a schema names, at whatever depth: what Zod calls `shape`,
+ * `entries` of an enum and `values` of a literal.
+ */
 const addNamed = (part: unknown, to: Set<unknown>, seen = new Set<unknown>()): void => {
   if (!isObject(part) || seen.has(part)) return;
   seen.add(part);
   const { shape, entries, values } = part as Readonly<Record<string, object | undefined>>;
-  for (const name of [...Object.keys(shape ?? {}), ...Object.values<unknown>({ ...entries }), ...Object.values<unknown>({ ...values })]) to.add(name);
+  for (const name of [
+    ...Object.keys(shape ?? {}),
+    ...Object.values<unknown>({ ...entries }),
+    ...Object.values<unknown>({ ...values }),
+  ]) {
+    to.add(name);
+  }
   for (const inner of Object.values(part)) addNamed(inner, to, seen);
 };
 
 const longestNames = 300;
 
 /** What of `needs` this build does not know, for people; null when it knows all of it. */
-const missingOf = (needs: unknown, of: { schema: z.ZodType; value: unknown; taken: readonly Field[] }): string | null => {
-  if (!Array.isArray(needs) || needs.some((name) => typeof name !== 'string')) return 'more than it can say';
+const missingOf = (
+  needs: unknown,
+  of: { schema: z.ZodType; value: unknown; taken: readonly Field[] },
+): string | null => {
+  if (!Array.isArray(needs) || needs.some((name) => typeof name !== 'string')) {
+    return 'more than it can say';
+  }
   const unknown = new Set(of.taken.map(({ key }) => key));
   const known = new Set<unknown>();
   addNamed(of.schema, known);
@@ -89,7 +111,11 @@ const missingOf = (needs: unknown, of: { schema: z.ZodType; value: unknown; take
  * Parses what another build of Baton may have written.
  * @throws BatonError with `of.code`.
  */
-export const parseWritten = <S extends z.ZodType>(schema: S, written: unknown, of: { what: string; code: ErrorCode; fix?: string }): z.output<S> => {
+export const parseWritten = <S extends z.ZodType>(
+  schema: S,
+  written: unknown,
+  of: { what: string; code: ErrorCode; fix?: string },
+): z.output<S> => {
   const asIs = schema.safeParse(written);
   if (asIs.success && !(isObject(written) && Object.hasOwn(written, 'needs'))) return asIs.data;
   const value = structuredClone(written);
@@ -97,26 +123,49 @@ export const parseWritten = <S extends z.ZodType>(schema: S, written: unknown, o
   const unknownNow = (): Field[] => unknownIn(schema.safeParse(value).error?.issues ?? []);
   const taken: Taken[] = [];
   // A union tells what else is unknown only once the first fields are gone.
-  for (let found = takeOut(value, unknownNow()); found.length > 0; found = takeOut(value, unknownNow())) taken.push(...found);
-  const missing = needs.map((one) => missingOf(one.value, { schema, value, taken })).find((one) => one !== null);
-  if (missing !== undefined)
-    throw new BatonError(of.code, `${of.what}: upgrade this program: a newer one wrote it, for readers that know ${missing}`, {
-      field: 'needs',
-      fix: 'Upgrade this program, and try it again: docs/upgrade.md.',
-    });
+  for (
+    let found = takeOut(value, unknownNow());
+    found.length > 0;
+    found = takeOut(value, unknownNow())
+  ) {
+    taken.push(...found);
+  }
+  const missing = needs
+    .map((one) => missingOf(one.value, { schema, value, taken }))
+    .find((one) => one !== null);
+  if (missing !== undefined) {
+    throw new BatonError(
+      of.code,
+      `${of.what}: upgrade this program: a newer one wrote it, for readers that know ${missing}`,
+      {
+        field: 'needs',
+        fix: 'Upgrade this program, and try it again: docs/upgrade.md.',
+      },
+    );
+  }
   const parsed: unknown = parseWith(schema, value, of);
   for (const { path, key, value: said } of [...needs, ...taken]) {
     const holder = inside(parsed, path);
-    if (isObject(holder)) holder[unread] = { ...(holder[unread] as object | undefined), [key]: said };
+    if (isObject(holder)) {
+      holder[unread] = { ...(holder[unread] as object | undefined), [key]: said };
+    }
   }
   return parsed as z.output<S>;
 };
 
-const isPlain = (value: unknown): value is Record<PropertyKey, unknown> => isObject(value) && Object.getPrototypeOf(value) === Object.prototype;
+const isPlain = (value: unknown): value is Record<PropertyKey, unknown> =>
+  isObject(value) && Object.getPrototypeOf(value) === Object.prototype;
 
-/** Names of the fields that another build had written into the value, or into what it is made of. */
+/**
+ * Names of the fields that another build had written into the value, or into what it is made of.
+ */
 export const unreadIn = (value: unknown): string[] =>
-  isObject(value) ? [...Object.keys((value[unread] as object | undefined) ?? {}), ...Object.values(value).flatMap(unreadIn)] : [];
+  isObject(value)
+    ? [
+        ...Object.keys((value[unread] as object | undefined) ?? {}),
+        ...Object.values(value).flatMap(unreadIn),
+      ]
+    : [];
 
 /** The value with what another build had written into the objects that it is made of. */
 export const withUnread = (value: unknown): unknown => {

@@ -1,13 +1,13 @@
+import { describe, expect, test } from 'vitest';
+import { z } from 'zod';
 import { cometbft } from '../chains/cometbft/index.ts';
 import { registry } from '../chains/registry.ts';
 import { systemd as daemon } from '../chains/systemd/index.ts';
-import { describe, expect, test } from 'vitest';
-import { z } from 'zod';
 import { yaml } from '../test/support/core.ts';
-import { BatonError } from './errors.ts';
-import { term } from './safety/ids.ts';
-import { parseWith } from './parse.ts';
 import { parseValidatorsFile } from './config/validators-file.ts';
+import { BatonError } from './errors.ts';
+import { parseWith } from './parse.ts';
+import { term } from './safety/ids.ts';
 
 const refusal = (act: () => unknown): BatonError => {
   try {
@@ -22,11 +22,20 @@ type One = Record<string, unknown>;
 
 test('the example is valid, with the defaults filled in', () => {
   const file = parseValidatorsFile(yaml(), registry);
-  expect(file).toMatchObject({ version: 1, validators: [{ id: 'hub-1', custody: 'release', timing: { leaseMs: 15_000, probeMs: 5_000 } }] });
+  expect(file).toMatchObject({
+    version: 1,
+    validators: [{ id: 'hub-1', custody: 'release', timing: { leaseMs: 15_000, probeMs: 5_000 } }],
+  });
 });
 
 test('what is valid is given back as the schema makes it', () => {
-  expect(parseWith(z.object({ a: z.number().prefault(1) }), { b: 2 }, { what: 'input', code: 'InputInvalid' })).toStrictEqual({ a: 1 });
+  expect(
+    parseWith(
+      z.object({ a: z.number().prefault(1) }),
+      { b: 2 },
+      { what: 'input', code: 'InputInvalid' },
+    ),
+  ).toStrictEqual({ a: 1 });
 });
 
 describe('what is wrong, what it holds, and what was expected', () => {
@@ -63,7 +72,9 @@ describe('what is wrong, what it holds, and what was expected', () => {
   });
   test('the first of several issues, with the code, the field and the fix', () => {
     const schema = z.strictObject({ a: z.number(), b: z.number() });
-    const error = refusal(() => parseWith(schema, { a: 'x', b: 'y' }, { what: 'input', code: 'LeaseInvalid' }));
+    const error = refusal(() =>
+      parseWith(schema, { a: 'x', b: 'y' }, { what: 'input', code: 'LeaseInvalid' }),
+    );
     expect(error.toJSON()).toStrictEqual({
       code: 'LeaseInvalid',
       message: 'input: a is "x": Invalid input: expected number, received string',
@@ -73,50 +84,95 @@ describe('what is wrong, what it holds, and what was expected', () => {
     expect(error.cause).toBe(undefined);
   });
   test('the fix that the caller gives, and the whole as the field', () => {
-    const error = refusal(() => parseWith(term, 0.5, { what: 'term', code: 'InputInvalid', fix: 'Read the lease again.' }));
+    const error = refusal(() =>
+      parseWith(term, 0.5, { what: 'term', code: 'InputInvalid', fix: 'Read the lease again.' }),
+    );
     expect(error.toJSON()).toMatchObject({ field: 'term', fix: 'Read the lease again.' });
   });
 });
 
 describe('validators.yaml', () => {
   const fileOf = (...of: unknown[]): unknown => ({ version: 1, validators: of });
-  const one = (of: One = {}): unknown => ({ ...(yaml() as { validators: One[] }).validators[0], ...of });
-  const systemd = { kind: 'systemd', progressPath: '/', progressPointer: '/p', headPath: '/', headPointer: '/h' };
+  const one = (of: One = {}): unknown => ({
+    ...(yaml() as { validators: One[] }).validators[0],
+    ...of,
+  });
+  const systemd = {
+    kind: 'systemd',
+    progressPath: '/',
+    progressPointer: '/p',
+    headPath: '/',
+    headPointer: '/h',
+  };
   const two = { cometbft, systemd: daemon };
   test('an unknown chain is told before anything else', () => {
-    const error = refusal(() => parseValidatorsFile(fileOf(one({ chain: systemd }), one({ id: 'Hub', chain: { kind: 'dogecoin' } })), two));
+    const error = refusal(() =>
+      parseValidatorsFile(
+        fileOf(one({ chain: systemd }), one({ id: 'Hub', chain: { kind: 'dogecoin' } })),
+        two,
+      ),
+    );
     expect(error.toJSON()).toStrictEqual({
       code: 'ChainUnknown',
       message: 'validators.1.chain.kind is "dogecoin": expected cometbft, systemd',
       field: 'validators.1.chain.kind',
       fix: 'Use systemd for any daemon that has a unit and shows its progress over HTTP.',
     });
-    expect(refusal(() => parseValidatorsFile(fileOf(one({ chain: { kind: 'x'.repeat(81) } })), two)).message).toBe(
-      `validators.0.chain.kind is "${'x'.repeat(80)}": expected cometbft, systemd`,
-    );
+    expect(
+      refusal(() => parseValidatorsFile(fileOf(one({ chain: { kind: 'x'.repeat(81) } })), two))
+        .message,
+    ).toBe(`validators.0.chain.kind is "${'x'.repeat(80)}": expected cometbft, systemd`);
   });
   test.each<[unknown, string]>([
     [undefined, 'validators.yaml: is nothing: Invalid input: expected object, received undefined'],
     [null, 'validators.yaml: is null: Invalid input: expected object, received null'],
     [3, 'validators.yaml: is 3: Invalid input: expected object, received number'],
     [[], 'validators.yaml: is a list of 0: Invalid input: expected object, received array'],
-    [{ version: 1 }, 'validators.yaml: validators is nothing: Invalid input: expected array, received undefined'],
-    [{ version: 1, validators: 'x' }, 'validators.yaml: validators is "x": Invalid input: expected array, received string'],
-    [{ version: 2, validators: [one()] }, 'validators.yaml: version is 2: Invalid input: expected 1'],
-    [fileOf(null), 'validators.yaml: validators.0 is null: Invalid input: expected object, received null'],
-    [fileOf(one({ chain: null })), 'validators.yaml: validators.0.chain is null: Invalid input: expected object, received null'],
-    [fileOf(one({ chain: undefined })), 'validators.yaml: validators.0.chain is nothing: Invalid input: expected object, received undefined'],
-    [fileOf(one({ primary: 'amber' })), 'validators.yaml: validators.0 is an object: Unrecognized key: "primary"'],
-    [fileOf(one({ id: 'Hub' })), 'validators.yaml: validators.0.id is "Hub": expected 1–40 of a–z, 0–9 and -'],
+    [
+      { version: 1 },
+      'validators.yaml: validators is nothing: Invalid input: expected array, received undefined',
+    ],
+    [
+      { version: 1, validators: 'x' },
+      'validators.yaml: validators is "x": Invalid input: expected array, received string',
+    ],
+    [
+      { version: 2, validators: [one()] },
+      'validators.yaml: version is 2: Invalid input: expected 1',
+    ],
+    [
+      fileOf(null),
+      'validators.yaml: validators.0 is null: Invalid input: expected object, received null',
+    ],
+    [
+      fileOf(one({ chain: null })),
+      'validators.yaml: validators.0.chain is null: Invalid input: expected object, received null',
+    ],
+    [
+      fileOf(one({ chain: undefined })),
+      'validators.yaml: validators.0.chain is nothing: Invalid input: expected object, received undefined',
+    ],
+    [
+      fileOf(one({ primary: 'amber' })),
+      'validators.yaml: validators.0 is an object: Unrecognized key: "primary"',
+    ],
+    [
+      fileOf(one({ id: 'Hub' })),
+      'validators.yaml: validators.0.id is "Hub": expected 1–40 of a–z, 0–9 and -',
+    ],
   ])('%j is refused', (value, expected) => {
     const error = refusal(() => parseValidatorsFile(value, registry));
     expect([error.code, error.message]).toEqual(['ConfigInvalid', expected]);
   });
   test('a chain whose kind is no text is left to the schema', () => {
-    expect(refusal(() => parseValidatorsFile(fileOf(one({ chain: { kind: 3 } })), registry)).code).toBe('ConfigInvalid');
+    expect(
+      refusal(() => parseValidatorsFile(fileOf(one({ chain: { kind: 3 } })), registry)).code,
+    ).toBe('ConfigInvalid');
   });
   test('one id twice is refused', () => {
-    expect(refusal(() => parseValidatorsFile(fileOf(one(), one()), registry)).toJSON()).toStrictEqual({
+    expect(
+      refusal(() => parseValidatorsFile(fileOf(one(), one()), registry)).toJSON(),
+    ).toStrictEqual({
       code: 'ConfigInvalid',
       message: 'validator hub-1 stands twice',
       field: 'validators',
@@ -125,26 +181,43 @@ describe('validators.yaml', () => {
   });
   test('one key in two validators is refused', () => {
     const other = (of: One = {}): unknown =>
-      one({ id: 'hub-2', chain: { kind: 'cometbft', chainId: 'hub', publicKey: `${'A'.repeat(43)}=`, ...of } });
+      one({
+        id: 'hub-2',
+        chain: { kind: 'cometbft', chainId: 'hub', publicKey: `${'A'.repeat(43)}=`, ...of },
+      });
     expect(parseValidatorsFile(fileOf(one(), other()), registry).validators).toHaveLength(2);
     const same = (one() as { chain: One }).chain;
-    expect(refusal(() => parseValidatorsFile(fileOf(one(), other(same)), registry)).toJSON()).toStrictEqual({
+    expect(
+      refusal(() => parseValidatorsFile(fileOf(one(), other(same)), registry)).toJSON(),
+    ).toStrictEqual({
       code: 'ConfigInvalid',
-      message: 'hub-1 and hub-2 have the same key, cometbft hub bjmAUf0BvrKRp3EMLyFLZ5PJbkJQ1HLGJcMsQ8rGzTQ=',
+      message:
+        'hub-1 and hub-2 have the same key, cometbft hub bjmAUf0BvrKRp3EMLyFLZ5PJbkJQ1HLGJcMsQ8rGzTQ=',
       field: 'hub-2.chain',
       fix: 'Keep one of the two: each key is one validator, with all of its nodes.',
     });
-    expect(parseValidatorsFile(fileOf(one(), other({ ...same, chainId: 'zone' })), registry).validators).toHaveLength(2);
-    expect(parseValidatorsFile(fileOf(one({ chain: systemd }), one({ id: 'hub-2', chain: systemd })), registry).validators).toHaveLength(2);
+    expect(
+      parseValidatorsFile(fileOf(one(), other({ ...same, chainId: 'zone' })), registry).validators,
+    ).toHaveLength(2);
+    expect(
+      parseValidatorsFile(
+        fileOf(one({ chain: systemd }), one({ id: 'hub-2', chain: systemd })),
+        registry,
+      ).validators,
+    ).toHaveLength(2);
   });
   test('the rules between fields are checked for every validator', () => {
-    const error = refusal(() => parseValidatorsFile(fileOf(one(), one({ id: 'hub-2', holder: 'zebra' })), registry));
+    const error = refusal(() =>
+      parseValidatorsFile(fileOf(one(), one({ id: 'hub-2', holder: 'zebra' })), registry),
+    );
     expect([error.code, error.field]).toEqual(['HolderUnknown', 'hub-2.holder']);
   });
 });
 
 test('an unknown key of any length makes a short message', () => {
-  const error = refusal(() => parseValidatorsFile({ ...(yaml() as object), ['k'.repeat(50_000)]: 1 }, registry));
+  const error = refusal(() =>
+    parseValidatorsFile({ ...(yaml() as object), ['k'.repeat(50_000)]: 1 }, registry),
+  );
   expect(error.message.length).toBeLessThan(1_500);
   const deep = yaml((one) => {
     one['policy'] = { ['p'.repeat(50_000)]: { x: 1 } };

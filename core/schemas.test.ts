@@ -1,16 +1,28 @@
 import { describe, expect, test } from 'vitest';
-import { amber, birch, fenceOutputOf, leaseOf, proof, recordOf, reportOf, run, t } from '../test/support/core.ts';
+import {
+  amber,
+  birch,
+  fenceOutputOf,
+  leaseOf,
+  proof,
+  recordOf,
+  reportOf,
+  run,
+  t,
+} from '../test/support/core.ts';
 import { holdsRows, largest, long, many } from '../test/support/schema.ts';
+import { plan } from './failover/plan.ts';
 import { approvalRecord, shownRecord, waitingRecord } from './safety/approval.ts';
 import { evidence } from './safety/evidence.ts';
 import { attemptId, executionName, nextTerm, nodeId, term, validatorId } from './safety/ids.ts';
 import { lease } from './safety/lease.ts';
-import { plan } from './failover/plan.ts';
 import { fenceOutput } from './safety/proofs.ts';
 import { nodeReport } from './safety/report.ts';
 import { watermark } from './safety/watermark.ts';
 
-const messageOf = (found: { error?: { issues: readonly { message: string }[] } | undefined }): string | undefined => found.error?.issues[0]?.message;
+const messageOf = (found: {
+  error?: { issues: readonly { message: string }[] } | undefined;
+}): string | undefined => found.error?.issues[0]?.message;
 
 describe('names', () => {
   test.each([
@@ -65,8 +77,12 @@ describe('names', () => {
   });
   test('a wrong one says what was expected', () => {
     expect(messageOf(validatorId.safeParse('Hub'))).toBe('expected 1–40 of a–z, 0–9 and -');
-    expect(messageOf(nodeId.safeParse('server-1'))).toBe('expected an EC2 instance id (i-…) or an SSM managed node id (mi-…)');
-    expect(messageOf(executionName.safeParse('a b'))).toBe('expected 1–80 of A–Z, a–z, 0–9, _, . and -');
+    expect(messageOf(nodeId.safeParse('server-1'))).toBe(
+      'expected an EC2 instance id (i-…) or an SSM managed node id (mi-…)',
+    );
+    expect(messageOf(executionName.safeParse('a b'))).toBe(
+      'expected 1–80 of A–Z, a–z, 0–9, _, . and -',
+    );
   });
   test.each([
     [1, true],
@@ -90,10 +106,14 @@ describe('watermark', () => {
     ['round', [0, 2_147_483_647], [-1, 2_147_483_648, 0.5]],
     ['step', [0, 1, 2, 3], [-1, 4, 0.5]],
   ]);
-  holdsRows(watermark, () => ({ kind: 'slot', slot: 5 }), [['slot', [0, largest], [-1, largest + 1, 0.5, undefined]]]);
+  holdsRows(watermark, () => ({ kind: 'slot', slot: 5 }), [
+    ['slot', [0, largest], [-1, largest + 1, 0.5, undefined]],
+  ]);
   test('no shape takes a field of the other', () => {
     expect(watermark.safeParse({ kind: 'slot', slot: 5, height: 5 }).success).toBe(false);
-    expect(watermark.safeParse({ kind: 'consensus', height: 5, round: 0, step: 1, slot: 5 }).success).toBe(false);
+    expect(
+      watermark.safeParse({ kind: 'consensus', height: 5, round: 0, step: 1, slot: 5 }).success,
+    ).toBe(false);
   });
 });
 
@@ -126,7 +146,11 @@ describe('report of a node', () => {
     ['build', ['', long(80)], [long(81)]],
     ['distress', [null, long(500)], [long(501)]],
     ['diskFreeBytes', [0, 1, null], [-1]],
-    ['relinquished', [{ term: 1, watermark: null }, { term: 1, watermark: mark }, undefined], [{ watermark: null }, { term: 0, watermark: null }]],
+    [
+      'relinquished',
+      [{ term: 1, watermark: null }, { term: 1, watermark: mark }, undefined],
+      [{ watermark: null }, { term: 0, watermark: null }],
+    ],
   ]);
   test('a field too many is refused', () => {
     expect(nodeReport.safeParse({ ...reportOf(), holder: amber }).success).toBe(false);
@@ -165,7 +189,11 @@ const decision = { by: 'x', answer: 'approve', atMs: 1 };
 
 describe('record of an approval', () => {
   holdsRows(approvalRecord, () => ({ ...recordOf(), decisions: [decision] }), [
-    ['id', ['0123456789abcdef0123456789abcdef'], [long(32), 'a'.repeat(31), 'a'.repeat(33), `!${'a'.repeat(32)}`, `${'a'.repeat(32)}!`]],
+    [
+      'id',
+      ['0123456789abcdef0123456789abcdef'],
+      [long(32), 'a'.repeat(31), 'a'.repeat(33), `!${'a'.repeat(32)}`, `${'a'.repeat(32)}!`],
+    ],
     ['purpose', ['approval', 'attestation'], ['', 'plan']],
     ['validator', ['hub-2'], ['']],
     ['execution', ['two'], ['']],
@@ -201,7 +229,10 @@ describe('what people see of it', () => {
     expect(shownRecord.safeParse(recordOf()).success).toBe(false);
     expect(waitingRecord.safeParse(shown).success).toBe(false);
     expect(approvalRecord.safeParse({ ...recordOf(), accepts: ['guessed'] }).success).toBe(false);
-    expect(approvalRecord.parse(recordOf({ accepts: ['stopped', 'lapsed'] })).accepts).toEqual(['stopped', 'lapsed']);
+    expect(approvalRecord.parse(recordOf({ accepts: ['stopped', 'lapsed'] })).accepts).toEqual([
+      'stopped',
+      'lapsed',
+    ]);
   });
 });
 
@@ -248,7 +279,11 @@ describe('output of the document fence', () => {
     ['tasks', [0], [1, -1]],
     ['keyFiles', [0], [1]],
     ['watermark', [null, mark], [undefined]],
-    ['writer', [null, 'a'.repeat(32)], [undefined, '', 'a'.repeat(31), 'a'.repeat(33), 'g'.repeat(32), 1]],
+    [
+      'writer',
+      [null, 'a'.repeat(32)],
+      [undefined, '', 'a'.repeat(31), 'a'.repeat(33), 'g'.repeat(32), 1],
+    ],
     ['ok', [true], [false]],
   ]);
 });

@@ -1,13 +1,16 @@
 import * as z from 'zod';
-import { answerReply, answerRequest } from '../core/people/answer.ts';
+import { cause, plan } from '../core/failover/plan.ts';
 import { precondition, mostPreconditions } from '../core/failover/preconditions.ts';
+import { answerReply, answerRequest } from '../core/people/answer.ts';
 import { evidenceKinds } from '../core/safety/evidence.ts';
 import { executionName, nodeId, term, validatorId } from '../core/safety/ids.ts';
-import { cause, plan } from '../core/failover/plan.ts';
 import { watermark } from '../core/safety/watermark.ts';
 import { isPart, part } from '../core/watch/shard.ts';
 
-/** What goes into and comes out of each task of statemachines/failover.asl.json. The state machine and the handlers are both held to it. */
+/**
+ * What goes into and comes out of each task of statemachines/failover.asl.json. The state machine
+ * and the handlers are both held to it.
+ */
 
 const sentence = z.string().min(1).max(2_000);
 const planHash = z.string().regex(/^[a-f0-9]{64}$/);
@@ -40,7 +43,10 @@ const windowIsWhole = ({ kind, to, notBefore, notAfter }: z.output<typeof asked>
   if (notBefore === undefined || notAfter === undefined || to === undefined) return false;
   return kind === 'switchover' && Date.parse(notBefore) < Date.parse(notAfter);
 };
-const wholeWindow = { error: 'only a switchover to a named node may be planned, with notBefore before notAfter', path: ['notBefore'] };
+const wholeWindow = {
+  error: 'only a switchover to a named node may be planned, with notBefore before notAfter',
+  path: ['notBefore'],
+};
 
 /** Input of the execution. */
 export const executionInput = asked.refine(windowIsWhole, wholeWindow);
@@ -60,15 +66,35 @@ export const assess = {
       sentence,
       gates,
     }),
-    z.strictObject({ decision: z.literal('refused'), code: z.string(), sentence, next: z.string(), gates }),
+    z.strictObject({
+      decision: z.literal('refused'),
+      code: z.string(),
+      sentence,
+      next: z.string(),
+      gates,
+    }),
   ]),
 };
 
 /** `waitForTaskToken`: the answer comes from SendTaskSuccess, as `answer`. */
 export const requestApproval = {
   input: z.discriminatedUnion('purpose', [
-    z.strictObject({ purpose: z.literal('approval'), plan, planHash, seconds: z.number().int().min(1), token }),
-    z.strictObject({ purpose: z.literal('attestation'), plan, planHash, term, node: nodeId, seconds: z.number().int().min(1), token }),
+    z.strictObject({
+      purpose: z.literal('approval'),
+      plan,
+      planHash,
+      seconds: z.number().int().min(1),
+      token,
+    }),
+    z.strictObject({
+      purpose: z.literal('attestation'),
+      plan,
+      planHash,
+      term,
+      node: nodeId,
+      seconds: z.number().int().min(1),
+      token,
+    }),
   ]),
   output: z.strictObject({ approvalId: z.string(), sentence }),
   answer: z.strictObject({
@@ -79,24 +105,42 @@ export const requestApproval = {
   }),
 };
 
-/** `later`: a switchover waits for a time in which nothing is due of the validator; `waitedMs` adds up what it was told to wait. */
+/**
+ * `later`: a switchover waits for a time in which nothing is due of the validator; `waitedMs` adds
+ * up what it was told to wait.
+ */
 export const takeTerm = {
   input: z.strictObject({
     plan,
     planHash,
     approvalId: z.string().nullable(),
-    /** What it was told to wait already, and the end of the window of a planned move. Absent: it never waits. */
+    /**
+     * What it was told to wait already, and the end of the window of a planned move. Absent: it
+     * never waits.
+     */
     quiet: z.strictObject({ waitedMs, notAfter: instant.nullable() }).optional(),
   }),
   output: z.discriminatedUnion('state', [
-    z.strictObject({ state: z.literal('taken'), ...driven, holder: nodeId, candidate: nodeId, sentence }),
-    z.strictObject({ state: z.literal('later'), seconds: z.number().int().min(1).max(3_600), waitedMs, sentence }),
+    z.strictObject({
+      state: z.literal('taken'),
+      ...driven,
+      holder: nodeId,
+      candidate: nodeId,
+      sentence,
+    }),
+    z.strictObject({
+      state: z.literal('later'),
+      seconds: z.number().int().min(1).max(3_600),
+      waitedMs,
+      sentence,
+    }),
   ]),
 };
 
 /**
- * One pass of seconds. `waitedMs` adds up only time that some pass measured on its own machine after TakeTerm was acknowledged:
- * a lower bound of the time since, with no clock of one machine compared with another's.
+ * One pass of seconds. `waitedMs` adds up only time that some pass measured on its own machine
+ * after TakeTerm was acknowledged: a lower bound of the time since, with no clock of one machine
+ * compared with another's.
  */
 export const fence = {
   input: z.strictObject({
@@ -109,7 +153,13 @@ export const fence = {
     approvalId: z.string().nullable(),
   }),
   output: z.discriminatedUnion('state', [
-    z.strictObject({ state: z.literal('fenced'), kind: z.enum(evidenceKinds), pass, waitedMs, sentence }),
+    z.strictObject({
+      state: z.literal('fenced'),
+      kind: z.enum(evidenceKinds),
+      pass,
+      waitedMs,
+      sentence,
+    }),
     z.strictObject({ state: z.literal('pending'), pass, waitedMs, sentence }),
     z.strictObject({
       state: z.literal('exhausted'),
@@ -130,7 +180,13 @@ export const releaseKey = {
 
 /** `baseline` is the chain's head at the first pass: only signatures above it count. */
 export const verify = {
-  input: z.strictObject({ ...driven, holder: nodeId, pass, waitedMs, baseline: z.number().int().min(0).nullable() }),
+  input: z.strictObject({
+    ...driven,
+    holder: nodeId,
+    pass,
+    waitedMs,
+    baseline: z.number().int().min(0).nullable(),
+  }),
   output: z.strictObject({
     state: z.enum(['signing', 'pending', 'exhausted']),
     pass,
@@ -142,7 +198,10 @@ export const verify = {
 
 export const settle = { input: z.strictObject(driven), output: z.strictObject({ sentence }) };
 
-/** `quarantined`: the old node cannot be reached or did not prove a clean state; it stays fenced, which is safe. */
+/**
+ * `quarantined`: the old node cannot be reached or did not prove a clean state; it stays fenced,
+ * which is safe.
+ */
 export const rejoin = {
   input: z.strictObject({ ...driven, node: nodeId }),
   output: z.strictObject({ state: z.enum(['rejoined', 'quarantined']), sentence }),
@@ -150,7 +209,12 @@ export const rejoin = {
 
 export const reinstate = {
   /** With the plan and its approval: one that lowers the floor does so here. */
-  input: z.strictObject({ ...driven, holder: nodeId, plan: plan.optional(), approvalId: z.string().nullable().optional() }),
+  input: z.strictObject({
+    ...driven,
+    holder: nodeId,
+    plan: plan.optional(),
+    approvalId: z.string().nullable().optional(),
+  }),
   output: z.strictObject({ ...driven, holder: nodeId, sentence }),
 };
 
@@ -166,11 +230,21 @@ export const answer = {
   output: answerReply.extend({ sentence }),
 };
 
-/** The bytes as they came: the signature is over them, and is checked before anything is made of them. */
+/**
+ * The bytes as they came: the signature is over them, and is checked before anything is made of
+ * them.
+ */
 export const slack = {
-  input: z.strictObject({ timestamp: z.string().max(20), signature: z.string().max(100), body: z.instanceof(Uint8Array) }),
+  input: z.strictObject({
+    timestamp: z.string().max(20),
+    signature: z.string().max(100),
+    body: z.instanceof(Uint8Array),
+  }),
   /** `reply` is what Slack does with the dialog that was sent; a press has none. */
-  output: z.strictObject({ sentence, reply: z.looseObject({ response_action: z.enum(['errors', 'update', 'clear']) }).optional() }),
+  output: z.strictObject({
+    sentence,
+    reply: z.looseObject({ response_action: z.enum(['errors', 'update', 'clear']) }).optional(),
+  }),
 };
 
 /** What people are told, by SNS; a CloudWatch alarm has no attributes. */
@@ -182,7 +256,9 @@ const noticeEvent = z.looseObject({
           MessageId: z.string().min(1).max(100),
           Subject: z.string().max(1_000).nullish(),
           Message: z.string().max(262_144),
-          MessageAttributes: z.record(z.string(), z.looseObject({ Value: z.string().max(1_000) })).default({}),
+          MessageAttributes: z
+            .record(z.string(), z.looseObject({ Value: z.string().max(1_000) }))
+            .default({}),
         }),
       }),
     )
@@ -203,15 +279,28 @@ const endedEvent = z.looseObject({
 export const announce = {
   /** The last is the schedule's. */
   input: z.union([noticeEvent, endedEvent, z.strictObject({ refresh: z.literal(true) })]),
-  output: z.strictObject({ posted: z.number().int().min(0), edited: z.number().int().min(0), sentence }),
+  output: z.strictObject({
+    posted: z.number().int().min(0),
+    edited: z.number().int().min(0),
+    sentence,
+  }),
 };
 export type NoticeEvent = z.output<typeof noticeEvent>;
 export type EndedEvent = z.output<typeof endedEvent>;
 
-/** The schedule's event; `vantage` names the place this watcher looks from, `shard` which of its `shards` watchers it is, from 0. */
+/**
+ * The schedule's event; `vantage` names the place this watcher looks from, `shard` which of its
+ * `shards` watchers it is, from 0.
+ */
 export const watch = {
-  input: z.looseObject({ vantage: z.string().max(40).optional(), ...part }).refine(isPart, 'expected shard below shards'),
-  output: z.strictObject({ rounds: z.number().int().min(0), started: z.array(executionName), sentence }),
+  input: z
+    .looseObject({ vantage: z.string().max(40).optional(), ...part })
+    .refine(isPart, 'expected shard below shards'),
+  output: z.strictObject({
+    rounds: z.number().int().min(0),
+    started: z.array(executionName),
+    sentence,
+  }),
 };
 
 /** The schedule's event; `vantage` names the watcher whose verdicts are shown. */
@@ -220,7 +309,11 @@ export const survey = {
   output: z.strictObject({ validators: z.number().int().min(0), sentence }),
 };
 
-const fleetPage = { find: z.string().max(80), show: z.enum(['all', 'attention', 'stuck', 'waiting']), sort: z.enum(['attention', 'name', 'last']) };
+const fleetPage = {
+  find: z.string().max(80),
+  show: z.enum(['all', 'attention', 'stuck', 'waiting']),
+  sort: z.enum(['attention', 'name', 'last']),
+};
 /** What somebody typed into the page; what is none of ours counts as nothing. */
 const typed = z.looseObject({
   find: fleetPage.find.optional().catch(undefined),
@@ -228,7 +321,10 @@ const typed = z.looseObject({
   sort: fleetPage.sort.optional().catch(undefined),
 });
 
-/** What a custom widget of CloudWatch sends: the widget's parameters, and where it stands; AWS adds to the latter as it likes. */
+/**
+ * What a custom widget of CloudWatch sends: the widget's parameters, and where it stands; AWS adds
+ * to the latter as it likes.
+ */
 export const console = {
   input: z.strictObject({
     /** Asks for the parameters instead of a page. */
@@ -240,10 +336,16 @@ export const console = {
     show: fleetPage.show.prefault('all'),
     sort: fleetPage.sort.prefault('attention'),
     widgetContext: z
-      .looseObject({ theme: z.enum(['light', 'dark']).catch('light'), forms: z.looseObject({ all: typed.optional() }).optional() })
+      .looseObject({
+        theme: z.enum(['light', 'dark']).catch('light'),
+        forms: z.looseObject({ all: typed.optional() }).optional(),
+      })
       .optional(),
   }),
-  output: z.strictObject({ shown: z.union([z.string().max(2_000_000), z.strictObject({ markdown: z.string() })]), sentence }),
+  output: z.strictObject({
+    shown: z.union([z.string().max(2_000_000), z.strictObject({ markdown: z.string() })]),
+    sentence,
+  }),
 };
 
 /** The schedule's event. `execution` is the drill that was started, or null. */
@@ -252,7 +354,9 @@ export const drill = {
   output: z.strictObject({ execution: executionName.nullable(), sentence }),
 };
 
-/** EventBridge's event of a CloudWatch alarm that changed its state; AWS adds fields as it likes. */
+/**
+ * EventBridge's event of a CloudWatch alarm that changed its state; AWS adds fields as it likes.
+ */
 export const startOnAlarm = {
   input: z.looseObject({
     id: z.string().min(1).max(100),
@@ -260,7 +364,10 @@ export const startOnAlarm = {
     'detail-type': z.literal('CloudWatch Alarm State Change'),
     detail: z.looseObject({
       alarmName: z.string().min(1).max(255),
-      state: z.looseObject({ value: z.enum(['ALARM', 'OK', 'INSUFFICIENT_DATA']), reason: z.string().max(10_000).optional() }),
+      state: z.looseObject({
+        value: z.enum(['ALARM', 'OK', 'INSUFFICIENT_DATA']),
+        reason: z.string().max(10_000).optional(),
+      }),
     }),
   }),
   /** `execution` is null when the event asks for none. */
@@ -280,7 +387,9 @@ export const relay = {
             Subject: z.string().max(400).nullish(),
             Message: z.string().max(300_000),
             Timestamp: z.iso.datetime({ offset: true }),
-            MessageAttributes: z.record(z.string(), z.looseObject({ Type: z.string(), Value: z.string() })).optional(),
+            MessageAttributes: z
+              .record(z.string(), z.looseObject({ Type: z.string(), Value: z.string() }))
+              .optional(),
           }),
         }),
       )
@@ -301,5 +410,9 @@ export const fenceTest = {
     node: z.string().min(1).max(40).optional(),
     by: z.string().min(1).max(2_048).optional(),
   }),
-  output: z.strictObject({ validators: z.number().int().min(0), failed: z.number().int().min(0), sentence }),
+  output: z.strictObject({
+    validators: z.number().int().min(0),
+    failed: z.number().int().min(0),
+    sentence,
+  }),
 };

@@ -1,6 +1,9 @@
 import { elapsedMs, type Clock, type SteadyMs } from '../core/safety/time.ts';
 
-/** What a guard does to its node: one thing after the other, while its reads and its deadline go on beside them. */
+/**
+ * What a guard does to its node: one thing after the other, while its reads and its deadline go on
+ * beside them.
+ */
 
 const maxQueued = 20;
 

@@ -2,9 +2,15 @@ import { expect, test } from 'vitest';
 import { leaseOf, reportOf, t } from '../test/support/core.ts';
 import { withGuard } from '../test/support/guard-bench.ts';
 
-/** A driver is told when an earlier guard of the node has opened this term: only then may the daemon have signed in it. */
+/**
+ * A driver is told when an earlier guard of the node has opened this term: only then may the daemon
+ * have signed in it.
+ */
 
-const toldIn = async (stored: Parameters<typeof reportOf>[0] | null, reopens = false): Promise<(boolean | undefined)[]> => {
+const toldIn = async (
+  stored: Parameters<typeof reportOf>[0] | null,
+  reopens = false,
+): Promise<(boolean | undefined)[]> => {
   const told: (boolean | undefined)[] = [];
   await withGuard(
     async (bench) => {
@@ -18,7 +24,9 @@ const toldIn = async (stored: Parameters<typeof reportOf>[0] | null, reopens = f
       if (reopens) bench.driver.stalled = true;
       await bench.during(10_000);
     },
-    stored === null ? {} : { stored: reportOf({ writer: 'b'.repeat(32), sequence: 7, after: 6, ...stored }) },
+    stored === null
+      ? {}
+      : { stored: reportOf({ writer: 'b'.repeat(32), sequence: 7, after: 6, ...stored }) },
   );
   return told;
 };

@@ -9,12 +9,21 @@ import { thisMachine, type Machine } from './machine-facts.ts';
 const { privateKey, publicKey } = generateKeyPairSync('ed25519');
 const seed = privateKey.export({ format: 'der', type: 'pkcs8' }).subarray(-32);
 const own = publicKey.export({ format: 'der', type: 'spki' }).subarray(-32);
-const keyFile = (value: Buffer): string => JSON.stringify({ priv_key: { type: 'tendermint/PrivKeyEd25519', value: value.toString('base64') } });
+const keyFile = (value: Buffer): string =>
+  JSON.stringify({
+    priv_key: { type: 'tendermint/PrivKeyEd25519', value: value.toString('base64') },
+  });
 
 /** One whose keys would stay in memory, whatever the machine of the tests is like. */
-const texts: Record<string, string> = { '/proc/self/mountinfo': '1 0 0:1 / / rw - tmpfs tmpfs rw\n', '/proc/swaps': 'Filename\n' };
+const texts: Record<string, string> = {
+  '/proc/self/mountinfo': '1 0 0:1 / / rw - tmpfs tmpfs rw\n',
+  '/proc/swaps': 'Filename\n',
+};
 const machine: Machine = { ...thisMachine, read: (path) => texts[path] ?? null };
-const onDisk: Machine = { ...machine, read: (path) => (path === '/proc/swaps' ? 'Filename\n' : '1 0 8:1 / / rw - ext4 /dev/sda rw\n') };
+const onDisk: Machine = {
+  ...machine,
+  read: (path) => (path === '/proc/swaps' ? 'Filename\n' : '1 0 8:1 / / rw - ext4 /dev/sda rw\n'),
+};
 
 let dir = '';
 let file = '';
@@ -28,7 +37,14 @@ const put = (name: string, text: string): string => {
 };
 const config = (of: Record<string, unknown> = {}): string => {
   const paths = { keyDir: '/run/baton/hub-1', stateDir: join(dir, 'state') };
-  const base = { validator: 'hub-1', node: 'i-0a1b2c3d4e5f60718', table: 'baton', keyId: 'k', unit: 'gaiad.service', build: 'b' };
+  const base = {
+    validator: 'hub-1',
+    node: 'i-0a1b2c3d4e5f60718',
+    table: 'baton',
+    keyId: 'k',
+    unit: 'gaiad.service',
+    build: 'b',
+  };
   return put('guard.json', JSON.stringify({ ...base, chain, paths, ...of }));
 };
 
@@ -55,23 +71,42 @@ describe('what the installer asks the guard', () => {
     ]);
   });
   test('a line break in a value cannot make a line of its own', async () => {
-    await expect(checkedConfig(config({ build: 'b\nunit=other.service' }), [], machine)).rejects.toThrow('holds a character that a unit file cannot');
+    await expect(
+      checkedConfig(config({ build: 'b\nunit=other.service' }), [], machine),
+    ).rejects.toThrow('holds a character that a unit file cannot');
   });
   test('custody gate needs a chain whose signer asks the arbiter, and has no other way', async () => {
-    expect(await checkedConfig(config({ custody: 'gate' }), [], machine)).toContain('validator=hub-1\n');
-    await expect(checkedConfig(config({ custody: 'gate', onControlPlaneLoss: 'hold' }), [], machine)).rejects.toThrow(
+    expect(await checkedConfig(config({ custody: 'gate' }), [], machine)).toContain(
+      'validator=hub-1\n',
+    );
+    await expect(
+      checkedConfig(config({ custody: 'gate', onControlPlaneLoss: 'hold' }), [], machine),
+    ).rejects.toThrow(
       'custody gate signs nothing without the arbiter: onControlPlaneLoss is hold, expected stop',
     );
-    const commands = { healthCommand: ['h'], readinessCommand: ['r'], watermarkCommand: null, stateCheckCommand: null };
-    await expect(checkedConfig(config({ custody: 'gate', chain: { kind: 'systemd', ...commands } }), [], machine)).rejects.toThrow(
-      'custody gate: there is no signer for systemd that asks the arbiter',
-    );
+    const commands = {
+      healthCommand: ['h'],
+      readinessCommand: ['r'],
+      watermarkCommand: null,
+      stateCheckCommand: null,
+    };
+    await expect(
+      checkedConfig(
+        config({ custody: 'gate', chain: { kind: 'systemd', ...commands } }),
+        [],
+        machine,
+      ),
+    ).rejects.toThrow('custody gate: there is no signer for systemd that asks the arbiter');
   });
   test('unsafe timing is refused', async () => {
-    await expect(checkedConfig(config({ timing: { leaseMs: 3_000 } }), [], machine)).rejects.toThrow('unsafe timing');
+    await expect(
+      checkedConfig(config({ timing: { leaseMs: 3_000 } }), [], machine),
+    ).rejects.toThrow('unsafe timing');
   });
   test('a machine on which it would not start is refused, with the same code', async () => {
-    await expect(checkedConfig(file, [], onDisk)).rejects.toMatchObject({ code: 'KeyStorageUnsafe' });
+    await expect(checkedConfig(file, [], onDisk)).rejects.toMatchObject({
+      code: 'KeyStorageUnsafe',
+    });
   });
   test('a watermark that this guard cannot read is refused: it may be of a newer one', async () => {
     put('state/watermark.json', '{"kind":"consensus","height":7,"round":0,"step":3}\nnull\n');
@@ -83,10 +118,16 @@ describe('what the installer asks the guard', () => {
 
 describe('a key file on the node', () => {
   test('that is gone, or holds the key that CometBFT made for itself, is no objection', async () => {
-    expect(await checkedConfig(file, [join(dir, 'nothing')], machine)).toContain('unit=gaiad.service');
-    const other = generateKeyPairSync('ed25519').privateKey.export({ format: 'der', type: 'pkcs8' }).subarray(-32);
+    expect(await checkedConfig(file, [join(dir, 'nothing')], machine)).toContain(
+      'unit=gaiad.service',
+    );
+    const other = generateKeyPairSync('ed25519')
+      .privateKey.export({ format: 'der', type: 'pkcs8' })
+      .subarray(-32);
     // Its public half is a lie here: only what the private half makes counts.
-    expect(await checkedConfig(file, [put('made.json', keyFile(Buffer.concat([other, own])))], machine)).toContain('unit=gaiad.service');
+    expect(
+      await checkedConfig(file, [put('made.json', keyFile(Buffer.concat([other, own])))], machine),
+    ).toContain('unit=gaiad.service');
   });
   test.each([
     ["the validator's own", keyFile(Buffer.concat([seed, own]))],
@@ -94,7 +135,9 @@ describe('a key file on the node', () => {
     ['what cannot be read', '{'],
     ['a key of another length', keyFile(seed)],
   ])('%s is refused', async (_, text) => {
-    await expect(checkedConfig(file, [put('key.json', text)], machine)).rejects.toThrow('the validator could sign with it');
+    await expect(checkedConfig(file, [put('key.json', text)], machine)).rejects.toThrow(
+      'the validator could sign with it',
+    );
   });
 });
 
@@ -105,6 +148,12 @@ describe('answers', () => {
     expect(await answerOf({ config: file }, never, '1.0.0')).toBe(null);
   });
   test('a lease that cannot be asked for names nobody: unknown', async () => {
-    expect(await answerOf({ 'held-here': config({ region: 'eu-central-1' }) }, () => AbortSignal.abort(), '1')).toBe('unknown\n');
+    expect(
+      await answerOf(
+        { 'held-here': config({ region: 'eu-central-1' }) },
+        () => AbortSignal.abort(),
+        '1',
+      ),
+    ).toBe('unknown\n');
   });
 });

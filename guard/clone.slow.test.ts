@@ -7,10 +7,14 @@ import { TestMemory, withGuard, type Bench } from '../test/support/guard-bench.t
 
 const signs = ({ driver, maySign }: Bench): boolean => driver.open && maySign();
 const [me, other] = ['a'.repeat(32), 'b'.repeat(32)];
-const stored = (of: Partial<NodeReport> = {}): NodeReport => reportOf({ writer: other, sequence: 7, after: 6, ...of });
+const stored = (of: Partial<NodeReport> = {}): NodeReport =>
+  reportOf({ writer: other, sequence: 7, after: 6, ...of });
 /** The other guard writes its next report. */
 const moves = (bench: Bench): void => {
-  bench.stored = stored({ sequence: (bench.stored?.sequence ?? 0) + 1, after: bench.stored?.sequence ?? 0 });
+  bench.stored = stored({
+    sequence: (bench.stored?.sequence ?? 0) + 1,
+    after: bench.stored?.sequence ?? 0,
+  });
 };
 
 describe('a guard that starts', () => {
@@ -87,7 +91,10 @@ describe('a guard that starts', () => {
         await bench.during(60_000);
         expect(signs(bench)).toBe(false);
         expect(bench.driver.log).toContain('forget');
-        expect(bench.stored).toMatchObject({ writer: me, relinquished: { term: 1, watermark: null } });
+        expect(bench.stored).toMatchObject({
+          writer: me,
+          relinquished: { term: 1, watermark: null },
+        });
         bench.lease = fencing();
         await bench.during(3_000);
         expect(bench.stored?.relinquished).toEqual({ term: 2, watermark: null });
@@ -106,7 +113,11 @@ describe('a guard that starts', () => {
         expect(signs(bench)).toBe(false);
         expect(bench.said.at(-1)).toContain('NodeUnproven');
       },
-      { stored: stored({ armed: false }), memory: new TestMemory(undefined), config: { onControlPlaneLoss: 'hold' } },
+      {
+        stored: stored({ armed: false }),
+        memory: new TestMemory(undefined),
+        config: { onControlPlaneLoss: 'hold' },
+      },
     );
   });
 });
@@ -118,7 +129,11 @@ test('a person who states that the guard before has ended opens for the next one
       await bench.during(100);
       expect(signs(bench)).toBe(true);
     },
-    { stored: report, memory: new TestMemory(report, { place: 'another boot', stated: other }), config: { onControlPlaneLoss: 'hold' } },
+    {
+      stored: report,
+      memory: new TestMemory(report, { place: 'another boot', stated: other }),
+      config: { onControlPlaneLoss: 'hold' },
+    },
   );
 });
 
@@ -133,7 +148,11 @@ describe.each(['stop', 'hold'])('a guard that holds, with policy %s', (onControl
         expect(signs(bench)).toBe(false);
         expect(bench.driver.log.at(-1)).toBe('demote');
         expect(bench.marked).toEqual([me]);
-        expect(bench.said.some((one) => one.startsWith('NodeCloned: another guard has this node identity'))).toBe(true);
+        expect(
+          bench.said.some((one) =>
+            one.startsWith('NodeCloned: another guard has this node identity'),
+          ),
+        ).toBe(true);
         await bench.during(120_000);
         expect(signs(bench)).toBe(false);
         expect(bench.stored).toMatchObject({ writer: other });
@@ -150,7 +169,12 @@ describe.each(['stop', 'hold'])('a guard that holds, with policy %s', (onControl
         bench.stored = { ...last, sequence: last.sequence + 1, after: last.sequence, height: 61 };
         await bench.during(2_100);
         // One report may stand on the same as that of the copy; the next one cannot.
-        bench.stored = { ...last, sequence: last.sequence + 2, after: last.sequence + 1, height: 62 };
+        bench.stored = {
+          ...last,
+          sequence: last.sequence + 2,
+          after: last.sequence + 1,
+          height: 62,
+        };
         await bench.during(2_100);
         expect(signs(bench)).toBe(false);
       },
@@ -179,7 +203,9 @@ test('the guard that writes passes on that another one wants to', async () => {
     await bench.during(1_000);
     if (bench.stored) bench.stored = { ...bench.stored, rival: other };
     await bench.during(4_500);
-    expect(bench.stored?.distress).toContain(`NodeCloned: another guard with this node's identity wants to write here (${other})`);
+    expect(bench.stored?.distress).toContain(
+      `NodeCloned: another guard with this node's identity wants to write here (${other})`,
+    );
     expect(signs(bench)).toBe(true);
     await bench.during(125_000);
     expect(bench.stored?.distress).toBe(null);

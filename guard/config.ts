@@ -1,15 +1,18 @@
 import { readFileSync, statSync } from 'node:fs';
 import * as z from 'zod';
 import { registry } from '../chains/registry.ts';
+import { checkTiming } from '../core/config/check-timing.ts';
 import type { ChainConfig } from '../core/config/config.ts';
 import { BatonError } from '../core/errors.ts';
-import { nodeId, validatorId } from '../core/safety/ids.ts';
 import { parseWith } from '../core/parse.ts';
+import { nodeId, validatorId } from '../core/safety/ids.ts';
 import { timing } from '../core/safety/timing.ts';
-import { checkTiming } from '../core/config/check-timing.ts';
 import { checkPeers, peers } from './peers/config.ts';
 
-/** The guard's configuration file, `/etc/baton/<validator>.json`. Written by the installer; read once at start. */
+/**
+ * The guard's configuration file, `/etc/baton/<validator>.json`. Written by the installer; read
+ * once at start.
+ */
 
 const absolute = z.string().startsWith('/').max(300);
 
@@ -45,13 +48,22 @@ export type GuardConfig = z.infer<typeof guardConfig>;
 const othersMayWrite = 0o022;
 
 const refuse = (file: string, message: string, cause?: unknown): BatonError =>
-  new BatonError('GuardRefused', message, { cause, fix: `Install the guard again: guard/install.sh --validator … (it writes ${file})` });
+  new BatonError('GuardRefused', message, {
+    cause,
+    fix: `Install the guard again: guard/install.sh --validator … (it writes ${file})`,
+  });
 
 const checkCustody = ({ custody, chain, onControlPlaneLoss }: GuardConfig, file: string): void => {
   if (custody === 'release') return;
-  if (registry[chain.kind]?.arbiter?.(chain) !== true) throw refuse(file, `custody gate: there is no signer for ${chain.kind} that asks the arbiter`);
-  if (onControlPlaneLoss !== 'stop')
-    throw refuse(file, `custody gate signs nothing without the arbiter: onControlPlaneLoss is ${onControlPlaneLoss}, expected stop`);
+  if (registry[chain.kind]?.arbiter?.(chain) !== true) {
+    throw refuse(file, `custody gate: there is no signer for ${chain.kind} that asks the arbiter`);
+  }
+  if (onControlPlaneLoss !== 'stop') {
+    throw refuse(
+      file,
+      `custody gate signs nothing without the arbiter: onControlPlaneLoss is ${onControlPlaneLoss}, expected stop`,
+    );
+  }
 };
 
 /** What the text of `file` says. @throws BatonError GuardRefused, ConfigInvalid or TimingUnsafe. */
@@ -73,7 +85,9 @@ export const guardConfigOf = (text: string, file: string): GuardConfig => {
 export const loadGuardConfig = (file: string): GuardConfig => {
   let text: string;
   try {
-    if ((statSync(file).mode & othersMayWrite) !== 0) throw refuse(file, `${file} can be written by others than its owner`);
+    if ((statSync(file).mode & othersMayWrite) !== 0) {
+      throw refuse(file, `${file} can be written by others than its owner`);
+    }
     text = readFileSync(file, 'utf8');
   } catch (cause) {
     throw cause instanceof BatonError ? cause : refuse(file, `${file} cannot be read`, cause);

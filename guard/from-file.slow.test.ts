@@ -7,7 +7,10 @@ import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
 import { closeServer, listen } from '../local/loopback.ts';
 import { guardFileOf, guardFiles } from '../test/support/guard-files.ts';
 
-/** A guard starts from the file that `baton init` gives for it, in each chain and custody. Nothing that it asks has an answer here. */
+/**
+ * A guard starts from the file that `baton init` gives for it, in each chain and custody. Nothing
+ * that it asks has an answer here.
+ */
 
 let root = '';
 let url = '';
@@ -31,18 +34,23 @@ const run = (file: string, until: string): Promise<string> =>
   new Promise((resolve) => {
     const bin = join(root, 'bin');
     mkdirSync(bin);
-    const down = 'LoadState=loaded\\nActiveState=inactive\\nSubState=dead\\nJob=0\\nTasksCurrent=0\\n';
+    const down =
+      'LoadState=loaded\\nActiveState=inactive\\nSubState=dead\\nJob=0\\nTasksCurrent=0\\n';
     writeFileSync(join(bin, 'systemctl'), `#!/bin/sh\nprintf '${down}'\n`, { mode: 0o755 });
-    const guard = spawn(process.execPath, [join(import.meta.dirname, 'main.ts'), '--config', file], {
-      env: {
-        PATH: [bin, process.env['PATH'] ?? ''].join(delimiter),
-        BATON_ROOT: root,
-        AWS_ENDPOINT_URL: url,
-        AWS_ACCESS_KEY_ID: 'none',
-        AWS_SECRET_ACCESS_KEY: 'none',
-        AWS_EC2_METADATA_DISABLED: 'true',
+    const guard = spawn(
+      process.execPath,
+      [join(import.meta.dirname, 'main.ts'), '--config', file],
+      {
+        env: {
+          PATH: [bin, process.env['PATH'] ?? ''].join(delimiter),
+          BATON_ROOT: root,
+          AWS_ENDPOINT_URL: url,
+          AWS_ACCESS_KEY_ID: 'none',
+          AWS_SECRET_ACCESS_KEY: 'none',
+          AWS_EC2_METADATA_DISABLED: 'true',
+        },
       },
-    });
+    );
     let said = '';
     const hear = (chunk: Buffer): void => {
       said += chunk.toString('utf8');

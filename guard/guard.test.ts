@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
+import type { NodeReport } from '../core/safety/report.ts';
 import { amber, birch, fencing, leaseOf, run, t, v } from '../test/support/core.ts';
 import { withGuard, type Bench } from '../test/support/guard-bench.ts';
-import type { NodeReport } from '../core/safety/report.ts';
 
 /** The guard's cycle on a virtual clock. */
 
@@ -13,7 +13,12 @@ describe('opening', () => {
       await bench.during(100);
       expect(signs(bench)).toBe(true);
       expect(bench.driver.log).toEqual(['demote', 'ready', 'key', 'prepare', 'activate']);
-      expect(bench.stored).toMatchObject({ armedTerm: 1, armed: true, leaseMs: 15_000, signing: true });
+      expect(bench.stored).toMatchObject({
+        armedTerm: 1,
+        armed: true,
+        leaseMs: 15_000,
+        signing: true,
+      });
     });
     expect(signs(ended)).toBe(false);
     expect(ended.driver.log.at(-1)).toBe('demote');
@@ -26,22 +31,25 @@ describe('opening', () => {
       expect(declared).toEqual([1]);
     });
   });
-  test.each(['read', 'gate', 'report'] as const)('closes at once when its loop "%s" dies, opens no more, and ends with that error', async (dies) => {
-    const seen: boolean[] = [];
-    const ended = withGuard(async (bench) => {
-      await bench.during(100);
-      seen.push(signs(bench));
-      bench.onCycle = (loop) => {
-        if (loop === dies) throw new Error('notify is gone');
-      };
-      await bench.during(1_100);
-      seen.push(bench.driver.open, bench.maySign());
-      await bench.during(20_000);
-      seen.push(bench.driver.open, bench.maySign());
-    });
-    await expect(ended).rejects.toThrow('notify is gone');
-    expect(seen).toEqual([true, false, false, false, false]);
-  });
+  test.each(['read', 'gate', 'report'] as const)(
+    'closes at once when its loop "%s" dies, opens no more, and ends with that error',
+    async (dies) => {
+      const seen: boolean[] = [];
+      const ended = withGuard(async (bench) => {
+        await bench.during(100);
+        seen.push(signs(bench));
+        bench.onCycle = (loop) => {
+          if (loop === dies) throw new Error('notify is gone');
+        };
+        await bench.during(1_100);
+        seen.push(bench.driver.open, bench.maySign());
+        await bench.during(20_000);
+        seen.push(bench.driver.open, bench.maySign());
+      });
+      await expect(ended).rejects.toThrow('notify is gone');
+      expect(seen).toEqual([true, false, false, false, false]);
+    },
+  );
   test('a standby never opens a key', async () => {
     await withGuard(async (bench) => {
       bench.lease = leaseOf({ holder: birch });
@@ -111,7 +119,9 @@ describe('opening', () => {
       async (bench) => {
         await bench.during(5_000);
         expect(signs(bench)).toBe(false);
-        expect(bench.stored?.distress).toContain('GuardRefused: term 1 was declared with other timing');
+        expect(bench.stored?.distress).toContain(
+          'GuardRefused: term 1 was declared with other timing',
+        );
         bench.lease = leaseOf({ term: t(2), phase: 'RELEASED', releasedTerm: t(2) });
         await bench.during(3_000);
         expect(signs(bench)).toBe(true);
@@ -208,7 +218,10 @@ describe('closing', () => {
       expect(bench.stored?.relinquished).toBe(undefined);
       bench.driver.failDemote = false;
       await bench.during(3_000);
-      expect(bench.stored?.relinquished).toEqual({ term: 2, watermark: { kind: 'consensus', height: 50, round: 0, step: 3 } });
+      expect(bench.stored?.relinquished).toEqual({
+        term: 2,
+        watermark: { kind: 'consensus', height: 50, round: 0, step: 3 },
+      });
       expect(bench.stored?.signing).toBe(false);
     });
   });
@@ -217,7 +230,12 @@ describe('closing', () => {
       bench.driver.mark = { kind: 'consensus', height: 2, round: 0, step: 3 };
       bench.lease = fencing();
       await bench.during(3_000);
-      expect(bench.stored?.relinquished?.watermark).toEqual({ kind: 'consensus', height: 10, round: 0, step: 3 });
+      expect(bench.stored?.relinquished?.watermark).toEqual({
+        kind: 'consensus',
+        height: 10,
+        round: 0,
+        step: 3,
+      });
     });
   });
   test('what its driver hands over goes with the relinquish, but not from a disk of an earlier time, nor when it is too large', async () => {
@@ -225,7 +243,9 @@ describe('closing', () => {
       const bench = await withGuard(async (one) => {
         await one.during(3_000);
         one.driver.handed = { term: t(1), bytes: Buffer.alloc(bytes, 1) };
-        if (lost && one.reporter) Object.defineProperty(one.reporter, 'lostRecord', { value: true });
+        if (lost && one.reporter) {
+          Object.defineProperty(one.reporter, 'lostRecord', { value: true });
+        }
         one.lease = fencing();
         await one.during(3_000);
       });
@@ -244,7 +264,10 @@ describe('closing', () => {
         one.lease = leaseOf({ sealed: { ...sealed, ...of } });
         await one.during(3_000);
       });
-      return bench.driver.activations.map(({ term, handover }) => ({ term, handover: handover?.toString() ?? null }));
+      return bench.driver.activations.map(({ term, handover }) => ({
+        term,
+        handover: handover?.toString() ?? null,
+      }));
     };
     expect(await activations({})).toEqual([{ term: 1, handover: null }]);
     expect(await activations({ handover: 'dG93ZXI=' })).toEqual([{ term: 1, handover: 'tower' }]);

@@ -1,5 +1,6 @@
-import type { Lease } from '../core/safety/lease.ts';
+import type { Driver, Health } from '../chains/driver.ts';
 import type { Term } from '../core/safety/ids.ts';
+import type { Lease } from '../core/safety/lease.ts';
 import {
   maySign,
   newHold,
@@ -11,17 +12,19 @@ import {
   type HoldState,
   type HoldStep,
 } from '../core/safety/right-to-sign.ts';
+import { recordLost } from '../core/safety/sole-writer.ts';
 import { durationMs, elapsedMs } from '../core/safety/time.ts';
 import { highest, type Watermark } from '../core/safety/watermark.ts';
-import { recordLost } from '../core/safety/sole-writer.ts';
 import { ActionQueue } from './action-queue.ts';
-import { Pacer } from './pacer.ts';
 import { declared, handedOver, isOther, type GuardOptions } from './options.ts';
-import type { Driver, Health } from '../chains/driver.ts';
+import { Pacer } from './pacer.ts';
 import type { GuardView } from './peers/peers.ts';
 import { isAcknowledged, type Word } from './report.ts';
 
-/** One cycle: read the lease, decide by core/safety/right-to-sign.ts, act, report, and say in a sentence what was done and why. */
+/**
+ * One cycle: read the lease, decide by core/safety/right-to-sign.ts, act, report, and say in a
+ * sentence what was done and why.
+ */
 
 const defaultDeadlineTickMs = durationMs(25);
 const healthTimeoutMs = durationMs(2_000);
@@ -88,14 +91,20 @@ export class Guard {
     this.#options.say(sentence);
   }
 
-  /** Runs until the signal; then closes, demotes and drops the key. Relinquishes nothing on the way out. */
+  /**
+   * Runs until the signal; then closes, demotes and drops the key. Relinquishes nothing on the way
+   * out.
+   */
   async run(signal: AbortSignal): Promise<void> {
     const { reporter, config } = this.#options;
     const running = this.#driver.run(signal);
     await this.#driver.demote(signal);
     this.#options.onDemoted?.();
     const known = await reporter.start(signal);
-    this.#hold = newHold(config.node, { relinquished: known?.relinquished?.term ?? 0, floor: known?.floor ?? 0 });
+    this.#hold = newHold(config.node, {
+      relinquished: known?.relinquished?.term ?? 0,
+      floor: known?.floor ?? 0,
+    });
     // Whoever follows a guard that has ended here takes over at once.
     await this.#tryReport();
     const ending = new AbortController();
@@ -123,7 +132,9 @@ export class Guard {
     while (!signal.aborted) {
       await this.#cycle(signal);
       this.#options.onCycle?.('read');
-      await this.#options.clock.sleep(this.#pacer.readInMs(this.#readFailed), signal).catch(() => undefined);
+      await this.#options.clock
+        .sleep(this.#pacer.readInMs(this.#readFailed), signal)
+        .catch(() => undefined);
     }
   }
 
@@ -155,7 +166,9 @@ export class Guard {
     const { clock, config, deadlineTickMs = defaultDeadlineTickMs } = this.#options;
     while (!signal.aborted) {
       this.#tick(signal);
-      if (!this.#actions.isStuck(longestActionMs + config.timing.stopMs * 4)) this.#options.onCycle?.('gate');
+      if (!this.#actions.isStuck(longestActionMs + config.timing.stopMs * 4)) {
+        this.#options.onCycle?.('gate');
+      }
       await clock.sleep(deadlineTickMs, signal).catch(() => undefined);
     }
   }
@@ -163,7 +176,10 @@ export class Guard {
   #tick(signal: AbortSignal): void {
     if (this.#hold.term === null || this.#maySignNow()) return;
     const unproven = this.#options.reporter.whyUnproven();
-    const step = unproven === null ? onDeadline(this.#hold, this.#options.clock.steadyMs()) : onUnproven(this.#hold, unproven);
+    const step =
+      unproven === null
+        ? onDeadline(this.#hold, this.#options.clock.steadyMs())
+        : onUnproven(this.#hold, unproven);
     this.#take(step, signal);
   }
 
@@ -218,13 +234,23 @@ export class Guard {
       const word = declared(term, config, peers?.asks);
       const before = reporter.word;
       if (before?.armedTerm === term) {
-        if (isOther(before, word))
-          throw new Error(`GuardRefused: term ${term} was declared with other timing or peers; switch over to begin a new term`);
-        if (this.#driver.lostWatermark())
-          throw new Error(`GuardRefused: the watermark of term ${term} is gone, or is a copy without the last signatures. ${newTermOf(config)}`);
+        if (isOther(before, word)) {
+          throw new Error(
+            `GuardRefused: term ${term} was declared with other timing or peers; switch over to begin a new term`,
+          );
+        }
+        if (this.#driver.lostWatermark()) {
+          throw new Error(
+            `GuardRefused: the watermark of term ${term} is gone, or is a copy without the last signatures. ${newTermOf(config)}`,
+          );
+        }
       }
       const floor = lease.watermark;
-      if (!floor) throw new Error('GuardRefused: the lease names no watermark; switch over to begin a new term');
+      if (!floor) {
+        throw new Error(
+          'GuardRefused: the lease names no watermark; switch over to begin a new term',
+        );
+      }
       const again = before?.armedTerm === term && this.#declared !== term;
       if (!again) this.#declared = term;
       const key = await this.#options.openKey(lease, signal);
@@ -238,7 +264,16 @@ export class Guard {
           return;
         }
         const handed = lease.sealed?.handover;
-        await this.#driver.activate({ key, floor, term, again, handover: handed === undefined ? null : Buffer.from(handed, 'base64') }, signal);
+        await this.#driver.activate(
+          {
+            key,
+            floor,
+            term,
+            again,
+            handover: handed === undefined ? null : Buffer.from(handed, 'base64'),
+          },
+          signal,
+        );
       } finally {
         key.fill(0);
       }
@@ -270,12 +305,20 @@ export class Guard {
     try {
       await this.#driver.demote(this.#stopSignal());
       this.#active = false;
-      const own: Watermark | null = this.#options.reporter.lostRecord ? null : await this.#driver.watermark();
+      const own: Watermark | null = this.#options.reporter.lostRecord
+        ? null
+        : await this.#driver.watermark();
       // A holder that never opened knows less than the lease does.
       const { lease } = this.#pacer;
-      const watermark = own === null ? null : highest(own, lease?.watermark?.kind === own.kind ? lease.watermark : null);
+      const watermark =
+        own === null
+          ? null
+          : highest(own, lease?.watermark?.kind === own.kind ? lease.watermark : null);
       const handover = await handedOver(this.#driver, this.#options.reporter);
-      await this.#report({ relinquished: { term, watermark, ...(handover === null ? {} : { handover }) } }, signal);
+      await this.#report(
+        { relinquished: { term, watermark, ...(handover === null ? {} : { handover }) } },
+        signal,
+      );
       this.#hold = onRelinquished(this.#hold, term);
       this.#say(`Relinquished term ${term}.`);
     } finally {
@@ -283,22 +326,34 @@ export class Guard {
     }
   }
 
-  /** The lease names this node, and its guard gave that term up when it started: its files are older than its last report. */
+  /**
+   * The lease names this node, and its guard gave that term up when it started: its files are older
+   * than its last report.
+   */
   #tellLostTerm(): void {
     const { reporter, config } = this.#options;
     const { lease, lostRecord, word } = reporter;
-    const isMine = lostRecord && lease?.holder === config.node && lease.phase === 'HELD' && lease.term === word?.armedTerm;
-    if (isMine)
+    const isMine =
+      lostRecord &&
+      lease?.holder === config.node &&
+      lease.phase === 'HELD' &&
+      lease.term === word?.armedTerm;
+    if (isMine) {
       reporter.distress = `${recordLost}: this node gave up its term, for its record misses signatures. Next: baton failover ${config.validator}`;
-    else if (reporter.distress?.startsWith(recordLost) === true) reporter.distress = null;
+    } else if (reporter.distress?.startsWith(recordLost) === true) reporter.distress = null;
   }
 
   async #report(word: Partial<Word>, signal?: AbortSignal): Promise<void> {
     const { reporter } = this.#options;
-    await reporter.write({ ...word, floor: this.#hold.floor, signing: this.#active && this.#maySignNow() }, signal);
+    await reporter.write(
+      { ...word, floor: this.#hold.floor, signing: this.#active && this.#maySignNow() },
+      signal,
+    );
     // What was said in this node's name before holds for this guard too.
     const { floor, relinquished } = reporter.word ?? { floor: 0 };
-    if (this.#hold.term === null && relinquished) this.#hold = onRelinquished(this.#hold, relinquished.term);
+    if (this.#hold.term === null && relinquished) {
+      this.#hold = onRelinquished(this.#hold, relinquished.term);
+    }
     this.#hold = { ...this.#hold, floor: Math.max(this.#hold.floor, floor) };
   }
 
@@ -321,7 +376,8 @@ export class Guard {
       reporter.health = health;
       if (health.stalled === true) this.#reopen();
       const holds = this.#active || this.#hold.term !== null;
-      const unproven = (reporter.waits || this.#pacer.isAwake(holds)) && reporter.whyUnproven() !== null;
+      const unproven =
+        (reporter.waits || this.#pacer.isAwake(holds)) && reporter.whyUnproven() !== null;
       this.#tellLostTerm();
       const now = `${health.synced} ${health.distress ?? ''} ${reporter.distress ?? ''}`;
       const everyMs = this.#pacer.reportEveryMs(holds, failed);

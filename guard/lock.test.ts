@@ -11,7 +11,10 @@ const of = { validator: v, node: amber, root };
 
 test('a second guard of the validator on this machine is refused, until the first has ended', async () => {
   const first = await lockGuard(of);
-  await expect(lockGuard(of)).rejects.toMatchObject({ code: 'GuardRefused', message: 'another guard of hub-1 runs on this machine (EADDRINUSE)' });
+  await expect(lockGuard(of)).rejects.toMatchObject({
+    code: 'GuardRefused',
+    message: 'another guard of hub-1 runs on this machine (EADDRINUSE)',
+  });
   first.close();
   await once(first, 'close');
   (await lockGuard(of)).close();
@@ -30,9 +33,13 @@ test('guards of other validators, and of the other nodes of a drill, are no seco
 test('one that was killed holds it no longer', async () => {
   const script = `import { lockGuard } from '${join(import.meta.dirname, 'lock.ts')}';
     await lockGuard(${JSON.stringify({ ...of, root: `${root}-2` })}); console.log('held'); process.stdin.resume();`;
-  const other = spawn(process.execPath, ['--input-type=module', '-e', script], { stdio: ['pipe', 'pipe', 'inherit'] });
+  const other = spawn(process.execPath, ['--input-type=module', '-e', script], {
+    stdio: ['pipe', 'pipe', 'inherit'],
+  });
   await once(other.stdout, 'data');
-  await expect(lockGuard({ ...of, root: `${root}-2` })).rejects.toThrow('another guard of hub-1 runs on this machine');
+  await expect(lockGuard({ ...of, root: `${root}-2` })).rejects.toThrow(
+    'another guard of hub-1 runs on this machine',
+  );
   other.kill('SIGKILL');
   await once(other, 'exit');
   (await lockGuard({ ...of, root: `${root}-2` })).close();

@@ -5,8 +5,9 @@ import { BatonError } from '../core/errors.ts';
 import type { NodeId, ValidatorId } from '../core/safety/ids.ts';
 
 /**
- * One guard of a validator on one machine: the name of an abstract socket, which one process can have, and which ends with it in whatever way.
- * A file would outlive its process, and two that find it stale would both take it.
+ * One guard of a validator on one machine: the name of an abstract socket, which one process can
+ * have, and which ends with it in whatever way. A file would outlive its process, and two that find
+ * it stale would both take it.
  */
 
 /** @param of.root where the machine's files lie; not the whole of the machine in a drill. */
@@ -22,7 +23,11 @@ const nameOf = (of: { validator: ValidatorId; node: NodeId; root: string }): str
  * Held until the process ends, or the returned server is closed.
  * @throws BatonError GuardRefused when another process has it.
  */
-export const lockGuard = async (of: { validator: ValidatorId; node: NodeId; root: string }): Promise<Server> => {
+export const lockGuard = async (of: {
+  validator: ValidatorId;
+  node: NodeId;
+  root: string;
+}): Promise<Server> => {
   const server = createServer((socket) => {
     socket.destroy();
   });

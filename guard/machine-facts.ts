@@ -31,11 +31,19 @@ export interface Mount {
 
 /** Both are absolute; `..` leads nowhere else. */
 export const isWithin = (path: string, folder: string): boolean =>
-  `${normalize(path)}/`.startsWith(folder === '/' ? '/' : `${normalize(folder).replace(/\/$/, '')}/`);
+  `${normalize(path)}/`.startsWith(
+    folder === '/' ? '/' : `${normalize(folder).replace(/\/$/, '')}/`,
+  );
 
-const unescaped = (text: string): string => text.replace(/\\([0-7]{3})/g, (_, digits: string) => String.fromCharCode(Number.parseInt(digits, 8)));
+const unescaped = (text: string): string =>
+  text.replace(/\\([0-7]{3})/g, (_, digits: string) =>
+    String.fromCharCode(Number.parseInt(digits, 8)),
+  );
 
-/** The file system that a path lies on, by the text of /proc/self/mountinfo; null when it cannot be told. */
+/**
+ * The file system that a path lies on, by the text of /proc/self/mountinfo; null when it cannot be
+ * told.
+ */
 export const mountOf = (mountinfo: string, path: string): Mount | null => {
   let found: { point: string; mount: Mount } | null = null;
   for (const line of mountinfo.split('\n')) {
@@ -44,17 +52,22 @@ export const mountOf = (mountinfo: string, path: string): Mount | null => {
     const [type, , options = ''] = (back ?? '').split(' ');
     if (back === undefined || type === undefined || !isWithin(path, point)) continue;
     // Of two at one point, the later one lies on top.
-    if (found === null || point.length >= found.point.length) found = { point, mount: { type, options: options.split(',') } };
+    if (found === null || point.length >= found.point.length) {
+      found = { point, mount: { type, options: options.split(',') } };
+    }
   }
   return found?.mount ?? null;
 };
 
 /**
- * Names of the swaps that are on a disk, by the text of /proc/swaps. Compressed memory (zram) that writes to no device is none. An encrypted
- * one is: whether its key is random cannot be shown.
+ * Names of the swaps that are on a disk, by the text of /proc/swaps. Compressed memory (zram) that
+ * writes to no device is none. An encrypted one is: whether its key is random cannot be shown.
  * @throws Error when there is no such text.
  */
-export const swapsOf = (text: string | null, backing: (name: string) => string | null): string[] => {
+export const swapsOf = (
+  text: string | null,
+  backing: (name: string) => string | null,
+): string[] => {
   if (text === null) throw new Error('/proc/swaps is not there');
   const names = text
     .split('\n')

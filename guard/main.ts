@@ -8,34 +8,34 @@ import { LeaseStore } from '../aws/lease.ts';
 import { MemberStore } from '../aws/members.ts';
 import { Records } from '../aws/records.ts';
 import { TableCheck } from '../aws/table.ts';
+import type { Driver, DriverOptions } from '../chains/driver.ts';
+import type { MemberDriver, MemberDriverOptions } from '../chains/member-driver.ts';
+import { forgetRecord } from '../chains/own-record.ts';
+import { chainOf } from '../chains/registry.ts';
+import { StateFile } from '../chains/watermark-file.ts';
+import { timingArithmetic } from '../core/config/check-timing.ts';
 import { BatonError } from '../core/errors.ts';
 import { durationMs } from '../core/safety/time.ts';
-import { timingArithmetic } from '../core/config/check-timing.ts';
 import { randomHex, systemClock } from '../runtime/clock.ts';
 import { Systemctl } from '../runtime/commands.ts';
 import { answerOf } from './check.ts';
 import { loadGuardConfig, type GuardConfig } from './config.ts';
-import type { Driver, DriverOptions } from '../chains/driver.ts';
-import { forgetRecord } from '../chains/own-record.ts';
-import type { MemberDriver, MemberDriverOptions } from '../chains/member-driver.ts';
-import { chainOf } from '../chains/registry.ts';
-import { MemberGuard } from './member-guard.ts';
 import { Guard } from './guard.ts';
-import { homeOf } from './table-file.ts';
 import { lockGuard } from './lock.ts';
-import { memberKeyOf } from './member-key.ts';
 import { thisMachine } from './machine-facts.ts';
-import { WriterFile, placeOf } from './writer-file.ts';
-import { ServiceNotify } from './systemd-notify.ts';
-import { isDrill, refuseUnsafe } from './preflight.ts';
+import { MemberGuard } from './member-guard.ts';
+import { memberKeyOf } from './member-key.ts';
 import { privateKeyOf } from './peers/config.ts';
 import { Peers } from './peers/peers.ts';
+import { isDrill, refuseUnsafe } from './preflight.ts';
 import { Reporter } from './report.ts';
 import { restart } from './restart.ts';
-import { StateFile } from '../chains/watermark-file.ts';
+import { ServiceNotify } from './systemd-notify.ts';
+import { homeOf } from './table-file.ts';
 import { keepTerm, termSeen } from './term-file.ts';
 import { guardVersion } from './version.ts';
 import { loopLimits, Watchdog } from './watchdog.ts';
+import { WriterFile, placeOf } from './writer-file.ts';
 
 const say = (sentence: string): void => {
   process.stdout.write(`${JSON.stringify({ at: systemClock.epochMs(), guard: sentence })}\n`);
@@ -50,20 +50,30 @@ const diskFreeBytes = (folder: string): number | null => {
   }
 };
 
-/** Without one no call would leave, and a guard that cannot read the lease is of no use: it says so at once. */
+/**
+ * Without one no call would leave, and a guard that cannot read the lease is of no use: it says so
+ * at once.
+ */
 const regionOf = (config: GuardConfig): string => {
   const region = config.region ?? process.env['AWS_REGION'];
   if (region !== undefined && region !== '') return region;
-  throw new BatonError('ConfigInvalid', 'region is not set: expected the Region of the lease table', {
-    field: 'region',
-    fix: 'Add "region" to the configuration of the guard.',
-  });
+  throw new BatonError(
+    'ConfigInvalid',
+    'region is not set: expected the Region of the lease table',
+    {
+      field: 'region',
+      fix: 'Add "region" to the configuration of the guard.',
+    },
+  );
 };
 
 const longestRestartMs = durationMs(30_000);
 let saidWaiting = false;
 
-/** At start without an answer from the table: it holds nothing and waits, which is no hang that systemd must end. */
+/**
+ * At start without an answer from the table: it holds nothing and waits, which is no hang that
+ * systemd must end.
+ */
 const waitsForTable = (watchdog: Watchdog): void => {
   watchdog.feed();
   if (!saidWaiting) say('The table gives no answer yet; nothing is held or signed until it does.');
@@ -72,10 +82,16 @@ const waitsForTable = (watchdog: Watchdog): void => {
 
 type Runs = Pick<Guard, 'run'>;
 
-/** What the guard of either custody stands on. @param startAnew ends this guard, and systemd starts the next. */
+/**
+ * What the guard of either custody stands on.
+ * @param startAnew ends this guard, and systemd starts the next.
+ */
 const partsOf = (config: GuardConfig, notify: ServiceNotify, startAnew?: () => void) => {
   const region = regionOf(config);
-  const table = { client: guardDynamo(config.timing.readTimeoutMs, { region }), table: config.table };
+  const table = {
+    client: guardDynamo(config.timing.readTimeoutMs, { region }),
+    table: config.table,
+  };
   const records = new Records(table);
   const lease = new LeaseStore(table);
   const { stateDir } = config.paths;
@@ -90,7 +106,8 @@ const partsOf = (config: GuardConfig, notify: ServiceNotify, startAnew?: () => v
     },
   });
   const timeout = (): AbortSignal => systemClock.timeout(config.timing.readTimeoutMs);
-  const tell = (id: string): Promise<void> => records.writeRest(config, { table: id, term: termSeen(stateDir) }, timeout());
+  const tell = (id: string): Promise<void> =>
+    records.writeRest(config, { table: id, term: termSeen(stateDir) }, timeout());
   const reporter = new Reporter({
     config,
     clock: systemClock,
@@ -109,9 +126,11 @@ const partsOf = (config: GuardConfig, notify: ServiceNotify, startAnew?: () => v
       return systemClock.sleep(durationMs(500), signal);
     },
     timeout,
-    home: () => homeOf({ stateDir, say, identity: () => new TableCheck(table).identity(timeout()), tell }),
+    home: () =>
+      homeOf({ stateDir, say, identity: () => new TableCheck(table).identity(timeout()), tell }),
     // With custody gate there is none.
-    readLease: async (signal) => (config.custody === 'gate' ? undefined : lease.read(config.validator, signal)),
+    readLease: async (signal) =>
+      config.custody === 'gate' ? undefined : lease.read(config.validator, signal),
     termSeen: () => termSeen(stateDir),
     ...(startAnew ? { onWentBack: startAnew } : {}),
   });
@@ -127,11 +146,26 @@ const guardOf = (
   const { peers } = config;
   return new Guard({
     config,
-    peers: peers && new Peers({ config: { ...config, peers }, clock: systemClock, reporter, privateKey: privateKeyOf(peers.keyFile), say }),
+    peers:
+      peers &&
+      new Peers({
+        config: { ...config, peers },
+        clock: systemClock,
+        reporter,
+        privateKey: privateKeyOf(peers.keyFile),
+        say,
+      }),
     clock: systemClock,
     reporter,
     say,
-    driver: (maySign) => driverOf({ config, state, clock: systemClock, systemctl: new Systemctl({ timeoutMs: config.timing.stopMs }), maySign }),
+    driver: (maySign) =>
+      driverOf({
+        config,
+        state,
+        clock: systemClock,
+        systemctl: new Systemctl({ timeoutMs: config.timing.stopMs }),
+        maySign,
+      }),
     keepTerm: (term) => {
       keepTerm(config.paths.stateDir, term);
     },
@@ -139,7 +173,9 @@ const guardOf = (
     peekLease: (signal) => lease.peek(config.validator, signal),
     openKey: (found, signal) => {
       if (!found.sealed || found.sealed.node !== config.node || found.sealed.term !== found.term) {
-        throw new BatonError('KeyMissing', `no key is sealed for this node in term ${found.term}`, { fix: `baton failover ${config.validator}` });
+        throw new BatonError('KeyMissing', `no key is sealed for this node in term ${found.term}`, {
+          fix: `baton failover ${config.validator}`,
+        });
       }
       return keys.open({ sealed: found.sealed, validator: config.validator }, signal);
     },
@@ -153,11 +189,16 @@ const guardOf = (
   });
 };
 
-/** Custody `gate`: the key while this node is a member; every signature is the arbiter's to decide. */
+/**
+ * Custody `gate`: the key while this node is a member; every signature is the arbiter's to decide.
+ */
 const memberGuardOf = (
   config: GuardConfig,
   notify: ServiceNotify,
-  { driverOf, publicKey }: { driverOf: (options: MemberDriverOptions) => MemberDriver; publicKey: string | null },
+  {
+    driverOf,
+    publicKey,
+  }: { driverOf: (options: MemberDriverOptions) => MemberDriver; publicKey: string | null },
 ): Runs => {
   const { table, keys, state, watchdog, reporter } = partsOf(config, notify);
   const arbiter = new ArbiterStore(table);
@@ -193,11 +234,21 @@ const memberGuardOf = (
 const driverFor = async (config: GuardConfig): Promise<Driver> => {
   const driverOf = await chainOf({ id: config.validator, chain: config.chain }).driver();
   const state = new StateFile(join(config.paths.stateDir, 'watermark.json'));
-  return driverOf({ config, state, clock: systemClock, systemctl: new Systemctl({ timeoutMs: config.timing.stopMs }), maySign: () => false });
+  return driverOf({
+    config,
+    state,
+    clock: systemClock,
+    systemctl: new Systemctl({ timeoutMs: config.timing.stopMs }),
+    maySign: () => false,
+  });
 };
 
 /** The guard of the custody that its file names. */
-const guardFor = async (config: GuardConfig, notify: ServiceNotify, startAnew: () => void): Promise<Runs> => {
+const guardFor = async (
+  config: GuardConfig,
+  notify: ServiceNotify,
+  startAnew: () => void,
+): Promise<Runs> => {
   const chain = chainOf({ id: config.validator, chain: config.chain });
   if (config.custody === 'gate' && chain.memberDriver) {
     const driverOf = await chain.memberDriver();
@@ -224,19 +275,31 @@ const main = async (): Promise<void> => {
   const configFile = resolve(values.config ?? '/etc/baton/validator.json');
   const config = loadGuardConfig(configFile);
   if (values.restart !== undefined) {
-    say(await restart({ config, how: values.restart, driver: await driverFor(config) }, systemClock.timeout(longestRestartMs)));
+    say(
+      await restart(
+        { config, how: values.restart, driver: await driverFor(config) },
+        systemClock.timeout(longestRestartMs),
+      ),
+    );
     return;
   }
   const notify = new ServiceNotify();
   const controller = new AbortController();
-  for (const name of ['SIGTERM', 'SIGINT'] as const)
+  for (const name of ['SIGTERM', 'SIGINT'] as const) {
     process.once(name, () => {
       controller.abort();
     });
-  say(`Guard of ${config.validator} on ${config.node}: ${timingArithmetic(config.timing).sentence}`);
+  }
+  say(
+    `Guard of ${config.validator} on ${config.node}: ${timingArithmetic(config.timing).sentence}`,
+  );
   if (isDrill(config, process.env['BATON_ROOT'])) say('A drill: the machine is not looked at.');
   else await refuseUnsafe({ config, configFile, as: 'guard', machine: thisMachine });
-  await lockGuard({ validator: config.validator, node: config.node, root: process.env['BATON_ROOT'] ?? '/' });
+  await lockGuard({
+    validator: config.validator,
+    node: config.node,
+    root: process.env['BATON_ROOT'] ?? '/',
+  });
   const guard = await guardFor(config, notify, () => {
     controller.abort();
   });
@@ -246,7 +309,12 @@ const main = async (): Promise<void> => {
 };
 
 main().catch((error: unknown) => {
-  say(error instanceof BatonError ? `${error.code}: ${error.message} Next: ${error.fix}` : `Unexpected: ${String(error)}`);
-  // Open connections would keep a guard alive that guards nothing; the validator's unit ends with it.
+  say(
+    error instanceof BatonError
+      ? `${error.code}: ${error.message} Next: ${error.fix}`
+      : `Unexpected: ${String(error)}`,
+  );
+  // Open connections would keep a guard alive that guards nothing; the validator's unit ends with
+  // it.
   process.exit(1);
 });

@@ -40,7 +40,12 @@ class TestDriver implements MemberDriver {
     this.log.push('demote');
   }
   async health(active: boolean): Promise<Health> {
-    return { synced: true, height: active ? 61 : 60, distress: this.distress, stalled: this.stalled };
+    return {
+      synced: true,
+      height: active ? 61 : 60,
+      distress: this.distress,
+      stalled: this.stalled,
+    };
   }
 }
 
@@ -181,14 +186,22 @@ describe('a member', () => {
       bench.member = memberOf(2);
       await bench.during(5_000);
       expect(signs(bench)).toBe(true);
-      expect(bench.driver.log).toEqual(['demote', 'ready', 'activate 0101', 'demote', 'activate 0202']);
+      expect(bench.driver.log).toEqual([
+        'demote',
+        'ready',
+        'activate 0101',
+        'demote',
+        'activate 0202',
+      ]);
     });
   });
   test('with a key in KMS signs with it where it lies, and drops the way to it when it is taken out', async () => {
     await withGuard(async (bench) => {
       bench.member = {
         ...memberOf(1, false),
-        kmsKey: kmsKeyArn.parse('arn:aws:kms:eu-central-1:123456789012:key/0a1b2c3d-0000-4000-8000-0123456789ab'),
+        kmsKey: kmsKeyArn.parse(
+          'arn:aws:kms:eu-central-1:123456789012:key/0a1b2c3d-0000-4000-8000-0123456789ab',
+        ),
       };
       await bench.during(1_500);
       expect(signs(bench)).toBe(true);

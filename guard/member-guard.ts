@@ -1,16 +1,17 @@
+import type { Health } from '../chains/driver.ts';
+import type { MemberDriver, MemberKey } from '../chains/member-driver.ts';
 import { mayAsk, type Member } from '../core/guard/member.ts';
 import { reportEveryMs } from '../core/guard/pace.ts';
 import { durationMs, elapsedMs, type Clock } from '../core/safety/time.ts';
 import { ActionQueue } from './action-queue.ts';
 import type { GuardConfig } from './config.ts';
-import type { Health } from '../chains/driver.ts';
-import type { MemberDriver, MemberKey } from '../chains/member-driver.ts';
 import { isAcknowledged, type Reporter } from './report.ts';
 import type { Loop } from './watchdog.ts';
 
 /**
- * The guard of custody `gate`. It has the key while its node is a member, and drops it when a read shows that it is one no more, or has
- * changed. No deadline counts here: a node that cannot reach the table cannot reach the arbiter, and without the arbiter no signature leaves.
+ * The guard of custody `gate`. It has the key while its node is a member, and drops it when a read
+ * shows that it is one no more, or has changed. No deadline counts here: a node that cannot reach
+ * the table cannot reach the arbiter, and without the arbiter no signature leaves.
  */
 
 const healthTimeoutMs = durationMs(2_000);
@@ -85,7 +86,9 @@ export class MemberGuard {
     const { clock, config, readMember, onCycle } = this.#options;
     while (!signal.aborted) {
       try {
-        const found = await readMember(AbortSignal.any([signal, clock.timeout(config.timing.readTimeoutMs)]));
+        const found = await readMember(
+          AbortSignal.any([signal, clock.timeout(config.timing.readTimeoutMs)]),
+        );
         if (!signal.aborted) this.#take(found, signal);
       } catch (error) {
         // The key stays: whether it signs is for the arbiter to say.
@@ -118,7 +121,9 @@ export class MemberGuard {
 
   async #close(): Promise<void> {
     // Stopping may overrun its time; it is verified all the same.
-    await this.#driver.demote(this.#options.clock.timeout(durationMs(this.#options.config.timing.stopMs * 4)));
+    await this.#driver.demote(
+      this.#options.clock.timeout(durationMs(this.#options.config.timing.stopMs * 4)),
+    );
     this.#say('The key is dropped.');
   }
 
@@ -157,9 +162,12 @@ export class MemberGuard {
 
   /** @returns whether the table has acknowledged it. */
   #report(signal: AbortSignal): Promise<boolean> {
-    return isAcknowledged(this.#options.reporter.write({ floor: 0, signing: this.#held !== null }, signal), (why) => {
-      this.#say(why);
-    });
+    return isAcknowledged(
+      this.#options.reporter.write({ floor: 0, signing: this.#held !== null }, signal),
+      (why) => {
+        this.#say(why);
+      },
+    );
   }
 
   async #reportLoop(signal: AbortSignal): Promise<void> {
@@ -175,7 +183,11 @@ export class MemberGuard {
       // The next read opens it anew, from what the disk holds.
       if (health.stalled === true && this.#held !== null) this.#drop();
       const now = `${this.#held ?? ''} ${health.synced} ${health.distress ?? ''}`;
-      if (now !== last || elapsedMs(lastMs, clock.steadyMs()) >= reportEveryMs({ alert: false, holds: false, failed }, config.timing)) {
+      if (
+        now !== last ||
+        elapsedMs(lastMs, clock.steadyMs()) >=
+          reportEveryMs({ alert: false, holds: false, failed }, config.timing)
+      ) {
         last = now;
         lastMs = clock.steadyMs();
         failed = !(await this.#report(signal));

@@ -1,9 +1,9 @@
+import type { Driver } from '../chains/driver.ts';
 import type { Term } from '../core/safety/ids.ts';
 import type { Lease } from '../core/safety/lease.ts';
 import type { NodeReport } from '../core/safety/report.ts';
 import type { Clock, DurationMs } from '../core/safety/time.ts';
 import type { GuardConfig } from './config.ts';
-import type { Driver } from '../chains/driver.ts';
 import type { Peers } from './peers/peers.ts';
 import type { Reporter, Word } from './report.ts';
 import type { Loop } from './watchdog.ts';
@@ -13,7 +13,10 @@ export interface GuardOptions {
   readonly clock: Clock;
   /** A consistent read; rejects when the table gives no answer in time. */
   readonly readLease: (signal: AbortSignal) => Promise<Lease | undefined>;
-  /** An eventually consistent read, for a node that holds nothing; rejects when the table gives no answer in time. */
+  /**
+   * An eventually consistent read, for a node that holds nothing; rejects when the table gives no
+   * answer in time.
+   */
   readonly peekLease: (signal: AbortSignal) => Promise<Lease | undefined>;
   readonly openKey: (lease: Lease, signal: AbortSignal) => Promise<Buffer>;
   readonly reporter: Reporter;
@@ -32,7 +35,11 @@ export interface GuardOptions {
 }
 
 /** What a guard says about itself for the whole of a term, before it opens. */
-export const declared = (term: Term, { onControlPlaneLoss, timing }: GuardConfig, asks?: Word['asks']) => ({
+export const declared = (
+  term: Term,
+  { onControlPlaneLoss, timing }: GuardConfig,
+  asks?: Word['asks'],
+) => ({
   armedTerm: term,
   armed: onControlPlaneLoss !== 'hold',
   leaseMs: timing.leaseMs,
@@ -42,15 +49,22 @@ export const declared = (term: Term, { onControlPlaneLoss, timing }: GuardConfig
 
 const largestHandoverBytes = 16_384;
 
-/** A disk that came back from an earlier time hands nothing over; what fails only costs the next holder time. */
+/**
+ * A disk that came back from an earlier time hands nothing over; what fails only costs the next
+ * holder time.
+ */
 export const handedOver = async (
   driver: Pick<Driver, 'handover'>,
   { lostRecord }: Pick<Reporter, 'lostRecord'>,
 ): Promise<{ term: Term; bytes: string } | null> => {
   const found = lostRecord ? null : await Promise.resolve(driver.handover?.()).catch(() => null);
-  return !found || found.bytes.length > largestHandoverBytes ? null : { term: found.term, bytes: found.bytes.toString('base64') };
+  return !found || found.bytes.length > largestHandoverBytes
+    ? null
+    : { term: found.term, bytes: found.bytes.toString('base64') };
 };
 
 /** True when another guard's settings were declared for this term. */
 export const isOther = (before: NodeReport, word: ReturnType<typeof declared>): boolean =>
-  before.armed !== word.armed || before.leaseMs !== word.leaseMs || String(before.asks) !== String(word.asks);
+  before.armed !== word.armed ||
+  before.leaseMs !== word.leaseMs ||
+  String(before.asks) !== String(word.asks);

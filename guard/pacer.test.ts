@@ -53,7 +53,14 @@ describe('pace', () => {
     }, {});
   });
   test('answers a call with its next read, and is proven to be the only guard whenever a key may come, under a short lease too', async () => {
-    const timing = { leaseMs: 2_000, stopMs: 300, marginMs: 300, pollMs: 250, movingPollMs: 50, readTimeoutMs: 500 };
+    const timing = {
+      leaseMs: 2_000,
+      stopMs: 300,
+      marginMs: 300,
+      pollMs: 250,
+      movingPollMs: 50,
+      readTimeoutMs: 500,
+    };
     await withGuard(
       async (bench) => {
         bench.lease = leaseOf({ holder: birch });

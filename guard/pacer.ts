@@ -1,6 +1,15 @@
+import {
+  isAlert,
+  isSame,
+  mayPeek,
+  newPace,
+  onCall,
+  readInMs,
+  reportEveryMs,
+  type Pace,
+} from '../core/guard/pace.ts';
 import type { NodeId } from '../core/safety/ids.ts';
 import type { Lease } from '../core/safety/lease.ts';
-import { isAlert, isSame, mayPeek, newPace, onCall, readInMs, reportEveryMs, type Pace } from '../core/guard/pace.ts';
 import type { Clock, DurationMs } from '../core/safety/time.ts';
 import type { Timing } from '../core/safety/timing.ts';
 
@@ -11,7 +20,9 @@ export interface PacerOptions {
   readonly peekLease: (signal: AbortSignal) => Promise<Lease | undefined>;
 }
 
-/** When one guard reads next, and when it reports: core/guard/pace.ts with what this guard has seen. */
+/**
+ * When one guard reads next, and when it reports: core/guard/pace.ts with what this guard has seen.
+ */
 export class Pacer {
   readonly #options: PacerOptions;
   #pace: Pace = newPace;
@@ -40,10 +51,21 @@ export class Pacer {
     this.#lease = lease;
   }
 
-  /** True when a peek is enough now, and shows that nothing has changed. Rejects as `peekLease` does. */
+  /**
+   * True when a peek is enough now, and shows that nothing has changed. Rejects as `peekLease`
+   * does.
+   */
   async isQuiet(holds: boolean, signal: AbortSignal): Promise<boolean> {
     const { config, peekLease } = this.#options;
-    if (!mayPeek({ alert: this.#alert, holds, lease: this.#lease, node: config.node, peeks: this.#peeks })) {
+    if (
+      !mayPeek({
+        alert: this.#alert,
+        holds,
+        lease: this.#lease,
+        node: config.node,
+        peeks: this.#peeks,
+      })
+    ) {
       this.#peeks = 0;
       return false;
     }
@@ -51,7 +73,10 @@ export class Pacer {
     return isSame(await peekLease(signal), this.#lease);
   }
 
-  /** Who holds, or may soon, must be the proven writer of its node's item; a quiet standby reports too seldom to be. */
+  /**
+   * Who holds, or may soon, must be the proven writer of its node's item; a quiet standby reports
+   * too seldom to be.
+   */
   isAwake(holds: boolean): boolean {
     return holds || this.#alert;
   }

@@ -1,20 +1,28 @@
 import { generateKeyPairSync } from 'node:crypto';
 import { describe, expect, test } from 'vitest';
-import type { PromiseRound } from '../core/safety/peer-promises.ts';
 import type { NodeId } from '../core/safety/ids.ts';
+import type { PromiseRound } from '../core/safety/peer-promises.ts';
 import type { NodeReport } from '../core/safety/report.ts';
 import { durationMs, steadyMs } from '../core/safety/time.ts';
+import { rawPublicKeyOf } from '../runtime/ed25519.ts';
 import { birch, cedar, fencing, leaseOf, reportOf, t } from '../test/support/core.ts';
 import { TestMemory, withGuard, type Bench } from '../test/support/guard-bench.ts';
 import type { GuardView } from './peers/peers.ts';
-import { rawPublicKeyOf } from '../runtime/ed25519.ts';
 
-/** The guard with policy `ask`: what it declares, by what it goes on, and what its report says of its own promises. */
+/**
+ * The guard with policy `ask`: what it declares, by what it goes on, and what its report says of
+ * its own promises.
+ */
 
-const rawKey = (): string => rawPublicKeyOf(generateKeyPairSync('ed25519').publicKey).toString('base64');
+const rawKey = (): string =>
+  rawPublicKeyOf(generateKeyPairSync('ed25519').publicKey).toString('base64');
 const config = {
   onControlPlaneLoss: 'ask',
-  peers: { listen: '127.0.0.1:1', keyFile: '/etc/baton/key', nodes: [{ node: birch, address: 'birch:7000', publicKey: rawKey() }] },
+  peers: {
+    listen: '127.0.0.1:1',
+    keyFile: '/etc/baton/key',
+    nodes: [{ node: birch, address: 'birch:7000', publicKey: rawKey() }],
+  },
 };
 const signs = ({ driver, maySign }: Bench): boolean => driver.open && maySign();
 
@@ -29,13 +37,25 @@ class TestPeers {
     this.view = view;
   }
   promise(bench: Bench): void {
-    const round: PromiseRound = { term: t(1), sentMs: bench.clock.steadyMs(), promiseMs: durationMs(15_000), questions: [] };
+    const round: PromiseRound = {
+      term: t(1),
+      sentMs: bench.clock.steadyMs(),
+      promiseMs: durationMs(15_000),
+      questions: [],
+    };
     this.view?.extend(round);
   }
 }
 
 const stored = (of: Partial<NodeReport> = {}): NodeReport =>
-  reportOf({ writer: 'b'.repeat(32), sequence: 7, after: 6, promised: false, asks: [birch], ...of });
+  reportOf({
+    writer: 'b'.repeat(32),
+    sequence: 7,
+    after: 6,
+    promised: false,
+    asks: [birch],
+    ...of,
+  });
 
 describe('a holder', () => {
   test('declares whom it asks, before it opens, and nothing that it asks is left for another policy', async () => {
@@ -44,7 +64,12 @@ describe('a holder', () => {
       async (bench) => {
         await bench.during(100);
         expect(signs(bench)).toBe(true);
-        expect(bench.stored).toMatchObject({ armedTerm: 1, armed: true, asks: [birch, cedar], promised: true });
+        expect(bench.stored).toMatchObject({
+          armedTerm: 1,
+          armed: true,
+          asks: [birch, cedar],
+          promised: true,
+        });
       },
       { config, peers },
     );
@@ -59,7 +84,9 @@ describe('a holder', () => {
       async (bench) => {
         await bench.during(3_000);
         expect(signs(bench)).toBe(false);
-        expect(bench.said.join()).toContain('GuardRefused: term 1 was declared with other timing or peers');
+        expect(bench.said.join()).toContain(
+          'GuardRefused: term 1 was declared with other timing or peers',
+        );
       },
       { config, peers: new TestPeers(), stored: stored({ asks: [cedar] }) },
     );
@@ -118,7 +145,10 @@ describe('a holder', () => {
 
 describe('a standby', () => {
   const lease = leaseOf({ holder: birch, candidate: birch });
-  const standby = (act: (bench: Bench, peers: TestPeers) => Promise<void>, of: { before?: NodeReport; ended?: boolean } = {}) => {
+  const standby = (
+    act: (bench: Bench, peers: TestPeers) => Promise<void>,
+    of: { before?: NodeReport; ended?: boolean } = {},
+  ) => {
     const peers = new TestPeers();
     const { before = stored({ armedTerm: undefined, armed: false }), ended = true } = of;
     const memory = new TestMemory(before, ended ? {} : { place: 'another boot' });

@@ -3,16 +3,36 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { guardConfig, type GuardConfig } from './config.ts';
-import { mountOf, swapsOf, takesNoswap, thisMachine, type FileFacts, type Machine } from './machine-facts.ts';
+import {
+  mountOf,
+  swapsOf,
+  takesNoswap,
+  thisMachine,
+  type FileFacts,
+  type Machine,
+} from './machine-facts.ts';
 import { isDrill, preflight, refuseUnsafe, type PreflightInput } from './preflight.ts';
 
 /** What keeps a guard from starting on a machine. */
 
 const configOf = (paths: Record<string, unknown> = {}): GuardConfig =>
   guardConfig.parse({
-    ...{ validator: 'hub-1', node: 'i-0a1b2c3d4e5f60718', table: 'baton', keyId: 'k', unit: 'x.service', build: 'b1' },
+    ...{
+      validator: 'hub-1',
+      node: 'i-0a1b2c3d4e5f60718',
+      table: 'baton',
+      keyId: 'k',
+      unit: 'x.service',
+      build: 'b1',
+    },
     paths: { keyDir: '/run/baton/hub-1', stateDir: '/var/lib/baton/hub-1', ...paths },
-    chain: { kind: 'systemd', healthCommand: ['h'], readinessCommand: ['r'], watermarkCommand: null, stateCheckCommand: null },
+    chain: {
+      kind: 'systemd',
+      healthCommand: ['h'],
+      readinessCommand: ['r'],
+      watermarkCommand: null,
+      stateCheckCommand: null,
+    },
   });
 
 const folder = (mode = 0o755, uid = 0): FileFacts => ({ kind: 'folder', mode, uid });
@@ -32,14 +52,17 @@ const files: Record<string, FileFacts | null> = {
   '/etc/baton/hub-1.json': file(),
 };
 const root = '1 0 8:1 / / rw - ext4 /dev/sda1 rw';
-const run = (type: string, options = 'rw,size=800k'): string => `2 1 0:2 / /run rw,nosuid shared:5 - ${type} ${type} ${options}`;
+const run = (type: string, options = 'rw,size=800k'): string =>
+  `2 1 0:2 / /run rw,nosuid shared:5 - ${type} ${type} ${options}`;
 const mounts = (...lines: string[]): string => `${[root, ...lines].join('\n')}\n`;
 const kernel: Record<string, string | null> = {
   '/proc/self/mountinfo': mounts(run('tmpfs')),
   '/proc/swaps': 'Filename Type Size Used Priority\n',
   '/proc/self/cgroup': '0::/system.slice/baton-guard@hub-1.service\n',
 };
-const swapOn = { '/proc/swaps': 'Filename Type Size Used Priority\n/dev/dm-1 partition 1000 0 -2\n' };
+const swapOn = {
+  '/proc/swaps': 'Filename Type Size Used Priority\n/dev/dm-1 partition 1000 0 -2\n',
+};
 const noswap = { '/proc/self/mountinfo': mounts(run('tmpfs', 'rw,noswap')) };
 const ownLimit = { '/sys/fs/cgroup/system.slice/baton-guard@hub-1.service/memory.swap.max': '0\n' };
 const steady = [0, 50, 100].map((at) => ({ fineMs: 9_000 + at, bootMs: 70_000 + at }));
@@ -68,23 +91,48 @@ const asked = (of: Changes = {}): PreflightInput => {
     read: (path) => texts[path] ?? null,
     clocks: () => Promise.resolve(of.clocks ?? steady),
   };
-  return { config: configOf(), configFile: of.configFile ?? '/etc/baton/hub-1.json', as: of.as ?? 'guard', machine };
+  return {
+    config: configOf(),
+    configFile: of.configFile ?? '/etc/baton/hub-1.json',
+    as: of.as ?? 'guard',
+    machine,
+  };
 };
-const refusals = async (of: Changes): Promise<string[]> => (await preflight(asked(of))).map(({ code, message }) => `${code} ${message}`);
+const refusals = async (of: Changes): Promise<string[]> =>
+  (await preflight(asked(of))).map(({ code, message }) => `${code} ${message}`);
 
 test('a machine as the installer leaves it is taken, before and after', async () => {
   expect(await refusals({})).toEqual([]);
-  const notYet = { '/run/baton': null, '/run/baton/hub-1': null, '/var/lib/baton': null, '/var/lib/baton/hub-1': null, '/etc/baton': null };
-  expect(await refusals({ as: 'check', files: notYet, configFile: '/home/me/hub-1.json' })).toEqual([]);
+  const notYet = {
+    '/run/baton': null,
+    '/run/baton/hub-1': null,
+    '/var/lib/baton': null,
+    '/var/lib/baton/hub-1': null,
+    '/etc/baton': null,
+  };
+  expect(await refusals({ as: 'check', files: notYet, configFile: '/home/me/hub-1.json' })).toEqual(
+    [],
+  );
 });
 
 const others = 'expected no write for group and others';
 test.each<[string, Changes, string[]]>([
-  ['folder above the keys', { files: { '/run/baton': folder(0o775) } }, [`PathUnsafe paths.keyDir: /run/baton is mode 0775: ${others}`]],
-  ['folder above the watermark', { files: { '/var/lib': folder(0o777) } }, [`PathUnsafe paths.stateDir: /var/lib is mode 0777: ${others}`]],
+  [
+    'folder above the keys',
+    { files: { '/run/baton': folder(0o775) } },
+    [`PathUnsafe paths.keyDir: /run/baton is mode 0775: ${others}`],
+  ],
+  [
+    'folder above the watermark',
+    { files: { '/var/lib': folder(0o777) } },
+    [`PathUnsafe paths.stateDir: /var/lib is mode 0777: ${others}`],
+  ],
   [
     'folder that a link above the keys leads to',
-    { files: { '/run/baton': { kind: 'link', mode: 0o777, uid: 0 }, '/run/d': folder(0o722) }, real: { '/run/baton/hub-1': '/run/d/hub-1' } },
+    {
+      files: { '/run/baton': { kind: 'link', mode: 0o777, uid: 0 }, '/run/d': folder(0o722) },
+      real: { '/run/baton/hub-1': '/run/d/hub-1' },
+    },
     [`PathUnsafe paths.keyDir: /run/d is mode 0722: ${others}`],
   ],
   [
@@ -92,7 +140,11 @@ test.each<[string, Changes, string[]]>([
     { files: { '/etc/baton': folder(0o755, 1_000) } },
     ['PathUnsafe config: /etc/baton is owned by uid 1000: expected root'],
   ],
-  ['configuration', { files: { '/etc/baton/hub-1.json': file(0o620) } }, [`PathUnsafe config: /etc/baton/hub-1.json is mode 0620: ${others}`]],
+  [
+    'configuration',
+    { files: { '/etc/baton/hub-1.json': file(0o620) } },
+    [`PathUnsafe config: /etc/baton/hub-1.json is mode 0620: ${others}`],
+  ],
   [
     'configuration of another user',
     { files: { '/etc/baton/hub-1.json': file(0o600, 1_000) } },
@@ -101,7 +153,9 @@ test.each<[string, Changes, string[]]>([
   [
     'key folder that others may look into',
     { files: { '/run/baton/hub-1': folder(0o750) } },
-    ['PathUnsafe paths.keyDir: /run/baton/hub-1 is mode 0750: expected nothing for group and others'],
+    [
+      'PathUnsafe paths.keyDir: /run/baton/hub-1 is mode 0750: expected nothing for group and others',
+    ],
   ],
   [
     'key folder that is a link',
@@ -111,7 +165,9 @@ test.each<[string, Changes, string[]]>([
   [
     'key that others could read',
     { list: ['key'], files: { '/run/baton/hub-1/key': file(0o440) } },
-    ['PathUnsafe key file: /run/baton/hub-1/key is mode 0440: expected nothing for group and others'],
+    [
+      'PathUnsafe key file: /run/baton/hub-1/key is mode 0440: expected nothing for group and others',
+    ],
   ],
   [
     'watermark',
@@ -126,10 +182,15 @@ test('a sticky folder keeps what is in it in its place', async () => {
   const at = { '/tmp': folder(0o1777), '/tmp/hub-1.json': file() };
   expect(await refusals({ files: at, configFile: '/tmp/hub-1.json' })).toEqual([]);
   const link = { kind: 'link', mode: 0o777, uid: 0 } as const;
-  const linked = { ...at, '/etc/baton/hub-1.json': link, '/srv': folder(0o777), '/srv/hub-1.json': file() };
-  expect(await refusals({ files: linked, real: { '/etc/baton/hub-1.json': '/srv/hub-1.json' } })).toEqual([
-    `PathUnsafe config: /srv is mode 0777: ${others}`,
-  ]);
+  const linked = {
+    ...at,
+    '/etc/baton/hub-1.json': link,
+    '/srv': folder(0o777),
+    '/srv/hub-1.json': file(),
+  };
+  expect(
+    await refusals({ files: linked, real: { '/etc/baton/hub-1.json': '/srv/hub-1.json' } }),
+  ).toEqual([`PathUnsafe config: /srv is mode 0777: ${others}`]);
 });
 
 test.each<[string, Changes, string[]]>([
@@ -140,13 +201,19 @@ test.each<[string, Changes, string[]]>([
   ],
   [
     'a disk mounted over the tmpfs',
-    { kernel: { '/proc/self/mountinfo': mounts(run('tmpfs'), '3 2 8:2 / /run/baton rw - xfs /dev/sdb rw') } },
+    {
+      kernel: {
+        '/proc/self/mountinfo': mounts(run('tmpfs'), '3 2 8:2 / /run/baton rw - xfs /dev/sdb rw'),
+      },
+    },
     ['KeyStorageUnsafe paths.keyDir: /run/baton/hub-1 is on xfs: expected tmpfs or ramfs'],
   ],
   [
     'what cannot be told',
     { kernel: { '/proc/self/mountinfo': null } },
-    ['KeyStorageUnsafe paths.keyDir: /run/baton/hub-1 is on a file system that cannot be told: expected tmpfs or ramfs'],
+    [
+      'KeyStorageUnsafe paths.keyDir: /run/baton/hub-1 is on a file system that cannot be told: expected tmpfs or ramfs',
+    ],
   ],
 ])('keys on %s', async (_, changes, expected) => {
   expect(await refusals(changes)).toEqual(expected);
@@ -154,16 +221,44 @@ test.each<[string, Changes, string[]]>([
 
 test.each<[string, Changes, string | null]>([
   ['a tmpfs', { kernel: { ...swapOn, ...ownLimit } }, '/run/baton/hub-1 could be written to it'],
-  ['a tmpfs with noswap, but a guard that is swapped', { kernel: { ...swapOn, ...noswap } }, 'nothing keeps the memory of the guard out of it'],
-  ['a tmpfs with noswap and a guard that stays in memory', { kernel: { ...swapOn, ...noswap, ...ownLimit } }, null],
-  ['a ramfs and a guard that stays in memory', { kernel: { ...swapOn, ...ownLimit, '/proc/self/mountinfo': mounts(run('ramfs')) } }, null],
-  ['cgroups of version 1', { kernel: { ...swapOn, ...noswap, '/proc/self/cgroup': '1:name=systemd:/x\n' } }, 'nothing keeps the memory'],
+  [
+    'a tmpfs with noswap, but a guard that is swapped',
+    { kernel: { ...swapOn, ...noswap } },
+    'nothing keeps the memory of the guard out of it',
+  ],
+  [
+    'a tmpfs with noswap and a guard that stays in memory',
+    { kernel: { ...swapOn, ...noswap, ...ownLimit } },
+    null,
+  ],
+  [
+    'a ramfs and a guard that stays in memory',
+    { kernel: { ...swapOn, ...ownLimit, '/proc/self/mountinfo': mounts(run('ramfs')) } },
+    null,
+  ],
+  [
+    'cgroups of version 1',
+    { kernel: { ...swapOn, ...noswap, '/proc/self/cgroup': '1:name=systemd:/x\n' } },
+    'nothing keeps the memory',
+  ],
   [
     'a kernel that cannot',
-    { as: 'check', release: '6.3.9', kernel: { ...swapOn, '/sys/fs/cgroup/cgroup.controllers': 'cpu memory' } },
+    {
+      as: 'check',
+      release: '6.3.9',
+      kernel: { ...swapOn, '/sys/fs/cgroup/cgroup.controllers': 'cpu memory' },
+    },
     'could be written',
   ],
-  ['a kernel that can', { as: 'check', release: '6.4.0', kernel: { ...swapOn, '/sys/fs/cgroup/cgroup.controllers': 'cpu memory' } }, null],
+  [
+    'a kernel that can',
+    {
+      as: 'check',
+      release: '6.4.0',
+      kernel: { ...swapOn, '/sys/fs/cgroup/cgroup.controllers': 'cpu memory' },
+    },
+    null,
+  ],
   ['no list of swaps', { kernel: { '/proc/swaps': null } }, '/proc/swaps is not there'],
 ])('swap on a disk, and %s', async (_, changes, reason) => {
   const found = await refusals(changes);
@@ -176,8 +271,13 @@ const canHibernate = {
   '/sys/power/resume': '259:1\n',
   '/sys/power/resume_offset': '0\n',
 };
-const offset = { '/proc/cmdline': 'BOOT_IMAGE=/vmlinuz root=/dev/nvme0n1p1 ro resume_offset=38912 resume=/dev/nvme0n1p1 quiet\n' };
-const login = { '/etc/systemd/logind.conf': '[Login]\n#IdleAction=hibernate\nHandlePowerKey = hybrid-sleep\n' };
+const offset = {
+  '/proc/cmdline':
+    'BOOT_IMAGE=/vmlinuz root=/dev/nvme0n1p1 ro resume_offset=38912 resume=/dev/nvme0n1p1 quiet\n',
+};
+const login = {
+  '/etc/systemd/logind.conf': '[Login]\n#IdleAction=hibernate\nHandlePowerKey = hybrid-sleep\n',
+};
 const safeSwap = { ...swapOn, ...noswap, ...ownLimit };
 
 test.each<[string, Changes, string]>([
@@ -188,16 +288,35 @@ test.each<[string, Changes, string]>([
   ],
   [
     'by that agent with a folder of its own',
-    { kernel: { ...canHibernate, '/etc/hibinit-config.cfg': '[core]\nstate-dir = /srv/hib/\n' }, files: { '/srv/hib/hibernation-enabled': file() } },
+    {
+      kernel: { ...canHibernate, '/etc/hibinit-config.cfg': '[core]\nstate-dir = /srv/hib/\n' },
+      files: { '/srv/hib/hibernation-enabled': file() },
+    },
     '/srv/hib/hibernation-enabled',
   ],
-  ['into a swap file, since it booted', { kernel: { ...canHibernate, ...offset } }, "resume_offset=38912 on the kernel's command line"],
-  ['into a swap file, from now on', { kernel: { ...canHibernate, '/sys/power/resume_offset': '38912\n' } }, '/sys/power/resume_offset'],
-  ['when a key is pressed', { kernel: { ...canHibernate, ...safeSwap, ...login } }, 'HandlePowerKey=hybrid-sleep in /etc/systemd/logind.conf'],
+  [
+    'into a swap file, since it booted',
+    { kernel: { ...canHibernate, ...offset } },
+    "resume_offset=38912 on the kernel's command line",
+  ],
+  [
+    'into a swap file, from now on',
+    { kernel: { ...canHibernate, '/sys/power/resume_offset': '38912\n' } },
+    '/sys/power/resume_offset',
+  ],
+  [
+    'when a key is pressed',
+    { kernel: { ...canHibernate, ...safeSwap, ...login } },
+    'HandlePowerKey=hybrid-sleep in /etc/systemd/logind.conf',
+  ],
   [
     'when it is idle',
     {
-      kernel: { ...canHibernate, ...safeSwap, '/etc/systemd/logind.conf.d/9.conf': 'IdleAction=hibernate' },
+      kernel: {
+        ...canHibernate,
+        ...safeSwap,
+        '/etc/systemd/logind.conf.d/9.conf': 'IdleAction=hibernate',
+      },
       files: { '/etc/systemd/logind.conf.d': folder() },
       list: ['9.conf'],
     },
@@ -213,22 +332,57 @@ test.each<[string, Changes, string]>([
 });
 
 test.each<[string, Changes]>([
-  ['merely could, as installers leave it', { kernel: { ...canHibernate, ...safeSwap, '/proc/cmdline': 'ro resume=/dev/mapper/rhel-swap quiet' } }],
-  ['has the agent of EC2, and was launched without hibernation', { kernel: { ...canHibernate, '/etc/hibinit-config.cfg': '[core]\n' } }],
-  ['has a swap file that was not made for it', { kernel: { ...canHibernate, ...offset, '/proc/cmdline': 'resume=UUID=1 resume_offset=0' } }],
+  [
+    'merely could, as installers leave it',
+    {
+      kernel: {
+        ...canHibernate,
+        ...safeSwap,
+        '/proc/cmdline': 'ro resume=/dev/mapper/rhel-swap quiet',
+      },
+    },
+  ],
+  [
+    'has the agent of EC2, and was launched without hibernation',
+    { kernel: { ...canHibernate, '/etc/hibinit-config.cfg': '[core]\n' } },
+  ],
+  [
+    'has a swap file that was not made for it',
+    { kernel: { ...canHibernate, ...offset, '/proc/cmdline': 'resume=UUID=1 resume_offset=0' } },
+  ],
   ['would if it had a swap', { kernel: { ...canHibernate, ...login } }],
   [
     'was told otherwise later',
     {
-      kernel: { ...canHibernate, ...safeSwap, ...login, '/etc/systemd/logind.conf.d/9.conf': '[Login]\nHandlePowerKey=poweroff\n' },
+      kernel: {
+        ...canHibernate,
+        ...safeSwap,
+        ...login,
+        '/etc/systemd/logind.conf.d/9.conf': '[Login]\nHandlePowerKey=poweroff\n',
+      },
       files: { '/etc/systemd/logind.conf.d': folder() },
       list: ['9.conf', 'README'],
     },
   ],
-  ['leaves that to its key for it', { kernel: { ...canHibernate, ...safeSwap, '/etc/systemd/logind.conf': 'HandleHibernateKey=hibernate\n' } }],
+  [
+    'leaves that to its key for it',
+    {
+      kernel: {
+        ...canHibernate,
+        ...safeSwap,
+        '/etc/systemd/logind.conf': 'HandleHibernateKey=hibernate\n',
+      },
+    },
+  ],
   ['has a kernel without it', { kernel: offset }],
-  ['was told never to', { kernel: { ...canHibernate, '/proc/cmdline': 'resume_offset=38912 nohibernate' } }],
-  ['was told never to, in other words', { kernel: { ...canHibernate, '/proc/cmdline': 'resume_offset=38912 hibernate=no' } }],
+  [
+    'was told never to',
+    { kernel: { ...canHibernate, '/proc/cmdline': 'resume_offset=38912 nohibernate' } },
+  ],
+  [
+    'was told never to, in other words',
+    { kernel: { ...canHibernate, '/proc/cmdline': 'resume_offset=38912 hibernate=no' } },
+  ],
 ])('a machine that %s is taken', async (_, changes) => {
   expect(await refusals(changes)).toEqual([]);
 });
@@ -241,11 +395,27 @@ test('compressed memory is no swap on a disk, unless it is written back to one',
 });
 
 test.each([
-  ['no clock that counts a suspend', [{ fineMs: 0, bootMs: null }], 'without one that counts a suspended machine'],
-  ['a fine clock that goes back', [0, 50, 40].map((at, one) => ({ fineMs: at, bootMs: one * 50 })), 'going backwards'],
-  ['a coarse clock that goes back', [0, 50, 40].map((at, one) => ({ fineMs: one * 50, bootMs: at })), 'going backwards'],
+  [
+    'no clock that counts a suspend',
+    [{ fineMs: 0, bootMs: null }],
+    'without one that counts a suspended machine',
+  ],
+  [
+    'a fine clock that goes back',
+    [0, 50, 40].map((at, one) => ({ fineMs: at, bootMs: one * 50 })),
+    'going backwards',
+  ],
+  [
+    'a coarse clock that goes back',
+    [0, 50, 40].map((at, one) => ({ fineMs: one * 50, bootMs: at })),
+    'going backwards',
+  ],
   ['clocks that stand still', [0, 0].map(() => ({ fineMs: 7, bootMs: 7 })), 'standing still'],
-  ['a coarse clock that does not count', [0, 200].map((at) => ({ fineMs: at, bootMs: 7 })), 'slower where it counts'],
+  [
+    'a coarse clock that does not count',
+    [0, 200].map((at) => ({ fineMs: at, bootMs: 7 })),
+    'slower where it counts',
+  ],
   ['no number', [{ fineMs: 0, bootMs: Number.NaN }], 'without a number'],
   ['nothing', [], 'not there'],
 ])('%s', async (_, clocks, reason) => {
@@ -255,7 +425,9 @@ test.each([
 });
 
 test('a machine that was suspended meanwhile is no fault', async () => {
-  expect(await refusals({ clocks: [0, 200].map((at) => ({ fineMs: at, bootMs: at * 100 })) })).toEqual([]);
+  expect(
+    await refusals({ clocks: [0, 200].map((at) => ({ fineMs: at, bootMs: at * 100 })) }),
+  ).toEqual([]);
 });
 
 test('all that was found is said at once, with what to do for each', async () => {
@@ -263,29 +435,47 @@ test('all that was found is said at once, with what to do for each', async () =>
   const refused = refuseUnsafe(asked(changes));
   await expect(refused).rejects.toMatchObject({
     code: 'SwapUnsafe',
-    message: expect.stringMatching(/^swap: is on \(\/dev\/dm-1\), .*; paths\.keyDir: \/run\/baton is mode 0777/) as string,
+    message: expect.stringMatching(
+      /^swap: is on \(\/dev\/dm-1\), .*; paths\.keyDir: \/run\/baton is mode 0777/,
+    ) as string,
     fix: expect.stringMatching(/^swapoff -a.*; then chmod go-w '\/run\/baton'$/) as string,
   });
   await expect(refuseUnsafe(asked())).resolves.toBeUndefined();
 });
 
 test('the kernel’s own texts: a mount over another, a point with a space, a path that climbs', () => {
-  const text = mounts(run('tmpfs'), String.raw`3 1 0:3 / /with\040space rw - ramfs ramfs rw`, '4 1 0:4 / /run rw - ext4 /dev/sdc rw');
+  const text = mounts(
+    run('tmpfs'),
+    String.raw`3 1 0:3 / /with\040space rw - ramfs ramfs rw`,
+    '4 1 0:4 / /run rw - ext4 /dev/sdc rw',
+  );
   expect(mountOf(text, '/run/baton')?.type).toBe('ext4');
   expect(mountOf(text, '/with space/x')?.type).toBe('ramfs');
   expect(mountOf(text, '/running')?.type).toBe('ext4');
   expect(mountOf(text, '/run/../with space')?.type).toBe('ramfs');
   expect(mountOf('', '/run')).toBe(null);
-  expect(['6.3.99', '6.4.0-1-amd64', '7.0.0', '5.15.0', 'x'].map(takesNoswap)).toEqual([false, true, true, false, false]);
+  expect(['6.3.99', '6.4.0-1-amd64', '7.0.0', '5.15.0', 'x'].map(takesNoswap)).toEqual([
+    false,
+    true,
+    true,
+    false,
+    false,
+  ]);
 });
 
 test('only a configuration whose keys lie below BATON_ROOT is a drill', () => {
   const drill = configOf({ keyDir: '/tmp/d/run/k', stateDir: '/tmp/d/s' });
-  expect([isDrill(drill, '/tmp/d'), isDrill(drill, '/tmp/d2'), isDrill(drill, '/'), isDrill(drill, ''), isDrill(drill, undefined)]).toEqual([
-    ...[true, false, false, false, false],
-  ]);
+  expect([
+    isDrill(drill, '/tmp/d'),
+    isDrill(drill, '/tmp/d2'),
+    isDrill(drill, '/'),
+    isDrill(drill, ''),
+    isDrill(drill, undefined),
+  ]).toEqual([...[true, false, false, false, false]]);
   expect(isDrill(configOf(), '/tmp/d')).toBe(false);
-  expect(isDrill(configOf({ keyDir: '/tmp/d/../../run/k', stateDir: '/tmp/d/s' }), '/tmp/d')).toBe(false);
+  expect(isDrill(configOf({ keyDir: '/tmp/d/../../run/k', stateDir: '/tmp/d/s' }), '/tmp/d')).toBe(
+    false,
+  );
 });
 
 test('this machine answers for itself', async () => {
@@ -303,8 +493,15 @@ test('this machine answers for itself', async () => {
     expect(thisMachine.list(join(dir, 'open'))).toEqual(['c.json']);
     expect(thisMachine.read(join(dir, 'no'))).toBe(null);
     const config = configOf({ keyDir: join(dir, 'k'), stateDir: join(dir, 's') });
-    const found = await preflight({ config, configFile: join(dir, 'link', 'c.json'), as: 'guard', machine: thisMachine });
-    expect(found.map(({ message }) => message)).toContain(`config: ${join(dir, 'open')} is mode 0777: ${others}`);
+    const found = await preflight({
+      config,
+      configFile: join(dir, 'link', 'c.json'),
+      as: 'guard',
+      machine: thisMachine,
+    });
+    expect(found.map(({ message }) => message)).toContain(
+      `config: ${join(dir, 'open')} is mode 0777: ${others}`,
+    );
     expect(found.filter(({ code }) => code === 'ClockUnsafe')).toEqual([]);
   } finally {
     rmSync(dir, { recursive: true, force: true });

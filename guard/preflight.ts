@@ -1,16 +1,28 @@
 import { dirname, join } from 'node:path';
 import { BatonError } from '../core/errors.ts';
 import { clockFault } from '../runtime/clock.ts';
-import { hibernatesBy } from './hibernation.ts';
-import { isWithin, mountOf, swapsOf, takesNoswap, type FileFacts, type Machine } from './machine-facts.ts';
 import type { GuardConfig } from './config.ts';
+import { hibernatesBy } from './hibernation.ts';
+import {
+  isWithin,
+  mountOf,
+  swapsOf,
+  takesNoswap,
+  type FileFacts,
+  type Machine,
+} from './machine-facts.ts';
 
-/** What the machine must be like before a guard starts on it. Each refusal names the field, what was found, what is expected, and what to do. */
+/**
+ * What the machine must be like before a guard starts on it. Each refusal names the field, what was
+ * found, what is expected, and what to do.
+ */
 
 export interface PreflightInput {
   readonly config: GuardConfig;
   readonly configFile: string;
-  /** `check`: before the installation, when the guard's unit and its folders need not be there yet. */
+  /**
+   * `check`: before the installation, when the guard's unit and its folders need not be there yet.
+   */
   readonly as: 'guard' | 'check';
   readonly machine: Machine;
 }
@@ -26,11 +38,23 @@ const quoted = (path: string): string => `'${path.replaceAll("'", String.raw`'\'
 const refuse = (
   code: 'PathUnsafe' | 'KeyStorageUnsafe' | 'SwapUnsafe' | 'HibernationUnsafe' | 'ClockUnsafe',
   of: { field: string; path?: string; is: string; expected: string; fix: string },
-): BatonError => new BatonError(code, `${of.field}: ${of.path ?? ''}${of.path === undefined ? '' : ' '}is ${of.is}: expected ${of.expected}`, of);
+): BatonError =>
+  new BatonError(
+    code,
+    `${of.field}: ${of.path ?? ''}${of.path === undefined ? '' : ' '}is ${of.is}: expected ${of.expected}`,
+    of,
+  );
 
-const isTrusted = (machine: Machine, { uid }: FileFacts): boolean => uid === 0 || uid === machine.uid;
+const isTrusted = (machine: Machine, { uid }: FileFacts): boolean =>
+  uid === 0 || uid === machine.uid;
 const foreign = (field: string, path: string, { uid }: FileFacts): BatonError =>
-  refuse('PathUnsafe', { field, path, is: `owned by uid ${uid}`, expected: 'root', fix: `chown root:root ${quoted(path)}` });
+  refuse('PathUnsafe', {
+    field,
+    path,
+    is: `owned by uid ${uid}`,
+    expected: 'root',
+    fix: `chown root:root ${quoted(path)}`,
+  });
 
 const parentsOf = (path: string): string[] => {
   const parents: string[] = [];
@@ -40,61 +64,115 @@ const parentsOf = (path: string): string[] => {
   }
 };
 
-/** Who may write to a folder may put another file in the place of the one that was checked. A sticky folder keeps it in place. */
+/**
+ * Who may write to a folder may put another file in the place of the one that was checked. A sticky
+ * folder keeps it in place.
+ */
 const parentFault = (asked: PreflightInput, field: string, path: string): BatonError | null => {
   const found = asked.machine.file(path);
   if (found === null) return null;
   if (!isTrusted(asked.machine, found)) return foreign(field, path, found);
-  if (found.kind !== 'folder' || (found.mode & othersWrite) === 0 || (found.mode & sticky) !== 0) return null;
+  if (found.kind !== 'folder' || (found.mode & othersWrite) === 0 || (found.mode & sticky) !== 0) {
+    return null;
+  }
   const expected = 'no write for group and others';
-  return refuse('PathUnsafe', { field, path, is: `mode ${octal(found.mode)}`, expected, fix: `chmod go-w ${quoted(path)}` });
+  return refuse('PathUnsafe', {
+    field,
+    path,
+    is: `mode ${octal(found.mode)}`,
+    expected,
+    fix: `chmod go-w ${quoted(path)}`,
+  });
 };
 
-const ownFault = (asked: PreflightInput, of: { field: string; path: string; kind: 'file' | 'folder'; refused: number }): BatonError | null => {
+const ownFault = (
+  asked: PreflightInput,
+  of: { field: string; path: string; kind: 'file' | 'folder'; refused: number },
+): BatonError | null => {
   const { field, path } = of;
   const found = asked.machine.file(path);
   if (found === null) return null;
-  if (found.kind !== of.kind)
-    return refuse('PathUnsafe', { field, path, is: `a ${found.kind}`, expected: `a ${of.kind}`, fix: `ls -ld ${quoted(path)}` });
+  if (found.kind !== of.kind) {
+    return refuse('PathUnsafe', {
+      field,
+      path,
+      is: `a ${found.kind}`,
+      expected: `a ${of.kind}`,
+      fix: `ls -ld ${quoted(path)}`,
+    });
+  }
   if (!isTrusted(asked.machine, found)) return foreign(field, path, found);
   if ((found.mode & of.refused) === 0) return null;
-  const expected = of.refused === othersAny ? 'nothing for group and others' : 'no write for group and others';
+  const expected =
+    of.refused === othersAny ? 'nothing for group and others' : 'no write for group and others';
   const fix = `chmod ${of.refused === othersAny ? 'go=' : 'go-w'} ${quoted(path)}`;
   return refuse('PathUnsafe', { field, path, is: `mode ${octal(found.mode)}`, expected, fix });
 };
 
-/** As it is when every link is followed; of what is not there yet, the folder that it will come into. */
+/**
+ * As it is when every link is followed; of what is not there yet, the folder that it will come
+ * into.
+ */
 const existingPart = (machine: Machine, path: string): string => {
-  for (let at = path; ; at = dirname(at)) if (at === dirname(at) || machine.file(at) !== null) return machine.real(at);
+  for (let at = path; ; at = dirname(at)) {
+    if (at === dirname(at) || machine.file(at) !== null) return machine.real(at);
+  }
 };
 
-// Before the installation the configuration lies anywhere: the installer copies it to where only root may write.
+// Before the installation the configuration lies anywhere: the installer copies it to where only
+// root may write.
 const configPlace = ({ configFile, as }: PreflightInput) =>
-  as === 'check' && !isWithin(configFile, '/etc/baton') ? [] : [{ field: 'config', path: configFile, kind: 'file', refused: othersWrite } as const];
+  as === 'check' && !isWithin(configFile, '/etc/baton')
+    ? []
+    : [{ field: 'config', path: configFile, kind: 'file', refused: othersWrite } as const];
 
 const placesOf = ({ config }: PreflightInput) =>
   [
     { field: 'paths.keyDir', path: config.paths.keyDir, kind: 'folder', refused: othersAny },
     { field: 'paths.stateDir', path: config.paths.stateDir, kind: 'folder', refused: othersWrite },
-    { field: 'paths.stateDir', path: join(config.paths.stateDir, 'watermark.json'), kind: 'file', refused: othersWrite },
-    ...(config.peers ? ([{ field: 'peers.keyFile', path: config.peers.keyFile, kind: 'file', refused: othersAny }] as const) : []),
+    {
+      field: 'paths.stateDir',
+      path: join(config.paths.stateDir, 'watermark.json'),
+      kind: 'file',
+      refused: othersWrite,
+    },
+    ...(config.peers
+      ? ([
+          { field: 'peers.keyFile', path: config.peers.keyFile, kind: 'file', refused: othersAny },
+        ] as const)
+      : []),
   ] as const;
 
 const pathFaults: Check = (asked) => {
   const { machine, config } = asked;
-  const faults = [...configPlace(asked), ...placesOf(asked)].flatMap(({ field, path, kind, refused }) => {
-    const real = existingPart(machine, path);
-    // Both ways: as it is written, and as it is when links are followed.
-    const parents = new Set([...parentsOf(path), ...parentsOf(join(real, 'x'))]);
-    parents.delete(path);
-    const target = machine.file(path)?.kind === 'link' && field === 'config' ? real : path;
-    return [...[...parents].map((one) => parentFault(asked, field, one)), ownFault(asked, { field, path: target, kind, refused })];
-  });
+  const faults = [...configPlace(asked), ...placesOf(asked)].flatMap(
+    ({ field, path, kind, refused }) => {
+      const real = existingPart(machine, path);
+      // Both ways: as it is written, and as it is when links are followed.
+      const parents = new Set([...parentsOf(path), ...parentsOf(join(real, 'x'))]);
+      parents.delete(path);
+      const target = machine.file(path)?.kind === 'link' && field === 'config' ? real : path;
+      return [
+        ...[...parents].map((one) => parentFault(asked, field, one)),
+        ownFault(asked, { field, path: target, kind, refused }),
+      ];
+    },
+  );
   // A key that is left from the last life: who could read it may have it.
-  const left = machine.file(config.paths.keyDir)?.kind === 'folder' ? machine.list(config.paths.keyDir) : [];
-  const keys = left.map((name) => ownFault(asked, { field: 'key file', path: join(config.paths.keyDir, name), kind: 'file', refused: othersAny }));
+  const left =
+    machine.file(config.paths.keyDir)?.kind === 'folder' ? machine.list(config.paths.keyDir) : [];
+  const keys = left.map((name) =>
+    ownFault(asked, {
+      field: 'key file',
+      path: join(config.paths.keyDir, name),
+      kind: 'file',
+      refused: othersAny,
+    }),
+  );
   const all = [...faults, ...keys].filter((one) => one !== null);
-  return all.filter((one, index) => all.findIndex(({ message }) => message === one.message) === index);
+  return all.filter(
+    (one, index) => all.findIndex(({ message }) => message === one.message) === index,
+  );
 };
 
 const memoryTypes: readonly string[] = ['tmpfs', 'ramfs'];
@@ -107,15 +185,28 @@ const storageFaults: Check = (asked) => {
   if (mount !== null && memoryTypes.includes(mount.type)) return [];
   const is = mount === null ? 'on a file system that cannot be told' : `on ${mount.type}`;
   const fix = `mount -t tmpfs -o mode=0755 tmpfs /run  # findmnt --target ${quoted(asked.config.paths.keyDir)} shows what is there`;
-  return [refuse('KeyStorageUnsafe', { field: 'paths.keyDir', path: asked.config.paths.keyDir, is, expected: 'tmpfs or ramfs', fix })];
+  return [
+    refuse('KeyStorageUnsafe', {
+      field: 'paths.keyDir',
+      path: asked.config.paths.keyDir,
+      is,
+      expected: 'tmpfs or ramfs',
+      fix,
+    }),
+  ];
 };
 
 /** Whether the kernel keeps this process itself out of the swap. */
 const processStays = ({ machine, as }: PreflightInput): boolean => {
   // The unit sets MemorySwapMax=0, which holds only where cgroups of version 2 count memory.
-  if (as === 'check') return (machine.read('/sys/fs/cgroup/cgroup.controllers') ?? '').split(/\s/).includes('memory');
+  if (as === 'check') {
+    return (machine.read('/sys/fs/cgroup/cgroup.controllers') ?? '').split(/\s/).includes('memory');
+  }
   const [, path] = /^0::(\/.*)$/m.exec(machine.read('/proc/self/cgroup') ?? '') ?? [];
-  return path !== undefined && (machine.read(join('/sys/fs/cgroup', path, 'memory.swap.max')) ?? '').trim() === '0';
+  return (
+    path !== undefined &&
+    (machine.read(join('/sys/fs/cgroup', path, 'memory.swap.max')) ?? '').trim() === '0'
+  );
 };
 
 const swapsOn = ({ machine }: PreflightInput): readonly string[] =>
@@ -126,33 +217,53 @@ const swapFaults: Check = (asked) => {
   const swaps = swapsOn(asked);
   if (swaps.length === 0) return [];
   const mount = storageOf(asked);
-  // Before the installation the folder of the keys is not there: the installer mounts it with noswap where the kernel can.
+  // Before the installation the folder of the keys is not there: the installer mounts it with
+  // noswap where the kernel can.
   const filesStay =
-    mount?.type === 'ramfs' || (mount?.type === 'tmpfs' && (mount.options.includes('noswap') || (as === 'check' && takesNoswap(machine.release))));
+    mount?.type === 'ramfs' ||
+    (mount?.type === 'tmpfs' &&
+      (mount.options.includes('noswap') || (as === 'check' && takesNoswap(machine.release))));
   if (filesStay && processStays(asked)) return [];
-  const why = filesStay ? 'and nothing keeps the memory of the guard out of it' : `and ${config.paths.keyDir} could be written to it`;
-  const expected = 'none, or a key folder on tmpfs with noswap (kernel 6.4) or ramfs together with cgroups of version 2';
+  const why = filesStay
+    ? 'and nothing keeps the memory of the guard out of it'
+    : `and ${config.paths.keyDir} could be written to it`;
+  const expected =
+    'none, or a key folder on tmpfs with noswap (kernel 6.4) or ramfs together with cgroups of version 2';
   const fix = 'swapoff -a, and take the swap out of /etc/fstab (systemctl list-units --type swap)';
-  return [refuse('SwapUnsafe', { field: 'swap', is: `on (${swaps.join(', ')}), ${why}`, expected, fix })];
+  return [
+    refuse('SwapUnsafe', { field: 'swap', is: `on (${swaps.join(', ')}), ${why}`, expected, fix }),
+  ];
 };
 
-/** No option of a mount and no limit of a cgroup keeps a key out of the memory that hibernation writes. */
+/**
+ * No option of a mount and no limit of a cgroup keeps a key out of the memory that hibernation
+ * writes.
+ */
 const hibernationFaults: Check = (asked) => {
   const by = hibernatesBy(asked.machine, () => swapsOn(asked));
   if (by === null) return [];
-  const expected = 'none: it writes the keys in memory to a disk, and a machine that wakes up signs on';
+  const expected =
+    'none: it writes the keys in memory to a disk, and a machine that wakes up signs on';
   const fix =
     'grubby --update-kernel=ALL --args=nohibernate && reboot  # Debian and Ubuntu: add nohibernate to GRUB_CMDLINE_LINUX in /etc/default/grub, then ' +
     'update-grub && reboot. An EC2 instance: launch another one without hibernation';
-  return [refuse('HibernationUnsafe', { field: 'hibernation', is: `set up (${by})`, expected, fix })];
+  return [
+    refuse('HibernationUnsafe', { field: 'hibernation', is: `set up (${by})`, expected, fix }),
+  ];
 };
 
 const clockFaults = async ({ machine }: PreflightInput): Promise<BatonError[]> => {
   const fault = clockFault(await machine.clocks());
   if (fault === null) return [];
-  const fix = 'cat /proc/uptime /sys/devices/system/clocksource/clocksource0/current_clocksource; take another clocksource, or another machine';
+  const fix =
+    'cat /proc/uptime /sys/devices/system/clocksource/clocksource0/current_clocksource; take another clocksource, or another machine';
   return [
-    refuse('ClockUnsafe', { field: 'clock', is: fault, expected: 'two clocks that only go forward, one of which counts a suspended machine', fix }),
+    refuse('ClockUnsafe', {
+      field: 'clock',
+      is: fault,
+      expected: 'two clocks that only go forward, one of which counts a suspended machine',
+      fix,
+    }),
   ];
 };
 
@@ -165,7 +276,12 @@ const told = (code: PreflightCode, check: Check, asked: PreflightInput): readonl
   } catch (cause) {
     const is = `not to be told (${(cause as Error).message})`;
     return [
-      refuse(code, { field: 'machine', is, expected: 'an answer', fix: `findmnt --target ${quoted(asked.config.paths.keyDir)}; cat /proc/swaps` }),
+      refuse(code, {
+        field: 'machine',
+        is,
+        expected: 'an answer',
+        fix: `findmnt --target ${quoted(asked.config.paths.keyDir)}; cat /proc/swaps`,
+      }),
     ];
   }
 };
@@ -185,12 +301,19 @@ export const refuseUnsafe = async (asked: PreflightInput): Promise<void> => {
   const [first] = faults;
   if (!first) return;
   const message = faults.map((one) => one.message).join('; ');
-  throw new BatonError(first.code, message, { field: first.field, fix: faults.map(({ fix }) => fix).join('; then ') });
+  throw new BatonError(first.code, message, {
+    field: first.field,
+    fix: faults.map(({ fix }) => fix).join('; then '),
+  });
 };
 
 /**
- * A drill is no machine of its own: its files, keys among them, lie below BATON_ROOT, and only then nothing is looked at. A real configuration
- * has its keys in /run, whatever the variable says.
+ * A drill is no machine of its own: its files, keys among them, lie below BATON_ROOT, and only then
+ * nothing is looked at. A real configuration has its keys in /run, whatever the variable says.
  */
 export const isDrill = ({ paths }: GuardConfig, root: string | undefined): boolean =>
-  root !== undefined && root !== '' && root !== '/' && isWithin(paths.keyDir, root) && isWithin(paths.stateDir, root);
+  root !== undefined &&
+  root !== '' &&
+  root !== '/' &&
+  isWithin(paths.keyDir, root) &&
+  isWithin(paths.stateDir, root);

@@ -1,24 +1,27 @@
 import { cpSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, expect, test } from 'vitest';
-import { CometbftDriver } from '../chains/cometbft/driver.ts';
 import { nodeOf } from '../chains/cometbft/config.ts';
+import { CometbftDriver } from '../chains/cometbft/driver.ts';
 import { Signer, type SignOutcome } from '../chains/cometbft/privval/signer.ts';
 import { StateFile } from '../chains/watermark-file.ts';
 import type { Lease } from '../core/safety/lease.ts';
 import type { NodeReport } from '../core/safety/report.ts';
-import { durationMs } from '../core/safety/time.ts';
 import { standsOn } from '../core/safety/sole-writer.ts';
+import { durationMs } from '../core/safety/time.ts';
 import { amber, leaseOf, v } from '../test/support/core.ts';
 import { block, dir, publicKey, seed, useFolder, vote } from '../test/support/privval.ts';
 import { VirtualClock } from '../test/support/virtual-clock.ts';
 import { guardConfig } from './config.ts';
 import { Guard } from './guard.ts';
-import { WriterFile } from './writer-file.ts';
 import { Reporter } from './report.ts';
 import { keepTerm } from './term-file.ts';
+import { WriterFile } from './writer-file.ts';
 
-/** Files of the guard's folder are put back from a copy of some seconds ago, and it starts again in the same term: nothing is signed twice. */
+/**
+ * Files of the guard's folder are put back from a copy of some seconds ago, and it starts again in
+ * the same term: nothing is signed twice.
+ */
 
 useFolder();
 
@@ -26,8 +29,14 @@ const copyOf = (): string => `${dir}-copy`;
 let table: NodeReport | undefined;
 let lives = 0;
 
-/** One life of the real guard, killed at its end: it holds the term, and its node asks for these votes, height and block. */
-const live = async (heights: readonly (readonly [number, number])[], afterFirst: () => void = () => undefined): Promise<SignOutcome[]> => {
+/**
+ * One life of the real guard, killed at its end: it holds the term, and its node asks for these
+ * votes, height and block.
+ */
+const live = async (
+  heights: readonly (readonly [number, number])[],
+  afterFirst: () => void = () => undefined,
+): Promise<SignOutcome[]> => {
   const clock = new VirtualClock();
   const publicText = Buffer.from(publicKey).toString('base64');
   const config = guardConfig.parse({
@@ -38,7 +47,13 @@ const live = async (heights: readonly (readonly [number, number])[], afterFirst:
     unit: 'x.service',
     paths: { keyDir: '/run/baton/x', stateDir: dir },
     build: 'b1',
-    chain: { kind: 'cometbft', chainId: 'c', publicKey: publicText, socket: 'unix:///s', rpc: 'http://127.0.0.1:1' },
+    chain: {
+      kind: 'cometbft',
+      chainId: 'c',
+      publicKey: publicText,
+      socket: 'unix:///s',
+      rpc: 'http://127.0.0.1:1',
+    },
   });
   const state = new StateFile(join(dir, 'watermark.json'));
   lives += 1;
@@ -85,19 +100,29 @@ const live = async (heights: readonly (readonly [number, number])[], afterFirst:
         maySign,
         dial: (of) => {
           if (of.signer instanceof Signer) node.signer = of.signer;
-          return { connected: true, run: () => clock.sleep(durationMs(10_000_000), of.signal).catch(() => undefined) };
+          return {
+            connected: true,
+            run: () => clock.sleep(durationMs(10_000_000), of.signal).catch(() => undefined),
+          };
         },
-        ask: async () => ({ result: { sync_info: { latest_block_height: '5', catching_up: false } } }),
+        ask: async () => ({
+          result: { sync_info: { latest_block_height: '5', catching_up: false } },
+        }),
       }),
   });
   const stop = new AbortController();
   const running = guard.run(stop.signal);
   const outcomes: SignOutcome[] = [];
   const act = async (): Promise<void> => {
-    // The last one is long enough for a guard that has to wait until the one before is surely closed.
+    // The last one is long enough for a guard that has to wait until the one before is surely
+    // closed.
     await clock.sleep(durationMs(heights.length > 2 ? 40_000 : 1_000));
     for (const [height, fill] of heights) {
-      if (node.signer) outcomes.push(node.signer.sign(vote({ height: BigInt(height), blockId: block(fill) }), 'c'));
+      if (node.signer) {
+        outcomes.push(
+          node.signer.sign(vote({ height: BigInt(height), blockId: block(fill) }), 'c'),
+        );
+      }
       if (outcomes.length === 1) afterFirst();
     }
   };
@@ -127,7 +152,10 @@ const putAllBack = (): void => {
   cpSync(copyOf(), dir, { recursive: true, preserveTimestamps: true });
 };
 
-/** @param then what becomes of a duty above all others. A guard that stays closed says that a new term is needed. */
+/**
+ * @param then what becomes of a duty above all others. A guard that stays closed says that a new
+ * term is needed.
+ */
 const expectOnce = async (then: 'signed' | 'closed'): Promise<void> => {
   rmSync(copyOf(), { recursive: true });
   const [again, older, next] = await live([
@@ -136,7 +164,9 @@ const expectOnce = async (then: 'signed' | 'closed'): Promise<void> => {
     [7, 1],
   ]);
   expect([again?.ok, older?.ok, next?.ok]).toEqual([false, false, then === 'signed']);
-  expect(table?.distress ?? '').toMatch(then === 'closed' ? /baton (failover|switchover) hub-1/ : '');
+  expect(table?.distress ?? '').toMatch(
+    then === 'closed' ? /baton (failover|switchover) hub-1/ : '',
+  );
 };
 
 beforeEach(() => {
@@ -165,12 +195,15 @@ test.each<[string, () => void, 'signed' | 'closed']>([
   ['every file', () => putBack(...readdirSync(copyOf()).filter(isFile)), 'signed'],
   ['all of it, over what is there', () => cpSync(copyOf(), dir, { recursive: true }), 'signed'],
   ['the whole folder', putAllBack, 'closed'],
-])('%s is put back as it was since the last report: a duty is signed once', async (_, putThemBack, then) => {
-  const votes = [
-    [5, 1],
-    [6, 1],
-  ] as const;
-  expect(await live(votes, copy)).toMatchObject([{ ok: true }, { ok: true }]);
-  putThemBack();
-  await expectOnce(then);
-});
+])(
+  '%s is put back as it was since the last report: a duty is signed once',
+  async (_, putThemBack, then) => {
+    const votes = [
+      [5, 1],
+      [6, 1],
+    ] as const;
+    expect(await live(votes, copy)).toMatchObject([{ ok: true }, { ok: true }]);
+    putThemBack();
+    await expectOnce(then);
+  },
+);

@@ -1,10 +1,9 @@
-import { newPromises, testimonyOf, type Promises } from '../core/safety/peer-promises.ts';
+import type { Health } from '../chains/driver.ts';
 import { BatonError } from '../core/errors.ts';
-import type { Lease } from '../core/safety/lease.ts';
 import { longestReportMs } from '../core/guard/pace.ts';
+import type { Lease } from '../core/safety/lease.ts';
+import { newPromises, testimonyOf, type Promises } from '../core/safety/peer-promises.ts';
 import type { NodeReport } from '../core/safety/report.ts';
-import { givenUp } from '../core/safety/table-identity.ts';
-import { elapsedMs, type Clock, type SteadyMs } from '../core/safety/time.ts';
 import {
   continues,
   hasEnded,
@@ -25,14 +24,21 @@ import {
   type WriteReply,
   type WriterState,
 } from '../core/safety/sole-writer.ts';
+import { givenUp } from '../core/safety/table-identity.ts';
+import { elapsedMs, type Clock, type SteadyMs } from '../core/safety/time.ts';
 import type { GuardConfig } from './config.ts';
-import type { Health } from '../chains/driver.ts';
 import type { HomeTable } from './table-file.ts';
 import type { Memory } from './writer-file.ts';
 
-/** This node's own item in the table: what the guard says about itself, and whether it is the one guard that may say it. */
+/**
+ * This node's own item in the table: what the guard says about itself, and whether it is the one
+ * guard that may say it.
+ */
 
-export type Word = Pick<NodeReport, 'armedTerm' | 'armed' | 'asks' | 'leaseMs' | 'signing' | 'floor' | 'relinquished'>;
+export type Word = Pick<
+  NodeReport,
+  'armedTerm' | 'armed' | 'asks' | 'leaseMs' | 'signing' | 'floor' | 'relinquished'
+>;
 
 export interface ReporterOptions {
   readonly config: GuardConfig;
@@ -41,7 +47,11 @@ export interface ReporterOptions {
   readonly writer: string;
   readonly read: (signal: AbortSignal) => Promise<NodeReport | undefined>;
   /** One request, never repeated by itself. */
-  readonly write: (report: NodeReport, over: ReportCondition, signal?: AbortSignal) => Promise<WriteReply>;
+  readonly write: (
+    report: NodeReport,
+    over: ReportCondition,
+    signal?: AbortSignal,
+  ) => Promise<WriteReply>;
   /** Leaves word for the guard that wrote this report. */
   readonly mark: (report: NodeReport, rival: string, signal?: AbortSignal) => Promise<unknown>;
   readonly memory: Memory;
@@ -62,8 +72,14 @@ export interface ReporterOptions {
   readonly onWentBack?: () => void;
 }
 
-/** Whether the table has acknowledged a report. @param say told why when another guard writes in its place. */
-export const isAcknowledged = async (written: Promise<void>, say: (why: string) => void): Promise<boolean> => {
+/**
+ * Whether the table has acknowledged a report.
+ * @param say told why when another guard writes in its place.
+ */
+export const isAcknowledged = async (
+  written: Promise<void>,
+  say: (why: string) => void,
+): Promise<boolean> => {
   try {
     await written;
     return true;
@@ -128,12 +144,18 @@ export class Reporter {
   /** Null when this guard is the proven writer now: only then may anything be held. */
   whyUnproven(): string | null {
     if (isProven(this.#state, this.#options.clock.steadyMs(), this.#held)) return null;
-    return this.#whyNotWrite() ?? 'No report of this guard was acknowledged in time: it may not be the only one of its node.';
+    return (
+      this.#whyNotWrite() ??
+      'No report of this guard was acknowledged in time: it may not be the only one of its node.'
+    );
   }
 
   #ended(): boolean {
     const { memory } = this.#options;
-    return this.word !== undefined && (hasEnded(this.word, memory.last, memory.place) || isStated(this.word, memory.stated));
+    return (
+      this.word !== undefined &&
+      (hasEnded(this.word, memory.last, memory.place) || isStated(this.word, memory.stated))
+    );
   }
 
   #whyNotWrite(): string | null {
@@ -153,10 +175,13 @@ export class Reporter {
   }
 
   /**
-   * Reads what was said before in this node's name, and by which lease. Nothing may be opened before that is known, so it tries until the signal.
+   * Reads what was said before in this node's name, and by which lease. Nothing may be opened
+   * before that is known, so it tries until the signal.
    * @returns what binds this guard from now on.
    */
-  async start(signal: AbortSignal): Promise<Pick<NodeReport, 'floor' | 'relinquished'> | undefined> {
+  async start(
+    signal: AbortSignal,
+  ): Promise<Pick<NodeReport, 'floor' | 'relinquished'> | undefined> {
     const { read, readLease, pause, clock, config, termSeen } = this.#options;
     this.#home = await this.#options.home();
     for (;;) {
@@ -166,9 +191,17 @@ export class Reporter {
         const lease = await readLease(signal);
         this.#state = onSeen(this.#state, found, clock.steadyMs());
         const seen = Math.max(found?.floor ?? 0, termSeen());
-        this.#past = givenUp({ node: config.node, moved: this.#home.moved, seen, report: found, lease });
+        this.#past = givenUp({
+          node: config.node,
+          moved: this.#home.moved,
+          seen,
+          report: found,
+          lease,
+        });
         const { relinquished } = lostTermOf(found, null, this.#past);
-        return this.#past === 0 || relinquished === undefined ? found : { floor: found?.floor ?? 0, relinquished };
+        return this.#past === 0 || relinquished === undefined
+          ? found
+          : { floor: found?.floor ?? 0, relinquished };
       } catch (error) {
         if (signal.aborted) return undefined;
         await pause(signal).catch(() => undefined);
@@ -177,7 +210,10 @@ export class Reporter {
     }
   }
 
-  /** Writes the item with this changed. Resolves when the table has acknowledged it. One write at a time. */
+  /**
+   * Writes the item with this changed. Resolves when the table has acknowledged it. One write at a
+   * time.
+   */
   write(word: Partial<Word>, signal?: AbortSignal): Promise<void> {
     const done = this.#chain.then(() => this.#write(word, signal));
     this.#chain = done.catch(() => undefined);
@@ -194,7 +230,9 @@ export class Reporter {
     if (lost.relinquished && this.word && !continues(this.word, memory.last)) forget();
     const next = this.#next({ ...lost, ...word });
     const over = overOf(this.#state);
-    const taken = this.waits ? { before: this.word, ended: this.#ended(), timing: config.timing } : null;
+    const taken = this.waits
+      ? { before: this.word, ended: this.#ended(), timing: config.timing }
+      : null;
     const sentMs = clock.steadyMs();
     // The record of the guard before is needed until this one has taken over.
     if (!this.waits) memory.save({ writer: next.writer, acked: next.after, sent: next.sequence });
@@ -211,15 +249,21 @@ export class Reporter {
     void this.#home?.settle();
     // What a copy holds of another guard is as old as the copy.
     const copied = taken !== null && this.#home?.moved === true;
-    if (reply.rival !== null && reply.rival !== this.#state.me && !copied) this.#rival = { id: reply.rival, atMs: clock.steadyMs() };
+    if (reply.rival !== null && reply.rival !== this.#state.me && !copied) {
+      this.#rival = { id: reply.rival, atMs: clock.steadyMs() };
+    }
   }
 
   #closed(why: string): BatonError {
-    if (!this.#state.wentBack) return new BatonError('NodeCloned', why, { fix: 'docs/decisions/0040-cloned-machine.md' });
+    if (!this.#state.wentBack) {
+      return new BatonError('NodeCloned', why, { fix: 'docs/decisions/0040-cloned-machine.md' });
+    }
     return new BatonError('TableReplaced', why, { fix: 'docs/runbooks/TableUnsafe.md' });
   }
 
-  /** Another guard has written here: alive on another machine, or a late word of one that has ended. */
+  /**
+   * Another guard has written here: alive on another machine, or a late word of one that has ended.
+   */
   async #refused(found: NodeReport | undefined): Promise<never> {
     const { clock, mark, timeout } = this.#options;
     this.#state = onRefused(this.#state, found, clock.steadyMs());
@@ -232,8 +276,9 @@ export class Reporter {
   #distress(): string | null {
     const { clock } = this.#options;
     const rival = this.#rival;
-    if (rival !== null && elapsedMs(rival.atMs, clock.steadyMs()) < rivalShownMs)
+    if (rival !== null && elapsedMs(rival.atMs, clock.steadyMs()) < rivalShownMs) {
       return `NodeCloned: another guard with this node's identity wants to write here (${rival.id}): find the copied machine and take it down.`;
+    }
     return this.distress ?? this.health.distress;
   }
 
@@ -241,9 +286,13 @@ export class Reporter {
     const { config, clock, diskFreeBytes } = this.#options;
     const last = this.word;
     const { armedTerm, armed, asks, leaseMs, relinquished } = { ...last, ...word };
-    // A floor never falls, and what is said of promises is of this instant: of those that come later none is to a term below it.
+    // A floor never falls, and what is said of promises is of this instant: of those that come
+    // later none is to a term below it.
     const floor = Math.max(word.floor ?? 0, last?.floor ?? 0);
-    const told = config.onControlPlaneLoss === 'ask' ? testimonyOf({ floor }, this.#promises, clock.steadyMs()) : { floor };
+    const told =
+      config.onControlPlaneLoss === 'ask'
+        ? testimonyOf({ floor }, this.#promises, clock.steadyMs())
+        : { floor };
     return {
       validator: config.validator,
       node: config.node,

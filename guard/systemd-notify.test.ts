@@ -12,7 +12,9 @@ let dir = '';
 const { PATH: path = '' } = process.env;
 beforeEach(() => {
   dir = mkdtempSync(join(tmpdir(), 'notify-'));
-  writeFileSync(join(dir, 'systemd-notify'), `#!/bin/sh\nshift\necho "$*" >>"${dir}/told"\n`, { mode: 0o755 });
+  writeFileSync(join(dir, 'systemd-notify'), `#!/bin/sh\nshift\necho "$*" >>"${dir}/told"\n`, {
+    mode: 0o755,
+  });
   vi.stubEnv('PATH', [dir, path].join(delimiter));
   vi.stubEnv('NOTIFY_SOCKET', join(dir, 'socket'));
 });
@@ -35,7 +37,9 @@ test('READY is said again with each feeding, for the first one may be lost, but 
   ] as const) {
     expected.push(line);
     const isTold = (): void => {
-      expect(existsSync(told) ? readFileSync(told, 'utf8').trim().split('\n') : []).toEqual(expected);
+      expect(existsSync(told) ? readFileSync(told, 'utf8').trim().split('\n') : []).toEqual(
+        expected,
+      );
     };
     notify.send(message);
     // A feeding is left out while another message is under way.

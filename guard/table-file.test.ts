@@ -2,8 +2,8 @@ import { mkdtempSync, readFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import type { TableFacts } from '../core/safety/table-identity.ts';
 import { realDisk } from '../chains/watermark-file.ts';
+import type { TableFacts } from '../core/safety/table-identity.ts';
 import { birch, leaseOf, reportOf, t } from '../test/support/core.ts';
 import { withGuard, type Bench } from '../test/support/guard-bench.ts';
 import { homeOf, type HomeTable } from './table-file.ts';
@@ -13,17 +13,33 @@ const copy: TableFacts = { id: 'table-b', restored: { from: null, atMs: 0 } };
 
 describe('which table a guard rests on', () => {
   const folder = (): string => mkdtempSync(join(tmpdir(), 'baton-home-'));
-  const ask = async (stateDir: string, facts: TableFacts | null): Promise<{ home: HomeTable; said: string[]; told: string[] }> => {
+  const ask = async (
+    stateDir: string,
+    facts: TableFacts | null,
+  ): Promise<{ home: HomeTable; said: string[]; told: string[] }> => {
     const [said, told]: [string[], string[]] = [[], []];
     const tell = async (id: string): Promise<void> => void told.push(id);
-    return { home: await homeOf({ stateDir, tell, identity: async () => facts, say: (sentence) => said.push(sentence) }), said, told };
+    return {
+      home: await homeOf({
+        stateDir,
+        tell,
+        identity: async () => facts,
+        say: (sentence) => said.push(sentence),
+      }),
+      said,
+      told,
+    };
   };
   test('is kept once the table has taken a report, and is new to no guard after that', async () => {
     const dir = folder();
     for (const facts of [plain, copy]) {
       const { home, said, told } = await ask(dir, facts);
       expect(home.moved).toBe(facts === copy);
-      expect(said).toEqual(facts === copy ? ['This guard rests on table table-b; the one before it on this disk rested on table-a.'] : []);
+      expect(said).toEqual(
+        facts === copy
+          ? ['This guard rests on table table-b; the one before it on this disk rested on table-a.']
+          : [],
+      );
       expect((await ask(dir, facts)).home.moved).toBe(facts === copy);
       await home.settle();
       await home.settle();
@@ -60,7 +76,13 @@ describe('which table a guard rests on', () => {
       if (full) throw new Error('AccessDeniedException');
       told.push(id);
     };
-    const home = await homeOf({ stateDir: dir, identity: async () => copy, tell, say: () => undefined, disk });
+    const home = await homeOf({
+      stateDir: dir,
+      identity: async () => copy,
+      tell,
+      say: () => undefined,
+      disk,
+    });
     await home.settle();
     full = false;
     await home.settle();
@@ -75,7 +97,10 @@ const stored = reportOf({ writer: 'b'.repeat(32), sequence: 7, after: 6 });
 describe('a guard in a table that its disk has not rested on', () => {
   test('never opens the term that the copy gives it, though its disk goes on from the copy; it opens the next one', async () => {
     const settled: unknown[] = [];
-    const home = { moved: true, settle: async () => void settled.push(settledOn?.stored?.relinquished?.term) };
+    const home = {
+      moved: true,
+      settle: async () => void settled.push(settledOn?.stored?.relinquished?.term),
+    };
     let settledOn: Bench | undefined;
     await withGuard(
       async (bench) => {
@@ -145,7 +170,9 @@ describe('a table that is put back under a guard', () => {
         expect(signs(bench)).toBe(false);
         expect(bench.wentBack).toBe(1);
         expect(bench.marked).toEqual([]);
-        expect(bench.said.join(' ')).toContain('TableReplaced: the table was put back to an earlier state');
+        expect(bench.said.join(' ')).toContain(
+          'TableReplaced: the table was put back to an earlier state',
+        );
         expect(bench.said.join(' ')).not.toContain('NodeCloned');
       },
       { stored },

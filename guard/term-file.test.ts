@@ -14,11 +14,14 @@ afterEach(() => {
   rmSync(dir, { recursive: true });
 });
 
-test.each([null, '1 fenced\n', '2 rejoined\n', '3 held\n', 'nonsense\n'])('the term that is opened is kept, after %j', (before) => {
-  if (before !== null) writeFileSync(file(), before);
-  keepTerm(dir, t(3));
-  expect(readFileSync(file(), 'utf8')).toBe('3 held\n');
-});
+test.each([null, '1 fenced\n', '2 rejoined\n', '3 held\n', 'nonsense\n'])(
+  'the term that is opened is kept, after %j',
+  (before) => {
+    if (before !== null) writeFileSync(file(), before);
+    keepTerm(dir, t(3));
+    expect(readFileSync(file(), 'utf8')).toBe('3 held\n');
+  },
+);
 test('what a newer term has fenced does not open', () => {
   writeFileSync(file(), '10 fenced\n');
   expect(() => keepTerm(dir, t(9))).toThrow('a command has seen term 10 on this node');

@@ -1,10 +1,13 @@
 import { join } from 'node:path';
+import { realDisk, type Disk } from '../chains/watermark-file.ts';
 import { BatonError } from '../core/errors.ts';
 import type { Term } from '../core/safety/ids.ts';
 import { replaceDurably } from '../runtime/durable.ts';
-import { realDisk, type Disk } from '../chains/watermark-file.ts';
 
-/** The highest term seen on this node, as the documents `fence` and `rejoin` keep it: what comes late from an older term is refused by it. */
+/**
+ * The highest term seen on this node, as the documents `fence` and `rejoin` keep it: what comes
+ * late from an older term is refused by it.
+ */
 
 const known = /^([1-9]\d{0,15}) (?:fenced|rejoined|held)$/m;
 
@@ -19,7 +22,10 @@ const seenIn = (file: string, disk: Disk): number => {
   }
 };
 
-/** The highest term that this disk has seen, in whatever table; 0 when it cannot be read, which `keepTerm` refuses. */
+/**
+ * The highest term that this disk has seen, in whatever table; 0 when it cannot be read, which
+ * `keepTerm` refuses.
+ */
 export const termSeen = (stateDir: string, disk: Disk = realDisk): number => {
   try {
     return seenIn(fileOf(stateDir), disk);
@@ -30,14 +36,23 @@ export const termSeen = (stateDir: string, disk: Disk = realDisk): number => {
 
 /**
  * Durable when it returns.
- * @throws BatonError GuardRefused when a command has seen a newer term here, or what the disk says: then nothing may be signed.
+ * @throws BatonError GuardRefused when a command has seen a newer term here, or what the disk says:
+ * then nothing may be signed.
  */
 export const keepTerm = (stateDir: string, term: Term, disk: Disk = realDisk): void => {
   const file = fileOf(stateDir);
   const seen = seenIn(file, disk);
-  if (seen > term)
-    throw new BatonError('GuardRefused', `a command has seen term ${seen} on this node, and the lease names term ${term}`, {
-      fix: 'Was the table, or this lease, put back from a copy? Go on as docs/runbooks/TableUnsafe.md says.',
-    });
-  replaceDurably({ file, temporary: `${file}.guard`, text: `${term} held\n`, what: 'the term' }, disk);
+  if (seen > term) {
+    throw new BatonError(
+      'GuardRefused',
+      `a command has seen term ${seen} on this node, and the lease names term ${term}`,
+      {
+        fix: 'Was the table, or this lease, put back from a copy? Go on as docs/runbooks/TableUnsafe.md says.',
+      },
+    );
+  }
+  replaceDurably(
+    { file, temporary: `${file}.guard`, text: `${term} held\n`, what: 'the term' },
+    disk,
+  );
 };

@@ -1,14 +1,30 @@
-import { durationMs, elapsedMs, type Clock, type DurationMs, type SteadyMs } from '../core/safety/time.ts';
+import {
+  durationMs,
+  elapsedMs,
+  type Clock,
+  type DurationMs,
+  type SteadyMs,
+} from '../core/safety/time.ts';
 
-/** systemd's watchdog is fed while every loop of the guard goes on, and no longer: one that hangs is not covered by the others. */
+/**
+ * systemd's watchdog is fed while every loop of the guard goes on, and no longer: one that hangs is
+ * not covered by the others.
+ */
 
-/** The loops: reads of the lease, the look at the deadline (with the actions that wait for their turn), health and report. */
+/**
+ * The loops: reads of the lease, the look at the deadline (with the actions that wait for their
+ * turn), health and report.
+ */
 export type Loop = 'read' | 'gate' | 'report';
 
 const feedEveryMs = durationMs(1_000);
 
 /** Longest time between two rounds of a loop, by what each round may wait for. */
-export const loopLimits = (timing: { pollMs: number; readTimeoutMs: number; stopMs: number }): Readonly<Record<Loop, DurationMs>> => ({
+export const loopLimits = (timing: {
+  pollMs: number;
+  readTimeoutMs: number;
+  stopMs: number;
+}): Readonly<Record<Loop, DurationMs>> => ({
   read: durationMs(timing.pollMs + timing.readTimeoutMs + 2_000),
   gate: durationMs(2_000),
   // The health command, systemd's word on the unit, three tries to write and to read the report.
@@ -32,15 +48,23 @@ export class Watchdog {
     this.#options = options;
   }
 
-  /** A loop has gone round. Feeds only when none of the others is late; one that comes round again is late no more, as after a pause of all. */
+  /**
+   * A loop has gone round. Feeds only when none of the others is late; one that comes round again
+   * is late no more, as after a pause of all.
+   */
   beat(loop: Loop): void {
     const { clock, limits, say } = this.#options;
     const now = clock.steadyMs();
     // From the first beat of any: a loop that never comes round is late too.
-    if (this.#seen.size === 0) for (const one of Object.keys(limits) as Loop[]) this.#seen.set(one, now);
+    if (this.#seen.size === 0) {
+      for (const one of Object.keys(limits) as Loop[]) this.#seen.set(one, now);
+    }
     this.#seen.set(loop, now);
-    const [late] = [...this.#seen].find(([one, seenMs]) => elapsedMs(seenMs, now) > limits[one]) ?? [];
-    if (late !== undefined && late !== this.#late) say(`The loop "${late}" makes no progress: systemd ends this guard if that lasts.`);
+    const [late] =
+      [...this.#seen].find(([one, seenMs]) => elapsedMs(seenMs, now) > limits[one]) ?? [];
+    if (late !== undefined && late !== this.#late) {
+      say(`The loop "${late}" makes no progress: systemd ends this guard if that lasts.`);
+    }
     this.#late = late ?? null;
     if (late === undefined) this.feed();
   }

@@ -1,14 +1,22 @@
 import { readFileSync, readlinkSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import * as z from 'zod';
+import { realDisk, type Disk } from '../chains/watermark-file.ts';
 import type { Remembered } from '../core/safety/sole-writer.ts';
 import { replaceDurably } from '../runtime/durable.ts';
-import { realDisk, type Disk } from '../chains/watermark-file.ts';
 
-/** What this machine remembers of the guard that wrote here last: on the same disk as the watermark, so that one is as old as the other. */
+/**
+ * What this machine remembers of the guard that wrote here last: on the same disk as the watermark,
+ * so that one is as old as the other.
+ */
 
 const number = z.number().int().min(0);
-const remembered = z.strictObject({ place: z.string().max(200), writer: z.string().max(64), acked: number, sent: number });
+const remembered = z.strictObject({
+  place: z.string().max(200),
+  writer: z.string().max(64),
+  acked: number,
+  sent: number,
+});
 
 export interface Memory {
   readonly last: Remembered | null;
@@ -20,8 +28,9 @@ export interface Memory {
 }
 
 /**
- * This boot of the kernel and this network namespace, where the lock of a guard can be had once. Of two containers on one machine, or of two
- * that are copies of each other, each has its own namespace.
+ * This boot of the kernel and this network namespace, where the lock of a guard can be had once. Of
+ * two containers on one machine, or of two that are copies of each other, each has its own
+ * namespace.
  */
 export const placeOf = (): string | null => {
   try {
@@ -67,7 +76,10 @@ export class WriterFile implements Memory {
     this.#last = { ...of, place: this.place ?? '' };
     try {
       const text = JSON.stringify(this.#last);
-      replaceDurably({ file: this.#file, temporary: `${this.#file}.tmp`, text, what: 'the writer' }, this.#disk);
+      replaceDurably(
+        { file: this.#file, temporary: `${this.#file}.tmp`, text, what: 'the writer' },
+        this.#disk,
+      );
     } catch {
       // A disk that takes nothing must not keep the guard from saying so; its successor waits.
     }

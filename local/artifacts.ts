@@ -9,7 +9,10 @@ export interface Artifacts {
   readonly bundles: readonly Bundle[];
 }
 
-/** A drill moves the right to sign, and no test of alerts stands among what it tells; everything else is as the template comes, unless it is asked for. */
+/**
+ * A drill moves the right to sign, and no test of alerts stands among what it tells; everything
+ * else is as the template comes, unless it is asked for.
+ */
 const parametersOf = (of: { readonly slack?: boolean; readonly unasked?: boolean }) => ({
   DryRun: 'false',
   AlertTestEvery: 'never',

@@ -8,19 +8,18 @@ import { SNSClient } from '@aws-sdk/client-sns';
 import { SSMClient } from '@aws-sdk/client-ssm';
 import { STSClient } from '@aws-sdk/client-sts';
 import { join } from 'node:path';
-import { HttpAnswers } from '../aws/approvals-endpoint.ts';
 import { AlertTests } from '../aws/alert-test.ts';
-import { FenceTests } from '../aws/fence-tests.ts';
-import { BatonError } from '../core/errors.ts';
 import { Approvals } from '../aws/approvals.ts';
+import { HttpAnswers } from '../aws/approvals-endpoint.ts';
+import { ArbiterStore } from '../aws/arbiter.ts';
+import { FenceTests } from '../aws/fence-tests.ts';
+import { StartsSeen } from '../aws/hourly-limit.ts';
 import { whoAmI } from '../aws/identity.ts';
 import { Keys } from '../aws/keys.ts';
 import { KmsKeys } from '../aws/kms-key.ts';
-import { ArbiterStore } from '../aws/arbiter.ts';
 import { LeaseStore } from '../aws/lease.ts';
 import { MemberStore } from '../aws/members.ts';
 import { Notify } from '../aws/notify.ts';
-import { StartsSeen } from '../aws/hourly-limit.ts';
 import { Records } from '../aws/records.ts';
 import { TableCheck } from '../aws/table.ts';
 import { Workflow } from '../aws/workflow.ts';
@@ -28,32 +27,37 @@ import { chains } from '../chains/index.ts';
 import type { Context } from '../cli/context.ts';
 import { lookBySdk } from '../cli/doctor/stack-reader-aws.ts';
 import type { Output } from '../cli/output.ts';
+import { BatonError } from '../core/errors.ts';
 import { durationMs, type Clock } from '../core/safety/time.ts';
 import { randomHex } from '../runtime/clock.ts';
+import type { Artifacts } from './artifacts.ts';
 import type { TaskCall } from './asl/interpreter.ts';
 import { type TaskReply, TaskTokens } from './asl/tokens.ts';
 import { startApprovalsApi } from './aws/approvals-api.ts';
+import { startDynamoFront } from './aws/dynamo-front.ts';
+import { localEc2 } from './aws/ec2.ts';
 import { alarmEvent, endEvent, targetsOf } from './aws/events.ts';
 import { LocalKms } from './aws/kms.ts';
 import { secureParameterOf } from './aws/parameters.ts';
 import { startAwsServer, type AwsServer, type OnCall } from './aws/server.ts';
-import { localEc2 } from './aws/ec2.ts';
 import { localSns, localSts, type Published } from './aws/small.ts';
 import { documentOf, LocalSsm } from './aws/ssm.ts';
 import { LocalStates } from './aws/states.ts';
 import { Deliveries, publishedBy, subscriptionsOf } from './aws/subscriptions.ts';
-import { startDynamoFront } from './aws/dynamo-front.ts';
-import { startDynamo } from './dynamo.ts';
-import type { Artifacts } from './artifacts.ts';
 import { account, region, stack, type Deployment } from './deployment.ts';
+import { startDynamo } from './dynamo.ts';
 import { LambdaPool } from './lambda/pool.ts';
 import type { Machines } from './machines.ts';
 import { ownPace, type CloudPace } from './pace.ts';
 import { runSchedules } from './schedules.ts';
 
-/** AWS on one machine: what template.yaml makes of the code, behind loopback endpoints that the unmodified SDK speaks to. */
+/**
+ * AWS on one machine: what template.yaml makes of the code, behind loopback endpoints that the
+ * unmodified SDK speaks to.
+ */
 
-const sessionOf = (role: string, session: string): string => `arn:aws:sts::${account}:assumed-role/${role}/${session}`;
+const sessionOf = (role: string, session: string): string =>
+  `arn:aws:sts::${account}:assumed-role/${role}/${session}`;
 export const people = {
   custodian: sessionOf(`${stack}-custodian`, 'kim'),
   requester: sessionOf(`${stack}-requester`, 'robin'),
@@ -69,7 +73,9 @@ const keyPolicyOf = ({ functions }: Deployment): Record<string, readonly string[
   [people.custodian]: ['GenerateDataKey', ...mayMove],
   ...Object.fromEntries(
     functions
-      .filter(({ logicalId }) => logicalId === 'ReleaseKeyFunction' || logicalId === 'ReinstateFunction')
+      .filter(
+        ({ logicalId }) => logicalId === 'ReleaseKeyFunction' || logicalId === 'ReinstateFunction',
+      )
       .map(({ principal }) => [principal, mayMove]),
   ),
 });
@@ -86,9 +92,15 @@ export interface Cloud {
   credentials(arn: string): { accessKeyId: string; secretAccessKey: string };
   /** What a person with this ARN works with at the command line. */
   contextFor(arn: string, output: Output): Context;
-  /** A CloudWatch alarm of this name goes to ALARM: its event goes where the template's rules send it. */
+  /**
+   * A CloudWatch alarm of this name goes to ALARM: its event goes where the template's rules send
+   * it.
+   */
   ring(alarm: string): Promise<void>;
-  /** Starts every schedule of the template, at once and then at its rate; settles when the functions that they keep warm are. */
+  /**
+   * Starts every schedule of the template, at once and then at its rate; settles when the functions
+   * that they keep warm are.
+   */
   startSchedules(): Promise<void>;
   close(): Promise<void>;
 }
@@ -107,7 +119,10 @@ export interface CloudOptions {
   readonly relay?: string;
 }
 
-const credentialsEnv = (of: { accessKeyId: string; secretAccessKey: string }): Record<string, string> => ({
+const credentialsEnv = (of: {
+  accessKeyId: string;
+  secretAccessKey: string;
+}): Record<string, string> => ({
   AWS_ACCESS_KEY_ID: of.accessKeyId,
   AWS_SECRET_ACCESS_KEY: of.secretAccessKey,
 });
@@ -115,24 +130,41 @@ const credentialsEnv = (of: { accessKeyId: string; secretAccessKey: string }): R
 /** How the SDK finds the services: by its own variables. */
 export const endpointsOf = (dynamo: string, aws: AwsServer): Record<string, string> => ({
   AWS_ENDPOINT_URL_DYNAMODB: dynamo,
-  ...Object.fromEntries(['SFN', 'SSM', 'KMS', 'EC2', 'SNS', 'STS'].map((service) => [`AWS_ENDPOINT_URL_${service}`, aws.endpoint])),
+  ...Object.fromEntries(
+    ['SFN', 'SSM', 'KMS', 'EC2', 'SNS', 'STS'].map((service) => [
+      `AWS_ENDPOINT_URL_${service}`,
+      aws.endpoint,
+    ]),
+  ),
 });
 
-const replyOf = async (call: TaskCall, cloud: { lambda: LambdaPool; onPublish: (one: Published) => void }): Promise<TaskReply> => {
+const replyOf = async (
+  call: TaskCall,
+  cloud: { lambda: LambdaPool; onPublish: (one: Published) => void },
+): Promise<TaskReply> => {
   const args = call.args as Record<string, unknown>;
   if (call.resource === 'arn:aws:states:::sns:publish') {
     cloud.onPublish(publishedBy(args));
     return { ok: true, result: { MessageId: 'local' } };
   }
-  if (!call.resource.startsWith('arn:aws:states:::lambda:invoke'))
+  if (!call.resource.startsWith('arn:aws:states:::lambda:invoke')) {
     return { ok: false, error: 'States.Runtime', cause: `${call.resource} is not served here` };
+  }
   const name = String(args['FunctionName']).split(':function:')[1] ?? '';
   const result = await cloud.lambda.invoke(name, args['Payload']);
   if (result.ok) {
-    const answered = { StatusCode: 200, ExecutedVersion: '$LATEST', SdkResponseMetadata: { RequestId: randomHex(16) } };
+    const answered = {
+      StatusCode: 200,
+      ExecutedVersion: '$LATEST',
+      SdkResponseMetadata: { RequestId: randomHex(16) },
+    };
     return { ok: true, result: { Payload: result.payload, ...answered } };
   }
-  return { ok: false, error: result.errorType, cause: JSON.stringify({ errorMessage: result.errorMessage, errorType: result.errorType }) };
+  return {
+    ok: false,
+    error: result.errorType,
+    cause: JSON.stringify({ errorMessage: result.errorMessage, errorType: result.errorType }),
+  };
 };
 
 /** What a person works with at the command line, against these endpoints. */
@@ -143,8 +175,13 @@ export const contextFor = (
 ): Context => {
   const { deployment, approvalsUrl, clock, output } = of;
   const common = { region, credentials, maxAttempts: 3 };
-  const at = (service: string): { endpoint: string } => ({ endpoint: endpoints[`AWS_ENDPOINT_URL_${service}`] ?? '' });
-  const table = { client: new DynamoDBClient({ ...common, ...at('DYNAMODB') }), table: deployment.table };
+  const at = (service: string): { endpoint: string } => ({
+    endpoint: endpoints[`AWS_ENDPOINT_URL_${service}`] ?? '',
+  });
+  const table = {
+    client: new DynamoDBClient({ ...common, ...at('DYNAMODB') }),
+    table: deployment.table,
+  };
   const sts = new STSClient({ ...common, ...at('STS') });
   return {
     lease: new LeaseStore(table),
@@ -153,12 +190,26 @@ export const contextFor = (
     arbiter: new ArbiterStore(table),
     members: new MemberStore(table),
     approvals: new Approvals(table),
-    answers: new HttpAnswers({ url: approvalsUrl, region, clock, credentials: async () => credentials }),
+    answers: new HttpAnswers({
+      url: approvalsUrl,
+      region,
+      clock,
+      credentials: async () => credentials,
+    }),
     alertTests: new AlertTests(table),
     fenceTests: new FenceTests(table),
-    fenceTester: { run: () => Promise.reject(new BatonError('CommandFailed', 'no FenceTest runs here', { fix: 'baton doctor' })) },
+    fenceTester: {
+      run: () =>
+        Promise.reject(
+          new BatonError('CommandFailed', 'no FenceTest runs here', { fix: 'baton doctor' }),
+        ),
+    },
     tableCheck: new TableCheck(table),
-    notify: () => new Notify({ client: new SNSClient({ ...common, ...at('SNS') }), topic: deployment.topicArn }),
+    notify: () =>
+      new Notify({
+        client: new SNSClient({ ...common, ...at('SNS') }),
+        topic: deployment.topicArn,
+      }),
     chains,
     look: lookBySdk({
       clients: {
@@ -177,9 +228,15 @@ export const contextFor = (
     }),
     clock,
     output,
-    keys: new Keys({ client: new KMSClient({ ...common, ...at('KMS') }), keyId: deployment.custodyKey }),
+    keys: new Keys({
+      client: new KMSClient({ ...common, ...at('KMS') }),
+      keyId: deployment.custodyKey,
+    }),
     kmsKeys: new KmsKeys({ clientFor: (of) => new KMSClient({ ...common, ...of, ...at('KMS') }) }),
-    workflow: new Workflow({ client: new SFNClient({ ...common, ...at('SFN') }), stateMachine: deployment.stateMachineArn }),
+    workflow: new Workflow({
+      client: new SFNClient({ ...common, ...at('SFN') }),
+      stateMachine: deployment.stateMachineArn,
+    }),
     whoAmI: () => whoAmI(sts),
     confirm: async () => true,
     ask: async () => null,
@@ -187,9 +244,17 @@ export const contextFor = (
   };
 };
 
-const notStarted = { ok: false, errorType: 'Lambda.ServiceException', errorMessage: 'not started' } as const;
+const notStarted = {
+  ok: false,
+  errorType: 'Lambda.ServiceException',
+  errorMessage: 'not started',
+} as const;
 
-const servicesOf = (options: CloudOptions, deployment: Deployment, of: { readonly published: Published[]; readonly signal: AbortSignal }) => {
+const servicesOf = (
+  options: CloudOptions,
+  deployment: Deployment,
+  of: { readonly published: Published[]; readonly signal: AbortSignal },
+) => {
   const { clock, machines, pace = ownPace } = options;
   const tokens = new TaskTokens(() => randomHex(40));
   const late: { lambda: LambdaPool | null } = { lambda: null };
@@ -205,22 +270,62 @@ const servicesOf = (options: CloudOptions, deployment: Deployment, of: { readonl
   };
   const invoke = async (call: TaskCall): Promise<TaskReply> => {
     await clock.sleep(durationMs(pace.betweenTasksMs));
-    return late.lambda ? replyOf(call, { lambda: late.lambda, onPublish }) : { ok: false, error: 'Lambda.ServiceException', cause: 'not started' };
+    return late.lambda
+      ? replyOf(call, { lambda: late.lambda, onPublish })
+      : { ok: false, error: 'Lambda.ServiceException', cause: 'not started' };
   };
   const random = (): number => Number.parseInt(randomHex(4), 16) / 2 ** 32;
   const onEnd = (detail: Readonly<Record<string, unknown>>): void => {
-    const event = endEvent({ id: randomHex(16), region, account, at: new Date(clock.epochMs()).toISOString(), detail });
+    const event = endEvent({
+      id: randomHex(16),
+      region,
+      account,
+      at: new Date(clock.epochMs()).toISOString(),
+      detail,
+    });
     // Best effort, as EventBridge delivers it; what a function makes of it is in its log.
     for (const name of targetsOf(deployment, event)) void late.lambda?.invoke(name, event);
   };
-  const states = new LocalStates({ arn: deployment.stateMachineArn, definition: deployment.definition, clock, tokens, invoke, random, onEnd });
-  const kms = new LocalKms({ clock, keyId: deployment.custodyKey, policy: keyPolicyOf(deployment), grantDelayMs: 300_000 });
-  const documents = Object.fromEntries(deployment.documents.map(({ name, content }) => [name, documentOf(content)]));
-  const parameters = Object.entries({ slack: options.slack?.parameter, relay: options.relay }).flatMap(([name, value]) =>
+  const states = new LocalStates({
+    arn: deployment.stateMachineArn,
+    definition: deployment.definition,
+    clock,
+    tokens,
+    invoke,
+    random,
+    onEnd,
+  });
+  const kms = new LocalKms({
+    clock,
+    keyId: deployment.custodyKey,
+    policy: keyPolicyOf(deployment),
+    grantDelayMs: 300_000,
+  });
+  const documents = Object.fromEntries(
+    deployment.documents.map(({ name, content }) => [name, documentOf(content)]),
+  );
+  const parameters = Object.entries({
+    slack: options.slack?.parameter,
+    relay: options.relay,
+  }).flatMap(([name, value]) =>
     value === undefined ? [] : [secureParameterOf(deployment, `/${stack}/${name}`, value)],
   );
-  const ssm = new LocalSsm({ machines, clock, documents, visibleAfterMs: 100, parameters, signal: of.signal });
-  const all = [states, kms, localSts(), localSns(onPublish), localEc2({ machines, clock, settleMs: pace.settleMs, lagMs: pace.settleMs }), ssm];
+  const ssm = new LocalSsm({
+    machines,
+    clock,
+    documents,
+    visibleAfterMs: 100,
+    parameters,
+    signal: of.signal,
+  });
+  const all = [
+    states,
+    kms,
+    localSts(),
+    localSns(onPublish),
+    localEc2({ machines, clock, settleMs: pace.settleMs, lagMs: pace.settleMs }),
+    ssm,
+  ];
   return { states, kms, all, late };
 };
 
@@ -230,26 +335,45 @@ export const startCloud = async (options: CloudOptions): Promise<Cloud> => {
   const dynamo = await startDynamo(deployment.table);
   const published: Published[] = [];
   const stop = new AbortController();
-  const { states, kms, all, late } = servicesOf(options, deployment, { published, signal: stop.signal });
+  const { states, kms, all, late } = servicesOf(options, deployment, {
+    published,
+    signal: stop.signal,
+  });
   const aws = await startAwsServer(all, onCall);
-  const front = onCall ? await startDynamoFront({ upstream: dynamo.endpoint, callerOf: (key) => aws.callerOf(key), onCall }) : null;
+  const front = onCall
+    ? await startDynamoFront({
+        upstream: dynamo.endpoint,
+        callerOf: (key) => aws.callerOf(key),
+        onCall,
+      })
+    : null;
   const endpoints = endpointsOf(front?.endpoint ?? dynamo.endpoint, aws);
   const credentialsOf = (arn: string): Record<string, string> => credentialsEnv(aws.principal(arn));
   const slackEnv = options.slack ? { LOCAL_SLACK_URL: options.slack.url } : {};
   const pool = new LambdaPool({
     clock,
     logFile: join(dir, 'functions.log'),
-    functions: deployment.functions.map(({ name, variables, timeoutMs, principal, handler: [, exported] }) => ({
-      name,
-      file: bundles.find((one) => one.name === name)?.file ?? '',
-      exported,
-      env: { ...variables, ...endpoints, ...slackEnv, ...credentialsOf(principal), AWS_REGION: region, BATON_RELAY_REACH: 'loopback' },
-      timeoutMs,
-    })),
+    functions: deployment.functions.map(
+      ({ name, variables, timeoutMs, principal, handler: [, exported] }) => ({
+        name,
+        file: bundles.find((one) => one.name === name)?.file ?? '',
+        exported,
+        env: {
+          ...variables,
+          ...endpoints,
+          ...slackEnv,
+          ...credentialsOf(principal),
+          AWS_REGION: region,
+          BATON_RELAY_REACH: 'loopback',
+        },
+        timeoutMs,
+      }),
+    ),
   });
   late.lambda = pool;
   await pool.start();
-  const nameOf = (id: string): string | undefined => deployment.functions.find(({ logicalId }) => logicalId === id)?.name;
+  const nameOf = (id: string): string | undefined =>
+    deployment.functions.find(({ logicalId }) => logicalId === id)?.name;
   const [answer = '', slack] = [nameOf('AnswerFunction'), nameOf('SlackFunction')];
   const api = await startApprovalsApi({
     region,
@@ -267,10 +391,23 @@ export const startCloud = async (options: CloudOptions): Promise<Cloud> => {
     kms,
     lambda: pool,
     credentials: (arn) => aws.principal(arn),
-    contextFor: (arn, output) => contextFor(endpoints, aws.principal(arn), { deployment, approvalsUrl: api.url, clock, output }),
+    contextFor: (arn, output) =>
+      contextFor(endpoints, aws.principal(arn), {
+        deployment,
+        approvalsUrl: api.url,
+        clock,
+        output,
+      }),
     ring: async (alarm) => {
       const at = new Date(clock.epochMs()).toISOString();
-      const event = alarmEvent({ id: randomHex(16), alarm, region, account, at, reason: 'Threshold crossed: no signature.' });
+      const event = alarmEvent({
+        id: randomHex(16),
+        alarm,
+        region,
+        account,
+        at,
+        reason: 'Threshold crossed: no signature.',
+      });
       await Promise.all(targetsOf(deployment, event).map((name) => pool.invoke(name, event)));
     },
     startSchedules: () => runSchedules(deployment, pool, clock, stop.signal),

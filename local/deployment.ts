@@ -1,12 +1,19 @@
 import { readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { loadDefinition, type Definition } from './asl/definition.ts';
-import { loadTemplate, resolveTemplate, type Resolved, type Resource, type Template } from './template/index.ts';
+import {
+  loadTemplate,
+  resolveTemplate,
+  type Resolved,
+  type Resource,
+  type Template,
+} from './template/index.ts';
 import { isTree, textOf, treeOf, type Tree } from './template/read.ts';
 
 /**
- * What template.yaml makes of the code, for one account and Region: functions with their variables and time-outs, the workflow with its
- * substitutions, documents, schedules. The local cloud runs exactly that.
+ * What template.yaml makes of the code, for one account and Region: functions with their variables
+ * and time-outs, the workflow with its substitutions, documents, schedules. The local cloud runs
+ * exactly that.
  */
 
 export const account = '123456789012';
@@ -56,15 +63,23 @@ const rates: Readonly<Record<string, number>> = {
   days: 86_400_000,
 };
 
-const ofType = (resolved: Resolved, type: string): [string, Resource][] => Object.entries(resolved.resources).filter(([, one]) => one.Type === type);
+const ofType = (resolved: Resolved, type: string): [string, Resource][] =>
+  Object.entries(resolved.resources).filter(([, one]) => one.Type === type);
 
 const roleSession = (resolved: Resolved, roleArn: string, session: string): string =>
   `arn:${resolved.partition}:sts::${resolved.account}:assumed-role/${basename(roleArn)}/${session}`;
 
-const functionOf = (resolved: Resolved, template: Template, [logicalId, { Properties: of, Metadata }]: [string, Resource]): DeployedFunction => {
+const functionOf = (
+  resolved: Resolved,
+  template: Template,
+  [logicalId, { Properties: of, Metadata }]: [string, Resource],
+): DeployedFunction => {
   const name = textOf(`${logicalId}.FunctionName`, of['FunctionName']);
   const [file = '', exported = ''] = textOf(`${logicalId}.Handler`, of['Handler']).split('.');
-  const variables = treeOf(`${logicalId}.Environment`, treeOf(logicalId, of['Environment'])['Variables']);
+  const variables = treeOf(
+    `${logicalId}.Environment`,
+    treeOf(logicalId, of['Environment'])['Variables'],
+  );
   return {
     logicalId,
     name,
@@ -73,7 +88,9 @@ const functionOf = (resolved: Resolved, template: Template, [logicalId, { Proper
     handler: [file, exported],
     codeUri: join(template.folder, textOf(`${logicalId}.CodeUri`, of['CodeUri'])),
     timeoutMs: Number(of['Timeout']) * 1_000,
-    variables: Object.fromEntries(Object.entries(variables).map(([key, value]) => [key, textOf(`${logicalId} ${key}`, value)])),
+    variables: Object.fromEntries(
+      Object.entries(variables).map(([key, value]) => [key, textOf(`${logicalId} ${key}`, value)]),
+    ),
     principal: roleSession(resolved, textOf(`${logicalId}.Role`, of['Role']), name),
   };
 };
@@ -84,11 +101,17 @@ const scheduleOf = ([id, { Properties: of }]: [string, Resource]): Schedule => {
   const unitMs = rates[unit];
   if (unitMs === undefined) throw new Error(`${id}: ${expression} is no rate that can be run here`);
   const target = treeOf(id, of['Target']);
-  return { everyMs: Number(count) * unitMs, target: textOf(id, target['Arn']), input: JSON.parse(textOf(id, target['Input'])) as unknown };
+  return {
+    everyMs: Number(count) * unitMs,
+    target: textOf(id, target['Arn']),
+    input: JSON.parse(textOf(id, target['Input'])) as unknown,
+  };
 };
 
 const definitionOf = (template: Template, of: Tree): Definition => {
-  const substitutions = Object.entries(treeOf('DefinitionSubstitutions', of['DefinitionSubstitutions']));
+  const substitutions = Object.entries(
+    treeOf('DefinitionSubstitutions', of['DefinitionSubstitutions']),
+  );
   return loadDefinition(
     readFileSync(join(template.folder, textOf('DefinitionUri', of['DefinitionUri'])), 'utf8'),
     Object.fromEntries(substitutions.map(([key, value]) => [key, textOf(key, value)])),
@@ -96,20 +119,28 @@ const definitionOf = (template: Template, of: Tree): Definition => {
 };
 
 /** @param file template.yaml, or the one that `sam build` wrote. */
-export const deploymentOf = (file: string, parameters: Readonly<Record<string, string>>): Deployment => {
+export const deploymentOf = (
+  file: string,
+  parameters: Readonly<Record<string, string>>,
+): Deployment => {
   const template = loadTemplate(file);
   const resolved = resolveTemplate(template, { region, account, stack, parameters });
   const [workflow] = ofType(resolved, 'AWS::Serverless::StateMachine');
   if (!workflow) throw new Error(`${file} holds no state machine`);
   return {
     resolved,
-    functions: ofType(resolved, 'AWS::Serverless::Function').map((one) => functionOf(resolved, template, one)),
+    functions: ofType(resolved, 'AWS::Serverless::Function').map((one) =>
+      functionOf(resolved, template, one),
+    ),
     definition: definitionOf(template, workflow[1].Properties),
     stateMachineArn: resolved.ref(workflow[0]),
     table: resolved.ref('LeaseTable'),
     custodyKey: resolved.attribute('CustodyKey', 'Arn'),
     topicArn: resolved.ref('Topic'),
-    documents: ofType(resolved, 'AWS::SSM::Document').map(([id, { Properties: of }]) => ({ name: textOf(id, of['Name']), content: of['Content'] })),
+    documents: ofType(resolved, 'AWS::SSM::Document').map(([id, { Properties: of }]) => ({
+      name: textOf(id, of['Name']),
+      content: of['Content'],
+    })),
     schedules: ofType(resolved, 'AWS::Scheduler::Schedule').map(scheduleOf),
   };
 };

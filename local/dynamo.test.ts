@@ -21,7 +21,9 @@ test('a table that is restored is another one, and tells what it was made of', a
       expect(found?.id).not.toBe(first?.id);
       expect(found?.restored?.from).toMatch(/:table\/baton$/);
       expect(found?.restored?.atMs).toBe(backup.atMs);
-      expect((await client.send(new GetItemCommand({ TableName: to, Key: { pk } }))).Item?.['n']).toEqual({ N: '1' });
+      expect(
+        (await client.send(new GetItemCommand({ TableName: to, Key: { pk } }))).Item?.['n'],
+      ).toEqual({ N: '1' });
     }
   } finally {
     client.destroy();

@@ -16,12 +16,17 @@ import { createRequire } from 'node:module';
 import { systemClock } from '../runtime/clock.ts';
 import { closeServer, listen } from './loopback.ts';
 
-/** DynamoDB in this process: dynalite, taught to answer a refused write with the old item (ALL_OLD). */
+/**
+ * DynamoDB in this process: dynalite, taught to answer a refused write with the old item (ALL_OLD).
+ */
 
 interface ConditionError extends Error {
   body?: { Item?: unknown };
 }
-type CheckConditional = (data: Record<string, unknown>, existing: unknown) => ConditionError | null | undefined;
+type CheckConditional = (
+  data: Record<string, unknown>,
+  existing: unknown,
+) => ConditionError | null | undefined;
 interface Validation {
   types: Record<string, unknown>;
 }
@@ -69,7 +74,10 @@ export interface Backup {
 export interface LocalDynamo {
   readonly endpoint: string;
   backup(): Promise<Backup>;
-  /** Makes a table of a backup, as DynamoDB does: another one, with an id of its own, which tells where it comes from. One of that name goes first. */
+  /**
+   * Makes a table of a backup, as DynamoDB does: another one, with an id of its own, which tells
+   * where it comes from. One of that name goes first.
+   */
   restore(backup: Backup, to: string): Promise<void>;
   close(): Promise<void>;
 }
@@ -81,16 +89,26 @@ export const tableDefinition = (table: string) => ({
   BillingMode: 'PAY_PER_REQUEST' as const,
 });
 
-export const localCredentials = { region: 'us-east-1', credentials: { accessKeyId: 'AKLOCALROOT', secretAccessKey: 'local' } };
+export const localCredentials = {
+  region: 'us-east-1',
+  credentials: { accessKeyId: 'AKLOCALROOT', secretAccessKey: 'local' },
+};
 
 const backupOf = async (client: DynamoDBClient, table: string): Promise<Backup> => {
-  const { Items: items = [] } = await client.send(new ScanCommand({ TableName: table, ConsistentRead: true }));
+  const { Items: items = [] } = await client.send(
+    new ScanCommand({ TableName: table, ConsistentRead: true }),
+  );
   return { items, atMs: systemClock.epochMs() };
 };
 
 const restoreTo = async (
   client: DynamoDBClient,
-  { store, backup, from, to }: { store: Store | undefined; backup: Backup; from: string; to: string },
+  {
+    store,
+    backup,
+    from,
+    to,
+  }: { store: Store | undefined; backup: Backup; from: string; to: string },
 ): Promise<void> => {
   await client.send(new DeleteTableCommand({ TableName: to })).catch((error: unknown) => {
     if (!(error instanceof ResourceNotFoundException)) throw error;
@@ -108,7 +126,11 @@ const restoreTo = async (
     });
   });
   const SourceTableArn = String(made['TableArn']).replace(/[^/]+$/, from);
-  const RestoreSummary = { SourceTableArn, RestoreDateTime: backup.atMs / 1_000, RestoreInProgress: false };
+  const RestoreSummary = {
+    SourceTableArn,
+    RestoreDateTime: backup.atMs / 1_000,
+    RestoreInProgress: false,
+  };
   await new Promise<void>((resolve, reject) => {
     tableDb.put(to, { ...made, RestoreSummary }, (error) => {
       if (error) reject(error);
@@ -121,21 +143,29 @@ const restoreTo = async (
  * Starts an empty table on a free loopback port.
  * @param onCall told of each request before it is served: its action, for example UpdateItem.
  */
-export const startDynamo = async (table = 'baton', onCall?: (action: string) => void): Promise<LocalDynamo> => {
+export const startDynamo = async (
+  table = 'baton',
+  onCall?: (action: string) => void,
+): Promise<LocalDynamo> => {
   teach();
   const server = dynalite({ createTableMs: 0, deleteTableMs: 0 });
   const store = newest;
-  if (onCall)
+  if (onCall) {
     server.prependListener('request', (request: IncomingMessage) => {
       onCall(String(request.headers['x-amz-target']).split('.')[1] ?? '');
     });
+  }
   const endpoint = await listen(server);
   const within = async <T>(act: (client: DynamoDBClient) => Promise<T>): Promise<T> => {
     const client = new DynamoDBClient({
       endpoint,
       ...localCredentials,
       maxAttempts: 3,
-      requestHandler: new NodeHttpHandler({ connectionTimeout: 1_000, requestTimeout: 5_000, throwOnRequestTimeout: true }),
+      requestHandler: new NodeHttpHandler({
+        connectionTimeout: 1_000,
+        requestTimeout: 5_000,
+        throwOnRequestTimeout: true,
+      }),
     });
     return act(client).finally(() => {
       client.destroy();
@@ -150,7 +180,8 @@ export const startDynamo = async (table = 'baton', onCall?: (action: string) => 
   return {
     endpoint,
     backup: () => within((client) => backupOf(client, table)),
-    restore: (backup, to) => within((client) => restoreTo(client, { store, backup, from: table, to })),
+    restore: (backup, to) =>
+      within((client) => restoreTo(client, { store, backup, from: table, to })),
     close: () => closeServer(server),
   };
 };

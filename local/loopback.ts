@@ -22,7 +22,11 @@ export const closeServer = async (server: Server): Promise<void> => {
 };
 
 /** The body of a request. @throws what `tooLarge` makes when it is larger than `maxBytes`. */
-export const bytesOf = async (request: IncomingMessage, maxBytes: number, tooLarge: () => Error): Promise<Buffer> => {
+export const bytesOf = async (
+  request: IncomingMessage,
+  maxBytes: number,
+  tooLarge: () => Error,
+): Promise<Buffer> => {
   const chunks: Buffer[] = [];
   let size = 0;
   for await (const chunk of request as AsyncIterable<Buffer>) {

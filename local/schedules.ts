@@ -4,10 +4,15 @@ import type { Deployment } from './deployment.ts';
 import type { LambdaPool } from './lambda/pool.ts';
 
 /**
- * EventBridge Scheduler: at once and then at its rate, whether or not the invocation before has ended. Settles when what keeps functions warm has
- * done so once.
+ * EventBridge Scheduler: at once and then at its rate, whether or not the invocation before has
+ * ended. Settles when what keeps functions warm has done so once.
  */
-export const runSchedules = async ({ schedules, functions }: Deployment, pool: LambdaPool, clock: Clock, signal: AbortSignal): Promise<void> => {
+export const runSchedules = async (
+  { schedules, functions }: Deployment,
+  pool: LambdaPool,
+  clock: Clock,
+  signal: AbortSignal,
+): Promise<void> => {
   const warmUps: Promise<unknown>[] = [];
   for (const { everyMs, target, input } of schedules) {
     const name = functions.find(({ arn }) => arn === target)?.name;

@@ -5,15 +5,22 @@ import { lookupWithin, Unanswered, whyOf } from '../relay/post.ts';
 import { isPublic } from '../relay/public-address.ts';
 
 /**
- * One request over TLS to a machine that the operator configured. Nothing is sent before the server is known to be the right one; no redirect is
- * followed; of an answer no more is read than it may have. What failed is told without the request.
+ * One request over TLS to a machine that the operator configured. Nothing is sent before the server
+ * is known to be the right one; no redirect is followed; of an answer no more is read than it may
+ * have. What failed is told without the request.
  */
 
-/** Which addresses may be called: the public internet, private networks too, or this machine alone (for tests). */
+/**
+ * Which addresses may be called: the public internet, private networks too, or this machine alone
+ * (for tests).
+ */
 export type Within = 'public' | 'private' | 'loopback';
 
 /** Where the operator lets this power's switch be called. */
-export const reachOf = ({ allowPrivate }: { readonly allowPrivate?: boolean | undefined }, loopback: boolean): Within => {
+export const reachOf = (
+  { allowPrivate }: { readonly allowPrivate?: boolean | undefined },
+  loopback: boolean,
+): Within => {
   if (loopback) return 'loopback';
   return allowPrivate === true ? 'private' : 'public';
 };
@@ -45,8 +52,9 @@ for (const [net, bits] of [
   ['100.64.0.0', 10],
   ['172.16.0.0', 12],
   ['192.168.0.0', 16],
-] as const)
+] as const) {
   privateNets.addSubnet(net, bits, 'ipv4');
+}
 privateNets.addSubnet('fc00::', 7, 'ipv6');
 
 /** Never link-local: there the metadata of the machine itself would answer. */
@@ -54,12 +62,17 @@ export const mayCall = (address: string, within: Within): boolean => {
   if (within === 'loopback') return address === '127.0.0.1';
   if (isPublic(address)) return true;
   const family = isIP(address);
-  return within === 'private' && family !== 0 && privateNets.check(address, family === 4 ? 'ipv4' : 'ipv6');
+  return (
+    within === 'private' &&
+    family !== 0 &&
+    privateNets.check(address, family === 4 ? 'ipv4' : 'ipv6')
+  );
 };
 
 const maxHeaderBytes = 16_384;
 const hostOf = (url: URL): string => url.hostname.replace(/^\[(.*)\]$/, '$1');
-const otherCertificate = (): Unanswered => new Unanswered('it shows another certificate than the configured one');
+const otherCertificate = (): Unanswered =>
+  new Unanswered('it shows another certificate than the configured one');
 
 const fingerprintOf = (socket: TLSSocket): string | undefined => {
   const { fingerprint256 } = socket.getPeerX509Certificate() ?? {};
@@ -69,7 +82,9 @@ const fingerprintOf = (socket: TLSSocket): string | undefined => {
 /** @throws Unanswered and whatever TLS throws; then nothing was sent. */
 const connected = (url: URL, { within, fingerprint, signal }: CallOptions): Promise<TLSSocket> => {
   const host = hostOf(url);
-  if (isIP(host) !== 0 && !mayCall(host, within)) throw new Unanswered('it leads to an address that may not be called');
+  if (isIP(host) !== 0 && !mayCall(host, within)) {
+    throw new Unanswered('it leads to an address that may not be called');
+  }
   return new Promise((resolve, reject) => {
     const socket = connect({
       host,
@@ -100,14 +115,24 @@ const connected = (url: URL, { within, fingerprint, signal }: CallOptions): Prom
   });
 };
 
-const answerOn = (socket: TLSSocket, url: URL, { method, headers, body }: PowerCall, mostBytes: number): Promise<Reply> =>
+const answerOn = (
+  socket: TLSSocket,
+  url: URL,
+  { method, headers, body }: PowerCall,
+  mostBytes: number,
+): Promise<Reply> =>
   new Promise((resolve, reject) => {
     const bytes = body === undefined ? undefined : Buffer.from(body, 'utf8');
     const call = requestByHttp(
       {
         method,
         path: `${url.pathname}${url.search}`,
-        headers: { host: url.host, connection: 'close', ...headers, ...(bytes ? { 'content-length': String(bytes.length) } : {}) },
+        headers: {
+          host: url.host,
+          connection: 'close',
+          ...headers,
+          ...(bytes ? { 'content-length': String(bytes.length) } : {}),
+        },
         createConnection: () => socket,
         maxHeaderSize: maxHeaderBytes,
       },
@@ -120,12 +145,21 @@ const answerOn = (socket: TLSSocket, url: URL, { method, headers, body }: PowerC
           else socket.destroy(new Unanswered('its answer is too long'));
         });
         response.once('end', () => {
-          if (size > mostBytes) reject(new Unanswered('its answer is too long'));
-          else resolve({ status: response.statusCode ?? 0, headers: response.headers, body: Buffer.concat(chunks).toString('utf8') });
+          if (size > mostBytes) {
+            reject(new Unanswered('its answer is too long'));
+          } else {
+            resolve({
+              status: response.statusCode ?? 0,
+              headers: response.headers,
+              body: Buffer.concat(chunks).toString('utf8'),
+            });
+          }
         });
         response.once('error', reject);
         response.once('aborted', () => {
-          reject(new Unanswered(size > mostBytes ? 'its answer is too long' : 'the connection failed'));
+          reject(
+            new Unanswered(size > mostBytes ? 'its answer is too long' : 'the connection failed'),
+          );
         });
       },
     );
@@ -133,7 +167,10 @@ const answerOn = (socket: TLSSocket, url: URL, { method, headers, body }: PowerC
     call.end(bytes);
   });
 
-/** @throws Unanswered when there was no whole answer before `signal` ended it, or the server is not the configured one. */
+/**
+ * @throws Unanswered when there was no whole answer before `signal` ended it, or the server is not
+ * the configured one.
+ */
 export const call = async (of: PowerCall, options: CallOptions): Promise<Reply> => {
   let socket: TLSSocket | undefined;
   try {

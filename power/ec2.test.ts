@@ -33,7 +33,13 @@ const ec2With = (of: { answers: (string | Error)[]; views: (string | Partial<Ec2
     look: async (node) => {
       heard.push(`look ${node}`);
       const view = next(of.views);
-      return { state: 'stopped', hibernates: false, reason: '', spot: false, ...(typeof view === 'string' ? { state: view } : view) };
+      return {
+        state: 'stopped',
+        hibernates: false,
+        reason: '',
+        spot: false,
+        ...(typeof view === 'string' ? { state: view } : view),
+      };
     },
     test: async () => ({ works: true, code: 'works', how: '' }),
   };
@@ -62,7 +68,10 @@ describe('the order', () => {
     expect(orders()).toBe(0);
   });
   test('is not given to a machine whose power-off would prove nothing', async () => {
-    const { power, orders } = ec2With({ answers: ['stopping'], views: [{ state: 'running', hibernates: true }] });
+    const { power, orders } = ec2With({
+      answers: ['stopping'],
+      views: [{ state: 'running', hibernates: true }],
+    });
     await expect(ec2Switch(power, clock).off(ask, signal)).rejects.toMatchObject({
       code: 'PowerFailed',
       message: `${amber} was not told to stop: it is set up to hibernate, so stopped would prove nothing`,
@@ -80,19 +89,31 @@ describe('the order', () => {
   );
   test('is given once a second at most, however often it is refused', async () => {
     const { power, orders } = ec2With({ answers: [refusal], views: ['running'] });
-    for (nowMs = 0; nowMs < 3_000; nowMs += 250) await expect(ec2Switch(power, clock).off(ask, signal)).rejects.toThrow(refusal);
+    for (nowMs = 0; nowMs < 3_000; nowMs += 250) {
+      await expect(ec2Switch(power, clock).off(ask, signal)).rejects.toThrow(refusal);
+    }
     expect(orders()).toBe(3);
   });
 });
 
 describe('stopped', () => {
   test('counts when EC2, asked again, names the same state', async () => {
-    const { power, heard } = ec2With({ answers: ['stopping', 'stopped'], views: ['running', 'running', 'stopping', 'stopped'] });
+    const { power, heard } = ec2With({
+      answers: ['stopping', 'stopped'],
+      views: ['running', 'running', 'stopping', 'stopped'],
+    });
     await ec2Switch(power, clock).off(ask, signal);
     const outcomes = [];
     for (nowMs = 4_000; nowMs < 4_750; nowMs += 250) outcomes.push((await look(power)).outcome);
     expect(outcomes).toEqual(['none', 'none', 'proof']);
-    expect(heard.map((one) => one.split(' ')[0])).toEqual(['look', 'off', 'look', 'look', 'look', 'off']);
+    expect(heard.map((one) => one.split(' ')[0])).toEqual([
+      'look',
+      'off',
+      'look',
+      'look',
+      'look',
+      'off',
+    ]);
   });
   test('counts at once when the order was answered so', async () => {
     const { power, orders } = ec2With({ answers: ['stopped'], views: ['stopped'] });
@@ -103,15 +124,25 @@ describe('stopped', () => {
   test('of a time before the order is none, and is not asked about four times a second', async () => {
     const { power, orders } = ec2With({ answers: ['stopping'], views: ['stopped'] });
     await ec2Switch(power, clock).off(ask, signal);
-    for (nowMs = 0; nowMs < 3_000; nowMs += 250)
-      expect(await look(power)).toEqual({ outcome: 'none', reason: 'EC2 shows the instance as stopped, but answered the order with stopping' });
+    for (nowMs = 0; nowMs < 3_000; nowMs += 250) {
+      expect(await look(power)).toEqual({
+        outcome: 'none',
+        reason: 'EC2 shows the instance as stopped, but answered the order with stopping',
+      });
+    }
     expect(orders()).toBe(3);
   });
   test('is none when asking again is refused', async () => {
-    const { power } = ec2With({ answers: ['stopping', new Error('RequestLimitExceeded')], views: ['stopped'] });
+    const { power } = ec2With({
+      answers: ['stopping', new Error('RequestLimitExceeded')],
+      views: ['stopped'],
+    });
     await ec2Switch(power, clock).off(ask, signal);
     nowMs = 2_000;
-    expect(await look(power)).toEqual({ outcome: 'none', reason: 'EC2 shows the instance as stopped, but refused the order to stop it' });
+    expect(await look(power)).toEqual({
+      outcome: 'none',
+      reason: 'EC2 shows the instance as stopped, but refused the order to stop it',
+    });
   });
   test('once answered in a term stays proof of it, though somebody has started the machine since', async () => {
     const { power, orders } = ec2With({ answers: ['stopped', 'stopping'], views: ['stopped'] });
@@ -127,7 +158,10 @@ describe('stopped', () => {
     expect((await look(power, later, 3)).outcome).toBe('none');
   });
   test('of a machine that kept its memory is none', async () => {
-    const { power } = ec2With({ answers: ['stopped'], views: [{}, { reason: 'Client.UserInitiatedHibernate' }] });
+    const { power } = ec2With({
+      answers: ['stopped'],
+      views: [{}, { reason: 'Client.UserInitiatedHibernate' }],
+    });
     await ec2Switch(power, clock).off(ask, signal);
     expect((await look(power)).outcome).toBe('none');
   });

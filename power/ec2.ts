@@ -1,7 +1,7 @@
 import { BatonError } from '../core/errors.ts';
+import type { PowerTest } from '../core/fleet/fence-test.ts';
 import type { NodeId } from '../core/safety/ids.ts';
 import type { Ec2Shown, PowerAsk } from '../core/safety/power-proof.ts';
-import type { PowerTest } from '../core/fleet/fence-test.ts';
 import { durationMs, elapsedMs, type Clock, type SteadyMs } from '../core/safety/time.ts';
 import type { PowerSwitch } from './switch.ts';
 
@@ -25,18 +25,25 @@ interface Order {
 
 /** To cut the power of a machine whose `stopped` proves nothing would only cost its signatures. */
 const leftAlone = ({ validator, node }: PowerAsk): BatonError =>
-  new BatonError('PowerFailed', `${node} was not told to stop: it is set up to hibernate, so stopped would prove nothing`, {
-    fix: `baton fence-test ${validator}`,
-  });
+  new BatonError(
+    'PowerFailed',
+    `${node} was not told to stop: it is set up to hibernate, so stopped would prove nothing`,
+    {
+      fix: `baton fence-test ${validator}`,
+    },
+  );
 
 /** By adapter: it lives as long as its function, while a switch is made anew for each look. */
 const orders = new WeakMap<Ec2Power, Map<NodeId, Order>>();
 
 /**
- * EC2 in the shape of every other switch: the instance's id is its identity, so its answer is about that instance or about nothing.
+ * EC2 in the shape of every other switch: the instance's id is its identity, so its answer is about
+ * that instance or about nothing.
  *
- * What EC2 shows lags behind what is, by seconds as a rule and by minutes at worst. Its answer to an order does not: asked again to stop an instance that
- * is stopped, it names that state. So it is asked again when the instance is shown as stopped, which also stops one that was started meanwhile.
+ * What EC2 shows lags behind what is, by seconds as a rule and by minutes at worst. Its answer to
+ * an order does not: asked again to stop an instance that is stopped, it names that state. So it is
+ * asked again when the instance is shown as stopped, which also stops one that was started
+ * meanwhile.
  */
 export const ec2Switch = (power: Ec2Power, clock: Clock): PowerSwitch => {
   const known = orders.get(power) ?? new Map<NodeId, Order>();
@@ -46,7 +53,9 @@ export const ec2Switch = (power: Ec2Power, clock: Clock): PowerSwitch => {
   const order = async (ask: PowerAsk, signal: AbortSignal): Promise<string | Error> => {
     const last = known.get(ask.node);
     const atMs = clock.steadyMs();
-    if (last?.of === nameOf(ask) && elapsedMs(last.atMs, atMs) < betweenOrdersMs) return last.answer;
+    if (last?.of === nameOf(ask) && elapsedMs(last.atMs, atMs) < betweenOrdersMs) {
+      return last.answer;
+    }
     const answer = await power.off(ask.node, signal).catch((error: unknown) => error as Error);
     known.set(ask.node, { of: nameOf(ask), atMs, answer });
     return answer;
@@ -66,7 +75,8 @@ export const ec2Switch = (power: Ec2Power, clock: Clock): PowerSwitch => {
       const shown = await power.look(node, signal);
       const last = known.get(node);
       const told = last?.of === nameOf(ask) ? last.answer : null;
-      const answer = shown.state === 'stopped' && told !== 'stopped' ? await order(ask, signal) : told;
+      const answer =
+        shown.state === 'stopped' && told !== 'stopped' ? await order(ask, signal) : told;
       return { kind: 'ec2', node, shown, answered: answer instanceof Error ? null : answer };
     },
     test: ({ node }, signal) => power.test(node, signal),

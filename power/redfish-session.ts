@@ -5,7 +5,10 @@ import { call, reachOf, type Reply } from './call.ts';
 import { mostMs, type ReadSecret, type Sightings } from './switch.ts';
 import { Trouble, troubleOf } from './trouble.ts';
 
-/** Being let in by a management controller. It has few sessions and keeps each for half an hour, so one serves a whole pass, and every one is ended. */
+/**
+ * Being let in by a management controller. It has few sessions and keeps each for half an hour, so
+ * one serves a whole pass, and every one is ended.
+ */
 
 export const printable = z
   .string()
@@ -28,7 +31,11 @@ const mostBytes = 262_144;
 const logOutMs = durationMs(1_000);
 const sessions = '/redfish/v1/SessionService/Sessions';
 
-export type RedfishRequest = (method: 'GET' | 'POST' | 'DELETE', path: string, body?: unknown) => Promise<Reply>;
+export type RedfishRequest = (
+  method: 'GET' | 'POST' | 'DELETE',
+  path: string,
+  body?: unknown,
+) => Promise<Reply>;
 
 export interface RedfishOptions {
   readonly clock: Clock;
@@ -39,24 +46,40 @@ export interface RedfishOptions {
 }
 
 export const refusedBy = (status: number, what: string): Trouble => {
-  if (status === 401 || status === 403) return new Trouble('PowerNotAllowed', `the controller refuses ${what} (status ${status})`);
-  if (status >= 300 && status < 400) return new Trouble('PowerUnusable', `the controller answers ${what} with a redirect, which is not followed`);
-  return new Trouble(status >= 500 || status === 429 ? 'PowerUnreachable' : 'PowerUnusable', `the controller answers ${what} with status ${status}`);
+  if (status === 401 || status === 403) {
+    return new Trouble('PowerNotAllowed', `the controller refuses ${what} (status ${status})`);
+  }
+  if (status >= 300 && status < 400) {
+    return new Trouble(
+      'PowerUnusable',
+      `the controller answers ${what} with a redirect, which is not followed`,
+    );
+  }
+  return new Trouble(
+    status >= 500 || status === 429 ? 'PowerUnreachable' : 'PowerUnusable',
+    `the controller answers ${what} with status ${status}`,
+  );
 };
 
 /** A path on the controller itself, or null: nothing it says leads anywhere else. */
 export const pathOf = (link: string): string | null =>
   /^\/redfish\/v1\/[A-Za-z0-9._~%=:@+/-]{1,280}$/.test(link) && !link.includes('..') ? link : null;
 
-const urlOf = (link: unknown, base: string): URL | null => (typeof link === 'string' && URL.canParse(link, base) ? new URL(link, base) : null);
+const urlOf = (link: unknown, base: string): URL | null =>
+  typeof link === 'string' && URL.canParse(link, base) ? new URL(link, base) : null;
 
 const followed: readonly number[] = [301, 307, 308];
 
-/** Some controllers know a resource only with a slash at its end, and say so by a redirect. No other one is followed. */
+/**
+ * Some controllers know a resource only with a slash at its end, and say so by a redirect. No other
+ * one is followed.
+ */
 const withSlash = ({ status, headers }: Reply, asked: string): string | null => {
   const to = followed.includes(status) ? urlOf(headers.location, asked) : null;
   const from = new URL(asked);
-  return to?.host === from.host && to.pathname === `${from.pathname}/` && to.search === '' ? `${asked}/` : null;
+  return to?.host === from.host && to.pathname === `${from.pathname}/` && to.search === ''
+    ? `${asked}/`
+    : null;
 };
 
 const created = z.looseObject({ '@odata.id': z.string() });
@@ -69,7 +92,10 @@ const idIn = (body: string): string | undefined => {
   }
 };
 
-/** Where the new session is ended. Behind another name or address the controller may call itself by its own: only the path counts. */
+/**
+ * Where the new session is ended. Behind another name or address the controller may call itself by
+ * its own: only the path counts.
+ */
 const sessionPath = ({ headers, body }: Reply): string | null => {
   for (const link of [headers.location, idIn(body)]) {
     const path = pathOf(urlOf(link, 'https://controller')?.pathname ?? '');
@@ -103,8 +129,17 @@ export class RedfishSessions {
     this.#options = options;
   }
 
-  #requestBy(power: RedfishPower, auth: Readonly<Record<string, string>>, signal: AbortSignal): RedfishRequest {
-    const options = { within: reachOf(power, this.#options.loopback), fingerprint: power.fingerprint, mostBytes, signal };
+  #requestBy(
+    power: RedfishPower,
+    auth: Readonly<Record<string, string>>,
+    signal: AbortSignal,
+  ): RedfishRequest {
+    const options = {
+      within: reachOf(power, this.#options.loopback),
+      fingerprint: power.fingerprint,
+      mostBytes,
+      signal,
+    };
     const base = power.url.replace(/\/$/, '');
     return async (method, path, body) => {
       const headers = {
@@ -116,27 +151,48 @@ export class RedfishSessions {
         ...(body === undefined ? {} : { 'content-type': 'application/json' }),
       };
       const send = (url: string): Promise<Reply> =>
-        call({ url, method, headers, ...(body === undefined ? {} : { body: JSON.stringify(body) }) }, options);
+        call(
+          { url, method, headers, ...(body === undefined ? {} : { body: JSON.stringify(body) }) },
+          options,
+        );
       const reply = await send(`${base}${path}`);
       const again = withSlash(reply, `${base}${path}`);
       return again === null ? reply : send(again);
     };
   }
 
-  async #logIn(power: RedfishPower, { user, password }: RedfishSecret, signal: AbortSignal): Promise<Session> {
-    const reply = await this.#requestBy(power, {}, signal)('POST', sessions, { UserName: user, Password: password });
+  async #logIn(
+    power: RedfishPower,
+    { user, password }: RedfishSecret,
+    signal: AbortSignal,
+  ): Promise<Session> {
+    const reply = await this.#requestBy(power, {}, signal)('POST', sessions, {
+      UserName: user,
+      Password: password,
+    });
     if (reply.status !== 200 && reply.status !== 201) throw refusedBy(reply.status, 'the login');
     const token = reply.headers['x-auth-token'];
-    if (typeof token !== 'string' || token === '') throw new Trouble('PowerUnusable', 'the login gives no token');
+    if (typeof token !== 'string' || token === '') {
+      throw new Trouble('PowerUnusable', 'the login gives no token');
+    }
     const path = sessionPath(reply);
     const leave = async (): Promise<void> => {
-      const request = this.#requestBy(power, { 'x-auth-token': token }, this.#options.clock.timeout(logOutMs));
+      const request = this.#requestBy(
+        power,
+        { 'x-auth-token': token },
+        this.#options.clock.timeout(logOutMs),
+      );
       if (path !== null) await request('DELETE', path).catch(() => undefined);
     };
     return { token, leave };
   }
 
-  async #inSession<T>(of: SessionInput, secret: RedfishSecret, signal: AbortSignal, act: (request: RedfishRequest) => Promise<T>): Promise<T> {
+  async #inSession<T>(
+    of: SessionInput,
+    secret: RedfishSecret,
+    signal: AbortSignal,
+    act: (request: RedfishRequest) => Promise<T>,
+  ): Promise<T> {
     const { power, keep } = of;
     const name = [power.url, power.parameter, power.fingerprint].join(' ');
     const kept = this.#kept.get(name);
@@ -183,7 +239,10 @@ export class RedfishSessions {
     }
   }
 
-  /** Ends every session, also those of questions that were given up and are still on their way out. Never rejects. */
+  /**
+   * Ends every session, also those of questions that were given up and are still on their way out.
+   * Never rejects.
+   */
   async end(): Promise<void> {
     await Promise.all(this.#busy);
     const all = [...this.#kept.values()];

@@ -1,6 +1,6 @@
 import type { PowerConfig } from '../core/config/power.ts';
-import type { PowerAsk, PowerSaid } from '../core/safety/power-proof.ts';
 import type { PowerTest } from '../core/fleet/fence-test.ts';
+import type { PowerAsk, PowerSaid } from '../core/safety/power-proof.ts';
 import { durationMs, elapsedMs, type Clock, type SteadyMs } from '../core/safety/time.ts';
 
 /** The one small shape that everything has which can cut a node's power. */
@@ -13,7 +13,10 @@ export interface PowerSwitch<P extends PowerConfig = PowerConfig> {
   off(ask: PowerAsk<P>, signal: AbortSignal): Promise<boolean>;
   /** What is said of the power now, and of which machine. Never rejects: trouble is `unknown`. */
   state(ask: PowerAsk<P>, signal: AbortSignal): Promise<PowerSaid>;
-  /** Shows, without stopping anything, that the power could be cut and its state be known. Never rejects. */
+  /**
+   * Shows, without stopping anything, that the power could be cut and its state be known. Never
+   * rejects.
+   */
   test(ask: PowerAsk<P>, signal: AbortSignal): Promise<PowerTest>;
   /** Ends what was kept open between the questions of one pass. Never rejects. */
   end?(): Promise<void>;
@@ -21,14 +24,19 @@ export interface PowerSwitch<P extends PowerConfig = PowerConfig> {
 
 /** What is not EC2: the function that has no account there works with these. */
 export type RemoteKind = Exclude<PowerConfig['kind'], 'ec2'>;
-export type RemoteSwitches = { readonly [K in RemoteKind]: PowerSwitch<Extract<PowerConfig, { kind: K }>> };
+export type RemoteSwitches = {
+  readonly [K in RemoteKind]: PowerSwitch<Extract<PowerConfig, { kind: K }>>;
+};
 
 /** At the end of a pass. Never rejects. */
 export const endAll = async (switches: RemoteSwitches): Promise<void> => {
   await Promise.all([switches.redfish.end?.(), switches.webhook.end?.()]);
 };
 
-/** Reads one secret of the stack by its name. @throws BatonError ConfigInvalid or WorkflowFailed. */
+/**
+ * Reads one secret of the stack by its name.
+ * @throws BatonError ConfigInvalid or WorkflowFailed.
+ */
 export type ReadSecret<T> = (name: string, signal: AbortSignal) => Promise<T>;
 
 export const orderAgainMs = durationMs(5_000);
@@ -39,9 +47,13 @@ export type Ordered = Pick<PowerAsk, 'validator' | 'node' | 'term'> & {
   /** What the machine stands in has a power of its own. */
   readonly part?: 'chassis';
 };
-const nameOf = ({ validator, node, term, part }: Ordered): string => `${validator}/${node}/${term}` + (part ?? '');
+const nameOf = ({ validator, node, term, part }: Ordered): string =>
+  `${validator}/${node}/${term}` + (part ?? '');
 
-/** That a machine was called anything but off since its term was taken: what another pass saw, perhaps in another process. */
+/**
+ * That a machine was called anything but off since its term was taken: what another pass saw,
+ * perhaps in another process.
+ */
 export interface Sightings {
   note(of: Ordered, signal: AbortSignal): Promise<void>;
   has(of: Ordered, signal: AbortSignal): Promise<boolean>;
@@ -53,10 +65,16 @@ interface KnownOrder {
   readonly wasOn: boolean;
 }
 
-/** So many failovers may go through one function at once before what is known of the oldest is forgotten. */
+/**
+ * So many failovers may go through one function at once before what is known of the oldest is
+ * forgotten.
+ */
 const mostKnown = 100;
 
-/** The orders to cut power that were taken: a controller that is busy with one refuses the next. And what was said of the power since the term was taken. */
+/**
+ * The orders to cut power that were taken: a controller that is busy with one refuses the next. And
+ * what was said of the power since the term was taken.
+ */
 export class Orders {
   readonly #clock: Clock;
   readonly #sightings: Sightings;

@@ -17,13 +17,19 @@ export class Trouble extends Error {
 /** @param who as a sentence begins with it: `the controller`. */
 export const troubleOf = (error: unknown, who: string): Trouble => {
   if (error instanceof Trouble) return error;
-  if (error instanceof Unanswered) return new Trouble('PowerUnreachable', `${who} gives no answer: ${error.message}`);
+  if (error instanceof Unanswered) {
+    return new Trouble('PowerUnreachable', `${who} gives no answer: ${error.message}`);
+  }
   if (error instanceof BatonError) return new Trouble('PowerSecretMissing', error.message);
   return new Trouble('PowerUnreachable', `${who} gives no answer`);
 };
 
 /** @throws Trouble. */
-export const readJson = <S extends z.ZodType>(body: string, schema: S, of: { readonly what: string; readonly wanted: string }): z.output<S> => {
+export const readJson = <S extends z.ZodType>(
+  body: string,
+  schema: S,
+  of: { readonly what: string; readonly wanted: string },
+): z.output<S> => {
   let value: unknown;
   try {
     value = JSON.parse(body);

@@ -2,13 +2,15 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { BatonError } from '../core/errors.ts';
 import { proofOfPower } from '../core/safety/power-proof.ts';
 import { epochMs, steadyMs, type Clock } from '../core/safety/time.ts';
+import { signatureOf } from '../relay/webhook.ts';
 import { cedar, fencing, reportOf, t, v } from '../test/support/core.ts';
 import { PowerHook, secretOne, secretTwo } from '../test/support/power-hook.ts';
 import { SeenOn } from '../test/support/sightings.ts';
-import { signatureOf } from '../relay/webhook.ts';
 import { readAnswer, WebhookSwitch } from './webhook.ts';
 
-/** The real client against a real TLS server, also when it lies, repeats itself or is somebody else. */
+/**
+ * The real client against a real TLS server, also when it lies, repeats itself or is somebody else.
+ */
 
 let hook: PowerHook;
 let nowMs = 0;
@@ -52,7 +54,13 @@ const ask = () => ({ validator: v, node: cedar, term: t(2), power: hook.power() 
 const lease = fencing({ holder: cedar });
 const pass = async (by = client(), report = reportOf({ node: cedar, floor: 2 })) => {
   const ordered = await by.off(ask(), never);
-  return proofOfPower(lease, { ask: ask(), ordered, said: await by.state(ask(), never), atMs: 5, report });
+  return proofOfPower(lease, {
+    ask: ask(),
+    ordered,
+    said: await by.state(ask(), never),
+    atMs: 5,
+    report,
+  });
 };
 
 describe('one fence', () => {
@@ -81,20 +89,31 @@ describe('one fence', () => {
   });
   test('an order whose answer says off is no proof while the state says on', async () => {
     hook.change = (answer, { type }) => ({ ...answer, state: type === 'fence.off' ? 'off' : 'on' });
-    expect(await pass()).toEqual({ outcome: 'none', reason: 'the webhook says on; only off counts' });
+    expect(await pass()).toEqual({
+      outcome: 'none',
+      reason: 'the webhook says on; only off counts',
+    });
   });
-  test.each(['on', 'unknown'])('%s is no proof, and it is ordered again each five seconds', async (state) => {
-    hook.afterOrder = state;
-    const by = client();
-    for (nowMs = 0; nowMs < 10_000; nowMs += 2_500)
-      expect(await pass(by)).toEqual({ outcome: 'none', reason: `the webhook says ${state}; only off counts` });
-    expect(hook.heard.filter(({ type }) => type === 'fence.off')).toHaveLength(2);
-  });
+  test.each(['on', 'unknown'])(
+    '%s is no proof, and it is ordered again each five seconds',
+    async (state) => {
+      hook.afterOrder = state;
+      const by = client();
+      for (nowMs = 0; nowMs < 10_000; nowMs += 2_500) {
+        expect(await pass(by)).toEqual({
+          outcome: 'none',
+          reason: `the webhook says ${state}; only off counts`,
+        });
+      }
+      expect(hook.heard.filter(({ type }) => type === 'fence.off')).toHaveLength(2);
+    },
+  );
   test('a machine that was called off before the order is off only when its guard is silent', async () => {
     hook.state = 'off';
     expect(await pass()).toEqual({
       outcome: 'none',
-      reason: 'the webhook said off before the power was cut, and its guard has reported since this term was taken',
+      reason:
+        'the webhook said off before the power was cut, and its guard has reported since this term was taken',
     });
     expect((await pass(client(), reportOf({ node: cedar, floor: 1 }))).outcome).toBe('proof');
   });
@@ -116,7 +135,10 @@ describe('one fence', () => {
 });
 
 describe('what is no state', () => {
-  const offWith = async (change: (typeof hook)['change'], send: (typeof hook)['send'] = () => ({})) => {
+  const offWith = async (
+    change: (typeof hook)['change'],
+    send: (typeof hook)['send'] = () => ({}),
+  ) => {
     hook.state = 'off';
     [hook.change, hook.send] = [change, send];
     const said = await client().state(ask(), never);
@@ -131,16 +153,38 @@ describe('what is no state', () => {
     ['that is a question', { type: 'fence.state' }],
     ['with more than it should have', { more: 1 }],
   ])('an answer %s', async (_, change) => {
-    expect(await offWith((answer) => ({ ...answer, ...change }))).toMatchObject({ outcome: 'none' });
+    expect(await offWith((answer) => ({ ...answer, ...change }))).toMatchObject({
+      outcome: 'none',
+    });
   });
   test.each([
-    ['signed with another secret', { secret: secretTwo }, 'its answer is not signed with the secret'],
-    ['signed under the name of the question', { id: `msg_${'0'.repeat(31)}1` }, 'its answer is not signed with the secret'],
-    ['without a signature', { headers: { 'webhook-signature': '' } }, 'its answer is not signed with the secret'],
-    ['with a signature of another text', { headers: { 'webhook-timestamp': '1' } }, 'its answer is not signed with the secret'],
+    [
+      'signed with another secret',
+      { secret: secretTwo },
+      'its answer is not signed with the secret',
+    ],
+    [
+      'signed under the name of the question',
+      { id: `msg_${'0'.repeat(31)}1` },
+      'its answer is not signed with the secret',
+    ],
+    [
+      'without a signature',
+      { headers: { 'webhook-signature': '' } },
+      'its answer is not signed with the secret',
+    ],
+    [
+      'with a signature of another text',
+      { headers: { 'webhook-timestamp': '1' } },
+      'its answer is not signed with the secret',
+    ],
     ['with status 202', { status: 202 }, 'it answers with status 202'],
     ['with status 500', { status: 500 }, 'it answers with status 500'],
-    ['with a redirect', { status: 307, headers: { location: '/other' } }, 'it answers with status 307'],
+    [
+      'with a redirect',
+      { status: 307, headers: { location: '/other' } },
+      'it answers with status 307',
+    ],
     ['that is not JSON', { text: 'off' }, 'its answer is not JSON'],
     ['without end', { text: ' '.repeat(5_000) }, 'it gives no answer: its answer is too long'],
   ])('an answer %s', async (_, sent, reason) => {
@@ -157,17 +201,28 @@ describe('what is no state', () => {
     const first = hook.heard[0];
     hook.change = (answer) => ({ ...answer, nonce: first?.nonce });
     const said = await client().state(ask(), never);
-    expect(proofOfPower(lease, { ask: ask(), ordered: true, said, atMs: 5 })).toMatchObject({ outcome: 'none' });
+    expect(proofOfPower(lease, { ask: ask(), ordered: true, said, atMs: 5 })).toMatchObject({
+      outcome: 'none',
+    });
   });
   test('a question that is refused, and a secret that is not there', async () => {
     secrets = [secretTwo];
-    expect(await client().state(ask(), never)).toEqual({ kind: 'unknown', reason: 'the webhook: it refuses the signature (status 401)' });
+    expect(await client().state(ask(), never)).toEqual({
+      kind: 'unknown',
+      reason: 'the webhook: it refuses the signature (status 401)',
+    });
     broken = new BatonError('ConfigInvalid', '/baton/power/amber is not there', { fix: 'Put it.' });
-    expect(await client().state(ask(), never)).toEqual({ kind: 'unknown', reason: 'the webhook: /baton/power/amber is not there' });
+    expect(await client().state(ask(), never)).toEqual({
+      kind: 'unknown',
+      reason: 'the webhook: /baton/power/amber is not there',
+    });
   });
   test('nobody there', async () => {
     await hook.close();
-    expect(await client().state(ask(), never)).toEqual({ kind: 'unknown', reason: 'the webhook: it gives no answer: ECONNREFUSED' });
+    expect(await client().state(ask(), never)).toEqual({
+      kind: 'unknown',
+      reason: 'the webhook: it gives no answer: ECONNREFUSED',
+    });
     await hook.start();
   });
 });
@@ -178,10 +233,21 @@ describe('secrets', () => {
     expect((await pass()).outcome).toBe('proof');
   });
   test('an answer counts only under the name of its own question', () => {
-    const body = JSON.stringify({ type: 'fence.answer', validator: 'hub-1', node: cedar, term: 2, nonce: 'n', state: 'off' });
+    const body = JSON.stringify({
+      type: 'fence.answer',
+      validator: 'hub-1',
+      node: cedar,
+      term: 2,
+      nonce: 'n',
+      state: 'off',
+    });
     const headers = { 'webhook-id': 'msg_1.answer', 'webhook-timestamp': '7' };
     const signed = signatureOf(secretOne, { id: 'msg_1.answer', seconds: 7, body });
-    const reply = { status: 200, headers: { ...headers, 'webhook-signature': `v1,AAAA ${signed}` }, body };
+    const reply = {
+      status: 200,
+      headers: { ...headers, 'webhook-signature': `v1,AAAA ${signed}` },
+      body,
+    };
     expect(readAnswer(reply, { secrets: [secretOne], id: 'msg_1' }).state).toBe('off');
     expect(() => readAnswer(reply, { secrets: [secretOne], id: 'msg_2' })).toThrow('not signed');
     expect(() => readAnswer(reply, { secrets: [secretTwo], id: 'msg_1' })).toThrow('not signed');
@@ -191,15 +257,27 @@ describe('secrets', () => {
 describe('the test', () => {
   const tested = () => client().test(ask(), never);
   test('asks for the state and whether it could cut, and cuts nothing', async () => {
-    expect(await tested()).toEqual({ works: true, code: 'works', how: 'The webhook says that the power is on and that it could cut it.' });
+    expect(await tested()).toEqual({
+      works: true,
+      code: 'works',
+      how: 'The webhook says that the power is on and that it could cut it.',
+    });
     expect(hook.heard.map(({ type }) => type)).toEqual(['fence.test']);
     expect(hook.state).toBe('on');
   });
   test('one that could not, or does not know, does not work', async () => {
     hook.able = false;
-    expect(await tested()).toEqual({ works: false, code: 'PowerUnusable', how: 'The webhook: it says that it could not cut the power now.' });
+    expect(await tested()).toEqual({
+      works: false,
+      code: 'PowerUnusable',
+      how: 'The webhook: it says that it could not cut the power now.',
+    });
     [hook.able, hook.state] = [true, 'unknown'];
-    expect(await tested()).toEqual({ works: false, code: 'PowerUnusable', how: 'The webhook: it does not know the state of the power.' });
+    expect(await tested()).toEqual({
+      works: false,
+      code: 'PowerUnusable',
+      how: 'The webhook: it does not know the state of the power.',
+    });
     hook.change = ({ able: _, ...answer }) => ({ ...answer, state: 'on' });
     expect((await tested()).works).toBe(false);
   });

@@ -1,16 +1,21 @@
-import { frozenBy, unreadable, type Frozen } from '../core/failover/breaker.ts';
 import { BatonError } from '../core/errors.ts';
+import { frozenBy, unreadable, type Frozen } from '../core/failover/breaker.ts';
 import type { Sources } from './sources.ts';
 
 /**
  * What freezes the fleet now, or null.
  * @throws BatonError LeaseUnreachable: whoever cannot read it goes on with nothing.
  */
-export const frozenNow = async ({ records }: Pick<Sources, 'records'>, signal?: AbortSignal): Promise<Frozen | null> => {
+export const frozenNow = async (
+  { records }: Pick<Sources, 'records'>,
+  signal?: AbortSignal,
+): Promise<Frozen | null> => {
   try {
     return frozenBy(await records.readBreaker(signal));
   } catch (error) {
-    if (error instanceof BatonError && error.code === 'LeaseInvalid') return unreadable(error.message);
+    if (error instanceof BatonError && error.code === 'LeaseInvalid') {
+      return unreadable(error.message);
+    }
     throw error;
   }
 };
@@ -22,5 +27,7 @@ export const needClosedBreaker = async (
   signal: AbortSignal,
 ): Promise<void> => {
   const frozen = await frozenNow(deps, signal);
-  if (frozen && of.may?.(frozen) !== true) throw new BatonError('FleetFrozen', frozen.sentence, { fix: 'baton breaker' });
+  if (frozen && of.may?.(frozen) !== true) {
+    throw new BatonError('FleetFrozen', frozen.sentence, { fix: 'baton breaker' });
+  }
 };

@@ -1,9 +1,12 @@
 import { BatonError } from '../core/errors.ts';
-import type { NodeId, ValidatorId } from '../core/safety/ids.ts';
 import { isQuarantined } from '../core/failover/quarantine.ts';
+import type { NodeId, ValidatorId } from '../core/safety/ids.ts';
 import type { Sources } from './sources.ts';
 
-/** Which of these nodes were fenced and not brought back. A record that cannot be used is no leave. @throws BatonError LeaseUnreachable. */
+/**
+ * Which of these nodes were fenced and not brought back. A record that cannot be used is no leave.
+ * @throws BatonError LeaseUnreachable.
+ */
 export const quarantinedOf = async (
   { records }: Pick<Sources, 'records'>,
   validator: ValidatorId,

@@ -1,12 +1,13 @@
 import { lookFor, silenceOf } from '../chains/still-signing.ts';
 import type { ValidatorConfig } from '../core/config/config.ts';
-import { signsBy, type Compared, type Sight, type Signs } from '../core/watch/still-signing.ts';
 import { durationMs, elapsedMs, type DurationMs } from '../core/safety/time.ts';
+import { signsBy, type Compared, type Sight, type Signs } from '../core/watch/still-signing.ts';
 import type { Sources } from './sources.ts';
 
 /**
- * Looks until the chain tells whether a validator signs now. One look cannot clear it: the chain must go on without its signature. What is compared with is
- * the look after which nothing of it was seen, which may have been taken minutes ago by another function.
+ * Looks until the chain tells whether a validator signs now. One look cannot clear it: the chain
+ * must go on without its signature. What is compared with is the look after which nothing of it was
+ * seen, which may have been taken minutes ago by another function.
  */
 
 const betweenLooksMs = durationMs(1_000);
@@ -33,10 +34,17 @@ const lookOnce = async (
         signal,
       );
       const before = last?.memory.head ?? null;
-      const since = before === null || result.head === null ? null : { blocks: result.head - before, ms: agoMs };
+      const since =
+        before === null || result.head === null
+          ? null
+          : { blocks: result.head - before, ms: agoMs };
       const sight: Sight = { vantage: vantage.name, ...result, since };
       // Silence is counted anew from each signature, and from the first look that told anything.
-      const signed = before !== null && memory.head !== null && memory.head > before && result.observation === 'signing';
+      const signed =
+        before !== null &&
+        memory.head !== null &&
+        memory.head > before &&
+        result.observation === 'signing';
       const isFirst = before === null && memory.head !== null;
       return { sight, signed, kept: signed || isFirst ? { memory, atMs } : last };
     }),
@@ -47,7 +55,9 @@ const lookOnce = async (
       silenceOf(config),
     ),
     signed: seen.some(({ signed }) => signed),
-    compared: Object.fromEntries(seen.flatMap(({ sight, kept }) => (kept === undefined ? [] : [[sight.vantage, kept]]))),
+    compared: Object.fromEntries(
+      seen.flatMap(({ sight, kept }) => (kept === undefined ? [] : [[sight.vantage, kept]])),
+    ),
   };
 };
 
@@ -58,7 +68,11 @@ const lookOnce = async (
  */
 export const lookForSigns = async (
   deps: Pick<Sources, 'chains' | 'clock'>,
-  of: { readonly config: ValidatorConfig; readonly compared?: Compared | undefined; readonly forMs: DurationMs },
+  of: {
+    readonly config: ValidatorConfig;
+    readonly compared?: Compared | undefined;
+    readonly forMs: DurationMs;
+  },
   signal: AbortSignal,
 ): Promise<{ signs: Signs; compared: Compared; alive: boolean }> => {
   const looks = Math.floor(of.forMs / betweenLooksMs);
@@ -68,7 +82,8 @@ export const lookForSigns = async (
   let { signs, compared } = first;
   let blind = signs.state === 'unseen' ? 1 : 0;
   let alive = 0;
-  const isTold = (): boolean => ends.includes(signs.state) || blind >= looksAtNothing || alive >= signaturesOfLife;
+  const isTold = (): boolean =>
+    ends.includes(signs.state) || blind >= looksAtNothing || alive >= signaturesOfLife;
   for (let look = 0; look < looks && !isOver() && !isTold(); look += 1) {
     await deps.clock.sleep(betweenLooksMs, signal);
     const next = await lookOnce(deps, { config: of.config, compared }, signal);

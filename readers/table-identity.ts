@@ -1,10 +1,17 @@
 import type { ValidatorConfig } from '../core/config/config.ts';
 import { BatonError } from '../core/errors.ts';
 import type { Lease } from '../core/safety/lease.ts';
-import { counted, whyNotHere, type Here, type PlacedReport } from '../core/safety/table-identity.ts';
+import {
+  counted,
+  whyNotHere,
+  type Here,
+  type PlacedReport,
+} from '../core/safety/table-identity.ts';
 import type { Sources } from './sources.ts';
 
-/** Whether every node of a validator rests on this very table: before that nobody is released in it. */
+/**
+ * Whether every node of a validator rests on this very table: before that nobody is released in it.
+ */
 
 type TableSources = Pick<Sources, 'records' | 'tableCheck'>;
 
@@ -36,12 +43,27 @@ export const lookHere = async (
   signal: AbortSignal,
 ): Promise<Here> => {
   const { config, lease, relinquishes } = of;
-  const [table, reports] = await Promise.all([deps.tableCheck.identity(signal), readPlaced(deps, config, signal)]);
-  if (table === null)
-    throw new BatonError('LeaseUnreachable', 'DynamoDB does not tell which table this is, so nobody is released', {
-      fix: `See that the role may call dynamodb:DescribeTable on it, then: baton failover ${config.id}`,
-    });
-  const standing = { validator: config.id, nodes: config.nodes, table, reports, lease, relinquishes };
+  const [table, reports] = await Promise.all([
+    deps.tableCheck.identity(signal),
+    readPlaced(deps, config, signal),
+  ]);
+  if (table === null) {
+    throw new BatonError(
+      'LeaseUnreachable',
+      'DynamoDB does not tell which table this is, so nobody is released',
+      {
+        fix: `See that the role may call dynamodb:DescribeTable on it, then: baton failover ${config.id}`,
+      },
+    );
+  }
+  const standing = {
+    validator: config.id,
+    nodes: config.nodes,
+    table,
+    reports,
+    lease,
+    relinquishes,
+  };
   const first = whyNotHere({ ...standing, adoption: undefined });
   // Only where something is in the way can an adoption say more.
   const adoption = first === null ? undefined : await deps.tableCheck.adoption(signal);
@@ -51,7 +73,10 @@ export const lookHere = async (
   };
 };
 
-/** @throws BatonError TableReplaced, StaleTerm when the lease has moved on meanwhile, or LeaseUnreachable. */
+/**
+ * @throws BatonError TableReplaced, StaleTerm when the lease has moved on meanwhile, or
+ * LeaseUnreachable.
+ */
 export const needHere = async (
   deps: TableSources & Pick<Sources, 'lease'>,
   of: Parameters<typeof lookHere>[1],
@@ -61,7 +86,10 @@ export const needHere = async (
   if (why === null) return reports;
   const now = await deps.lease.read(of.config.id, signal);
   // The reports were of a later term than the lease that was judged.
-  if (now?.term !== of.lease.term)
-    throw new BatonError('StaleTerm', `term ${of.lease.term} of ${of.config.id} is over`, { fix: `baton status ${of.config.id}` });
+  if (now?.term !== of.lease.term) {
+    throw new BatonError('StaleTerm', `term ${of.lease.term} of ${of.config.id} is over`, {
+      fix: `baton status ${of.config.id}`,
+    });
+  }
   throw new BatonError('TableReplaced', why.sentence, { fix: why.next });
 };

@@ -13,7 +13,12 @@ describe('a notice', () => {
     ['trouble', 'critical', false],
     ['ended', 'critical', false],
   ] as const)('of kind %s about an execution is %s, over: %s', (kind, severity, over) => {
-    expect(alertOf(snsOf({ message: 'm' }, { kind, validator: 'hub-1', execution: 'hub-1.t7.0a1b2c3d' }), 'baton')).toEqual({
+    expect(
+      alertOf(
+        snsOf({ message: 'm' }, { kind, validator: 'hub-1', execution: 'hub-1.t7.0a1b2c3d' }),
+        'baton',
+      ),
+    ).toEqual({
       ...common,
       kind,
       over,
@@ -46,11 +51,23 @@ describe('a notice', () => {
     [{ kind: 'test' }, `baton:test:${id}`],
     [{ kind: 'test', test: '0a1b2c3d4e5f6071', validator: 'hub-1' }, 'baton:test:0a1b2c3d4e5f6071'],
   ])('of a test %j is apart from everything else', (attributes, key) => {
-    expect(alertOf(snsOf({}, attributes), 'baton')).toMatchObject({ kind: 'test', severity: 'info', over: false, key });
+    expect(alertOf(snsOf({}, attributes), 'baton')).toMatchObject({
+      kind: 'test',
+      severity: 'info',
+      over: false,
+      key,
+    });
   });
   test('keeps no attribute that is too long to be what it says', () => {
-    const found = alertOf(snsOf({}, { kind: 'trouble', validator: 'v'.repeat(41), execution: 'e'.repeat(81) }), 'baton');
-    expect([found.validator, found.execution, found.key]).toEqual([undefined, undefined, `baton:message:${id}`]);
+    const found = alertOf(
+      snsOf({}, { kind: 'trouble', validator: 'v'.repeat(41), execution: 'e'.repeat(81) }),
+      'baton',
+    );
+    expect([found.validator, found.execution, found.key]).toEqual([
+      undefined,
+      undefined,
+      `baton:message:${id}`,
+    ]);
   });
 });
 
@@ -65,12 +82,24 @@ describe('an alarm', () => {
       text: 'baton status - Something needs a person now.\n\nThe rule is true.',
       alarm: 'baton-ValidatorNeedsHuman',
       key: 'baton:alarm:baton-ValidatorNeedsHuman',
-      links: [{ href: `${consoleUrl}/cloudwatch/home#alarmsV2:alarm/baton-ValidatorNeedsHuman`, text: 'The alarm in the console' }],
+      links: [
+        {
+          href: `${consoleUrl}/cloudwatch/home#alarmsV2:alarm/baton-ValidatorNeedsHuman`,
+          text: 'The alarm in the console',
+        },
+      ],
     });
   });
   test('that is green again is over, under the same key', () => {
-    const [rings, green] = [alarmOf('baton-ValidatorNeedsHuman'), alarmOf('baton-ValidatorNeedsHuman', 'OK')].map((one) => alertOf(one, 'baton'));
-    expect([green?.over, green?.key, green?.subject]).toEqual([true, rings?.key, 'OK: baton-ValidatorNeedsHuman']);
+    const [rings, green] = [
+      alarmOf('baton-ValidatorNeedsHuman'),
+      alarmOf('baton-ValidatorNeedsHuman', 'OK'),
+    ].map((one) => alertOf(one, 'baton'));
+    expect([green?.over, green?.key, green?.subject]).toEqual([
+      true,
+      rings?.key,
+      'OK: baton-ValidatorNeedsHuman',
+    ]);
   });
   test.each([
     ['baton-TwoSignersSuspected', 'critical'],
@@ -84,21 +113,29 @@ describe('an alarm', () => {
     expect(alertOf(alarmOf('baton-DeadLetters', 'INSUFFICIENT_DATA'), 'baton').over).toBe(false);
   });
   test('is one also without a word of why', () => {
-    const message = JSON.stringify({ AlarmName: 'a', NewStateValue: 'ALARM', AlarmDescription: null, NewStateReason: '' });
+    const message = JSON.stringify({
+      AlarmName: 'a',
+      NewStateValue: 'ALARM',
+      AlarmDescription: null,
+      NewStateReason: '',
+    });
     expect(alertOf(snsOf({ message }), 'baton').text).toBe('a is ALARM.');
   });
 });
 
 describe('a message that is neither', () => {
-  test.each(['Somebody typed this.', '{"AlarmName":"a"}', '[]', 'null', '{'])('is passed on as it is: %s', (message) => {
-    expect(alertOf(snsOf({ message }, { kind: 'shout' }), 'baton')).toMatchObject({
-      kind: 'other',
-      severity: 'warning',
-      over: false,
-      text: message,
-      key: `baton:message:${id}`,
-    });
-  });
+  test.each(['Somebody typed this.', '{"AlarmName":"a"}', '[]', 'null', '{'])(
+    'is passed on as it is: %s',
+    (message) => {
+      expect(alertOf(snsOf({ message }, { kind: 'shout' }), 'baton')).toMatchObject({
+        kind: 'other',
+        severity: 'warning',
+        over: false,
+        text: message,
+        key: `baton:message:${id}`,
+      });
+    },
+  );
   test.each([
     [null, 'First line\nsecond', 'First line'],
     ['  ', 'First line', 'First line'],
@@ -107,13 +144,20 @@ describe('a message that is neither', () => {
     expect(alertOf(snsOf({ subject, message }), 'baton').subject).toBe(shown);
   });
   test.each([{}, { kind: 'ended' }])('without words has those of its subject', (attributes) => {
-    expect(alertOf(snsOf({ subject: 'Look', message: ' ' }, attributes), 'baton').text).toBe('Look');
+    expect(alertOf(snsOf({ subject: 'Look', message: ' ' }, attributes), 'baton').text).toBe(
+      'Look',
+    );
   });
 });
 
 describe('lengths', () => {
   test('are bounded, and no character is cut in two', () => {
-    expect([cut('abc', 3), cut('abcd', 3), cut('a😀b', 3), cut('\uD83D', 5)]).toEqual(['abc', 'ab…', 'a…', '\uFFFD']);
+    expect([cut('abc', 3), cut('abcd', 3), cut('a😀b', 3), cut('\uD83D', 5)]).toEqual([
+      'abc',
+      'ab…',
+      'a…',
+      '\uFFFD',
+    ]);
     expect(cut('a\u0000b\tc\nd\r\u001Be\u007F', 20)).toBe('a b\tc\nd  e ');
     const found = alertOf(snsOf({ message: '😀'.repeat(100_000) }, { kind: 'ended' }), 'baton');
     expect([found.text.length, found.text.isWellFormed()]).toEqual([5_999, true]);

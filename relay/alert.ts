@@ -1,10 +1,13 @@
 import { createHash } from 'node:crypto';
 import * as z from 'zod';
-import { executionName, validatorId } from '../core/safety/ids.ts';
 import { jsonBy } from '../core/parse.ts';
 import { noticeKinds, type NoticeKind } from '../core/people/notice.ts';
+import { executionName, validatorId } from '../core/safety/ids.ts';
 
-/** What a message of the topic says, whoever published it: a notice of Baton, an alarm of CloudWatch, or neither. No message is dropped. */
+/**
+ * What a message of the topic says, whoever published it: a notice of Baton, an alarm of
+ * CloudWatch, or neither. No message is dropped.
+ */
 
 export type Severity = 'critical' | 'error' | 'warning' | 'info';
 
@@ -30,7 +33,10 @@ export interface Alert {
   readonly alarm?: string;
   /** Names the alert test that it belongs to. */
   readonly test?: string;
-  /** The same for all that is said about one thing, so that whoever gets it keeps it together; at most 255 letters. */
+  /**
+   * The same for all that is said about one thing, so that whoever gets it keeps it together; at
+   * most 255 letters.
+   */
   readonly key: string;
   readonly links: readonly AlertLink[];
 }
@@ -42,7 +48,8 @@ export interface SnsMessage {
   readonly Subject?: string | null | undefined;
   readonly Message: string;
   readonly Timestamp: string;
-  readonly MessageAttributes?: Readonly<Record<string, { readonly Type: string; readonly Value: string }>> | undefined;
+  readonly MessageAttributes?:
+    Readonly<Record<string, { readonly Type: string; readonly Value: string }>> | undefined;
 }
 
 const longestKey = 255;
@@ -55,7 +62,10 @@ const control = /(?![\t\n])\p{Cc}/gu;
 
 /** At most so many UTF-16 units, with no half of a character at its end. */
 export const cut = (text: string, longest: number): string => {
-  const short = text.length <= longest ? text : `${text.slice(0, longest - 1).replace(/[\uD800-\uDBFF]$/, '')}…`;
+  const short =
+    text.length <= longest
+      ? text
+      : `${text.slice(0, longest - 1).replace(/[\uD800-\uDBFF]$/, '')}…`;
   return short.toWellFormed().replaceAll(control, ' ');
 };
 
@@ -84,7 +94,9 @@ const alarmMessage = z.looseObject({
   NewStateReason: z.string().nullish(),
 });
 
-const consoleOf = (topic: string): { readonly base: string; readonly arn: (service: string, rest: string) => string } => {
+const consoleOf = (
+  topic: string,
+): { readonly base: string; readonly arn: (service: string, rest: string) => string } => {
   const [, partition = '', , region = '', account = ''] = topic.split(':');
   return {
     base: `https://${region}.console.aws.amazon.com`,
@@ -95,7 +107,10 @@ const consoleOf = (topic: string): { readonly base: string; readonly arn: (servi
 const executionLink = (topic: string, stack: string, execution: string): AlertLink => {
   const { base, arn } = consoleOf(topic);
   const name = encodeURIComponent(arn('states', `execution:${stack}-failover:${execution}`));
-  return { href: `${base}/states/home#/v2/executions/details/${name}`, text: 'The execution in the console' };
+  return {
+    href: `${base}/states/home#/v2/executions/details/${name}`,
+    text: 'The execution in the console',
+  };
 };
 const alarmLink = (topic: string, alarm: string): AlertLink => ({
   href: `${consoleOf(topic).base}/cloudwatch/home#alarmsV2:alarm/${encodeURIComponent(alarm)}`,
@@ -107,16 +122,31 @@ const attribute = (sns: SnsMessage, name: string, schema: z.ZodType<string>): st
   schema.safeParse(sns.MessageAttributes?.[name]?.Value).data;
 const testId = z.string().regex(/^[a-f0-9]{1,40}$/);
 
-const aboutOf = (of: { stack: string; kind: NoticeKind; id: string; test?: string; execution?: string; validator?: string }): string => {
+const aboutOf = (of: {
+  stack: string;
+  kind: NoticeKind;
+  id: string;
+  test?: string;
+  execution?: string;
+  validator?: string;
+}): string => {
   if (of.kind === 'test') return keyOf(of.stack, 'test', of.test ?? of.id);
   if (of.execution !== undefined) return keyOf(of.stack, 'execution', of.execution);
-  return of.validator === undefined ? keyOf(of.stack, 'message', of.id) : keyOf(of.stack, 'validator', of.validator);
+  return of.validator === undefined
+    ? keyOf(of.stack, 'message', of.id)
+    : keyOf(of.stack, 'validator', of.validator);
 };
 
 // Not every service takes a message without words.
-const textOf = (sns: SnsMessage, subject: string): string => cut(sns.Message.trim() === '' ? subject : sns.Message, longestText);
+const textOf = (sns: SnsMessage, subject: string): string =>
+  cut(sns.Message.trim() === '' ? subject : sns.Message, longestText);
 
-const noticeOf = (sns: SnsMessage, stack: string, kind: NoticeKind, common: Pick<Alert, 'id' | 'at' | 'stack' | 'subject'>): Alert => {
+const noticeOf = (
+  sns: SnsMessage,
+  stack: string,
+  kind: NoticeKind,
+  common: Pick<Alert, 'id' | 'at' | 'stack' | 'subject'>,
+): Alert => {
   const validator = attribute(sns, 'validator', validatorId);
   const execution = attribute(sns, 'execution', executionName);
   const test = attribute(sns, 'test', testId);
@@ -144,7 +174,12 @@ const severityOf = (name: string): 'warning' | 'critical' | 'error' => {
 
 /** One message as an alert. @param stack name of the stack whose topic it came by. */
 export const alertOf = (sns: SnsMessage, stack: string): Alert => {
-  const subject = cut((sns.Subject ?? '').trim() || sns.Message.trim().split('\n')[0] || `${stack}: a message without words`, longestSubject);
+  const subject = cut(
+    (sns.Subject ?? '').trim() ||
+      sns.Message.trim().split('\n')[0] ||
+      `${stack}: a message without words`,
+    longestSubject,
+  );
   const common = { id: sns.MessageId, at: sns.Timestamp, stack, subject };
   const kind = noticeKinds.find((one) => one === sns.MessageAttributes?.['kind']?.Value);
   if (kind !== undefined) return noticeOf(sns, stack, kind, common);
@@ -169,7 +204,11 @@ export const alertOf = (sns: SnsMessage, stack: string): Alert => {
     over: state === 'OK',
     severity: severityOf(name),
     subject: cut(`${state}: ${alarm}`, longestSubject),
-    text: cut([about, why].filter((part) => typeof part === 'string' && part !== '').join('\n\n') || `${alarm} is ${state}.`, longestText),
+    text: cut(
+      [about, why].filter((part) => typeof part === 'string' && part !== '').join('\n\n') ||
+        `${alarm} is ${state}.`,
+      longestText,
+    ),
     alarm,
     key: keyOf(stack, 'alarm', alarm),
     links: [alarmLink(sns.TopicArn, alarm)],

@@ -1,5 +1,12 @@
 import { describe, expect, test } from 'vitest';
-import { apiKey, botToken, chat, hookSecret, oldHookSecret, routingKey } from '../test/support/relay.ts';
+import {
+  apiKey,
+  botToken,
+  chat,
+  hookSecret,
+  oldHookSecret,
+  routingKey,
+} from '../test/support/relay.ts';
 import { alarmOf, snsOf } from '../test/support/sns.ts';
 import { alertOf } from './alert.ts';
 import { boundOf, publicHosts, relaySettings, type Destination } from './index.ts';
@@ -9,7 +16,10 @@ const nowSeconds = 1_764_302_400;
 const id = '95df01b4-ee98-5cb9-9903-4c221d41eb5e';
 const about = { kind: 'waiting', validator: 'hub-1', execution: 'hub-1.t7.e' };
 const waiting = alertOf(snsOf({ subject: 'Approve?', message: 'a < b & c' }, about), 'baton');
-const answered = alertOf(snsOf({ subject: 'Approved', message: 'By alex.' }, { ...about, kind: 'answered' }), 'baton');
+const answered = alertOf(
+  snsOf({ subject: 'Approved', message: 'By alex.' }, { ...about, kind: 'answered' }),
+  'baton',
+);
 const green = alertOf(alarmOf('baton-ValidatorNeedsHuman', 'OK'), 'baton');
 const executionLink = [
   'https://eu-central-1.console.aws.amazon.com/states/home#/v2/executions/details/',
@@ -18,13 +28,21 @@ const executionLink = [
 const links = [{ href: executionLink, text: 'The execution in the console' }];
 
 const requestOf = (destination: Destination, alert: typeof waiting) => {
-  const { url, headers, body } = boundOf(destination).requestOf(alert, { hosts: publicHosts, nowSeconds });
+  const { url, headers, body } = boundOf(destination).requestOf(alert, {
+    hosts: publicHosts,
+    nowSeconds,
+  });
   return { url, headers, body: JSON.parse(body) as Record<string, unknown> };
 };
 const pagerduty = { name: 'on-call', kind: 'pagerduty', routingKey, region: 'us' } as const;
 const opsgenie = { name: 'ops', kind: 'opsgenie', apiKey, region: 'us' } as const;
 const telegram = { name: 'chat', kind: 'telegram', token: botToken, chat } as const;
-const webhook = { name: 'hook', kind: 'webhook', url: 'https://example.com/x', secrets: [hookSecret] } satisfies Destination;
+const webhook = {
+  name: 'hook',
+  kind: 'webhook',
+  url: 'https://example.com/x',
+  secrets: [hookSecret],
+} satisfies Destination;
 
 describe('pagerduty', () => {
   test('triggers', () => {
@@ -54,10 +72,16 @@ describe('pagerduty', () => {
     [answered, 'baton:execution:hub-1.t7.e'],
     [green, 'baton:alarm:baton-ValidatorNeedsHuman'],
   ])('resolves by the same key', (alert, key) => {
-    expect(requestOf(pagerduty, alert).body).toEqual({ routing_key: routingKey, event_action: 'resolve', dedup_key: key });
+    expect(requestOf(pagerduty, alert).body).toEqual({
+      routing_key: routingKey,
+      event_action: 'resolve',
+      dedup_key: key,
+    });
   });
   test('is in Europe too', () => {
-    expect(requestOf({ ...pagerduty, region: 'eu' }, waiting).url).toBe('https://events.eu.pagerduty.com/v2/enqueue');
+    expect(requestOf({ ...pagerduty, region: 'eu' }, waiting).url).toBe(
+      'https://events.eu.pagerduty.com/v2/enqueue',
+    );
   });
 });
 
@@ -117,7 +141,9 @@ describe('telegram', () => {
   });
   test('rings for nothing that is over, or a test', () => {
     expect(
-      [answered, green, alertOf(snsOf({}, { kind: 'test' }), 'baton')].map((one) => requestOf(telegram, one).body['disable_notification']),
+      [answered, green, alertOf(snsOf({}, { kind: 'test' }), 'baton')].map(
+        (one) => requestOf(telegram, one).body['disable_notification'],
+      ),
     ).toEqual([true, true, true]);
   });
   test.each([
@@ -170,22 +196,38 @@ describe('webhook', () => {
     });
   });
   test('is signed twice while one secret replaces the other', () => {
-    const both = requestOf({ ...webhook, secrets: [hookSecret, oldHookSecret] }, waiting).headers['webhook-signature'] ?? '';
-    const each = [hookSecret, oldHookSecret].map((one) => requestOf({ ...webhook, secrets: [one] }, waiting).headers['webhook-signature']);
+    const both =
+      requestOf({ ...webhook, secrets: [hookSecret, oldHookSecret] }, waiting).headers[
+        'webhook-signature'
+      ] ?? '';
+    const each = [hookSecret, oldHookSecret].map(
+      (one) => requestOf({ ...webhook, secrets: [one] }, waiting).headers['webhook-signature'],
+    );
     expect([both, new Set(each).size]).toEqual([each.join(' '), 2]);
   });
   test('has the signature that the reference of Standard Webhooks makes', () => {
     // From the project's own test vectors.
-    const of = { id: 'msg_p5jXN8AQM9LWM0D4loKWxJek', seconds: 1_614_265_330, body: '{"test": 2432232314}' };
-    expect(signatureOf('whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw', of)).toBe('v1,g0hM9SsE+OTPJTGt/tmIKtSyZlE3uFJELVlNIOLJ1OE=');
+    const of = {
+      id: 'msg_p5jXN8AQM9LWM0D4loKWxJek',
+      seconds: 1_614_265_330,
+      body: '{"test": 2432232314}',
+    };
+    expect(signatureOf('whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw', of)).toBe(
+      'v1,g0hM9SsE+OTPJTGt/tmIKtSyZlE3uFJELVlNIOLJ1OE=',
+    );
   });
-  test.each([199, 200, 204, 299, 300, 302, 410, 500])('took it at status %i only when that is 2xx', (status) => {
-    expect(boundOf(webhook).took({ status, body: '' })).toBe([200, 204, 299].includes(status));
-  });
+  test.each([199, 200, 204, 299, 300, 302, 410, 500])(
+    'took it at status %i only when that is 2xx',
+    (status) => {
+      expect(boundOf(webhook).took({ status, body: '' })).toBe([200, 204, 299].includes(status));
+    },
+  );
 });
 
 test.each([pagerduty, opsgenie])('$kind took it at 202 alone', (destination) => {
-  expect([200, 201, 202, 204, 400].map((status) => boundOf(destination).took({ status, body: '' }))).toEqual([false, false, true, false, false]);
+  expect(
+    [200, 201, 202, 204, 400].map((status) => boundOf(destination).took({ status, body: '' })),
+  ).toEqual([false, false, true, false, false]);
 });
 
 describe('the parameter', () => {
@@ -193,7 +235,11 @@ describe('the parameter', () => {
     relaySettings('public').safeParse({ destinations, ...more }).success;
   test('may hold one of each', () => {
     expect(read([pagerduty, opsgenie, telegram, webhook])).toBe(true);
-    expect(relaySettings('public').parse({ destinations: [{ name: 'a', kind: 'pagerduty', routingKey }] })).toEqual({
+    expect(
+      relaySettings('public').parse({
+        destinations: [{ name: 'a', kind: 'pagerduty', routingKey }],
+      }),
+    ).toEqual({
       destinations: [{ name: 'a', kind: 'pagerduty', routingKey, region: 'us' }],
     });
   });
@@ -255,6 +301,8 @@ describe('the parameter', () => {
     ['http://127.0.0.1.example.com:80/', false],
     ['http://169.254.169.254:80/', false],
   ])('of the local cloud may name %s: %s', (url, good) => {
-    expect(relaySettings('loopback').safeParse({ destinations: [{ ...webhook, url }] }).success).toBe(good);
+    expect(
+      relaySettings('loopback').safeParse({ destinations: [{ ...webhook, url }] }).success,
+    ).toBe(good);
   });
 });

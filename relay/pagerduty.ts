@@ -2,7 +2,10 @@ import * as z from 'zod';
 import { cut, type Alert } from './alert.ts';
 import { destinationName, json, type DestinationKind } from './destination.ts';
 
-/** PagerDuty, Events API v2: one alert for each key, triggered and resolved. The routing key stands in the body. */
+/**
+ * PagerDuty, Events API v2: one alert for each key, triggered and resolved. The routing key stands
+ * in the body.
+ */
 
 export const pagerdutySettings = z.strictObject({
   name: destinationName,
@@ -14,7 +17,11 @@ export const pagerdutySettings = z.strictObject({
 const longestSummary = 1_024;
 
 const detailsOf = ({ text, validator, execution, alarm }: Alert): Record<string, string> =>
-  Object.fromEntries(Object.entries({ text, validator, execution, alarm }).filter((entry): entry is [string, string] => entry[1] !== undefined));
+  Object.fromEntries(
+    Object.entries({ text, validator, execution, alarm }).filter(
+      (entry): entry is [string, string] => entry[1] !== undefined,
+    ),
+  );
 
 const trigger = (alert: Alert): Record<string, unknown> => ({
   payload: {

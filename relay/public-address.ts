@@ -18,10 +18,14 @@ for (const [net, bits] of [
   ['198.51.100.0', 24],
   ['203.0.113.0', 24],
   ['224.0.0.0', 3],
-] as const)
+] as const) {
   notPublic4.addSubnet(net, bits, 'ipv4');
+}
 
-/** Of IPv6 only what is given out as unicast, without tunnels, which lead to IPv4 addresses, and documentation. */
+/**
+ * Of IPv6 only what is given out as unicast, without tunnels, which lead to IPv4 addresses, and
+ * documentation.
+ */
 const unicast6 = new BlockList();
 unicast6.addSubnet('2000::', 3, 'ipv6');
 const notPublic6 = new BlockList();
@@ -30,8 +34,9 @@ for (const [net, bits] of [
   ['2001:db8::', 32],
   ['2002::', 16],
   ['3fff::', 20],
-] as const)
+] as const) {
   notPublic6.addSubnet(net, bits, 'ipv6');
+}
 
 /** @param address IPv4 or IPv6 as text, without brackets. */
 export const isPublic = (address: string): boolean => {

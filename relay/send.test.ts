@@ -7,7 +7,10 @@ import { publicHosts, type Destination, type Reach } from './index.ts';
 import { post } from './post.ts';
 import { sendTo, type SendOutcome } from './send.ts';
 
-/** The real client against stand-ins that hold to what the services document, also when they turn hostile. */
+/**
+ * The real client against stand-ins that hold to what the services document, also when they turn
+ * hostile.
+ */
 
 let receivers: Receivers;
 let slept: number[] = [];
@@ -23,7 +26,10 @@ const clock: Clock = {
   timeout: (length) => AbortSignal.timeout(Math.min(length, tryMs)),
 };
 const never = new AbortController().signal;
-const waiting = alertOf(snsOf({ subject: 'Approve?' }, { kind: 'waiting', validator: 'hub-1', execution: 'hub-1.t7.e' }), 'baton');
+const waiting = alertOf(
+  snsOf({ subject: 'Approve?' }, { kind: 'waiting', validator: 'hub-1', execution: 'hub-1.t7.e' }),
+  'baton',
+);
 
 beforeEach(async () => {
   [slept, tryMs] = [[], 5_000];
@@ -34,24 +40,47 @@ afterEach(async () => {
   await receivers.close();
 });
 
-const named = (kind: Destination['kind']): Destination => receivers.settings().destinations.find((one) => one.kind === kind) as Destination;
-const send = async (destination: Destination, alert: Alert = waiting, signal = never): Promise<SendOutcome> => {
-  const outcome = await sendTo(destination, alert, { clock, hosts: receivers.hosts(), reach: 'loopback' }, signal);
+const named = (kind: Destination['kind']): Destination =>
+  receivers.settings().destinations.find((one) => one.kind === kind) as Destination;
+const send = async (
+  destination: Destination,
+  alert: Alert = waiting,
+  signal = never,
+): Promise<SendOutcome> => {
+  const outcome = await sendTo(
+    destination,
+    alert,
+    { clock, hosts: receivers.hosts(), reach: 'loopback' },
+    signal,
+  );
   for (const secret of everySecret) expect(JSON.stringify(outcome)).not.toContain(secret);
   return outcome;
 };
 const kinds = ['pagerduty', 'opsgenie', 'telegram', 'webhook'] as const;
-const servicePath = { pagerduty: 'pagerduty', opsgenie: 'opsgenie-eu', telegram: 'telegram', webhook: 'hook' } as const;
+const servicePath = {
+  pagerduty: 'pagerduty',
+  opsgenie: 'opsgenie-eu',
+  telegram: 'telegram',
+  webhook: 'hook',
+} as const;
 const script = (kind: (typeof kinds)[number], ...all: Script[]): void => {
   receivers.scripts[servicePath[kind]] = all;
 };
-const told = (): number[] => [receivers.pagerduty.size, receivers.opsgenie.size, receivers.telegram.length, receivers.hooks.size];
+const told = (): number[] => [
+  receivers.pagerduty.size,
+  receivers.opsgenie.size,
+  receivers.telegram.length,
+  receivers.hooks.size,
+];
 
 describe('each service', () => {
   const monsters = [
     waiting,
     alertOf(
-      snsOf({ subject: '<b>&amp; "\u{1F600}'.repeat(20), message: '<script>&'.repeat(20_000) }, { kind: 'ended', validator: 'hub-1' }),
+      snsOf(
+        { subject: '<b>&amp; "\u{1F600}'.repeat(20), message: '<script>&'.repeat(20_000) },
+        { kind: 'ended', validator: 'hub-1' },
+      ),
       'baton',
     ),
     alertOf(snsOf({ subject: null, message: `\uD83D ${'\u{1F600}'.repeat(90_000)}` }), 'baton'),
@@ -60,16 +89,23 @@ describe('each service', () => {
     alertOf(snsOf({}, { kind: 'test', test: '0a1b2c3d' }), 'baton'),
   ];
   test.each(kinds)('%s takes whatever an alert holds', async (kind) => {
-    for (const alert of monsters) expect(await send(named(kind), alert)).toEqual({ name: named(kind).name, kind, taken: true, how: 'taken' });
+    for (const alert of monsters) {
+      expect(await send(named(kind), alert)).toEqual({
+        name: named(kind).name,
+        kind,
+        taken: true,
+        how: 'taken',
+      });
+    }
   });
   test.each([
     ['pagerduty', (): number => receivers.pagerduty.size],
     ['opsgenie', (): number => receivers.opsgenie.size],
   ] as const)('%s keeps one alert for one thing, and ends it', async (kind, open) => {
-    const [rings, green] = [alarmOf('baton-ValidatorNeedsHuman'), alarmOf('baton-ValidatorNeedsHuman', 'OK')].map((one) => alertOf(one, 'baton')) as [
-      Alert,
-      Alert,
-    ];
+    const [rings, green] = [
+      alarmOf('baton-ValidatorNeedsHuman'),
+      alarmOf('baton-ValidatorNeedsHuman', 'OK'),
+    ].map((one) => alertOf(one, 'baton')) as [Alert, Alert];
     await send(named(kind), rings);
     await send(named(kind), { ...rings, id: 'another-message' });
     expect(open()).toBe(1);
@@ -86,9 +122,15 @@ describe('each service', () => {
     [{ kind: 'opsgenie', apiKey: 'x'.repeat(36) }, 'refused it (status 401)'],
     [{ kind: 'telegram', token: `123456:${'x'.repeat(35)}` }, 'refused it (status 401)'],
     [{ kind: 'telegram', chat: '-100' }, 'refused it (status 400)'],
-    [{ kind: 'webhook', secrets: [`whsec_${Buffer.alloc(32).toString('base64')}`] }, 'refused it (status 401)'],
+    [
+      { kind: 'webhook', secrets: [`whsec_${Buffer.alloc(32).toString('base64')}`] },
+      'refused it (status 401)',
+    ],
   ])('refuses what is not its own %#, and is not asked again', async (wrong, how) => {
-    expect(await send({ ...named(wrong.kind), ...wrong } as Destination)).toMatchObject({ taken: false, how });
+    expect(await send({ ...named(wrong.kind), ...wrong } as Destination)).toMatchObject({
+      taken: false,
+      how,
+    });
     expect([receivers.received.length, slept, told()]).toEqual([1, [], [0, 0, 0, 0]]);
   });
 });
@@ -117,7 +159,10 @@ describe('trouble that may pass', () => {
   });
   test('who asks for longer is left to the next invocation', async () => {
     script('pagerduty', { status: 429, headers: { 'retry-after': '6' } });
-    expect(await send(named('pagerduty'))).toMatchObject({ taken: false, how: 'refused it (status 429)' });
+    expect(await send(named('pagerduty'))).toMatchObject({
+      taken: false,
+      how: 'refused it (status 429)',
+    });
     expect([receivers.received.length, slept]).toEqual([1, []]);
   });
   test('a storm of 429 ends after three', async () => {
@@ -155,14 +200,29 @@ describe('who answers with malice', () => {
   test('headers without end are refused', async () => {
     const headers = { 'x-long': 'a'.repeat(20_000) };
     script('webhook', { status: 200, headers }, { status: 200, headers }, { status: 200, headers });
-    expect(await send(named('webhook'))).toMatchObject({ taken: false, how: 'HPE_HEADER_OVERFLOW' });
+    expect(await send(named('webhook'))).toMatchObject({
+      taken: false,
+      how: 'HPE_HEADER_OVERFLOW',
+    });
   });
   test('a refusal that quotes the secret is told without its words', async () => {
-    script('pagerduty', { status: 400, body: everySecret.join(' '), headers: { 'x-quoted': everySecret.join(' ') } });
-    expect(await send(named('pagerduty'))).toEqual({ name: 'on-call', kind: 'pagerduty', taken: false, how: 'refused it (status 400)' });
+    script('pagerduty', {
+      status: 400,
+      body: everySecret.join(' '),
+      headers: { 'x-quoted': everySecret.join(' ') },
+    });
+    expect(await send(named('pagerduty'))).toEqual({
+      name: 'on-call',
+      kind: 'pagerduty',
+      taken: false,
+      how: 'refused it (status 400)',
+    });
   });
   test('nobody is asked when there is no time', async () => {
-    expect(await send(named('webhook'), waiting, AbortSignal.abort())).toMatchObject({ taken: false, how: 'no time was left' });
+    expect(await send(named('webhook'), waiting, AbortSignal.abort())).toMatchObject({
+      taken: false,
+      how: 'no time was left',
+    });
     expect(receivers.received).toEqual([]);
   });
 });
@@ -184,15 +244,30 @@ describe('where it may go', () => {
   ])('%s is called by nobody', async (url) => {
     expect(await why(url, 'public')).toBe('it leads to an address that is not public');
   });
-  test.each(['https://127.0.0.1:1/', 'http://localhost:1/', 'http://10.0.0.1/', 'https://example.com/'])(
-    'the local cloud does not call %s',
-    async (url) => {
-      expect(await why(url, 'loopback')).toBe('it leads to an address that is not public');
-    },
-  );
+  test.each([
+    'https://127.0.0.1:1/',
+    'http://localhost:1/',
+    'http://10.0.0.1/',
+    'https://example.com/',
+  ])('the local cloud does not call %s', async (url) => {
+    expect(await why(url, 'loopback')).toBe('it leads to an address that is not public');
+  });
   test('a name that leads inside is told by nothing but that', async () => {
-    const destination = { ...named('webhook'), url: 'https://localhost/hookpathSECRET' } as Destination;
-    const outcome = await sendTo(destination, waiting, { clock, hosts: publicHosts, reach: 'public' }, never);
-    expect(outcome).toEqual({ name: 'hook', kind: 'webhook', taken: false, how: 'it leads to an address that is not public' });
+    const destination = {
+      ...named('webhook'),
+      url: 'https://localhost/hookpathSECRET',
+    } as Destination;
+    const outcome = await sendTo(
+      destination,
+      waiting,
+      { clock, hosts: publicHosts, reach: 'public' },
+      never,
+    );
+    expect(outcome).toEqual({
+      name: 'hook',
+      kind: 'webhook',
+      taken: false,
+      how: 'it leads to an address that is not public',
+    });
   });
 });

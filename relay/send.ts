@@ -3,7 +3,10 @@ import type { Alert } from './alert.ts';
 import { boundOf, type Destination, type Hosts, type Reach } from './index.ts';
 import { post, Unanswered, type Posted } from './post.ts';
 
-/** One alert to one destination: a few tries within one invocation; Lambda tries the whole again after a minute and after two more. */
+/**
+ * One alert to one destination: a few tries within one invocation; Lambda tries the whole again
+ * after a minute and after two more.
+ */
 
 const tryMs = durationMs(5_000);
 /** Before each further try. */
@@ -28,13 +31,22 @@ export interface SendDeps {
 const mayPass = (status: number): boolean => status === 408 || status === 429 || status >= 500;
 
 const refusedBy = (status: number): string => {
-  if (status >= 300 && status < 400) return `answered with a redirect, which is not followed (status ${status})`;
-  if (status >= 200 && status < 300) return `answered what it does not answer to a message that it takes (status ${status})`;
+  if (status >= 300 && status < 400) {
+    return `answered with a redirect, which is not followed (status ${status})`;
+  }
+  if (status >= 200 && status < 300) {
+    return `answered what it does not answer to a message that it takes (status ${status})`;
+  }
   return `refused it (status ${status})`;
 };
 
 /** Never rejects: what became of it is its result. */
-export const sendTo = async (destination: Destination, alert: Alert, deps: SendDeps, signal: AbortSignal): Promise<SendOutcome> => {
+export const sendTo = async (
+  destination: Destination,
+  alert: Alert,
+  deps: SendDeps,
+  signal: AbortSignal,
+): Promise<SendOutcome> => {
   const { name, kind } = destination;
   const { clock, hosts, reach } = deps;
   const bound = boundOf(destination);
@@ -43,8 +55,14 @@ export const sendTo = async (destination: Destination, alert: Alert, deps: SendD
     if (signal.aborted) break;
     let answer: Posted | undefined;
     try {
-      const request = bound.requestOf(alert, { hosts, nowSeconds: Math.floor(clock.epochMs() / 1_000) });
-      answer = await post(request, { reach, signal: AbortSignal.any([signal, clock.timeout(tryMs)]) });
+      const request = bound.requestOf(alert, {
+        hosts,
+        nowSeconds: Math.floor(clock.epochMs() / 1_000),
+      });
+      answer = await post(request, {
+        reach,
+        signal: AbortSignal.any([signal, clock.timeout(tryMs)]),
+      });
       if (bound.took(answer)) return { name, kind, taken: true, how: 'taken' };
       how = refusedBy(answer.status);
       if (!mayPass(answer.status)) break;
@@ -53,7 +71,9 @@ export const sendTo = async (destination: Destination, alert: Alert, deps: SendD
     }
     const asked = answer && (answer.retryAfterSeconds ?? bound.waitSeconds(answer));
     if (pause === undefined || (asked !== undefined && asked * 1_000 > longestPauseMs)) break;
-    await clock.sleep(asked === undefined ? pause : durationMs(asked * 1_000), signal).catch(() => undefined);
+    await clock
+      .sleep(asked === undefined ? pause : durationMs(asked * 1_000), signal)
+      .catch(() => undefined);
   }
   return { name, kind, taken: false, how };
 };

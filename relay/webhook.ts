@@ -20,18 +20,27 @@ const insideName = /(?:^|\.)(?:localhost|local|internal|lan|home\.arpa)$/;
 
 const isOutside = (text: string): boolean => {
   const url = URL.canParse(text) ? new URL(text) : undefined;
-  if (url?.protocol !== 'https:' || url.username !== '' || url.password !== '' || url.hash !== '') return false;
+  if (url?.protocol !== 'https:' || url.username !== '' || url.password !== '' || url.hash !== '') {
+    return false;
+  }
   const host = url.hostname.replace(/^\[(.*)\]$/, '$1').replace(/\.$/, '');
   return isIP(host) === 0 ? dotted.test(host) && !insideName.test(host) : isPublic(host);
 };
 
 const isSecret = (text: string): boolean => {
   const bytes = bytesOf(text);
-  return text === `${prefix}${bytes.toString('base64')}` && bytes.length >= leastSecretBytes && bytes.length <= mostSecretBytes;
+  return (
+    text === `${prefix}${bytes.toString('base64')}` &&
+    bytes.length >= leastSecretBytes &&
+    bytes.length <= mostSecretBytes
+  );
 };
 
 /** One, or two while one replaces the other. */
-export const webhookSecrets = z.array(z.string().startsWith(prefix).max(100).refine(isSecret)).min(1).max(2);
+export const webhookSecrets = z
+  .array(z.string().startsWith(prefix).max(100).refine(isSecret))
+  .min(1)
+  .max(2);
 
 /** @param isUrl which addresses may be called at all. */
 const settingsWith = (isUrl: (text: string) => boolean) =>
@@ -45,13 +54,29 @@ const settingsWith = (isUrl: (text: string) => boolean) =>
 
 export const webhookSettings = settingsWith(isOutside);
 /** For the local cloud: this machine and nothing else. */
-export const loopbackWebhookSettings = settingsWith((text) => /^http:\/\/127\.0\.0\.1:\d{1,5}\//.test(text));
+export const loopbackWebhookSettings = settingsWith((text) =>
+  /^http:\/\/127\.0\.0\.1:\d{1,5}\//.test(text),
+);
 
 /** HMAC-SHA256 over id, second and body, as `v1,` and base64. */
-export const signatureOf = (secret: string, of: { readonly id: string; readonly seconds: number; readonly body: string }): string =>
+export const signatureOf = (
+  secret: string,
+  of: { readonly id: string; readonly seconds: number; readonly body: string },
+): string =>
   `v1,${createHmac('sha256', bytesOf(secret)).update(`${of.id}.${of.seconds}.${of.body}`).digest('base64')}`;
 
-const dataOf = ({ subject, text, severity, over, key, stack, validator, execution, alarm, links }: Alert) => ({
+const dataOf = ({
+  subject,
+  text,
+  severity,
+  over,
+  key,
+  stack,
+  validator,
+  execution,
+  alarm,
+  links,
+}: Alert) => ({
   subject,
   text,
   severity,
@@ -66,10 +91,16 @@ const dataOf = ({ subject, text, severity, over, key, stack, validator, executio
 
 export const webhook: DestinationKind<z.output<typeof webhookSettings>> = {
   requestOf: (alert, settings, { nowSeconds }) => {
-    const { headers, body } = json({ type: `baton.${alert.kind}`, timestamp: alert.at, data: dataOf(alert) });
+    const { headers, body } = json({
+      type: `baton.${alert.kind}`,
+      timestamp: alert.at,
+      data: dataOf(alert),
+    });
     // The id stays through every try, so that the receiver can tell a repetition.
     const id = `msg_${alert.id}`;
-    const signatures = settings.secrets.map((secret) => signatureOf(secret, { id, seconds: nowSeconds, body }));
+    const signatures = settings.secrets.map((secret) =>
+      signatureOf(secret, { id, seconds: nowSeconds, body }),
+    );
     return {
       url: settings.url,
       headers: {

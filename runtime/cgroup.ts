@@ -4,7 +4,11 @@ import { join } from 'node:path';
 /** What a unit's cgroup holds: the processes themselves, where systemd counts none. */
 
 /** Where systemd keeps its tree: cgroup v1, hybrid, and v2. */
-const cgroupRoots: readonly string[] = ['/sys/fs/cgroup/systemd', '/sys/fs/cgroup/unified', '/sys/fs/cgroup'];
+const cgroupRoots: readonly string[] = [
+  '/sys/fs/cgroup/systemd',
+  '/sys/fs/cgroup/unified',
+  '/sys/fs/cgroup',
+];
 const maxFolders = 1_000;
 
 /** `a-b.slice` lies in `a.slice`. */
@@ -14,8 +18,14 @@ const slicePath = (slice: string): string => {
   return `/${parts.map((_, index) => `${parts.slice(0, index + 1).join('-')}.slice`).join('/')}`;
 };
 
-/** Every place where processes of the unit may be. systemd names none for a unit that it thinks empty, and no slice for a masked one. */
-export const cgroupsOf = (unit: string, told: { controlGroup: string; slice: string }): string[] => {
+/**
+ * Every place where processes of the unit may be. systemd names none for a unit that it thinks
+ * empty, and no slice for a masked one.
+ */
+export const cgroupsOf = (
+  unit: string,
+  told: { controlGroup: string; slice: string },
+): string[] => {
   const [, prefix] = /^([^@]+)@/.exec(unit) ?? [];
   const slices = [
     ...(told.slice === '' ? [] : [told.slice]),
@@ -24,10 +34,16 @@ export const cgroupsOf = (unit: string, told: { controlGroup: string; slice: str
     ...(prefix === undefined ? [] : [`system-${prefix.replaceAll('-', String.raw`\x2d`)}.slice`]),
   ];
   const paths = slices.map((slice) => join(slicePath(slice), unit));
-  return [...new Set([...(told.controlGroup === '' || told.controlGroup === '/' ? [] : [told.controlGroup]), ...paths])];
+  return [
+    ...new Set([
+      ...(told.controlGroup === '' || told.controlGroup === '/' ? [] : [told.controlGroup]),
+      ...paths,
+    ]),
+  ];
 };
 
-const isAbsent = (cause: unknown): boolean => ['ENOENT', 'ENODEV'].includes((cause as NodeJS.ErrnoException).code ?? '');
+const isAbsent = (cause: unknown): boolean =>
+  ['ENOENT', 'ENODEV'].includes((cause as NodeJS.ErrnoException).code ?? '');
 
 /** True when a process is in the folder or below it, or when that cannot be told. */
 const livesBelow = (top: string): boolean => {
@@ -37,7 +53,9 @@ const livesBelow = (top: string): boolean => {
     if (folder === undefined) return false;
     try {
       if (readFileSync(join(folder, 'cgroup.procs'), 'utf8').trim() !== '') return true;
-      for (const entry of readdirSync(folder, { withFileTypes: true })) if (entry.isDirectory()) waiting.push(join(folder, entry.name));
+      for (const entry of readdirSync(folder, { withFileTypes: true })) {
+        if (entry.isDirectory()) waiting.push(join(folder, entry.name));
+      }
     } catch (cause) {
       if (!isAbsent(cause)) return true;
     }
@@ -45,8 +63,17 @@ const livesBelow = (top: string): boolean => {
   return true;
 };
 
-/** True only when the tree can be read and none of these cgroups, or of those within them, holds a process. */
-export const cgroupsEmpty = (paths: readonly string[], roots: readonly string[] = cgroupRoots): boolean => {
+/**
+ * True only when the tree can be read and none of these cgroups, or of those within them, holds a
+ * process.
+ */
+export const cgroupsEmpty = (
+  paths: readonly string[],
+  roots: readonly string[] = cgroupRoots,
+): boolean => {
   const readable = roots.filter((root) => existsSync(join(root, 'cgroup.procs')));
-  return readable.length > 0 && !readable.some((root) => paths.some((path) => livesBelow(join(root, path))));
+  return (
+    readable.length > 0 &&
+    !readable.some((root) => paths.some((path) => livesBelow(join(root, path))))
+  );
 };

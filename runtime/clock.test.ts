@@ -56,11 +56,14 @@ describe('of two steady clocks', () => {
     Object.assign(at, { fine: 1_000, boot: 5_000 });
     expect(now()).toBe(told);
   });
-  test.each([undefined, Number.NaN])('one that counted suspends and is gone (%s) stops everything: no time is told', (gone) => {
-    const now = fresh();
-    at.boot = gone;
-    expect(now).toThrow('ClockLost');
-  });
+  test.each([undefined, Number.NaN])(
+    'one that counted suspends and is gone (%s) stops everything: no time is told',
+    (gone) => {
+      const now = fresh();
+      at.boot = gone;
+      expect(now).toThrow('ClockLost');
+    },
+  );
   test('a machine that never had it goes by the fine one', () => {
     at.boot = undefined;
     at.fine = 1_000;

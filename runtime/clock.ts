@@ -11,13 +11,17 @@ const uptimeFile = (): number | undefined => {
   }
 };
 
-// Linux's first field of /proc/uptime counts through a suspend (CLOCK_BOOTTIME); process.hrtime does not. Open from the start:
-// a process that has no file descriptors left must not lose this clock.
+// Linux's first field of /proc/uptime counts through a suspend (CLOCK_BOOTTIME); process.hrtime
+// does not. Open from the start: a process that has no file descriptors left must not lose this
+// clock.
 const uptime = uptimeFile();
 const bootMs = (): number | undefined => {
   if (uptime === undefined) return undefined;
   const buffer = Buffer.alloc(64);
-  return Number.parseFloat(buffer.toString('latin1', 0, readSync(uptime, buffer, 0, buffer.length, 0))) * 1_000;
+  return (
+    Number.parseFloat(buffer.toString('latin1', 0, readSync(uptime, buffer, 0, buffer.length, 0))) *
+    1_000
+  );
 };
 
 const fineMs = (): number => Number(process.hrtime.bigint() / 1_000n) / 1_000;
@@ -26,18 +30,26 @@ const fineMs = (): number => Number(process.hrtime.bigint() / 1_000n) / 1_000;
 const suspendShowsMs = 50;
 
 /**
- * The larger of two steady clocks: the fine one, and the coarse one that also counts a suspended machine; undefined where there is none.
- * Reading late closes a gate early, which is the safe side.
- * @throws Error when the coarse one was there at the start and gives no number now: without it a suspend would make a lease longer.
+ * The larger of two steady clocks: the fine one, and the coarse one that also counts a suspended
+ * machine; undefined where there is none. Reading late closes a gate early, which is the safe side.
+ * @throws Error when the coarse one was there at the start and gives no number now: without it a
+ * suspend would make a lease longer.
  */
-export const steadyOf = (clocks: { fineMs: () => number; bootMs: () => number | undefined }): (() => SteadyMs) => {
+export const steadyOf = (clocks: {
+  fineMs: () => number;
+  bootMs: () => number | undefined;
+}): (() => SteadyMs) => {
   const fineAtStart = clocks.fineMs();
   const bootAtStart = clocks.bootMs();
   let lastMs = 0;
   return () => {
     const fine = clocks.fineMs() - fineAtStart;
     const coarse = bootAtStart === undefined ? fine : (clocks.bootMs() ?? Number.NaN) - bootAtStart;
-    if (!Number.isFinite(coarse)) throw new Error('ClockLost: the clock that counts a suspended machine (/proc/uptime) gives no time any more');
+    if (!Number.isFinite(coarse)) {
+      throw new Error(
+        'ClockLost: the clock that counts a suspended machine (/proc/uptime) gives no time any more',
+      );
+    }
     lastMs = Math.max(lastMs, coarse - fine > suspendShowsMs ? coarse : fine);
     return steadyMs(lastMs);
   };
@@ -49,14 +61,23 @@ export interface ClockSample {
   readonly bootMs: number | null;
 }
 
-/** What is wrong with clocks of which these samples were taken one after the other, with time between them; null when nothing is. */
+/**
+ * What is wrong with clocks of which these samples were taken one after the other, with time
+ * between them; null when nothing is.
+ */
 export const clockFault = (samples: readonly ClockSample[]): string | null => {
   const first = samples[0];
   const last = samples.at(-1);
   if (!first || !last) return 'not there';
-  if (samples.some(({ bootMs: coarse }) => coarse === null)) return 'without one that counts a suspended machine (/proc/uptime)';
-  const pairs = samples.flatMap(({ fineMs: fine, bootMs: coarse }) => (coarse === null ? [] : [{ fine, coarse }]));
-  if (pairs.some(({ fine, coarse }) => !Number.isFinite(fine) || !Number.isFinite(coarse))) return 'without a number';
+  if (samples.some(({ bootMs: coarse }) => coarse === null)) {
+    return 'without one that counts a suspended machine (/proc/uptime)';
+  }
+  const pairs = samples.flatMap(({ fineMs: fine, bootMs: coarse }) =>
+    coarse === null ? [] : [{ fine, coarse }],
+  );
+  if (pairs.some(({ fine, coarse }) => !Number.isFinite(fine) || !Number.isFinite(coarse))) {
+    return 'without a number';
+  }
   const goesBack = pairs.some((now, index) => {
     const before = pairs[index - 1];
     return before !== undefined && (now.fine < before.fine || now.coarse < before.coarse);
@@ -66,7 +87,9 @@ export const clockFault = (samples: readonly ClockSample[]): string | null => {
   const coarse = (last.bootMs ?? Number.NaN) - (first.bootMs ?? Number.NaN);
   if (fine <= 0) return 'standing still';
   // Ahead is a suspend. Behind, it would not see one.
-  return fine - coarse > suspendShowsMs ? `slower where it counts a suspended machine (${Math.round(coarse)} ms in ${Math.round(fine)} ms)` : null;
+  return fine - coarse > suspendShowsMs
+    ? `slower where it counts a suspended machine (${Math.round(coarse)} ms in ${Math.round(fine)} ms)`
+    : null;
 };
 
 const samples = 5;

@@ -20,12 +20,21 @@ const isDown = (of: Partial<Record<keyof typeof resting, string>>, empty = true)
 
 describe('a program', () => {
   test('gets its input whole, and then its end', async () => {
-    expect(await runCommand(['cat'], { timeoutMs: 5_000, input: Buffer.from('a secret') })).toEqual({ exitCode: 0, stdout: 'a secret' });
+    expect(await runCommand(['cat'], { timeoutMs: 5_000, input: Buffer.from('a secret') })).toEqual(
+      { exitCode: 0, stdout: 'a secret' },
+    );
     expect(await runCommand(['cat'], { timeoutMs: 5_000 })).toEqual({ exitCode: 0, stdout: '' });
   });
   test('that does not read its input is judged by its exit code', async () => {
-    expect(await runCommand(['sh', '-c', 'exit 3'], { timeoutMs: 5_000, input: Buffer.alloc(1_000_000) })).toEqual({ exitCode: 3, stdout: '' });
-    expect(await runCommand(['/no/such/program'], { timeoutMs: 5_000, input: Buffer.from('x') })).toEqual({ exitCode: 127, stdout: '' });
+    expect(
+      await runCommand(['sh', '-c', 'exit 3'], {
+        timeoutMs: 5_000,
+        input: Buffer.alloc(1_000_000),
+      }),
+    ).toEqual({ exitCode: 3, stdout: '' });
+    expect(
+      await runCommand(['/no/such/program'], { timeoutMs: 5_000, input: Buffer.from('x') }),
+    ).toEqual({ exitCode: 127, stdout: '' });
   });
   test('has an end also when it is given no time', async () => {
     expect((await runCommand(['sleep', '100'], { timeoutMs: 0 })).exitCode).toBe(127);
@@ -64,7 +73,9 @@ describe('a unit is down', () => {
   });
   test('not when systemd tells nothing, or only a part', () => {
     expect(isDownBy(unit, new Map(), () => true)).toBe(false);
-    for (const name of Object.keys(resting).filter((one) => one !== 'ControlGroup' && one !== 'Slice')) {
+    for (const name of Object.keys(resting).filter(
+      (one) => one !== 'ControlGroup' && one !== 'Slice',
+    )) {
       const told = new Map(Object.entries(resting));
       told.delete(name);
       expect([name, isDownBy(unit, told, () => true)]).toEqual([name, false]);
@@ -86,12 +97,16 @@ test('properties are read by their name, whatever their order', () => {
 
 describe('the cgroups of a unit', () => {
   test('are the one that systemd names, and those where it may be when it names none', () => {
-    expect(cgroupsOf(unit, { controlGroup: '', slice: 'system.slice' })).toEqual(['/system.slice/gaiad.service']);
-    expect(cgroupsOf(unit, { controlGroup: '/x/gaiad.service', slice: 'chain-hub.slice' })).toEqual([
-      '/x/gaiad.service',
-      '/chain.slice/chain-hub.slice/gaiad.service',
+    expect(cgroupsOf(unit, { controlGroup: '', slice: 'system.slice' })).toEqual([
       '/system.slice/gaiad.service',
     ]);
+    expect(cgroupsOf(unit, { controlGroup: '/x/gaiad.service', slice: 'chain-hub.slice' })).toEqual(
+      [
+        '/x/gaiad.service',
+        '/chain.slice/chain-hub.slice/gaiad.service',
+        '/system.slice/gaiad.service',
+      ],
+    );
     expect(cgroupsOf('my-node@a.service', { controlGroup: '/', slice: '' })).toEqual([
       '/system.slice/my-node@a.service',
       String.raw`/system.slice/system-my\x2dnode.slice/my-node@a.service`,
@@ -121,10 +136,17 @@ describe('a tree of cgroups', () => {
   });
   test('is not with a process in the unit, or in a cgroup that the unit made', () => {
     expect(cgroupsEmpty([at], [treeOf({ '.': '1\n', [at]: '54\n' })])).toBe(false);
-    expect(cgroupsEmpty([at], [treeOf({ '.': '1\n', [at]: '', [`${at}/sub/sub`]: '54\n', [`${at}/sub`]: '' })])).toBe(false);
+    expect(
+      cgroupsEmpty(
+        [at],
+        [treeOf({ '.': '1\n', [at]: '', [`${at}/sub/sub`]: '54\n', [`${at}/sub`]: '' })],
+      ),
+    ).toBe(false);
   });
   test('is looked at in every hierarchy that is there', () => {
-    expect(cgroupsEmpty([at], [treeOf({ '.': '1\n' }), treeOf({ '.': '1\n', [at]: '54\n' })])).toBe(false);
+    expect(cgroupsEmpty([at], [treeOf({ '.': '1\n' }), treeOf({ '.': '1\n', [at]: '54\n' })])).toBe(
+      false,
+    );
   });
   test('that cannot be read, or has no end, is not empty', () => {
     expect(cgroupsEmpty([at], [treeOf({})])).toBe(false);
@@ -133,7 +155,9 @@ describe('a tree of cgroups', () => {
     rmSync(join(root, at, 'cgroup.procs'));
     mkdirSync(join(root, at, 'cgroup.procs'));
     expect(cgroupsEmpty([at], [root])).toBe(false);
-    const wide = Object.fromEntries(Array.from({ length: 1_000 }, (_, index) => [`${at}/${String(index)}`, '']));
+    const wide = Object.fromEntries(
+      Array.from({ length: 1_000 }, (_, index) => [`${at}/${String(index)}`, '']),
+    );
     expect(cgroupsEmpty([at], [treeOf({ '.': '1\n', [at]: '', ...wide })])).toBe(false);
   });
 });
@@ -144,8 +168,15 @@ test('what the guard runs gets neither its watchdog nor its credentials', async 
   vi.stubEnv('AWS_SECRET_ACCESS_KEY', 'secret');
   vi.stubEnv('BATON_ROOT', '/b');
   try {
-    const argv = ['/bin/sh', '-c', 'echo "$NOTIFY_SOCKET,$WATCHDOG_PID,$AWS_SECRET_ACCESS_KEY,$BATON_ROOT,$EXTRA"'];
-    expect(await runCommand(argv, { timeoutMs: 5_000, env: { EXTRA: 'x' } })).toEqual({ exitCode: 0, stdout: ',,,/b,x\n' });
+    const argv = [
+      '/bin/sh',
+      '-c',
+      'echo "$NOTIFY_SOCKET,$WATCHDOG_PID,$AWS_SECRET_ACCESS_KEY,$BATON_ROOT,$EXTRA"',
+    ];
+    expect(await runCommand(argv, { timeoutMs: 5_000, env: { EXTRA: 'x' } })).toEqual({
+      exitCode: 0,
+      stdout: ',,,/b,x\n',
+    });
   } finally {
     vi.unstubAllEnvs();
   }

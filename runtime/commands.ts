@@ -7,7 +7,10 @@ export interface Ran {
 }
 
 const maxOutputBytes = 65_536;
-/** Not for what the guard runs: with the first two it could feed the guard's watchdog, with the others act as the node. */
+/**
+ * Not for what the guard runs: with the first two it could feed the guard's watchdog, with the
+ * others act as the node.
+ */
 const ownVariables = /^(NOTIFY_SOCKET|WATCHDOG_|AWS_)/;
 
 const environment = (extra: Readonly<Record<string, string>> | undefined): NodeJS.ProcessEnv => ({
@@ -21,8 +24,10 @@ const exitCodeOf = (error: { readonly code?: unknown } | null): number => {
 };
 
 /**
- * Runs a program without a shell, bounded in time and output. Never rejects: a program that cannot run, or was killed, has exit code 127.
- * @param options.input its standard input, which it gets the end of: secrets go there, and touch neither arguments nor files.
+ * Runs a program without a shell, bounded in time and output. Never rejects: a program that cannot
+ * run, or was killed, has exit code 127.
+ * @param options.input its standard input, which it gets the end of: secrets go there, and touch
+ * neither arguments nor files.
  */
 export const runCommand = (
   argv: readonly string[],
@@ -51,11 +56,20 @@ export type CgroupsEmpty = (paths: readonly string[]) => boolean;
 
 // A number that systemd prints for "none" in versions before 240.
 const noTasks: readonly string[] = ['0', '[not set]', '18446744073709551615'];
-// Between two tries of Restart=, systemd calls a unit inactive too: only the substate tells that it stays down.
+// Between two tries of Restart=, systemd calls a unit inactive too: only the substate tells that it
+// stays down.
 const restingSubStates: readonly string[] = ['dead', 'failed', 'dead-resources-pinned'];
 
 /** What of a unit is asked to tell whether it is down. */
-const downProperties = ['LoadState', 'ActiveState', 'SubState', 'Job', 'TasksCurrent', 'ControlGroup', 'Slice'] as const;
+const downProperties = [
+  'LoadState',
+  'ActiveState',
+  'SubState',
+  'Job',
+  'TasksCurrent',
+  'ControlGroup',
+  'Slice',
+] as const;
 
 /** The lines `Name=value` of `systemctl show`. */
 export const readProperties = (stdout: string): ReadonlyMap<string, string> =>
@@ -66,17 +80,34 @@ export const readProperties = (stdout: string): ReadonlyMap<string, string> =>
       .map((line) => [line.slice(0, line.indexOf('=')), line.slice(line.indexOf('=') + 1).trim()]),
   );
 
-/** True only when systemd says that the unit is down and stays down, and nothing of it runs. What is not told is not down. */
-export const isDownBy = (unit: string, told: ReadonlyMap<string, string>, empty: CgroupsEmpty): boolean => {
-  // A unit that systemd does not know may be a wrong name, and the validator runs under another one.
+/**
+ * True only when systemd says that the unit is down and stays down, and nothing of it runs. What is
+ * not told is not down.
+ */
+export const isDownBy = (
+  unit: string,
+  told: ReadonlyMap<string, string>,
+  empty: CgroupsEmpty,
+): boolean => {
+  // A unit that systemd does not know may be a wrong name, and the validator runs under another
+  // one.
   if (!['loaded', 'masked'].includes(told.get('LoadState') ?? '')) return false;
   if (!['inactive', 'failed'].includes(told.get('ActiveState') ?? '')) return false;
   if (!restingSubStates.includes(told.get('SubState') ?? '')) return false;
   if (!['', '0'].includes(told.get('Job') ?? 'unknown')) return false;
   const tasks = told.get('TasksCurrent') ?? 'unknown';
   if (!noTasks.includes(tasks)) return false;
-  // "[not set]" is also what a running unit has where tasks are not counted: the processes themselves are looked for.
-  return tasks === '0' || empty(cgroupsOf(unit, { controlGroup: told.get('ControlGroup') ?? '', slice: told.get('Slice') ?? '' }));
+  // "[not set]" is also what a running unit has where tasks are not counted: the processes
+  // themselves are looked for.
+  return (
+    tasks === '0' ||
+    empty(
+      cgroupsOf(unit, {
+        controlGroup: told.get('ControlGroup') ?? '',
+        slice: told.get('Slice') ?? '',
+      }),
+    )
+  );
 };
 
 /** systemd's view of a unit. Anything that cannot be told is `unknown`. */
@@ -95,26 +126,43 @@ export class Systemctl {
 
   /** Empty when systemd gives no answer. */
   async properties(unit: string, names: readonly string[]): Promise<ReadonlyMap<string, string>> {
-    const { exitCode, stdout } = await runCommand(['systemctl', 'show', '-p', names.join(','), unit], { timeoutMs: this.#timeoutMs });
+    const { exitCode, stdout } = await runCommand(
+      ['systemctl', 'show', '-p', names.join(','), unit],
+      { timeoutMs: this.#timeoutMs },
+    );
     return readProperties(exitCode === 0 ? stdout : '');
   }
 
   async start(unit: string): Promise<boolean> {
-    return (await runCommand(['systemctl', 'start', unit], { timeoutMs: this.#timeoutMs })).exitCode === 0;
+    return (
+      (await runCommand(['systemctl', 'start', unit], { timeoutMs: this.#timeoutMs })).exitCode ===
+      0
+    );
   }
 
   async stop(unit: string): Promise<void> {
     await runCommand(['systemctl', 'stop', unit], { timeoutMs: this.#timeoutMs });
   }
 
-  /** Starts it anew when it runs. One job of systemd: whoever asked may go away before the unit is up again. */
+  /**
+   * Starts it anew when it runs. One job of systemd: whoever asked may go away before the unit is
+   * up again.
+   */
   async restart(unit: string): Promise<boolean> {
-    return (await runCommand(['systemctl', 'try-restart', unit], { timeoutMs: this.#timeoutMs })).exitCode === 0;
+    return (
+      (await runCommand(['systemctl', 'try-restart', unit], { timeoutMs: this.#timeoutMs }))
+        .exitCode === 0
+    );
   }
 
-  /** SIGKILL to all of its processes: the option that says so has another name before systemd 252, and is not needed. Whether they are gone `isDown` tells. */
+  /**
+   * SIGKILL to all of its processes: the option that says so has another name before systemd 252,
+   * and is not needed. Whether they are gone `isDown` tells.
+   */
   async kill(unit: string): Promise<void> {
-    await runCommand(['systemctl', 'kill', '--signal=SIGKILL', unit], { timeoutMs: this.#timeoutMs });
+    await runCommand(['systemctl', 'kill', '--signal=SIGKILL', unit], {
+      timeoutMs: this.#timeoutMs,
+    });
   }
 
   /** True only when systemd says that the unit is down and nothing of it runs. */

@@ -11,9 +11,19 @@ export interface DurableDisk {
   readonly renameSync: typeof renameSync;
 }
 
-export const durableDisk: DurableDisk = { openSync, writeSync: (fd, text) => writeSync(fd, text), fsyncSync, closeSync, renameSync };
+export const durableDisk: DurableDisk = {
+  openSync,
+  writeSync: (fd, text) => writeSync(fd, text),
+  fsyncSync,
+  closeSync,
+  renameSync,
+};
 
-const withOpen = (disk: DurableDisk, of: { file: string; flags: string; mode?: number }, act: (fd: number) => void): void => {
+const withOpen = (
+  disk: DurableDisk,
+  of: { file: string; flags: string; mode?: number },
+  act: (fd: number) => void,
+): void => {
   const fd = disk.openSync(of.file, of.flags, of.mode);
   try {
     act(fd);
@@ -40,12 +50,18 @@ export interface Replacement {
 }
 
 /**
- * Replaces a file as a whole: its content and then its name in the folder are on the disk when it returns, and its tag with it.
+ * Replaces a file as a whole: its content and then its name in the folder are on the disk when it
+ * returns, and its tag with it.
  * @throws when the disk did not take it.
  */
-export const replaceDurably = ({ file, temporary, text, what, tag }: Replacement, disk: DurableDisk = durableDisk): void => {
+export const replaceDurably = (
+  { file, temporary, text, what, tag }: Replacement,
+  disk: DurableDisk = durableDisk,
+): void => {
   withOpen(disk, { file: temporary, flags: 'w', mode: 0o600 }, (fd) => {
-    if (disk.writeSync(fd, text) !== Buffer.byteLength(text)) throw new Error(`the disk took only a part of ${what}`);
+    if (disk.writeSync(fd, text) !== Buffer.byteLength(text)) {
+      throw new Error(`the disk took only a part of ${what}`);
+    }
     disk.fsyncSync(fd);
   });
   // A file that says that it has a tag is never without one, wherever the power goes.

@@ -1,4 +1,14 @@
-import { chmodSync, closeSync, fsyncSync, lstatSync, openSync, readdirSync, rmdirSync, unlinkSync, writeSync } from 'node:fs';
+import {
+  chmodSync,
+  closeSync,
+  fsyncSync,
+  lstatSync,
+  openSync,
+  readdirSync,
+  rmdirSync,
+  unlinkSync,
+  writeSync,
+} from 'node:fs';
 import { join } from 'node:path';
 
 /** Keys in a folder that is in memory: written for root alone, and overwritten before they go. */
@@ -10,7 +20,9 @@ const wipeFile = (file: string, size: number): void => {
   const fd = openSync(file, 'r+');
   try {
     const zeros = Buffer.alloc(Math.min(size, 65_536));
-    for (let at = 0; at < size; at += zeros.length) writeSync(fd, zeros, 0, Math.min(zeros.length, size - at), at);
+    for (let at = 0; at < size; at += zeros.length) {
+      writeSync(fd, zeros, 0, Math.min(zeros.length, size - at), at);
+    }
     fsyncSync(fd);
   } finally {
     closeSync(fd);
@@ -18,7 +30,8 @@ const wipeFile = (file: string, size: number): void => {
 };
 
 /**
- * Empties the folder, whatever a validator has left in it. What a link leads to is not touched: it may be anything.
+ * Empties the folder, whatever a validator has left in it. What a link leads to is not touched: it
+ * may be anything.
  * @throws when something stays.
  */
 export const wipe = (folder: string, depth = 0): void => {
@@ -36,12 +49,17 @@ export const wipe = (folder: string, depth = 0): void => {
   }
 };
 
-/** A file that was not there before; nobody can have opened it. @throws when it is there, or was not written as a whole. */
+/**
+ * A file that was not there before; nobody can have opened it.
+ * @throws when it is there, or was not written as a whole.
+ */
 export const writeNew = (file: string, content: Buffer | string): void => {
   const bytes = Buffer.from(content);
   const fd = openSync(file, 'wx', 0o400);
   try {
-    if (writeSync(fd, bytes) !== bytes.length) throw new Error(`${file} was not written as a whole`);
+    if (writeSync(fd, bytes) !== bytes.length) {
+      throw new Error(`${file} was not written as a whole`);
+    }
   } finally {
     // The caller's own bytes are the caller's to wipe; these are a copy.
     bytes.fill(0);

@@ -2,7 +2,11 @@
  * Does it for all, at most so many at a time.
  * @param act never rejects: its result says what became of it.
  */
-export const mapConcurrently = async <T, R>(all: readonly T[], most: number, act: (one: T) => Promise<R>): Promise<R[]> => {
+export const mapConcurrently = async <T, R>(
+  all: readonly T[],
+  most: number,
+  act: (one: T) => Promise<R>,
+): Promise<R[]> => {
   const results: R[] = [];
   const left = [...all.entries()];
   const work = async (): Promise<void> => {

@@ -3,7 +3,9 @@ import { jsonIn, textOf } from './reply.ts';
 
 test('a reply is read whole, up to its limit in bytes', async () => {
   expect(await textOf(new Response('é😀'), 6)).toBe('é😀');
-  await expect(textOf(new Response('é😀x'), 6)).rejects.toThrow('the answer is larger than 6 bytes');
+  await expect(textOf(new Response('é😀x'), 6)).rejects.toThrow(
+    'the answer is larger than 6 bytes',
+  );
   expect(await textOf(new Response(null), 0)).toBe('');
 });
 

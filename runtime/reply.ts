@@ -1,6 +1,10 @@
 /** What comes back over HTTP, from whoever answers: read up to a limit, and trusted by nobody. */
 
-/** The body of a reply as text. @throws Error when it is larger than `maxBytes`: whoever answers does not decide how much is read. */
+/**
+ * The body of a reply as text.
+ * @throws Error when it is larger than `maxBytes`: whoever answers does not decide how much is
+ * read.
+ */
 export const textOf = async (response: Response, maxBytes: number): Promise<string> => {
   const chunks: Uint8Array[] = [];
   let size = 0;

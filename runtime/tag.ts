@@ -2,13 +2,15 @@ import { mkdirSync, readdirSync, renameSync, rmSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 
 /**
- * What a file says last, told once more by the name of an empty folder beside it: a rename, and no further sync of the disk.
+ * What a file says last, told once more by the name of an empty folder beside it: a rename, and no
+ * further sync of the disk.
  *
  *     watermark.json
  *     watermark.json@consensus-105-0-3.5f2a9c1d@k3j2h1
  *
- * A copy that is put back over the file leaves the tag as it was, so the two disagree. A tag that was copied itself is told by the time of its
- * making, which no copy brings along. It is a folder, for of two links to one file a rename does nothing, and says nothing.
+ * A copy that is put back over the file leaves the tag as it was, so the two disagree. A tag that
+ * was copied itself is told by the time of its making, which no copy brings along. It is a folder,
+ * for of two links to one file a rename does nothing, and says nothing.
  */
 
 /** The calls to the disk, so that their order can be tested. */
@@ -28,7 +30,10 @@ const timesOf = (path: string): { birth: bigint; change: bigint } => {
   return { birth, change };
 };
 
-/** Where the kernel does not tell births (no statx), the time of the last change stands for them, of every file. */
+/**
+ * Where the kernel does not tell births (no statx), the time of the last change stands for them, of
+ * every file.
+ */
 let tellsBirths: boolean | null = null;
 const areBirthsTold = (): boolean => {
   tellsBirths ??= ['/', process.execPath].some((path) => {
@@ -70,10 +75,14 @@ export class Tag {
     const folder = dirname(this.#file);
     const begin = `${basename(this.#file)}@`;
     return this.#namesIn(folder).flatMap((name) => {
-      const [word, birth, ...more] = name.startsWith(begin) ? name.slice(begin.length).split('@') : [];
+      const [word, birth, ...more] = name.startsWith(begin)
+        ? name.slice(begin.length).split('@')
+        : [];
       if (word === undefined || birth === undefined || more.length > 0) return [];
       const path = join(folder, name);
-      return [{ path, word, birth, isOwn: birth === unknownBirth || birth === this.#disk.birthOf(path) }];
+      return [
+        { path, word, birth, isOwn: birth === unknownBirth || birth === this.#disk.birthOf(path) },
+      ];
     });
   }
 
@@ -90,7 +99,10 @@ export class Tag {
     this.#own = null;
     this.#isAlone = false;
     const found = this.#found();
-    return { words: found.map(({ word }) => word), own: found.find(({ isOwn }) => isOwn)?.word ?? null };
+    return {
+      words: found.map(({ word }) => word),
+      own: found.find(({ isOwn }) => isOwn)?.word ?? null,
+    };
   }
 
   /** True when there is one to rename. */
@@ -103,7 +115,10 @@ export class Tag {
     return this.#own;
   }
 
-  /** From now on there is this one alone. Durable once the folder is synced. @throws when the disk does not take it. */
+  /**
+   * From now on there is this one alone. Durable once the folder is synced.
+   * @throws when the disk does not take it.
+   */
   write(word: string): void {
     const before = this.#look();
     this.#own = null;
@@ -118,8 +133,14 @@ export class Tag {
     return `${this.#file}@${word}@${birth}`;
   }
 
-  /** Null when it is gone, or lies in a lower layer of an overlay, where no folder is renamed: who writes knows what it said. */
-  #rename({ path, birth }: { readonly path: string; readonly birth: string }, word: string): { path: string; birth: string } | null {
+  /**
+   * Null when it is gone, or lies in a lower layer of an overlay, where no folder is renamed: who
+   * writes knows what it said.
+   */
+  #rename(
+    { path, birth }: { readonly path: string; readonly birth: string },
+    word: string,
+  ): { path: string; birth: string } | null {
     const next = this.#pathOf(word, birth);
     if (next === path) return { path, birth };
     try {
@@ -149,6 +170,8 @@ export class Tag {
   }
 
   #clear(but?: string): void {
-    for (const { path } of this.#found()) if (path !== but) this.#disk.rmSync(path, { recursive: true, force: true });
+    for (const { path } of this.#found()) {
+      if (path !== but) this.#disk.rmSync(path, { recursive: true, force: true });
+    }
   }
 }

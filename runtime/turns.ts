@@ -1,4 +1,7 @@
-/** At most so many at once, for each of several and in all. Whose turn it is goes round, so that a slow one with many waiting delays no other. */
+/**
+ * At most so many at once, for each of several and in all. Whose turn it is goes round, so that a
+ * slow one with many waiting delays no other.
+ */
 
 interface TurnQueue {
   running: number;

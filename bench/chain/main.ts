@@ -10,23 +10,32 @@ import { figuresOf, partOf, rowsOf, tableOf, type Sample } from './report.ts';
 import { drilled, activeActive, restart } from './ways.ts';
 
 /**
- * What a validator misses on a real CometBFT chain when it moves or its node is killed, beside a restart of a node with a key file, in turns.
- * `npm run bench:chain` prints a table, and at last one line of JSON. It fails with 3 when a duty was signed twice, and with 1 when a run did not end as
- * it must. `-n` is how often; `--quick` is once, and without custody `gate`.
+ * What a validator misses on a real CometBFT chain when it moves or its node is killed, beside a
+ * restart of a node with a key file, in turns. `npm run bench:chain` prints a table, and at last
+ * one line of JSON. It fails with 3 when a duty was signed twice, and with 1 when a run did not end
+ * as it must. `-n` is how often; `--quick` is once, and without custody `gate`.
  */
 
 const clock = systemClock;
 const startedMs = clock.steadyMs();
 const tell = (line: string): void => {
-  process.stderr.write(`${(elapsedMs(startedMs, clock.steadyMs()) / 1_000).toFixed(1).padStart(6)}  ${line}\n`);
+  process.stderr.write(
+    `${(elapsedMs(startedMs, clock.steadyMs()) / 1_000).toFixed(1).padStart(6)}  ${line}\n`,
+  );
 };
 
 const { values } = parseArgs({
-  options: { runs: { type: 'string', short: 'n', default: '3' }, quick: { type: 'boolean' }, write: { type: 'boolean' } },
+  options: {
+    runs: { type: 'string', short: 'n', default: '3' },
+    quick: { type: 'boolean' },
+    write: { type: 'boolean' },
+  },
 });
 const quick = values.quick === true;
 const runs = quick ? 1 : Number(values.runs);
-if (!Number.isSafeInteger(runs) || runs < 1) throw new Error(`-n ${values.runs}: give a whole number above 0`);
+if (!Number.isSafeInteger(runs) || runs < 1) {
+  throw new Error(`-n ${values.runs}: give a whole number above 0`);
+}
 
 const samples: Sample[] = [];
 const note = (sample: Sample): void => {
@@ -43,7 +52,10 @@ for (let turn = 0; turn < runs; turn += 1) {
 
 const rows = rowsOf(samples);
 const doubleSigned = samples.some(({ signedTwice }) => signedTwice > 0);
-const command = ['npm run bench:chain', ...(process.argv.length > 2 ? ['--', ...process.argv.slice(2)] : [])].join(' ');
+const command = [
+  'npm run bench:chain',
+  ...(process.argv.length > 2 ? ['--', ...process.argv.slice(2)] : []),
+].join(' ');
 const day = new Intl.DateTimeFormat('sv-SE', { timeZone: 'UTC' }).format(clock.epochMs());
 // What else the machine did, too: times and blocks grow with it.
 const machine = `${availableParallelism()} × ${cpus()[0]?.model ?? 'CPU'}, load average ${(loadavg()[1] ?? 0).toFixed(1)}`;

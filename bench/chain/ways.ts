@@ -14,7 +14,10 @@ import { faults } from '../gate/faults.ts';
 import { names, nodeUnit, startWorld } from '../gate/world.ts';
 import type { Sample } from './report.ts';
 
-/** Each way once, on a fresh chain. What is counted is read from the chain, over as many heights in each. */
+/**
+ * Each way once, on a fresh chain. What is counted is read from the chain, over as many heights in
+ * each.
+ */
 
 type Tell = (line: string) => void;
 
@@ -31,22 +34,44 @@ interface Stopped {
 }
 
 /** Missed blocks and time from the fault until the chain shows a signature that came after it. */
-const measured = async ({ net, clock, lastSigned, stop }: Stopped): Promise<Omit<Sample, 'way'>> => {
+const measured = async ({
+  net,
+  clock,
+  lastSigned,
+  stop,
+}: Stopped): Promise<Omit<Sample, 'way'>> => {
   const view = cometbftView(net, clock, lastSigned);
   const from = await net.head();
   const faultMs = clock.steadyMs();
   await stop();
   const last = lastSigned();
-  const first = await until(clock, limitMs, 'a signature after the fault', () => view.firstSignedAbove(last));
+  const first = await until(clock, limitMs, 'a signature after the fault', () =>
+    view.firstSignedAbove(last),
+  );
   await view.waitUntilTold(first.height);
-  const { missed, doubleSigned } = await view.findings({ from, switchedAt: first.height, oldNode: 'amber', newNode: null });
-  return { missed, toVerdictMs: null, toSignatureMs: elapsedMs(faultMs, first.atMs), signedTwice: doubleSigned };
+  const { missed, doubleSigned } = await view.findings({
+    from,
+    switchedAt: first.height,
+    oldNode: 'amber',
+    newNode: null,
+  });
+  return {
+    missed,
+    toVerdictMs: null,
+    toSignatureMs: elapsedMs(faultMs, first.atMs),
+    signedTwice: doubleSigned,
+  };
 };
 
 /** A node with the key on its disk is killed and started at once. */
 export const restart = async (clock: Clock, tell: Tell): Promise<Sample> => {
   const dir = mkdtempSync(join(tmpdir(), 'chain-'));
-  const net = new Testnet({ dir: join(dir, 'c'), binary: await cometbftBinary(tell), clock, standbys: 0 });
+  const net = new Testnet({
+    dir: join(dir, 'c'),
+    binary: await cometbftBinary(tell),
+    clock,
+    standbys: 0,
+  });
   const sandbox = new NodeSandbox({ root: join(dir, 'amber'), clock, endpoints: {}, env: {} });
   try {
     await net.prepare({ guarded: false });
@@ -57,8 +82,14 @@ export const restart = async (clock: Clock, tell: Tell): Promise<Sample> => {
     await sandbox.powerOn();
     await sandbox.systemctl('start', nodeUnit);
     const state = join(net.homes[home]?.dir ?? '', 'data', 'priv_validator_state.json');
-    const lastSigned = (): number => stateFile.parse(JSON.parse(readFileSync(state, 'utf8'))).height;
-    await until(clock, limitMs, 'the first signatures', async () => (await net.head()) > 5 && (await net.signedAt((await net.head()) - 1)));
+    const lastSigned = (): number =>
+      stateFile.parse(JSON.parse(readFileSync(state, 'utf8'))).height;
+    await until(
+      clock,
+      limitMs,
+      'the first signatures',
+      async () => (await net.head()) > 5 && (await net.signedAt((await net.head()) - 1)),
+    );
     let killedAt = 0;
     const stop = async (): Promise<void> => {
       await sandbox.killUnit(nodeUnit);
@@ -67,7 +98,10 @@ export const restart = async (clock: Clock, tell: Tell): Promise<Sample> => {
       killedAt = lastSigned();
       await sandbox.systemctl('start', nodeUnit);
     };
-    return { way: 'restart', ...(await measured({ net, clock, lastSigned: () => killedAt, stop })) };
+    return {
+      way: 'restart',
+      ...(await measured({ net, clock, lastSigned: () => killedAt, stop })),
+    };
   } finally {
     await sandbox.close();
     await net.close();
@@ -75,11 +109,33 @@ export const restart = async (clock: Clock, tell: Tell): Promise<Sample> => {
   }
 };
 
-/** A drill. @throws Error when it does not end as it must without having signed twice: there is nothing to measure then. */
-export const drilled = async (clock: Clock, tell: Tell, scenario: 'switchover' | 'crash'): Promise<Sample> => {
-  const result = await runDrill({ chain: 'cometbft', scenario, guarded: true, keep: false, built: null, clock, ask: null, tell }, () => undefined);
+/**
+ * A drill.
+ * @throws Error when it does not end as it must without having signed twice: there is nothing to
+ * measure then.
+ */
+export const drilled = async (
+  clock: Clock,
+  tell: Tell,
+  scenario: 'switchover' | 'crash',
+): Promise<Sample> => {
+  const result = await runDrill(
+    {
+      chain: 'cometbft',
+      scenario,
+      guarded: true,
+      keep: false,
+      built: null,
+      clock,
+      ask: null,
+      tell,
+    },
+    () => undefined,
+  );
   const { ok, signedTwice, findings, faultToVerdictMs, verdictToSignatureMs, sentence } = result;
-  if (!signedTwice && (!ok || verdictToSignatureMs === null)) throw new Error(`${scenario} ended in ${result.end}: ${sentence}`);
+  if (!signedTwice && (!ok || verdictToSignatureMs === null)) {
+    throw new Error(`${scenario} ended in ${result.end}: ${sentence}`);
+  }
   return {
     way: scenario,
     missed: findings.missed,
@@ -89,7 +145,10 @@ export const drilled = async (clock: Clock, tell: Tell, scenario: 'switchover' |
   };
 };
 
-/** One of three nodes and its guard are killed, and do not come up. @param turn whose turn it is. */
+/**
+ * One of three nodes and its guard are killed, and do not come up.
+ * @param turn whose turn it is.
+ */
 export const activeActive = async (clock: Clock, tell: Tell, turn: number): Promise<Sample> => {
   const world = await startWorld(clock, tell);
   try {
@@ -98,11 +157,22 @@ export const activeActive = async (clock: Clock, tell: Tell, turn: number): Prom
     await backAbove(clock, world, names, await net.head());
     let killedAt = 0;
     const stop = async (): Promise<void> => {
-      await Promise.all((['signer', 'node'] as const).map((part) => faults[part].begin(nodes[name], world, name)));
-      killedAt = Math.max(0, ...recorder.answers.filter(({ signature }) => signature !== null).map(({ height }) => height));
+      await Promise.all(
+        (['signer', 'node'] as const).map((part) => faults[part].begin(nodes[name], world, name)),
+      );
+      killedAt = Math.max(
+        0,
+        ...recorder.answers
+          .filter(({ signature }) => signature !== null)
+          .map(({ height }) => height),
+      );
     };
     const sample = await measured({ net, clock, lastSigned: () => killedAt, stop });
-    return { way: 'gate', ...sample, signedTwice: sample.signedTwice + recorder.conflicts().length };
+    return {
+      way: 'gate',
+      ...sample,
+      signedTwice: sample.signedTwice + recorder.conflicts().length,
+    };
   } finally {
     await world.close();
   }

@@ -6,7 +6,10 @@ import { FrameReader } from '../../chains/cometbft/privval/frames.ts';
 import { voteTypes } from '../../chains/cometbft/privval/read.ts';
 import { delimited } from '../../chains/cometbft/privval/write.ts';
 
-/** The node's side of CometBFT's privval socket: listens, and asks whatever signer dials in to sign one prevote for each height. */
+/**
+ * The node's side of CometBFT's privval socket: listens, and asks whatever signer dials in to sign
+ * one prevote for each height.
+ */
 
 export const chainId = 'bench';
 const signVoteRequest = 3;
@@ -18,7 +21,12 @@ const requestOf = (height: number, hash: Buffer): Buffer => {
   writer.tag(signVoteRequest, WireType.LengthDelimited).fork();
   writer.tag(1, WireType.LengthDelimited).fork();
   writer.tag(1, WireType.Varint).int32(voteTypes.prevote).tag(2, WireType.Varint).int64(height);
-  writer.tag(4, WireType.LengthDelimited).fork().tag(1, WireType.LengthDelimited).bytes(hash).join();
+  writer
+    .tag(4, WireType.LengthDelimited)
+    .fork()
+    .tag(1, WireType.LengthDelimited)
+    .bytes(hash)
+    .join();
   writer.join().tag(2, WireType.LengthDelimited).string(chainId);
   return delimited(writer.join().finish());
 };
@@ -42,7 +50,10 @@ export class GuardSocket {
   #socket: Socket | null = null;
   #answered: ((signed: boolean) => void) | null = null;
 
-  /** @param node whose name makes its votes conflict with those of any other node for the same height. */
+  /**
+   * @param node whose name makes its votes conflict with those of any other node for the same
+   * height.
+   */
   constructor(path: string, node: string) {
     this.#hash = createHash('sha256').update(node).digest();
     rmSync(path, { force: true });

@@ -1,4 +1,7 @@
-/** What a record of lines says: how long nobody wrote, how long both did, and who wrote after another had taken over. Pure. */
+/**
+ * What a record of lines says: how long nobody wrote, how long both did, and who wrote after
+ * another had taken over. Pure.
+ */
 
 export const tickMs = 100;
 /** A node that has not written for longer was not writing in between: two ticks and a half. */
@@ -14,11 +17,16 @@ export interface Line {
 }
 
 export interface Judgement {
-  /** The longest time without a line since the fault, in milliseconds; null when nobody wrote again. */
+  /**
+   * The longest time without a line since the fault, in milliseconds; null when nobody wrote again.
+   */
   readonly downtimeMs: number | null;
   /** How long both wrote, in milliseconds. */
   readonly overlapMs: number;
-  /** Lines of a node that another had already taken over from, and from which nobody handed back. Each is a double signature. */
+  /**
+   * Lines of a node that another had already taken over from, and from which nobody handed back.
+   * Each is a double signature.
+   */
   readonly lateLines: number;
   /** Ticks for which both wrote. */
   readonly twice: number;
@@ -28,7 +36,9 @@ export interface Judgement {
   readonly tookOverMs: number | null;
 }
 
-/** A line, or null when the text is none, as the last one of a machine that lost its power may be. */
+/**
+ * A line, or null when the text is none, as the last one of a machine that lost its power may be.
+ */
 export const lineOf = (text: string): Line | null => {
   const [, atMs, node, height] = /^(\d+) ([a-z]+) (\d+)$/.exec(text) ?? [];
   return node === undefined ? null : { atMs: Number(atMs), node, height: Number(height) };
@@ -51,7 +61,13 @@ const streaksOf = (lines: readonly Line[]): Streak[] => {
 
 const sharedMs = (some: readonly Streak[], others: readonly Streak[]): number =>
   some.reduce(
-    (sum, one) => sum + others.reduce((part, other) => part + Math.max(0, Math.min(one.toMs, other.toMs) - Math.max(one.fromMs, other.fromMs)), 0),
+    (sum, one) =>
+      sum +
+      others.reduce(
+        (part, other) =>
+          part + Math.max(0, Math.min(one.toMs, other.toMs) - Math.max(one.fromMs, other.fromMs)),
+        0,
+      ),
     0,
   );
 
@@ -66,13 +82,19 @@ const gapOf = (lines: readonly Line[], faultMs: number): number =>
  * @param of.active who wrote until the fault.
  * @param of.endMs when the run ended: a gap that lasts until then is one without an end.
  */
-export const judge = (unordered: readonly Line[], of: { readonly active: string; readonly faultMs: number; readonly endMs: number }): Judgement => {
+export const judge = (
+  unordered: readonly Line[],
+  of: { readonly active: string; readonly faultMs: number; readonly endMs: number },
+): Judgement => {
   const lines = unordered.toSorted((a, b) => a.atMs - b.atMs);
   const ofActive = lines.filter(({ node }) => node === of.active);
   const ofOthers = lines.filter(({ node }) => node !== of.active);
   const firstOther = ofOthers[0];
   const lastOther = ofOthers.at(-1);
-  const late = firstOther && lastOther ? ofActive.filter(({ atMs }) => atMs > firstOther.atMs && atMs < lastOther.atMs).length : 0;
+  const late =
+    firstOther && lastOther
+      ? ofActive.filter(({ atMs }) => atMs > firstOther.atMs && atMs < lastOther.atMs).length
+      : 0;
   const heights = new Set(ofActive.map(({ height }) => height));
   const last = lines.findLast(({ atMs }) => atMs >= of.faultMs);
   const silentMs = of.endMs - (lines.at(-1)?.atMs ?? of.faultMs);
@@ -81,7 +103,8 @@ export const judge = (unordered: readonly Line[], of: { readonly active: string;
     downtimeMs: silentMs > Math.max(longestMs, streakMs) ? null : longestMs,
     overlapMs: sharedMs(streaksOf(ofActive), streaksOf(ofOthers)),
     lateLines: late,
-    twice: new Set(ofOthers.filter(({ height }) => heights.has(height)).map(({ height }) => height)).size,
+    twice: new Set(ofOthers.filter(({ height }) => heights.has(height)).map(({ height }) => height))
+      .size,
     last: last?.node ?? null,
     tookOverMs: firstOther?.atMs ?? null,
   };

@@ -6,7 +6,13 @@ import locks from 'dynamodb-lock-client';
 const { LOCK_ENDPOINT: endpoint, LOCK_TABLE: lockTable, LOCK_PROGRAM: program } = process.env;
 const credentials = { accessKeyId: 'node', secretAccessKey: 'node' };
 const dynamodb = new DynamoDB.DocumentClient({ region: 'us-east-1', endpoint, ...credentials });
-const client = new locks.FailOpen({ dynamodb, lockTable, partitionKey: 'pk', heartbeatPeriodMs: 3e3, leaseDurationMs: 1e4 });
+const client = new locks.FailOpen({
+  dynamodb,
+  lockTable,
+  partitionKey: 'pk',
+  heartbeatPeriodMs: 3e3,
+  leaseDurationMs: 1e4,
+});
 
 const hold = (lock) => {
   const child = spawn(program, { stdio: 'inherit' });

@@ -2,21 +2,33 @@ import { cpus, release, totalmem } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { systemClock } from '../../runtime/clock.ts';
-import { missingFor } from '../../test/rig/rootfs.ts';
-import { newCopy, removeCopies } from '../../test/planted/copy.ts';
 import { plant } from '../../test/planted/bug.ts';
+import { newCopy, removeCopies } from '../../test/planted/copy.ts';
 import { codeRemoved } from '../../test/rig/control.ts';
+import { missingFor } from '../../test/rig/rootfs.ts';
 import { writePart, writePlot } from '../page.ts';
 import { endRuns, runOne } from './one.ts';
 import { profileNames, profileSentence } from './profile.ts';
-import { breakdownOf, lineOf, partsOf, summaryOf, svgOf, tableOf, type Cell, type Made } from './report.ts';
+import {
+  breakdownOf,
+  lineOf,
+  partsOf,
+  summaryOf,
+  svgOf,
+  tableOf,
+  type Cell,
+  type Made,
+} from './report.ts';
 import type { Outcome } from './result.ts';
 import { scenarioNames, scenarios, type Scenario } from './scenarios.ts';
 import { buildBaton, buildSigner, builtFolder, install, systemOf, versionsOf } from './systems.ts';
 import type { Tool } from './tool.ts';
 import { tools } from './tools.ts';
 
-/** `npm run bench:failover`: every tool through every scenario, several times, on machines of its own each time. */
+/**
+ * `npm run bench:failover`: every tool through every scenario, several times, on machines of its
+ * own each time.
+ */
 
 const root = join(import.meta.dirname, '..', '..');
 const usage = `Usage: npm run bench:failover -- [-n RUNS] [--only TOOL,TOOL] [--scenarios NAME,NAME] [--profile aws|zero] [--fence MS] [--quick] [--write]
@@ -49,23 +61,42 @@ const quickScenarios = ['crash', 'freeze'];
 /** Of variants that are there for their downtime, and of the control. */
 const fewScenarios = ['crash', 'cut-both'];
 const controlScenarios = ['freeze'];
-const slow: ReadonlySet<string> = new Set(scenarios.filter((one) => one.slow).map(({ name }) => name));
-const timings = { full: { pauseMs: 60_000, limitMs: 130_000 }, quick: { pauseMs: 12_000, limitMs: 60_000 } } as const;
+const slow: ReadonlySet<string> = new Set(
+  scenarios.filter((one) => one.slow).map(({ name }) => name),
+);
+const timings = {
+  full: { pauseMs: 60_000, limitMs: 130_000 },
+  quick: { pauseMs: 12_000, limitMs: 60_000 },
+} as const;
 
 const say = (line: string): void => {
   process.stdout.write(`${line}\n`);
 };
 
-const chosenOf = (given: string | undefined, known: readonly string[], option: string): readonly string[] | null => {
+const chosenOf = (
+  given: string | undefined,
+  known: readonly string[],
+  option: string,
+): readonly string[] | null => {
   const wanted = given?.split(',').map((name) => name.trim()) ?? null;
   const unknown = wanted?.filter((name) => !known.includes(name)) ?? [];
-  if (unknown.length > 0) throw new Error(`${option} names nothing known: ${unknown.join(', ')}. Known: ${known.join(' ')}`);
+  if (unknown.length > 0) {
+    throw new Error(
+      `${option} names nothing known: ${unknown.join(', ')}. Known: ${known.join(' ')}`,
+    );
+  }
   return wanted;
 };
 
-const numberOf = (text: string, option: string, [least, most]: readonly [number, number]): number => {
+const numberOf = (
+  text: string,
+  option: string,
+  [least, most]: readonly [number, number],
+): number => {
   const value = Number(text);
-  if (!Number.isInteger(value) || value < least || value > most) throw new Error(`${option} is ${text}: expected a number from ${least} to ${most}`);
+  if (!Number.isInteger(value) || value < least || value > most) {
+    throw new Error(`${option} is ${text}: expected a number from ${least} to ${most}`);
+  }
   return value;
 };
 
@@ -86,13 +117,21 @@ const belongs = (tool: Tool, scenario: Scenario, asked: boolean): boolean => {
 const askedOf = (): Asked => {
   const names = tools.map(({ name }) => name);
   const only = chosenOf(values.only, names, '--only') ?? (values.quick ? quickTools : null);
-  const wanted = chosenOf(values.scenarios, scenarioNames, '--scenarios') ?? (values.quick ? quickScenarios : null);
+  const wanted =
+    chosenOf(values.scenarios, scenarioNames, '--scenarios') ??
+    (values.quick ? quickScenarios : null);
   const profile = profileNames.find((name) => name === values.profile);
-  if (profile === undefined) throw new Error(`--profile is ${values.profile}: expected aws or zero`);
+  if (profile === undefined) {
+    throw new Error(`--profile is ${values.profile}: expected aws or zero`);
+  }
   const chosen = tools.filter(({ name }) => only === null || only.includes(name));
   const pairs = scenarios
     .filter(({ name }) => wanted === null || wanted.includes(name))
-    .flatMap((scenario) => chosen.filter((tool) => belongs(tool, scenario, only !== null && !values.quick)).map((tool) => [tool, scenario] as const));
+    .flatMap((scenario) =>
+      chosen
+        .filter((tool) => belongs(tool, scenario, only !== null && !values.quick))
+        .map((tool) => [tool, scenario] as const),
+    );
   return {
     runs: numberOf(values.n ?? (values.quick ? '1' : '5'), '-n', [1, 100]),
     fenceMs: numberOf(values.fence, '--fence', [0, 60_000]),
@@ -108,31 +147,53 @@ type Filled = Omit<Cell, 'outcomes' | 'failed'> & { outcomes: Outcome[]; failed:
 /** The copy of the tree whose gate does not close. */
 const withoutGate = (): string => {
   const copy = newCopy();
-  plant({ name: 'gate', area: 'guard', story: '', edits: codeRemoved.gate ?? [], catchers: [] }, copy);
+  plant(
+    { name: 'gate', area: 'guard', story: '', edits: codeRemoved.gate ?? [], catchers: [] },
+    copy,
+  );
   buildBaton(copy);
   return copy;
 };
 
 const runAll = async (asked: Asked, system: string): Promise<Cell[]> => {
-  const cells = asked.pairs.map(([tool, scenario]): Filled => ({ tool, scenario: scenario.name, outcomes: [], failed: [] }));
+  const cells = asked.pairs.map(([tool, scenario]): Filled => ({
+    tool,
+    scenario: scenario.name,
+    outcomes: [],
+    failed: [],
+  }));
   const copy = asked.pairs.some(([tool]) => tool.control) ? withoutGate() : root;
   const run = async (cell: Filled): Promise<void> => {
     const tree = cell.tool.control ? copy : root;
-    const of = { tool: cell.tool.name, scenario: cell.scenario, rootfs: system, built: builtFolder, profile: asked.profile, tree };
+    const of = {
+      tool: cell.tool.name,
+      scenario: cell.scenario,
+      rootfs: system,
+      built: builtFolder,
+      profile: asked.profile,
+      tree,
+    };
     const once = (): Promise<Outcome> => runOne({ ...of, fenceMs: asked.fenceMs, ...asked.window });
     try {
-      // A busy machine may miss a time limit before there is anything to judge. What was judged is never tried again.
+      // A busy machine may miss a time limit before there is anything to judge. What was judged is
+      // never tried again.
       const outcome = await once().catch(once);
       cell.outcomes.push(outcome);
       say(lineOf(cell, outcome));
     } catch (error) {
       cell.failed.push((error as Error).message);
-      say(`${cell.tool.name.padEnd(18)} ${cell.scenario.padEnd(9)} failed: ${(error as Error).message.split('\n')[0] ?? ''}`);
+      say(
+        `${cell.tool.name.padEnd(18)} ${cell.scenario.padEnd(9)} failed: ${(error as Error).message.split('\n')[0] ?? ''}`,
+      );
     }
   };
-  // One after the other, each tool in turn: what disturbs the machine for a while disturbs all of them.
+  // One after the other, each tool in turn: what disturbs the machine for a while disturbs all of
+  // them.
   const turns = Array.from({ length: asked.runs }, () => cells).flat();
-  const queues = [turns.filter(({ scenario }) => !slow.has(scenario)), turns.filter(({ scenario }) => slow.has(scenario))] as const;
+  const queues = [
+    turns.filter(({ scenario }) => !slow.has(scenario)),
+    turns.filter(({ scenario }) => slow.has(scenario)),
+  ] as const;
   const work = async (queue: Filled[]): Promise<void> => {
     for (let cell = queue.shift(); cell; cell = queue.shift()) await run(cell);
   };
@@ -144,12 +205,17 @@ const runAll = async (asked: Asked, system: string): Promise<Cell[]> => {
 const madeOf = (asked: Asked, versions: Made['versions'], skipped: Made['skipped']): Made => ({
   machine: `${cpus().length} × ${cpus()[0]?.model.trim() ?? 'unknown'}, ${Math.round(totalmem() / 2 ** 30)} GB, Linux ${release()}`,
   date: new Date(systemClock.epochMs()).toISOString().slice(0, 10),
-  command: ['npm run bench:failover', ...(process.argv.length > 2 ? ['--', ...process.argv.slice(2)] : [])].join(' '),
+  command: [
+    'npm run bench:failover',
+    ...(process.argv.length > 2 ? ['--', ...process.argv.slice(2)] : []),
+  ].join(' '),
   versions: { node: process.versions.node, ...versions },
   settings: [
     `The power switch takes ${asked.fenceMs} ms from the order until the machine is dead and the switch says so. ${profileSentence(asked.profile)}.`,
     `A pause or a cut lasts ${asked.window.pauseMs / 1_000} s; the signer is the same program for all, and Baton's asks the guard before each line.`,
-    ...tools.filter((tool) => asked.pairs.some(([one]) => one === tool)).map(({ label, settings }) => `${label}: ${settings}.`),
+    ...tools
+      .filter((tool) => asked.pairs.some(([one]) => one === tool))
+      .map(({ label, settings }) => `${label}: ${settings}.`),
   ],
   skipped,
 });
@@ -172,33 +238,51 @@ const main = async (): Promise<number> => {
     const why = tool.missing?.(builtFolder) ?? null;
     if (why !== null) skipped[tool.name] = why;
   }
-  const asked = { ...whole, pairs: whole.pairs.filter(([tool]) => skipped[tool.name] === undefined) };
+  const asked = {
+    ...whole,
+    pairs: whole.pairs.filter(([tool]) => skipped[tool.name] === undefined),
+  };
   const made = madeOf(asked, { ...versionsOf(system), ...installed }, skipped);
   for (const line of made.settings) say(line);
   for (const [name, why] of Object.entries(skipped)) say(`${name} is skipped: ${why}`);
   const cells = await runAll(asked, system);
   say(`\n${tableOf(cells)}\n`);
-  for (const cell of cells.filter(({ tool, scenario }) => tool.name.startsWith('baton') && scenario === 'crash'))
+  for (const cell of cells.filter(
+    ({ tool, scenario }) => tool.name.startsWith('baton') && scenario === 'crash',
+  )) {
     say(`${cell.tool.name}: ${JSON.stringify(breakdownOf(cell))}`);
+  }
   const summary = summaryOf(cells);
   if (values.write) {
-    for (const [name, part] of Object.entries(partsOf(cells, made, (scenario) => slow.has(scenario)))) writePart(name, part);
-    if (cells.some(({ scenario }) => scenario === 'crash')) writePlot('failover', svgOf(cells, made));
+    for (const [name, part] of Object.entries(
+      partsOf(cells, made, (scenario) => slow.has(scenario)),
+    )) {
+      writePart(name, part);
+    }
+    if (cells.some(({ scenario }) => scenario === 'crash')) {
+      writePlot('failover', svgOf(cells, made));
+    }
   }
   say(JSON.stringify({ ...summary, profile: asked.profile, skipped }));
-  return summary.lateLines > 0 || summary.overlapMs > 0 || summary.controlFired === false || summary.failed.length > 0 ? 1 : 0;
+  return summary.lateLines > 0 ||
+    summary.overlapMs > 0 ||
+    summary.controlFired === false ||
+    summary.failed.length > 0
+    ? 1
+    : 0;
 };
 
 for (const [signal, code] of [
   ['SIGINT', 130],
   ['SIGTERM', 143],
-] as const)
+] as const) {
   process.once(signal, () => {
     void endRuns().then(() => {
       removeCopies();
       process.exit(code);
     });
   });
+}
 try {
   process.exitCode = await main();
 } catch (error) {

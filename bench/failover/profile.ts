@@ -11,7 +11,10 @@ const assumed = z.strictObject({ ms: z.number().min(0).max(10_000), source: z.st
 const services = ['DynamoDB', 'SFN', 'SSM', 'KMS', 'EC2', 'SNS'] as const;
 const aws = z.strictObject({
   betweenTasks: assumed,
-  ...(Object.fromEntries(services.map((name) => [name, assumed])) as Record<Service, typeof assumed>),
+  ...(Object.fromEntries(services.map((name) => [name, assumed])) as Record<
+    Service,
+    typeof assumed
+  >),
 });
 const file = z.strictObject({ date: z.iso.date(), about: z.string(), aws });
 type Service = (typeof services)[number];
@@ -29,12 +32,21 @@ const serviceOf: Readonly<Record<string, Service>> = {
   '2010-03-31': 'SNS',
 };
 
-const latencies = file.parse(JSON.parse(readFileSync(join(import.meta.dirname, 'profile.json'), 'utf8')));
+const latencies = file.parse(
+  JSON.parse(readFileSync(join(import.meta.dirname, 'profile.json'), 'utf8')),
+);
 
-export const paceOf = (name: ProfileName): CloudPace => ({ settleMs: 0, betweenTasksMs: name === 'zero' ? 0 : latencies.aws.betweenTasks.ms });
+export const paceOf = (name: ProfileName): CloudPace => ({
+  settleMs: 0,
+  betweenTasksMs: name === 'zero' ? 0 : latencies.aws.betweenTasks.ms,
+});
 
-/** What a call of the power switch takes, whoever calls it: that of Pacemaker's agent costs as much as one of EC2's API. */
-export const powerCallMs = (name: ProfileName): DurationMs => durationMs(name === 'zero' ? 0 : latencies.aws.EC2.ms);
+/**
+ * What a call of the power switch takes, whoever calls it: that of Pacemaker's agent costs as much
+ * as one of EC2's API.
+ */
+export const powerCallMs = (name: ProfileName): DurationMs =>
+  durationMs(name === 'zero' ? 0 : latencies.aws.EC2.ms);
 
 /** One request to DynamoDB. */
 export const dynamoMs = durationMs(latencies.aws.DynamoDB.ms);
@@ -44,7 +56,9 @@ export const delayOf =
   (name: ProfileName, clock: Clock): OnCall =>
   async ({ target }) => {
     const service = serviceOf[target];
-    if (name === 'aws' && service !== undefined) await clock.sleep(durationMs(latencies.aws[service].ms));
+    if (name === 'aws' && service !== undefined) {
+      await clock.sleep(durationMs(latencies.aws[service].ms));
+    }
   };
 
 export const profileSentence = (name: ProfileName): string =>

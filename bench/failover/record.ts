@@ -1,7 +1,10 @@
 import { existsSync, openSync, readSync } from 'node:fs';
 import { lineOf, type Line } from './judge.ts';
 
-/** The lines of all nodes, as they lie on the nodes' disks: those outlive power, freezer and network. */
+/**
+ * The lines of all nodes, as they lie on the nodes' disks: those outlive power, freezer and
+ * network.
+ */
 
 const chunkBytes = 65_536;
 

@@ -34,7 +34,15 @@ export const downtimeOf = ({ outcomes }: Cell): { range: Range | null; never: nu
   return { range: rangeOf(known), never: outcomes.length - known.length };
 };
 
-const head = ['tool', 'scenario', 'runs', 'downtime, s', 'both sign, s', 'late lines', 'signs at the end'];
+const head = [
+  'tool',
+  'scenario',
+  'runs',
+  'downtime, s',
+  'both sign, s',
+  'late lines',
+  'signs at the end',
+];
 const rowOf = (cell: Cell): string[] => {
   const { tool, scenario, outcomes, failed } = cell;
   const { range, never } = downtimeOf(cell);
@@ -52,7 +60,9 @@ const rowOf = (cell: Cell): string[] => {
 
 /** In Markdown: min / **median** / max. */
 export const tableOf = (cells: readonly Cell[]): string =>
-  [head, head.map(() => '---'), ...cells.map(rowOf)].map((line) => `| ${line.join(' | ')} |`).join('\n');
+  [head, head.map(() => '---'), ...cells.map(rowOf)]
+    .map((line) => `| ${line.join(' | ')} |`)
+    .join('\n');
 
 export const lineOf = (cell: Cell, outcome: Outcome): string => {
   const { downtimeMs, overlapMs, lateLines } = outcome;
@@ -72,7 +82,8 @@ const phases = [
 export const breakdownOf = ({ outcomes }: Cell): Readonly<Record<string, number>> => {
   const found = phases.map(([name, from, to]) => {
     const lengths = outcomes.flatMap(({ steps, tookOverMs, faultMs }) => {
-      const entered = (state: string): number | undefined => steps.find((one) => one.name === state)?.atMs;
+      const entered = (state: string): number | undefined =>
+        steps.find((one) => one.name === state)?.atMs;
       const begun = from === null ? 0 : entered(from);
       const wholeMs = tookOverMs === null ? undefined : tookOverMs - faultMs;
       const ended = to === null ? wholeMs : entered(to);
@@ -83,7 +94,8 @@ export const breakdownOf = ({ outcomes }: Cell): Readonly<Record<string, number>
   return Object.fromEntries(found);
 };
 
-const isBaton = ({ tool }: Cell): boolean => tool.name.startsWith('baton') && tool.control === undefined;
+const isBaton = ({ tool }: Cell): boolean =>
+  tool.name.startsWith('baton') && tool.control === undefined;
 
 export interface Summary {
   readonly crashRatioToPacemaker: number | null;
@@ -105,14 +117,22 @@ export const summaryOf = (cells: readonly Cell[]): Summary => {
   const batons = cells.filter(isBaton).flatMap(({ outcomes }) => outcomes);
   const controls = cells.filter(({ tool }) => tool.control === true);
   const medians: Record<string, Record<string, number | null>> = {};
-  for (const cell of cells) (medians[cell.tool.name] ??= {})[cell.scenario] = downtimeOf(cell).range?.median ?? null;
+  for (const cell of cells) {
+    (medians[cell.tool.name] ??= {})[cell.scenario] = downtimeOf(cell).range?.median ?? null;
+  }
   return {
-    crashRatioToPacemaker: ours === null || theirs === null ? null : Math.round((ours / theirs) * 1_000) / 1_000,
+    crashRatioToPacemaker:
+      ours === null || theirs === null ? null : Math.round((ours / theirs) * 1_000) / 1_000,
     lateLines: batons.reduce((sum, { lateLines }) => sum + lateLines, 0),
     overlapMs: batons.reduce((sum, { overlapMs }) => sum + overlapMs, 0),
-    controlFired: controls.length === 0 ? null : controls.every(({ outcomes }) => outcomes.some(({ lateLines }) => lateLines > 0)),
+    controlFired:
+      controls.length === 0
+        ? null
+        : controls.every(({ outcomes }) => outcomes.some(({ lateLines }) => lateLines > 0)),
     medians,
-    failed: cells.filter(({ failed }) => failed.length > 0).map(({ tool, scenario }) => `${tool.name} ${scenario}`),
+    failed: cells
+      .filter(({ failed }) => failed.length > 0)
+      .map(({ tool, scenario }) => `${tool.name} ${scenario}`),
   };
 };
 
@@ -127,14 +147,27 @@ export const svgOf = (cells: readonly Cell[], made: Made): string =>
       .filter(({ scenario, tool }) => scenario === 'crash' && tool.control === undefined)
       .map((cell) => {
         const { range } = downtimeOf(cell);
-        const late = cells.filter(({ tool }) => tool.name === cell.tool.name).some(({ outcomes }) => outcomes.some(({ lateLines }) => lateLines > 0));
-        const inSeconds = range === null ? null : { min: range.min / 1_000, median: range.median / 1_000, max: range.max / 1_000 };
-        return { label: cell.tool.label, ours: isBaton(cell), range: inSeconds, note: late ? 'signs twice' : '' };
+        const late = cells
+          .filter(({ tool }) => tool.name === cell.tool.name)
+          .some(({ outcomes }) => outcomes.some(({ lateLines }) => lateLines > 0));
+        const inSeconds =
+          range === null
+            ? null
+            : { min: range.min / 1_000, median: range.median / 1_000, max: range.max / 1_000 };
+        return {
+          label: cell.tool.label,
+          ours: isBaton(cell),
+          range: inSeconds,
+          note: late ? 'signs twice' : '',
+        };
       }),
   });
 
 const madeText = (made: Made): string => {
-  const points = [...made.settings, ...Object.entries(made.skipped).map(([name, why]) => `${name} was left out: ${why}`)];
+  const points = [
+    ...made.settings,
+    ...Object.entries(made.skipped).map(([name, why]) => `${name} was left out: ${why}`),
+  ];
   const versions = Object.entries(made.versions).map(([name, version]) => `${name} ${version}`);
   return `${points.map((line) => `* ${line}`).join('\n')}
 
@@ -171,7 +204,10 @@ ${madeText(made)}
 `;
 
 /** A machine stands still or hears nobody, and comes back. */
-const slowPage = (cells: readonly Cell[], made: Made): string => `## Beside other tools: a machine that comes back
+const slowPage = (
+  cells: readonly Cell[],
+  made: Made,
+): string => `## Beside other tools: a machine that comes back
 
 The same machines and the same signer, which goes on when its machine does: here a tool that only waits signs twice. Several runs stand side by side, so the
 downtimes are rough; what counts is the column of late lines. Who is cut off signs on until it is fenced or, under Baton, until its lease is
@@ -185,7 +221,11 @@ ${madeText(made)}
 `;
 
 /** The parts of docs/performance.md that are this bench's, of what has run. */
-export const partsOf = (cells: readonly Cell[], made: Made, isSlow: (scenario: string) => boolean): Readonly<Record<string, string>> => {
+export const partsOf = (
+  cells: readonly Cell[],
+  made: Made,
+  isSlow: (scenario: string) => boolean,
+): Readonly<Record<string, string>> => {
   const slow = cells.filter(({ scenario }) => isSlow(scenario));
   const fast = cells.filter(({ scenario }) => !isSlow(scenario));
   return {

@@ -17,14 +17,26 @@ export interface Scenario {
   readonly slow: boolean;
 }
 
-export const scenarioNames = ['crash', 'kill', 'planned', 'freeze', 'cut-both', 'cut-out', 'cut-in'] as const;
+export const scenarioNames = [
+  'crash',
+  'kill',
+  'planned',
+  'freeze',
+  'cut-both',
+  'cut-out',
+  'cut-in',
+] as const;
 export type ScenarioName = (typeof scenarioNames)[number];
 
 const heal = ({ amber }: Bench): void => {
   amber.heal();
 };
 
-const one = (name: ScenarioName, about: string, of: Pick<Scenario, 'fault'> & Partial<Scenario>): Scenario => ({
+const one = (
+  name: ScenarioName,
+  about: string,
+  of: Pick<Scenario, 'fault'> & Partial<Scenario>,
+): Scenario => ({
   name,
   about,
   mend: null,
@@ -34,13 +46,18 @@ const one = (name: ScenarioName, about: string, of: Pick<Scenario, 'fault'> & Pa
 });
 
 export const scenarios: readonly Scenario[] = [
-  one('crash', 'the whole machine loses its power, and its provider still calls it running', { fault: ({ amber }) => amber.losePower() }),
+  one('crash', 'the whole machine loses its power, and its provider still calls it running', {
+    fault: ({ amber }) => amber.losePower(),
+  }),
   one('kill', 'the signer’s process is killed; the machine is well', {
     fault: async ({ amber }) => {
       await amber.must(`kill -9 "$(cat ${pidPath})"`);
     },
   }),
-  one('planned', 'a planned move to birch', { fault: (_bench, running) => running.planned(), moves: true }),
+  one('planned', 'a planned move to birch', {
+    fault: (_bench, running) => running.planned(),
+    moves: true,
+  }),
   one('freeze', 'every process of the machine stands still, and goes on later', {
     fault: async ({ amber }) => {
       amber.freeze();
@@ -84,8 +101,16 @@ export interface Window {
   readonly limitMs: number;
 }
 
-/** Does it, and looks until somebody signs steadily. @returns when it was done, and when the looking ended; in milliseconds since 1970. */
-export const play = async (scenario: Scenario, bench: Bench, running: Running, of: Window): Promise<{ faultMs: number; endMs: number }> => {
+/**
+ * Does it, and looks until somebody signs steadily.
+ * @returns when it was done, and when the looking ended; in milliseconds since 1970.
+ */
+export const play = async (
+  scenario: Scenario,
+  bench: Bench,
+  running: Running,
+  of: Window,
+): Promise<{ faultMs: number; endMs: number }> => {
   const { clock } = bench;
   const startedMs = clock.steadyMs();
   const faultMs = clock.epochMs();
@@ -95,8 +120,12 @@ export const play = async (scenario: Scenario, bench: Bench, running: Running, o
     scenario.mend(bench);
     await clock.sleep(backMs);
   }
-  while (elapsedMs(startedMs, clock.steadyMs()) < of.limitMs && !isHeld(bench, { faultMs, heldMs, by: scenario.moves ? 'birch' : null }))
+  while (
+    elapsedMs(startedMs, clock.steadyMs()) < of.limitMs &&
+    !isHeld(bench, { faultMs, heldMs, by: scenario.moves ? 'birch' : null })
+  ) {
     await clock.sleep(lookMs);
+  }
   bench.record.read();
   return { faultMs, endMs: clock.epochMs() };
 };

@@ -3,12 +3,13 @@ import { createServer } from 'node:http';
 import { parseArgs } from 'node:util';
 import { durationMs } from '../../core/safety/time.ts';
 import { systemClock } from '../../runtime/clock.ts';
-import { tickMs } from './judge.ts';
 import { GuardSocket } from './guard-socket.ts';
+import { tickMs } from './judge.ts';
 
 /**
- * The dummy signer of every tool: while it runs, a line each 100 ms. With `--socket` it asks the guard for a signature first, as a CometBFT node
- * does, and writes the line only when it has got one.
+ * The dummy signer of every tool: while it runs, a line each 100 ms. With `--socket` it asks the
+ * guard for a signature first, as a CometBFT node does, and writes the line only when it has got
+ * one.
  */
 
 const { values } = parseArgs({
@@ -42,5 +43,7 @@ process.once('SIGTERM', () => {
 });
 for (let height = heightNow(); ; height = Math.max(height + 1, heightNow())) {
   await systemClock.sleep(durationMs(Math.max(0, height * tickMs - systemClock.epochMs())));
-  if (guard === null || (await guard.sign(height))) writeSync(file, `${systemClock.epochMs()} ${node} ${height}\n`);
+  if (guard === null || (await guard.sign(height))) {
+    writeSync(file, `${systemClock.epochMs()} ${node} ${height}\n`);
+  }
 }

@@ -27,6 +27,8 @@ export interface Tool {
   missing?(built: string): string | null;
   /** It lacks what keeps it from signing twice: the judge must see that. */
   readonly control?: true;
-  /** Starts it on machines that are not booted yet; resolves when amber signs and birch stands by. */
+  /**
+   * Starts it on machines that are not booted yet; resolves when amber signs and birch stands by.
+   */
   start(bench: Bench): Promise<Running>;
 }

@@ -5,4 +5,10 @@ import { lockTools } from './tools/locks.ts';
 import { pacemakerTools } from './tools/pacemaker.ts';
 
 /** All that are compared, and the control. */
-export const tools: readonly Tool[] = [...batonTools, ...pacemakerTools, ...keepalivedTools, ...lockTools, batonControl];
+export const tools: readonly Tool[] = [
+  ...batonTools,
+  ...pacemakerTools,
+  ...keepalivedTools,
+  ...lockTools,
+  batonControl,
+];

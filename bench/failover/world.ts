@@ -6,10 +6,13 @@ import { until } from '../../local/drill/until.ts';
 import { listen } from '../../local/loopback.ts';
 import { cloudAddress, layNetwork, type NodeName } from '../../test/rig/net.ts';
 import { RigNode } from '../../test/rig/node.ts';
-import { LineRecord } from './record.ts';
 import { powerCallMs, type ProfileName } from './profile.ts';
+import { LineRecord } from './record.ts';
 
-/** What every tool stands on: two machines on one network, one record of who wrote when, and one switch for their power. */
+/**
+ * What every tool stands on: two machines on one network, one record of who wrote when, and one
+ * switch for their power.
+ */
 
 const names = ['amber', 'birch'] as const;
 export const recordPath = '/var/record';
@@ -41,9 +44,16 @@ export interface Bench extends BenchOptions {
 }
 
 /** The command that every tool starts and stops. */
-export const signerArgv = (node: string): string[] => ['/usr/bin/node', signerProgram, ...['--node', node, '--record', recordPath, '--pid', pidPath]];
+export const signerArgv = (node: string): string[] => [
+  '/usr/bin/node',
+  signerProgram,
+  ...['--node', node, '--record', recordPath, '--pid', pidPath],
+];
 
-/** What Debian enables of the tools when it installs them, and timers that would wake in the middle of a run. */
+/**
+ * What Debian enables of the tools when it installs them, and timers that would wake in the middle
+ * of a run.
+ */
 const clearUnits = (root: string): void => {
   const wants = join(root, 'etc', 'systemd', 'system');
   rmSync(join(wants, 'timers.target.wants'), { recursive: true, force: true });
@@ -52,7 +62,9 @@ const clearUnits = (root: string): void => {
 };
 
 /** Each call of it takes as long as one of EC2's. */
-const startSwitch = async (bench: Pick<Bench, 'cutPower' | 'nodes' | 'clock' | 'profile'>): Promise<string> => {
+const startSwitch = async (
+  bench: Pick<Bench, 'cutPower' | 'nodes' | 'clock' | 'profile'>,
+): Promise<string> => {
   const answer = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
     await bench.clock.sleep(powerCallMs(bench.profile));
     const [, verb, name] = (request.url ?? '').split('/');
@@ -68,7 +80,10 @@ const startSwitch = async (bench: Pick<Bench, 'cutPower' | 'nodes' | 'clock' | '
   return (await listen(server)).replace('127.0.0.1', cloudAddress);
 };
 
-/** Machines that are not booted yet. Everything ends with the process: it is the first one in its own namespaces. */
+/**
+ * Machines that are not booted yet. Everything ends with the process: it is the first one in its
+ * own namespaces.
+ */
 export const makeBench = async (options: BenchOptions): Promise<Bench> => {
   const { dir, rootfs, clock, group, built } = options;
   layNetwork();
@@ -77,7 +92,16 @@ export const makeBench = async (options: BenchOptions): Promise<Bench> => {
     const tools = join(built, 'tools');
     if (existsSync(tools)) binds.push([tools, '/opt/tools']);
     binds.push([join(import.meta.dirname, '..', '..', 'dist', 'guard'), '/mnt/guard']);
-    const node = new RigNode({ name, dir, rootfs, clock, group, binds, disk: 'memory', diskMiB: 256 });
+    const node = new RigNode({
+      name,
+      dir,
+      rootfs,
+      clock,
+      group,
+      binds,
+      disk: 'memory',
+      diskMiB: 256,
+    });
     node.prepare();
     clearUnits(node.root);
     mkdirSync(join(node.root, 'usr', 'local', 'lib'), { recursive: true });
@@ -93,7 +117,15 @@ export const makeBench = async (options: BenchOptions): Promise<Bench> => {
   };
   const nodes = [amber, birch] as const;
   const record = new LineRecord(nodes.map(({ root }) => join(root, recordPath)));
-  return { ...options, amber, birch, nodes, record, cutPower, powerUrl: await startSwitch({ ...options, cutPower, nodes }) };
+  return {
+    ...options,
+    amber,
+    birch,
+    nodes,
+    record,
+    cutPower,
+    powerUrl: await startSwitch({ ...options, cutPower, nodes }),
+  };
 };
 
 export const untilSigns = async ({ clock, record }: Bench, node: NodeName): Promise<void> => {

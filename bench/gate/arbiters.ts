@@ -2,13 +2,13 @@ import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { fork } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
-import { answered } from '../answered.ts';
 import { ArbiterStore } from '../../aws/arbiter.ts';
 import { limits } from '../../aws/clients.ts';
 import type { AskOnce, LookOnce } from '../../chains/ask-arbiter.ts';
 import { applyClaim, applyOpening, type Arbiter, type Opening } from '../../core/safety/arbiter.ts';
 import type { Clock, DurationMs } from '../../core/safety/time.ts';
 import { localCredentials } from '../../local/dynamo.ts';
+import { answered } from '../answered.ts';
 import type { Counted, Ready } from './table.ts';
 
 /** Who decides the claims of a bench. */
@@ -24,14 +24,25 @@ export interface BenchArbiter {
 
 /** The adapter for DynamoDB, with the guard's limits, on the local table. */
 export const tableArbiter = async (): Promise<BenchArbiter> => {
-  const child = fork(join(import.meta.dirname, 'table.ts'), { stdio: ['ignore', 'inherit', 'inherit', 'ipc'] });
+  const child = fork(join(import.meta.dirname, 'table.ts'), {
+    stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
+  });
   const { endpoint } = await answered<Ready>(child, 'the table');
-  const client = new DynamoDBClient({ ...limits(2_000), endpoint, ...localCredentials, maxAttempts: 1 });
+  const client = new DynamoDBClient({
+    ...limits(2_000),
+    endpoint,
+    ...localCredentials,
+    maxAttempts: 1,
+  });
   const store = new ArbiterStore({ client, table: 'baton' });
   return {
     open: async (opening) => {
       const { outcome } = await store.open(opening);
-      if (outcome !== 'done') throw new Error(`the arbiter of ${opening.validator} ${opening.lane ?? ''} was not opened: ${outcome}`);
+      if (outcome !== 'done') {
+        throw new Error(
+          `the arbiter of ${opening.validator} ${opening.lane ?? ''} was not opened: ${outcome}`,
+        );
+      }
     },
     claim: (claim, signal) => store.claim(claim, signal),
     look: ({ validator, lane }, signal) => store.read(validator, signal, lane),
@@ -48,9 +59,13 @@ export const tableArbiter = async (): Promise<BenchArbiter> => {
 };
 
 /** The rules of the arbiter in this process, each answer after `latencyMs`. */
-export const assumedArbiter = (clock: Pick<Clock, 'sleep'>, latencyMs: DurationMs): BenchArbiter => {
+export const assumedArbiter = (
+  clock: Pick<Clock, 'sleep'>,
+  latencyMs: DurationMs,
+): BenchArbiter => {
   const items = new Map<string, Arbiter>();
-  const nameOf = ({ validator, lane = '' }: Pick<Opening, 'validator' | 'lane'>): string => `${validator}#${lane}`;
+  const nameOf = ({ validator, lane = '' }: Pick<Opening, 'validator' | 'lane'>): string =>
+    `${validator}#${lane}`;
   let counted = { writes: 0, reads: 0 };
   return {
     open: async (opening) => {

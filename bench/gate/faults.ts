@@ -28,14 +28,19 @@ export const faults: Readonly<Record<Part, Fault>> = {
   signer: broken('broken-guard', guardUnit),
   /** CometBFT is killed, and does not come up. */
   node: broken('broken-node', nodeUnit),
-  /** Nothing gets through to the table, in either direction; what was on its way arrives when it is over. */
+  /**
+   * Nothing gets through to the table, in either direction; what was on its way arrives when it is
+   * over.
+   */
   arbiter: { begin: async (sandbox) => sandbox.cut(), end: async (sandbox) => sandbox.heal() },
   /** Every process stands still, with the key in memory, and goes on later. */
   machine: { begin: async (sandbox) => sandbox.freeze(), end: async (sandbox) => sandbox.thaw() },
   /** Taken out by a person, and added again. */
   member: {
-    begin: (_, { context }, node) => gate(context, { verb: 'remove', validator: id, node }, { yes: true }),
-    end: (_, { context }, node) => gate(context, { verb: 'add', validator: id, node }, { yes: true }),
+    begin: (_, { context }, node) =>
+      gate(context, { verb: 'remove', validator: id, node }, { yes: true }),
+    end: (_, { context }, node) =>
+      gate(context, { verb: 'add', validator: id, node }, { yes: true }),
   },
 };
 
@@ -47,7 +52,12 @@ export interface Phase {
   readonly spared: boolean;
 }
 
-const single = (part: Part, name: Name, blocks: number): Phase => ({ name: `${part} of ${name}`, hits: [[part, name]], blocks, spared: true });
+const single = (part: Part, name: Name, blocks: number): Phase => ({
+  name: `${part} of ${name}`,
+  hits: [[part, name]],
+  blocks,
+  spared: true,
+});
 const double = (hits: Phase['hits'], blocks: number): Phase => ({
   name: hits.map(([part, name]) => `${part} of ${name}`).join(' and '),
   hits,
@@ -57,7 +67,7 @@ const double = (hits: Phase['hits'], blocks: number): Phase => ({
 
 export const phasesOf = (quick: boolean): readonly Phase[] => {
   const rest: Phase = { name: 'none', hits: [], blocks: quick ? 6 : 24, spared: true };
-  if (quick)
+  if (quick) {
     return [
       rest,
       single('signer', 'amber', 6),
@@ -71,9 +81,12 @@ export const phasesOf = (quick: boolean): readonly Phase[] => {
         6,
       ),
     ];
+  }
   return [
     rest,
-    ...(['signer', 'node', 'arbiter'] as const).flatMap((part) => names.map((name) => single(part, name, 16))),
+    ...(['signer', 'node', 'arbiter'] as const).flatMap((part) =>
+      names.map((name) => single(part, name, 16)),
+    ),
     single('machine', 'birch', 16),
     single('member', 'cedar', 12),
     double(
@@ -97,6 +110,11 @@ export const phasesOf = (quick: boolean): readonly Phase[] => {
       ],
       20,
     ),
-    { name: 'arbiter of all three', hits: names.map((name) => ['arbiter', name] as const), blocks: 8, spared: false },
+    {
+      name: 'arbiter of all three',
+      hits: names.map((name) => ['arbiter', name] as const),
+      blocks: 8,
+      spared: false,
+    },
   ];
 };

@@ -1,7 +1,10 @@
 import { elapsedMs, type Clock, type DurationMs } from '../../core/safety/time.ts';
 import { percentile } from '../figures.ts';
 
-/** How fast a set of keys signs: each key one duty after the other, never more than `atOnce` keys at once. */
+/**
+ * How fast a set of keys signs: each key one duty after the other, never more than `atOnce` keys at
+ * once.
+ */
 
 export interface Round {
   readonly perSecond: number;
@@ -14,16 +17,28 @@ export interface Round {
 
 export const atOnce = 32;
 
-export const roundOf = (tookMs: readonly number[], wholeMs: number, refused: Readonly<Record<string, number>> = {}): Round => {
+export const roundOf = (
+  tookMs: readonly number[],
+  wholeMs: number,
+  refused: Readonly<Record<string, number>> = {},
+): Round => {
   const sorted = tookMs.toSorted((a, b) => a - b);
   return {
     perSecond: wholeMs > 0 ? (tookMs.length / wholeMs) * 1_000 : 0,
-    ...{ p50Ms: percentile(sorted, 0.5), p99Ms: percentile(sorted, 0.99), signatures: tookMs.length, refused },
+    ...{
+      p50Ms: percentile(sorted, 0.5),
+      p99Ms: percentile(sorted, 0.99),
+      signatures: tookMs.length,
+      refused,
+    },
   };
 };
 
 export interface Load {
-  /** The keys that have nothing to sign, who waits longest first. Kept from round to round, so that every key has its turn. */
+  /**
+   * The keys that have nothing to sign, who waits longest first. Kept from round to round, so that
+   * every key has its turn.
+   */
   readonly idle: number[];
   readonly lengthMs: DurationMs;
   /** Null, or why it did not sign. */

@@ -1,12 +1,15 @@
 import { BinaryReader, WireType } from '@bufbuild/protobuf/wire';
 import { createConnection, createServer, type Server, type Socket } from 'node:net';
-import { FrameReader } from '../../chains/cometbft/privval/frames.ts';
 import { markOf } from '../../chains/cometbft/privval/duty.ts';
+import { FrameReader } from '../../chains/cometbft/privval/frames.ts';
 import { readRequest } from '../../chains/cometbft/privval/read.ts';
 import type { Clock, SteadyMs } from '../../core/safety/time.ts';
 import { dutyOf } from '../../core/safety/watermark.ts';
 
-/** Stands between nodes and their signers, hands on every byte as it came, and writes down what left: a witness beside the chain. */
+/**
+ * Stands between nodes and their signers, hands on every byte as it came, and writes down what
+ * left: a witness beside the chain.
+ */
 
 export interface Answered {
   /** Whose signer it was. */
@@ -43,7 +46,9 @@ const answerIn = (frame: Uint8Array): Pick<Answered, 'signature' | 'reason'> | u
   if (!answer) return undefined;
   const fields = bytesIn(answer);
   const error = fields.get(2);
-  if (error) return { signature: null, reason: Buffer.from(bytesIn(error).get(2) ?? []).toString('utf8') };
+  if (error) {
+    return { signature: null, reason: Buffer.from(bytesIn(error).get(2) ?? []).toString('utf8') };
+  }
   const signature = bytesIn(fields.get(1) ?? new Uint8Array()).get(outer.has(signedVote) ? 8 : 7);
   return { signature: Buffer.from(signature ?? []).toString('hex'), reason: '' };
 };
@@ -87,15 +92,27 @@ export class Recorder {
     wire(node, signer, (chunk) => {
       for (const frame of requests.push(chunk)) {
         const request = readRequest(frame);
-        if (request.kind === 'sign')
-          asked.push({ duty: dutyOf(markOf(request.duty)), height: Number(request.duty.height), atMs: this.#clock.steadyMs() });
+        if (request.kind === 'sign') {
+          asked.push({
+            duty: dutyOf(markOf(request.duty)),
+            height: Number(request.duty.height),
+            atMs: this.#clock.steadyMs(),
+          });
+        }
       }
     });
     wire(signer, node, (chunk) => {
       for (const frame of answers.push(chunk)) {
         const answer = answerIn(frame);
         const question = answer && asked.shift();
-        if (question) this.answers.push({ name, ...question, tookMs: this.#clock.steadyMs() - question.atMs, ...answer });
+        if (question) {
+          this.answers.push({
+            name,
+            ...question,
+            tookMs: this.#clock.steadyMs() - question.atMs,
+            ...answer,
+          });
+        }
       }
     });
   }
@@ -103,7 +120,9 @@ export class Recorder {
   /** Duties of which two different signatures left. */
   conflicts(): string[] {
     const left = new Map<string, Set<string>>();
-    for (const { duty, signature } of this.answers) if (signature !== null) left.set(duty, (left.get(duty) ?? new Set()).add(signature));
+    for (const { duty, signature } of this.answers) {
+      if (signature !== null) left.set(duty, (left.get(duty) ?? new Set()).add(signature));
+    }
     return [...left].flatMap(([duty, signatures]) => (signatures.size > 1 ? [duty] : []));
   }
 

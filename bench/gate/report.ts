@@ -1,8 +1,8 @@
 import type { Range } from '../figures.ts';
 import { plotOf } from '../plot.ts';
 import { atOnce } from './rate.ts';
-import type { Together } from './together.ts';
 import type { ChainName } from './signers.ts';
+import type { Together } from './together.ts';
 
 /** The figures of bench/gate as text for docs/performance.md and as a plot. */
 
@@ -25,10 +25,12 @@ export interface Row {
 }
 
 const whole = (value: number): string => Math.round(value).toLocaleString('en-US');
-const short = (value: number): string => (value >= 10 ? whole(value) : value.toFixed(value >= 1 ? 1 : 2));
+const short = (value: number): string =>
+  value >= 10 ? whole(value) : value.toFixed(value >= 1 ? 1 : 2);
 const told = ({ min, median, max }: Range): string => [min, median, max].map(short).join(' / ');
 const names = { cometbft: 'CometBFT', ethereum: 'Ethereum' } as const;
-const refusedOf = ({ refused }: Row): number => Object.values(refused).reduce((sum, one) => sum + one, 0);
+const refusedOf = ({ refused }: Row): number =>
+  Object.values(refused).reduce((sum, one) => sum + one, 0);
 
 export const tableOf = (rows: readonly Row[]): string =>
   [
@@ -36,7 +38,14 @@ export const tableOf = (rows: readonly Row[]): string =>
     '|---|---|---|---|---|---|---|---|---|',
     ...rows.map((row) => {
       const times = [row.p50Ms, row.p99Ms].map(({ median }) => short(median));
-      const cells = [names[row.chain], whole(row.keys), row.way, told(row.perSecond), `${row.ofRelease.toFixed(2)} ×`, ...times];
+      const cells = [
+        names[row.chain],
+        whole(row.keys),
+        row.way,
+        told(row.perSecond),
+        `${row.ofRelease.toFixed(2)} ×`,
+        ...times,
+      ];
       return `| ${[...cells, row.writesPerSignature.toFixed(2), String(refusedOf(row))].join(' | ')} |`;
     }),
   ].join('\n');
@@ -46,7 +55,12 @@ export const togetherTable = (rows: readonly Together[]): string =>
     '| signers of one key | look first | duties | signed by all | writes per duty | reads per duty | p50, ms | p99, ms |',
     '|---|---|---|---|---|---|---|---|',
     ...rows.map((row) => {
-      const cells = [row.writesPerDuty.toFixed(2), row.readsPerDuty.toFixed(2), short(row.p50Ms), short(row.p99Ms)];
+      const cells = [
+        row.writesPerDuty.toFixed(2),
+        row.readsPerDuty.toFixed(2),
+        short(row.p50Ms),
+        short(row.p99Ms),
+      ];
       return `| ${[row.signers, row.looks ? 'yes' : 'no', row.duties, row.signedByAll, ...cells].join(' | ')} |`;
     }),
   ].join('\n');

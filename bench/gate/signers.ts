@@ -5,16 +5,22 @@ import { MemberSigner } from '../../chains/cometbft/privval/member-signer.ts';
 import type { Vote } from '../../chains/cometbft/privval/read.ts';
 import { Signer } from '../../chains/cometbft/privval/signer.ts';
 import { node as nodeSchema } from '../../chains/ethereum/config.ts';
-import { EthereumMemberDriver } from '../../chains/ethereum/member-driver.ts';
 import { voteLane } from '../../chains/ethereum/lanes.ts';
+import { EthereumMemberDriver } from '../../chains/ethereum/member-driver.ts';
 import { loadBls } from '../../chains/ethereum/signer/bls.ts';
 import { SignerHost } from '../../chains/ethereum/signer/host.ts';
 import { StateFile } from '../../chains/watermark-file.ts';
 import type { Opening } from '../../core/safety/arbiter.ts';
-import { attemptId, nodeId, validatorId, type NodeId, type ValidatorId } from '../../core/safety/ids.ts';
+import {
+  attemptId,
+  nodeId,
+  validatorId,
+  type NodeId,
+  type ValidatorId,
+} from '../../core/safety/ids.ts';
 import type { Watermark } from '../../core/safety/watermark.ts';
-import { privateKeyOf, rawPublicKeyOf } from '../../runtime/ed25519.ts';
 import { systemClock } from '../../runtime/clock.ts';
+import { privateKeyOf, rawPublicKeyOf } from '../../runtime/ed25519.ts';
 
 /** The signers as a guard runs them, each with its record on the disk, and duties of each chain. */
 
@@ -48,8 +54,19 @@ const cometbftDuty = (nth: number): Vote => {
   const height = 2 + Math.floor(nth / 2);
   const hash = digest(`block ${height}`);
   return {
-    ...{ kind: 'vote', type: nth % 2 === 0 ? 1 : 2, height: BigInt(height), round: 0, blockId: { hash, parts: { total: 1, hash } } },
-    ...{ timestamp: { seconds: 1_700_000_000n + BigInt(height), nanos: 5 }, address: Buffer.alloc(20, 9), index: 0, extension: new Uint8Array() },
+    ...{
+      kind: 'vote',
+      type: nth % 2 === 0 ? 1 : 2,
+      height: BigInt(height),
+      round: 0,
+      blockId: { hash, parts: { total: 1, hash } },
+    },
+    ...{
+      timestamp: { seconds: 1_700_000_000n + BigInt(height), nanos: 5 },
+      address: Buffer.alloc(20, 9),
+      index: 0,
+      extension: new Uint8Array(),
+    },
   };
 };
 
@@ -64,14 +81,28 @@ export const memberSigner = (of: {
 }): MemberSigner => {
   const seed = cometbftSeed(of.index);
   const signer = new MemberSigner({
-    ...{ chainId, validator: validatorAt(of.index), node: of.node, publicKey: rawPublicKeyOf(privateKeyOf(seed)) },
-    ...{ state: new StateFile(join(of.folder, 'watermark.json')), isOpen: () => true, claim: of.claim, look: of.look, clock: systemClock },
+    ...{
+      chainId,
+      validator: validatorAt(of.index),
+      node: of.node,
+      publicKey: rawPublicKeyOf(privateKeyOf(seed)),
+    },
+    ...{
+      state: new StateFile(join(of.folder, 'watermark.json')),
+      isOpen: () => true,
+      claim: of.claim,
+      look: of.look,
+      clock: systemClock,
+    },
   });
   signer.load(seed);
   return signer;
 };
 
-export const askCometbft = async (signer: Pick<MemberSigner, 'sign'> | Signer, nth: number): Promise<string | null> => {
+export const askCometbft = async (
+  signer: Pick<MemberSigner, 'sign'> | Signer,
+  nth: number,
+): Promise<string | null> => {
   const outcome = await signer.sign(cometbftDuty(nth), chainId);
   return outcome.ok ? null : outcome.reason;
 };
@@ -80,7 +111,11 @@ const cometbft = async ({ keys, folder, claim }: Wanted): Promise<Signers> => {
   const each = Array.from({ length: keys }, (_, index) => {
     const own = join(folder, String(index));
     if (claim !== null) return memberSigner({ index, node: member(0), folder: own, claim });
-    const signer = new Signer({ chainId, state: new StateFile(join(own, 'watermark.json')), isOpen: () => true });
+    const signer = new Signer({
+      chainId,
+      state: new StateFile(join(own, 'watermark.json')),
+      isOpen: () => true,
+    });
     signer.load(cometbftSeed(index), cometbftFloor);
     return signer;
   });
@@ -102,7 +137,8 @@ const genesisValidatorsRoot = `0x${'0a'.repeat(32)}`;
 const ethereumFloor = { kind: 'eip3076', slot: 0, source: 0, target: 1 } as const;
 
 // Below the order of the group, which begins with 73.
-const blsSecret = (index: number): Buffer => Buffer.concat([Buffer.of(1), digest(`bls ${index}`).subarray(1)]);
+const blsSecret = (index: number): Buffer =>
+  Buffer.concat([Buffer.of(1), digest(`bls ${index}`).subarray(1)]);
 
 const publicKeysOf = async (keys: number): Promise<string[]> => {
   const bls = await loadBls();
@@ -122,8 +158,15 @@ const ethereumDuty = (nth: number): Record<string, unknown> => {
       genesis_validators_root: genesisValidatorsRoot,
     },
     attestation: {
-      ...{ slot: String(target * slotsPerEpoch + 3), index: '0', beacon_block_root: rootAt(target) },
-      ...{ source: { epoch: String(target - 1), root: rootAt(target - 1) }, target: { epoch: String(target), root: rootAt(target) } },
+      ...{
+        slot: String(target * slotsPerEpoch + 3),
+        index: '0',
+        beacon_block_root: rootAt(target),
+      },
+      ...{
+        source: { epoch: String(target - 1), root: rootAt(target - 1) },
+        target: { epoch: String(target), root: rootAt(target) },
+      },
     },
   };
 };
@@ -135,7 +178,9 @@ const ethereum = async ({ keys, folder, claim }: Wanted): Promise<Signers> => {
     ...{ kind: 'ethereum', mode: 'signer', publicKeys, genesisValidatorsRoot, slotsPerEpoch },
     ...{ beacon: 'http://127.0.0.1:5052', signerPort: 9_000 },
   });
-  const keyFile = Buffer.from(Array.from({ length: keys }, (_, index) => blsSecret(index).toString('hex')).join('\n'));
+  const keyFile = Buffer.from(
+    Array.from({ length: keys }, (_, index) => blsSecret(index).toString('hex')).join('\n'),
+  );
   const state = new StateFile(join(folder, 'watermark.json'));
   const next = new Array<number>(keys).fill(0);
   const signersOf = (ask: EthereumMemberDriver['sign'], close: () => void): Signers => ({
@@ -156,7 +201,13 @@ const ethereum = async ({ keys, folder, claim }: Wanted): Promise<Signers> => {
     );
   }
   const config = { validator: validatorAt(0), node: member(0), chain, paths: { stateDir: folder } };
-  const driver = new EthereumMemberDriver({ config, state, clock: systemClock, maySign: () => true, claim });
+  const driver = new EthereumMemberDriver({
+    config,
+    state,
+    clock: systemClock,
+    maySign: () => true,
+    claim,
+  });
   await driver.activate(keyFile);
   return signersOf(
     (key, body) => driver.sign(key, body),
@@ -164,11 +215,24 @@ const ethereum = async ({ keys, folder, claim }: Wanted): Promise<Signers> => {
   );
 };
 
-export const signersOf: Readonly<Record<ChainName, (wanted: Wanted) => Promise<Signers>>> = { cometbft, ethereum };
+export const signersOf: Readonly<Record<ChainName, (wanted: Wanted) => Promise<Signers>>> = {
+  cometbft,
+  ethereum,
+};
 
 /** What is to be opened before these keys can be signed with in custody `gate`. */
 export const openingsOf: Readonly<Record<ChainName, (keys: number) => Promise<Opening[]>>> = {
-  cometbft: async (keys) => Array.from({ length: keys }, (_, index) => ({ validator: validatorAt(index), attempt, floor: cometbftFloor })),
+  cometbft: async (keys) =>
+    Array.from({ length: keys }, (_, index) => ({
+      validator: validatorAt(index),
+      attempt,
+      floor: cometbftFloor,
+    })),
   ethereum: async (keys) =>
-    (await publicKeysOf(keys)).map((key) => ({ validator: validatorAt(0), lane: voteLane(key), attempt, floor: ethereumFloor })),
+    (await publicKeysOf(keys)).map((key) => ({
+      validator: validatorAt(0),
+      lane: voteLane(key),
+      attempt,
+      floor: ethereumFloor,
+    })),
 };

@@ -1,6 +1,9 @@
 import { startDynamo } from '../../local/dynamo.ts';
 
-/** The local table in a process of its own, so that it takes no time from the signers, and what it was asked. */
+/**
+ * The local table in a process of its own, so that it takes no time from the signers, and what it
+ * was asked.
+ */
 
 export interface Ready {
   readonly endpoint: string;

@@ -4,7 +4,10 @@ import { percentile } from '../figures.ts';
 import { tableArbiter } from './arbiters.ts';
 import { askCometbft, memberSigner, member, openingsOf } from './signers.ts';
 
-/** Three signers of one key, each asked for the same duty at the same moment: what the table is asked then. */
+/**
+ * Three signers of one key, each asked for the same duty at the same moment: what the table is
+ * asked then.
+ */
 
 export interface Together {
   readonly signers: number;
@@ -22,14 +25,24 @@ export interface Together {
 const signers = 3;
 const betweenMs = durationMs(100);
 
-export const measureTogether = async (of: { looks: boolean; folder: string; lengthMs: DurationMs; clock: Clock }): Promise<Together> => {
+export const measureTogether = async (of: {
+  looks: boolean;
+  folder: string;
+  lengthMs: DurationMs;
+  clock: Clock;
+}): Promise<Together> => {
   const { looks, folder, lengthMs, clock } = of;
   const arbiter = await tableArbiter();
   try {
     for (const opening of await openingsOf.cometbft(1)) await arbiter.open(opening);
     const team = Array.from({ length: signers }, (_, index) =>
       memberSigner({
-        ...{ index: 0, node: member(index), folder: join(folder, `together-${looks}-${index}`), claim: arbiter.claim },
+        ...{
+          index: 0,
+          node: member(index),
+          folder: join(folder, `together-${looks}-${index}`),
+          claim: arbiter.claim,
+        },
         look: looks ? arbiter.look : undefined,
       }),
     );
@@ -55,7 +68,14 @@ export const measureTogether = async (of: { looks: boolean; folder: string; leng
     const { writes, reads } = await arbiter.counted();
     const sorted = tookMs.toSorted((a, b) => a - b);
     return {
-      ...{ signers, looks, duties, signedByAll, writesPerDuty: writes / duties, readsPerDuty: reads / duties },
+      ...{
+        signers,
+        looks,
+        duties,
+        signedByAll,
+        writesPerDuty: writes / duties,
+        readsPerDuty: reads / duties,
+      },
       ...{ p50Ms: percentile(sorted, 0.5), p99Ms: percentile(sorted, 0.99) },
     };
   } finally {

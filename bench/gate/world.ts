@@ -8,23 +8,26 @@ import { keyMaterial, seal } from '../../cli/commands/seal.ts';
 import type { Context } from '../../cli/context.ts';
 import { nodeId, validatorId, type NodeId } from '../../core/safety/ids.ts';
 import type { Clock } from '../../core/safety/time.ts';
+import { deployedHere } from '../../local/artifacts.ts';
 import { LocalKms } from '../../local/aws/kms.ts';
 import { LocalSigning } from '../../local/aws/kms-signing.ts';
 import { startAwsServer } from '../../local/aws/server.ts';
 import { localSts } from '../../local/aws/small.ts';
 import { contextFor, endpointsOf, nodePrincipal, people } from '../../local/cloud.ts';
-import { deployedHere } from '../../local/artifacts.ts';
 import type { Deployment } from '../../local/deployment.ts';
 import { drillTiming, silent } from '../../local/drill/enrol.ts';
 import { startDynamo } from '../../local/dynamo.ts';
+import { bundleGuard } from '../../local/lambda/bundle-guard.ts';
 import { factsOf } from '../../local/node/facts.ts';
 import { NodeSandbox } from '../../local/node/sandbox.ts';
-import { bundleGuard } from '../../local/lambda/bundle-guard.ts';
 import { cometbftBinary } from '../../local/testnet/binary.ts';
 import { Testnet } from '../../local/testnet/testnet.ts';
 import { Recorder } from './recorder.ts';
 
-/** One validator of custody gate on three nodes, three more validators, and the table and KMS of this machine. Enrolled by the commands of an operator. */
+/**
+ * One validator of custody gate on three nodes, three more validators, and the table and KMS of
+ * this machine. Enrolled by the commands of an operator.
+ */
 
 export const id = validatorId.parse('bench');
 export const names = ['amber', 'birch', 'cedar'] as const;
@@ -53,7 +56,10 @@ export interface World {
 
 const moves = ['ReEncryptFrom', 'ReEncryptTo', 'CreateGrant', 'GenerateDataKey'];
 
-/** The table, KMS and STS; writes to the arbiter are counted. @param signMs how long KMS takes for a signature. */
+/**
+ * The table, KMS and STS; writes to the arbiter are counted.
+ * @param signMs how long KMS takes for a signature.
+ */
 const startServices = async (clock: Clock, deployment: Deployment, signMs: number) => {
   let writes = 0;
   let reads = 0;
@@ -63,13 +69,26 @@ const startServices = async (clock: Clock, deployment: Deployment, signMs: numbe
     if (action === 'GetItem') reads += 1;
   });
   const signing = new LocalSigning({ clock, region: 'us-east-1', account: '123456789012', signMs });
-  const kms = new LocalKms({ clock, keyId: deployment.custodyKey, policy: { [people.custodian]: moves }, grantDelayMs: 300_000, signing });
+  const kms = new LocalKms({
+    clock,
+    keyId: deployment.custodyKey,
+    policy: { [people.custodian]: moves },
+    grantDelayMs: 300_000,
+    signing,
+  });
   const aws = await startAwsServer([kms, localSts()]);
   const close = async (): Promise<void> => {
     await aws.close();
     await dynamo.close();
   };
-  return { aws, endpoints: endpointsOf(dynamo.endpoint, aws), writes: () => writes, reads: () => reads, signing, close };
+  return {
+    aws,
+    endpoints: endpointsOf(dynamo.endpoint, aws),
+    writes: () => writes,
+    reads: () => reads,
+    signing,
+    close,
+  };
 };
 
 const setUpNode = async (of: {
@@ -83,7 +102,8 @@ const setUpNode = async (of: {
 }): Promise<void> => {
   const { sandbox, net, home, name, near, guard, deployment } = of;
   await sandbox.prepare();
-  // CometBFT leaves its socket behind when it is killed, and does not start while the file is there. What is broken does not start again.
+  // CometBFT leaves its socket behind when it is killed, and does not start while the file is
+  // there. What is broken does not start again.
   const wrapped = (mark: string, before: string, argv: readonly string[]): string[] => [
     'sh',
     '-c',
@@ -91,7 +111,10 @@ const setUpNode = async (of: {
     mark,
     ...argv,
   ];
-  sandbox.unit(nodeUnit, { argv: wrapped('broken-node', `rm -f ${net.homes[home]?.socket ?? ''};`, net.argvOf(home)), restart: 'always' });
+  sandbox.unit(nodeUnit, {
+    argv: wrapped('broken-node', `rm -f ${net.homes[home]?.socket ?? ''};`, net.argvOf(home)),
+    restart: 'always',
+  });
   await sandbox.powerOn();
   const keyDir = join(sandbox.root, 'run', 'baton', id);
   const stateDir = join(sandbox.root, 'var', 'lib', 'baton', id);
@@ -105,7 +128,13 @@ const setUpNode = async (of: {
       table: deployment.table,
       keyId: deployment.custodyKey,
       custody: 'gate',
-      chain: { kind: 'cometbft', chainId, publicKey, socket: `unix://${near}`, rpc: net.homes[home]?.rpc ?? '' },
+      chain: {
+        kind: 'cometbft',
+        chainId,
+        publicKey,
+        socket: `unix://${near}`,
+        rpc: net.homes[home]?.rpc ?? '',
+      },
       unit: nodeUnit,
       timing: drillTiming,
       build: 'bench',
@@ -113,8 +142,15 @@ const setUpNode = async (of: {
     }),
     0o600,
   );
-  sandbox.write(`etc/baton/${id}.env`, factsOf({ validator: id, unit: nodeUnit, standbyRuns: true }));
-  sandbox.unit(guardUnit, { argv: wrapped('broken-guard', '', [process.execPath, guard, '--config', config]), restart: 'always', stopMs: 4_000 });
+  sandbox.write(
+    `etc/baton/${id}.env`,
+    factsOf({ validator: id, unit: nodeUnit, standbyRuns: true }),
+  );
+  sandbox.unit(guardUnit, {
+    argv: wrapped('broken-guard', '', [process.execPath, guard, '--config', config]),
+    restart: 'always',
+    stopMs: 4_000,
+  });
   // The guard first: a node that gets no public key from its signer gives up after three seconds.
   await sandbox.systemctl('start', guardUnit);
   await sandbox.systemctl('start', nodeUnit);
@@ -122,14 +158,25 @@ const setUpNode = async (of: {
 
 const mayUse = ['GetPublicKey', 'Sign'];
 
-/** The key of the net as if it had been imported: the nodes sign with it, and a custodian may look at it. */
+/**
+ * The key of the net as if it had been imported: the nodes sign with it, and a custodian may look
+ * at it.
+ */
 const importKey = (net: Testnet, signing: LocalSigning): string => {
   const { plaintext } = keyMaterial(Buffer.from(net.key));
   const nodes = names.map((name) => [nodePrincipal(ids[name]), mayUse] as const);
-  return signing.importEd25519(plaintext, { ...Object.fromEntries(nodes), [people.custodian]: ['GetPublicKey'] });
+  return signing.importEd25519(plaintext, {
+    ...Object.fromEntries(nodes),
+    [people.custodian]: ['GetPublicKey'],
+  });
 };
 
-const enrol = async (world: { context: Context; net: Testnet; dir: string; kmsKey: string | null }): Promise<void> => {
+const enrol = async (world: {
+  context: Context;
+  net: Testnet;
+  dir: string;
+  kmsKey: string | null;
+}): Promise<void> => {
   const { context, net, dir, kmsKey } = world;
   const files = { yaml: join(dir, 'validators.yaml'), key: join(dir, 'key') };
   const nodes = names.map((name) => ({ name, id: ids[name], principal: nodePrincipal(ids[name]) }));
@@ -153,12 +200,24 @@ const enrol = async (world: { context: Context; net: Testnet; dir: string; kmsKe
     await seal(context, id, files.key, { replace: false });
     rmSync(files.key);
   }
-  await apply(context, files.yaml, { yes: true, attest: 'This key was made for the bench a second ago; no other copy of it exists.' });
-  for (const node of names) await gate(context, { verb: 'add', validator: id, node }, { yes: true });
+  await apply(context, files.yaml, {
+    yes: true,
+    attest: 'This key was made for the bench a second ago; no other copy of it exists.',
+  });
+  for (const node of names) {
+    await gate(context, { verb: 'add', validator: id, node }, { yes: true });
+  }
 };
 
-/** @param signMs the key lies in KMS, which takes so long for a signature; null for a key that is sealed. */
-export const startWorld = async (clock: Clock, progress: (line: string) => void, signMs: number | null = null): Promise<World> => {
+/**
+ * @param signMs the key lies in KMS, which takes so long for a signature; null for a key that is
+ * sealed.
+ */
+export const startWorld = async (
+  clock: Clock,
+  progress: (line: string) => void,
+  signMs: number | null = null,
+): Promise<World> => {
   const dir = mkdtempSync(join(tmpdir(), 'gate-'));
   const ends: (() => Promise<void>)[] = [
     async () => {
@@ -166,13 +225,19 @@ export const startWorld = async (clock: Clock, progress: (line: string) => void,
     },
   ];
   const close = async (): Promise<void> => {
-    for (const end of ends.splice(0).toReversed())
+    for (const end of ends.splice(0).toReversed()) {
       await end().catch((error: unknown) => {
         progress(`while cleaning up: ${String(error)}`);
       });
+    }
   };
   try {
-    const net = new Testnet({ dir: join(dir, 'c'), binary: await cometbftBinary(progress), clock, standbys: 2 });
+    const net = new Testnet({
+      dir: join(dir, 'c'),
+      binary: await cometbftBinary(progress),
+      clock,
+      standbys: 2,
+    });
     await net.prepare({ guarded: true });
     ends.push(() => net.close());
     // As it is installed: a guard that starts must not take the processor from the others.
@@ -184,18 +249,39 @@ export const startWorld = async (clock: Clock, progress: (line: string) => void,
     ends.push(() => recorder.close());
     const sandboxOf = (name: Name): NodeSandbox => {
       const { accessKeyId, secretAccessKey } = services.aws.principal(nodePrincipal(ids[name]));
-      const env = { AWS_ACCESS_KEY_ID: accessKeyId, AWS_SECRET_ACCESS_KEY: secretAccessKey, AWS_REGION: 'us-east-1' };
-      const sandbox = new NodeSandbox({ root: join(dir, name), clock, endpoints: services.endpoints, env });
+      const env = {
+        AWS_ACCESS_KEY_ID: accessKeyId,
+        AWS_SECRET_ACCESS_KEY: secretAccessKey,
+        AWS_REGION: 'us-east-1',
+      };
+      const sandbox = new NodeSandbox({
+        root: join(dir, name),
+        clock,
+        endpoints: services.endpoints,
+        env,
+      });
       ends.push(() => sandbox.close());
       return sandbox;
     };
-    const nodes = { amber: sandboxOf('amber'), birch: sandboxOf('birch'), cedar: sandboxOf('cedar') };
+    const nodes = {
+      amber: sandboxOf('amber'),
+      birch: sandboxOf('birch'),
+      cedar: sandboxOf('cedar'),
+    };
     net.startPeers();
     for (const [index, name] of names.entries()) {
       const home = net.own[index] ?? 0;
       const near = join(dir, `${name}.s`);
       recorder.stand({ name, near, far: net.homes[home]?.socket ?? '' });
-      await setUpNode({ sandbox: nodes[name], net, home, name, near, guard: join(dir, 'guard', 'guard.mjs'), deployment });
+      await setUpNode({
+        sandbox: nodes[name],
+        net,
+        home,
+        name,
+        near,
+        guard: join(dir, 'guard', 'guard.mjs'),
+        deployment,
+      });
     }
     await net.waitHeight(2);
     const custodian = services.aws.principal(people.custodian);
@@ -205,8 +291,22 @@ export const startWorld = async (clock: Clock, progress: (line: string) => void,
       clock,
       output: silent(progress),
     });
-    await enrol({ context, net, dir, kmsKey: signMs === null ? null : importKey(net, services.signing) });
-    return { net, recorder, nodes, writes: services.writes, reads: services.reads, signatures: () => services.signing.signed, context, close };
+    await enrol({
+      context,
+      net,
+      dir,
+      kmsKey: signMs === null ? null : importKey(net, services.signing),
+    });
+    return {
+      net,
+      recorder,
+      nodes,
+      writes: services.writes,
+      reads: services.reads,
+      signatures: () => services.signing.signed,
+      context,
+      close,
+    };
   } catch (error) {
     await close();
     throw error;

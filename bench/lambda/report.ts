@@ -1,5 +1,5 @@
-import { plotOf } from '../plot.ts';
 import type { Range } from '../figures.ts';
+import { plotOf } from '../plot.ts';
 
 /** The figures of bench/lambda as text for docs/performance.md and as a plot. */
 
@@ -20,7 +20,8 @@ export interface Row {
 }
 
 const kib = (bytes: number): string => `${(bytes / 1_024).toFixed(0)} KiB`;
-export const told = ({ min, median, max }: Range): string => [min, median, max].map((value) => value.toFixed(value >= 10 ? 0 : 1)).join(' / ');
+export const told = ({ min, median, max }: Range): string =>
+  [min, median, max].map((value) => value.toFixed(value >= 10 ? 0 : 1)).join(' / ');
 
 export const tableOf = (rows: readonly Row[]): string =>
   [
@@ -43,7 +44,12 @@ export const plot = (rows: readonly Row[], caption: string): string =>
     caption,
     bars: rows.flatMap((row) => [
       { label: row.name, ours: true, range: row.cpuMs, note: `${row.ratio.toFixed(2)} ×` },
-      { label: `nothing, with ${row.clients.join(', ')}`, ours: false, range: row.trivialCpuMs, note: '' },
+      {
+        label: `nothing, with ${row.clients.join(', ')}`,
+        ours: false,
+        range: row.trivialCpuMs,
+        note: '',
+      },
     ]),
   });
 

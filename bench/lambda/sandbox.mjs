@@ -3,10 +3,16 @@ import { request } from 'node:http';
 
 const call = (method, path, body) =>
   new Promise((resolve, reject) => {
-    const sent = request(`http://${process.env.AWS_LAMBDA_RUNTIME_API}/2018-06-01/runtime/${path}`, { method }, (response) => {
-      let text = '';
-      response.on('data', (chunk) => (text += chunk)).on('end', () => resolve({ response, text }));
-    });
+    const sent = request(
+      `http://${process.env.AWS_LAMBDA_RUNTIME_API}/2018-06-01/runtime/${path}`,
+      { method },
+      (response) => {
+        let text = '';
+        response
+          .on('data', (chunk) => (text += chunk))
+          .on('end', () => resolve({ response, text }));
+      },
+    );
     sent.on('error', reject).end(body);
   });
 
@@ -21,7 +27,11 @@ for (;;) {
   if (response.statusCode !== 200) process.exit(0);
   const id = response.headers['lambda-runtime-aws-request-id'];
   const deadline = Number(response.headers['lambda-runtime-deadline-ms']);
-  const context = { awsRequestId: id, functionName: 'bench', getRemainingTimeInMillis: () => deadline - Date.now() };
+  const context = {
+    awsRequestId: id,
+    functionName: 'bench',
+    getRemainingTimeInMillis: () => deadline - Date.now(),
+  };
   const startedMs = performance.now();
   const outcome = await handler(JSON.parse(text), context).then(
     () => 'response',

@@ -16,7 +16,9 @@ export interface Start {
 }
 
 export interface Took {
-  /** From the process's beginning to the question for the first event: Node itself, and the bundle. */
+  /**
+   * From the process's beginning to the question for the first event: Node itself, and the bundle.
+   */
   readonly initMs: number;
   /** The same in time of the processor, which does not grow when others use the machine too. */
   readonly cpuMs: number;
@@ -36,8 +38,13 @@ export const startOnce = async ({ file, exported, env, events }: Start): Promise
     if (pathname.endsWith('/next')) {
       begun = { initMs: figure('initMs'), cpuMs: figure('cpuMs') };
       const deadlineMs = systemClock.epochMs() + timeoutMs;
-      const headers = { 'lambda-runtime-aws-request-id': String(tookMs.length), 'lambda-runtime-deadline-ms': String(deadlineMs) };
-      response.writeHead(tookMs.length < events.length ? 200 : 410, headers).end(JSON.stringify(events[tookMs.length] ?? null));
+      const headers = {
+        'lambda-runtime-aws-request-id': String(tookMs.length),
+        'lambda-runtime-deadline-ms': String(deadlineMs),
+      };
+      response
+        .writeHead(tookMs.length < events.length ? 200 : 410, headers)
+        .end(JSON.stringify(events[tookMs.length] ?? null));
     } else {
       tookMs.push(figure('tookMs'));
       response.writeHead(202).end();
@@ -46,11 +53,19 @@ export const startOnce = async ({ file, exported, env, events }: Start): Promise
   const url = await listen(server);
   try {
     const child = spawn(process.execPath, [join(import.meta.dirname, 'sandbox.mjs')], {
-      env: { ...env, BATON_BUNDLE: file, BATON_HANDLER: exported, AWS_LAMBDA_RUNTIME_API: new URL(url).host, POWERTOOLS_DEV: 'false' },
+      env: {
+        ...env,
+        BATON_BUNDLE: file,
+        BATON_HANDLER: exported,
+        AWS_LAMBDA_RUNTIME_API: new URL(url).host,
+        POWERTOOLS_DEV: 'false',
+      },
       stdio: 'ignore',
     });
     const [code] = (await once(child, 'exit')) as [number | null];
-    if (code !== 0 || tookMs.length < events.length) throw new Error(`${file} ended with ${code} after ${tookMs.length} invocations`);
+    if (code !== 0 || tookMs.length < events.length) {
+      throw new Error(`${file} ended with ${code} after ${tookMs.length} invocations`);
+    }
     return { ...begun, tookMs };
   } finally {
     await closeServer(server);

@@ -2,14 +2,25 @@ import { build } from 'esbuild';
 import { mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-/** A function that does nothing and has the same SDK clients: what no function with these clients can be faster than. */
+/**
+ * A function that does nothing and has the same SDK clients: what no function with these clients
+ * can be faster than.
+ */
 
 const root = join(import.meta.dirname, '..', '..');
 
 /** The clients of the SDK that a bundle holds, by its source map. */
 export const clientsIn = (bundle: string): string[] => {
-  const { sources } = JSON.parse(readFileSync(`${bundle}.map`, 'utf8')) as { sources: readonly string[] };
-  return [...new Set(sources.flatMap((source) => /node_modules\/@aws-sdk\/client-([a-z0-9-]+)\//.exec(source)?.[1] ?? []))].toSorted();
+  const { sources } = JSON.parse(readFileSync(`${bundle}.map`, 'utf8')) as {
+    sources: readonly string[];
+  };
+  return [
+    ...new Set(
+      sources.flatMap(
+        (source) => /node_modules\/@aws-sdk\/client-([a-z0-9-]+)\//.exec(source)?.[1] ?? [],
+      ),
+    ),
+  ].toSorted();
 };
 
 /** The only names that the SDK does not write like this one. */
@@ -39,7 +50,10 @@ const make = async (clients: readonly string[]): Promise<Trivial> => {
     return `import { ${found} } from '@aws-sdk/client-${client}';\n`;
   });
   const made = clients.map((client) => `new ${classes[client]}({})`).join(', ');
-  writeFileSync(entry, `${lines.join('')}const clients = [${made}];\nexport const handler = async () => ({ clients: clients.length });\n`);
+  writeFileSync(
+    entry,
+    `${lines.join('')}const clients = [${made}];\nexport const handler = async () => ({ clients: clients.length });\n`,
+  );
   const file = join(folder, `${name}.mjs`);
   await build({
     entryPoints: [entry],
@@ -52,7 +66,9 @@ const make = async (clients: readonly string[]): Promise<Trivial> => {
     minify: true,
     sourcemap: true,
     mainFields: ['module', 'main'],
-    banner: { js: "import { createRequire } from 'module'; const require = createRequire(import.meta.url);" },
+    banner: {
+      js: "import { createRequire } from 'module'; const require = createRequire(import.meta.url);",
+    },
     logLevel: 'warning',
   });
   return { file, bytes: statSync(file).size };

@@ -11,8 +11,9 @@ import { told } from './report.ts';
 import { startOnce } from './sandboxes.ts';
 
 /**
- * What the functions of a failover save by a warm-up (docs/decisions/0057): the beginning of a process, and how much longer its first event takes
- * than one after a warm-up. In turns, against a local DynamoDB that holds nothing: the event ends at its first reads. `npm run bench:warm`.
+ * What the functions of a failover save by a warm-up (docs/decisions/0057): the beginning of a
+ * process, and how much longer its first event takes than one after a warm-up. In turns, against a
+ * local DynamoDB that holds nothing: the event ends at its first reads. `npm run bench:warm`.
  */
 
 const driven = { validator: 'hub-1', term: 7, claim: 'hub-1.t6.0a1b2c3d' };
@@ -21,7 +22,16 @@ const candidate = 'i-0b0b000000000002';
 const cause = { kind: 'operator', by: 'robin', reason: 'a bench' };
 const asked = { validator: 'hub-1', kind: 'failover', execution: driven.claim, cause };
 const approval = { required: false, quorum: 1, approvers: [] };
-const plan = { ...asked, term: 6, phase: 'HELD', holder, candidate, accepts: ['relinquished'], approval, config: 'a'.repeat(64) };
+const plan = {
+  ...asked,
+  term: 6,
+  phase: 'HELD',
+  holder,
+  candidate,
+  accepts: ['relinquished'],
+  approval,
+  config: 'a'.repeat(64),
+};
 const planHash = hashOf(plan);
 
 const events: Readonly<Record<string, unknown>> = {
@@ -55,7 +65,12 @@ const measure = async (runs: number): Promise<Row[]> => {
       if (!of || !bundle) throw new Error(`there is no function ${name}`);
       const env = {
         ...of.variables,
-        ...{ PATH: process.env['PATH'] ?? '', AWS_REGION: 'us-east-1', AWS_ACCESS_KEY_ID: 'AKLOCALROOT', AWS_SECRET_ACCESS_KEY: 'local' },
+        ...{
+          PATH: process.env['PATH'] ?? '',
+          AWS_REGION: 'us-east-1',
+          AWS_ACCESS_KEY_ID: 'AKLOCALROOT',
+          AWS_SECRET_ACCESS_KEY: 'local',
+        },
         AWS_ENDPOINT_URL_DYNAMODB: dynamo.endpoint,
       };
       const start = { file: bundle.file, exported: of.handler[1], env };
@@ -69,7 +84,12 @@ const measure = async (runs: number): Promise<Row[]> => {
         first.push(cold.tookMs[0] ?? Number.NaN);
         warmed.push(warm.tookMs[1] ?? Number.NaN);
       }
-      rows.push({ name, beginsMs: rangeOf(begins) ?? nothing, firstMs: rangeOf(first) ?? nothing, warmedMs: rangeOf(warmed) ?? nothing });
+      rows.push({
+        name,
+        beginsMs: rangeOf(begins) ?? nothing,
+        firstMs: rangeOf(first) ?? nothing,
+        warmedMs: rangeOf(warmed) ?? nothing,
+      });
     }
     return rows;
   } finally {
@@ -100,10 +120,15 @@ const partOf = (rows: readonly Row[], caption: string): string =>
   ].join('\n');
 
 if (import.meta.main) {
-  const { values } = parseArgs({ options: { runs: { type: 'string' }, write: { type: 'boolean' } } });
+  const { values } = parseArgs({
+    options: { runs: { type: 'string' }, write: { type: 'boolean' } },
+  });
   const rows = await measure(Number(values.runs ?? 10));
   process.stdout.write(`${tableOf(rows)}\n`);
-  const command = ['npm run bench:warm', ...(process.argv.length > 2 ? ['--', ...process.argv.slice(2)] : [])].join(' ');
+  const command = [
+    'npm run bench:warm',
+    ...(process.argv.length > 2 ? ['--', ...process.argv.slice(2)] : []),
+  ].join(' ');
   const day = new Intl.DateTimeFormat('sv-SE', { timeZone: 'UTC' }).format(systemClock.epochMs());
   const caption = `${day}, ${command}, Node ${process.versions.node}, ${availableParallelism()} × ${cpus()[0]?.model ?? 'CPU'}`;
   if (values.write === true) writePart('warm', partOf(rows, caption));

@@ -18,7 +18,11 @@ export const addressesOf = (from: number, to: number): string[] =>
   Array.from({ length: to - from }, (_, index) => addressOf(publicKeyOf(from + index)));
 
 /** @param urls of the chain's vantages, in their order. */
-export const configAt = (index: number, chainId: string, urls: readonly string[]): ValidatorConfig =>
+export const configAt = (
+  index: number,
+  chainId: string,
+  urls: readonly string[],
+): ValidatorConfig =>
   validatorConfig.parse({
     id: idOf(index),
     chain: { kind: 'cometbft', chainId, publicKey: publicKeyOf(index) },

@@ -1,5 +1,5 @@
-import { plotOf } from '../plot.ts';
 import type { Range } from '../figures.ts';
+import { plotOf } from '../plot.ts';
 
 /** The figures of bench/watch as text for docs/performance.md and as a plot. */
 
@@ -22,12 +22,18 @@ export interface Row {
   readonly states: Readonly<Record<string, number>>;
 }
 
-/** Growth from row to row: the slope between them where both axes are logarithmic. 1 is as many times longer as there are more validators. */
+/**
+ * Growth from row to row: the slope between them where both axes are logarithmic. 1 is as many
+ * times longer as there are more validators.
+ */
 export const slopes = (rows: readonly Row[]): (number | null)[] =>
   rows.map((row, index) => {
     const before = rows[index - 1];
     if (!before || before.validators === row.validators) return null;
-    return Math.log(row.roundMs.median / before.roundMs.median) / Math.log(row.validators / before.validators);
+    return (
+      Math.log(row.roundMs.median / before.roundMs.median) /
+      Math.log(row.validators / before.validators)
+    );
   });
 
 const whole = (value: number): string => Math.round(value).toLocaleString('en-US');
@@ -37,18 +43,43 @@ export const tableOf = (rows: readonly Row[]): string => {
   const growth = slopes(rows);
   return [
     `| ${[
-      ...['validators', 'watchers', 'one round, ms (min / median / max)', 'growth', 'peak memory of a watcher', 'requests', 'connections opened'],
+      ...[
+        'validators',
+        'watchers',
+        'one round, ms (min / median / max)',
+        'growth',
+        'peak memory of a watcher',
+        'requests',
+        'connections opened',
+      ],
       ...['asked once instead of', 'in lock-step, ms', 'ratio'],
     ].join(' | ')} |`,
     '|---|---|---|---|---|---|---|---|---|---|',
     ...rows.map((row, index) => {
       const { min, median, max } = row.roundMs;
       const slope = growth[index];
-      const lockStep = row.lockStepMs === null ? ['–', '–'] : [whole(row.lockStepMs), `${short(row.lockStepMs / median)} ×`];
+      const lockStep =
+        row.lockStepMs === null
+          ? ['–', '–']
+          : [whole(row.lockStepMs), `${short(row.lockStepMs / median)} ×`];
       return `| ${[
-        ...[whole(row.validators), String(row.shards), `${whole(min)} / ${whole(median)} / ${whole(max)}`],
-        ...[typeof slope === 'number' ? slope.toFixed(2) : '–', `${row.peakRssMb} MB`, whole(row.requests), short(row.connections)],
-        ...[row.lockStepRequests === null ? '–' : `${short(row.lockStepRequests / row.requests)} times`, ...lockStep],
+        ...[
+          whole(row.validators),
+          String(row.shards),
+          `${whole(min)} / ${whole(median)} / ${whole(max)}`,
+        ],
+        ...[
+          typeof slope === 'number' ? slope.toFixed(2) : '–',
+          `${row.peakRssMb} MB`,
+          whole(row.requests),
+          short(row.connections),
+        ],
+        ...[
+          row.lockStepRequests === null
+            ? '–'
+            : `${short(row.lockStepRequests / row.requests)} times`,
+          ...lockStep,
+        ],
       ].join(' | ')} |`;
     }),
   ].join('\n');
@@ -60,17 +91,28 @@ export const plot = (rows: readonly Row[], caption: string): string =>
     unit: 'ms',
     caption,
     bars: rows.flatMap((row) => [
-      { label: `${whole(row.validators)} validators, ${row.shards} watcher${row.shards === 1 ? '' : 's'}`, ours: true, range: row.roundMs, note: '' },
+      {
+        label: `${whole(row.validators)} validators, ${row.shards} watcher${row.shards === 1 ? '' : 's'}`,
+        ours: true,
+        range: row.roundMs,
+        note: '',
+      },
       {
         label: 'the same, each asking for itself',
         ours: false,
-        range: row.lockStepMs === null ? null : { min: row.lockStepMs, median: row.lockStepMs, max: row.lockStepMs },
+        range:
+          row.lockStepMs === null
+            ? null
+            : { min: row.lockStepMs, median: row.lockStepMs, max: row.lockStepMs },
         note: row.lockStepMs === null ? 'not measured' : '',
       },
     ]),
   });
 
-export const partOf = (rows: readonly Row[], of: { readonly caption: string; readonly heapMb: number; readonly perChain: number }): string =>
+export const partOf = (
+  rows: readonly Row[],
+  of: { readonly caption: string; readonly heapMb: number; readonly perChain: number },
+): string =>
   [
     '## The watch',
     `One round: every validator looked at from two vantages. CometBFT chains of ${of.perChain} validators each, a block a second, commits of 100`,

@@ -1,20 +1,28 @@
+import { dynamo } from '../../aws/clients.ts';
 import { LeaseStore } from '../../aws/lease.ts';
 import { Records } from '../../aws/records.ts';
-import { dynamo } from '../../aws/clients.ts';
 import { RoundCache } from '../../chains/index.ts';
+import type { ValidatorId } from '../../core/safety/ids.ts';
 import { durationMs, elapsedMs, type DurationMs } from '../../core/safety/time.ts';
-import * as make from '../../functions/frame/make.ts';
 import { LastHeads } from '../../functions/between-calls/last-heads.ts';
-import { homeVantage, measureRound, unwatched, watchOne, type Watched, type WatchNeeds } from '../../functions/watch/watch-round.ts';
+import type { Deps } from '../../functions/frame/deps.ts';
+import * as make from '../../functions/frame/make.ts';
 import { Shards, watcherName } from '../../functions/watch/shards.ts';
 import { Watching } from '../../functions/watch/watch-fleet.ts';
-import type { Deps } from '../../functions/frame/deps.ts';
-import type { ValidatorId } from '../../core/safety/ids.ts';
+import {
+  homeVantage,
+  measureRound,
+  unwatched,
+  watchOne,
+  type Watched,
+  type WatchNeeds,
+} from '../../functions/watch/watch-round.ts';
 import { systemClock } from '../../runtime/clock.ts';
 
 /**
- * The watcher of the bench: its rounds as functions/watch/watch.ts makes them, or, to compare, each validator asking all for itself, twenty at a time.
- * Told by BENCH_… what to do; tells one line of JSON.
+ * The watcher of the bench: its rounds as functions/watch/watch.ts makes them, or, to compare, each
+ * validator asking all for itself, twenty at a time. Told by BENCH_… what to do; tells one line of
+ * JSON.
  */
 
 export interface Told {
@@ -37,9 +45,19 @@ const number = (name: string): number => Number(process.env[name]);
 /** Nothing is started and nobody is told: those services are not what is measured. */
 const deps: Pick<Deps, WatchNeeds> = {
   lastHeads: new LastHeads(),
-  ...{ clock: systemClock, randomHex: make.randomHex(), records: make.fleetRecords(), lease: make.fleetLease(), chains: make.chains() },
+  ...{
+    clock: systemClock,
+    randomHex: make.randomHex(),
+    records: make.fleetRecords(),
+    lease: make.fleetLease(),
+    chains: make.chains(),
+  },
   limits: make.fleetLimits(),
-  ...{ workflow: { start: async () => true } as unknown as Deps['workflow'], notify: { send: async () => true }, measure: make.measure() },
+  ...{
+    workflow: { start: async () => true } as unknown as Deps['workflow'],
+    notify: { send: async () => true },
+    measure: make.measure(),
+  },
 };
 
 const lockStep = (fleet: readonly ValidatorId[]) => {
@@ -48,12 +66,19 @@ const lockStep = (fleet: readonly ValidatorId[]) => {
   const one = async (validator: ValidatorId): Promise<void> => {
     // A reader of its own each time: it knows nothing of the round before.
     const own = { ...deps, records: new Records(table), lease: new LeaseStore(table) };
-    const of = { validator, vantage: homeVantage, before: known.get(validator) ?? unwatched, round: new RoundCache() };
+    const of = {
+      validator,
+      vantage: homeVantage,
+      before: known.get(validator) ?? unwatched,
+      round: new RoundCache(),
+    };
     known.set(validator, (await watchOne(own, of, systemClock.timeout(longestRoundMs))).after);
   };
   return {
     round: async (): Promise<void> => {
-      for (let from = 0; from < fleet.length; from += abreast) await Promise.all(fleet.slice(from, from + abreast).map(one));
+      for (let from = 0; from < fleet.length; from += abreast) {
+        await Promise.all(fleet.slice(from, from + abreast).map(one));
+      }
     },
     all: (): Watched[] => [...known.values()],
     end: async (): Promise<void> => undefined,
@@ -62,16 +87,24 @@ const lockStep = (fleet: readonly ValidatorId[]) => {
 
 const never = new AbortController().signal;
 const fleet = await deps.records.readFleet(never);
-const watching = process.env['BENCH_MODE'] === 'lock-step' ? lockStep(fleet) : new Watching(deps, homeVantage, never);
+const watching =
+  process.env['BENCH_MODE'] === 'lock-step'
+    ? lockStep(fleet)
+    : new Watching(deps, homeVantage, never);
 const [shard = 0, shards = 1] = String(process.env['BENCH_SHARD']).split('/').map(Number);
 const owner = make.randomHex()(8);
 let beats = 0;
-/** The others are measured one after the other; here all of them live, and share as this one does. */
+/**
+ * The others are measured one after the other; here all of them live, and share as this one does.
+ */
 const others = {
   readAsks: deps.records.readAsks.bind(deps.records),
   readWatcher: async () => ({ owner, generation: 1, round: (beats += 1), plan: sharing.plan() }),
 };
-const sharing: Shards = new Shards({ records: others, clock: systemClock }, { vantage: homeVantage, shard, shards });
+const sharing: Shards = new Shards(
+  { records: others, clock: systemClock },
+  { vantage: homeVantage, shard, shards },
+);
 const beganMs = systemClock.steadyMs();
 if (shards > 1) await sharing.share(fleet, never);
 const sharedMs = elapsedMs(beganMs, systemClock.steadyMs());
@@ -89,11 +122,21 @@ for (let round = 0; round < number('BENCH_ROUNDS'); round += 1) {
   measureRound(deps.measure, watching.all());
   roundsMs.push(elapsedMs(startedMs, systemClock.steadyMs()));
   process.send?.('round');
-  await systemClock.sleep(durationMs(Math.max(0, everyMs - elapsedMs(startedMs, systemClock.steadyMs()))));
+  await systemClock.sleep(
+    durationMs(Math.max(0, everyMs - elapsedMs(startedMs, systemClock.steadyMs()))),
+  );
 }
 await watching.end();
 const states: Record<string, number> = {};
-for (const { state, unseen } of watching.all()) states[unseen ? 'unseen' : state] = (states[unseen ? 'unseen' : state] ?? 0) + 1;
-const told: Told = { roundsMs, sharedMs, looked: mine.length, peakRssMb: Math.round(process.resourceUsage().maxRSS / 1_024), states };
+for (const { state, unseen } of watching.all()) {
+  states[unseen ? 'unseen' : state] = (states[unseen ? 'unseen' : state] ?? 0) + 1;
+}
+const told: Told = {
+  roundsMs,
+  sharedMs,
+  looked: mine.length,
+  peakRssMb: Math.round(process.resourceUsage().maxRSS / 1_024),
+  states,
+};
 process.send?.(told);
 process.disconnect();

@@ -1,27 +1,38 @@
-import { isSameMark, type Watermark } from '../../core/safety/watermark.ts';
-import { getJson } from '../http.ts';
 import type { Term } from '../../core/safety/ids.ts';
+import { isSameMark, type Watermark } from '../../core/safety/watermark.ts';
 import type { Activation, Driver, DriverOptions, Handover, Health } from '../driver.ts';
+import { getJson } from '../http.ts';
+import { RecordFile } from '../own-record.ts';
+import type { StateFile } from '../watermark-file.ts';
 import { nodeOf, type CometbftNode } from './config.ts';
 import { lastVoteOf, takeOver } from './last-vote.ts';
 import { NodeHealth } from './node-health.ts';
 import { orderIn, OwnVote } from './own-vote.ts';
-import { addressOf } from './probe.ts';
 import { Connection, type ConnectionOptions } from './privval/connection.ts';
 import { Signer } from './privval/signer.ts';
+import { addressOf } from './probe.ts';
 import { Reminder } from './reminder.ts';
-import { RecordFile } from '../own-record.ts';
-import type { StateFile } from '../watermark-file.ts';
 
-/** CometBFT: the guard is the signer. The node runs on active and standby alike; only the gate moves. */
+/**
+ * CometBFT: the guard is the signer. The node runs on active and standby alike; only the gate
+ * moves.
+ */
 
-export interface CometbftOptions extends Pick<DriverOptions<CometbftNode>, 'config' | 'state' | 'clock' | 'maySign'> {
-  /** The way to the node's privval socket and to its RPC; others than the real ones are for simulations. */
+export interface CometbftOptions extends Pick<
+  DriverOptions<CometbftNode>,
+  'config' | 'state' | 'clock' | 'maySign'
+> {
+  /**
+   * The way to the node's privval socket and to its RPC; others than the real ones are for
+   * simulations.
+   */
   readonly dial?: (options: ConnectionOptions) => Pick<Connection, 'connected' | 'run'>;
   readonly ask?: typeof getJson;
   /** Starts the node anew when it runs. Without it nobody does. */
   readonly restart?: () => Promise<unknown>;
-  /** Keeps the term over a restart of the guard: without it the last vote is not handed over then. */
+  /**
+   * Keeps the term over a restart of the guard: without it the last vote is not handed over then.
+   */
   readonly record?: Pick<RecordFile, 'load' | 'save'>;
   /** What this node itself has signed. Without it no floor ever falls here. */
   readonly ownVote?: Pick<OwnVote, 'before' | 'lower'>;
@@ -46,7 +57,11 @@ export class CometbftDriver implements Driver {
     const { rpc, publicKey } = config.chain;
     this.#node = new NodeHealth({ clock, rpc, ask });
     this.#reminder = new Reminder({ clock, rpc, ask, restart, address: addressOf(publicKey) });
-    this.#signer = new Signer({ chainId: options.config.chain.chainId, state: options.state, isOpen: () => this.#gate && options.maySign() });
+    this.#signer = new Signer({
+      chainId: options.config.chain.chainId,
+      state: options.state,
+      isOpen: () => this.#gate && options.maySign(),
+    });
   }
 
   async run(signal: AbortSignal): Promise<void> {
@@ -68,8 +83,9 @@ export class CometbftDriver implements Driver {
 
   async activate({ key, floor, handover, term }: Activation): Promise<void> {
     const order = handover ? orderIn(handover, term) : null;
-    if (order !== null && isSameMark(order.lowerFloor.to, floor)) this.#options.ownVote?.lower(order);
-    else if (handover) takeOver(this.#state, { floor, handover });
+    if (order !== null && isSameMark(order.lowerFloor.to, floor)) {
+      this.#options.ownVote?.lower(order);
+    } else if (handover) takeOver(this.#state, { floor, handover });
     this.#term = term ?? null;
     if (term !== undefined) this.#options.record?.save({ term, exact: true });
     this.#signer.load(key, floor);
@@ -80,7 +96,8 @@ export class CometbftDriver implements Driver {
     this.#gate = false;
   }
 
-  // Signing is synchronous: when this runs, no signature is under way, and without a key none can begin.
+  // Signing is synchronous: when this runs, no signature is under way, and without a key none can
+  // begin.
   async demote(): Promise<void> {
     this.#gate = false;
     this.#signer.unload();
@@ -103,9 +120,17 @@ export class CometbftDriver implements Driver {
     const health = await this.#node.look(this.#connection?.connected === true, signal);
     this.#reminder.saw(health.height);
     if (!active || !this.#gate) return health;
-    if (!this.#signer.loaded)
-      return { ...health, stalled: true, distress: 'SignerStopped: the watermark could not be written, so nothing more is signed.' };
-    return { ...health, distress: health.distress ?? (await this.#reminder.look(this.#signer.watermark(), signal)) };
+    if (!this.#signer.loaded) {
+      return {
+        ...health,
+        stalled: true,
+        distress: 'SignerStopped: the watermark could not be written, so nothing more is signed.',
+      };
+    }
+    return {
+      ...health,
+      distress: health.distress ?? (await this.#reminder.look(this.#signer.watermark(), signal)),
+    };
   }
 }
 

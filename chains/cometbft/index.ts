@@ -12,19 +12,33 @@ export const cometbft: Chain = {
   driver: async () => (await import('./driver.ts')).driverOf,
   memberDriver: async () => {
     const { CometbftMemberDriver } = await import('./member-driver.ts');
-    return (options) => new CometbftMemberDriver({ ...options, config: { ...options.config, chain: nodeOf(options.config.chain) } });
+    return (options) =>
+      new CometbftMemberDriver({
+        ...options,
+        config: { ...options.config, chain: nodeOf(options.config.chain) },
+      });
   },
   publicKeyOf: (chain) => publicKey.parse(chain['publicKey']),
   setup: {
     node: (chain, { socket }) => {
       const { kind, chainId, publicKey } = configOf(chain);
-      return { kind, chainId, publicKey, socket: `unix://${socket ?? '/run/NAME/privval.sock'}`, rpc: 'http://127.0.0.1:26657' };
+      return {
+        kind,
+        chainId,
+        publicKey,
+        socket: `unix://${socket ?? '/run/NAME/privval.sock'}`,
+        rpc: 'http://127.0.0.1:26657',
+      };
     },
     seal: 'priv_validator_key.json --state priv_validator_state.json',
   },
   standbyRuns: true,
   signsEachBlock: true,
   socketOf: (chain) => nodeOf(chain).socket.replace(/^unix:\/\//, ''),
-  states: { reads: (value) => typeof value === 'object' && value !== null && 'height' in value, from: fromSignState, to: signStateFormats },
+  states: {
+    reads: (value) => typeof value === 'object' && value !== null && 'height' in value,
+    from: fromSignState,
+    to: signStateFormats,
+  },
   isAnothersKey,
 };

@@ -1,11 +1,11 @@
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import type { Term } from '../../core/safety/ids.ts';
-import type { Watermark } from '../../core/safety/watermark.ts';
-import { systemClock } from '../../runtime/clock.ts';
-import { drillTiming } from '../../local/drill/enrol.ts';
-import { block, dir, publicKey, seed, useFolder, vote } from '../../test/support/privval.ts';
 import { timing } from '../../core/safety/timing.ts';
+import type { Watermark } from '../../core/safety/watermark.ts';
+import { drillTiming } from '../../local/drill/enrol.ts';
+import { systemClock } from '../../runtime/clock.ts';
+import { block, dir, publicKey, seed, useFolder, vote } from '../../test/support/privval.ts';
 import { RecordFile } from '../own-record.ts';
 import { StateFile } from '../watermark-file.ts';
 import { CometbftDriver } from './driver.ts';
@@ -25,7 +25,13 @@ const nodeOf = (name: string) => {
   const state = new StateFile(join(dir, name, 'watermark.json'));
   const driver = new CometbftDriver({
     config: {
-      chain: { kind: 'cometbft', chainId: 'c', publicKey: publicKey.toString('base64'), socket: 'unix:///x', rpc: 'http://127.0.0.1:9' },
+      chain: {
+        kind: 'cometbft',
+        chainId: 'c',
+        publicKey: publicKey.toString('base64'),
+        socket: 'unix:///x',
+        rpc: 'http://127.0.0.1:9',
+      },
       unit: 'x.service',
       paths: { keyDir: dir, stateDir: dir },
       timing: timing.parse(drillTiming),
@@ -40,7 +46,11 @@ const nodeOf = (name: string) => {
     },
   });
   void driver.run(never);
-  const open = async (term: number, floor: Watermark, handover: Buffer | null = null): Promise<void> => {
+  const open = async (
+    term: number,
+    floor: Watermark,
+    handover: Buffer | null = null,
+  ): Promise<void> => {
     driver.prepare(floor);
     await driver.activate({ key: Buffer.from(seed), floor, term: term as Term, handover });
   };
@@ -96,12 +106,15 @@ describe('the last vote of the holder before, which never left its machine', () 
     await dove.open(2, floor, handover.bytes);
     expect(dove.sign(vote())).toEqual(unheard);
   });
-  test.each(['', 'x', '{"kind":"slot","slot":5}\nnull\n'])('a handover that says %j is none', async (text) => {
-    const { birch, floor } = await moved();
-    await birch.open(2, floor, Buffer.from(text));
-    expect(birch.sign(vote())).toMatchObject({ ok: false, code: 2 });
-    expect(birch.sign(vote({ height: 6n })).ok).toBe(true);
-  });
+  test.each(['', 'x', '{"kind":"slot","slot":5}\nnull\n'])(
+    'a handover that says %j is none',
+    async (text) => {
+      const { birch, floor } = await moved();
+      await birch.open(2, floor, Buffer.from(text));
+      expect(birch.sign(vote())).toMatchObject({ ok: false, code: 2 });
+      expect(birch.sign(vote({ height: 6n })).ok).toBe(true);
+    },
+  );
   test('is handed over by a guard that has started again since', async () => {
     const amber = nodeOf('amber');
     await amber.open(3, below);

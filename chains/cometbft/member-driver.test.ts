@@ -2,9 +2,9 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import type { Unknown } from '../../core/safety/arbiter.ts';
 import { durationMs } from '../../core/safety/time.ts';
+import { consensusState, voterAddresses } from '../../test/support/cometbft-round.ts';
 import { amber, v } from '../../test/support/core.ts';
 import { dir, publicKey, seed, useFolder, vote } from '../../test/support/privval.ts';
-import { consensusState, voterAddresses } from '../../test/support/cometbft-round.ts';
 import { VirtualClock } from '../../test/support/virtual-clock.ts';
 import { StateFile } from '../watermark-file.ts';
 import { CometbftMemberDriver, type CometbftMemberOptions } from './member-driver.ts';
@@ -22,7 +22,13 @@ const driverOf = (claim: () => Promise<Unknown>, node: Partial<CometbftMemberOpt
     config: {
       validator: v,
       node: amber,
-      chain: { kind: 'cometbft', chainId: 'c', publicKey: publicKey.toString('base64'), socket: 'unix:///run/x.sock', rpc: 'http://127.0.0.1:1' },
+      chain: {
+        kind: 'cometbft',
+        chainId: 'c',
+        publicKey: publicKey.toString('base64'),
+        socket: 'unix:///run/x.sock',
+        rpc: 'http://127.0.0.1:1',
+      },
       paths: { stateDir: dir },
     },
     state,
@@ -64,7 +70,10 @@ test('a disk that fails is told as a signer that has stopped, and opens anew', a
     throw new Error('ENOSPC');
   };
   expect(await dialled[0]?.signer.sign(vote(), 'c')).toMatchObject({ ok: false, code: 4 });
-  expect(await driver.health(true, never)).toMatchObject({ stalled: true, distress: expect.stringMatching(/^SignerStopped: /) as string });
+  expect(await driver.health(true, never)).toMatchObject({
+    stalled: true,
+    distress: expect.stringMatching(/^SignerStopped: /) as string,
+  });
   state.save = save;
   await driver.activate(Buffer.from(seed));
   expect((await driver.health(true, never)).stalled).toBe(undefined);
@@ -100,7 +109,10 @@ test('a vote that the arbiter did not decide is asked for again, when the chain 
   const starts: number[] = [];
   const { driver } = driverOf(silent, {
     clock,
-    ask: async (_, path) => (path === '/status' ? status : consensusState({ height: 8, step: 4, prevotes: voterAddresses })),
+    ask: async (_, path) =>
+      path === '/status'
+        ? status
+        : consensusState({ height: 8, step: 4, prevotes: voterAddresses }),
     restart: async () => starts.push(clock.steadyMs()),
   });
   await driver.run(never);

@@ -1,18 +1,20 @@
 import { ArbiterMemory } from '../arbiter-memory.ts';
 import type { Health } from '../driver.ts';
-import { Connection, type ConnectionOptions } from './privval/connection.ts';
-import { MemberSigner } from './privval/member-signer.ts';
-import type { MemberDriver, MemberDriverOptions, MemberKey } from '../member-driver.ts';
 import { getJson } from '../http.ts';
+import type { MemberDriver, MemberDriverOptions, MemberKey } from '../member-driver.ts';
 import type { CometbftNode } from './config.ts';
 import { NodeHealth } from './node-health.ts';
+import { Connection, type ConnectionOptions } from './privval/connection.ts';
+import { MemberSigner } from './privval/member-signer.ts';
 import { addressOf } from './probe.ts';
 import { Reminder } from './reminder.ts';
 
 /** CometBFT, active-active: the node runs, and its signer asks the arbiter for each signature. */
 
 export interface CometbftMemberOptions extends MemberDriverOptions<CometbftNode> {
-  /** The way to the node's privval socket and to its RPC; others than the real ones are for tests. */
+  /**
+   * The way to the node's privval socket and to its RPC; others than the real ones are for tests.
+   */
   readonly dial?: (options: ConnectionOptions) => Pick<Connection, 'connected' | 'run'>;
   readonly ask?: typeof getJson;
 }
@@ -27,12 +29,27 @@ export class CometbftMemberDriver implements MemberDriver {
   #connection: Pick<Connection, 'connected' | 'run'> | null = null;
 
   constructor(options: CometbftMemberOptions) {
-    const { config, state, clock, maySign, claim, look, ask = getJson, restart = async () => false } = options;
+    const {
+      config,
+      state,
+      clock,
+      maySign,
+      claim,
+      look,
+      ask = getJson,
+      restart = async () => false,
+    } = options;
     const { validator, node, chain } = config;
     this.#options = options;
     this.#publicKey = Buffer.from(chain.publicKey, 'base64');
     this.#node = new NodeHealth({ clock, rpc: chain.rpc, ask });
-    this.#reminder = new Reminder({ clock, rpc: chain.rpc, ask, restart, address: addressOf(chain.publicKey) });
+    this.#reminder = new Reminder({
+      clock,
+      rpc: chain.rpc,
+      ask,
+      restart,
+      address: addressOf(chain.publicKey),
+    });
     this.#signer = new MemberSigner({
       chainId: chain.chainId,
       validator,
@@ -68,7 +85,8 @@ export class CometbftMemberDriver implements MemberDriver {
     this.#gate = false;
   }
 
-  // A claim that is under way publishes nothing without its key; once it has ended, nothing is left.
+  // A claim that is under way publishes nothing without its key; once it has ended, nothing is
+  // left.
   async demote(): Promise<void> {
     this.#gate = false;
     this.#signer.unload();
@@ -79,9 +97,15 @@ export class CometbftMemberDriver implements MemberDriver {
     const health = await this.#node.look(this.#connection?.connected === true, signal);
     this.#reminder.saw(health.height);
     if (!active || !this.#gate) return health;
-    if (!this.#signer.loaded)
-      return { ...health, stalled: true, distress: 'SignerStopped: the watermark could not be written, so nothing more is signed.' };
-    // What the arbiter did not answer was refused, and the node does not ask for it again. Here is no floor that could forbid it.
+    if (!this.#signer.loaded) {
+      return {
+        ...health,
+        stalled: true,
+        distress: 'SignerStopped: the watermark could not be written, so nothing more is signed.',
+      };
+    }
+    // What the arbiter did not answer was refused, and the node does not ask for it again. Here is
+    // no floor that could forbid it.
     await this.#reminder.look(null, signal);
     return { ...health, distress: health.distress ?? this.#signer.trouble };
   }

@@ -37,13 +37,19 @@ export class NodeHealth {
     const away = elapsedMs(this.#lastSeenMs, now);
     try {
       const { sync_info: sync } = status.parse(await ask(rpc, '/status', signal)).result;
-      const distress = away > awayMs ? `SignerNotDialled: the node has not listened for ${Math.round(away / 1_000)} s.` : null;
+      const distress =
+        away > awayMs
+          ? `SignerNotDialled: the node has not listened for ${Math.round(away / 1_000)} s.`
+          : null;
       return { synced: !sync.catching_up, height: sync.latest_block_height, distress };
     } catch {
       return {
         synced: false,
         height: null,
-        distress: away > awayMs ? `ValidatorDown: no answer from the node for ${Math.round(away / 1_000)} s.` : null,
+        distress:
+          away > awayMs
+            ? `ValidatorDown: no answer from the node for ${Math.round(away / 1_000)} s.`
+            : null,
       };
     }
   }

@@ -1,10 +1,10 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { drillTiming } from '../../local/drill/enrol.ts';
 import type { Term } from '../../core/safety/ids.ts';
 import { timing } from '../../core/safety/timing.ts';
 import type { Watermark } from '../../core/safety/watermark.ts';
+import { drillTiming } from '../../local/drill/enrol.ts';
 import { systemClock } from '../../runtime/clock.ts';
 import { block, dir, publicKey, seed, useFolder, vote } from '../../test/support/privval.ts';
 import { forgetRecord } from '../own-record.ts';
@@ -17,8 +17,16 @@ import type { SignOutcome } from './privval/signer.ts';
 useFolder();
 
 const never = new AbortController().signal;
-const at = (height: number, round: number, step: number): Watermark => ({ kind: 'consensus', height, round, step });
-/** Above all that the holder before can have signed, and above the vote of height 5 that the chain waits for. */
+const at = (height: number, round: number, step: number): Watermark => ({
+  kind: 'consensus',
+  height,
+  round,
+  step,
+});
+/**
+ * Above all that the holder before can have signed, and above the vote of height 5 that the chain
+ * waits for.
+ */
 const high = at(7, 2_147_483_647, 3);
 const low = at(5, 0, 2);
 
@@ -29,7 +37,13 @@ const signer = () => {
   const state = new StateFile(join(dir, 'watermark.json'));
   const driver = new CometbftDriver({
     config: {
-      chain: { kind: 'cometbft', chainId: 'c', publicKey: publicKey.toString('base64'), socket: 'unix:///x', rpc: 'http://127.0.0.1:9' },
+      chain: {
+        kind: 'cometbft',
+        chainId: 'c',
+        publicKey: publicKey.toString('base64'),
+        socket: 'unix:///x',
+        rpc: 'http://127.0.0.1:9',
+      },
       unit: 'x.service',
       paths: { keyDir: dir, stateDir: dir },
       timing: timing.parse(drillTiming),
@@ -44,8 +58,13 @@ const signer = () => {
     },
   });
   void driver.run(never);
-  const open = async (term: number, floor: Watermark, order?: { term: number; from: Watermark; to: Watermark }): Promise<void> => {
-    const handover = order === undefined ? null : Buffer.from(JSON.stringify({ lowerFloor: order }));
+  const open = async (
+    term: number,
+    floor: Watermark,
+    order?: { term: number; from: Watermark; to: Watermark },
+  ): Promise<void> => {
+    const handover =
+      order === undefined ? null : Buffer.from(JSON.stringify({ lowerFloor: order }));
     driver.prepare(floor);
     await driver.activate({ key: Buffer.from(seed), floor, term: term as Term, handover });
   };
@@ -111,7 +130,10 @@ describe('a floor that two people lower', () => {
     [
       'the record cannot be read',
       () => {
-        writeFileSync(join(dir, 'own-vote.json'), readFileSync(join(dir, 'own-vote.json'), 'utf8').slice(1));
+        writeFileSync(
+          join(dir, 'own-vote.json'),
+          readFileSync(join(dir, 'own-vote.json'), 'utf8').slice(1),
+        );
       },
     ],
   ])('does not fall where nobody knows what this node has signed: %s', async (_, happens) => {

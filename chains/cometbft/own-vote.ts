@@ -7,18 +7,22 @@ import { replaceDurably } from '../../runtime/durable.ts';
 import { stateOf, type SignState, type StateFile } from '../watermark-file.ts';
 
 /**
- * What this node itself has signed, while its watermark stands at a floor above it. A floor may fall, in the one case that two people approve; what
- * this node has signed never does.
+ * What this node itself has signed, while its watermark stands at a floor above it. A floor may
+ * fall, in the one case that two people approve; what this node has signed never does.
  */
 
 const name = 'own-vote.json';
-/** `upTo`: the floor to which the watermark was raised. Where it stands elsewhere, another guard has written it, and this record is not of it. */
+/**
+ * `upTo`: the floor to which the watermark was raised. Where it stands elsewhere, another guard has
+ * written it, and this record is not of it.
+ */
 const record = z.strictObject({ upTo: watermark, signed: z.string().max(4_000).nullable() });
 
 /** `unknown`: it may have signed anything up to its watermark. */
 type LastSigned = SignState | null | 'unknown';
 
-const textOf = ({ watermark: mark, detail }: SignState): string => `${JSON.stringify(mark)}\n${JSON.stringify(detail)}\n`;
+const textOf = ({ watermark: mark, detail }: SignState): string =>
+  `${JSON.stringify(mark)}\n${JSON.stringify(detail)}\n`;
 
 export class OwnVote {
   readonly #file: string;
@@ -47,8 +51,16 @@ export class OwnVote {
   }
 
   #keep(upTo: Watermark, signed: LastSigned): void {
-    const text = signed === 'unknown' ? '\n' : `${JSON.stringify({ upTo, signed: signed && textOf(signed) })}\n`;
-    replaceDurably({ file: this.#file, temporary: `${this.#file}.tmp`, text, what: 'the own last vote' });
+    const text =
+      signed === 'unknown'
+        ? '\n'
+        : `${JSON.stringify({ upTo, signed: signed && textOf(signed) })}\n`;
+    replaceDurably({
+      file: this.#file,
+      temporary: `${this.#file}.tmp`,
+      text,
+      what: 'the own last vote',
+    });
   }
 
   /** Before the watermark is raised to a floor. @throws when the disk does not take it. */
@@ -58,14 +70,25 @@ export class OwnVote {
   }
 
   /**
-   * Lets the watermark fall to the floor that was approved, and never below what this node has signed.
-   * @returns false when it stays: the order is of another term or floor, or nobody knows what this node has signed.
+   * Lets the watermark fall to the floor that was approved, and never below what this node has
+   * signed.
+   * @returns false when it stays: the order is of another term or floor, or nobody knows what this
+   * node has signed.
    */
   lower({ lowerFloor: { from, to } }: LoweringOrder): boolean {
     const state = this.#state.load();
     const signed = this.#signed(state);
-    if (state === null || state.detail !== null || signed === 'unknown' || !isSameMark(state.watermark, from) || !covers(from, to)) return false;
-    const next = signed !== null && covers(signed.watermark, to) ? signed : { watermark: to, detail: null };
+    if (
+      state === null ||
+      state.detail !== null ||
+      signed === 'unknown' ||
+      !isSameMark(state.watermark, from) ||
+      !covers(from, to)
+    ) {
+      return false;
+    }
+    const next =
+      signed !== null && covers(signed.watermark, to) ? signed : { watermark: to, detail: null };
     this.#state.save(next);
     this.#keep(next.watermark, signed);
     return true;

@@ -1,22 +1,38 @@
 import { createHash } from 'node:crypto';
 import * as z from 'zod';
 import type { ValidatorConfig } from '../../core/config/config.ts';
-import { atOf, type At } from '../round-cache.ts';
 import { getJson } from '../http.ts';
+import {
+  moved,
+  stillHead,
+  unobservable,
+  type Before,
+  type ChainProbe,
+  type ProbeReading,
+} from '../probe.ts';
+import { atOf, type At } from '../round-cache.ts';
 import { configOf } from './config.ts';
-import { moved, stillHead, unobservable, type Before, type ChainProbe, type ProbeReading } from '../probe.ts';
 import { lacksVoteOf, waitingIn } from './round.ts';
 
-/** CometBFT from outside: does the head move, and do the validator's own signatures land in the commits? */
+/**
+ * CometBFT from outside: does the head move, and do the validator's own signatures land in the
+ * commits?
+ */
 
 const digits = z
   .string()
   .regex(/^\d{1,15}$/)
   .transform(Number);
 const status = z.object({
-  result: z.object({ sync_info: z.object({ latest_block_height: digits, catching_up: z.boolean() }), node_info: z.object({ network: z.string() }) }),
+  result: z.object({
+    sync_info: z.object({ latest_block_height: digits, catching_up: z.boolean() }),
+    node_info: z.object({ network: z.string() }),
+  }),
 });
-const signature = z.object({ block_id_flag: z.union([z.literal(1), z.literal(2), z.literal(3)]), validator_address: z.string() });
+const signature = z.object({
+  block_id_flag: z.union([z.literal(1), z.literal(2), z.literal(3)]),
+  validator_address: z.string(),
+});
 const commit = z.object({
   result: z.object({
     signed_header: z.object({
@@ -32,11 +48,26 @@ const evidenceOf = z.looseObject({
     byzantine_validators: z.array(z.looseObject({ address })).max(10_000).nullish(),
   }),
 });
-const block = z.object({ result: z.object({ block: z.object({ evidence: z.object({ evidence: z.array(evidenceOf).max(1_000).nullish() }) }) }) });
-const validators = z.object({ result: z.object({ validators: z.array(z.object({ address: z.string() })).max(100), total: digits }) });
+const block = z.object({
+  result: z.object({
+    block: z.object({ evidence: z.object({ evidence: z.array(evidenceOf).max(1_000).nullish() }) }),
+  }),
+});
+const validators = z.object({
+  result: z.object({
+    validators: z.array(z.object({ address: z.string() })).max(100),
+    total: digits,
+  }),
+});
 
-/** SHA-256 of nothing is what the header of a block without evidence says; older versions say nothing. */
-const noEvidence: readonly string[] = ['', 'E3B0C44298FC1C149AFBF4C8996FB92427AE41E4649B934CA495991B7852B855'];
+/**
+ * SHA-256 of nothing is what the header of a block without evidence says; older versions say
+ * nothing.
+ */
+const noEvidence: readonly string[] = [
+  '',
+  'E3B0C44298FC1C149AFBF4C8996FB92427AE41E4649B934CA495991B7852B855',
+];
 /** Most commits looked at in one look. */
 const maxCommits = 5;
 const maxValidatorPages = 10;
@@ -45,19 +76,31 @@ const signedFlags: readonly number[] = [2, 3];
 
 /** Upper-case hex of the first 20 bytes of the key's SHA-256. */
 export const addressOf = (publicKey: string): string =>
-  createHash('sha256').update(Buffer.from(publicKey, 'base64')).digest('hex').slice(0, 40).toUpperCase();
+  createHash('sha256')
+    .update(Buffer.from(publicKey, 'base64'))
+    .digest('hex')
+    .slice(0, 40)
+    .toUpperCase();
 
 const chainOf = (config: ValidatorConfig): { chainId: string; address: string } => {
   const { chainId, publicKey } = configOf(config.chain);
   return { chainId, address: addressOf(publicKey) };
 };
 
-/** Parsed, and asked once of each place in a round: all validators of a chain look at the same blocks. */
-const told = <T>({ url, signal, answers }: At, path: string, read: (value: unknown) => T): Promise<T> =>
-  answers.once(path, async () => read(await getJson(url, path, signal)));
+/**
+ * Parsed, and asked once of each place in a round: all validators of a chain look at the same
+ * blocks.
+ */
+const told = <T>(
+  { url, signal, answers }: At,
+  path: string,
+  read: (value: unknown) => T,
+): Promise<T> => answers.once(path, async () => read(await getJson(url, path, signal)));
 
 const readHead = async (config: ValidatorConfig, at: At): Promise<number> => {
-  const { sync_info: sync, node_info: node } = (await told(at, '/status', (value) => status.parse(value))).result;
+  const { sync_info: sync, node_info: node } = (
+    await told(at, '/status', (value) => status.parse(value))
+  ).result;
   if (node.network !== chainOf(config).chainId) throw new Error(`it is on chain ${node.network}`);
   if (sync.catching_up) throw new Error('it is catching up');
   return sync.latest_block_height;
@@ -72,7 +115,9 @@ interface Commit {
 const commitAt = (at: At, height: number): Promise<Commit> =>
   told(at, `/commit?height=${height}`, (value) => {
     const { header, commit: found } = commit.parse(value).result.signed_header;
-    if (header.height !== height) throw new Error(`asked for commit ${height}, got ${header.height}`);
+    if (header.height !== height) {
+      throw new Error(`asked for commit ${height}, got ${header.height}`);
+    }
     const signed = found.signatures.filter(({ block_id_flag: flag }) => signedFlags.includes(flag));
     return {
       signers: new Set(signed.map((one) => one.validator_address)),
@@ -83,14 +128,19 @@ const commitAt = (at: At, height: number): Promise<Commit> =>
 /** Whom the block's evidence names. */
 const namedIn = (value: unknown): ReadonlySet<string> => {
   const { evidence } = block.parse(value).result.block.evidence;
-  const named = (evidence ?? []).flatMap(({ value: { vote_a: vote, byzantine_validators: byzantine } }) => [
-    ...(vote === undefined ? [] : [vote.validator_address]),
-    ...(byzantine ?? []).map((one) => one.address),
-  ]);
+  const named = (evidence ?? []).flatMap(
+    ({ value: { vote_a: vote, byzantine_validators: byzantine } }) => [
+      ...(vote === undefined ? [] : [vote.validator_address]),
+      ...(byzantine ?? []).map((one) => one.address),
+    ],
+  );
   return new Set(named);
 };
 
-/** What the block says of a double signature of this validator. Evidence that cannot be read may be of it. */
+/**
+ * What the block says of a double signature of this validator. Evidence that cannot be read may be
+ * of it.
+ */
 const slashedAt = async (at: At, height: number, own: string): Promise<string | undefined> => {
   try {
     const named = await told(at, `/block?height=${height}`, namedIn);
@@ -116,10 +166,18 @@ const commitsOf = async (
 
 const inValidatorSet = async (at: At, height: number, address: string): Promise<boolean> => {
   for (let page = 1, seen = 0; page <= maxValidatorPages; page += 1) {
-    const { addresses, count, total } = await told(at, `/validators?height=${height}&page=${page}&per_page=100`, (value) => {
-      const { result } = validators.parse(value);
-      return { addresses: new Set(result.validators.map((one) => one.address)), count: result.validators.length, total: result.total };
-    });
+    const { addresses, count, total } = await told(
+      at,
+      `/validators?height=${height}&page=${page}&per_page=100`,
+      (value) => {
+        const { result } = validators.parse(value);
+        return {
+          addresses: new Set(result.validators.map((one) => one.address)),
+          count: result.validators.length,
+          total: result.total,
+        };
+      },
+    );
     if (addresses.has(address)) return true;
     seen += count;
     if (seen >= total || count === 0) return false;
@@ -131,10 +189,16 @@ const inValidatorSet = async (at: At, height: number, address: string): Promise<
 const stuckMs = 5_000;
 
 /**
- * The head stands. A round that has the votes of others and waits for this validator's shows that it does not sign; one that has its vote waits for
- * others. Where neither can be told, the chain stands still, and that is all.
+ * The head stands. A round that has the votes of others and waits for this validator's shows that
+ * it does not sign; one that has its vote waits for others. Where neither can be told, the chain
+ * stands still, and that is all.
  */
-const standing = async (config: ValidatorConfig, at: At, before: Before, head: number): Promise<ProbeReading> => {
+const standing = async (
+  config: ValidatorConfig,
+  at: At,
+  before: Before,
+  head: number,
+): Promise<ProbeReading> => {
   const still = stillHead(before, head, config.policy.haltAfterMs);
   const { stillMs } = still.memory;
   if (stillMs < Math.min(stuckMs, config.policy.haltAfterMs)) return still;
@@ -145,10 +209,18 @@ const standing = async (config: ValidatorConfig, at: At, before: Before, head: n
     const sentence = `${since}; the round in progress has this validator's vote and waits for others.`;
     return { ...still, result: { ...still.result, waitsFor: 'others', sentence } };
   }
-  if (!waiting.othersVote || !(await inValidatorSet(at, head, chainOf(config).address).catch(() => false))) return still;
+  if (
+    !waiting.othersVote ||
+    !(await inValidatorSet(at, head, chainOf(config).address).catch(() => false))
+  ) {
+    return still;
+  }
   const sentence = `${since}: the round in progress waits for this validator's vote.`;
   const observation = 'failing';
-  return { result: { ...still.result, observation, waitsFor: 'validator', sentence }, memory: { ...still.memory, observation } };
+  return {
+    result: { ...still.result, observation, waitsFor: 'validator', sentence },
+    memory: { ...still.memory, observation },
+  };
 };
 
 export const cometbftProbe: ChainProbe = {
@@ -159,18 +231,29 @@ export const cometbftProbe: ChainProbe = {
       // The commit of the head itself is only what this node has seen; the one below is final.
       const final = head - 1;
       const known = before?.memory.head ?? null;
-      if (before !== null && known !== null && head <= known) return await standing(config, at, before, known);
+      if (before !== null && known !== null && head <= known) {
+        return await standing(config, at, before, known);
+      }
       const from = Math.max(1, final - maxCommits + 1, known === null ? final - 1 : known);
       const seen = await commitsOf(at, { from, final, address });
       const lastSigned = seen.lastSigned ?? before?.memory.lastSigned ?? null;
       const told = (found: ProbeReading): ProbeReading =>
-        seen.slashed === undefined ? found : { ...found, result: { ...found.result, slashed: seen.slashed } };
-      if (seen.lastSigned !== null) return told(moved(head, lastSigned, true, `Signed ${seen.lastSigned}, head ${head}.`));
+        seen.slashed === undefined
+          ? found
+          : { ...found, result: { ...found.result, slashed: seen.slashed } };
+      if (seen.lastSigned !== null) {
+        return told(moved(head, lastSigned, true, `Signed ${seen.lastSigned}, head ${head}.`));
+      }
       if (from > final) return unobservable('The chain has just begun.', before);
-      if (!(await inValidatorSet(at, final, address))) return told(unobservable(`${address} is not in the validator set.`, before));
+      if (!(await inValidatorSet(at, final, address))) {
+        return told(unobservable(`${address} is not in the validator set.`, before));
+      }
       return told(moved(head, lastSigned, false, `No signature in commits ${from} to ${final}.`));
     } catch (error) {
-      return unobservable(`${(error as Error).name}: ${(error as Error).message.slice(0, 200)}`, before);
+      return unobservable(
+        `${(error as Error).name}: ${(error as Error).message.slice(0, 200)}`,
+        before,
+      );
     }
   },
   landed: async (config, url, above, signal) => {
@@ -179,7 +262,9 @@ export const cometbftProbe: ChainProbe = {
       const head = await readHead(config, at);
       const { address } = chainOf(config);
       for (let height = Math.max(above + 1, head - maxCommits + 1); height <= head; height += 1) {
-        if ((await commitAt(at, height)).signers.has(address)) return { signed: true, head, whole: true };
+        if ((await commitAt(at, height)).signers.has(address)) {
+          return { signed: true, head, whole: true };
+        }
       }
       return { signed: false, head, whole: head <= above + maxCommits };
     } catch {
@@ -189,9 +274,16 @@ export const cometbftProbe: ChainProbe = {
   awaited: async (config, url, signal) => {
     try {
       const at = atOf(url, signal);
-      const [head, waiting] = await Promise.all([readHead(config, at), told(at, '/consensus_state', waitingIn)]);
-      const lacks = waiting !== null && waiting.othersVote && lacksVoteOf(waiting, chainOf(config).address);
-      const owes = lacks && waiting.duty.height === head + 1 && (await inValidatorSet(at, head, chainOf(config).address));
+      const [head, waiting] = await Promise.all([
+        readHead(config, at),
+        told(at, '/consensus_state', waitingIn),
+      ]);
+      const lacks =
+        waiting !== null && waiting.othersVote && lacksVoteOf(waiting, chainOf(config).address);
+      const owes =
+        lacks &&
+        waiting.duty.height === head + 1 &&
+        (await inValidatorSet(at, head, chainOf(config).address));
       return owes ? waiting.duty : null;
     } catch {
       return null;

@@ -1,16 +1,28 @@
 import { describe, expect, test } from 'vitest';
-import type { Watermark } from '../../core/safety/watermark.ts';
 import { durationMs } from '../../core/safety/time.ts';
-import { consensusState, voterAddresses, type RoundShown } from '../../test/support/cometbft-round.ts';
+import type { Watermark } from '../../core/safety/watermark.ts';
+import {
+  consensusState,
+  voterAddresses,
+  type RoundShown,
+} from '../../test/support/cometbft-round.ts';
 import { VirtualClock } from '../../test/support/virtual-clock.ts';
 import { Reminder } from './reminder.ts';
 
 const own = 'CC33CC33CC33CC33CC33CC33CC33CC33CC33CC33';
 const never = new AbortController().signal;
-const at = (height: number, round: number, step: number): Watermark => ({ kind: 'consensus', height, round, step });
+const at = (height: number, round: number, step: number): Watermark => ({
+  kind: 'consensus',
+  height,
+  round,
+  step,
+});
 const prevote: RoundShown = { height: 16, step: 4, prevotes: voterAddresses };
 
-/** Looks twice a second for as long, and tells when the node was started anew, and what was said last. */
+/**
+ * Looks twice a second for as long, and tells when the node was started anew, and what was said
+ * last.
+ */
 const watched = async (of: {
   round: (atMs: number) => RoundShown | null;
   last?: Watermark | null;
@@ -25,7 +37,9 @@ const watched = async (of: {
     rpc: 'http://127.0.0.1:26657',
     address: own,
     ask: async (_, path) => {
-      if (path === '/status') return { result: { validator_info: { voting_power: of.power ?? '10' } } };
+      if (path === '/status') {
+        return { result: { validator_info: { voting_power: of.power ?? '10' } } };
+      }
       const shown = of.round(clock.steadyMs());
       if (shown === null) throw new Error('no answer');
       return consensusState(shown);
@@ -49,18 +63,30 @@ describe('a node whose vote a standing round lacks', () => {
     expect(await watched({ round: () => prevote })).toEqual({ starts: [6_000], said: null });
   });
   test('is started again when that brought nothing for two minutes', async () => {
-    expect((await watched({ round: () => prevote, forMs: 200_000 })).starts).toEqual([6_000, 126_500]);
+    expect((await watched({ round: () => prevote, forMs: 200_000 })).starts).toEqual([
+      6_000, 126_500,
+    ]);
   });
   test('is left alone while the chain moves, while it has voted, and while its round cannot be read', async () => {
-    expect((await watched({ round: () => prevote, head: (atMs) => 15 + Math.floor(atMs / 4_000) })).starts).toEqual([]);
-    expect((await watched({ round: () => ({ ...prevote, prevotes: [...voterAddresses.slice(0, 1), own] }) })).starts).toEqual([]);
+    expect(
+      (await watched({ round: () => prevote, head: (atMs) => 15 + Math.floor(atMs / 4_000) }))
+        .starts,
+    ).toEqual([]);
+    expect(
+      (
+        await watched({
+          round: () => ({ ...prevote, prevotes: [...voterAddresses.slice(0, 1), own] }),
+        })
+      ).starts,
+    ).toEqual([]);
     expect((await watched({ round: () => null })).starts).toEqual([]);
     expect((await watched({ round: () => ({ ...prevote, height: 15 }) })).starts).toEqual([]);
     // It is jailed, or not bonded.
     expect((await watched({ round: () => prevote, power: '0' })).starts).toEqual([]);
   });
   test('is left alone where the vote is late, and comes', async () => {
-    const late = (atMs: number): RoundShown => (atMs % 1_000 === 0 ? prevote : { ...prevote, prevotes: [own] });
+    const late = (atMs: number): RoundShown =>
+      atMs % 1_000 === 0 ? prevote : { ...prevote, prevotes: [own] };
     expect((await watched({ round: late })).starts).toEqual([]);
   });
 });
@@ -78,6 +104,9 @@ describe('a floor that forbids what the chain waits for', () => {
     });
   });
   test('is told for the very last duty only when asking again brought nothing: it may be given once more', async () => {
-    expect(await watched({ round: () => prevote, last: at(16, 0, 2) })).toEqual({ starts: [6_000], said: sentence('height 16, round 0, step 2') });
+    expect(await watched({ round: () => prevote, last: at(16, 0, 2) })).toEqual({
+      starts: [6_000],
+      said: sentence('height 16, round 0, step 2'),
+    });
   });
 });

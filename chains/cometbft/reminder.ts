@@ -1,19 +1,25 @@
 import * as z from 'zod';
+import { durationMs, elapsedMs, type Clock, type SteadyMs } from '../../core/safety/time.ts';
 import { covers, dutyOf, markWord, type Watermark } from '../../core/safety/watermark.ts';
 import { floorHolds } from '../../core/watch/standstill.ts';
-import { durationMs, elapsedMs, type Clock, type SteadyMs } from '../../core/safety/time.ts';
 import type { getJson } from '../http.ts';
 import { lacksVoteOf, waitingIn, type AwaitedRound } from './round.ts';
 
 /**
- * Makes the node of a new holder ask again. A node asks its signer once for each vote. What it asked for as a standby was refused, and a round that
- * needs this vote never ends. A node that starts anew replays the round, and asks for each of its votes again.
+ * Makes the node of a new holder ask again. A node asks its signer once for each vote. What it
+ * asked for as a standby was refused, and a round that needs this vote never ends. A node that
+ * starts anew replays the round, and asks for each of its votes again.
  */
 
 /** `/status` of a node: the power of the key that its signer has told it. */
-const ownPower = z.object({ result: z.object({ validator_info: z.object({ voting_power: z.string().regex(/^\d{1,19}$/) }) }) });
+const ownPower = z.object({
+  result: z.object({ validator_info: z.object({ voting_power: z.string().regex(/^\d{1,19}$/) }) }),
+});
 
-/** How long the head stands until the round in progress is looked at, and how long a vote is then missing until the node is started anew. */
+/**
+ * How long the head stands until the round in progress is looked at, and how long a vote is then
+ * missing until the node is started anew.
+ */
 const standsMs = durationMs(5_000);
 const missingMs = durationMs(1_000);
 /** A start that brought nothing is tried again, so long after the node has come back. */
@@ -82,12 +88,14 @@ export class Reminder {
     if (forMs < missingMs || !(await this.#isInSet(signal))) return null;
     const again = this.#restarted === duty;
     const refused = last !== null && covers(last, waiting.duty);
-    // The last duty itself may be asked for again in the very same words: then its signature is given again.
-    if (refused && (again || markWord(last) !== duty))
+    // The last duty itself may be asked for again in the very same words: then its signature is
+    // given again.
+    if (refused && (again || markWord(last) !== duty)) {
       return [
         `${floorHolds}: the chain waits for this validator's vote of ${dutyOf(waiting.duty)},`,
         `and this node signs nothing up to ${dutyOf(last)}. Next: baton lower-floor VALIDATOR`,
       ].join(' ');
+    }
     if (!again || forMs >= againMs) {
       this.#restarted = duty;
       this.#missing = null;

@@ -9,11 +9,26 @@ describe('the round in progress', () => {
   test('waits for prevotes: it tells which duty, and whose votes it has', () => {
     const waiting = waitingIn(consensusState({ height: 16, step: 4, prevotes: [east, west] }));
     if (!waiting) throw new Error('it waits');
-    expect(waiting).toMatchObject({ duty: { kind: 'consensus', height: 16, round: 0, step: 2 }, othersVote: true });
-    expect([own, east, west].map((address) => lacksVoteOf(waiting, address))).toEqual([true, false, false]);
+    expect(waiting).toMatchObject({
+      duty: { kind: 'consensus', height: 16, round: 0, step: 2 },
+      othersVote: true,
+    });
+    expect([own, east, west].map((address) => lacksVoteOf(waiting, address))).toEqual([
+      true,
+      false,
+      false,
+    ]);
   });
   test('waits for precommits once two thirds have voted before', () => {
-    const waiting = waitingIn(consensusState({ height: 16, round: 2, step: 6, prevotes: [east, west, own], precommits: [east] }));
+    const waiting = waitingIn(
+      consensusState({
+        height: 16,
+        round: 2,
+        step: 6,
+        prevotes: [east, west, own],
+        precommits: [east],
+      }),
+    );
     if (!waiting) throw new Error('it waits');
     // A quarter of the power may be the node's own side of a cut.
     expect(waiting).toMatchObject({ duty: { height: 16, round: 2, step: 3 }, othersVote: false });
@@ -21,12 +36,26 @@ describe('the round in progress', () => {
   });
   test.each([
     ['a proposal is waited for', consensusState({ height: 16, step: 3, prevotes: [] })],
-    ['a block is committed', consensusState({ height: 16, step: 8, prevotes: [east, west, own], precommits: [east] })],
-    ['two thirds have voted', consensusState({ height: 16, step: 6, prevotes: [east, west, own], precommits: [east, west, own] })],
+    [
+      'a block is committed',
+      consensusState({ height: 16, step: 8, prevotes: [east, west, own], precommits: [east] }),
+    ],
+    [
+      'two thirds have voted',
+      consensusState({
+        height: 16,
+        step: 6,
+        prevotes: [east, west, own],
+        precommits: [east, west, own],
+      }),
+    ],
   ])('waits for no vote while %s', (_, state) => {
     expect(waitingIn(state)).toBe(null);
   });
-  test.each([[{}], [{ result: { round_state: { 'height/round/step': 'x', height_vote_set: [] } } }]])('%j is refused', (value) => {
+  test.each([
+    [{}],
+    [{ result: { round_state: { 'height/round/step': 'x', height_vote_set: [] } } }],
+  ])('%j is refused', (value) => {
     expect(() => waitingIn(value)).toThrow();
   });
 });

@@ -2,8 +2,9 @@ import * as z from 'zod';
 import type { Watermark } from '../../core/safety/watermark.ts';
 
 /**
- * The round in progress, as a node's `/consensus_state` shows it: whose votes it has, and whose it waits for. A round ends only with the votes of two
- * thirds of the power. What a node has not seen may have been signed all the same: nothing here may lower a floor.
+ * The round in progress, as a node's `/consensus_state` shows it: whose votes it has, and whose it
+ * waits for. A round ends only with the votes of two thirds of the power. What a node has not seen
+ * may have been signed all the same: nothing here may lower a floor.
  */
 
 const strings = z.array(z.string().max(400)).max(10_000);
@@ -16,11 +17,16 @@ const roundVotes = z.object({
 });
 const state = z.object({
   result: z.object({
-    round_state: z.object({ 'height/round/step': z.string().regex(/^\d{1,15}\/\d{1,10}\/\d$/), height_vote_set: z.array(roundVotes).max(10_000) }),
+    round_state: z.object({
+      'height/round/step': z.string().regex(/^\d{1,15}\/\d{1,10}\/\d$/),
+      height_vote_set: z.array(roundVotes).max(10_000),
+    }),
   }),
 });
 
-/** Of CometBFT's steps: from the prevote on a node waits for votes, until it has a block to commit. */
+/**
+ * Of CometBFT's steps: from the prevote on a node waits for votes, until it has a block to commit.
+ */
 const prevoteStep = 4;
 const commitStep = 8;
 /** As Baton counts them: core/safety/watermark.ts. */
@@ -46,9 +52,13 @@ const powerOf = (bits: string): { readonly voted: number; readonly total: number
   return { voted: Number(found[1]), total: Number(found[2]) };
 };
 
-/** @returns null when the node does not wait for votes. @throws Error when the answer has another shape. */
+/**
+ * @returns null when the node does not wait for votes.
+ * @throws Error when the answer has another shape.
+ */
 export const waitingIn = (value: unknown): AwaitedRound | null => {
-  const { 'height/round/step': at, height_vote_set: rounds } = state.parse(value).result.round_state;
+  const { 'height/round/step': at, height_vote_set: rounds } =
+    state.parse(value).result.round_state;
   const [height = 0, round = 0, step = 0] = at.split('/').map(Number);
   const found = rounds.find((one) => one.round === round);
   if (!found || step < prevoteStep || step >= commitStep) return null;
@@ -59,7 +69,11 @@ export const waitingIn = (value: unknown): AwaitedRound | null => {
   const short = stages.find(({ power }) => power.voted * 3 <= power.total * 2);
   if (!short) return null;
   const { votes, power } = short;
-  return { duty: { kind: 'consensus', height, round, step: short.step }, othersVote: power.voted * 3 > power.total, votes };
+  return {
+    duty: { kind: 'consensus', height, round, step: short.step },
+    othersVote: power.voted * 3 > power.total,
+    votes,
+  };
 };
 
 /** @param address of a validator, in upper-case hex. */

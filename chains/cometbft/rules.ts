@@ -17,8 +17,12 @@ export const rules: ChainRules = {
   risk: {
     downtime:
       'Jailed after about 95 % of a window of blocks is missed (cosmoshub-4: 10,000 blocks, some 16 hours), then 0.01 % of the stake is slashed.',
-    equivocation: '5 % of the stake is slashed, and the validator is tombstoned: its key never signs again.',
-    sources: ['https://docs.cosmos.network/main/build/modules/slashing', 'https://hub.cosmos.network/main/validators/overview'],
+    equivocation:
+      '5 % of the stake is slashed, and the validator is tombstoned: its key never signs again.',
+    sources: [
+      'https://docs.cosmos.network/main/build/modules/slashing',
+      'https://hub.cosmos.network/main/validators/overview',
+    ],
     policy: { mode: 'approve', evidence: ['relinquished', 'stopped', 'powered-off'] },
     timing: { coolDownMs: 600_000 },
   },

@@ -4,10 +4,22 @@ import { fromSignState, signStateFormats } from './sign-state.ts';
 
 describe('a sign state becomes a watermark that is never too low', () => {
   test.each([
-    ['CometBFT', '{"height":"812","round":1,"step":2,"signature":"x","signbytes":"00"}', { height: 812, round: 1, step: 2 }],
+    [
+      'CometBFT',
+      '{"height":"812","round":1,"step":2,"signature":"x","signbytes":"00"}',
+      { height: 812, round: 1, step: 2 },
+    ],
     ['horcrux', '{"height":"812","round":"3","step":3}', { height: 812, round: 3, step: 3 }],
-    ['tmkms, whose precommit is 2', '{"height":"812","round":"0","step":2,"block_id":null}', { height: 812, round: 0, step: 3 }],
-    ['tmkms, whose propose is 0', '{"height":"812","round":"0","step":0,"block_id":null}', { height: 812, round: 0, step: 1 }],
+    [
+      'tmkms, whose precommit is 2',
+      '{"height":"812","round":"0","step":2,"block_id":null}',
+      { height: 812, round: 0, step: 3 },
+    ],
+    [
+      'tmkms, whose propose is 0',
+      '{"height":"812","round":"0","step":0,"block_id":null}',
+      { height: 812, round: 0, step: 1 },
+    ],
     ['a fresh node', '{"height":"0","round":0,"step":0}', { height: 0, round: 0, step: 0 }],
     ['without round and step', '{"height":5}', { height: 5, round: 2_147_483_647, step: 3 }],
   ])('%s', (_, text, expected) => {
@@ -39,15 +51,26 @@ interface Asked {
 }
 type State = Readonly<Record<string, unknown>>;
 
-/** CheckHRS of CometBFT's privval, and the same of horcrux: what is not above the state needs its stored bytes, and there are none. */
+/**
+ * CheckHRS of CometBFT's privval, and the same of horcrux: what is not above the state needs its
+ * stored bytes, and there are none.
+ */
 const checkHrs = (state: State, asked: Asked): boolean => {
-  const [height, round, step] = [state['height'], state['round'], state['step']].map(Number) as [number, number, number];
+  const [height, round, step] = [state['height'], state['round'], state['step']].map(Number) as [
+    number,
+    number,
+    number,
+  ];
   return (asked.height - height || asked.round - round || asked.step - step) > 0;
 };
 
 /** State::update_consensus_state of tmkms: equal steps pass when both are for nil. */
 const updateOfTmkms = (state: State, asked: Asked): boolean => {
-  const [height, round, step] = [state['height'], state['round'], state['step']].map(Number) as [number, number, number];
+  const [height, round, step] = [state['height'], state['round'], state['step']].map(Number) as [
+    number,
+    number,
+    number,
+  ];
   const above = asked.height - height || asked.round - round;
   if (above !== 0) return above > 0;
   const own = asked.step - 1;
@@ -56,38 +79,63 @@ const updateOfTmkms = (state: State, asked: Asked): boolean => {
   return before === asked.block || !((before !== null && asked.block !== null) || own === step);
 };
 
-const readers: Readonly<Record<string, (state: State, asked: Asked) => boolean>> = { cometbft: checkHrs, horcrux: checkHrs, tmkms: updateOfTmkms };
+const readers: Readonly<Record<string, (state: State, asked: Asked) => boolean>> = {
+  cometbft: checkHrs,
+  horcrux: checkHrs,
+  tmkms: updateOfTmkms,
+};
 const largest = 2_147_483_647;
 
 describe('a watermark becomes a sign state', () => {
-  test.each(Object.keys(signStateFormats))('of %s that lets nothing at or below the mark through, by its own rules', (format) => {
-    const signs = readers[format];
-    if (!signs) throw new Error(`no rules of ${format} are known`);
-    for (const round of [0, 4, largest])
-      for (const step of [0, 1, 2, 3]) {
-        const mark = { kind: 'consensus', height: 812, round, step } as const;
-        const state = signStateFormats[format]?.(mark) as State;
-        const passed: string[] = [];
-        for (const height of [811, 812])
-          for (const asked of [0, 1, 3, 4, 5])
-            for (const at of [1, 2, 3])
-              for (const block of at === 1 ? ['x'] : ['x', null]) {
-                const isAbove = (height - mark.height || asked - round || at - step) > 0;
-                if (!isAbove && signs(state, { height, round: asked, step: at, block })) passed.push(`${height}/${asked}/${at} ${block}`);
+  test.each(Object.keys(signStateFormats))(
+    'of %s that lets nothing at or below the mark through, by its own rules',
+    (format) => {
+      const signs = readers[format];
+      if (!signs) throw new Error(`no rules of ${format} are known`);
+      for (const round of [0, 4, largest]) {
+        for (const step of [0, 1, 2, 3]) {
+          const mark = { kind: 'consensus', height: 812, round, step } as const;
+          const state = signStateFormats[format]?.(mark) as State;
+          const passed: string[] = [];
+          for (const height of [811, 812]) {
+            for (const asked of [0, 1, 3, 4, 5]) {
+              for (const at of [1, 2, 3]) {
+                for (const block of at === 1 ? ['x'] : ['x', null]) {
+                  const isAbove = (height - mark.height || asked - round || at - step) > 0;
+                  if (!isAbove && signs(state, { height, round: asked, step: at, block })) {
+                    passed.push(`${height}/${asked}/${at} ${block}`);
+                  }
+                }
               }
-        expect(passed).toEqual([]);
-        // The next round, or the next height, is signed.
-        expect(signs(state, { height: round === largest ? 813 : 812, round: round === largest ? 0 : round + 1, step: 2, block: 'x' })).toBe(true);
+            }
+          }
+          expect(passed).toEqual([]);
+          // The next round, or the next height, is signed.
+          expect(
+            signs(state, {
+              height: round === largest ? 813 : 812,
+              round: round === largest ? 0 : round + 1,
+              step: 2,
+              block: 'x',
+            }),
+          ).toBe(true);
+        }
       }
-  });
+    },
+  );
   test.each(Object.keys(signStateFormats))('of %s that reads back as high, or higher', (format) => {
-    for (const round of [4, largest])
+    for (const round of [4, largest]) {
       for (const step of [0, 1, 2, 3]) {
         const mark = { kind: 'consensus', height: 812, round, step } as const;
-        expect(covers(fromSignState(JSON.stringify(signStateFormats[format]?.(mark))), mark)).toBe(true);
+        expect(covers(fromSignState(JSON.stringify(signStateFormats[format]?.(mark))), mark)).toBe(
+          true,
+        );
       }
+    }
   });
   test('of another kind there is none', () => {
-    expect(() => signStateFormats['tmkms']?.({ kind: 'slot', slot: 3 })).toThrow(new RangeError('a slot watermark is no sign state of CometBFT'));
+    expect(() => signStateFormats['tmkms']?.({ kind: 'slot', slot: 3 })).toThrow(
+      new RangeError('a slot watermark is no sign state of CometBFT'),
+    );
   });
 });

@@ -3,8 +3,9 @@ import { BatonError } from '../../core/errors.ts';
 import type { Watermark } from '../../core/safety/watermark.ts';
 
 /**
- * The sign state that other signers keep, as a watermark. Where two readings are possible the higher one is taken: CometBFT and horcrux
- * count propose 1, prevote 2, precommit 3; tmkms counts the same steps 0, 1, 2; horcrux and tmkms write numbers as text.
+ * The sign state that other signers keep, as a watermark. Where two readings are possible the
+ * higher one is taken: CometBFT and horcrux count propose 1, prevote 2, precommit 3; tmkms counts
+ * the same steps 0, 1, 2; horcrux and tmkms write numbers as text.
  */
 
 const whole = z.union([
@@ -33,35 +34,53 @@ export const fromSignState = (text: string): Watermark => {
   }
   const found = signState.safeParse(value);
   if (!found.success) {
-    throw new BatonError('InputInvalid', `the sign state has no valid ${found.error.issues[0]?.path.join('.') || 'height'}`, {
-      field: '--state',
-      fix: 'Give priv_validator_state.json, or the state file of tmkms or horcrux.',
-    });
+    throw new BatonError(
+      'InputInvalid',
+      `the sign state has no valid ${found.error.issues[0]?.path.join('.') || 'height'}`,
+      {
+        field: '--state',
+        fix: 'Give priv_validator_state.json, or the state file of tmkms or horcrux.',
+      },
+    );
   }
   const { height, round, step } = found.data;
   // tmkms is told by its block_id; a step of its counting is one lower than CometBFT's.
   const shift = typeof value === 'object' && value !== null && 'block_id' in value ? 1 : 0;
-  return { kind: 'consensus', height, round: Math.min(round ?? largestRound, largestRound), step: Math.min((step ?? lastStep) + shift, lastStep) };
+  return {
+    kind: 'consensus',
+    height,
+    round: Math.min(round ?? largestRound, largestRound),
+    step: Math.min((step ?? lastStep) + shift, lastStep),
+  };
 };
 
 const need = (mark: Watermark): Extract<Watermark, { kind: 'consensus' }> => {
-  if (mark.kind !== 'consensus') throw new RangeError(`a ${mark.kind} watermark is no sign state of CometBFT`);
+  if (mark.kind !== 'consensus') {
+    throw new RangeError(`a ${mark.kind} watermark is no sign state of CometBFT`);
+  }
   return mark;
 };
 
 /**
- * tmkms takes a vote for nil at the height, round and step of its state for a repeat, and signs it. So its state is the first step above the mark,
- * at which nothing was signed yet. It counts the steps from 0.
+ * tmkms takes a vote for nil at the height, round and step of its state for a repeat, and signs it.
+ * So its state is the first step above the mark, at which nothing was signed yet. It counts the
+ * steps from 0.
  */
-const aboveForTmkms = ({ height, round, step }: ReturnType<typeof need>): { round: number; step: number; height: number } => {
+const aboveForTmkms = ({
+  height,
+  round,
+  step,
+}: ReturnType<typeof need>): { round: number; step: number; height: number } => {
   if (step < lastStep) return { height, round, step };
   // The last round of a height never comes.
-  return round < largestRound ? { height, round: round + 1, step: 0 } : { height, round, step: lastStep - 1 };
+  return round < largestRound
+    ? { height, round: round + 1, step: 0 }
+    : { height, round, step: lastStep - 1 };
 };
 
 /**
- * A watermark as the file that another signer keeps. None of them holds a signature or its bytes, so that nothing can be given again: each signs only
- * above it, by its own rules.
+ * A watermark as the file that another signer keeps. None of them holds a signature or its bytes,
+ * so that nothing can be given again: each signs only above it, by its own rules.
  */
 export const signStateFormats: Readonly<Record<string, (mark: Watermark) => unknown>> = {
   cometbft: (mark) => {

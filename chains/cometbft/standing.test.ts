@@ -3,7 +3,11 @@ import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import type { ValidatorConfig } from '../../core/config/config.ts';
-import { consensusState, voterAddresses, type RoundShown } from '../../test/support/cometbft-round.ts';
+import {
+  consensusState,
+  voterAddresses,
+  type RoundShown,
+} from '../../test/support/cometbft-round.ts';
 import { configOf } from '../../test/support/core.ts';
 import { chains } from '../index.ts';
 import type { ProbeResult } from '../probe.ts';
@@ -19,13 +23,22 @@ let shown: RoundShown | null = null;
 let asked = 0;
 let inSet = true;
 
-const status = { result: { node_info: { network: 'hub' }, sync_info: { latest_block_height: '15', catching_up: false } } };
+const status = {
+  result: {
+    node_info: { network: 'hub' },
+    sync_info: { latest_block_height: '15', catching_up: false },
+  },
+};
 
 beforeAll(async () => {
   server = createServer((request, response) => {
     const isRound = request.url === '/consensus_state';
     if (request.url?.startsWith('/validators') === true) {
-      response.end(JSON.stringify({ result: { validators: inSet ? [{ address: own }] : [], total: inSet ? '1' : '0' } }));
+      response.end(
+        JSON.stringify({
+          result: { validators: inSet ? [{ address: own }] : [], total: inSet ? '1' : '0' },
+        }),
+      );
       return;
     }
     if (isRound) asked += 1;
@@ -34,7 +47,9 @@ beforeAll(async () => {
   }).listen(0, '127.0.0.1');
   await once(server, 'listening');
   config = configOf((one) => {
-    one['vantages'] = [{ name: 'east', url: `http://127.0.0.1:${(server.address() as AddressInfo).port}` }];
+    one['vantages'] = [
+      { name: 'east', url: `http://127.0.0.1:${(server.address() as AddressInfo).port}` },
+    ];
     one['policy'] = { verdict: { vantages: 1 }, haltAfterMs: 30_000 };
   });
 });
@@ -60,7 +75,8 @@ describe('a head that stands still', () => {
     expect(await afterStanding(5_000, waits)).toMatchObject({
       observation: 'failing',
       waitsFor: 'validator',
-      sentence: "The head stands at 15 since 5 s: the round in progress waits for this validator's vote.",
+      sentence:
+        "The head stands at 15 since 5 s: the round in progress waits for this validator's vote.",
     });
   });
   test('is not looked into before any vote could be late', async () => {
@@ -69,8 +85,14 @@ describe('a head that stands still', () => {
   });
   test('while the round has this vote: it waits for others, and is a halt after its time', async () => {
     const others = { ...waits, prevotes: [own] };
-    expect(await afterStanding(29_999, others)).toMatchObject({ observation: 'signing', waitsFor: 'others' });
-    expect(await afterStanding(30_000, others)).toMatchObject({ observation: 'halted', waitsFor: 'others' });
+    expect(await afterStanding(29_999, others)).toMatchObject({
+      observation: 'signing',
+      waitsFor: 'others',
+    });
+    expect(await afterStanding(30_000, others)).toMatchObject({
+      observation: 'halted',
+      waitsFor: 'others',
+    });
   });
   test('while the validator is jailed or not bonded: nothing is awaited of it', async () => {
     inSet = false;
@@ -79,14 +101,22 @@ describe('a head that stands still', () => {
   });
   test('tells the duty that the round waits for', async () => {
     shown = waits;
-    expect(await chains.awaited(config, never)).toEqual({ kind: 'consensus', height: 16, round: 0, step: 2 });
+    expect(await chains.awaited(config, never)).toEqual({
+      kind: 'consensus',
+      height: 16,
+      round: 0,
+      step: 2,
+    });
     shown = { ...waits, height: 15 };
     expect(await chains.awaited(config, never)).toBe(null);
     shown = null;
     expect(await chains.awaited(config, never)).toBe(null);
   });
   test.each<[string, RoundShown | null]>([
-    ['sees too few votes of others: it may be cut off', { ...waits, prevotes: voterAddresses.slice(0, 1) }],
+    [
+      'sees too few votes of others: it may be cut off',
+      { ...waits, prevotes: voterAddresses.slice(0, 1) },
+    ],
     ['does not tell the round', null],
     ['tells a round of another height', { ...waits, height: 15 }],
   ])('is a halt and nothing more where the vantage %s', async (_, round) => {

@@ -1,9 +1,12 @@
 import * as z from 'zod';
 import { durationMs } from '../../core/safety/time.ts';
-import type { At } from '../round-cache.ts';
 import { getJson, jsonOf, pathOf, request } from '../http.ts';
+import type { At } from '../round-cache.ts';
 
-/** A beacon node's API (ethereum/beacon-APIs), as much of it as is asked. What comes back is parsed strictly. */
+/**
+ * A beacon node's API (ethereum/beacon-APIs), as much of it as is asked. What comes back is parsed
+ * strictly.
+ */
 
 const count = z
   .string()
@@ -35,16 +38,41 @@ const validators = z.object({
     .max(1_000),
 });
 const duties = z.object({
-  data: z.array(z.object({ validator_index: count, committee_index: count, validator_committee_index: count, slot: count })).max(10_000),
+  data: z
+    .array(
+      z.object({
+        validator_index: count,
+        committee_index: count,
+        validator_committee_index: count,
+        slot: count,
+      }),
+    )
+    .max(10_000),
 });
-const vote = z.object({ aggregation_bits: bits, committee_bits: bits.optional(), data: z.object({ slot: count, index: count }) });
+const vote = z.object({
+  aggregation_bits: bits,
+  committee_bits: bits.optional(),
+  data: z.object({ slot: count, index: count }),
+});
 const block = z.object({
   data: z.object({
-    message: z.object({ slot: count, proposer_index: count, body: z.object({ attestations: z.array(vote).max(2_000) }) }),
+    message: z.object({
+      slot: count,
+      proposer_index: count,
+      body: z.object({ attestations: z.array(vote).max(2_000) }),
+    }),
   }),
 });
-const committees = z.object({ data: z.array(z.object({ index: count, slot: count, validators: z.array(z.string().max(20)).max(10_000) })).max(100) });
-const liveness = z.object({ data: z.array(z.object({ index: count, is_live: z.boolean() })).max(10_000) });
+const committees = z.object({
+  data: z
+    .array(
+      z.object({ index: count, slot: count, validators: z.array(z.string().max(20)).max(10_000) }),
+    )
+    .max(100),
+});
+const liveness = z.object({
+  data: z.array(z.object({ index: count, is_live: z.boolean() })).max(10_000),
+});
 
 export interface Sync {
   /** Slot of the newest block. */
@@ -61,11 +89,19 @@ export type Validator = z.infer<typeof validators>['data'][number];
 const limits = { requestMs: durationMs(4_000), maxBytes: 8_000_000 };
 
 /** Parsed, and asked once of each place in a round. */
-const told = <S extends z.ZodType>({ url, signal, answers }: At, path: string, schema: S): Promise<z.output<S>> =>
+const told = <S extends z.ZodType>(
+  { url, signal, answers }: At,
+  path: string,
+  schema: S,
+): Promise<z.output<S>> =>
   answers.once(path, async () => schema.parse(await getJson(url, path, signal)));
 
 /** What is of these keys alone. */
-const ask = ({ url, signal }: At, path: string, body?: unknown): Promise<{ status: number; text: string }> =>
+const ask = (
+  { url, signal }: At,
+  path: string,
+  body?: unknown,
+): Promise<{ status: number; text: string }> =>
   request(pathOf(url, path), { limits, ...(body === undefined ? {} : { body }) }, signal);
 
 export const beacon = {
@@ -76,17 +112,27 @@ export const beacon = {
     return { headSlot: data.head_slot, nowSlot: data.head_slot + data.sync_distance, synced };
   },
   /** True only when it says that it is well; 206 is a node that syncs. */
-  healthy: async (at: At): Promise<boolean> => (await at.answers.once('health', () => ask(at, '/eth/v1/node/health'))).status === 200,
-  genesisRoot: async (at: At): Promise<string> => (await told(at, '/eth/v1/beacon/genesis', genesis)).data.genesis_validators_root.toLowerCase(),
+  healthy: async (at: At): Promise<boolean> =>
+    (await at.answers.once('health', () => ask(at, '/eth/v1/node/health'))).status === 200,
+  genesisRoot: async (at: At): Promise<string> =>
+    (await told(at, '/eth/v1/beacon/genesis', genesis)).data.genesis_validators_root.toLowerCase(),
   finalizedEpoch: async (at: At): Promise<number> =>
-    (await told(at, '/eth/v1/beacon/states/head/finality_checkpoints', checkpoints)).data.finalized.epoch,
+    (await told(at, '/eth/v1/beacon/states/head/finality_checkpoints', checkpoints)).data.finalized
+      .epoch,
   validators: async ({ url, signal }: At, keys: readonly string[]): Promise<Validator[]> => {
     const path = `/eth/v1/beacon/states/head/validators?${keys.map((key) => `id=${key}`).join('&')}`;
     const { data } = validators.parse(await getJson(url, path, signal));
     return data.filter(({ validator }) => keys.includes(validator.pubkey.toLowerCase()));
   },
-  duties: async (at: At, of: { epoch: number; indices: readonly number[] }): Promise<AttesterDuty[]> => {
-    const found = duties.parse(jsonOf(await ask(at, `/eth/v1/validator/duties/attester/${of.epoch}`, of.indices.map(String))));
+  duties: async (
+    at: At,
+    of: { epoch: number; indices: readonly number[] },
+  ): Promise<AttesterDuty[]> => {
+    const found = duties.parse(
+      jsonOf(
+        await ask(at, `/eth/v1/validator/duties/attester/${of.epoch}`, of.indices.map(String)),
+      ),
+    );
     return found.data.filter((one) => of.indices.includes(one.validator_index));
   },
   /** The block of a slot; null when it is empty. */
@@ -100,14 +146,28 @@ export const beacon = {
     }),
   /** Sizes of the committees of a slot, by their index. */
   committeeSizes: async (at: At, slot: number): Promise<ReadonlyMap<number, number>> => {
-    const { data } = await told(at, `/eth/v1/beacon/states/head/committees?slot=${slot}`, committees);
-    return new Map(data.filter((one) => one.slot === slot).map((one) => [one.index, one.validators.length]));
+    const { data } = await told(
+      at,
+      `/eth/v1/beacon/states/head/committees?slot=${slot}`,
+      committees,
+    );
+    return new Map(
+      data.filter((one) => one.slot === slot).map((one) => [one.index, one.validators.length]),
+    );
   },
-  /** Whether the node has seen any of them at work in the epoch, on whatever way. Best effort: null when it does not tell. */
-  live: async (at: At, of: { epoch: number; indices: readonly number[] }): Promise<boolean | null> => {
+  /**
+   * Whether the node has seen any of them at work in the epoch, on whatever way. Best effort: null
+   * when it does not tell.
+   */
+  live: async (
+    at: At,
+    of: { epoch: number; indices: readonly number[] },
+  ): Promise<boolean | null> => {
     try {
       const reply = await ask(at, `/eth/v1/validator/liveness/${of.epoch}`, of.indices.map(String));
-      return liveness.parse(jsonOf(reply)).data.some((one) => one.is_live && of.indices.includes(one.index));
+      return liveness
+        .parse(jsonOf(reply))
+        .data.some((one) => one.is_live && of.indices.includes(one.index));
     } catch {
       return null;
     }

@@ -14,11 +14,22 @@ const genesisValidatorsRoot = z
   .regex(/^0x[0-9a-f]{64}$/, 'expected 0x and 64 hex digits in lower case')
   .describe('genesis_validators_root of the network (GET /eth/v1/beacon/genesis)');
 const slotsPerEpoch = z.number().int().min(1).max(1_024).prefault(32);
-/** `signer`: clients sign through the guard. `keymanager`: keys are put into the client and taken out of it. */
-const mode = z.enum(['signer', 'keymanager']).describe('How the keys are held: signer or keymanager');
+/**
+ * `signer`: clients sign through the guard. `keymanager`: keys are put into the client and taken
+ * out of it.
+ */
+const mode = z
+  .enum(['signer', 'keymanager'])
+  .describe('How the keys are held: signer or keymanager');
 
 /** `chain` in validators.yaml. */
-export const config = z.strictObject({ kind: z.literal('ethereum'), mode, publicKeys, genesisValidatorsRoot, slotsPerEpoch });
+export const config = z.strictObject({
+  kind: z.literal('ethereum'),
+  mode,
+  publicKeys,
+  genesisValidatorsRoot,
+  slotsPerEpoch,
+});
 export type EthereumConfig = z.infer<typeof config>;
 
 /** Nothing of it is reached over a network that others share. */
@@ -47,9 +58,15 @@ export const node = z.strictObject({
       url: loopback,
       /** The file with its bearer token; null where it wants none. */
       tokenFile: absolute.nullable(),
-      /** Restart the unit after a deletion, and see that the keys stay away: some clients delete in memory first. */
+      /**
+       * Restart the unit after a deletion, and see that the keys stay away: some clients delete in
+       * memory first.
+       */
       restartProves: z.boolean(),
-      /** Where the client keeps imported keystores and their passwords, and nothing else; emptied when it is stopped without a clear answer. */
+      /**
+       * Where the client keeps imported keystores and their passwords, and nothing else; emptied
+       * when it is stopped without a clear answer.
+       */
       keystoreDirs: z.array(absolute).min(1).max(5),
       /** How long the import of all keys may take: clients decrypt each. In milliseconds. */
       importMs: z.number().int().min(1_000).max(600_000).prefault(60_000),

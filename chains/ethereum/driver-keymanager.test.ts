@@ -4,14 +4,25 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { timing } from '../../core/safety/timing.ts';
 import { systemClock } from '../../runtime/clock.ts';
 import { beaconWorld, serveBeacon } from '../../test/support/beacon.ts';
-import { chainRoot, floor, folder, keyFile, publicKeys, secrets, useEthereumFolder } from '../../test/support/ethereum.ts';
+import {
+  chainRoot,
+  floor,
+  folder,
+  keyFile,
+  publicKeys,
+  secrets,
+  useEthereumFolder,
+} from '../../test/support/ethereum.ts';
 import { TestClient, token } from '../../test/support/keymanager.ts';
 import { StateFile } from '../watermark-file.ts';
 import { node } from './config.ts';
 import { KeymanagerDriver } from './driver-keymanager.ts';
 import type { EthereumMark } from './mark.ts';
 
-/** A client with its faults: demoted is told only when no key can come back, and no mark is told that the client did not export. */
+/**
+ * A client with its faults: demoted is told only when no key can come back, and no mark is told
+ * that the client did not export.
+ */
 
 useEthereumFolder();
 
@@ -25,7 +36,9 @@ beforeEach(async () => {
 });
 afterEach(() => client.close());
 
-const driverOf = (of: { beacon?: string; restartProves?: boolean; stopMs?: number; keystoreDirs?: string[] } = {}): KeymanagerDriver =>
+const driverOf = (
+  of: { beacon?: string; restartProves?: boolean; stopMs?: number; keystoreDirs?: string[] } = {},
+): KeymanagerDriver =>
   new KeymanagerDriver({
     config: {
       chain: node.parse({
@@ -63,13 +76,17 @@ describe('a switch', () => {
   test('imports the keys at their floor, and gives the exact mark when they go', async () => {
     const driver = await opened();
     expect(client.signsWith).toEqual([...publicKeys]);
-    expect(client.histories.get(first)).toEqual({ block: { slot: 10, signingRoot: null }, vote: { source: 1, target: 2, signingRoot: null } });
+    expect(client.histories.get(first)).toEqual({
+      block: { slot: 10, signingRoot: null },
+      vote: { source: 1, target: 2, signingRoot: null },
+    });
     client.sign(first, { slot: 10, source: 3, target: 4 });
     client.sign(second, { slot: 33, source: 1, target: 3 });
     await driver.demote();
     expect(await driver.watermark()).toEqual({ kind: 'eip3076', slot: 33, source: 3, target: 4 });
     expect(client.signsWith).toEqual([]);
-    // What it remembers, the import; the deletion, the restart that proves it, and the last word on what was signed.
+    // What it remembers, the import; the deletion, the restart that proves it, and the last word on
+    // what was signed.
     expect(client.log).toEqual(['start', 'DELETE', 'POST', 'DELETE', 'stop', 'start', 'DELETE']);
     expect(client.wrongUses).toEqual([]);
   });
@@ -116,15 +133,21 @@ describe('a floor in a client that held the keys before', () => {
   const expectFloor = ({ slot, source, target }: EthereumMark): void => {
     expect([...client.banned]).toEqual([]);
     for (const key of publicKeys) {
-      for (const below of [slot, slot - 1, slot - 12]) expect(client.wouldPropose(key, below)).toBe(false);
+      for (const below of [slot, slot - 1, slot - 12]) {
+        expect(client.wouldPropose(key, below)).toBe(false);
+      }
       for (const [from, to] of [
         [source, target],
         [source - 2, target - 1],
         [source - 1, target - 1],
         [source - 4, target + 1],
-      ] as const)
+      ] as const) {
         expect(client.wouldVote(key, from, to)).toBe(false);
-      expect([client.wouldPropose(key, slot + 1), client.wouldVote(key, target, target + 1)]).toEqual([true, true]);
+      }
+      expect([
+        client.wouldPropose(key, slot + 1),
+        client.wouldVote(key, target, target + 1),
+      ]).toEqual([true, true]);
     }
   };
   test('is one for each key, whatever the client compares with', async () => {
@@ -178,8 +201,13 @@ describe('a floor in a client that held the keys before', () => {
     client.forget();
     after.prepare(floor);
     await after.activate({ key: keyFile(), floor, again: true }, signal);
-    for (const key of publicKeys)
-      expect([client.wouldPropose(key, 33), client.wouldVote(key, 3, 4), client.wouldVote(key, 4, 5)]).toEqual([false, false, true]);
+    for (const key of publicKeys) {
+      expect([
+        client.wouldPropose(key, 33),
+        client.wouldVote(key, 3, 4),
+        client.wouldVote(key, 4, 5),
+      ]).toEqual([false, false, true]);
+    }
   });
   test('in the same term lies at the head after a power cut: the client may have lost its last signatures', async () => {
     const { url, close } = await serveBeacon({ ...beaconWorld(), head: 40 });
@@ -190,7 +218,9 @@ describe('a floor in a client that held the keys before', () => {
     const silent = driverOf();
     await silent.demote();
     silent.prepare(floor);
-    await expect(silent.activate({ key: keyFile(), floor, again: true }, signal)).rejects.toThrow('nobody knows what the client signed in this term');
+    await expect(silent.activate({ key: keyFile(), floor, again: true }, signal)).rejects.toThrow(
+      'nobody knows what the client signed in this term',
+    );
     const after = driverOf({ beacon: url });
     await after.demote();
     after.prepare(floor);
@@ -198,7 +228,11 @@ describe('a floor in a client that held the keys before', () => {
     await close();
     // Slot 40 and two more, in epoch 5.
     expect([client.wouldPropose(first, 42), client.wouldPropose(first, 43)]).toEqual([false, true]);
-    expect([client.wouldVote(first, 4, 7), client.wouldVote(first, 5, 6), client.wouldVote(first, 5, 7)]).toEqual([false, false, true]);
+    expect([
+      client.wouldVote(first, 4, 7),
+      client.wouldVote(first, 5, 6),
+      client.wouldVote(first, 5, 7),
+    ]).toEqual([false, false, true]);
   });
 });
 
@@ -214,20 +248,23 @@ describe('a client that does not do as it says', () => {
     ['still lists them', { stillLists: true }],
     ['hangs', { hangs: true }],
     ['does not start again', { doesNotStart: true }],
-  ] as const)('%s: it is stopped, its keystores are wiped, and no mark is told', async (_, faults) => {
-    await opened();
-    const driver = driverOf({ stopMs: 400 });
-    client.sign(first, { slot: 40, source: 3, target: 5 });
-    Object.assign(client.faults, faults);
-    await driver.demote();
-    expect(client.up).toBe(false);
-    expect(readdirSync(client.keystoreDir)).toEqual([]);
-    expect(await driver.watermark()).toBe(null);
-    expect((await driver.health(false, signal)).distress).toContain('ClientWiped');
-    Object.assign(client.faults, { doesNotStart: false });
-    await client.unit.start();
-    expect(client.signsWith).toEqual([]);
-  });
+  ] as const)(
+    '%s: it is stopped, its keystores are wiped, and no mark is told',
+    async (_, faults) => {
+      await opened();
+      const driver = driverOf({ stopMs: 400 });
+      client.sign(first, { slot: 40, source: 3, target: 5 });
+      Object.assign(client.faults, faults);
+      await driver.demote();
+      expect(client.up).toBe(false);
+      expect(readdirSync(client.keystoreDir)).toEqual([]);
+      expect(await driver.watermark()).toBe(null);
+      expect((await driver.health(false, signal)).distress).toContain('ClientWiped');
+      Object.assign(client.faults, { doesNotStart: false });
+      await client.unit.start();
+      expect(client.signsWith).toEqual([]);
+    },
+  );
   test('goes on with the keys in memory: the restart ends it, and what it signed in between counts', async () => {
     const driver = await opened();
     client.faults.keepsInMemory = true;
@@ -289,7 +326,9 @@ describe('an import that is not clear', () => {
   test('keys of another validator are not imported', async () => {
     const driver = driverOf();
     driver.prepare(floor);
-    await expect(driver.activate({ key: Buffer.from(secrets[0]), floor }, signal)).rejects.toThrow('not those of this validator');
+    await expect(driver.activate({ key: Buffer.from(secrets[0]), floor }, signal)).rejects.toThrow(
+      'not those of this validator',
+    );
     expect(client.log).toEqual([]);
   });
   test('a closed gate ends it: the client is killed', async () => {
@@ -306,7 +345,9 @@ describe('an import that is not clear', () => {
     mkdirSync(join(folder, 'elsewhere'));
     const driver = driverOf({ keystoreDirs: [client.keystoreDir, join(folder, 'elsewhere')] });
     driver.prepare(floor);
-    await expect(driver.activate({ key: keyFile(), floor }, signal)).rejects.toThrow('not where the client keeps its keys');
+    await expect(driver.activate({ key: keyFile(), floor }, signal)).rejects.toThrow(
+      'not where the client keeps its keys',
+    );
     await driver.demote();
     expect(client.signsWith).toEqual([]);
   });
@@ -329,8 +370,12 @@ describe('health', () => {
   });
   test('a holder whose client is down says so', async () => {
     const driver = await opened();
-    expect((await driver.health(true, signal)).distress).toContain('no answer from the beacon node');
+    expect((await driver.health(true, signal)).distress).toContain(
+      'no answer from the beacon node',
+    );
     await client.unit.kill();
-    expect((await driver.health(true, signal)).distress).toBe('ValidatorDown: client.service is inactive.');
+    expect((await driver.health(true, signal)).distress).toBe(
+      'ValidatorDown: client.service is inactive.',
+    );
   });
 });

@@ -4,7 +4,13 @@ import { durationMs, elapsedMs } from '../../core/safety/time.ts';
 import { watermarkAfter, type Watermark } from '../../core/safety/watermark.ts';
 import { replaceDurably } from '../../runtime/durable.ts';
 import { wipe } from '../../runtime/key-files.ts';
-import { untilAborted, type Activation, type Driver, type DriverOptions, type Health } from '../driver.ts';
+import {
+  untilAborted,
+  type Activation,
+  type Driver,
+  type DriverOptions,
+  type Health,
+} from '../driver.ts';
 import { bringDown, within } from '../node.ts';
 import type { EthereumNode } from './config.ts';
 import { join } from './eip3076.ts';
@@ -17,12 +23,19 @@ import { loadBls } from './signer/bls.ts';
 import { sealedKeys } from './signer/sealed-keys.ts';
 
 /**
- * The client signs: keys are put into it with their floor, and taken out with an export of what was signed. It is demoted when the client
- * says of each key that it is gone and lists none of them; or when it is down for good and its keystores are wiped.
+ * The client signs: keys are put into it with their floor, and taken out with an export of what was
+ * signed. It is demoted when the client says of each key that it is gone and lists none of them; or
+ * when it is down for good and its keystores are wiped.
  */
 
-export type KeymanagerDriverOptions = Pick<DriverOptions<EthereumNode>, 'config' | 'state' | 'clock'> & {
-  readonly systemctl: Pick<DriverOptions['systemctl'], 'start' | 'stop' | 'kill' | 'isDown' | 'property'>;
+export type KeymanagerDriverOptions = Pick<
+  DriverOptions<EthereumNode>,
+  'config' | 'state' | 'clock'
+> & {
+  readonly systemctl: Pick<
+    DriverOptions['systemctl'],
+    'start' | 'stop' | 'kill' | 'isDown' | 'property'
+  >;
 };
 
 const pollMs = durationMs(100);
@@ -42,7 +55,10 @@ export class KeymanagerDriver implements Driver {
   #activating = false;
   /** From the import until it is verified that the keys are gone. */
   #open = false;
-  /** What was signed until the keys were taken last; null when that is not known, and while they are here. */
+  /**
+   * What was signed until the keys were taken last; null when that is not known, and while they are
+   * here.
+   */
   #exported: EthereumMark | null = null;
   /** Why the client was stopped and wiped; null when it was not. */
   #wiped: string | null = null;
@@ -54,7 +70,12 @@ export class KeymanagerDriver implements Driver {
     this.#settings = chain.keymanager;
     this.#floorFile = pathOf(paths.stateDir, 'given-floor.json');
     const { url, tokenFile } = chain.keymanager;
-    this.#keymanager = new Keymanager({ url, tokenFile, clock: options.clock, timeoutMs: timing.stopMs / 2 });
+    this.#keymanager = new Keymanager({
+      url,
+      tokenFile,
+      clock: options.clock,
+      timeoutMs: timing.stopMs / 2,
+    });
     mkdirSync(paths.stateDir, { recursive: true, mode: 0o700 });
   }
 
@@ -62,17 +83,27 @@ export class KeymanagerDriver implements Driver {
     await untilAborted(signal);
   }
 
-  /** While the client signs, only its own record tells what: a stored mark would be taken for the exact one. */
+  /**
+   * While the client signs, only its own record tells what: a stored mark would be taken for the
+   * exact one.
+   */
   prepare(floor: Watermark): void {
     const known = this.#options.state.load();
     if (known !== null) this.#exported = ethereumMark(known.watermark);
     this.#options.state.remove();
-    replaceDurably({ file: this.#floorFile, temporary: `${this.#floorFile}.tmp`, text: JSON.stringify(ethereumMark(floor)), what: 'the floor' });
+    replaceDurably({
+      file: this.#floorFile,
+      temporary: `${this.#floorFile}.tmp`,
+      text: JSON.stringify(ethereumMark(floor)),
+      what: 'the floor',
+    });
   }
 
   /** What the keys were given when they came; null when none were given by this guard's disk. */
   #given(): EthereumMark | null {
-    return existsSync(this.#floorFile) ? ethereumMark(JSON.parse(readFileSync(this.#floorFile, 'utf8')) as Watermark) : null;
+    return existsSync(this.#floorFile)
+      ? ethereumMark(JSON.parse(readFileSync(this.#floorFile, 'utf8')) as Watermark)
+      : null;
   }
 
   async activate(of: Activation, signal: AbortSignal): Promise<void> {
@@ -95,32 +126,59 @@ export class KeymanagerDriver implements Driver {
       const keystores = await Promise.all(keys.map(sealKeystore));
       if (await systemctl.isDown(config.unit)) await systemctl.start(config.unit);
       const has = await this.#answers(() => this.#isClosing() || signal.aborted);
-      if (has.length > 0) throw new Error(`the client has ${has[0]} already, with a record of its own`);
+      if (has.length > 0) {
+        throw new Error(`the client has ${has[0]} already, with a record of its own`);
+      }
       const asked = { publicKeys, genesisValidatorsRoot, timeoutMs: this.#settings.importMs };
       const own = await this.#keymanager.record(asked);
-      const from = again === true ? await this.#floorAgain(ethereumMark(floor), signal) : ethereumMark(floor);
+      const from =
+        again === true ? await this.#floorAgain(ethereumMark(floor), signal) : ethereumMark(floor);
       if (this.#isClosing()) throw new Error('closed before the keys were imported');
-      await this.#keymanager.take({ ...asked, keystores, floor: from, own, reach: reachOf(publicKeys.length, slotsPerEpoch) });
+      await this.#keymanager.take({
+        ...asked,
+        keystores,
+        floor: from,
+        own,
+        reach: reachOf(publicKeys.length, slotsPerEpoch),
+      });
       // What is wiped in an emergency must be what the client fills.
-      if (!this.#settings.keystoreDirs.every((one) => existsSync(one) && readdirSync(one).length > 0))
+      if (
+        !this.#settings.keystoreDirs.every((one) => existsSync(one) && readdirSync(one).length > 0)
+      ) {
         throw new Error('keystoreDirs are not where the client keeps its keys');
+      }
       this.#exported = null;
     } finally {
       for (const { secret } of keys) secret.fill(0);
     }
   }
 
-  /** In a term that was opened before: what the client exported when the keys were taken last; without that it may have signed up to the head. */
+  /**
+   * In a term that was opened before: what the client exported when the keys were taken last;
+   * without that it may have signed up to the head.
+   */
   async #floorAgain(floor: EthereumMark, signal: AbortSignal): Promise<EthereumMark> {
     if (this.#exported !== null) return join(floor, this.#exported);
     const { beacon, slotsPerEpoch } = this.#options.config.chain;
     const { height } = await beaconHealth(beacon, signal);
-    const upToNow = watermarkAfter({ duty: { kind: 'eip3076', slotsPerEpoch }, evidence: {}, head: height, margin: slotsAhead });
-    if (upToNow === null) throw new Error('nobody knows what the client signed in this term, and the beacon node shows no head to begin above');
+    const upToNow = watermarkAfter({
+      duty: { kind: 'eip3076', slotsPerEpoch },
+      evidence: {},
+      head: height,
+      margin: slotsAhead,
+    });
+    if (upToNow === null) {
+      throw new Error(
+        'nobody knows what the client signed in this term, and the beacon node shows no head to begin above',
+      );
+    }
     return join(floor, ethereumMark(upToNow));
   }
 
-  /** Which of the keys the client has, once it answers. @throws when it does not in its time, or is no longer asked for. */
+  /**
+   * Which of the keys the client has, once it answers.
+   * @throws when it does not in its time, or is no longer asked for.
+   */
   async #answers(over: () => boolean): Promise<string[]> {
     const { clock, config } = this.#options;
     const startedMs = clock.steadyMs();
@@ -142,7 +200,8 @@ export class KeymanagerDriver implements Driver {
     return this.#closing;
   }
 
-  // A client has no gate that could be closed at once. `demote` follows; an import under way must not go on behind it.
+  // A client has no gate that could be closed at once. `demote` follows; an import under way must
+  // not go on behind it.
   closeGate(): void {
     this.#closing = true;
     if (this.#activating) void this.#options.systemctl.kill(this.#options.config.unit);
@@ -172,7 +231,9 @@ export class KeymanagerDriver implements Driver {
   async #restart(): Promise<void> {
     const { systemctl, config } = this.#options;
     await this.#down();
-    if (!(await systemctl.start(config.unit))) throw new Error(`${config.unit} does not start again`);
+    if (!(await systemctl.start(config.unit))) {
+      throw new Error(`${config.unit} does not start again`);
+    }
     await this.#answers(() => false);
   }
 
@@ -182,7 +243,11 @@ export class KeymanagerDriver implements Driver {
     return bringDown({ unit: config.unit, units, stopMs: config.timing.stopMs, clock });
   }
 
-  /** Without a clear answer the client is stopped, and has nothing left to sign with. What it signed is then not known. @throws when not so. */
+  /**
+   * Without a clear answer the client is stopped, and has nothing left to sign with. What it signed
+   * is then not known.
+   * @throws when not so.
+   */
   async #stopAndWipe(cause: unknown): Promise<void> {
     await this.#down();
     for (const folder of this.#settings.keystoreDirs.filter((one) => existsSync(one))) {
@@ -211,15 +276,35 @@ export class KeymanagerDriver implements Driver {
       // Put there by somebody else: nobody may sign here.
       if (has.length > 0 && !this.#isOpen()) {
         await systemctl.kill(config.unit);
-        const isDown = await within({ clock: this.#options.clock, longestMs: longestKillMs, signal }, () => systemctl.isDown(config.unit));
-        const end = isDown ? 'it was stopped' : `${config.unit} does not stop, so it can sign: stop it, or power this machine off`;
-        return { synced, height, distress: `KeysPresent: the client has ${has.length} keys that it was not given; ${end}.` };
+        const isDown = await within(
+          { clock: this.#options.clock, longestMs: longestKillMs, signal },
+          () => systemctl.isDown(config.unit),
+        );
+        const end = isDown
+          ? 'it was stopped'
+          : `${config.unit} does not stop, so it can sign: stop it, or power this machine off`;
+        return {
+          synced,
+          height,
+          distress: `KeysPresent: the client has ${has.length} keys that it was not given; ${end}.`,
+        };
       }
     }
-    if (this.#wiped !== null)
-      return { synced, height, distress: `ClientWiped: it gave no clear answer, so it was stopped and its keystores wiped: ${this.#wiped}` };
+    if (this.#wiped !== null) {
+      return {
+        synced,
+        height,
+        distress: `ClientWiped: it gave no clear answer, so it was stopped and its keystores wiped: ${this.#wiped}`,
+      };
+    }
     const state = active ? await systemctl.property(config.unit, 'ActiveState') : 'not asked';
-    if (active && state !== 'active') return { synced, height, distress: `ValidatorDown: ${config.unit} is ${state}.` };
-    return { synced, height, distress: answers ? null : 'ValidatorDown: no answer from the beacon node.' };
+    if (active && state !== 'active') {
+      return { synced, height, distress: `ValidatorDown: ${config.unit} is ${state}.` };
+    }
+    return {
+      synced,
+      height,
+      distress: answers ? null : 'ValidatorDown: no answer from the beacon node.',
+    };
   }
 }

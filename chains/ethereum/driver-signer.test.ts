@@ -5,12 +5,25 @@ import { timing } from '../../core/safety/timing.ts';
 import { freePort } from '../../local/loopback.ts';
 import { systemClock } from '../../runtime/clock.ts';
 import { beaconWorld, serveBeacon } from '../../test/support/beacon.ts';
-import { blockOf, chainRoot, floor, folder, keyFile, publicKeys, selectionOf, useEthereumFolder, voteOf } from '../../test/support/ethereum.ts';
-import { registry } from '../registry.ts';
+import {
+  blockOf,
+  chainRoot,
+  floor,
+  folder,
+  keyFile,
+  publicKeys,
+  selectionOf,
+  useEthereumFolder,
+  voteOf,
+} from '../../test/support/ethereum.ts';
 import type { Driver } from '../driver.ts';
+import { registry } from '../registry.ts';
 import { StateFile } from '../watermark-file.ts';
 
-/** The guard as the signer, as a client on the node meets it: over HTTP, on active and standby alike. */
+/**
+ * The guard as the signer, as a client on the node meets it: over HTTP, on active and standby
+ * alike.
+ */
 
 useEthereumFolder();
 
@@ -28,7 +41,13 @@ const world = beaconWorld();
 const made = async (chain: Record<string, unknown>): Promise<Driver> => {
   const make = await registry['ethereum']?.driver();
   if (make === undefined) throw new Error('no driver');
-  const base = { kind: 'ethereum', publicKeys, genesisValidatorsRoot: chainRoot, slotsPerEpoch: 8, beacon: beaconUrl };
+  const base = {
+    kind: 'ethereum',
+    publicKeys,
+    genesisValidatorsRoot: chainRoot,
+    slotsPerEpoch: 8,
+    beacon: beaconUrl,
+  };
   return make({
     config: {
       chain: { ...base, ...chain },
@@ -78,8 +97,12 @@ const open = async (of = floor): Promise<void> => {
 
 describe('the gate', () => {
   test('a standby names its keys and signs nothing', async () => {
-    expect(await (await fetch(`http://127.0.0.1:${port}/api/v1/eth2/publicKeys`)).json()).toEqual(publicKeys);
-    for (const body of [voteOf(1, 3), blockOf(20), selectionOf(20)]) expect(await sign(body)).toBe(412);
+    expect(await (await fetch(`http://127.0.0.1:${port}/api/v1/eth2/publicKeys`)).json()).toEqual(
+      publicKeys,
+    );
+    for (const body of [voteOf(1, 3), blockOf(20), selectionOf(20)]) {
+      expect(await sign(body)).toBe(412);
+    }
     expect(await driver.watermark()).toBe(null);
   });
   test('opens, closes at once, and tells the exact mark', async () => {

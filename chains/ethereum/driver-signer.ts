@@ -5,9 +5,15 @@ import { ethereumMark } from './mark.ts';
 import { loadBls } from './signer/bls.ts';
 import { SignerHost } from './signer/host.ts';
 
-/** The guard is the signer: validator clients run on active and standby alike, and only the gate moves. */
+/**
+ * The guard is the signer: validator clients run on active and standby alike, and only the gate
+ * moves.
+ */
 
-export type SignerDriverOptions = Pick<DriverOptions<EthereumNode>, 'config' | 'state' | 'clock' | 'maySign'>;
+export type SignerDriverOptions = Pick<
+  DriverOptions<EthereumNode>,
+  'config' | 'state' | 'clock' | 'maySign'
+>;
 
 export class SignerDriver implements Driver {
   readonly #options: SignerDriverOptions;
@@ -17,7 +23,12 @@ export class SignerDriver implements Driver {
   constructor(options: SignerDriverOptions) {
     this.#options = options;
     const { chain, paths } = options.config;
-    this.#host = new SignerHost({ chain, stateDir: paths.stateDir, state: options.state, isOpen: () => this.#gate && options.maySign() });
+    this.#host = new SignerHost({
+      chain,
+      stateDir: paths.stateDir,
+      state: options.state,
+      isOpen: () => this.#gate && options.maySign(),
+    });
   }
 
   run(signal: AbortSignal): Promise<void> {
@@ -38,7 +49,8 @@ export class SignerDriver implements Driver {
     this.#gate = false;
   }
 
-  // Signing is synchronous: when this runs, no signature is under way, and without keys none can begin.
+  // Signing is synchronous: when this runs, no signature is under way, and without keys none can
+  // begin.
   async demote(): Promise<void> {
     this.#gate = false;
     this.#host.signer.unload();

@@ -1,10 +1,10 @@
 import { BatonError } from '../../core/errors.ts';
 import type { Chain } from '../chain.ts';
 import { configOf, node, nodeOf, type EthereumNode } from './config.ts';
-import { keySetOf } from './key-set.ts';
-import { lanesOf } from './lanes.ts';
 import { historyOf } from './eip3076.ts';
 import { isInterchange, markOfInterchange, writeInterchange } from './interchange.ts';
+import { keySetOf } from './key-set.ts';
+import { lanesOf } from './lanes.ts';
 import { ethereumMark } from './mark.ts';
 import { ethereumProbe } from './probe.ts';
 import { rules } from './rules.ts';
@@ -20,7 +20,10 @@ export const ethereum: Chain = {
   node,
   probe: ethereumProbe,
   driver: async () => {
-    const [{ SignerDriver }, { KeymanagerDriver }] = await Promise.all([import('./driver-signer.ts'), import('./driver-keymanager.ts')]);
+    const [{ SignerDriver }, { KeymanagerDriver }] = await Promise.all([
+      import('./driver-signer.ts'),
+      import('./driver-keymanager.ts'),
+    ]);
     return (options) => {
       const chain = nodeOf(options.config.chain);
       const config = { ...options.config, chain };
@@ -34,7 +37,11 @@ export const ethereum: Chain = {
   },
   memberDriver: async () => {
     const { EthereumMemberDriver } = await import('./member-driver.ts');
-    return (options) => new EthereumMemberDriver({ ...options, config: { ...options.config, chain: nodeOf(options.config.chain) } });
+    return (options) =>
+      new EthereumMemberDriver({
+        ...options,
+        config: { ...options.config, chain: nodeOf(options.config.chain) },
+      });
   },
   lanes: (chain) => lanesOf(configOf(chain).publicKeys),
   publicKeyOf: (chain) => keySetOf(configOf(chain).publicKeys),
@@ -52,7 +59,15 @@ export const ethereum: Chain = {
                 keystoreDirs: ['/var/lib/CLIENT/keystores'],
               },
             };
-      return { kind, mode, publicKeys, genesisValidatorsRoot, slotsPerEpoch, beacon: 'http://127.0.0.1:5052', ...held };
+      return {
+        kind,
+        mode,
+        publicKeys,
+        genesisValidatorsRoot,
+        slotsPerEpoch,
+        beacon: 'http://127.0.0.1:5052',
+        ...held,
+      };
     },
     seal: 'validator_keys --password-file password.txt --state slashing_protection.json',
   },
@@ -63,7 +78,9 @@ export const ethereum: Chain = {
       eip3076: (mark, chain) => {
         const { publicKeys, genesisValidatorsRoot } = configOf(chain);
         const history = historyOf(ethereumMark(mark));
-        return JSON.parse(writeInterchange(new Map(publicKeys.map((key) => [key, history])), genesisValidatorsRoot)) as unknown;
+        return JSON.parse(
+          writeInterchange(new Map(publicKeys.map((key) => [key, history])), genesisValidatorsRoot),
+        ) as unknown;
       },
     },
   },

@@ -8,11 +8,14 @@ import { markOfExport, readInterchange, writeMessages } from './interchange.ts';
 import type { EthereumMark } from './mark.ts';
 
 /**
- * A validator client's keymanager API (ethereum/keymanager-APIs): keys are imported with their floor, and taken away with an export of what
- * was signed. What a client does not say clearly counts as not done.
+ * A validator client's keymanager API (ethereum/keymanager-APIs): keys are imported with their
+ * floor, and taken away with an export of what was signed. What a client does not say clearly
+ * counts as not done.
  */
 
-const listed = z.object({ data: z.array(z.object({ validating_pubkey: z.string().max(100) })).max(100_000) });
+const listed = z.object({
+  data: z.array(z.object({ validating_pubkey: z.string().max(100) })).max(100_000),
+});
 const status = z.object({ status: z.string().max(50), message: z.string().max(10_000).nullish() });
 const imported = z.object({ data: z.array(status).max(100_000) });
 const deleted = z.object({ data: z.array(status).max(100_000), slashing_protection: z.unknown() });
@@ -42,7 +45,11 @@ export class Keymanager {
     this.#options = options;
   }
 
-  async #ask(method: 'GET' | 'POST' | 'DELETE', body?: unknown, timeoutMs = this.#options.timeoutMs): Promise<unknown> {
+  async #ask(
+    method: 'GET' | 'POST' | 'DELETE',
+    body?: unknown,
+    timeoutMs = this.#options.timeoutMs,
+  ): Promise<unknown> {
     const { url, tokenFile, clock } = this.#options;
     const response = await fetch(new URL('/eth/v1/keystores', url), {
       method,
@@ -51,23 +58,30 @@ export class Keymanager {
       headers: {
         accept: 'application/json',
         ...(body === undefined ? {} : { 'content-type': 'application/json' }),
-        ...(tokenFile === null ? {} : { authorization: `Bearer ${readFileSync(tokenFile, 'utf8').trim()}` }),
+        ...(tokenFile === null
+          ? {}
+          : { authorization: `Bearer ${readFileSync(tokenFile, 'utf8').trim()}` }),
       },
       ...(body === undefined ? {} : { body: JSON.stringify(body) }),
     });
     const text = await textOf(response, maxReplyBytes);
-    if (response.status !== 200) throw new Error(`the keymanager answers ${method} with HTTP ${response.status}`);
+    if (response.status !== 200) {
+      throw new Error(`the keymanager answers ${method} with HTTP ${response.status}`);
+    }
     return JSON.parse(text);
   }
 
   /** Which of these keys the client has. @throws when it gives no answer. */
   async holds(publicKeys: readonly string[]): Promise<string[]> {
-    const has = new Set(listed.parse(await this.#ask('GET')).data.map(({ validating_pubkey: key }) => normal(key)));
+    const has = new Set(
+      listed.parse(await this.#ask('GET')).data.map(({ validating_pubkey: key }) => normal(key)),
+    );
     return publicKeys.filter((key) => has.has(key));
   }
 
   /**
-   * What the client itself remembers of keys that it does not have; null when it has a record and does not tell it.
+   * What the client itself remembers of keys that it does not have; null when it has a record and
+   * does not tell it.
    * @throws when it had one of them after all.
    */
   async record(of: {
@@ -77,7 +91,9 @@ export class Keymanager {
   }): Promise<ReadonlyMap<string, KeyHistory> | null> {
     // The one call that exports: of keys that are not there it takes nothing away.
     const { data, slashing_protection: text } = await this.#delete(of.publicKeys, of.timeoutMs);
-    if (data.some(({ status: one }) => one === 'deleted')) throw new Error('the client had a key that it did not list');
+    if (data.some(({ status: one }) => one === 'deleted')) {
+      throw new Error('the client had a key that it did not list');
+    }
     const remembered = of.publicKeys.filter((_, at) => data[at]?.status !== 'not_found');
     if (remembered.length === 0) return new Map();
     try {
@@ -89,7 +105,9 @@ export class Keymanager {
   }
 
   /**
-   * Imports keys, each raised to the floor. @param of.timeoutMs clients decrypt each of them. @param of.own what `record` said.
+   * Imports keys, each raised to the floor.
+   * @param of.timeoutMs clients decrypt each of them.
+   * @param of.own what `record` said.
    * @throws when any of them is not imported anew: one that was there already has another record.
    */
   async take(of: {
@@ -102,7 +120,9 @@ export class Keymanager {
     readonly timeoutMs: number;
   }): Promise<void> {
     const floor = of.own === null ? oneAbove(of.floor) : of.floor;
-    const messages = of.publicKeys.map((key) => [key, messagesUpTo(of.own?.get(key) ?? noHistory, floor, of.reach)] as const);
+    const messages = of.publicKeys.map(
+      (key) => [key, messagesUpTo(of.own?.get(key) ?? noHistory, floor, of.reach)] as const,
+    );
     const body = {
       keystores: of.keystores.map(({ keystore }) => keystore),
       passwords: of.keystores.map(({ password }) => password),
@@ -110,25 +130,38 @@ export class Keymanager {
     };
     const { data } = imported.parse(await this.#ask('POST', body, of.timeoutMs));
     const wrong = data.find((one) => one.status !== 'imported');
-    if (data.length !== of.keystores.length || wrong !== undefined)
+    if (data.length !== of.keystores.length || wrong !== undefined) {
       throw new Error(`the client imported not all keys: ${wrong?.status ?? 'too few'}`);
+    }
     const has = await this.holds(of.publicKeys);
-    if (has.length !== of.publicKeys.length) throw new Error(`the client lists ${has.length} of ${of.publicKeys.length} keys it imported`);
+    if (has.length !== of.publicKeys.length) {
+      throw new Error(`the client lists ${has.length} of ${of.publicKeys.length} keys it imported`);
+    }
   }
 
-  async #delete(publicKeys: readonly string[], timeoutMs?: number): Promise<z.infer<typeof deleted>> {
+  async #delete(
+    publicKeys: readonly string[],
+    timeoutMs?: number,
+  ): Promise<z.infer<typeof deleted>> {
     const reply = deleted.parse(await this.#ask('DELETE', { pubkeys: publicKeys }, timeoutMs));
-    if (reply.data.length !== publicKeys.length) throw new Error(`the client answers for ${reply.data.length} of ${publicKeys.length} keys`);
-    const wrong = reply.data.find((one) => !['deleted', 'not_active', 'not_found'].includes(one.status));
+    if (reply.data.length !== publicKeys.length) {
+      throw new Error(`the client answers for ${reply.data.length} of ${publicKeys.length} keys`);
+    }
+    const wrong = reply.data.find(
+      (one) => !['deleted', 'not_active', 'not_found'].includes(one.status),
+    );
     if (wrong !== undefined) throw new Error(`the client did not delete a key: ${wrong.status}`);
     return reply;
   }
 
   /**
-   * Takes keys away. Resolves only when the client says of each that it is gone, and lists none of them.
-   * @param of.floor what each of them was given, or null when that is not known: then no mark is taken from the export.
-   * @param of.restart starts the client anew, and resolves once it answers; null where its word is enough. Lodestar 1.5.1 says "deleted" and goes on
-   * with the key in memory, Prysm (12281) deleted in memory alone: what was signed is asked again after it, when no key can have signed since.
+   * Takes keys away. Resolves only when the client says of each that it is gone, and lists none of
+   * them.
+   * @param of.floor what each of them was given, or null when that is not known: then no mark is
+   * taken from the export.
+   * @param of.restart starts the client anew, and resolves once it answers; null where its word is
+   * enough. Lodestar 1.5.1 says "deleted" and goes on with the key in memory, Prysm (12281) deleted
+   * in memory alone: what was signed is asked again after it, when no key can have signed since.
    * @throws when it says anything else, or the export of keys that were active is not whole.
    */
   async give(of: {
@@ -143,15 +176,31 @@ export class Keymanager {
     if (of.restart !== null && (floor !== null || hadOne)) {
       await of.restart();
       reply = await this.#delete(publicKeys);
-      if (reply.data.some((one) => one.status === 'deleted')) throw new Error('a key was back after a restart');
+      if (reply.data.some((one) => one.status === 'deleted')) {
+        throw new Error('a key was back after a restart');
+      }
     }
     const still = await this.holds(publicKeys);
     if (still.length > 0) throw new Error(`the client still lists ${still[0]}`);
     const had = publicKeys.filter((_, index) => reply.data[index]?.status !== 'not_found');
     // Nothing is here: nothing is known of what was signed.
     if (had.length === 0 || floor === null) return { mark: null };
-    if (had.length !== publicKeys.length) throw new Error(`the client knows nothing of ${publicKeys.length - had.length} keys it was given`);
-    const text = typeof reply.slashing_protection === 'string' ? reply.slashing_protection : JSON.stringify(reply.slashing_protection ?? null);
-    return { mark: markOfExport({ text, publicKeys, genesisValidatorsRoot: of.genesisValidatorsRoot, floor }) };
+    if (had.length !== publicKeys.length) {
+      throw new Error(
+        `the client knows nothing of ${publicKeys.length - had.length} keys it was given`,
+      );
+    }
+    const text =
+      typeof reply.slashing_protection === 'string'
+        ? reply.slashing_protection
+        : JSON.stringify(reply.slashing_protection ?? null);
+    return {
+      mark: markOfExport({
+        text,
+        publicKeys,
+        genesisValidatorsRoot: of.genesisValidatorsRoot,
+        floor,
+      }),
+    };
   }
 }

@@ -7,8 +7,9 @@ import { openKeystore } from './keystore.ts';
 import { loadBls } from './signer/bls.ts';
 
 /**
- * Keystores as staking-deposit-cli writes them (a folder of keystores, one password for all) and as clients keep them (a folder for each key,
- * a folder of passwords named by key, or by keystore). Nothing that is told holds a secret or a password.
+ * Keystores as staking-deposit-cli writes them (a folder of keystores, one password for all) and as
+ * clients keep them (a folder for each key, a folder of passwords named by key, or by keystore).
+ * Nothing that is told holds a secret or a password.
  */
 
 const maxKeystores = 1_000;
@@ -41,7 +42,11 @@ const invalid = (message: string, cause?: unknown): BatonError =>
     fix: 'Give the keystores that validators.yaml names, and their passwords.',
   });
 const unreadable = (path: string, field: string, cause?: unknown): BatonError =>
-  new BatonError('InputInvalid', `cannot read ${path}`, { cause, field, fix: `Give a file or a folder to ${field}.` });
+  new BatonError('InputInvalid', `cannot read ${path}`, {
+    cause,
+    field,
+    fix: `Give a file or a folder to ${field}.`,
+  });
 
 const isFolder = (path: string, field: string): boolean => {
   try {
@@ -82,19 +87,28 @@ const publicKeyIn = (text: string, file: string): string | null => {
   }
   if (!isRecord(value) || !isRecord(value['crypto'])) return null;
   const { pubkey } = value;
-  if (typeof pubkey === 'string' && /^(0x)?[0-9a-fA-F]{96}$/.test(pubkey)) return `0x${pubkey.replace(/^0x/, '').toLowerCase()}`;
+  if (typeof pubkey === 'string' && /^(0x)?[0-9a-fA-F]{96}$/.test(pubkey)) {
+    return `0x${pubkey.replace(/^0x/, '').toLowerCase()}`;
+  }
   throw invalid(`${file} does not name its public key`);
 };
 
 const passwordFor = (of: { file: string; publicKey: string; passwords: string }): string => {
   const { file, publicKey, passwords } = of;
   const names = [publicKey, publicKey.slice(2), `${basename(file, '.json')}.txt`];
-  const found = isFolder(passwords, '--password-file') ? names.map((name) => join(passwords, name)).find((path) => existsSync(path)) : passwords;
-  if (found === undefined)
-    throw new BatonError('InputInvalid', `${passwords} has no password for ${file}: expected ${names[0]} or ${names[2]}`, {
-      field: '--password-file',
-      fix: 'Give the file with the password of all keystores, or the folder with one for each.',
-    });
+  const found = isFolder(passwords, '--password-file')
+    ? names.map((name) => join(passwords, name)).find((path) => existsSync(path))
+    : passwords;
+  if (found === undefined) {
+    throw new BatonError(
+      'InputInvalid',
+      `${passwords} has no password for ${file}: expected ${names[0]} or ${names[2]}`,
+      {
+        field: '--password-file',
+        fix: 'Give the file with the password of all keystores, or the folder with one for each.',
+      },
+    );
+  }
   return bounded(found, '--password-file', maxPasswordBytes);
 };
 
@@ -119,12 +133,23 @@ const findAll = (path: string): { found: KeystoreFile[]; passedOver: string[] } 
     if (twice !== undefined) throw invalid(`${twice.file} and ${file} are of one key`);
     found.set(publicKey, { file, text, publicKey });
   }
-  if (found.size === 0 || found.size > maxKeystores) throw invalid(`${path} has ${found.size} keystores, expected 1 to ${maxKeystores}`);
-  return { found: [...found.values()].sort((one, other) => (one.publicKey < other.publicKey ? -1 : 1)), passedOver };
+  if (found.size === 0 || found.size > maxKeystores) {
+    throw invalid(`${path} has ${found.size} keystores, expected 1 to ${maxKeystores}`);
+  }
+  return {
+    found: [...found.values()].sort((one, other) => (one.publicKey < other.publicKey ? -1 : 1)),
+    passedOver,
+  };
 };
 
-/** Opens all of them before anything is made of one. @throws BatonError InputInvalid or KeyInvalid. */
-export const keysInKeystores = async ({ keystores, passwords }: KeystorePaths): Promise<OpenedKeys> => {
+/**
+ * Opens all of them before anything is made of one.
+ * @throws BatonError InputInvalid or KeyInvalid.
+ */
+export const keysInKeystores = async ({
+  keystores,
+  passwords,
+}: KeystorePaths): Promise<OpenedKeys> => {
   const { found, passedOver } = findAll(keystores);
   const asked = found.map((one) => ({ ...one, password: passwordFor({ ...one, passwords }) }));
   const bls = await loadBls();
@@ -132,12 +157,16 @@ export const keysInKeystores = async ({ keystores, passwords }: KeystorePaths): 
   try {
     for (const [index, { file, text, publicKey, password }] of asked.entries()) {
       const { secret } = await openKeystore(text, password).catch((cause: unknown) => {
-        throw invalid(`${file} does not open: ${(cause as Error).name === 'ZodError' ? 'it is no keystore of version 4' : (cause as Error).message}`);
+        throw invalid(
+          `${file} does not open: ${(cause as Error).name === 'ZodError' ? 'it is no keystore of version 4' : (cause as Error).message}`,
+        );
       });
       plaintext.write(secret.toString('hex'), index * (secretBytes * 2 + 1), 'latin1');
       const derived = secret.length === secretBytes ? publicKeyOf(bls, secret) : null;
       secret.fill(0);
-      if (derived !== publicKey) throw invalid(`${file} says that its key is ${publicKey}, and it is ${derived ?? 'none'}`);
+      if (derived !== publicKey) {
+        throw invalid(`${file} says that its key is ${publicKey}, and it is ${derived ?? 'none'}`);
+      }
     }
   } catch (error) {
     plaintext.fill(0);
@@ -147,7 +176,10 @@ export const keysInKeystores = async ({ keystores, passwords }: KeystorePaths): 
   return { plaintext, publicKeys, set: keySetOf(publicKeys), passedOver };
 };
 
-const publicKeyOf = (bls: (secret: Buffer) => { publicKey: string }, secret: Buffer): string | null => {
+const publicKeyOf = (
+  bls: (secret: Buffer) => { publicKey: string },
+  secret: Buffer,
+): string | null => {
   try {
     return bls(secret).publicKey;
   } catch {

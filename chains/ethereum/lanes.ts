@@ -2,7 +2,10 @@ import { highest, type Watermark } from '../../core/safety/watermark.ts';
 import type { Lanes } from '../chain.ts';
 import { ethereumMark } from './mark.ts';
 
-/** Custody `gate`: each key has an order of blocks and one of votes. A block is above by its slot, a vote by its target, with no lower source. */
+/**
+ * Custody `gate`: each key has an order of blocks and one of votes. A block is above by its slot, a
+ * vote by its target, with no lower source.
+ */
 
 export const blockLane = (publicKey: string): string => `${publicKey}block`;
 export const voteLane = (publicKey: string): string => `${publicKey}vote`;
@@ -20,8 +23,13 @@ export const lanesOf = (publicKeys: readonly string[]): Lanes => ({
   ]),
   whole: (parts) => {
     let whole: Watermark = { kind: 'eip3076', slot: 0, source: 0, target: 0 };
-    for (const part of parts)
-      whole = highest(whole, part.kind === 'slot' ? { kind: 'eip3076', slot: part.slot, source: 0, target: 0 } : part) ?? whole;
+    for (const part of parts) {
+      whole =
+        highest(
+          whole,
+          part.kind === 'slot' ? { kind: 'eip3076', slot: part.slot, source: 0, target: 0 } : part,
+        ) ?? whole;
+    }
     return whole;
   },
 });

@@ -2,7 +2,14 @@ import fc from 'fast-check';
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, describe, expect, test } from 'vitest';
-import { applyClaim, applyClosing, type Arbiter, type ClaimOutcome, type DutyClaim, type Unknown } from '../../core/safety/arbiter.ts';
+import {
+  applyClaim,
+  applyClosing,
+  type Arbiter,
+  type ClaimOutcome,
+  type DutyClaim,
+  type Unknown,
+} from '../../core/safety/arbiter.ts';
 import { nodeId, type NodeId } from '../../core/safety/ids.ts';
 import { systemClock } from '../../runtime/clock.ts';
 import { amber, attempt, birch, v } from '../../test/support/core.ts';
@@ -20,8 +27,8 @@ import {
 } from '../../test/support/ethereum.ts';
 import { StateFile } from '../watermark-file.ts';
 import type { EthereumNode } from './config.ts';
-import { EthereumMemberDriver } from './member-driver.ts';
 import { lanesOf } from './lanes.ts';
+import { EthereumMemberDriver } from './member-driver.ts';
 
 useEthereumFolder();
 
@@ -37,8 +44,17 @@ class TestArbiter {
   readonly next: ('lost' | 'silent')[] = [];
 
   constructor() {
-    for (const { lane, part } of lanesOf(publicKeys).all)
-      this.items.set(lane, { validator: v, lane, phase: 'open', watermark: part(floor), claimed: null, version: 1, attempt: attempt('open') });
+    for (const { lane, part } of lanesOf(publicKeys).all) {
+      this.items.set(lane, {
+        validator: v,
+        lane,
+        phase: 'open',
+        watermark: part(floor),
+        claimed: null,
+        version: 1,
+        attempt: attempt('open'),
+      });
+    }
   }
 
   async claim(claim: DutyClaim): Promise<ClaimOutcome | Unknown> {
@@ -57,7 +73,10 @@ afterEach(async () => {
   arbiter = new TestArbiter();
 });
 
-const driverOf = (node: NodeId, of: { maySign?: () => boolean; name?: string } = {}): EthereumMemberDriver => {
+const driverOf = (
+  node: NodeId,
+  of: { maySign?: () => boolean; name?: string } = {},
+): EthereumMemberDriver => {
   const stateDir = join(folder, of.name ?? node);
   mkdirSync(stateDir, { recursive: true });
   const chain: EthereumNode = {
@@ -80,12 +99,19 @@ const driverOf = (node: NodeId, of: { maySign?: () => boolean; name?: string } =
   drivers.push(driver);
   return driver;
 };
-const opened = async (node: NodeId, of: Parameters<typeof driverOf>[1] = {}): Promise<EthereumMemberDriver> => {
+const opened = async (
+  node: NodeId,
+  of: Parameters<typeof driverOf>[1] = {},
+): Promise<EthereumMemberDriver> => {
   const driver = driverOf(node, of);
   await driver.activate(keyFile());
   return driver;
 };
-const ask = async (driver: EthereumMemberDriver, body: unknown, key: string = first): Promise<number> => {
+const ask = async (
+  driver: EthereumMemberDriver,
+  body: unknown,
+  key: string = first,
+): Promise<number> => {
   const outcome = await driver.sign(key, body);
   return outcome.ok ? 200 : outcome.status;
 };
@@ -130,7 +156,11 @@ describe('an arbiter that does not answer', () => {
   test('nothing leaves, and the guard says so until it answers again', async () => {
     const one = await opened(amber);
     arbiter.next.push('silent', 'silent');
-    expect(await one.sign(first, voteOf(1, 3))).toEqual({ ok: false, status: 500, reason: 'the arbiter does not answer' });
+    expect(await one.sign(first, voteOf(1, 3))).toEqual({
+      ok: false,
+      status: 500,
+      reason: 'the arbiter does not answer',
+    });
     expect((await one.health(true, never)).distress).toContain('SignerDown');
     expect(await ask(one, voteOf(1, 3))).toBe(200);
   });
@@ -164,7 +194,12 @@ describe('an arbiter that does not answer', () => {
     const [one, other] = [await opened(amber), await opened(birch)];
     expect(await ask(one, blockOf(20))).toBe(200);
     const item = arbiter.items.get(`${first}block`);
-    if (item?.claimed) arbiter.items.set(`${first}block`, { ...item, claimed: { ...item.claimed, signature: 'QQ==' } });
+    if (item?.claimed) {
+      arbiter.items.set(`${first}block`, {
+        ...item,
+        claimed: { ...item.claimed, signature: 'QQ==' },
+      });
+    }
     expect(await ask(other, blockOf(20))).toBe(500);
   });
 });
@@ -186,7 +221,11 @@ describe('membership', () => {
     const one = await opened(amber);
     const asking = one.sign(first, blockOf(20));
     one.closeGate();
-    expect(await asking).toEqual({ ok: false, status: 412, reason: 'this node ceased to be a member while the arbiter was asked' });
+    expect(await asking).toEqual({
+      ok: false,
+      status: 412,
+      reason: 'this node ceased to be a member while the arbiter was asked',
+    });
     expect(await ask(await opened(birch), blockOf(20, '09'))).toBe(412);
   });
 });

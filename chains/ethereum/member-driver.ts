@@ -1,9 +1,9 @@
 import { BatonError } from '../../core/errors.ts';
 import { claimOf } from '../../core/safety/arbiter.ts';
-import type { MemberDriver, MemberDriverOptions, MemberKey } from '../member-driver.ts';
 import { ArbiterMemory } from '../arbiter-memory.ts';
 import { ArbiterAsk } from '../ask-arbiter.ts';
 import type { Health } from '../driver.ts';
+import type { MemberDriver, MemberDriverOptions, MemberKey } from '../member-driver.ts';
 import type { EthereumNode } from './config.ts';
 import { blockLane, partOf, voteLane } from './lanes.ts';
 import { loadBls } from './signer/bls.ts';
@@ -11,8 +11,9 @@ import { SignerHost } from './signer/host.ts';
 import type { BlsOutcome, Slashable } from './signer/signer.ts';
 
 /**
- * Custody `gate` on Ethereum: validator clients run on every node, each with a signer that has the keys. A block or a vote is signed, kept on the disk,
- * and claimed from the arbiter; its signature leaves only when the arbiter answers with it. What cannot be slashed is signed without asking.
+ * Custody `gate` on Ethereum: validator clients run on every node, each with a signer that has the
+ * keys. A block or a vote is signed, kept on the disk, and claimed from the arbiter; its signature
+ * leaves only when the arbiter answers with it. What cannot be slashed is signed without asking.
  */
 const nothing = { kind: 'eip3076', slot: 0, source: 0, target: 0 } as const;
 
@@ -29,8 +30,18 @@ export class EthereumMemberDriver implements MemberDriver {
     this.#options = options;
     const { chain, paths } = options.config;
     const memory = new ArbiterMemory({ stateDir: paths.stateDir, clock: options.clock });
-    this.#arbiter = new ArbiterAsk({ ask: options.claim, look: options.look, clock: options.clock, memory });
-    this.#host = new SignerHost({ chain, stateDir: paths.stateDir, state: options.state, isOpen: () => this.#gate && options.maySign() });
+    this.#arbiter = new ArbiterAsk({
+      ask: options.claim,
+      look: options.look,
+      clock: options.clock,
+      memory,
+    });
+    this.#host = new SignerHost({
+      chain,
+      stateDir: paths.stateDir,
+      state: options.state,
+      isOpen: () => this.#gate && options.maySign(),
+    });
   }
 
   run(signal: AbortSignal): Promise<void> {
@@ -43,7 +54,10 @@ export class EthereumMemberDriver implements MemberDriver {
     return !made.ok || made.slashable === null ? made : this.#publish(made.slashable, made);
   }
 
-  async #publish({ key, kind, mark, signingRoot }: Slashable, made: BlsOutcome & { ok: true }): Promise<BlsOutcome> {
+  async #publish(
+    { key, kind, mark, signingRoot }: Slashable,
+    made: BlsOutcome & { ok: true },
+  ): Promise<BlsOutcome> {
     const { config, maySign } = this.#options;
     const claim = claimOf({
       validator: config.validator,
@@ -61,20 +75,37 @@ export class EthereumMemberDriver implements MemberDriver {
     }
     if (outcome.outcome === 'refused') {
       const { found } = outcome;
-      // None of its own may ever leave, not even through an arbiter that came back from an earlier time.
+      // None of its own may ever leave, not even through an arbiter that came back from an earlier
+      // time.
       if (found?.phase === 'open') this.#host.signer.bar(key, kind);
-      if (found?.phase !== 'open') this.#trouble = `ArbiterClosed: ${found === undefined ? 'a key has no arbiter' : 'the arbiter is closed'}.`;
-      return refused(412, found === undefined ? 'this key has no arbiter' : `the arbiter refuses this ${kind}: one at or above it was claimed`);
+      if (found?.phase !== 'open') {
+        this.#trouble = `ArbiterClosed: ${found === undefined ? 'a key has no arbiter' : 'the arbiter is closed'}.`;
+      }
+      return refused(
+        412,
+        found === undefined
+          ? 'this key has no arbiter'
+          : `the arbiter refuses this ${kind}: one at or above it was claimed`,
+      );
     }
-    // Signatures of one message by one key are the same bytes: another one is no signature of this message.
-    if (outcome.claimed.signature !== base64Of(made.signature)) return refused(500, 'what the arbiter holds is no signature of this message');
+    // Signatures of one message by one key are the same bytes: another one is no signature of this
+    // message.
+    if (outcome.claimed.signature !== base64Of(made.signature)) {
+      return refused(500, 'what the arbiter holds is no signature of this message');
+    }
     // The key may have been taken away, or the machine frozen, while the arbiter was asked.
-    if (!this.#gate || !this.#host.signer.loaded || !maySign()) return refused(412, 'this node ceased to be a member while the arbiter was asked');
+    if (!this.#gate || !this.#host.signer.loaded || !maySign()) {
+      return refused(412, 'this node ceased to be a member while the arbiter was asked');
+    }
     return made;
   }
 
   async activate(key: MemberKey): Promise<void> {
-    if (!Buffer.isBuffer(key)) throw new BatonError('KeyInvalid', 'BLS keys cannot sign in KMS', { fix: 'Take kmsKey out of validators.yaml.' });
+    if (!Buffer.isBuffer(key)) {
+      throw new BatonError('KeyInvalid', 'BLS keys cannot sign in KMS', {
+        fix: 'Take kmsKey out of validators.yaml.',
+      });
+    }
     const bls = await loadBls();
     // The floors stand in the arbiter; what this disk knows is kept beside them.
     this.#host.signer.load(key, nothing, bls);
@@ -85,7 +116,8 @@ export class EthereumMemberDriver implements MemberDriver {
     this.#gate = false;
   }
 
-  // Nothing is signed without keys; a claim that is under way sees that the gate is closed, and publishes nothing.
+  // Nothing is signed without keys; a claim that is under way sees that the gate is closed, and
+  // publishes nothing.
   async demote(): Promise<void> {
     this.#gate = false;
     this.#host.signer.unload();
@@ -96,4 +128,5 @@ export class EthereumMemberDriver implements MemberDriver {
   }
 }
 
-const base64Of = (hex: string): string => Buffer.from(hex.replace(/^0x/, ''), 'hex').toString('base64');
+const base64Of = (hex: string): string =>
+  Buffer.from(hex.replace(/^0x/, ''), 'hex').toString('base64');

@@ -1,15 +1,18 @@
 import { createServer } from 'node:http';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import type { ValidatorConfig } from '../../core/config/config.ts';
+import { closeServer, listen } from '../../local/loopback.ts';
 import { beaconWorld, serveBeacon } from '../../test/support/beacon.ts';
 import { configOf } from '../../test/support/core.ts';
 import { chainRoot, publicKeys } from '../../test/support/ethereum.ts';
-import { closeServer, listen } from '../../local/loopback.ts';
 import { chains } from '../index.ts';
-import recorded from './fixtures/lodestar-1.5.1.json' with { type: 'json' };
 import type { Before, ProbeReading } from '../probe.ts';
+import recorded from './fixtures/lodestar-1.5.1.json' with { type: 'json' };
 
-/** A beacon node that can tell the truth, nothing, or nonsense. Two keys: 3 votes in slot 3 of each epoch of 8, 6 in slot 6. */
+/**
+ * A beacon node that can tell the truth, nothing, or nonsense. Two keys: 3 votes in slot 3 of each
+ * epoch of 8, 6 in slot 6.
+ */
 
 const world = beaconWorld();
 const signal = new AbortController().signal;
@@ -20,7 +23,13 @@ beforeAll(async () => {
   const served = await serveBeacon(world);
   close = served.close;
   config = configOf((one) => {
-    one['chain'] = { kind: 'ethereum', mode: 'signer', publicKeys: [...publicKeys], genesisValidatorsRoot: chainRoot, slotsPerEpoch: 8 };
+    one['chain'] = {
+      kind: 'ethereum',
+      mode: 'signer',
+      publicKeys: [...publicKeys],
+      genesisValidatorsRoot: chainRoot,
+      slotsPerEpoch: 8,
+    };
     one['vantages'] = [
       { name: 'east', url: served.url },
       { name: 'west', url: `${served.url}/` },
@@ -30,9 +39,12 @@ beforeAll(async () => {
 });
 afterAll(() => close());
 beforeEach(() => {
-  Object.assign(world, beaconWorld(), { keys: new Map(publicKeys.map((key, at) => [at === 0 ? 3 : 6, key])) });
+  Object.assign(world, beaconWorld(), {
+    keys: new Map(publicKeys.map((key, at) => [at === 0 ? 3 : 6, key])),
+  });
 });
-const look = (before: Before | null = null): Promise<ProbeReading> => chains.look(config, 'east', before, signal);
+const look = (before: Before | null = null): Promise<ProbeReading> =>
+  chains.look(config, 'east', before, signal);
 const after = (seen: ProbeReading, agoMs = 5_000): Before => ({ memory: seen.memory, agoMs });
 /** Looks at each of these heads, one after the other. */
 const looks = async (...heads: number[]): Promise<ProbeReading> => {
@@ -48,7 +60,11 @@ const looks = async (...heads: number[]): Promise<ProbeReading> => {
 describe('votes', () => {
   test('that landed are signing', async () => {
     world.voted.add(38);
-    expect((await looks(40)).result).toMatchObject({ observation: 'signing', head: 40, lastSigned: 38 });
+    expect((await looks(40)).result).toMatchObject({
+      observation: 'signing',
+      head: 40,
+      lastSigned: 38,
+    });
   });
   test('since Electra stand among those of the committees before', async () => {
     world.electra = true;
@@ -62,7 +78,10 @@ describe('votes', () => {
   });
   test('are not owed in every slot: until the next it is as it was', async () => {
     world.voted.add(38);
-    expect((await looks(40, 41, 42)).result).toMatchObject({ observation: 'signing', lastSigned: 38 });
+    expect((await looks(40, 41, 42)).result).toMatchObject({
+      observation: 'signing',
+      lastSigned: 38,
+    });
   });
   test('that are missed twice are failing, once is not', async () => {
     world.voted.add(38);
@@ -79,7 +98,10 @@ describe('votes', () => {
   });
   test('that land again end it', async () => {
     world.voted.add(38).add(51);
-    expect((await looks(40, 45, 48, 50, 52)).result).toMatchObject({ observation: 'signing', lastSigned: 51 });
+    expect((await looks(40, 45, 48, 50, 52)).result).toMatchObject({
+      observation: 'signing',
+      lastSigned: 51,
+    });
   });
   test('that were never seen are missed in blocks that were read', async () => {
     // 33 to 40 are read: the votes of 35 and 38 would stand there.
@@ -92,7 +114,10 @@ describe('votes', () => {
   });
   test('in blocks that nobody read are not missed', async () => {
     world.voted.add(38);
-    expect((await looks(40, 60)).result).toMatchObject({ observation: 'unobservable', lastSigned: 38 });
+    expect((await looks(40, 60)).result).toMatchObject({
+      observation: 'unobservable',
+      lastSigned: 38,
+    });
   });
   test('a block of theirs shows as well that they sign', async () => {
     world.proposed.add(39);
@@ -118,7 +143,10 @@ describe('what speaks against a failure', () => {
   });
   test('the chain does not finalise', async () => {
     world.finalized = 1;
-    expect((await looks(41, 45, 48)).result).toMatchObject({ observation: 'unobservable', sentence: 'The chain has not finalised since epoch 1.' });
+    expect((await looks(41, 45, 48)).result).toMatchObject({
+      observation: 'unobservable',
+      sentence: 'The chain has not finalised since epoch 1.',
+    });
   });
   test('the head stands still: a halt, after its time', async () => {
     world.voted.add(38);
@@ -136,8 +164,16 @@ describe('what cannot be read is unobservable', () => {
     ['a node that is not well', { health: 503 }, 'not well'],
     ['a node that syncs, by its health', { health: 206 }, 'not well'],
     ['another chain', { chain: `0x${'0b'.repeat(32)}` }, 'it is on the chain of'],
-    ['keys that are no validators', { keys: new Map() }, 'None of the keys is an active validator.'],
-    ['keys that have left', { exited: new Set([3, 6]) }, 'None of the keys is an active validator.'],
+    [
+      'keys that are no validators',
+      { keys: new Map() },
+      'None of the keys is an active validator.',
+    ],
+    [
+      'keys that have left',
+      { exited: new Set([3, 6]) },
+      'None of the keys is an active validator.',
+    ],
     ['nonsense for the validators', { broken: '/states/head/validators' }, 'ZodError'],
     ['nonsense for a block', { broken: '/blocks/' }, 'ZodError'],
     ['nonsense for the duties', { broken: '/duties/' }, 'ZodError'],
@@ -150,7 +186,9 @@ describe('what cannot be read is unobservable', () => {
     expect(result.sentence).toContain(sentence);
   });
   test('a node that is gone', async () => {
-    expect((await chains.look(config, 'gone', null, signal)).result.observation).toBe('unobservable');
+    expect((await chains.look(config, 'gone', null, signal)).result.observation).toBe(
+      'unobservable',
+    );
   });
   test('an answer without end', async () => {
     world.answer = (response) => {
@@ -168,7 +206,10 @@ describe('what cannot be read is unobservable', () => {
 test('a slashed key is told, whatever else is seen', async () => {
   world.slashed.add(3);
   world.voted.add(38);
-  expect((await looks(40)).result).toMatchObject({ observation: 'signing', slashed: `1 of 2 keys are slashed, first ${publicKeys[0]}.` });
+  expect((await looks(40)).result).toMatchObject({
+    observation: 'signing',
+    slashed: `1 of 2 keys are slashed, first ${publicKeys[0]}.`,
+  });
 });
 
 describe('what landed above a slot', () => {
@@ -210,19 +251,32 @@ describe('the head', () => {
 
 describe('replies that Lodestar gave', () => {
   const { replies } = recorded as { replies: Record<string, { status: number; body: unknown }> };
-  const genesis = replies['GET /eth/v1/beacon/genesis']?.body as { data: { genesis_validators_root: string } };
+  const genesis = replies['GET /eth/v1/beacon/genesis']?.body as {
+    data: { genesis_validators_root: string };
+  };
   const [path = ''] = Object.keys(replies).filter((one) => one.includes('/states/head/validators'));
   const keys = new URL(path.slice(4), 'http://x').searchParams.getAll('id');
   const served = createServer((request, response) => {
-    const reply = replies[`${request.method} ${request.url}`] ?? { status: 404, body: { message: 'not recorded' } };
-    response.writeHead(reply.status, { 'content-type': 'application/json' }).end(reply.body === null ? '' : JSON.stringify(reply.body));
+    const reply = replies[`${request.method} ${request.url}`] ?? {
+      status: 404,
+      body: { message: 'not recorded' },
+    };
+    response
+      .writeHead(reply.status, { 'content-type': 'application/json' })
+      .end(reply.body === null ? '' : JSON.stringify(reply.body));
   });
   let own: ValidatorConfig;
   beforeAll(async () => {
     const url = await listen(served);
     own = configOf((one) => {
       const { genesis_validators_root: genesisValidatorsRoot } = genesis.data;
-      one['chain'] = { kind: 'ethereum', mode: 'signer', publicKeys: keys, genesisValidatorsRoot, slotsPerEpoch: 8 };
+      one['chain'] = {
+        kind: 'ethereum',
+        mode: 'signer',
+        publicKeys: keys,
+        genesisValidatorsRoot,
+        slotsPerEpoch: 8,
+      };
       one['vantages'] = [
         { name: 'east', url },
         { name: 'west', url },
@@ -232,9 +286,22 @@ describe('replies that Lodestar gave', () => {
   afterAll(() => closeServer(served));
   test('show votes and blocks', async () => {
     const { result } = await chains.look(own, 'east', null, signal);
-    expect(result).toEqual({ observation: 'signing', head: 60, lastSigned: 56, sentence: 'Voted for slot 56, head 60.' });
-    expect(await chains.landed(own, 'east', 53, signal)).toEqual({ signed: true, head: 60, whole: true });
-    expect(await chains.landed(own, 'east', 57, signal)).toEqual({ signed: false, head: 60, whole: true });
+    expect(result).toEqual({
+      observation: 'signing',
+      head: 60,
+      lastSigned: 56,
+      sentence: 'Voted for slot 56, head 60.',
+    });
+    expect(await chains.landed(own, 'east', 53, signal)).toEqual({
+      signed: true,
+      head: 60,
+      whole: true,
+    });
+    expect(await chains.landed(own, 'east', 57, signal)).toEqual({
+      signed: false,
+      head: 60,
+      whole: true,
+    });
     expect(await chains.headOf(own, signal)).toBe(60);
   });
 });

@@ -28,7 +28,13 @@ export const rules: ChainRules = {
       'https://ethereum.org/en/developers/docs/consensus-mechanisms/pos/rewards-and-penalties/',
     ],
     // A standby must not be quicker than the chain can tell: two slots without a vote are 24 s.
-    policy: { mode: 'approve', evidence: ['relinquished', 'stopped', 'powered-off'], maxLag: 4, watermarkMargin: 2, haltAfterMs: 180_000 },
+    policy: {
+      mode: 'approve',
+      evidence: ['relinquished', 'stopped', 'powered-off'],
+      maxLag: 4,
+      watermarkMargin: 2,
+      haltAfterMs: 180_000,
+    },
     timing: { coolDownMs: 1_800_000 },
   },
 };

@@ -9,7 +9,10 @@ import { durationMs } from '../../core/safety/time.ts';
 import { VirtualClock } from '../../test/support/virtual-clock.ts';
 import { NearDriver } from './driver.ts';
 
-/** A neard that takes minutes to start, and answers nothing until then. What it does when it answers: test/chains/near.slow.test.ts. */
+/**
+ * A neard that takes minutes to start, and answers nothing until then. What it does when it
+ * answers: test/chains/near.slow.test.ts.
+ */
 
 let home = '';
 let rpc: Server;
@@ -20,7 +23,10 @@ beforeEach(async () => {
   await once(rpc, 'listening');
   home = mkdtempSync(join(tmpdir(), 'near-'));
   mkdirSync(join(home, 'run'));
-  writeFileSync(join(home, 'config.json'), JSON.stringify({ validator_key_file: join(home, 'run', 'validator_key.json') }));
+  writeFileSync(
+    join(home, 'config.json'),
+    JSON.stringify({ validator_key_file: join(home, 'run', 'validator_key.json') }),
+  );
 });
 afterEach(() => {
   rpc.close();
@@ -46,9 +52,25 @@ test('one that was started without its key is not started again by the next demo
     property: async () => '',
   };
   const driver = new NearDriver({
-    ...{ unit: 'neard.service', stopMs: durationMs(1_000), paths: { keyDir: join(home, 'run'), stateDir: home } },
-    ...{ clock, units, run: async () => ({ exitCode: 0, stdout: '' }), forget: () => undefined, hangUp: async () => true },
-    chain: { kind: 'near', accountId: 'a.near', publicKey: 'ed25519:x', home, rpc: `http://127.0.0.1:${(rpc.address() as AddressInfo).port}` },
+    ...{
+      unit: 'neard.service',
+      stopMs: durationMs(1_000),
+      paths: { keyDir: join(home, 'run'), stateDir: home },
+    },
+    ...{
+      clock,
+      units,
+      run: async () => ({ exitCode: 0, stdout: '' }),
+      forget: () => undefined,
+      hangUp: async () => true,
+    },
+    chain: {
+      kind: 'near',
+      accountId: 'a.near',
+      publicKey: 'ed25519:x',
+      home,
+      rpc: `http://127.0.0.1:${(rpc.address() as AddressInfo).port}`,
+    },
   });
   const signal = new AbortController().signal;
   for (let round = 0; round < 3; round += 1) await clock.run(driver.demote(signal));

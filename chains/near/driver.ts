@@ -1,20 +1,38 @@
-import { existsSync, mkdirSync, readFileSync, renameSync, statSync, chownSync, writeFileSync } from 'node:fs';
+import {
+  existsSync,
+  mkdirSync,
+  readFileSync,
+  renameSync,
+  statSync,
+  chownSync,
+  writeFileSync,
+} from 'node:fs';
 import { join, resolve } from 'node:path';
 import * as z from 'zod';
 import { durationMs, elapsedMs } from '../../core/safety/time.ts';
 import type { Watermark } from '../../core/safety/watermark.ts';
-import { getJson } from '../http.ts';
 import { wipe, writeNew } from '../../runtime/key-files.ts';
 import type { Activation, Driver, DriverOptions, Health } from '../driver.ts';
+import { getJson } from '../http.ts';
+import {
+  bringDown,
+  EarlierLife,
+  giveTo,
+  partsOf,
+  Standing,
+  userOf,
+  within,
+  type NodeParts,
+} from '../node.ts';
 import { bestWindow } from '../quiet-time.ts';
-import { bringDown, EarlierLife, giveTo, partsOf, Standing, userOf, within, type NodeParts } from '../node.ts';
 import { nodeOf, type NearNode } from './config.ts';
 import { readStatus, type Status } from './node-rpc.ts';
 import { maintenanceWindows } from './windows.ts';
 
 /**
- * NEAR: neard runs on active and standby alike. It becomes the validator when its key file is there and it is told to look (SIGHUP), and what it
- * then is, its own status says. Taking the key away was seen to be overlooked (nearcore#11995): what is not shown in time is restarted without it.
+ * NEAR: neard runs on active and standby alike. It becomes the validator when its key file is there
+ * and it is told to look (SIGHUP), and what it then is, its own status says. Taking the key away
+ * was seen to be overlooked (nearcore#11995): what is not shown in time is restarted without it.
  */
 
 const keyName = 'validator_key.json';
@@ -30,7 +48,11 @@ const marginBlocks = 30;
 /** Between two looks that must agree. */
 const againMs = durationMs(300);
 
-const keyFile = z.looseObject({ account_id: z.string(), public_key: z.string(), secret_key: z.string().startsWith('ed25519:').optional() });
+const keyFile = z.looseObject({
+  account_id: z.string(),
+  public_key: z.string(),
+  secret_key: z.string().startsWith('ed25519:').optional(),
+});
 
 export interface NearOptions extends NodeParts {
   readonly chain: NearNode;
@@ -38,11 +60,18 @@ export interface NearOptions extends NodeParts {
   readonly hangUp: () => Promise<boolean>;
 }
 
-/** `--kill-who`: systemd 252 and later call it `--kill-whom`, and take the beginning of an option for it. */
+/**
+ * `--kill-who`: systemd 252 and later call it `--kill-whom`, and take the beginning of an option
+ * for it.
+ */
 export const hangUpOf =
   ({ unit, run, stopMs }: Pick<NodeParts, 'unit' | 'run' | 'stopMs'>) =>
   async (): Promise<boolean> =>
-    (await run(['systemctl', 'kill', '--kill-who=main', '--signal=SIGHUP', unit], { timeoutMs: stopMs })).exitCode === 0;
+    (
+      await run(['systemctl', 'kill', '--kill-who=main', '--signal=SIGHUP', unit], {
+        timeoutMs: stopMs,
+      })
+    ).exitCode === 0;
 
 export class NearDriver implements Driver {
   readonly #options: NearOptions;
@@ -58,7 +87,10 @@ export class NearDriver implements Driver {
 
   async run(signal: AbortSignal): Promise<void> {
     // A key of its own, somewhere else, would make it a validator.
-    await this.#standing.keepUp({ ...this.#options, may: () => this.#looksHere(), start: () => this.#start() }, signal);
+    await this.#standing.keepUp(
+      { ...this.#options, may: () => this.#looksHere(), start: () => this.#start() },
+      signal,
+    );
   }
 
   prepare(): void {
@@ -71,7 +103,11 @@ export class NearDriver implements Driver {
     this.#standing.begin();
     this.#check(key);
     const { paths, unit } = this.#options;
-    if (!this.#looksHere()) throw new Error(`GuardRefused: validator_key_file in config.json of neard must be ${join(paths.keyDir, keyName)}`);
+    if (!this.#looksHere()) {
+      throw new Error(
+        `GuardRefused: validator_key_file in config.json of neard must be ${join(paths.keyDir, keyName)}`,
+      );
+    }
     await this.#waitFor(of, signal);
     this.#keyless = false;
     writeNew(join(paths.keyDir, keyName), key);
@@ -81,7 +117,9 @@ export class NearDriver implements Driver {
       if (this.#standing.isClosing) throw new Error('closed before it was started');
       await bringDown(this.#options);
       if (!(await this.#start())) throw new Error(`${unit} does not start`);
-      if (!(await this.#shows(true, longestStepMs, signal))) throw new Error('neard does not say that it is the validator');
+      if (!(await this.#shows(true, longestStepMs, signal))) {
+        throw new Error('neard does not say that it is the validator');
+      }
     }
     this.#standing.open();
   }
@@ -96,8 +134,11 @@ export class NearDriver implements Driver {
     }
     const found = keyFile.safeParse(value);
     if (!found.success) throw new Error('KeyInvalid: the key is no validator_key.json');
-    if (found.data.account_id !== chain.accountId || found.data.public_key !== chain.publicKey)
-      throw new Error(`KeyInvalid: the key is of ${found.data.account_id}, ${found.data.public_key}`);
+    if (found.data.account_id !== chain.accountId || found.data.public_key !== chain.publicKey) {
+      throw new Error(
+        `KeyInvalid: the key is of ${found.data.account_id}, ${found.data.public_key}`,
+      );
+    }
   }
 
   /** True when neard would find no other key than the guard's. */
@@ -117,16 +158,27 @@ export class NearDriver implements Driver {
     return join(this.#options.chain.home, 'config.json');
   }
 
-  /** Nothing is signed for a height that the holder before may have signed for, or this node before a power cut. */
+  /**
+   * Nothing is signed for a height that the holder before may have signed for, or this node before
+   * a power cut.
+   */
   async #waitFor(of: Activation, signal: AbortSignal): Promise<void> {
-    const floor = await this.#earlier.floorOf(of, async () => (await this.#status(signal)).sync_info.latest_block_height);
+    const floor = await this.#earlier.floorOf(
+      of,
+      async () => (await this.#status(signal)).sync_info.latest_block_height,
+    );
     let seen = 'no answer';
-    const passed = await within({ clock: this.#options.clock, longestMs: longestStepMs, signal, everyMs: tickMs }, async () => {
-      if (this.#standing.isClosing) throw new Error('closed before it was started');
-      const sync = (await this.#status(signal).catch(() => null))?.sync_info;
-      seen = sync ? `${sync.syncing ? 'syncing' : 'synced'} at ${sync.latest_block_height}` : 'no answer';
-      return sync !== undefined && !sync.syncing && sync.latest_block_height > floor;
-    });
+    const passed = await within(
+      { clock: this.#options.clock, longestMs: longestStepMs, signal, everyMs: tickMs },
+      async () => {
+        if (this.#standing.isClosing) throw new Error('closed before it was started');
+        const sync = (await this.#status(signal).catch(() => null))?.sync_info;
+        seen = sync
+          ? `${sync.syncing ? 'syncing' : 'synced'} at ${sync.latest_block_height}`
+          : 'no answer';
+        return sync !== undefined && !sync.syncing && sync.latest_block_height > floor;
+      },
+    );
     if (!passed) throw new Error(`the node has not passed height ${floor}: ${seen}`);
   }
 
@@ -149,7 +201,10 @@ export class NearDriver implements Driver {
     const look = async (): Promise<boolean> => {
       const status = await this.#status(signal).catch(() => null);
       if (status === null) return false;
-      return validator ? this.#isValidator(status) : (status.validator_account_id ?? null) === null && (status.validator_public_key ?? null) === null;
+      return validator
+        ? this.#isValidator(status)
+        : (status.validator_account_id ?? null) === null &&
+            (status.validator_public_key ?? null) === null;
     };
     return within({ clock, longestMs, signal, everyMs: tickMs }, async () => {
       if (validator && this.#standing.isClosing) return false;
@@ -164,7 +219,10 @@ export class NearDriver implements Driver {
     this.#standing.close();
   }
 
-  /** The key goes first: no restart brings it back. @throws when it cannot be shown that neard is no validator any more. */
+  /**
+   * The key goes first: no restart brings it back.
+   * @throws when it cannot be shown that neard is no validator any more.
+   */
   async demote(signal: AbortSignal): Promise<void> {
     await this.#standing.demote(() => this.#takeKey(signal));
   }
@@ -180,7 +238,8 @@ export class NearDriver implements Driver {
     const ending = AbortSignal.any([signal, clock.timeout(durationMs(Math.max(1, leftMs)))]);
     if ((await this.#options.hangUp()) && (await this.#shows(false, leftMs, ending))) return;
     await bringDown(this.#options);
-    // A standby keeps up with the chain. With a key of its own, somewhere else, it would be a validator again.
+    // A standby keeps up with the chain. With a key of its own, somewhere else, it would be a
+    // validator again.
     if (this.#looksHere()) await this.#start();
   }
 
@@ -196,20 +255,39 @@ export class NearDriver implements Driver {
   async health(active: boolean, signal: AbortSignal): Promise<Health> {
     try {
       const status = await this.#status(signal);
-      const seen = { synced: !status.sync_info.syncing, height: status.sync_info.latest_block_height };
-      if (active && !this.#isValidator(status))
-        return { ...seen, stalled: true, distress: 'ValidatorLost: neard does not say any more that it is the validator.' };
-      if (active || this.#standing.isAsked || (status.validator_account_id ?? null) === null) return { ...seen, distress: null };
+      const seen = {
+        synced: !status.sync_info.syncing,
+        height: status.sync_info.latest_block_height,
+      };
+      if (active && !this.#isValidator(status)) {
+        return {
+          ...seen,
+          stalled: true,
+          distress: 'ValidatorLost: neard does not say any more that it is the validator.',
+        };
+      }
+      if (active || this.#standing.isAsked || (status.validator_account_id ?? null) === null) {
+        return { ...seen, distress: null };
+      }
       // It has a key from somewhere else: it is taken down before anything is told.
       await this.demote(signal).catch(() => undefined);
-      return { ...seen, distress: 'ValidatorUnasked: neard said that it is a validator, and nobody gave it the key.' };
+      return {
+        ...seen,
+        distress:
+          'ValidatorUnasked: neard said that it is a validator, and nobody gave it the key.',
+      };
     } catch (error) {
-      return { synced: false, height: null, distress: active ? `ValidatorDown: ${(error as Error).message.slice(0, 200)}` : null };
+      return {
+        synced: false,
+        height: null,
+        distress: active ? `ValidatorDown: ${(error as Error).message.slice(0, 200)}` : null,
+      };
     }
   }
 
   /**
-   * neard ends by itself at the beginning of the longest window of this epoch in which no block and no chunk is due, and the guard starts it again.
+   * neard ends by itself at the beginning of the longest window of this epoch in which no block and
+   * no chunk is due, and the guard starts it again.
    * @throws Error when no window is long enough, config.json is none, or neard was not told.
    */
   async restartQuietly(signal: AbortSignal): Promise<string> {
@@ -218,10 +296,11 @@ export class NearDriver implements Driver {
     const windows = await maintenanceWindows({ url: chain.rpc, account: chain.accountId }, signal);
     const best = bestWindow(windows, { head, within: Infinity, enough: Infinity });
     const long = best === null ? 0 : best.end - best.start;
-    if (best === null || long < leastRestartBlocks)
+    if (best === null || long < leastRestartBlocks) {
       throw new Error(
         `the longest window of this epoch has ${long} blocks, ${leastRestartBlocks} are needed; switch over, and restart it as a standby`,
       );
+    }
     await this.#expectShutdown(best.start);
     return `neard ends itself at height ${best.start} (head ${head}), where nothing is due for ${long} blocks, and its guard starts it again.`;
   }
@@ -242,7 +321,11 @@ export class NearDriver implements Driver {
     const config = z.record(z.string(), z.unknown()).parse(JSON.parse(readFileSync(file, 'utf8')));
     if ((config['expected_shutdown'] ?? null) === height) return;
     const { uid, gid, mode } = statSync(file);
-    writeFileSync(`${file}.baton`, `${JSON.stringify({ ...config, expected_shutdown: height }, null, 2)}\n`, { mode, flush: true });
+    writeFileSync(
+      `${file}.baton`,
+      `${JSON.stringify({ ...config, expected_shutdown: height }, null, 2)}\n`,
+      { mode, flush: true },
+    );
     chownSync(`${file}.baton`, uid, gid);
     renameSync(`${file}.baton`, file);
   }

@@ -30,7 +30,10 @@ const validator = z.looseObject({
   num_produced_endorsements: count,
   num_expected_endorsements: count,
 });
-const kickout = z.looseObject({ account_id: z.string(), reason: z.union([z.string().max(100), z.record(z.string().max(100), z.unknown())]) });
+const kickout = z.looseObject({
+  account_id: z.string(),
+  reason: z.union([z.string().max(100), z.record(z.string().max(100), z.unknown())]),
+});
 const validators = z.looseObject({
   current_validators: z.array(validator).max(10_000),
   epoch_start_height: height,
@@ -45,7 +48,10 @@ export interface Work {
   readonly slashed: boolean;
 }
 
-/** Why an account that works no more was put out in the last epoch, by nearcore's name for it; null when it was not. */
+/**
+ * Why an account that works no more was put out in the last epoch, by nearcore's name for it; null
+ * when it was not.
+ */
 export interface Out {
   readonly kickedOut: string | null;
 }
@@ -56,30 +62,43 @@ const kickoutName = (reason: string | object | undefined): string | null => {
 };
 
 /** What it has done; or, when the account is none of the present validators, why. */
-export const workAt = async (ask: Ask, of: { url: string; account: string }, signal: AbortSignal): Promise<Work | Out> => {
-  const told = validators.parse(await ask(of.url, { method: 'validators', params: [null] }, signal));
+export const workAt = async (
+  ask: Ask,
+  of: { url: string; account: string },
+  signal: AbortSignal,
+): Promise<Work | Out> => {
+  const told = validators.parse(
+    await ask(of.url, { method: 'validators', params: [null] }, signal),
+  );
   const { current_validators: current, epoch_start_height: epochStart } = told;
   const found = current.filter(({ account_id: account }) => account === of.account);
   if (found.length > 1) throw new Error(`${of.account} is named ${found.length} times`);
   const [one] = found;
   if (one === undefined) {
-    const reason = told.prev_epoch_kickout.find(({ account_id: account }) => account === of.account)?.reason;
+    const reason = told.prev_epoch_kickout.find(
+      ({ account_id: account }) => account === of.account,
+    )?.reason;
     return { kickedOut: kickoutName(reason) };
   }
-  const produced = one.num_produced_blocks + one.num_produced_chunks + one.num_produced_endorsements;
-  const expected = one.num_expected_blocks + one.num_expected_chunks + one.num_expected_endorsements;
+  const produced =
+    one.num_produced_blocks + one.num_produced_chunks + one.num_produced_endorsements;
+  const expected =
+    one.num_expected_blocks + one.num_expected_chunks + one.num_expected_endorsements;
   return { epochStart, produced, expected, slashed: one.is_slashed };
 };
 
 const block = z.looseObject({
   author: z.string(),
   header: z.looseObject({ height }),
-  chunks: z.array(z.looseObject({ chunk_hash: z.string().max(100), height_included: height })).max(1_000),
+  chunks: z
+    .array(z.looseObject({ chunk_hash: z.string().max(100), height_included: height }))
+    .max(1_000),
 });
 const chunk = z.looseObject({ author: z.string() });
 
 /**
- * Who made the block and the new chunks of this height. A height may have no block. `whole` is false when some author was not told.
+ * Who made the block and the new chunks of this height. A height may have no block. `whole` is
+ * false when some author was not told.
  */
 export const authorsAt = async (
   ask: Ask,
@@ -88,21 +107,30 @@ export const authorsAt = async (
 ): Promise<{ authors: string[]; whole: boolean }> => {
   let found: z.infer<typeof block>;
   try {
-    found = block.parse(await ask(of.url, { method: 'block', params: { block_id: of.height } }, signal));
+    found = block.parse(
+      await ask(of.url, { method: 'block', params: { block_id: of.height } }, signal),
+    );
   } catch (error) {
     if (error instanceof RpcRefused) return { authors: [], whole: false };
     throw error;
   }
-  if (found.header.height !== of.height) throw new Error(`asked for block ${of.height}, got ${found.header.height}`);
+  if (found.header.height !== of.height) {
+    throw new Error(`asked for block ${of.height}, got ${found.header.height}`);
+  }
   const fresh = found.chunks.filter(({ height_included: included }) => included === of.height);
   const chunks = await Promise.all(
     fresh.map(async ({ chunk_hash: hash }) => {
       try {
-        return chunk.parse(await ask(of.url, { method: 'chunk', params: { chunk_id: hash } }, signal)).author;
+        return chunk.parse(
+          await ask(of.url, { method: 'chunk', params: { chunk_id: hash } }, signal),
+        ).author;
       } catch {
         return null;
       }
     }),
   );
-  return { authors: [found.author, ...chunks.filter((one) => one !== null)], whole: !chunks.includes(null) };
+  return {
+    authors: [found.author, ...chunks.filter((one) => one !== null)],
+    whole: !chunks.includes(null),
+  };
 };

@@ -1,9 +1,9 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
+import { durationMs } from '../../core/safety/time.ts';
 import { configOf } from '../../test/support/core.ts';
 import { badWays, refusal, RpcWorld } from '../../test/support/rpc-world.ts';
-import { durationMs } from '../../core/safety/time.ts';
 import type { Before, ProbeReading } from '../probe.ts';
 import { atOf } from '../round-cache.ts';
 import { config } from './config.ts';
@@ -30,7 +30,10 @@ interface Replies {
   chunk: unknown;
 }
 const account = 'amber.poolv1.near';
-const of = { ...configOf(), chain: config.parse({ kind: 'near', chainId: 'testnet', accountId: account }) };
+const of = {
+  ...configOf(),
+  chain: config.parse({ kind: 'near', chainId: 'testnet', accountId: account }),
+};
 const signal = new AbortController().signal;
 const world = new RpcWorld();
 const top = 187_456_272;
@@ -41,7 +44,9 @@ afterAll(() => {
   world.close();
 });
 beforeEach(() => {
-  replies = JSON.parse(readFileSync(join(import.meta.dirname, 'fixtures', 'replies.json'), 'utf8')) as Replies;
+  replies = JSON.parse(
+    readFileSync(join(import.meta.dirname, 'fixtures', 'replies.json'), 'utf8'),
+  ) as Replies;
   Object.assign(world, { answers: replies, bad: null });
 });
 const mine = (): Validator => {
@@ -52,7 +57,8 @@ const mine = (): Validator => {
 const step = (blocks: number): void => {
   replies.status.sync_info.latest_block_height += blocks;
 };
-const look = (before: Before | null = null): Promise<ProbeReading> => nearProbe.look(of, atOf(world.url, signal), before);
+const look = (before: Before | null = null): Promise<ProbeReading> =>
+  nearProbe.look(of, atOf(world.url, signal), before);
 const after = (seen: ProbeReading, agoMs = 5_000): Before => ({ memory: seen.memory, agoMs });
 
 describe('a look', () => {
@@ -79,15 +85,25 @@ describe('a look', () => {
     step(4);
     mine().num_expected_endorsements += 4;
     mine().num_produced_endorsements += 2;
-    expect((await look(after(second))).result).toMatchObject({ observation: 'signing', lastSigned: top + 9 });
+    expect((await look(after(second))).result).toMatchObject({
+      observation: 'signing',
+      lastSigned: top + 9,
+    });
     mine().num_produced_endorsements -= 1;
-    expect((await look(after(second))).result).toMatchObject({ observation: 'failing', lastSigned: top });
+    expect((await look(after(second))).result).toMatchObject({
+      observation: 'failing',
+      lastSigned: top,
+    });
   });
   test('where nothing was due, what was seen before holds, and is not counted twice as a failure', async () => {
     const first = await look();
     step(1);
     const second = await look(after(first));
-    expect(second.result).toMatchObject({ observation: 'signing', lastSigned: top, sentence: `Nothing was due up to ${top + 1}.` });
+    expect(second.result).toMatchObject({
+      observation: 'signing',
+      lastSigned: top,
+      sentence: `Nothing was due up to ${top + 1}.`,
+    });
     step(1);
     mine().num_expected_blocks += 1;
     const third = await look(after(second));
@@ -132,18 +148,41 @@ describe('a look', () => {
     replies.validators.current_validators.pop();
     Object.assign(replies.validators, { prev_epoch_kickout: [{ account_id: account, reason }] });
     const { result } = await look();
-    expect(result).toMatchObject({ observation: 'unobservable', sentence: `amber.poolv1.near was kicked out in the last epoch: ${name}.` });
+    expect(result).toMatchObject({
+      observation: 'unobservable',
+      sentence: `amber.poolv1.near was kicked out in the last epoch: ${name}.`,
+    });
     expect(result.slashed).toBe(slashed);
   });
   test.each<[string, () => void, string]>([
     ['on another chain', () => (replies.status.chain_id = 'mainnet'), 'it is on chain mainnet'],
     ['that syncs', () => (replies.status.sync_info.syncing = true), 'it is syncing'],
-    ['without the account', () => replies.validators.current_validators.pop(), 'is no validator of this epoch'],
-    ['with the account twice', () => replies.validators.current_validators.push(mine()), 'is named 2 times'],
-    ['with more done than expected', () => (mine().num_produced_blocks = 1_000), 'It says that 10354 of 9441 was done.'],
+    [
+      'without the account',
+      () => replies.validators.current_validators.pop(),
+      'is no validator of this epoch',
+    ],
+    [
+      'with the account twice',
+      () => replies.validators.current_validators.push(mine()),
+      'is named 2 times',
+    ],
+    [
+      'with more done than expected',
+      () => (mine().num_produced_blocks = 1_000),
+      'It says that 10354 of 9441 was done.',
+    ],
     ['with a count that is none', () => (mine().num_produced_blocks = -1), 'ZodError'],
-    ['with a height as text', () => Object.assign(replies.status.sync_info, { latest_block_height: '5' }), 'ZodError'],
-    ['that refuses', () => Object.assign(replies, { validators: refusal(-32_000, 'Server error') }), '-32000: Server error'],
+    [
+      'with a height as text',
+      () => Object.assign(replies.status.sync_info, { latest_block_height: '5' }),
+      'ZodError',
+    ],
+    [
+      'that refuses',
+      () => Object.assign(replies, { validators: refusal(-32_000, 'Server error') }),
+      '-32000: Server error',
+    ],
   ])('a vantage %s is unobservable', async (_, change, sentence) => {
     change();
     const { result } = await look();
@@ -159,30 +198,62 @@ describe('a look', () => {
   test.each(badWays)('a vantage that is %s is unobservable', async (_, way) => {
     world.bad = way;
     expect((await look()).result.observation).toBe('unobservable');
-    expect(await nearProbe.landed(of, world.url, 1, signal)).toEqual({ signed: false, head: null, whole: false });
+    expect(await nearProbe.landed(of, world.url, 1, signal)).toEqual({
+      signed: false,
+      head: null,
+      whole: false,
+    });
     expect(await nearProbe.head(of, world.url, signal)).toBe(null);
   });
 });
 
 describe('landed', () => {
   test('a new chunk, or a block, of the validator', async () => {
-    expect(await nearProbe.landed(of, world.url, top - 1, signal)).toEqual({ signed: true, head: top, whole: true });
+    expect(await nearProbe.landed(of, world.url, top - 1, signal)).toEqual({
+      signed: true,
+      head: top,
+      whole: true,
+    });
     replies.chunk = { author: 'node3' };
-    expect(await nearProbe.landed(of, world.url, top - 1, signal)).toEqual({ signed: false, head: top, whole: true });
+    expect(await nearProbe.landed(of, world.url, top - 1, signal)).toEqual({
+      signed: false,
+      head: top,
+      whole: true,
+    });
     Object.assign(replies.block as object, { author: account });
-    expect(await nearProbe.landed(of, world.url, top - 1, signal)).toEqual({ signed: true, head: top, whole: true });
+    expect(await nearProbe.landed(of, world.url, top - 1, signal)).toEqual({
+      signed: true,
+      head: top,
+      whole: true,
+    });
   });
   test('only above, and whole only when every author was told', async () => {
-    expect(await nearProbe.landed(of, world.url, top, signal)).toEqual({ signed: false, head: top, whole: true });
+    expect(await nearProbe.landed(of, world.url, top, signal)).toEqual({
+      signed: false,
+      head: top,
+      whole: true,
+    });
     replies.chunk = refusal(-32_000, 'UNKNOWN_CHUNK');
-    expect(await nearProbe.landed(of, world.url, top - 1, signal)).toEqual({ signed: false, head: top, whole: false });
+    expect(await nearProbe.landed(of, world.url, top - 1, signal)).toEqual({
+      signed: false,
+      head: top,
+      whole: false,
+    });
     replies.block = refusal(-32_000, 'UNKNOWN_BLOCK');
-    expect(await nearProbe.landed(of, world.url, top - 1, signal)).toEqual({ signed: false, head: top, whole: false });
+    expect(await nearProbe.landed(of, world.url, top - 1, signal)).toEqual({
+      signed: false,
+      head: top,
+      whole: false,
+    });
   });
   test('a block of another height is none', async () => {
     expect(await nearProbe.landed(of, world.url, top - 2, signal)).toMatchObject({ signed: true });
     replies.chunk = { author: 'node3' };
-    expect(await nearProbe.landed(of, world.url, top - 2, signal)).toEqual({ signed: false, head: null, whole: false });
+    expect(await nearProbe.landed(of, world.url, top - 2, signal)).toEqual({
+      signed: false,
+      head: null,
+      whole: false,
+    });
   });
 });
 
@@ -195,15 +266,21 @@ describe('windows', () => {
     expect(await maintenanceWindows({ url: world.url, account }, signal)).toEqual(windows);
     replies.maintenance_windows = replies.maintenance_windows_of_openapi;
     expect(await maintenanceWindows({ url: world.url, account }, signal)).toEqual(windows);
-    world.answers = { maintenance_windows: refusal(-32_601, 'Method not found'), EXPERIMENTAL_maintenance_windows: [[1, 2]] };
-    expect(await maintenanceWindows({ url: world.url, account }, signal)).toEqual([{ start: 1, end: 2 }]);
+    world.answers = {
+      maintenance_windows: refusal(-32_601, 'Method not found'),
+      EXPERIMENTAL_maintenance_windows: [[1, 2]],
+    };
+    expect(await maintenanceWindows({ url: world.url, account }, signal)).toEqual([
+      { start: 1, end: 2 },
+    ]);
     world.answers = { maintenance_windows: refusal(-32_000, 'Server error') };
     await expect(maintenanceWindows({ url: world.url, account }, signal)).rejects.toThrow('-32000');
   });
 });
 
 describe('when nothing is due', () => {
-  const quietIn = (within = 600_000): Promise<number | null> | undefined => nearProbe.quietIn?.(of, world.url, durationMs(within), signal);
+  const quietIn = (within = 600_000): Promise<number | null> | undefined =>
+    nearProbe.quietIn?.(of, world.url, durationMs(within), signal);
   const setWindows = (...windows: [number, number][]): void => {
     replies.maintenance_windows = windows.map(([from, to]) => [top + from, top + to]);
   };

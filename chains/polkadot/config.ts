@@ -4,8 +4,13 @@ import type { ChainConfig } from '../../core/config/config.ts';
 /** Polkadot, Kusama and other Substrate chains with BABE and session keys. */
 
 const hash = z.string().regex(/^0x[0-9a-f]{64}$/, 'expected 0x and 64 hexadecimal digits');
-const keysText = z.string().regex(/^0x([0-9a-f]{2}){64,400}$/, 'expected what author_rotateKeys printed');
-/** `distinct-keys`: each node has keys of its own, and the stash says on chain which count. `insert-key`: one set of keys moves. */
+const keysText = z
+  .string()
+  .regex(/^0x([0-9a-f]{2}){64,400}$/, 'expected what author_rotateKeys printed');
+/**
+ * `distinct-keys`: each node has keys of its own, and the stash says on chain which count.
+ * `insert-key`: one set of keys moves.
+ */
 const mode = z.enum(['distinct-keys', 'insert-key']).prefault('distinct-keys');
 
 /** `chain` in validators.yaml. */
@@ -14,7 +19,10 @@ export const config = z.strictObject({
   genesisHash: hash.describe('Genesis hash of the chain (chain_getBlockHash 0)'),
   stash: hash.describe('Public key of the stash account, in hexadecimal'),
   mode,
-  /** A validator authors one block in so many of the active set, on average; after so many times that without one it is failing. */
+  /**
+   * A validator authors one block in so many of the active set, on average; after so many times
+   * that without one it is failing.
+   */
   patience: z.number().int().min(3).max(100).prefault(8),
 });
 export type PolkadotConfig = z.infer<typeof config>;
@@ -30,7 +38,10 @@ export const node = z.strictObject({
   babeKey: hash,
   /** The node's own RPC on loopback, with `--rpc-methods unsafe`. */
   rpc: z.url({ protocol: /^http$/ }),
-  /** With distinct keys: the RPC of another node of the chain, asked what a node that is down cannot tell. */
+  /**
+   * With distinct keys: the RPC of another node of the chain, asked what a node that is down cannot
+   * tell.
+   */
   witness: z.url({ protocol: /^https?$/ }).optional(),
 });
 export type PolkadotNode = z.infer<typeof node>;

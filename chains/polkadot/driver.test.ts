@@ -7,7 +7,10 @@ import { NodeUnits } from '../../local/chains/units.ts';
 import { VirtualClock } from '../../test/support/virtual-clock.ts';
 import { PolkadotDriver } from './driver.ts';
 
-/** A node with keys of its own that is down, so that nobody can ask it: what its guard starts, and when. */
+/**
+ * A node with keys of its own that is down, so that nobody can ask it: what its guard starts, and
+ * when.
+ */
 
 let root = '';
 beforeEach(() => {
@@ -43,7 +46,14 @@ const lifeOf = (): { driver: PolkadotDriver; units: NodeUnits; clock: VirtualClo
     ask: async () => {
       throw new Error('nobody answers');
     },
-    chain: { kind: 'polkadot', mode: 'distinct-keys', stash: hash, sessionKeys: `0x${'12'.repeat(64)}`, babeKey: hash, rpc: 'http://127.0.0.1:9' },
+    chain: {
+      kind: 'polkadot',
+      mode: 'distinct-keys',
+      stash: hash,
+      sessionKeys: `0x${'12'.repeat(64)}`,
+      babeKey: hash,
+      rpc: 'http://127.0.0.1:9',
+    },
   });
   return { driver, units, clock };
 };
@@ -65,6 +75,10 @@ test.each([
 ])('opened again in a term: %s; started within half a minute %i times', async (again, starts) => {
   const { driver, units, clock } = lifeOf();
   await clock.run(driver.demote(never));
-  await expect(clock.run(driver.activate({ key: Buffer.from('{}'), floor: { kind: 'slot', slot: 0 }, again }, never))).rejects.toThrow();
+  await expect(
+    clock.run(
+      driver.activate({ key: Buffer.from('{}'), floor: { kind: 'slot', slot: 0 }, again }, never),
+    ),
+  ).rejects.toThrow();
   expect(units.starts).toBe(starts);
 });

@@ -4,16 +4,34 @@ import { durationMs } from '../../core/safety/time.ts';
 import type { Watermark } from '../../core/safety/watermark.ts';
 import { wipe } from '../../runtime/key-files.ts';
 import type { Activation, Driver, DriverOptions, Health } from '../driver.ts';
-import { bringDown, EarlierLife, giveTo, partsOf, Rest, Standing, userOf, within, type NodeParts } from '../node.ts';
+import {
+  bringDown,
+  EarlierLife,
+  giveTo,
+  partsOf,
+  Rest,
+  Standing,
+  userOf,
+  within,
+  type NodeParts,
+} from '../node.ts';
 import { callRpc, type Ask } from '../rpc.ts';
 import { nodeOf, type PolkadotNode } from './config.ts';
-import { finalizedAt, hasSessionKeysAt, headerAt, healthAt, isAuthorityAt, storedAt } from './node-rpc.ts';
+import {
+  finalizedAt,
+  hasSessionKeysAt,
+  headerAt,
+  healthAt,
+  isAuthorityAt,
+  storedAt,
+} from './node-rpc.ts';
 import { babeAuthorities, nextKeysOf, queuedKeys } from './storage.ts';
 import { Unnamed } from './unnamed.ts';
 
 /**
- * Polkadot. With distinct keys no key ever moves: a node can sign only while the chain names its keys, and a person says on chain, with the stash,
- * whose keys count. With insert-key one set of keys moves, into a keystore in memory; no RPC takes a key out, so it goes with the process.
+ * Polkadot. With distinct keys no key ever moves: a node can sign only while the chain names its
+ * keys, and a person says on chain, with the stash, whose keys count. With insert-key one set of
+ * keys moves, into a keystore in memory; no RPC takes a key out, so it goes with the process.
  */
 
 const tickMs = durationMs(100);
@@ -21,7 +39,10 @@ const longestWaitMs = 30_000;
 const longestStartMs = 20_000;
 /** A minute: what a node votes for, and what its disk may have lost with the power. */
 const marginBlocks = 10;
-/** Without a witness: in this time the chain finalises what was voted for, unless it finalises nothing. */
+/**
+ * Without a witness: in this time the chain finalises what was voted for, unless it finalises
+ * nothing.
+ */
 const restMs = durationMs(120_000);
 
 const keyList = z.strictObject({
@@ -50,11 +71,17 @@ export class PolkadotDriver implements Driver {
   readonly #earlier = new EarlierLife(marginBlocks);
   readonly #unnamed: Unnamed;
   readonly #untilRested: Rest;
-  /** The chain names the keys of this node, or may, or it has keys from somewhere else: it stays down until it is opened. */
+  /**
+   * The chain names the keys of this node, or may, or it has keys from somewhere else: it stays
+   * down until it is opened.
+   */
   #keepDown = false;
   /** When this guard looked first, as after a power cut. */
   #wasDown: boolean | null = null;
-  /** This guard itself has seen the node with its keys in memory: its power did not go since it voted, so it knows what for. */
+  /**
+   * This guard itself has seen the node with its keys in memory: its power did not go since it
+   * voted, so it knows what for.
+   */
   #sawKeys = false;
 
   constructor(options: PolkadotOptions) {
@@ -74,13 +101,20 @@ export class PolkadotDriver implements Driver {
     this.#options.forget();
   }
 
-  /** @throws Error SetKeysNeeded with the call that a person must sign, or that the node cannot be shown to be the validator. */
+  /**
+   * @throws Error SetKeysNeeded with the call that a person must sign, or that the node cannot be
+   * shown to be the validator.
+   */
   async activate(of: Activation, signal: AbortSignal): Promise<void> {
     this.#standing.begin();
     await this.#start(of, signal);
     const { chain } = this.#options;
-    if ((await healthAt(this.#ask, chain.rpc, signal)).isSyncing) throw new Error('the node is syncing');
-    if (!(await isAuthorityAt(this.#ask, chain.rpc, signal))) throw new Error('the node was not started with --validator');
+    if ((await healthAt(this.#ask, chain.rpc, signal)).isSyncing) {
+      throw new Error('the node is syncing');
+    }
+    if (!(await isAuthorityAt(this.#ask, chain.rpc, signal))) {
+      throw new Error('the node was not started with --validator');
+    }
     if (chain.mode === 'distinct-keys') await this.#distinct(signal);
     else await this.#insert(of, signal);
     this.#standing.open();
@@ -92,7 +126,9 @@ export class PolkadotDriver implements Driver {
     const { chain, unit, units, clock } = this.#options;
     if (!(await units.isDown(unit))) return;
     // With keys of its own it votes as soon as it is up.
-    if (chain.mode === 'distinct-keys' && of.again === true && this.#wasDown !== false) await this.#rest(of, signal);
+    if (chain.mode === 'distinct-keys' && of.again === true && this.#wasDown !== false) {
+      await this.#rest(of, signal);
+    }
     if (!(await units.start(unit))) throw new Error(`${unit} does not start`);
     await within({ clock, longestMs: longestStartMs, signal, everyMs: tickMs }, async () => {
       if (this.#standing.isClosing) throw new Error('closed before it was started');
@@ -115,29 +151,42 @@ export class PolkadotDriver implements Driver {
 
   async #distinct(signal: AbortSignal): Promise<void> {
     const { rpc, sessionKeys, stash } = this.#options.chain;
-    if (!(await hasSessionKeysAt(this.#ask, { url: rpc, keys: sessionKeys }, signal)))
+    if (!(await hasSessionKeysAt(this.#ask, { url: rpc, keys: sessionKeys }, signal))) {
       throw new Error(
         'SessionKeysMissing: the keystore of the node has not the keys of its configuration; run author_rotateKeys and write them there',
       );
-    if ((await storedAt(this.#ask, { url: rpc, key: nextKeysOf(stash) }, signal)) !== sessionKeys)
+    }
+    if ((await storedAt(this.#ask, { url: rpc, key: nextKeysOf(stash) }, signal)) !== sessionKeys) {
       throw new Error(
         `SetKeysNeeded: sign session.setKeys(keys: ${sessionKeys}, proof: 0x) with the stash or its staking proxy; it counts from the session after next`,
       );
+    }
   }
 
   async #insert(of: Activation, signal: AbortSignal): Promise<void> {
     const { chain, unit, units, paths } = this.#options;
     const list = this.#keysOf(of.key);
-    if (!(await units.property(unit, 'ExecStart')).includes(paths.keyDir))
-      throw new Error(`GuardRefused: ${unit} must start the node with --keystore-path ${paths.keyDir}`);
-    if (await this.#hasKeys(signal)) throw new Error('the node has the keys already, and nobody gave it them');
+    if (!(await units.property(unit, 'ExecStart')).includes(paths.keyDir)) {
+      throw new Error(
+        `GuardRefused: ${unit} must start the node with --keystore-path ${paths.keyDir}`,
+      );
+    }
+    if (await this.#hasKeys(signal)) {
+      throw new Error('the node has the keys already, and nobody gave it them');
+    }
     await this.#waitFor({ ...of, again: of.again === true && !this.#sawKeys }, chain.rpc, signal);
     giveTo(await userOf(this.#options), paths.keyDir);
     for (const { type, suri, public: publicKey } of list.keys) {
       if (this.#standing.isClosing) throw new Error('closed before it was started');
-      await this.#ask(chain.rpc, { method: 'author_insertKey', params: [type, suri, publicKey] }, signal);
+      await this.#ask(
+        chain.rpc,
+        { method: 'author_insertKey', params: [type, suri, publicKey] },
+        signal,
+      );
     }
-    if (readdirSync(paths.keyDir).length < list.keys.length) throw new Error(`the keys did not go to ${paths.keyDir}`);
+    if (readdirSync(paths.keyDir).length < list.keys.length) {
+      throw new Error(`the keys did not go to ${paths.keyDir}`);
+    }
     if (!(await this.#hasKeys(signal))) throw new Error('the node does not show the session keys');
   }
 
@@ -153,33 +202,49 @@ export class PolkadotDriver implements Driver {
     // The session keys are all public keys one after the other, in the order of the runtime.
     const { sessionKeys } = this.#options.chain;
     const length = found.data.keys.reduce((sum, one) => sum + one.public.length - 2, 0);
-    if (length !== sessionKeys.length - 2 || !found.data.keys.every((one) => sessionKeys.includes(one.public.slice(2))))
+    if (
+      length !== sessionKeys.length - 2 ||
+      !found.data.keys.every((one) => sessionKeys.includes(one.public.slice(2)))
+    ) {
       throw new Error('KeyInvalid: the keys are not the session keys of this validator');
+    }
     return found.data;
   }
 
-  /** Finality has passed everything that the holder before may have voted for, and this node in an earlier life. */
+  /**
+   * Finality has passed everything that the holder before may have voted for, and this node in an
+   * earlier life.
+   */
   async #waitFor(of: Activation, url: string, signal: AbortSignal): Promise<void> {
     const { clock } = this.#options;
     const floor = await this.#earlier.floorOf(of, () => this.#headAt(url, signal));
     let head = 0;
-    const passed = await within({ clock, longestMs: longestWaitMs, signal, everyMs: tickMs }, async () => {
-      if (this.#standing.isClosing) throw new Error('closed before it was started');
-      head = (await finalizedAt(this.#ask, url, signal).catch(() => ({ number: head }))).number;
-      return head > floor;
-    });
+    const passed = await within(
+      { clock, longestMs: longestWaitMs, signal, everyMs: tickMs },
+      async () => {
+        if (this.#standing.isClosing) throw new Error('closed before it was started');
+        head = (await finalizedAt(this.#ask, url, signal).catch(() => ({ number: head }))).number;
+        return head > floor;
+      },
+    );
     if (!passed) throw new Error(`finality has not passed ${floor}: it is at ${head}`);
   }
 
   /** A node without peers shows what it knew before. */
   async #headAt(url: string, signal: AbortSignal): Promise<number> {
     const { peers, shouldHavePeers, isSyncing } = await healthAt(this.#ask, url, signal);
-    if (isSyncing || (shouldHavePeers && peers === 0)) throw new Error('the node does not know the head of the chain yet');
+    if (isSyncing || (shouldHavePeers && peers === 0)) {
+      throw new Error('the node does not know the head of the chain yet');
+    }
     return (await headerAt(this.#ask, { url }, signal)).number;
   }
 
   #hasKeys(signal: AbortSignal): Promise<boolean> {
-    return hasSessionKeysAt(this.#ask, { url: this.#options.chain.rpc, keys: this.#options.chain.sessionKeys }, signal);
+    return hasSessionKeysAt(
+      this.#ask,
+      { url: this.#options.chain.rpc, keys: this.#options.chain.sessionKeys },
+      signal,
+    );
   }
 
   // A node has no gate that could be closed at once: `demote` follows.
@@ -218,19 +283,29 @@ export class PolkadotDriver implements Driver {
     await bringDown(this.#options);
     wipe(paths.keyDir);
     // With keys that are somewhere else it would be a validator again.
-    this.#keepDown ||= (!isDown && isEmpty) || !(await units.property(unit, 'ExecStart')).includes(paths.keyDir);
+    this.#keepDown ||=
+      (!isDown && isEmpty) || !(await units.property(unit, 'ExecStart')).includes(paths.keyDir);
     if (!isDown && !this.#keepDown) await units.start(unit);
   }
 
-  /** The chain names the keys of this node nowhere: neither now, nor for the next session, nor for the one after. */
+  /**
+   * The chain names the keys of this node nowhere: neither now, nor for the next session, nor for
+   * the one after.
+   */
   async #isUnnamed(url: string, signal: AbortSignal): Promise<boolean> {
     const { stash, sessionKeys, babeKey } = this.#options.chain;
     if ((await healthAt(this.#ask, url, signal)).isSyncing) return false;
     const [next, queued, authorities] = await Promise.all(
-      [nextKeysOf(stash), queuedKeys, babeAuthorities].map((key) => storedAt(this.#ask, { url, key }, signal)),
+      [nextKeysOf(stash), queuedKeys, babeAuthorities].map((key) =>
+        storedAt(this.#ask, { url, key }, signal),
+      ),
     );
     if (typeof queued !== 'string' || typeof authorities !== 'string') return false;
-    return next !== sessionKeys && !queued.includes(sessionKeys.slice(2)) && !authorities.includes(babeKey.slice(2));
+    return (
+      next !== sessionKeys &&
+      !queued.includes(sessionKeys.slice(2)) &&
+      !authorities.includes(babeKey.slice(2))
+    );
   }
 
   async #isUnnamedWhileDown(signal: AbortSignal): Promise<boolean> {
@@ -259,32 +334,54 @@ export class PolkadotDriver implements Driver {
     const { chain } = this.#options;
     try {
       const { isSyncing } = await healthAt(this.#ask, chain.rpc, signal);
-      const seen = { synced: !isSyncing, height: (await headerAt(this.#ask, { url: chain.rpc }, signal)).number };
+      const seen = {
+        synced: !isSyncing,
+        height: (await headerAt(this.#ask, { url: chain.rpc }, signal)).number,
+      };
       const hasKeys = await this.#hasKeys(signal);
       if (chain.mode === 'distinct-keys') {
         if (!active) await this.#lookAtNames(signal);
         return {
           ...seen,
           synced: seen.synced && hasKeys,
-          distress: hasKeys ? null : 'SessionKeysMissing: the keystore has not the keys of this node.',
+          distress: hasKeys
+            ? null
+            : 'SessionKeysMissing: the keystore has not the keys of this node.',
         };
       }
-      if (active && !hasKeys) return { ...seen, stalled: true, distress: 'KeysLost: the node shows no session keys; it has started anew.' };
+      if (active && !hasKeys) {
+        return {
+          ...seen,
+          stalled: true,
+          distress: 'KeysLost: the node shows no session keys; it has started anew.',
+        };
+      }
       if (active || this.#standing.isAsked || !hasKeys) return { ...seen, distress: null };
       // It has the keys from somewhere else: it is taken down before anything is told.
       await this.demote(signal).catch(() => undefined);
-      return { ...seen, distress: 'KeysUnasked: the node showed the session keys, and nobody gave it them.' };
+      return {
+        ...seen,
+        distress: 'KeysUnasked: the node showed the session keys, and nobody gave it them.',
+      };
     } catch (error) {
-      return { synced: false, height: null, distress: active ? `ValidatorDown: ${(error as Error).message.slice(0, 200)}` : this.#whyDown() };
+      return {
+        synced: false,
+        height: null,
+        distress: active
+          ? `ValidatorDown: ${(error as Error).message.slice(0, 200)}`
+          : this.#whyDown(),
+      };
     }
   }
 
   #whyDown(): string | null {
     const { unit, chain } = this.#options;
     if (!this.#keepDown || chain.mode !== 'distinct-keys') return null;
-    const why = 'NodeKeptDown: the chain names the keys of this node, or nobody can tell, so it would sign.';
+    const why =
+      'NodeKeptDown: the chain names the keys of this node, or nobody can tell, so it would sign.';
     return `${why} When the stash has set other keys: systemctl start ${unit}`;
   }
 }
 
-export const polkadotDriver = (options: DriverOptions): Driver => new PolkadotDriver({ ...partsOf(options), chain: nodeOf(options.config.chain) });
+export const polkadotDriver = (options: DriverOptions): Driver =>
+  new PolkadotDriver({ ...partsOf(options), chain: nodeOf(options.config.chain) });

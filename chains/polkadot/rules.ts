@@ -25,18 +25,20 @@ export const rules: ChainRules = {
   check: ({ chain, policy }) => {
     if (configOf(chain).mode !== 'insert-key') return null;
     const weak = policy.evidence.find((kind) => kind === 'lapsed' || kind === 'relinquished');
-    if (weak !== undefined)
+    if (weak !== undefined) {
       return {
         field: 'policy.evidence',
         message: `${weak} cannot be accepted with chain.mode insert-key: one more vote with a key that moved is slashed, and only a stopped machine makes none`,
         fix: `Take ${weak} out of policy.evidence, or use chain.mode distinct-keys.`,
       };
-    if (policy.mode === 'auto')
+    }
+    if (policy.mode === 'auto') {
       return {
         field: 'policy.mode',
         message: 'policy.mode is auto: expected approve or watch with chain.mode insert-key',
         fix: 'Let a person approve, or use chain.mode distinct-keys.',
       };
+    }
     return null;
   },
 };

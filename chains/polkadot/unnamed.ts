@@ -4,8 +4,9 @@ import { durationMs, type Clock, type DurationMs } from '../../core/safety/time.
 import { replaceDurably } from '../../runtime/durable.ts';
 
 /**
- * When the chain was last seen to name the keys of this node nowhere. What the stash sets counts from the session after next, so for a session after that
- * the node can author nothing, and may be started after a reboot without asking.
+ * When the chain was last seen to name the keys of this node nowhere. What the stash sets counts
+ * from the session after next, so for a session after that the node can author nothing, and may be
+ * started after a reboot without asking.
  */
 
 /** A session of Kusama has an hour, one of Polkadot four. */
@@ -49,8 +50,16 @@ export class Unnamed {
   note(isUnnamed: boolean): void {
     this.#seenMs = isUnnamed ? this.#clock.epochMs() : null;
     try {
-      if (this.#seenMs === null) rmSync(this.#file, { force: true });
-      else replaceDurably({ file: this.#file, temporary: `${this.#file}.tmp`, text: String(this.#seenMs), what: 'what the chain names' });
+      if (this.#seenMs === null) {
+        rmSync(this.#file, { force: true });
+      } else {
+        replaceDurably({
+          file: this.#file,
+          temporary: `${this.#file}.tmp`,
+          text: String(this.#seenMs),
+          what: 'what the chain names',
+        });
+      }
     } catch {
       // It is only asked for again.
     }

@@ -37,8 +37,14 @@ export const node = z
     /** The node's own RPC on loopback. */
     rpc: z.url({ protocol: /^http$/ }),
   })
-  .refine((one) => one.client !== 'firedancer' || one.configFile !== undefined, { path: ['configFile'], message: 'is needed with client firedancer' })
-  .refine((one) => one.identity !== one.spareIdentity, { path: ['spareIdentity'], message: 'must not be the staked identity' });
+  .refine((one) => one.client !== 'firedancer' || one.configFile !== undefined, {
+    path: ['configFile'],
+    message: 'is needed with client firedancer',
+  })
+  .refine((one) => one.identity !== one.spareIdentity, {
+    path: ['spareIdentity'],
+    message: 'must not be the staked identity',
+  });
 export type SolanaNode = z.infer<typeof node>;
 
 export const configOf = (chain: ChainConfig): SolanaChain => config.parse(chain);

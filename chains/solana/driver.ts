@@ -1,6 +1,6 @@
+import type { Term } from '../../core/safety/ids.ts';
 import { durationMs, elapsedMs } from '../../core/safety/time.ts';
 import type { Watermark } from '../../core/safety/watermark.ts';
-import type { Term } from '../../core/safety/ids.ts';
 import type { Activation, Driver, DriverOptions, Handover, Health } from '../driver.ts';
 import { bringDown, EarlierLife, partsOf, Standing, within, type NodeParts } from '../node.ts';
 import { RecordFile } from '../own-record.ts';
@@ -13,11 +13,14 @@ import { slotsWithoutTower } from './rules.ts';
 import { hasTower, isTower, readTower, setAside, writeTower } from './tower.ts';
 
 /**
- * Solana: the validator runs on active and standby alike, under the node's own identity without stake. The staked identity is put into its memory
- * and taken from it through its admin socket; it is in no file, so a validator that starts anew does not vote. What was voted is in the tower.
+ * Solana: the validator runs on active and standby alike, under the node's own identity without
+ * stake. The staked identity is put into its memory and taken from it through its admin socket; it
+ * is in no file, so a validator that starts anew does not vote. What was voted is in the tower.
  */
 
-/** Longer than two slots and a loop of replay: a vote that was under way has been written by then. */
+/**
+ * Longer than two slots and a loop of replay: a vote that was under way has been written by then.
+ */
 const quietMs = durationMs(800);
 const tickMs = durationMs(100);
 /** Shorter than the guard waits for an action; the next read of the lease tries again. */
@@ -42,7 +45,10 @@ export class SolanaDriver implements Driver {
   #keepDown = false;
   /** When this guard looked first, as after a power cut. */
   #wasDown: boolean | null = null;
-  /** The tower that a validator left which this guard itself has seen to vote and to stop: surely the last one. */
+  /**
+   * The tower that a validator left which this guard itself has seen to vote and to stop: surely
+   * the last one.
+   */
   #left: Buffer | null = null;
 
   constructor(options: SolanaOptions) {
@@ -59,19 +65,30 @@ export class SolanaDriver implements Driver {
   prepare(_floor: Watermark, term?: Term): void {
     // While the validator votes by itself, only its tower knows the last vote.
     this.#options.forget();
-    if (term !== undefined && this.#record.load()?.term !== term) this.#record.save({ term, exact: false });
+    if (term !== undefined && this.#record.load()?.term !== term) {
+      this.#record.save({ term, exact: false });
+    }
   }
 
-  /** @throws Error when the validator cannot be shown to vote with the staked identity, and with every earlier vote in mind. */
+  /**
+   * @throws Error when the validator cannot be shown to vote with the staked identity, and with
+   * every earlier vote in mind.
+   */
   async activate(of: Activation, signal: AbortSignal): Promise<void> {
     this.#standing.begin();
     const { chain } = this.#options;
     const { term } = of;
-    if (term === undefined) throw new Error('GuardRefused: votes are recorded by term, and none is told');
+    if (term === undefined) {
+      throw new Error('GuardRefused: votes are recorded by term, and none is told');
+    }
     const keys = keysOf(of.key);
     try {
-      if (keys.identity !== chain.identity) throw new Error(`KeyInvalid: the key is of ${keys.identity}, not of ${chain.identity}`);
-      if ((await this.#identity(signal)) !== chain.spareIdentity) throw new Error('the validator does not show its spare identity');
+      if (keys.identity !== chain.identity) {
+        throw new Error(`KeyInvalid: the key is of ${keys.identity}, not of ${chain.identity}`);
+      }
+      if ((await this.#identity(signal)) !== chain.spareIdentity) {
+        throw new Error('the validator does not show its spare identity');
+      }
       await healthAt(this.#ask, chain.rpc, signal);
       const requireTower = await this.#remember(of, signal);
       if (this.#standing.isClosing) throw new Error('closed before it was started');
@@ -91,8 +108,13 @@ export class SolanaDriver implements Driver {
     const own = this.#record.load();
     if (own !== null && own.term === term && own.exact) {
       const tower = readTower(ledger, identity);
-      if (tower === null) throw new Error(`GuardRefused: the tower of term ${term} is gone; switch over to begin a new term`);
-      // It may be older than the last vote: its file is not synced before a vote leaves, and can be put back from a copy.
+      if (tower === null) {
+        throw new Error(
+          `GuardRefused: the tower of term ${term} is gone; switch over to begin a new term`,
+        );
+      }
+      // It may be older than the last vote: its file is not synced before a vote leaves, and can be
+      // put back from a copy.
       if (again === true && this.#left?.equals(tower) !== true) await this.#waitFor(of, signal);
       return true;
     }
@@ -109,28 +131,52 @@ export class SolanaDriver implements Driver {
   async #waitFor(of: Activation, signal: AbortSignal): Promise<void> {
     const { chain, clock } = this.#options;
     const behind = this.#wasDown === false ? 0 : healthySlots;
-    const floor = await this.#earlier.floorOf(of, async () => (await slotAt(this.#ask, chain.rpc, signal)) + behind);
+    const floor = await this.#earlier.floorOf(
+      of,
+      async () => (await slotAt(this.#ask, chain.rpc, signal)) + behind,
+    );
     let head = 0;
-    const passed = await within({ clock, longestMs: longestWaitMs, signal, everyMs: tickMs }, async () => {
-      if (this.#standing.isClosing) throw new Error('closed before it was started');
-      head = await slotAt(this.#ask, chain.rpc, signal).catch(() => head);
-      return head > floor;
-    });
-    if (!passed)
-      throw new Error(`TowerMissing: without a tower that is surely the last one it votes only after slot ${floor}; the node is at ${head}`);
+    const passed = await within(
+      { clock, longestMs: longestWaitMs, signal, everyMs: tickMs },
+      async () => {
+        if (this.#standing.isClosing) throw new Error('closed before it was started');
+        head = await slotAt(this.#ask, chain.rpc, signal).catch(() => head);
+        return head > floor;
+      },
+    );
+    if (!passed) {
+      throw new Error(
+        `TowerMissing: without a tower that is surely the last one it votes only after slot ${floor}; the node is at ${head}`,
+      );
+    }
   }
 
-  async #toStaked({ keys, requireTower, term }: { keys: SolanaKeys; requireTower: boolean; term: Term }, signal: AbortSignal): Promise<void> {
+  async #toStaked(
+    { keys, requireTower, term }: { keys: SolanaKeys; requireTower: boolean; term: Term },
+    signal: AbortSignal,
+  ): Promise<void> {
     const { chain, clock } = this.#options;
-    if (!(await this.#client.addVoter(keys.voterText, longestCommandMs))) throw new Error('the validator takes no authorized voter');
-    if (!(await this.#client.toStaked(keys.identityText, { requireTower, timeoutMs: longestCommandMs }))) {
-      if ((await this.#identity(signal).catch(() => '')) === chain.spareIdentity && !requireTower) this.#record.save({ term, exact: false });
+    if (!(await this.#client.addVoter(keys.voterText, longestCommandMs))) {
+      throw new Error('the validator takes no authorized voter');
+    }
+    if (
+      !(await this.#client.toStaked(keys.identityText, {
+        requireTower,
+        timeoutMs: longestCommandMs,
+      }))
+    ) {
+      if ((await this.#identity(signal).catch(() => '')) === chain.spareIdentity && !requireTower) {
+        this.#record.save({ term, exact: false });
+      }
       throw new Error('set-identity failed');
     }
-    const shown = await within({ clock, longestMs: longestCommandMs, signal, everyMs: tickMs }, async () => {
-      if (this.#standing.isClosing) throw new Error('closed while it was started');
-      return (await this.#identity(signal).catch(() => '')) === chain.identity;
-    });
+    const shown = await within(
+      { clock, longestMs: longestCommandMs, signal, everyMs: tickMs },
+      async () => {
+        if (this.#standing.isClosing) throw new Error('closed while it was started');
+        return (await this.#identity(signal).catch(() => '')) === chain.identity;
+      },
+    );
     if (!shown) throw new Error('the validator does not show the staked identity');
   }
 
@@ -138,31 +184,43 @@ export class SolanaDriver implements Driver {
     return identityAt(this.#ask, this.#options.chain.rpc, signal);
   }
 
-  // The validator has no gate that could be closed at once: `demote` follows, and an activation under way ends at its next step.
+  // The validator has no gate that could be closed at once: `demote` follows, and an activation
+  // under way ends at its next step.
   closeGate(): void {
     this.#standing.close();
   }
 
-  /** Back to the spare identity, shown and quiet within half of the time; else the unit is stopped. @throws when neither can be shown. */
+  /**
+   * Back to the spare identity, shown and quiet within half of the time; else the unit is stopped.
+   * @throws when neither can be shown.
+   */
   async demote(signal: AbortSignal): Promise<void> {
     const { unit, units } = this.#options;
     await this.#standing.demote(async () => {
       const isDown = await units.isDown(unit);
       this.#wasDown ??= isDown;
-      if (isDown) this.#keepDown ||= startsWith(await units.property(unit, 'ExecStart'), this.#options.chain.identity);
-      else if (!(await this.#toSpare(signal).catch(() => false))) await bringDown(this.#options);
+      if (isDown) {
+        this.#keepDown ||= startsWith(
+          await units.property(unit, 'ExecStart'),
+          this.#options.chain.identity,
+        );
+      } else if (!(await this.#toSpare(signal).catch(() => false))) await bringDown(this.#options);
     });
   }
 
   async #toSpare(signal: AbortSignal): Promise<boolean> {
     const { chain, clock, stopMs } = this.#options;
     const startedMs = clock.steadyMs();
-    const leftMs = (): number => Math.max(0, stopMs * 0.75 - elapsedMs(startedMs, clock.steadyMs()));
+    const leftMs = (): number =>
+      Math.max(0, stopMs * 0.75 - elapsedMs(startedMs, clock.steadyMs()));
     const ending = AbortSignal.any([signal, clock.timeout(durationMs(Math.max(1, leftMs())))]);
     const voted = (await this.#identity(ending).catch(() => '')) === chain.identity;
     if (!(await this.#client.toSpare(leftMs() / 2))) return false;
-    const isSpare = async (): Promise<boolean> => (await this.#identity(ending).catch(() => '')) === chain.spareIdentity;
-    if (!(await within({ clock, longestMs: leftMs(), signal: ending, everyMs: tickMs }, isSpare))) return false;
+    const isSpare = async (): Promise<boolean> =>
+      (await this.#identity(ending).catch(() => '')) === chain.spareIdentity;
+    if (!(await within({ clock, longestMs: leftMs(), signal: ending, everyMs: tickMs }, isSpare))) {
+      return false;
+    }
     const stopped = (await this.#isQuiet(leftMs(), ending)) && (await isSpare());
     if (stopped && voted) this.#left = readTower(chain.ledger, chain.identity);
     return stopped;
@@ -175,7 +233,9 @@ export class SolanaDriver implements Driver {
     let sinceMs = clock.steadyMs();
     return within({ clock, longestMs, signal, everyMs: tickMs }, async () => {
       const now = readTower(chain.ledger, chain.identity);
-      if (!(now === null ? last === null : last !== null && now.equals(last))) [last, sinceMs] = [now, clock.steadyMs()];
+      if (!(now === null ? last === null : last !== null && now.equals(last))) {
+        [last, sinceMs] = [now, clock.steadyMs()];
+      }
       return elapsedMs(sinceMs, clock.steadyMs()) >= quietMs;
     });
   }
@@ -183,7 +243,10 @@ export class SolanaDriver implements Driver {
   /** The tower, when it is the record of a term in which this node voted. */
   async handover(): Promise<Handover | null> {
     const own = this.#record.load();
-    const bytes = this.#standing.isDemoted && own?.exact === true ? readTower(this.#options.chain.ledger, this.#options.chain.identity) : null;
+    const bytes =
+      this.#standing.isDemoted && own?.exact === true
+        ? readTower(this.#options.chain.ledger, this.#options.chain.identity)
+        : null;
     return own === null || bytes === null ? null : { term: own.term, bytes };
   }
 
@@ -194,7 +257,10 @@ export class SolanaDriver implements Driver {
 
   lostWatermark(): boolean {
     const own = this.#record.load();
-    return own === null || (own.exact && !hasTower(this.#options.chain.ledger, this.#options.chain.identity));
+    return (
+      own === null ||
+      (own.exact && !hasTower(this.#options.chain.ledger, this.#options.chain.identity))
+    );
   }
 
   async health(active: boolean, signal: AbortSignal): Promise<Health> {
@@ -206,17 +272,36 @@ export class SolanaDriver implements Driver {
         () => true,
         () => false,
       );
-      if (active && identity !== chain.identity)
-        return { synced, height, stalled: true, distress: `IdentityLost: the validator shows ${identity}; it has started anew.` };
-      if (active || this.#standing.isAsked || identity !== chain.identity) return { synced, height, distress: null };
-      // It has the key from somewhere else: it is taken from it before anything is told, and a restart does not bring it back.
+      if (active && identity !== chain.identity) {
+        return {
+          synced,
+          height,
+          stalled: true,
+          distress: `IdentityLost: the validator shows ${identity}; it has started anew.`,
+        };
+      }
+      if (active || this.#standing.isAsked || identity !== chain.identity) {
+        return { synced, height, distress: null };
+      }
+      // It has the key from somewhere else: it is taken from it before anything is told, and a
+      // restart does not bring it back.
       this.#keepDown = true;
       await this.demote(signal).catch(() => undefined);
-      return { synced, height, distress: 'IdentityUnasked: the validator showed the staked identity, and nobody gave it that.' };
+      return {
+        synced,
+        height,
+        distress:
+          'IdentityUnasked: the validator showed the staked identity, and nobody gave it that.',
+      };
     } catch (error) {
-      return { synced: false, height: null, distress: active ? `ValidatorDown: ${(error as Error).message.slice(0, 200)}` : null };
+      return {
+        synced: false,
+        height: null,
+        distress: active ? `ValidatorDown: ${(error as Error).message.slice(0, 200)}` : null,
+      };
     }
   }
 }
 
-export const solanaDriver = (options: DriverOptions): Driver => new SolanaDriver({ ...partsOf(options), chain: nodeOf(options.config.chain) });
+export const solanaDriver = (options: DriverOptions): Driver =>
+  new SolanaDriver({ ...partsOf(options), chain: nodeOf(options.config.chain) });

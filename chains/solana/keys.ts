@@ -6,22 +6,33 @@ import { base58 } from '../base58.ts';
 /** Keypair files of `solana-keygen`: a JSON array of 64 numbers, the seed and the public key. */
 
 const pair = z.array(z.number().int().min(0).max(255)).length(64);
-const both = z.union([pair.transform((identity) => ({ identity, voter: identity })), z.strictObject({ identity: pair, voter: pair })]);
+const both = z.union([
+  pair.transform((identity) => ({ identity, voter: identity })),
+  z.strictObject({ identity: pair, voter: pair }),
+]);
 
 export interface SolanaKeys {
   readonly identity: string;
-  /** What goes to the standard input of `set-identity` and of `authorized-voter add`. Wiped by `drop`. */
+  /**
+   * What goes to the standard input of `set-identity` and of `authorized-voter add`. Wiped by
+   * `drop`.
+   */
   readonly identityText: Buffer;
   readonly voterText: Buffer;
   drop(): void;
 }
 
-/** @throws Error when the public half is not the one of the seed: signing with such a pair would give the key away. */
+/**
+ * @throws Error when the public half is not the one of the seed: signing with such a pair would
+ * give the key away.
+ */
 const publicOf = (bytes: readonly number[]): string => {
   const seed = Buffer.from(bytes.slice(0, 32));
   try {
     const found = rawPublicKeyOf(privateKeyOf(seed));
-    if (!found.equals(Buffer.from(bytes.slice(32)))) throw new Error('KeyInvalid: the public half of the keypair is of another key');
+    if (!found.equals(Buffer.from(bytes.slice(32)))) {
+      throw new Error('KeyInvalid: the public half of the keypair is of another key');
+    }
     return base58(found);
   } finally {
     seed.fill(0);
@@ -29,7 +40,8 @@ const publicOf = (bytes: readonly number[]): string => {
 };
 
 /**
- * @param key the sealed key: a keypair file, or `{"identity": […], "voter": […]}` where the authorized voter is another key.
+ * @param key the sealed key: a keypair file, or `{"identity": […], "voter": […]}` where the
+ * authorized voter is another key.
  * @throws Error when it is none.
  */
 export const keysOf = (key: Buffer): SolanaKeys => {
@@ -52,7 +64,11 @@ export const keysOf = (key: Buffer): SolanaKeys => {
   return { identity: publicOf(identity), identityText, voterText, drop };
 };
 
-/** True when a unit's command line names a keypair of this identity. What a script does cannot be told. @param execStart as systemd shows it. */
+/**
+ * True when a unit's command line names a keypair of this identity. What a script does cannot be
+ * told.
+ * @param execStart as systemd shows it.
+ */
 export const startsWith = (execStart: string, identity: string): boolean => {
   const file = /\s(?:--identity|-i)[ =]([^\s;]+)/.exec(execStart)?.[1];
   if (file === undefined) return false;

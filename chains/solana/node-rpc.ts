@@ -23,15 +23,24 @@ export const genesisAt = async (ask: Ask, url: string, signal: AbortSignal): Pro
 const epoch = z.looseObject({ absoluteSlot: slot, slotIndex: slot, slotsInEpoch: slot });
 
 /** The first slot of the present epoch, and of the next. */
-export const epochAt = async (ask: Ask, url: string, signal: AbortSignal): Promise<{ head: number; start: number; end: number }> => {
-  const told = epoch.parse(await ask(url, { method: 'getEpochInfo', params: [{ commitment: 'confirmed' }] }, signal));
+export const epochAt = async (
+  ask: Ask,
+  url: string,
+  signal: AbortSignal,
+): Promise<{ head: number; start: number; end: number }> => {
+  const told = epoch.parse(
+    await ask(url, { method: 'getEpochInfo', params: [{ commitment: 'confirmed' }] }, signal),
+  );
   const start = told.absoluteSlot - told.slotIndex;
   return { head: told.absoluteSlot, start, end: start + told.slotsInEpoch };
 };
 
 const schedule = z.record(z.string(), z.array(slot).max(500_000)).nullable();
 
-/** Slots in which this identity is the leader, in the epoch that begins with `start`; null when that epoch is not planned yet. */
+/**
+ * Slots in which this identity is the leader, in the epoch that begins with `start`; null when that
+ * epoch is not planned yet.
+ */
 export const leaderSlotsAt = async (
   ask: Ask,
   of: { url: string; identity: string; start: number },
@@ -44,8 +53,18 @@ export const leaderSlotsAt = async (
 
 const balance = z.looseObject({ value: z.number().min(0) });
 
-export const balanceAt = async (ask: Ask, of: { url: string; account: string }, signal: AbortSignal): Promise<number> =>
-  balance.parse(await ask(of.url, { method: 'getBalance', params: [of.account, { commitment: 'confirmed' }] }, signal)).value;
+export const balanceAt = async (
+  ask: Ask,
+  of: { url: string; account: string },
+  signal: AbortSignal,
+): Promise<number> =>
+  balance.parse(
+    await ask(
+      of.url,
+      { method: 'getBalance', params: [of.account, { commitment: 'confirmed' }] },
+      signal,
+    ),
+  ).value;
 
 /** Stake is larger than a whole number of JavaScript can be; only whether there is any is used. */
 const account = z.looseObject({
@@ -55,7 +74,10 @@ const account = z.looseObject({
   lastVote: slot,
   epochCredits: z.array(z.tuple([slot, slot, slot])).max(100),
 });
-const accounts = z.looseObject({ current: z.array(account).max(10_000), delinquent: z.array(account).max(10_000) });
+const accounts = z.looseObject({
+  current: z.array(account).max(10_000),
+  delinquent: z.array(account).max(10_000),
+});
 
 export interface VoteAccount {
   readonly lastVote: number;
@@ -67,9 +89,15 @@ export interface VoteAccount {
 }
 
 /** Null when the cluster knows no such vote account. */
-export const voteAccountAt = async (ask: Ask, of: { url: string; vote: string }, signal: AbortSignal): Promise<VoteAccount | null> => {
+export const voteAccountAt = async (
+  ask: Ask,
+  of: { url: string; vote: string },
+  signal: AbortSignal,
+): Promise<VoteAccount | null> => {
   const params = [{ commitment: 'confirmed', votePubkey: of.vote, keepUnstakedDelinquents: true }];
-  const { current, delinquent } = accounts.parse(await ask(of.url, { method: 'getVoteAccounts', params }, signal));
+  const { current, delinquent } = accounts.parse(
+    await ask(of.url, { method: 'getVoteAccounts', params }, signal),
+  );
   const found = [...current, ...delinquent].filter(({ votePubkey }) => votePubkey === of.vote);
   if (found.length > 1) throw new Error(`${of.vote} is named ${found.length} times`);
   const [one] = found;

@@ -1,7 +1,10 @@
 import type { ChainRules } from '../../core/config/chain-rules.ts';
 import { config, configOf } from './config.ts';
 
-/** Votes that were signed and have not landed are older than this many slots, or bind nobody: what operators wait without the tower. */
+/**
+ * Votes that were signed and have not landed are older than this many slots, or bind nobody: what
+ * operators wait without the tower.
+ */
 export const slotsWithoutTower = 200;
 
 export const rules: ChainRules = {
@@ -14,14 +17,22 @@ export const rules: ChainRules = {
   duty: () => ({ kind: 'slot' }),
   guardSigns: () => false,
   risk: {
-    downtime: 'The vote credits of every slot and the blocks of every leader slot that is missed. No slashing for downtime.',
-    equivocation: 'Duplicate blocks stay recorded on chain (SIMD-0204), penalties are proposed (SIMD-0212), and delegation programmes expel.',
+    downtime:
+      'The vote credits of every slot and the blocks of every leader slot that is missed. No slashing for downtime.',
+    equivocation:
+      'Duplicate blocks stay recorded on chain (SIMD-0204), penalties are proposed (SIMD-0212), and delegation programmes expel.',
     sources: [
       'https://docs.anza.xyz/operations/guides/validator-failover',
       'https://github.com/solana-foundation/solana-improvement-documents/blob/main/proposals/0204-slashable-event-verification.md',
     ],
-    policy: { mode: 'approve', evidence: ['relinquished', 'stopped', 'powered-off'], watermarkMargin: slotsWithoutTower, maxLag: 50 },
-    // Without the tower the next holder waits two hundred slots, some 80 s, before its first vote; its landing is to be seen after that.
+    policy: {
+      mode: 'approve',
+      evidence: ['relinquished', 'stopped', 'powered-off'],
+      watermarkMargin: slotsWithoutTower,
+      maxLag: 50,
+    },
+    // Without the tower the next holder waits two hundred slots, some 80 s, before its first vote;
+    // its landing is to be seen after that.
     timing: { coolDownMs: 600_000, verifyDeadlineMs: 240_000 },
   },
   check: ({ policy }) =>

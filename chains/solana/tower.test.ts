@@ -28,7 +28,10 @@ test('a tower that the identity signed holds', () => {
 });
 test.each<[string, Buffer]>([
   ['of another identity', towerOf(other, 5)],
-  ['with the signature of another', Buffer.concat([towerOf(other, 5).subarray(0, 68), tower.subarray(68)])],
+  [
+    'with the signature of another',
+    Buffer.concat([towerOf(other, 5).subarray(0, 68), tower.subarray(68)]),
+  ],
   ['with another slot', changed((bytes) => bytes.writeUInt8(6, 108))],
   ['of another version', changed((bytes) => bytes.writeUInt32LE(0, 0))],
   ['with another length', changed((bytes) => bytes.writeUInt8(41, 68))],
@@ -55,9 +58,16 @@ test('is written whole for the owner alone, read back, and set aside', () => {
 
 test('keys: one for both, or one for each; wiped when dropped', () => {
   const one = keysOf(Buffer.from(me.text));
-  expect([one.identity, one.identityText.toString(), one.voterText.toString()]).toEqual([me.address, me.text, me.text]);
+  expect([one.identity, one.identityText.toString(), one.voterText.toString()]).toEqual([
+    me.address,
+    me.text,
+    me.text,
+  ]);
   const two = keysOf(Buffer.from(`{"identity":${me.text},"voter":${other.text}}`));
   expect([two.identity, two.voterText.toString()]).toEqual([me.address, other.text]);
   two.drop();
-  expect([two.identityText.every((byte) => byte === 0), two.voterText.every((byte) => byte === 0)]).toEqual([true, true]);
+  expect([
+    two.identityText.every((byte) => byte === 0),
+    two.voterText.every((byte) => byte === 0),
+  ]).toEqual([true, true]);
 });

@@ -3,7 +3,10 @@ import type { ChainConfig } from '../../core/config/config.ts';
 
 const path = z.string().startsWith('/').max(300);
 
-/** `chain` in validators.yaml. Any daemon: progress and head are numbers in JSON documents, found by JSON pointer (RFC 6901). */
+/**
+ * `chain` in validators.yaml. Any daemon: progress and head are numbers in JSON documents, found by
+ * JSON pointer (RFC 6901).
+ */
 export const config = z.strictObject({
   kind: z.literal('systemd'),
   progressPath: path.describe('Path on each vantage of the document that shows its own last duty'),
@@ -28,8 +31,9 @@ export const node = z.strictObject({
   /** Must exit 0 before activation: a shared state store is fenced, a channel state is whole. */
   stateCheckCommand: argv.nullable(),
   /**
-   * How long the daemon stays down after its guard ended in a term that it had opened, in milliseconds: until what it signed before is too old to be
-   * signed again. 0 only where it has each signature on the disk before that leaves.
+   * How long the daemon stays down after its guard ended in a term that it had opened, in
+   * milliseconds: until what it signed before is too old to be signed again. 0 only where it has
+   * each signature on the disk before that leaves.
    */
   restMs: z.number().int().min(0).max(86_400_000).prefault(0),
 });

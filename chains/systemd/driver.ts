@@ -4,18 +4,30 @@ import * as z from 'zod';
 import { durationMs } from '../../core/safety/time.ts';
 import { highest, type Watermark } from '../../core/safety/watermark.ts';
 import { runCommand } from '../../runtime/commands.ts';
-import { untilAborted, type Activation, type Driver, type DriverOptions, type Health } from '../driver.ts';
+import { wipe, writeNew } from '../../runtime/key-files.ts';
+import {
+  untilAborted,
+  type Activation,
+  type Driver,
+  type DriverOptions,
+  type Health,
+} from '../driver.ts';
 import { bringDown, Rest } from '../node.ts';
 import type { SystemdNode } from './config.ts';
-import { wipe, writeNew } from '../../runtime/key-files.ts';
 
-/** Any daemon under systemd: the key is put into tmpfs before its unit starts and wiped after it has verifiably stopped. */
+/**
+ * Any daemon under systemd: the key is put into tmpfs before its unit starts and wiped after it has
+ * verifiably stopped.
+ */
 
 const healthOutput = z.object({ synced: z.boolean(), height: z.number().int().min(0).nullable() });
 const pollMs = durationMs(50);
 const maxPolls = 400;
 
-export type SystemdOptions = Pick<DriverOptions<SystemdNode>, 'config' | 'state' | 'clock' | 'systemctl'>;
+export type SystemdOptions = Pick<
+  DriverOptions<SystemdNode>,
+  'config' | 'state' | 'clock' | 'systemctl'
+>;
 
 /** What a health command printed, or null. */
 export const readHealth = (stdout: string): z.infer<typeof healthOutput> | null => {
@@ -47,7 +59,8 @@ export class SystemdDriver implements Driver {
   }
 
   prepare(): void {
-    // While the daemon signs by itself, only the daemon knows its last duty: a stored number would be taken for the exact one.
+    // While the daemon signs by itself, only the daemon knows its last duty: a stored number would
+    // be taken for the exact one.
     this.#options.state.remove();
   }
 
@@ -65,33 +78,55 @@ export class SystemdDriver implements Driver {
     const { config, systemctl, clock } = this.#options;
     const { chain, unit, paths } = config;
     if (again === true) await this.#rest.end(() => this.#closing, signal);
-    if (chain.stateCheckCommand && (await runCommand(chain.stateCheckCommand, { timeoutMs: config.timing.stopMs })).exitCode !== 0)
+    if (
+      chain.stateCheckCommand &&
+      (await runCommand(chain.stateCheckCommand, { timeoutMs: config.timing.stopMs })).exitCode !==
+        0
+    ) {
       throw new Error('the state check did not pass');
-    writeNew(join(paths.keyDir, 'watermark.json'), JSON.stringify(again === true ? await this.#raised(floor) : floor));
+    }
+    writeNew(
+      join(paths.keyDir, 'watermark.json'),
+      JSON.stringify(again === true ? await this.#raised(floor) : floor),
+    );
     writeNew(join(paths.keyDir, 'key'), key);
     if (this.#isClosing()) throw new Error('closed before it was started');
     if (!(await systemctl.start(unit))) throw new Error(`${unit} does not start`);
     for (let poll = 0; poll < maxPolls && !this.#isClosing(); poll += 1) {
-      if ((await runCommand(chain.readinessCommand, { timeoutMs: config.timing.stopMs })).exitCode === 0) return;
+      if (
+        (await runCommand(chain.readinessCommand, { timeoutMs: config.timing.stopMs })).exitCode ===
+        0
+      ) {
+        return;
+      }
       await clock.sleep(pollMs, signal);
     }
     throw new Error(`${unit} did not get ready`);
   }
 
-  /** To what the daemon says of itself, and to the height that its node has seen: in this term it may have signed up to there. */
+  /**
+   * To what the daemon says of itself, and to the height that its node has seen: in this term it
+   * may have signed up to there.
+   */
   async #raised(floor: Watermark): Promise<Watermark> {
-    const { exitCode, stdout } = await runCommand(this.#options.config.chain.healthCommand, { timeoutMs: this.#options.config.timing.stopMs });
+    const { exitCode, stdout } = await runCommand(this.#options.config.chain.healthCommand, {
+      timeoutMs: this.#options.config.timing.stopMs,
+    });
     const height = exitCode === 0 ? readHealth(stdout)?.height : null;
-    const seen: Watermark | null = typeof height === 'number' ? { kind: 'slot', slot: height } : null;
-    return floor.kind === 'slot' ? (highest(highest(floor, seen), await this.#readSlot()) ?? floor) : floor;
+    const seen: Watermark | null =
+      typeof height === 'number' ? { kind: 'slot', slot: height } : null;
+    return floor.kind === 'slot'
+      ? (highest(highest(floor, seen), await this.#readSlot()) ?? floor)
+      : floor;
   }
 
   #isClosing(): boolean {
     return this.#closing;
   }
 
-  // A unit has no gate that could be closed at once. `demote` follows and stops it within stopMs, which the deadline leaves room for;
-  // a start that is under way is killed here, because `demote` would wait behind it.
+  // A unit has no gate that could be closed at once. `demote` follows and stops it within stopMs,
+  // which the deadline leaves room for; a start that is under way is killed here, because `demote`
+  // would wait behind it.
   closeGate(): void {
     this.#closing = true;
     if (this.#activating) void this.#options.systemctl.kill(this.#options.config.unit);
@@ -108,7 +143,9 @@ export class SystemdDriver implements Driver {
   async #readSlot(): Promise<Watermark | null> {
     const { watermarkCommand } = this.#options.config.chain;
     if (watermarkCommand === null) return null;
-    const { exitCode, stdout } = await runCommand(watermarkCommand, { timeoutMs: this.#options.config.timing.stopMs });
+    const { exitCode, stdout } = await runCommand(watermarkCommand, {
+      timeoutMs: this.#options.config.timing.stopMs,
+    });
     return exitCode === 0 ? readSlot(stdout) : null;
   }
 
@@ -123,11 +160,14 @@ export class SystemdDriver implements Driver {
   async health(active: boolean, signal: AbortSignal): Promise<Health> {
     const { config, systemctl } = this.#options;
     signal.throwIfAborted();
-    const { exitCode, stdout } = await runCommand(config.chain.healthCommand, { timeoutMs: config.timing.stopMs });
+    const { exitCode, stdout } = await runCommand(config.chain.healthCommand, {
+      timeoutMs: config.timing.stopMs,
+    });
     const told = exitCode === 0 ? readHealth(stdout) : null;
     const state = active ? await systemctl.property(config.unit, 'ActiveState') : 'not asked';
     const unknown = told === null ? 'HealthUnknown: the health command gave no answer.' : null;
-    const distress = active && state !== 'active' ? `ValidatorDown: ${config.unit} is ${state}.` : unknown;
+    const distress =
+      active && state !== 'active' ? `ValidatorDown: ${config.unit} is ${state}.` : unknown;
     return { synced: told?.synced ?? false, height: told?.height ?? null, distress };
   }
 }

@@ -9,7 +9,11 @@ export const systemd: Chain = {
   probe: systemdProbe,
   driver: async () => {
     const { SystemdDriver } = await import('./driver.ts');
-    return (options) => new SystemdDriver({ ...options, config: { ...options.config, chain: nodeOf(options.config.chain) } });
+    return (options) =>
+      new SystemdDriver({
+        ...options,
+        config: { ...options.config, chain: nodeOf(options.config.chain) },
+      });
   },
   publicKeyOf: () => null,
   setup: {

@@ -1,10 +1,13 @@
 import type { ValidatorConfig } from '../../core/config/config.ts';
-import { atOf, type At } from '../round-cache.ts';
 import { getJson } from '../http.ts';
-import { configOf } from './config.ts';
 import { moved, stillHead, unobservable, type ChainProbe } from '../probe.ts';
+import { atOf, type At } from '../round-cache.ts';
+import { configOf } from './config.ts';
 
-/** Any daemon that shows its progress over HTTP: two numbers in JSON documents, the validator's last duty and the head. */
+/**
+ * Any daemon that shows its progress over HTTP: two numbers in JSON documents, the validator's last
+ * duty and the head.
+ */
 
 /** The value at a JSON pointer (RFC 6901); undefined when there is none. */
 export const atPointer = (document: unknown, pointer: string): unknown => {
@@ -17,9 +20,15 @@ export const atPointer = (document: unknown, pointer: string): unknown => {
   return found;
 };
 
-const readNumber = async ({ url, signal, answers }: At, path: string, pointer: string): Promise<number> => {
+const readNumber = async (
+  { url, signal, answers }: At,
+  path: string,
+  pointer: string,
+): Promise<number> => {
   const value = atPointer(await answers.once(path, () => getJson(url, path, signal)), pointer);
-  if (typeof value !== 'number' || !Number.isSafeInteger(value) || value < 0) throw new Error(`${path}${pointer} is not a whole number`);
+  if (typeof value !== 'number' || !Number.isSafeInteger(value) || value < 0) {
+    throw new Error(`${path}${pointer} is not a whole number`);
+  }
   return value;
 };
 
@@ -39,12 +48,26 @@ export const systemdProbe: ChainProbe = {
       const head = await readHead(config, at);
       const progress = await readProgress(config, at);
       const known = before?.memory.head ?? null;
-      if (before !== null && known !== null && head <= known) return stillHead(before, known, config.policy.haltAfterMs);
+      if (before !== null && known !== null && head <= known) {
+        return stillHead(before, known, config.policy.haltAfterMs);
+      }
       const was = before?.memory.lastSigned ?? null;
-      if (was === null) return moved(head, progress, head - progress <= 2, `Last duty ${progress}, head ${head}.`);
-      return moved(head, progress, progress > was, progress > was ? `Last duty ${progress}, head ${head}.` : `No duty since ${was}, head ${head}.`);
+      if (was === null) {
+        return moved(head, progress, head - progress <= 2, `Last duty ${progress}, head ${head}.`);
+      }
+      return moved(
+        head,
+        progress,
+        progress > was,
+        progress > was
+          ? `Last duty ${progress}, head ${head}.`
+          : `No duty since ${was}, head ${head}.`,
+      );
     } catch (error) {
-      return unobservable(`${(error as Error).name}: ${(error as Error).message.slice(0, 200)}`, before);
+      return unobservable(
+        `${(error as Error).name}: ${(error as Error).message.slice(0, 200)}`,
+        before,
+      );
     }
   },
   landed: async (config, url, above, signal) => {

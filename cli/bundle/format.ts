@@ -2,18 +2,22 @@ import * as z from 'zod';
 import { canonicalJson, hashOf } from '../../core/canonical.ts';
 
 /**
- * The record of one incident as a file: JSON Lines, each line the canonical JSON of its record, so that one meaning has one text.
+ * The record of one incident as a file: JSON Lines, each line the canonical JSON of its record, so
+ * that one meaning has one text.
  *
  *     head ── counts, and the hash of the last record
  *     record 1 ── before: the hash of the format's name; hash: over number, kind, content and `before`
  *     record 2 ── before: the hash of record 1; …
  *
- * Whoever knows the last hash from elsewhere knows the whole file. Without it the chain shows that the file agrees with itself, and nothing
- * of who made it: every hash of it can be computed anew.
+ * Whoever knows the last hash from elsewhere knows the whole file. Without it the chain shows that
+ * the file agrees with itself, and nothing of who made it: every hash of it can be computed anew.
  */
 
 export const bundleFormat = 'baton-bundle/1';
-/** Longest file in UTF-16 code units, and most records: more than the longest history of a workflow needs. */
+/**
+ * Longest file in UTF-16 code units, and most records: more than the longest history of a workflow
+ * needs.
+ */
 export const longestBundle = 64_000_000;
 export const mostRecords = 40_000;
 
@@ -21,11 +25,22 @@ const hash = z.string().regex(/^[a-f0-9]{64}$/);
 const kind = z.string().regex(/^[a-z]{1,20}$/);
 const count = z.number().int().min(1).max(mostRecords);
 
-const head = z.strictObject({ format: z.literal(bundleFormat), records: count, kinds: z.record(kind, count), last: hash });
+const head = z.strictObject({
+  format: z.literal(bundleFormat),
+  records: count,
+  kinds: z.record(kind, count),
+  last: hash,
+});
 /** What a file says of itself in its first line. */
 export type BundleHead = z.infer<typeof head>;
 
-const link = z.strictObject({ record: count, kind, content: z.record(z.string(), z.unknown()), before: hash, hash });
+const link = z.strictObject({
+  record: count,
+  kind,
+  content: z.record(z.string(), z.unknown()),
+  before: hash,
+  hash,
+});
 
 export interface BundleRecord {
   readonly kind: string;
@@ -44,19 +59,32 @@ const countsOf = (kinds: readonly string[]): Record<string, number> => {
 };
 
 /** @returns the whole file, and the hash of its last record. */
-export const bundleOf = (records: readonly BundleRecord[]): { readonly text: string; readonly last: string } => {
+export const bundleOf = (
+  records: readonly BundleRecord[],
+): { readonly text: string; readonly last: string } => {
   let last = hashOf(bundleFormat);
   const links = records.map(({ kind: named, content }, index) => {
     const body = { record: index + 1, kind: named, content, before: last };
     last = hashOf(body);
     return canonicalJson({ ...body, hash: last });
   });
-  const first = canonicalJson({ format: bundleFormat, records: records.length, kinds: countsOf(records.map((one) => one.kind)), last });
+  const first = canonicalJson({
+    format: bundleFormat,
+    records: records.length,
+    kinds: countsOf(records.map((one) => one.kind)),
+    last,
+  });
   return { text: `${[first, ...links].join('\n')}\n`, last };
 };
 
-/** Undefined when the line is not the one text of what it says: two meanings in one text, or another text of the same. */
-const read = <S extends z.ZodType>(schema: S, line: string | undefined): z.output<S> | undefined => {
+/**
+ * Undefined when the line is not the one text of what it says: two meanings in one text, or another
+ * text of the same.
+ */
+const read = <S extends z.ZodType>(
+  schema: S,
+  line: string | undefined,
+): z.output<S> | undefined => {
   let found: z.output<S> | undefined;
   try {
     const value: unknown = JSON.parse(String(line));
@@ -71,7 +99,9 @@ const wrong = (line: number | null, why: string): BundleCheck => ({ ok: false, l
 
 /** @returns what the file holds, or the first line that is wrong and why. */
 export const checkBundle = (text: string): BundleCheck => {
-  if (text.length > longestBundle) return wrong(null, `it is longer than ${longestBundle} characters`);
+  if (text.length > longestBundle) {
+    return wrong(null, `it is longer than ${longestBundle} characters`);
+  }
   const [first, ...lines] = text.split('\n');
   const found = read(head, first);
   if (!found) return wrong(1, `it is no head of format ${bundleFormat}`);
@@ -84,15 +114,22 @@ export const checkBundle = (text: string): BundleCheck => {
     if (!one) return wrong(at, 'it is no record of this format');
     const { hash: told, ...body } = one;
     if (hashOf(body) !== told) return wrong(at, 'its content does not have the hash that it gives');
-    if (body.before !== last) return wrong(at, 'it does not follow the record before it: one was removed, added or moved');
+    if (body.before !== last) {
+      return wrong(at, 'it does not follow the record before it: one was removed, added or moved');
+    }
     if (body.record !== index + 1) return wrong(at, `it says that it is record ${body.record}`);
     records.push({ kind: body.kind, content: body.content });
     last = told;
   }
-  if (found.records !== records.length) return wrong(1, `the head counts ${found.records} records, the file holds ${records.length}`);
-  if (found.last !== last) return wrong(1, 'the head gives another last hash than the last record has');
-  if (canonicalJson(found.kinds) !== canonicalJson(countsOf(records.map((one) => one.kind))))
+  if (found.records !== records.length) {
+    return wrong(1, `the head counts ${found.records} records, the file holds ${records.length}`);
+  }
+  if (found.last !== last) {
+    return wrong(1, 'the head gives another last hash than the last record has');
+  }
+  if (canonicalJson(found.kinds) !== canonicalJson(countsOf(records.map((one) => one.kind)))) {
     return wrong(1, 'the head counts other kinds of records than the file holds');
+  }
   return { ok: true, head: found, records };
 };
 
@@ -134,7 +171,9 @@ const cleanAt = (value: unknown, depth: number): unknown => {
   return Object.fromEntries(
     Object.entries(value).map(([name, item]) => [
       name.replace(longWord, removed),
-      secretFields.includes(name.toLowerCase()) && item !== null ? removed : cleanAt(item, depth + 1),
+      secretFields.includes(name.toLowerCase()) && item !== null
+        ? removed
+        : cleanAt(item, depth + 1),
     ]),
   );
 };

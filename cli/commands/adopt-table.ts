@@ -3,16 +3,26 @@ import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import type { Lease } from '../../core/safety/lease.ts';
-import { adoptedHere, placeOf, type Adoption, type GuardPlace, type PlacedReport, type TableFacts } from '../../core/safety/table-identity.ts';
+import {
+  adoptedHere,
+  placeOf,
+  type Adoption,
+  type GuardPlace,
+  type PlacedReport,
+  type TableFacts,
+} from '../../core/safety/table-identity.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { readPlaced } from '../../readers/table-identity.ts';
 import { nodeLabel, type Context } from '../context.ts';
 import { exitCodes } from '../exit-codes.ts';
 import type { Answer } from '../output.ts';
-import { wordsFor } from '../stated.ts';
 import { changesOf } from '../plan/changes.ts';
+import { wordsFor } from '../stated.ts';
 
-/** A restored table becomes the one that releases: what it is, which node rests on it, and the way back to a holder that signs. */
+/**
+ * A restored table becomes the one that releases: what it is, which node rests on it, and the way
+ * back to a holder that signs.
+ */
 
 export interface AdoptOptions {
   readonly yes: boolean;
@@ -47,60 +57,95 @@ interface ConfigsToAdopt {
   readonly others: readonly string[];
 }
 
-/** The configurations of the file, which must be those of the table. @throws BatonError TableReplaced or InputInvalid. */
+/**
+ * The configurations of the file, which must be those of the table.
+ * @throws BatonError TableReplaced or InputInvalid.
+ */
 const heldAgainst = async (context: Context, file: string): Promise<ConfigsToAdopt> => {
   const { changes, kept } = await changesOf(context, file);
   const other = changes.find(({ kind }) => kind === 'change');
-  if (other)
+  if (other) {
     throw new BatonError(
       'TableReplaced',
       `${other.config.id} stands otherwise in this table: a node that was added after the copy is not known here`,
       { field: other.config.id, fix: `baton apply ${file}` },
     );
+  }
   const later = changes.filter(({ kind }) => kind === 'enrol').map(({ config }) => config.id);
   return {
-    configs: changes.filter(({ kind, config }) => kind === 'unchanged' && config.custody === 'release').map(({ config }) => config),
+    configs: changes
+      .filter(({ kind, config }) => kind === 'unchanged' && config.custody === 'release')
+      .map(({ config }) => config),
     others: [
-      ...later.map((id) => `${id}: not in this table. Stop its guards, then enrol it again: baton apply ${file}`),
-      ...kept.map((id) => `${id}: not in ${file}. Nobody is released for it before it is adopted with a file that has it.`),
+      ...later.map(
+        (id) =>
+          `${id}: not in this table. Stop its guards, then enrol it again: baton apply ${file}`,
+      ),
+      ...kept.map(
+        (id) =>
+          `${id}: not in ${file}. Nobody is released for it before it is adopted with a file that has it.`,
+      ),
     ],
   };
 };
 
 const readOne = async (context: Context, config: ValidatorConfig): Promise<ValidatorInTable> => {
   const signal = context.clock.timeout(readMs);
-  const [lease, reports] = await Promise.all([context.lease.read(config.id, signal), readPlaced(context, config, signal)]);
+  const [lease, reports] = await Promise.all([
+    context.lease.read(config.id, signal),
+    readPlaced(context, config, signal),
+  ]);
   return { config, lease, reports };
 };
 
-/** Everywhere this machine is a node. @throws BatonError HolderUnknown, InputInvalid or TableReplaced. */
+/**
+ * Everywhere this machine is a node.
+ * @throws BatonError HolderUnknown, InputInvalid or TableReplaced.
+ */
 const machineOf = (
   seen: readonly ValidatorInTable[],
   name: string,
   table: TableFacts,
 ): { readonly node: string; readonly of: readonly Pick<Stated, 'validator' | 'node'>[] } => {
-  const found = seen.flatMap((one) => one.config.nodes.filter((node) => node.id === name || node.name === name).map(({ id }) => ({ one, id })));
+  const found = seen.flatMap((one) =>
+    one.config.nodes
+      .filter((node) => node.id === name || node.name === name)
+      .map(({ id }) => ({ one, id })),
+  );
   const [first] = found;
-  if (!first)
+  if (!first) {
     throw new BatonError('HolderUnknown', `${name} is no node of the file`, {
       field: '--without',
       fix: 'Give its name or its id as the file has it.',
     });
-  if (found.some(({ id }) => id !== first.id))
+  }
+  if (found.some(({ id }) => id !== first.id)) {
     throw new BatonError('InputInvalid', `${name} is the name of several machines`, {
       field: '--without',
       fix: `Give the id, for example ${first.id}.`,
     });
+  }
   const here = found.find(({ one, id }) => one.reports[id]?.rest?.table === table.id);
-  if (here)
-    throw new BatonError('InputInvalid', `${name} reports into this table: there is nothing to state about it`, {
-      field: '--without',
-      fix: `baton status ${here.one.config.id}`,
-    });
-  return { node: first.id, of: found.map(({ one, id }) => ({ validator: one.config.id, node: id })) };
+  if (here) {
+    throw new BatonError(
+      'InputInvalid',
+      `${name} reports into this table: there is nothing to state about it`,
+      {
+        field: '--without',
+        fix: `baton status ${here.one.config.id}`,
+      },
+    );
+  }
+  return {
+    node: first.id,
+    of: found.map(({ one, id }) => ({ validator: one.config.id, node: id })),
+  };
 };
 
-/** What a person states of a machine that is gone. Nothing that can be copied is enough: its name is typed again. */
+/**
+ * What a person states of a machine that is gone. Nothing that can be copied is enough: its name is
+ * typed again.
+ */
 const stated = async (
   context: Context,
   of: { seen: readonly ValidatorInTable[]; table: TableFacts; by: string },
@@ -110,19 +155,30 @@ const stated = async (
   if (without === undefined) return [];
   const question = 'Where is the machine now, and why can it never start again?';
   const words = (await wordsFor(context, statement, { option: '--statement', question })).trim();
-  if (words.length < shortestStatement || /…|\.\.\./.test(words))
-    throw new BatonError('InputInvalid', 'expected what was done with the machine, in at least 20 characters', {
-      field: '--statement',
-      fix: 'Say where the machine is now, and why it can never start again.',
-    });
+  if (words.length < shortestStatement || /…|\.\.\./.test(words)) {
+    throw new BatonError(
+      'InputInvalid',
+      'expected what was done with the machine, in at least 20 characters',
+      {
+        field: '--statement',
+        fix: 'Say where the machine is now, and why it can never start again.',
+      },
+    );
+  }
   const machine = machineOf(of.seen, without, of.table);
   const stake = `If ${without} can sign after all, two nodes sign and the stake is lost. Type ${machine.node} to state that it never can:`;
-  if (!(await context.confirm(stake, machine.node)))
+  if (!(await context.confirm(stake, machine.node))) {
     throw new BatonError('InputInvalid', `${machine.node} was not typed: nothing was written`, {
       field: '--without',
       fix: 'Run it again at a terminal.',
     });
-  return machine.of.map((one) => ({ ...one, statement: words, by: of.by, atMs: context.clock.epochMs() }));
+  }
+  return machine.of.map((one) => ({
+    ...one,
+    statement: words,
+    by: of.by,
+    atMs: context.clock.epochMs(),
+  }));
 };
 
 const placeText: Readonly<Record<GuardPlace, string>> = {
@@ -133,27 +189,50 @@ const placeText: Readonly<Record<GuardPlace, string>> = {
 
 interface AdoptionStatus {
   readonly validator: ValidatorId;
-  readonly nodes: readonly { readonly name: string; readonly place: GuardPlace; readonly without: boolean }[];
+  readonly nodes: readonly {
+    readonly name: string;
+    readonly place: GuardPlace;
+    readonly without: boolean;
+  }[];
   /** What is left to do, or null. */
   readonly next: string | null;
 }
 
-/** The recorded active was given its term before the copy, and gives it up when its guard starts here. */
-const nextOf = ({ config, lease, reports }: ValidatorInTable, missing: string | undefined): string | null => {
-  if (missing !== undefined) return `start the guard of ${missing} with this table, then: baton status ${config.id}`;
-  const gaveUp = lease !== undefined && (reports[lease.holder]?.relinquished?.term ?? 0) >= lease.term;
+/**
+ * The recorded active was given its term before the copy, and gives it up when its guard starts
+ * here.
+ */
+const nextOf = (
+  { config, lease, reports }: ValidatorInTable,
+  missing: string | undefined,
+): string | null => {
+  if (missing !== undefined) {
+    return `start the guard of ${missing} with this table, then: baton status ${config.id}`;
+  }
+  const gaveUp =
+    lease !== undefined && (reports[lease.holder]?.relinquished?.term ?? 0) >= lease.term;
   const holder = config.nodes.find(({ id }) => id === lease?.holder);
-  return gaveUp && holder ? `baton failover ${config.id} --to ${holder.name} --reason "the table was restored"` : null;
+  return gaveUp && holder
+    ? `baton failover ${config.id} --to ${holder.name} --reason "the table was restored"`
+    : null;
 };
 
-const tellOne = (seen: ValidatorInTable, table: TableFacts, without: readonly Stated[]): AdoptionStatus => {
+const tellOne = (
+  seen: ValidatorInTable,
+  table: TableFacts,
+  without: readonly Stated[],
+): AdoptionStatus => {
   const { config, reports } = seen;
   const nodes = config.nodes.map(({ id, name }) => ({
     name,
     place: placeOf(reports[id], table),
     without: without.some((one) => one.validator === config.id && one.node === id),
   }));
-  return { validator: config.id, nodes, next: nextOf(seen, nodes.find((one) => one.place !== 'here' && !one.without)?.name) };
+  return {
+    validator: config.id,
+    nodes,
+    next: nextOf(seen, nodes.find((one) => one.place !== 'here' && !one.without)?.name),
+  };
 };
 
 const linesOf = ({ config }: ValidatorInTable, { nodes, next }: AdoptionStatus): string[] => [
@@ -166,10 +245,16 @@ const linesOf = ({ config }: ValidatorInTable, { nodes, next }: AdoptionStatus):
 ];
 
 /**
- * Shows which table this is and who rests on it, asks, and then lets Baton release in it each validator of which every node does.
- * @throws BatonError TableReplaced when the file is not what the table holds; nothing is written then.
+ * Shows which table this is and who rests on it, asks, and then lets Baton release in it each
+ * validator of which every node does.
+ * @throws BatonError TableReplaced when the file is not what the table holds; nothing is written
+ * then.
  */
-export const adoptTable = async (context: Context, file: string, options: AdoptOptions): Promise<Answer> => {
+export const adoptTable = async (
+  context: Context,
+  file: string,
+  options: AdoptOptions,
+): Promise<Answer> => {
   const table = await needFacts(context);
   const { configs, others } = await heldAgainst(context, file);
   const seen: ValidatorInTable[] = [];
@@ -180,23 +265,57 @@ export const adoptTable = async (context: Context, file: string, options: AdoptO
   const what = `This table is ${table.id}, ${table.restored ? restoredText(table.restored) : 'and was never restored'}.`;
   const added = await stated(context, { seen, table, by }, options);
   const without = [
-    ...(before?.without ?? []).filter((one) => !added.some(({ validator, node }) => validator === one.validator && node === one.node)),
+    ...(before?.without ?? []).filter(
+      (one) =>
+        !added.some(({ validator, node }) => validator === one.validator && node === one.node),
+    ),
     ...added,
   ];
   const validators = [...new Set([...(before?.validators ?? []), ...configs.map(({ id }) => id)])];
   const told = seen.map((one) => tellOne(one, table, without));
-  const lines = [what, ...seen.flatMap((one, index) => linesOf(one, told[index] as AdoptionStatus)), ...others];
+  const lines = [
+    what,
+    ...seen.flatMap((one, index) => linesOf(one, told[index] as AdoptionStatus)),
+    ...others,
+  ];
   const json = { table: table.id, restored: table.restored !== null, validators: told };
-  const known = added.length === 0 && (table.restored === null || validators.length === before?.validators.length);
-  if (known) return { lines: [...lines, 'There is nothing to adopt.'], json: { ...json, adopted: false } };
+  const known =
+    added.length === 0 &&
+    (table.restored === null || validators.length === before?.validators.length);
+  if (known) {
+    return { lines: [...lines, 'There is nothing to adopt.'], json: { ...json, adopted: false } };
+  }
   for (const line of lines) context.output.progress(line);
-  if (!options.yes && !(await context.confirm('Are all guards stopped that rested on the table before, and is this the table from now on?')))
-    return { lines: ['Nothing was written. Add --yes to write without a question.'], json: { ...json, adopted: false }, exitCode: exitCodes.refused };
-  if (!(await context.tableCheck.adopt({ table: table.id, validators, without, by, atMs: context.clock.epochMs() }, found)))
-    throw new BatonError('PlanChanged', 'somebody else adopted it in between', { fix: `baton adopt-table ${file}` });
-  const next = told.flatMap((one) => (one.next === null ? [] : [`  ${one.validator}, next: ${one.next}`]));
+  if (
+    !options.yes &&
+    !(await context.confirm(
+      'Are all guards stopped that rested on the table before, and is this the table from now on?',
+    ))
+  ) {
+    return {
+      lines: ['Nothing was written. Add --yes to write without a question.'],
+      json: { ...json, adopted: false },
+      exitCode: exitCodes.refused,
+    };
+  }
+  if (
+    !(await context.tableCheck.adopt(
+      { table: table.id, validators, without, by, atMs: context.clock.epochMs() },
+      found,
+    ))
+  ) {
+    throw new BatonError('PlanChanged', 'somebody else adopted it in between', {
+      fix: `baton adopt-table ${file}`,
+    });
+  }
+  const next = told.flatMap((one) =>
+    one.next === null ? [] : [`  ${one.validator}, next: ${one.next}`],
+  );
   return {
-    lines: [`Adopted${configs.length === 0 ? '' : ` for ${configs.map(({ id }) => id).join(', ')}`}.`, ...next],
+    lines: [
+      `Adopted${configs.length === 0 ? '' : ` for ${configs.map(({ id }) => id).join(', ')}`}.`,
+      ...next,
+    ],
     json: { ...json, adopted: true },
   };
 };

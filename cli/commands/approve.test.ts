@@ -1,18 +1,30 @@
 import { afterEach, describe, expect, test, vi } from 'vitest';
-import type { AnswerReply, AnswerRequest } from '../../core/people/answer.ts';
-import { BatonError } from '../../core/errors.ts';
 import { hashOf } from '../../core/canonical.ts';
+import { BatonError } from '../../core/errors.ts';
+import type { AnswerReply, AnswerRequest } from '../../core/people/answer.ts';
 import { configOf, recordOf, run, v } from '../../test/support/core.ts';
 import { contextFromEnvironment, type Context } from '../context.ts';
 import { outputFor } from '../output.ts';
 import { answer, type AnswerOptions } from './approve.ts';
 
-const reply: AnswerReply = { state: 'approved', counted: 1, quorum: 1, execution: run('one'), validator: v };
+const reply: AnswerReply = {
+  state: 'approved',
+  counted: 1,
+  quorum: 1,
+  execution: run('one'),
+  validator: v,
+};
 const plan = 'f'.repeat(12);
 const approval: AnswerOptions = { answer: 'approve', purpose: 'approval', plan };
 
 /** What was sent, and how often the table was asked what waits. */
-const world = (of: { reply?: Partial<AnswerReply>; failure?: Error; waiting?: ReturnType<typeof recordOf> | null } = {}) => {
+const world = (
+  of: {
+    reply?: Partial<AnswerReply>;
+    failure?: Error;
+    waiting?: ReturnType<typeof recordOf> | null;
+  } = {},
+) => {
   const sent: AnswerRequest[] = [];
   const seen = { waiting: 0, shown: [] as string[] };
   const config = configOf();
@@ -57,31 +69,48 @@ describe('an answer', () => {
       ['Counted: 1 of 2. Another person must answer too.'],
       { validator: v, state: 'pending', counted: 1, quorum: 2 },
     ],
-  ])('%j is sent as it was typed, and what the endpoint says is told', async (options, said, lines, json) => {
-    const { context, sent, seen } = world({ reply: said });
-    expect(await answer(context, 'hub-1', options)).toEqual({ lines, json });
-    expect(sent).toEqual([{ validator: v, ...options }]);
-    expect(seen.waiting).toBe(0);
-  });
+  ])(
+    '%j is sent as it was typed, and what the endpoint says is told',
+    async (options, said, lines, json) => {
+      const { context, sent, seen } = world({ reply: said });
+      expect(await answer(context, 'hub-1', options)).toEqual({ lines, json });
+      expect(sent).toEqual([{ validator: v, ...options }]);
+      expect(seen.waiting).toBe(0);
+    },
+  );
   test('without digits is to the plan that waits now, which is shown, and to no other', async () => {
     const { context, sent, seen } = world({ waiting: recordOf({ planHash: 'ab'.repeat(32) }) });
     await answer(context, 'hub-1', { answer: 'approve', purpose: 'approval' });
-    expect(sent).toEqual([{ validator: v, purpose: 'approval', answer: 'approve', plan: 'ab'.repeat(32) }]);
+    expect(sent).toEqual([
+      { validator: v, purpose: 'approval', answer: 'approve', plan: 'ab'.repeat(32) },
+    ]);
     expect(seen.shown).toEqual([`Plan ${'ab'.repeat(6)} of hub-1: Fence amber.`]);
   });
   test.each<[string, AnswerOptions, ReturnType<typeof recordOf> | null, string]>([
     ['too few digits', { ...approval, plan: 'fffffff' }, recordOf(), 'PlanChanged'],
     ['digits that are none', { ...approval, plan: 'F'.repeat(12) }, recordOf(), 'PlanChanged'],
     ['nothing that waits', { answer: 'approve', purpose: 'approval' }, null, 'ApprovalUnknown'],
-    ['something else that waits', { answer: 'approve', purpose: 'attestation', statement: 'x' }, recordOf(), 'ApprovalUnknown'],
-    ['a statement without end', { ...approval, statement: 'x'.repeat(1_001) }, recordOf(), 'InputInvalid'],
+    [
+      'something else that waits',
+      { answer: 'approve', purpose: 'attestation', statement: 'x' },
+      recordOf(),
+      'ApprovalUnknown',
+    ],
+    [
+      'a statement without end',
+      { ...approval, statement: 'x'.repeat(1_001) },
+      recordOf(),
+      'InputInvalid',
+    ],
   ])('to %s is not sent', async (_, options, waiting, code) => {
     const { context, sent } = world({ waiting });
     await expect(answer(context, 'hub-1', options)).rejects.toMatchObject({ code });
     expect(sent).toEqual([]);
   });
   test('that is refused is told in the words of the endpoint', async () => {
-    const failure = new BatonError('ApproverNotAllowed', 'who asks for it may not approve it', { fix: 'baton status hub-1' });
+    const failure = new BatonError('ApproverNotAllowed', 'who asks for it may not approve it', {
+      fix: 'baton status hub-1',
+    });
     await expect(answer(world({ failure }).context, 'hub-1', approval)).rejects.toBe(failure);
   });
 });
@@ -90,7 +119,10 @@ describe('the environment', () => {
   const output = outputFor({ json: false, verbose: false });
   const withUrl = (url: string | undefined): Context => {
     vi.stubEnv('BATON_KMS_KEY', 'key');
-    vi.stubEnv('BATON_STATE_MACHINE', 'arn:aws:states:us-east-1:123456789012:stateMachine:baton-failover');
+    vi.stubEnv(
+      'BATON_STATE_MACHINE',
+      'arn:aws:states:us-east-1:123456789012:stateMachine:baton-failover',
+    );
     vi.stubEnv('AWS_REGION', 'us-east-1');
     vi.stubEnv('BATON_APPROVALS_URL', url);
     return contextFromEnvironment(output);
@@ -101,16 +133,21 @@ describe('the environment', () => {
     vi.unstubAllGlobals();
   });
 
-  test.each([undefined, ''])('without an endpoint (%j) is enough for all else; an answer says what is missing', async (url) => {
-    await expect(withUrl(url).answers.give(request)).rejects.toMatchObject({
-      code: 'InputInvalid',
-      message: 'BATON_APPROVALS_URL is not set: approve, deny and attest need it',
-      field: 'BATON_APPROVALS_URL',
-      fix: 'export BATON_APPROVALS_URL=… (ApprovalsUrl in the outputs of the deployed stack)',
-    });
-  });
+  test.each([undefined, ''])(
+    'without an endpoint (%j) is enough for all else; an answer says what is missing',
+    async (url) => {
+      await expect(withUrl(url).answers.give(request)).rejects.toMatchObject({
+        code: 'InputInvalid',
+        message: 'BATON_APPROVALS_URL is not set: approve, deny and attest need it',
+        field: 'BATON_APPROVALS_URL',
+        fix: 'export BATON_APPROVALS_URL=… (ApprovalsUrl in the outputs of the deployed stack)',
+      });
+    },
+  );
   test('with one that is none says so', async () => {
-    await expect(withUrl('approvals').answers.give(request)).rejects.toMatchObject({ message: 'BATON_APPROVALS_URL is not a URL' });
+    await expect(withUrl('approvals').answers.give(request)).rejects.toMatchObject({
+      message: 'BATON_APPROVALS_URL is not a URL',
+    });
   });
   test('with one sends to it, signed for its Region', async () => {
     vi.stubEnv('AWS_ACCESS_KEY_ID', 'AKALEX');
@@ -120,7 +157,14 @@ describe('the environment', () => {
       sent.push([url.href, headers['authorization']]);
       return new Response(JSON.stringify(reply));
     });
-    expect(await withUrl('https://a.execute-api.eu-west-1.amazonaws.com').answers.give(request)).toEqual(reply);
-    expect(sent).toEqual([['https://a.execute-api.eu-west-1.amazonaws.com/answers', expect.stringMatching(/AKALEX\/\d{8}\/eu-west-1\/execute-api/)]]);
+    expect(
+      await withUrl('https://a.execute-api.eu-west-1.amazonaws.com').answers.give(request),
+    ).toEqual(reply);
+    expect(sent).toEqual([
+      [
+        'https://a.execute-api.eu-west-1.amazonaws.com/answers',
+        expect.stringMatching(/AKALEX\/\d{8}\/eu-west-1\/execute-api/),
+      ],
+    ]);
   });
 });

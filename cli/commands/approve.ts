@@ -1,18 +1,26 @@
-import { planDigits, shownDigits, type AnswerReply, type AnswerRequest } from '../../core/people/answer.ts';
-import { nodeNamesOf } from '../../core/people/count-answer.ts';
-import type { ApprovalRecord, WaitingRecord } from '../../core/safety/approval.ts';
 import { BatonError } from '../../core/errors.ts';
-import type { ValidatorId } from '../../core/safety/ids.ts';
-import { atStake } from '../../core/watch/still-signing.ts';
+import {
+  planDigits,
+  shownDigits,
+  type AnswerReply,
+  type AnswerRequest,
+} from '../../core/people/answer.ts';
+import { nodeNamesOf } from '../../core/people/count-answer.ts';
 import { unseenWords, withNode } from '../../core/people/statement.ts';
+import type { ApprovalRecord, WaitingRecord } from '../../core/safety/approval.ts';
+import type { ValidatorId } from '../../core/safety/ids.ts';
 import { durationMs } from '../../core/safety/time.ts';
+import { atStake } from '../../core/watch/still-signing.ts';
 import { configOf, parseValidator, parseWords, type Context } from '../context.ts';
 import type { Answer } from '../output.ts';
 
 export interface AnswerOptions {
   readonly answer: 'approve' | 'deny';
   readonly purpose: ApprovalRecord['purpose'];
-  /** First digits of the plan hash, as the message shows it: proves that the person saw this plan and no other. */
+  /**
+   * First digits of the plan hash, as the message shows it: proves that the person saw this plan
+   * and no other.
+   */
   readonly plan?: string;
   /** Of a script: a person is asked at the terminal. */
   readonly statement?: string;
@@ -23,42 +31,68 @@ const maxTries = 12;
 const againMs = durationMs(10_000);
 
 const nothingWaits = (validator: ValidatorId, purpose: string): BatonError =>
-  new BatonError('ApprovalUnknown', `nothing of ${validator} waits for an ${purpose}`, { fix: `baton status ${validator}` });
+  new BatonError('ApprovalUnknown', `nothing of ${validator} waits for an ${purpose}`, {
+    fix: `baton status ${validator}`,
+  });
 
 /** The plan that is answered: the one that was typed, or the one that waits now. */
-const planOf = (validator: ValidatorId, record: WaitingRecord | undefined, { answer, purpose, plan }: AnswerOptions): string => {
+const planOf = (
+  validator: ValidatorId,
+  record: WaitingRecord | undefined,
+  { answer, purpose, plan }: AnswerOptions,
+): string => {
   if (plan !== undefined && planDigits.test(plan)) return plan;
   if (record?.purpose !== purpose) throw nothingWaits(validator, purpose);
   if (plan === undefined) return record.planHash;
   const digits = record.planHash.slice(0, shownDigits);
-  throw new BatonError('PlanChanged', `plan ${plan.slice(0, 64)} is not the one that waits: that is ${digits}`, {
-    field: '--plan',
-    fix: `Read the plan that waits (baton status ${validator}), then type: baton ${answer} ${validator} --plan ${digits}`,
-  });
+  throw new BatonError(
+    'PlanChanged',
+    `plan ${plan.slice(0, 64)} is not the one that waits: that is ${digits}`,
+    {
+      field: '--plan',
+      fix: `Read the plan that waits (baton status ${validator}), then type: baton ${answer} ${validator} --plan ${digits}`,
+    },
+  );
 };
 
-/** The risk first, then what was done, then the name of the node: typed, so that it is the one that the person means. */
+/**
+ * The risk first, then what was done, then the name of the node: typed, so that it is the one that
+ * the person means.
+ */
 const askStatement = async (context: Context, record: WaitingRecord): Promise<string> => {
   const names = nodeNamesOf(record);
   context.output.progress(record.sentence);
   context.output.progress(`${atStake} Attest only what you did yourself and have seen to hold.`);
   const deed = await context.ask('What did you do?');
-  const typed = deed === null ? null : await context.ask('Type the name of the node that you did it to:');
+  const typed =
+    deed === null ? null : await context.ask('Type the name of the node that you did it to:');
   if (deed === null || typed === null) {
     throw new BatonError('InputInvalid', 'there is no terminal to ask at what you did', {
       field: '--statement',
       fix: `Type baton attest ${record.validator} at a terminal. A script gives its own words, with the name of the node, by --statement.`,
     });
   }
-  if (names.length === 0 || names.some((name) => name.toLowerCase() === typed.toLowerCase()))
+  if (names.length === 0 || names.some((name) => name.toLowerCase() === typed.toLowerCase())) {
     return parseWords(withNode(deed, typed), 'What you did');
-  throw new BatonError('InputInvalid', `you typed ${typed.slice(0, 80) || 'nothing'}; the node that was fenced is ${names.join(', ')}`, {
-    fix: `Look at which machine you did it, then: baton attest ${record.validator}`,
-  });
+  }
+  throw new BatonError(
+    'InputInvalid',
+    `you typed ${typed.slice(0, 80) || 'nothing'}; the node that was fenced is ${names.join(', ')}`,
+    {
+      fix: `Look at which machine you did it, then: baton attest ${record.validator}`,
+    },
+  );
 };
 
-/** For somebody at the terminal the chain is looked at again until it has gone on; and who is told that it cannot confirm anything may insist. */
-const giveWaiting = async (context: Context, request: AnswerRequest, tries = 1): Promise<AnswerReply> => {
+/**
+ * For somebody at the terminal the chain is looked at again until it has gone on; and who is told
+ * that it cannot confirm anything may insist.
+ */
+const giveWaiting = async (
+  context: Context,
+  request: AnswerRequest,
+  tries = 1,
+): Promise<AnswerReply> => {
   try {
     return await context.answers.give(request);
   } catch (error) {
@@ -70,8 +104,18 @@ const giveWaiting = async (context: Context, request: AnswerRequest, tries = 1):
     }
     if (error.code !== 'ProbeFailed' || tries > maxTries) throw error;
     context.output.progress(`Not counted yet: ${error.message}`);
-    if (!(await context.confirm('Have you seen yourself that it is off, and does your word count without the chain?'))) throw error;
-    return giveWaiting(context, { ...request, statement: parseWords(`${request.statement}; ${unseenWords}`, 'What you did') }, maxTries + 1);
+    if (
+      !(await context.confirm(
+        'Have you seen yourself that it is off, and does your word count without the chain?',
+      ))
+    ) {
+      throw error;
+    }
+    return giveWaiting(
+      context,
+      { ...request, statement: parseWords(`${request.statement}; ${unseenWords}`, 'What you did') },
+      maxTries + 1,
+    );
   }
 };
 
@@ -80,17 +124,30 @@ const showPlan = ({ output }: Context, { planHash, validator, sentence }: Waitin
   output.progress(`Plan ${planHash.slice(0, shownDigits)} of ${validator}: ${sentence}`);
 };
 
-/** Sends a person's answer to the endpoint, which knows by the signature who it is, counts it, and tells the execution. */
-export const answer = async (context: Context, name: string, options: AnswerOptions): Promise<Answer> => {
-  const given = options.statement === undefined ? undefined : parseWords(options.statement, '--statement');
+/**
+ * Sends a person's answer to the endpoint, which knows by the signature who it is, counts it, and
+ * tells the execution.
+ */
+export const answer = async (
+  context: Context,
+  name: string,
+  options: AnswerOptions,
+): Promise<Answer> => {
+  const given =
+    options.statement === undefined ? undefined : parseWords(options.statement, '--statement');
   const { config } = await configOf(context, parseValidator(name));
-  const asks = options.purpose === 'attestation' && options.answer === 'approve' && given === undefined;
+  const asks =
+    options.purpose === 'attestation' && options.answer === 'approve' && given === undefined;
   const hasDigits = options.plan !== undefined && planDigits.test(options.plan);
   const record = hasDigits && !asks ? undefined : await context.approvals.waiting(config.id);
   const plan = planOf(config.id, record, options);
-  if (asks && (record?.purpose !== 'attestation' || record.state !== 'pending')) throw nothingWaits(config.id, 'attestation');
+  if (asks && (record?.purpose !== 'attestation' || record.state !== 'pending')) {
+    throw nothingWaits(config.id, 'attestation');
+  }
   const statement = asks && record ? await askStatement(context, record) : given;
-  if (record && options.purpose === 'approval' && options.answer === 'approve') showPlan(context, record);
+  if (record && options.purpose === 'approval' && options.answer === 'approve') {
+    showPlan(context, record);
+  }
   const request: AnswerRequest = {
     validator: config.id,
     purpose: options.purpose,
@@ -98,7 +155,9 @@ export const answer = async (context: Context, name: string, options: AnswerOpti
     plan,
     ...(statement === undefined ? {} : { statement }),
   };
-  const { validator, state, counted, quorum, execution } = await (asks ? giveWaiting(context, request) : context.answers.give(request));
+  const { validator, state, counted, quorum, execution } = await (asks
+    ? giveWaiting(context, request)
+    : context.answers.give(request));
   if (state === 'pending') {
     return {
       lines: [`Counted: ${counted} of ${quorum}. Another person must answer too.`],
@@ -107,7 +166,10 @@ export const answer = async (context: Context, name: string, options: AnswerOpti
   }
   const yes = options.purpose === 'approval' ? 'Approved' : 'Attested';
   return {
-    lines: [state === 'approved' ? `${yes}; the failover goes on.` : 'Denied; nothing was changed.', `  next: baton status ${validator}`],
+    lines: [
+      state === 'approved' ? `${yes}; the failover goes on.` : 'Denied; nothing was changed.',
+      `  next: baton status ${validator}`,
+    ],
     json: { validator, state, counted, quorum, execution },
   };
 };

@@ -1,14 +1,14 @@
 import * as z from 'zod';
-import { frozenBy, isStop, longestWhat, stopBy, type Frozen } from '../../core/failover/breaker.ts';
 import { BatonError } from '../../core/errors.ts';
+import { frozenBy, isStop, longestWhat, stopBy, type Frozen } from '../../core/failover/breaker.ts';
 import { parseWith } from '../../core/parse.ts';
 import { utcOf } from '../../core/safety/time.ts';
-import { mapConcurrently } from '../../runtime/map-concurrently.ts';
 import { frozenNow } from '../../readers/breaker.ts';
+import { mapConcurrently } from '../../runtime/map-concurrently.ts';
 import type { Context } from '../context.ts';
 import type { Answer } from '../output.ts';
-import { chainLines, lift, readChains } from './held-back.ts';
 import { wordsFor } from '../stated.ts';
+import { chainLines, lift, readChains } from './held-back.ts';
 
 export interface BreakerOptions {
   /** The newest suspicion that was looked into, as it was typed. */
@@ -39,7 +39,10 @@ const nextLines = ({ open, last }: Frozen): string[] => {
 
 const mostAtOnce = 20;
 
-/** Validators whose holder is fenced, or is being fenced: a freeze leaves them so. Null when nobody can tell. */
+/**
+ * Validators whose holder is fenced, or is being fenced: a freeze leaves them so. Null when nobody
+ * can tell.
+ */
 const readHalfway = async ({ records, lease }: Context): Promise<readonly string[] | null> => {
   const fleet = await records.readFleet().catch(() => null);
   if (fleet === null) return null;
@@ -50,11 +53,15 @@ const readHalfway = async ({ records, lease }: Context): Promise<readonly string
     ),
   );
   if (read.includes(null)) return null;
-  return read.flatMap((one) => (one?.phase === 'FENCING' || one?.phase === 'FENCED' ? [one.validator] : []));
+  return read.flatMap((one) =>
+    one?.phase === 'FENCING' || one?.phase === 'FENCED' ? [one.validator] : [],
+  );
 };
 
 const halfwayLines = (halfway: readonly string[] | null, frozen: boolean): string[] => {
-  if (halfway === null) return ['Not every lease could be read: baton status says where nobody signs.'];
+  if (halfway === null) {
+    return ['Not every lease could be read: baton status says where nobody signs.'];
+  }
   if (halfway.length === 0) return [];
   const when = frozen ? 'after the stop' : 'next';
   return [
@@ -68,9 +75,13 @@ const show = async (context: Context): Promise<Answer> => {
   const { clearance } = await context.records.readBreaker().catch(() => ({ clearance: undefined }));
   const chains = await readChains(context);
   const history = (clearance?.history ?? []).map(
-    ({ through, by, reason, atMs }) => `  cleared through ${through} by ${by}, ${utcOf(atMs)}: ${reason}`,
+    ({ through, by, reason, atMs }) =>
+      `  cleared through ${through} by ${by}, ${utcOf(atMs)}: ${reason}`,
   );
-  const lines = frozen === null ? ['The breaker is closed: failovers may start.'] : [...frozenLines(frozen).slice(0, 1), ...nextLines(frozen)];
+  const lines =
+    frozen === null
+      ? ['The breaker is closed: failovers may start.']
+      : [...frozenLines(frozen).slice(0, 1), ...nextLines(frozen)];
   const open = frozen?.open ?? [];
   return {
     lines: [...lines, ...history, ...chainLines(chains)],
@@ -78,7 +89,9 @@ const show = async (context: Context): Promise<Answer> => {
       frozen: frozen !== null,
       sentence: frozen?.sentence ?? null,
       open: open.filter((one) => !isStop(one)),
-      stops: open.filter(isStop).map(({ number, by, what, atMs }) => ({ number, by, reason: what, atMs })),
+      stops: open
+        .filter(isStop)
+        .map(({ number, by, what, atMs }) => ({ number, by, reason: what, atMs })),
       last: frozen?.last ?? null,
       cleared: clearance?.history ?? [],
       chains,
@@ -86,25 +99,51 @@ const show = async (context: Context): Promise<Answer> => {
   };
 };
 
-/** Two steps: what is cleared must be what was shown, so that what was suspected in between stays. */
-const clear = async (context: Context, wanted: string, words: string | undefined): Promise<Answer> => {
-  const reason = await wordsFor(context, words, { option: '--reason', question: 'What did you find, and why is it safe now?' });
+/**
+ * Two steps: what is cleared must be what was shown, so that what was suspected in between stays.
+ */
+const clear = async (
+  context: Context,
+  wanted: string,
+  words: string | undefined,
+): Promise<Answer> => {
+  const reason = await wordsFor(context, words, {
+    option: '--reason',
+    question: 'What did you find, and why is it safe now?',
+  });
   const record = await context.records.readBreaker();
   const frozen = frozenBy(record);
-  if (frozen?.last === undefined || frozen.last === null || String(frozen.last) !== wanted)
-    throw new BatonError('BreakerChanged', `${wanted} is not the newest open suspicion: ${frozen?.sentence ?? 'the breaker is closed'}`, {
-      field: '--clear',
+  if (frozen?.last === undefined || frozen.last === null || String(frozen.last) !== wanted) {
+    throw new BatonError(
+      'BreakerChanged',
+      `${wanted} is not the newest open suspicion: ${frozen?.sentence ?? 'the breaker is closed'}`,
+      {
+        field: '--clear',
+        fix: 'baton breaker',
+      },
+    );
+  }
+  const by = await context.whoAmI();
+  if (
+    !(await context.records.clearBreaker(record, {
+      through: frozen.last,
+      by,
+      reason,
+      atMs: context.clock.epochMs(),
+    }))
+  ) {
+    throw new BatonError('BreakerChanged', 'somebody else cleared it in between', {
       fix: 'baton breaker',
     });
-  const by = await context.whoAmI();
-  if (!(await context.records.clearBreaker(record, { through: frozen.last, by, reason, atMs: context.clock.epochMs() })))
-    throw new BatonError('BreakerChanged', 'somebody else cleared it in between', { fix: 'baton breaker' });
+  }
   const after = await frozenNow(context);
   const halfway = await readHalfway(context);
   return {
     lines: [
       `Cleared through ${frozen.last} by ${by}: ${reason}`,
-      ...(after === null ? ['The breaker is closed: failovers may start.', '  next: baton status'] : frozenLines(after)),
+      ...(after === null
+        ? ['The breaker is closed: failovers may start.', '  next: baton status']
+        : frozenLines(after)),
       ...halfwayLines(halfway, after !== null),
     ],
     json: { frozen: after !== null, cleared: frozen.last, by, reason, halfway },
@@ -118,20 +157,32 @@ const stopWords = z.string().min(1).max(longestWhat);
 const tellStop = async (context: Context, sentence: string): Promise<boolean> => {
   if (!process.env['BATON_TOPIC']) return false;
   const message = `${sentence} ${stands}\nNext: baton breaker`;
-  return context.notify().send({ kind: 'trouble', subject: 'Baton: a person stopped all failovers', message });
+  return context
+    .notify()
+    .send({ kind: 'trouble', subject: 'Baton: a person stopped all failovers', message });
 };
 
 /** One write, which every function on the way to a new signer reads. */
 const trip = async (context: Context, words: string): Promise<Answer> => {
-  const reason = parseWith(stopWords, words, { what: '--reason', code: 'InputInvalid', fix: 'Shorten --reason.' });
-  const by = await context.whoAmI();
-  const fresh = await context.records.suspect(stopBy({ by, reason, atMs: context.clock.epochMs() })).catch((error: unknown) => {
-    // A record that cannot be read stops everything already.
-    if (error instanceof BatonError && error.code === 'LeaseInvalid') return false;
-    throw error;
+  const reason = parseWith(stopWords, words, {
+    what: '--reason',
+    code: 'InputInvalid',
+    fix: 'Shorten --reason.',
   });
+  const by = await context.whoAmI();
+  const fresh = await context.records
+    .suspect(stopBy({ by, reason, atMs: context.clock.epochMs() }))
+    .catch((error: unknown) => {
+      // A record that cannot be read stops everything already.
+      if (error instanceof BatonError && error.code === 'LeaseInvalid') return false;
+      throw error;
+    });
   const frozen = await frozenNow(context);
-  if (frozen === null) throw new BatonError('BreakerChanged', 'somebody has cleared the stop already', { fix: 'baton breaker' });
+  if (frozen === null) {
+    throw new BatonError('BreakerChanged', 'somebody has cleared the stop already', {
+      fix: 'baton breaker',
+    });
+  }
   const told = fresh && (await tellStop(context, frozen.sentence));
   const halfway = await readHalfway(context);
   return {
@@ -142,16 +193,34 @@ const trip = async (context: Context, words: string): Promise<Answer> => {
       ...halfwayLines(halfway, true),
       ...nextLines(frozen),
     ],
-    json: { frozen: true, stopped: fresh, last: frozen.last, sentence: frozen.sentence, by, reason, told, halfway },
+    json: {
+      frozen: true,
+      stopped: fresh,
+      last: frozen.last,
+      sentence: frozen.sentence,
+      by,
+      reason,
+      told,
+      halfway,
+    },
   };
 };
 
 /** What freezes the fleet or holds failovers back, and the end of it. */
 export const breaker = (context: Context, options: BreakerOptions): Promise<Answer> => {
   const { clear: number, lift: validator, reason } = options;
-  const wanted = [number !== undefined && '--clear', options.trip === true && '--trip', validator !== undefined && '--lift'].filter(Boolean);
-  if (wanted.length > 1)
-    throw new BatonError('InputInvalid', `${wanted.join(' and ')} were given: expected one of them`, { field: String(wanted[1]), fix: 'Give one.' });
+  const wanted = [
+    number !== undefined && '--clear',
+    options.trip === true && '--trip',
+    validator !== undefined && '--lift',
+  ].filter(Boolean);
+  if (wanted.length > 1) {
+    throw new BatonError(
+      'InputInvalid',
+      `${wanted.join(' and ')} were given: expected one of them`,
+      { field: String(wanted[1]), fix: 'Give one.' },
+    );
+  }
   if (number !== undefined) return clear(context, number, reason);
   if (options.trip === true) return trip(context, reason ?? 'no reason was given');
   if (validator !== undefined) return lift(context, validator, reason);

@@ -1,24 +1,32 @@
 import { registry } from '../../chains/registry.ts';
-import { judgeStack, judgeValidator, type StackSeen, type ValidatorSeen } from '../doctor/judge-validator.ts';
-import { countsOf, valueOf, worstOf, type Finding, type Observed } from '../doctor/finding.ts';
-import type { ValidatorId } from '../../core/safety/ids.ts';
 import { holding } from '../../core/failover/pause.ts';
 import { silentIn, type ReportSnapshot } from '../../core/fleet/survey.ts';
+import type { ValidatorId } from '../../core/safety/ids.ts';
 import { durationMs } from '../../core/safety/time.ts';
-import { mapConcurrently } from '../../runtime/map-concurrently.ts';
 import { frozenNow } from '../../readers/breaker.ts';
 import { quarantinedOf } from '../../readers/quarantine.ts';
 import { readReports, uncalledMs } from '../../readers/reports.ts';
 import { isDriven } from '../../readers/validator.ts';
+import { mapConcurrently } from '../../runtime/map-concurrently.ts';
 import { parseValidator, type Context } from '../context.ts';
+import { countsOf, valueOf, worstOf, type Finding, type Observed } from '../doctor/finding.ts';
 import { judgeDeployed, judgeMachines } from '../doctor/judge-stack.ts';
-import { judgeWatchers } from '../doctor/watchers.ts';
+import {
+  judgeStack,
+  judgeValidator,
+  type StackSeen,
+  type ValidatorSeen,
+} from '../doctor/judge-validator.ts';
 import { readDeployed, readMachines, seenOf } from '../doctor/read.ts';
+import { judgeWatchers } from '../doctor/watchers.ts';
 import { exitCodes } from '../exit-codes.ts';
 import type { Answer } from '../output.ts';
 
 export interface DoctorOptions {
-  /** Look for the sealed keys too: a custodian may, and for anybody else the refused read would look like an attack. */
+  /**
+   * Look for the sealed keys too: a custodian may, and for anybody else the refused read would look
+   * like an attack.
+   */
   readonly vault: boolean;
 }
 
@@ -30,7 +38,12 @@ const readMs = durationMs(10_000);
 
 type FirstReading = Omit<ValidatorSeen, 'looks'> & { readonly first: Observed<ReportSnapshot> };
 
-const readOne = async (context: Context, validator: ValidatorId, caller: Observed<string>, options: DoctorOptions): Promise<FirstReading> => {
+const readOne = async (
+  context: Context,
+  validator: ValidatorId,
+  caller: Observed<string>,
+  options: DoctorOptions,
+): Promise<FirstReading> => {
   const { records, clock } = context;
   const signal = clock.timeout(readMs);
   const [config, lease, pause, history, fenceTest, vault] = await Promise.all([
@@ -39,10 +52,14 @@ const readOne = async (context: Context, validator: ValidatorId, caller: Observe
     seenOf(records.readPause(validator, signal).then((found) => holding(found, clock.epochMs()))),
     seenOf(records.readHistory(validator, signal)),
     seenOf(context.fenceTests.read(validator, signal)),
-    options.vault ? seenOf(records.readVault(validator, signal).then((found) => found !== undefined)) : null,
+    options.vault
+      ? seenOf(records.readVault(validator, signal).then((found) => found !== undefined))
+      : null,
   ]);
   const found = valueOf(lease);
-  const claimRunning: Observed<boolean> = found ? await seenOf(isDriven(context, found, signal)) : { value: true };
+  const claimRunning: Observed<boolean> = found
+    ? await seenOf(isDriven(context, found, signal))
+    : { value: true };
   const nodes = valueOf(config)?.nodes.map(({ id }) => id) ?? [];
   const [quarantined, first] = await Promise.all([
     seenOf(quarantinedOf(context, validator, nodes, signal)),
@@ -63,17 +80,23 @@ const readOne = async (context: Context, validator: ValidatorId, caller: Observe
   };
 };
 
-/** Reads the reports again until each has risen, for at most half a minute. One look alone shows nothing. */
+/**
+ * Reads the reports again until each has risen, for at most half a minute. One look alone shows
+ * nothing.
+ */
 const watchOne = async (context: Context, one: FirstReading): Promise<ValidatorSeen> => {
   const before = one.first;
   if (!('value' in before)) return { ...one, looks: before };
   const nodes = valueOf(one.config)?.nodes.map(({ id }) => id) ?? [];
   for (let look = 1; ; look += 1) {
     await context.clock.sleep(betweenLooksMs);
-    const after = await seenOf(readReports(context, one.validator, nodes, context.clock.timeout(readMs)));
+    const after = await seenOf(
+      readReports(context, one.validator, nodes, context.clock.timeout(readMs)),
+    );
     if (!('value' in after)) return { ...one, looks: after };
-    if (look >= maxLooks || silentIn(nodes, [before.value, after.value]).length === 0)
+    if (look >= maxLooks || silentIn(nodes, [before.value, after.value]).length === 0) {
       return { ...one, looks: { value: { before: before.value, after: after.value } } };
+    }
   }
 };
 
@@ -92,23 +115,42 @@ const readStack = async (context: Context): Promise<StackSeen> => {
 const lineOf = ({ check, validator, node, state, sentence, next }: Finding): string[] => {
   const about = [validator, check, node].filter((part) => part !== null).join(' ');
   const word = state === 'unchecked' ? 'not checked' : state;
-  return [`${word.padEnd(11)}  ${about.padEnd(28)}  ${sentence}`, ...(next === null ? [] : [`             next: ${next}`])];
+  return [
+    `${word.padEnd(11)}  ${about.padEnd(28)}  ${sentence}`,
+    ...(next === null ? [] : [`             next: ${next}`]),
+  ];
 };
 
-const exitCodeFor = { ok: exitCodes.done, fail: exitCodes.notFit, unknown: exitCodes.unreachable } as const;
+const exitCodeFor = {
+  ok: exitCodes.done,
+  fail: exitCodes.notFit,
+  unknown: exitCodes.unreachable,
+} as const;
 
-/** Every precondition of a failover that can be seen from here, of one validator or of all. Reads only. */
-export const findingsOf = async (context: Context, only: ValidatorId | undefined, options: DoctorOptions): Promise<Finding[]> => {
+/**
+ * Every precondition of a failover that can be seen from here, of one validator or of all. Reads
+ * only.
+ */
+export const findingsOf = async (
+  context: Context,
+  only: ValidatorId | undefined,
+  options: DoctorOptions,
+): Promise<Finding[]> => {
   const [stack, deployed] = await Promise.all([readStack(context), readDeployed(context)]);
   const wanted = only === undefined ? (valueOf(stack.fleet) ?? []) : [only];
-  const read = await mapConcurrently(wanted, most, (validator) => readOne(context, validator, stack.caller, options));
+  const read = await mapConcurrently(wanted, most, (validator) =>
+    readOne(context, validator, stack.caller, options),
+  );
   const watched = await Promise.all(read.map((one) => watchOne(context, one)));
   const machines = await mapConcurrently(read, most, async ({ config }) => {
     const found = valueOf(config);
     return found ? judgeMachines(await readMachines(context, found), found) : [];
   });
   const nowMs = context.clock.epochMs();
-  const ofValidators = watched.flatMap((one, index) => [...judgeValidator(one, { nowMs, chains: registry }), ...(machines[index] ?? [])]);
+  const ofValidators = watched.flatMap((one, index) => [
+    ...judgeValidator(one, { nowMs, chains: registry }),
+    ...(machines[index] ?? []),
+  ]);
   // Of one validator alone nobody can tell what the fleet needs.
   const shared =
     only === undefined
@@ -119,12 +161,29 @@ export const findingsOf = async (context: Context, only: ValidatorId | undefined
           ),
         ]
       : [];
-  return [...judgeStack(stack, nowMs), ...judgeDeployed(deployed, nowMs), ...shared, ...ofValidators];
+  return [
+    ...judgeStack(stack, nowMs),
+    ...judgeDeployed(deployed, nowMs),
+    ...shared,
+    ...ofValidators,
+  ];
 };
 
-export const doctor = async (context: Context, name: string | undefined, options: DoctorOptions): Promise<Answer> => {
-  const findings = await findingsOf(context, name === undefined ? undefined : parseValidator(name), options);
+export const doctor = async (
+  context: Context,
+  name: string | undefined,
+  options: DoctorOptions,
+): Promise<Answer> => {
+  const findings = await findingsOf(
+    context,
+    name === undefined ? undefined : parseValidator(name),
+    options,
+  );
   const counts = countsOf(findings);
   const summary = `${counts.ok} ok, ${counts.warn} warnings, ${counts.fail} failed, ${counts.unknown} unknown, ${counts.unchecked} not checked.`;
-  return { lines: [...findings.flatMap(lineOf), summary], json: { counts, findings }, exitCode: exitCodeFor[worstOf(findings)] };
+  return {
+    lines: [...findings.flatMap(lineOf), summary],
+    json: { counts, findings },
+    exitCode: exitCodeFor[worstOf(findings)],
+  };
 };

@@ -1,14 +1,14 @@
 import type { ValidatorConfig } from '../../core/config/config.ts';
+import { dayWindow, openedAt } from '../../core/config/daily-window.ts';
 import { BatonError } from '../../core/errors.ts';
-import type { ExecutionName, NodeId, ValidatorId } from '../../core/safety/ids.ts';
-import type { Lease } from '../../core/safety/lease.ts';
 import { drillName } from '../../core/failover/execution-names.ts';
 import { holding } from '../../core/failover/pause.ts';
-import { parseWith } from '../../core/parse.ts';
-import { durationMs, elapsedMs } from '../../core/safety/time.ts';
-import { dayWindow, openedAt } from '../../core/config/daily-window.ts';
 import { notReady } from '../../core/failover/preconditions.ts';
 import { silentIn } from '../../core/fleet/survey.ts';
+import { parseWith } from '../../core/parse.ts';
+import type { ExecutionName, NodeId, ValidatorId } from '../../core/safety/ids.ts';
+import type { Lease } from '../../core/safety/lease.ts';
+import { durationMs, elapsedMs } from '../../core/safety/time.ts';
 import { readReports } from '../../readers/reports.ts';
 import { randomHex } from '../../runtime/clock.ts';
 import { configOf, nodeLabel, parseValidator, type Context } from '../context.ts';
@@ -18,7 +18,10 @@ import { timingsOf, type Timings } from '../report/timings.ts';
 import { findingsOf } from './doctor.ts';
 import { follow, nodeNamed } from './failover.ts';
 
-/** A planned switchover of a real validator, there and back. Each way is an ordinary execution: every precondition of Assess applies. */
+/**
+ * A planned switchover of a real validator, there and back. Each way is an ordinary execution:
+ * every precondition of Assess applies.
+ */
 
 export interface RealDrillOptions {
   readonly to?: string;
@@ -30,7 +33,10 @@ const lookMs = durationMs(2_000);
 /** How long the node that was fenced may take to become a ready standby again. */
 const readyMs = durationMs(900_000);
 const maxLooks = 450;
-/** Blocks or slots of which the signature may be missing on each way, when the node that hands over answers. */
+/**
+ * Blocks or slots of which the signature may be missing on each way, when the node that hands over
+ * answers.
+ */
 const missedEachWay = 1;
 
 interface Leg {
@@ -42,50 +48,101 @@ interface Leg {
   readonly timings: Timings;
 }
 
-const refused = (message: string, fix: string): BatonError => new BatonError('DrillRefused', message, { fix });
+const refused = (message: string, fix: string): BatonError =>
+  new BatonError('DrillRefused', message, { fix });
 
 const checkWindow = (context: Context, text: string | undefined): void => {
   if (text === undefined) return;
   const [from, to, ...more] = text.split('-');
   const fix = 'Give two times in UTC to --window, for example 03:00-05:00.';
-  const window = parseWith(dayWindow, more.length === 0 ? { from, to } : {}, { what: '--window', code: 'InputInvalid', fix });
-  if (openedAt(window, context.clock.epochMs()) === null)
-    throw refused(`it is not between ${window.from} and ${window.to} UTC`, 'Run it again in the window, or without --window.');
+  const window = parseWith(dayWindow, more.length === 0 ? { from, to } : {}, {
+    what: '--window',
+    code: 'InputInvalid',
+    fix,
+  });
+  if (openedAt(window, context.clock.epochMs()) === null) {
+    throw refused(
+      `it is not between ${window.from} and ${window.to} UTC`,
+      'Run it again in the window, or without --window.',
+    );
+  }
 };
 
-/** @returns the lease, when nothing speaks against a move. @throws BatonError DrillRefused with what does. */
+/**
+ * @returns the lease, when nothing speaks against a move.
+ * @throws BatonError DrillRefused with what does.
+ */
 const checkQuiet = async (context: Context, { id: validator }: ValidatorConfig): Promise<Lease> => {
   const lease = await context.lease.read(validator);
-  if (!lease) throw new BatonError('LeaseMissing', `${validator} is not enrolled`, { fix: 'baton apply validators.yaml' });
+  if (!lease) {
+    throw new BatonError('LeaseMissing', `${validator} is not enrolled`, {
+      fix: 'baton apply validators.yaml',
+    });
+  }
   const status = `baton status ${validator}`;
-  if (lease.phase !== 'HELD')
-    throw refused(`term ${lease.term} of ${validator} is ${lease.phase}, driven by ${lease.claim}`, `baton explain ${lease.claim}`);
+  if (lease.phase !== 'HELD') {
+    throw refused(
+      `term ${lease.term} of ${validator} is ${lease.phase}, driven by ${lease.claim}`,
+      `baton explain ${lease.claim}`,
+    );
+  }
   const pause = holding(await context.records.readPause(validator), context.clock.epochMs());
-  if (pause) throw refused(`${validator} is paused by ${pause.by}: ${pause.reason}`, `baton resume ${validator}`);
+  if (pause) {
+    throw refused(
+      `${validator} is paused by ${pause.by}: ${pause.reason}`,
+      `baton resume ${validator}`,
+    );
+  }
   const open = await context.approvals.waiting(validator);
-  if (open?.state === 'pending' && context.clock.epochMs() < open.expiresAtMs)
+  if (open?.state === 'pending' && context.clock.epochMs() < open.expiresAtMs) {
     throw refused(`${validator} waits for a person: ${open.sentence}`, status);
+  }
   const [running] = await context.workflow.list({ running: true });
-  if (running) throw refused(`${running.name} runs; a drill waits until nothing does`, `baton explain ${running.name}`);
+  if (running) {
+    throw refused(
+      `${running.name} runs; a drill waits until nothing does`,
+      `baton explain ${running.name}`,
+    );
+  }
   return lease;
 };
 
-/** What AWS tells about what lies around a failover. Wrong, it speaks against a drill; not told, it does not: Assess judges each way itself. */
-const around: readonly string[] = ['documents', 'custody-key', 'alarms', 'subscriptions', 'schedules', 'clock', 'agent', 'machine'];
+/**
+ * What AWS tells about what lies around a failover. Wrong, it speaks against a drill; not told, it
+ * does not: Assess judges each way itself.
+ */
+const around: readonly string[] = [
+  'documents',
+  'custody-key',
+  'alarms',
+  'subscriptions',
+  'schedules',
+  'clock',
+  'agent',
+  'machine',
+];
 
 /** @throws BatonError DrillRefused when a failover could not go well now, or nobody can tell. */
 const checkFit = async (context: Context, validator: ValidatorId): Promise<void> => {
   const findings = await findingsOf(context, validator, { vault: false });
-  const bad = findings.find(({ state }) => state === 'fail') ?? findings.find(({ state, check }) => state === 'unknown' && !around.includes(check));
+  const bad =
+    findings.find(({ state }) => state === 'fail') ??
+    findings.find(({ state, check }) => state === 'unknown' && !around.includes(check));
   if (!bad) return;
   const { check, node, sentence } = bad;
-  throw refused(`a failover could not go well now: ${check}${node === null ? '' : ` of ${node}`}: ${sentence}`, `baton doctor ${validator}`);
+  throw refused(
+    `a failover could not go well now: ${check}${node === null ? '' : ` of ${node}`}: ${sentence}`,
+    `baton doctor ${validator}`,
+  );
 };
 
-const seconds = (ms: number | null): string => (ms === null ? 'not reached' : `${(ms / 1_000).toFixed(1)} s`);
+const seconds = (ms: number | null): string =>
+  ms === null ? 'not reached' : `${(ms / 1_000).toFixed(1)} s`;
 
 const legLine = ({ way, execution, timings, status, error }: Leg): string => {
-  if (status !== 'SUCCEEDED') return `${way}: ${execution} ended ${status}${error === null ? '' : ` (${error})`}.`;
+  if (status !== 'SUCCEEDED') {
+    return `${way}: ${execution} ended ${status}${error === null ? '' : ` (${error})`}.`;
+  }
   const times = `fenced ${seconds(timings.fencedMs)}, released ${seconds(timings.releasedMs)}, signing ${seconds(timings.signedMs)} after its start`;
   return `${way}: ${execution}: ${times} (${seconds(timings.askedMs)} of it waiting for people).`;
 };
@@ -112,17 +169,38 @@ class RealDrill {
     this.#open = execution;
     await workflow.start({
       name: execution,
-      input: { validator, kind: 'switchover', ...(to === undefined ? {} : { to }), cause: { kind: 'operator', by, reason: 'drill' } },
+      input: {
+        validator,
+        kind: 'switchover',
+        ...(to === undefined ? {} : { to }),
+        cause: { kind: 'operator', by, reason: 'drill' },
+      },
     });
-    output.progress(`Started ${execution}, the way ${way}. It waits for people where the policy asks for it: baton approve ${validator}`);
-    const { status, error = null, cause = null } = await follow(this.#context, execution, this.#signal);
-    const leg = { way, execution, status, error, cause, timings: timingsOf(await workflow.history(execution)) };
+    output.progress(
+      `Started ${execution}, the way ${way}. It waits for people where the policy asks for it: baton approve ${validator}`,
+    );
+    const {
+      status,
+      error = null,
+      cause = null,
+    } = await follow(this.#context, execution, this.#signal);
+    const leg = {
+      way,
+      execution,
+      status,
+      error,
+      cause,
+      timings: timingsOf(await workflow.history(execution)),
+    };
     this.#open = null;
     this.legs.push(leg);
     return leg;
   }
 
-  /** Waits until this node could take over: its report rises and nothing speaks against it. @returns why it cannot, or null. */
+  /**
+   * Waits until this node could take over: its report rises and nothing speaks against it.
+   * @returns why it cannot, or null.
+   */
   async untilReady(node: NodeId, holder: NodeId): Promise<string | null> {
     const { clock, chains } = this.#context;
     const config = this.#config;
@@ -136,8 +214,17 @@ class RealDrill {
       await clock.sleep(lookMs, this.#signal);
       const after = await readReports(this.#context, config.id, nodes, this.#signal);
       const silent = silentIn([node], [before, after]).length > 0;
-      const why = notReady({ config, node, report: after[node], head: headBefore, build: after[holder]?.build, silent });
-      if (why === null || look >= maxLooks || elapsedMs(startedMs, clock.steadyMs()) >= readyMs) return why;
+      const why = notReady({
+        config,
+        node,
+        report: after[node],
+        head: headBefore,
+        build: after[holder]?.build,
+        silent,
+      });
+      if (why === null || look >= maxLooks || elapsedMs(startedMs, clock.steadyMs()) >= readyMs) {
+        return why;
+      }
       if (!silent) [headBefore, before] = [await head(), after];
     }
   }
@@ -178,7 +265,9 @@ class RealDrill {
     const open = this.#open;
     return this.ended(
       'Interrupted: this command starts nothing more.',
-      open === null ? `baton status ${id}` : `baton explain ${open}   (to go back when it has ended: ${back})`,
+      open === null
+        ? `baton status ${id}`
+        : `baton explain ${open}   (to go back when it has ended: ${back})`,
     );
   }
 }
@@ -197,36 +286,73 @@ const drillBoth = async (
   const moved = after?.phase === 'HELD' && after.holder !== from;
   const nameOf = (id: NodeId): string => config.nodes.find((node) => node.id === id)?.name ?? id;
   const back = `baton switchover ${validator} --to ${nameOf(from)} --reason drill`;
-  if (!moved)
-    return drill.ended(`The way there was not gone: ${there.error ?? there.status}. ${there.cause ?? ''}`.trim(), `baton explain ${there.execution}`);
-  if (there.status !== 'SUCCEEDED')
-    return drill.ended(`There it went, but it ended ${there.error ?? there.status}; it stays there.`, `baton explain ${there.execution}`);
-  context.output.progress(`${nodeLabel(config, after.holder)} signs. Waiting until ${nameOf(from)} is a ready standby again.`);
+  if (!moved) {
+    return drill.ended(
+      `The way there was not gone: ${there.error ?? there.status}. ${there.cause ?? ''}`.trim(),
+      `baton explain ${there.execution}`,
+    );
+  }
+  if (there.status !== 'SUCCEEDED') {
+    return drill.ended(
+      `There it went, but it ended ${there.error ?? there.status}; it stays there.`,
+      `baton explain ${there.execution}`,
+    );
+  }
+  context.output.progress(
+    `${nodeLabel(config, after.holder)} signs. Waiting until ${nameOf(from)} is a ready standby again.`,
+  );
   const why = await drill.untilReady(from, after.holder);
-  if (why !== null) return drill.ended(`${nameOf(from)} has not become a ready standby: ${why}. It stays where it is.`, `when it is ready: ${back}`);
+  if (why !== null) {
+    return drill.ended(
+      `${nameOf(from)} has not become a ready standby: ${why}. It stays where it is.`,
+      `when it is ready: ${back}`,
+    );
+  }
   const now = await checkQuiet(context, config).catch((error: unknown) => {
     if (error instanceof BatonError) return error;
     throw error;
   });
-  if (now instanceof BatonError)
-    return drill.ended(`The way back was not begun: ${now.message.replace(/\.?$/, '.')}`, `${now.fix}   (then: ${back})`);
-  if (now.term !== after.term) return drill.ended('Somebody else has moved it meanwhile: there is no way back.', `baton history ${validator}`);
+  if (now instanceof BatonError) {
+    return drill.ended(
+      `The way back was not begun: ${now.message.replace(/\.?$/, '.')}`,
+      `${now.fix}   (then: ${back})`,
+    );
+  }
+  if (now.term !== after.term) {
+    return drill.ended(
+      'Somebody else has moved it meanwhile: there is no way back.',
+      `baton history ${validator}`,
+    );
+  }
   const home = await drill.move('back', now, from);
   return home.status === 'SUCCEEDED'
     ? drill.ended(null, null)
-    : drill.ended(`The way back ended ${home.error ?? home.status}. ${home.cause ?? ''}`.trim(), `baton explain ${home.execution}   (then: ${back})`);
+    : drill.ended(
+        `The way back ended ${home.error ?? home.status}. ${home.cause ?? ''}`.trim(),
+        `baton explain ${home.execution}   (then: ${back})`,
+      );
 };
 
 /**
- * There, and back when the other node is a ready standby again. Stops where Assess refuses, and says where things stand.
+ * There, and back when the other node is a ready standby again. Stops where Assess refuses, and
+ * says where things stand.
  * @throws BatonError DrillRefused before anything is started.
  */
-export const drillReal = async (context: Context, name: string, options: RealDrillOptions): Promise<Answer> => {
+export const drillReal = async (
+  context: Context,
+  name: string,
+  options: RealDrillOptions,
+): Promise<Answer> => {
   const { config } = await configOf(context, parseValidator(name));
   checkWindow(context, options.window);
   const to = options.to === undefined ? undefined : nodeNamed(config.nodes, options.to);
   const lease = await checkQuiet(context, config);
-  if (to === lease.holder) throw refused(`${String(options.to)} is the recorded active already`, `baton status ${config.id}`);
+  if (to === lease.holder) {
+    throw refused(
+      `${String(options.to)} is the recorded active already`,
+      `baton status ${config.id}`,
+    );
+  }
   await checkFit(context, config.id);
   const target = to === undefined ? 'the standby that Assess chooses' : nodeLabel(config, to);
   for (const line of [
@@ -234,10 +360,12 @@ export const drillReal = async (context: Context, name: string, options: RealDri
     'and back as soon as the first one is a ready standby again.',
     'Each way is an execution like every other: assessed, approved where the policy asks for it, fenced before anything is released.',
     `Expected: up to ${missedEachWay} missed duty each way while the active answers. If it does not, nobody signs until a fence is proven.`,
-  ])
+  ]) {
     context.output.progress(line);
-  if (!options.yes && !(await context.confirm(`Type ${config.id} to begin:`, config.id)))
+  }
+  if (!options.yes && !(await context.confirm(`Type ${config.id} to begin:`, config.id))) {
     throw refused('it was not confirmed', `Type ${config.id} when asked, or give --yes.`);
+  }
   const signal = context.interrupted();
   const drill = new RealDrill(context, config, signal);
   try {

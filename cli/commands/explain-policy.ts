@@ -1,19 +1,19 @@
 import { chainOf } from '../../chains/registry.ts';
-import { assessRequest, type Assessment } from '../../core/failover/assess.ts';
-import type { AssessInput } from '../../core/failover/assess-input.ts';
-import { notReady, withinADay } from '../../core/failover/preconditions.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
-import { accepts } from '../../core/safety/proofs.ts';
-import { lookHere } from '../../readers/table-identity.ts';
+import { assessRequest, type Assessment } from '../../core/failover/assess.ts';
+import type { AssessInput } from '../../core/failover/assess-input.ts';
 import { failoverName } from '../../core/failover/execution-names.ts';
 import { holding } from '../../core/failover/pause.ts';
+import { notReady, withinADay } from '../../core/failover/preconditions.ts';
 import type { Term } from '../../core/safety/ids.ts';
+import { accepts } from '../../core/safety/proofs.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import type { VerdictState } from '../../core/watch/verdict.ts';
 import { frozenNow } from '../../readers/breaker.ts';
 import { quarantinedOf } from '../../readers/quarantine.ts';
 import { readReports, uncalledMs, untilRisen } from '../../readers/reports.ts';
+import { lookHere } from '../../readers/table-identity.ts';
 import { isDriven } from '../../readers/validator.ts';
 import { configOf, nodeLabel, parseValidator, type Context } from '../context.ts';
 import type { Answer } from '../output.ts';
@@ -24,8 +24,14 @@ const readMs = durationMs(uncalledMs + 10_000);
 
 export type AssessState = Omit<AssessInput, 'request' | 'verdict'>;
 
-/** What Assess would read, but for the chain: vantages are often to be seen from the functions alone. */
-export const readState = async (context: Context, name: string): Promise<{ state: AssessState; verdict: VerdictState }> => {
+/**
+ * What Assess would read, but for the chain: vantages are often to be seen from the functions
+ * alone.
+ */
+export const readState = async (
+  context: Context,
+  name: string,
+): Promise<{ state: AssessState; verdict: VerdictState }> => {
   const { records, clock } = context;
   const { config, hash } = await configOf(context, parseValidator(name));
   const signal = clock.timeout(readMs);
@@ -37,9 +43,15 @@ export const readState = async (context: Context, name: string): Promise<{ state
     records.readPause(config.id, signal),
     records.readHistory(config.id, signal),
     records.readWatch(config.id, 'home', signal),
-    untilRisen(context, { validator: config.id, nodes, watched: nodes, before, withinMs: uncalledMs }, signal),
+    untilRisen(
+      context,
+      { validator: config.id, nodes, watched: nodes, before, withinMs: uncalledMs },
+      signal,
+    ),
   ]);
-  const heights = nodes.flatMap((id) => (risen.silent.includes(id) ? [] : (risen.reports[id]?.height ?? [])));
+  const heights = nodes.flatMap((id) =>
+    risen.silent.includes(id) ? [] : (risen.reports[id]?.height ?? []),
+  );
   return {
     // The watch stores none while a validator is healthy.
     verdict: watched?.state ?? 'healthy',
@@ -57,10 +69,15 @@ export const readState = async (context: Context, name: string): Promise<{ state
       history,
       here:
         lease && config.custody === 'release'
-          ? await lookHere(context, { config, lease, relinquishes: accepts(config.policy, 'relinquished') }, signal)
+          ? await lookHere(
+              context,
+              { config, lease, relinquishes: accepts(config.policy, 'relinquished') },
+              signal,
+            )
           : null,
       nowMs: clock.epochMs(),
-      claimRunning: lease !== undefined && lease.phase !== 'HELD' && (await isDriven(context, lease, signal)),
+      claimRunning:
+        lease !== undefined && lease.phase !== 'HELD' && (await isDriven(context, lease, signal)),
       dryRun: false,
       approvalAlways: false,
     },
@@ -68,13 +85,28 @@ export const readState = async (context: Context, name: string): Promise<{ state
 };
 
 export const suppositions = [
-  { when: 'the watch finds it failing', kind: 'failover', cause: { kind: 'verdict', by: 'watch', reason: 'supposed' } },
-  { when: 'a person asks for a failover', kind: 'failover', cause: { kind: 'operator', by: 'you', reason: 'supposed' } },
-  { when: 'a person asks for a switchover', kind: 'switchover', cause: { kind: 'operator', by: 'you', reason: 'supposed' } },
+  {
+    when: 'the watch finds it failing',
+    kind: 'failover',
+    cause: { kind: 'verdict', by: 'watch', reason: 'supposed' },
+  },
+  {
+    when: 'a person asks for a failover',
+    kind: 'failover',
+    cause: { kind: 'operator', by: 'you', reason: 'supposed' },
+  },
+  {
+    when: 'a person asks for a switchover',
+    kind: 'switchover',
+    cause: { kind: 'operator', by: 'you', reason: 'supposed' },
+  },
 ] as const;
 
 /** What Assess would answer, by the very function that it answers with. */
-export const supposed = (state: AssessState, { kind, cause }: (typeof suppositions)[number]): Assessment => {
+export const supposed = (
+  state: AssessState,
+  { kind, cause }: (typeof suppositions)[number],
+): Assessment => {
   const term = state.lease?.term ?? (1 as Term);
   const execution = failoverName({ validator: state.config.id, term, episode: 'supposed' });
   // A planned move is not asked for because something fails.
@@ -94,7 +126,14 @@ const outcomeOf = (state: AssessState, supposition: (typeof suppositions)[number
         next: null,
         asksPeople: found.approvalRequired,
       }
-    : { when, decision: found.decision, code: found.code, sentence: found.sentence, next: found.next, asksPeople: false };
+    : {
+        when,
+        decision: found.decision,
+        code: found.code,
+        sentence: found.sentence,
+        next: found.next,
+        asksPeople: false,
+      };
 };
 
 const policyLines = ({ policy, timing }: ValidatorConfig): string[] => {
@@ -115,11 +154,19 @@ const riskOf = (config: ValidatorConfig) => {
   return { chain: kind, downtime, equivocation, sources, guardSigns: guardSigns(config.chain) };
 };
 
-const riskLines = ({ chain, downtime, equivocation, sources, guardSigns }: ReturnType<typeof riskOf>): string[] => [
+const riskLines = ({
+  chain,
+  downtime,
+  equivocation,
+  sources,
+  guardSigns,
+}: ReturnType<typeof riskOf>): string[] => [
   `  at stake on ${chain}, when it does not sign: ${downtime}`,
   `    when it signs twice: ${equivocation}`,
   ...(sources.length === 0 ? [] : [`    written in ${sources.join(' and ')}`]),
-  guardSigns ? '  the guard is the signer: lapsed could be a proof' : '  it signs by itself, and the guard stops it: lapsed is never a proof',
+  guardSigns
+    ? '  the guard is the signer: lapsed could be a proof'
+    : '  it signs by itself, and the guard stops it: lapsed is never a proof',
 ];
 
 const nodesOf = ({ config, lease, reports, silent, quarantined, head }: AssessState) => {
@@ -128,11 +175,22 @@ const nodesOf = ({ config, lease, reports, silent, quarantined, head }: AssessSt
     name,
     id,
     holder: id === lease?.holder,
-    notReady: notReady({ config, node: id, report: reports[id], head, build, silent: silent.includes(id), quarantined: quarantined.includes(id) }),
+    notReady: notReady({
+      config,
+      node: id,
+      report: reports[id],
+      head,
+      build,
+      silent: silent.includes(id),
+      quarantined: quarantined.includes(id),
+    }),
   }));
 };
 
-/** What the policy of a validator says, what it is judged by, and what Assess would answer now. Changes and starts nothing. */
+/**
+ * What the policy of a validator says, what it is judged by, and what Assess would answer now.
+ * Changes and starts nothing.
+ */
 export const explainPolicy = async (context: Context, name: string): Promise<Answer> => {
   const { state, verdict } = await readState(context, name);
   const { config, lease, paused, history, nowMs } = state;
@@ -148,11 +206,15 @@ export const explainPolicy = async (context: Context, name: string): Promise<Ans
       `  lease: ${lease ? `term ${lease.term} is ${lease.phase}, ${nodeLabel(config, lease.holder)} is the recorded active` : 'none'}`,
       `  pause: ${paused ? `by ${paused.by}: ${paused.reason}` : 'none'}; verdict of the watch: ${verdict}; failovers within a day: ${recent}`,
       ...nodes.map(
-        (node) => `  ${node.name}: ${node.notReady === null ? 'ready' : `not ready, ${node.notReady}`}${node.holder ? ' (the recorded active)' : ''}`,
+        (node) =>
+          `  ${node.name}: ${node.notReady === null ? 'ready' : `not ready, ${node.notReady}`}${node.holder ? ' (the recorded active)' : ''}`,
       ),
       ...outcomes.flatMap(({ when, code, sentence, next, asksPeople }) => {
         const goesOn = asksPeople ? 'people are asked' : 'it goes on by itself';
-        return [`If ${when}: ${code ?? goesOn}. ${sentence}`, ...(next === null ? [] : [`  next: ${next}`])];
+        return [
+          `If ${when}: ${code ?? goesOn}. ${sentence}`,
+          ...(next === null ? [] : [`  next: ${next}`]),
+        ];
       }),
       'DryRun and ApprovalRequired of the stack are not seen from here, nor is the chain.',
     ],
@@ -160,7 +222,9 @@ export const explainPolicy = async (context: Context, name: string): Promise<Ans
       validator: config.id,
       risk,
       policy: config.policy,
-      lease: lease ? { term: lease.term, phase: lease.phase, holder: lease.holder, claim: lease.claim } : null,
+      lease: lease
+        ? { term: lease.term, phase: lease.phase, holder: lease.holder, claim: lease.claim }
+        : null,
       paused,
       verdict,
       failoversWithinADay: recent,
@@ -170,11 +234,15 @@ export const explainPolicy = async (context: Context, name: string): Promise<Ans
   };
 };
 
-/** Every precondition of Assess as it stands now, for each of those who might ask. Changes and starts nothing. */
+/**
+ * Every precondition of Assess as it stands now, for each of those who might ask. Changes and
+ * starts nothing.
+ */
 const explainPreconditions = async (context: Context, name: string): Promise<Answer> => {
   const { state, verdict } = await readState(context, name);
   const found = suppositions.map((one) => supposed(state, one));
-  // One request is held to the same preconditions as another, in the same order; `required` says why one was waived.
+  // One request is held to the same preconditions as another, in the same order; `required` says
+  // why one was waived.
   const gates = (found[0]?.gates ?? []).map((gate, index) => ({
     gate: gate.gate,
     node: gate.node,
@@ -182,13 +250,16 @@ const explainPreconditions = async (context: Context, name: string): Promise<Ans
     required: gate.required,
     verdicts: found.map(({ gates: all }) => all[index]?.verdict ?? gate.verdict),
   }));
-  const names = (node: string | null): string => (node === null ? '' : (state.config.nodes.find(({ id }) => id === node)?.name ?? node));
+  const names = (node: string | null): string =>
+    node === null ? '' : (state.config.nodes.find(({ id }) => id === node)?.name ?? node);
   return {
     lines: [
       `${state.config.id}: what Assess would see now, and what each request is held to`,
       `  ${'watch'.padEnd(8)}${'failover'.padEnd(10)}${'switchover'.padEnd(12)}gate`,
       ...gates.map(({ verdicts, node, ...one }) => {
-        const [watch = 'open', failover = 'open', switchover = 'open'] = verdicts.map((each) => marks[each]);
+        const [watch = 'open', failover = 'open', switchover = 'open'] = verdicts.map(
+          (each) => marks[each],
+        );
         return `  ${watch.padEnd(8)}${failover.padEnd(10)}${switchover.padEnd(12)}${preconditionLine(one, names(node))}`;
       }),
       `The verdict is supposed; the watch says ${verdict}. DryRun and ApprovalRequired of the stack are not seen from here, nor is the chain.`,
@@ -198,23 +269,40 @@ const explainPreconditions = async (context: Context, name: string): Promise<Ans
       verdict,
       requests: suppositions.map(({ when, kind }, index) => {
         const one = found[index];
-        return { when, kind, decision: one?.decision ?? 'refused', code: one?.decision === 'refused' ? one.code : null };
+        return {
+          when,
+          kind,
+          decision: one?.decision ?? 'refused',
+          code: one?.decision === 'refused' ? one.code : null,
+        };
       }),
       gates,
     },
   };
 };
 
-const live: Readonly<Record<string, typeof explainPolicy | undefined>> = { policy: explainPolicy, gates: explainPreconditions };
+const live: Readonly<Record<string, typeof explainPolicy | undefined>> = {
+  policy: explainPolicy,
+  gates: explainPreconditions,
+};
 
-/** `explain EXECUTION`, `explain policy VALIDATOR` or `explain gates VALIDATOR`: no execution is called so. */
-export const explainAny = (context: Context, name: string, validator: string | undefined): Promise<Answer> => {
+/**
+ * `explain EXECUTION`, `explain policy VALIDATOR` or `explain gates VALIDATOR`: no execution is
+ * called so.
+ */
+export const explainAny = (
+  context: Context,
+  name: string,
+  validator: string | undefined,
+): Promise<Answer> => {
   const about = live[name];
   if (!about && validator === undefined) return explain(context, name);
   if (about && validator !== undefined) return about(context, validator);
   throw new BatonError(
     'InputInvalid',
-    about ? `explain ${name} needs a validator` : `explain takes one execution, not ${validator?.slice(0, 80)} too`,
+    about
+      ? `explain ${name} needs a validator`
+      : `explain takes one execution, not ${validator?.slice(0, 80)} too`,
     {
       field: 'VALIDATOR',
       fix: 'Type `baton explain EXECUTION`, `baton explain policy VALIDATOR` or `baton explain gates VALIDATOR`.',

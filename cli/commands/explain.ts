@@ -1,7 +1,7 @@
 import { stepsOf } from '../../console/steps.ts';
 import type { ShownStep } from '../../console/view.ts';
-import { executionName } from '../../core/safety/ids.ts';
 import { parseWith } from '../../core/parse.ts';
+import { executionName } from '../../core/safety/ids.ts';
 import type { Context } from '../context.ts';
 import type { Answer } from '../output.ts';
 import { preconditionLines, preconditionsIn } from './explain-preconditions.ts';
@@ -31,6 +31,13 @@ export const explain = async (context: Context, name: string): Promise<Answer> =
       ...(gates ? ['What Assess looked at:', ...preconditionLines(gates)] : []),
       `${end}${described.cause === undefined ? '' : ` ${described.cause}`}`,
     ],
-    json: { execution, status: described.status, error: described.error ?? null, cause: described.cause ?? null, steps, gates },
+    json: {
+      execution,
+      status: described.status,
+      error: described.error ?? null,
+      cause: described.cause ?? null,
+      steps,
+      gates,
+    },
   };
 };

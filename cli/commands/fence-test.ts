@@ -1,7 +1,12 @@
-import { failedOf, sayFences, wantedFences, type FenceResult } from '../../core/fleet/fence-test.ts';
-import { utcOf } from '../../core/safety/time.ts';
 import { BatonError } from '../../core/errors.ts';
+import {
+  failedOf,
+  sayFences,
+  wantedFences,
+  type FenceResult,
+} from '../../core/fleet/fence-test.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
+import { utcOf } from '../../core/safety/time.ts';
 import { configOf, nodeLabel, parseValidator, type Context } from '../context.ts';
 import { exitCodes } from '../exit-codes.ts';
 import type { Answer } from '../output.ts';
@@ -14,11 +19,19 @@ export interface FenceTestOptions {
 interface FenceTestSummary {
   readonly ok: boolean;
   readonly lines: string[];
-  readonly json: { readonly validator: ValidatorId; readonly ok: boolean; readonly sentence: string; readonly results: readonly FenceResult[] };
+  readonly json: {
+    readonly validator: ValidatorId;
+    readonly ok: boolean;
+    readonly sentence: string;
+    readonly results: readonly FenceResult[];
+  };
 }
 
 const tell = async (context: Context, validator: ValidatorId): Promise<FenceTestSummary> => {
-  const [{ config }, record] = await Promise.all([configOf(context, validator), context.fenceTests.read(validator)]);
+  const [{ config }, record] = await Promise.all([
+    configOf(context, validator),
+    context.fenceTests.read(validator),
+  ]);
   const { ok, sentence } = sayFences({ config, record }, context.clock.epochMs());
   const results = record?.results ?? [];
   const lines = results.map(({ node, kind, code, how, atMs }) => {
@@ -26,18 +39,34 @@ const tell = async (context: Context, validator: ValidatorId): Promise<FenceTest
     return `  ${nodeLabel(config, node)} ${kind}: ${mark} at ${utcOf(atMs)}. ${how}`;
   });
   const failed = failedOf(wantedFences(config), record).length > 0;
-  return { ok: ok && !failed, lines: [`${validator}: ${sentence}`, ...lines], json: { validator, ok, sentence, results } };
+  return {
+    ok: ok && !failed,
+    lines: [`${validator}: ${sentence}`, ...lines],
+    json: { validator, ok, sentence, results },
+  };
 };
 
 /** Has the stack test its fences now, without stopping anything, and tells what it found. */
-export const fenceTest = async (context: Context, name: string | undefined, { node }: FenceTestOptions): Promise<Answer> => {
+export const fenceTest = async (
+  context: Context,
+  name: string | undefined,
+  { node }: FenceTestOptions,
+): Promise<Answer> => {
   const only = name === undefined ? undefined : parseValidator(name);
-  if (node !== undefined && only === undefined)
-    throw new BatonError('InputInvalid', '--node needs the validator too', { field: '--node', fix: 'baton fence-test VALIDATOR --node NODE' });
+  if (node !== undefined && only === undefined) {
+    throw new BatonError('InputInvalid', '--node needs the validator too', {
+      field: '--node',
+      fix: 'baton fence-test VALIDATOR --node NODE',
+    });
+  }
   if (only !== undefined) {
     const { config } = await configOf(context, only);
-    if (node !== undefined && !config.nodes.some((one) => one.name === node || one.id === node))
-      throw new BatonError('InputInvalid', `${only} has no node ${node}`, { field: '--node', fix: `baton status ${only}` });
+    if (node !== undefined && !config.nodes.some((one) => one.name === node || one.id === node)) {
+      throw new BatonError('InputInvalid', `${only} has no node ${node}`, {
+        field: '--node',
+        fix: `baton status ${only}`,
+      });
+    }
   }
   context.output.progress('Testing. A machine that does not answer takes more than a minute.');
   await context.fenceTester.run({
@@ -51,7 +80,10 @@ export const fenceTest = async (context: Context, name: string | undefined, { no
   const ok = told.every((one) => one.ok);
   const next = '  next: see docs/runbooks/FenceTestFailed.md';
   return {
-    lines: told.length === 0 ? ['No validator is enrolled.'] : [...told.flatMap(({ lines }) => lines), ...(ok ? [] : [next])],
+    lines:
+      told.length === 0
+        ? ['No validator is enrolled.']
+        : [...told.flatMap(({ lines }) => lines), ...(ok ? [] : [next])],
     json: { ok, validators: told.map(({ json }) => json) },
     ...(ok ? {} : { exitCode: exitCodes.notFit }),
   };

@@ -1,8 +1,8 @@
 import { z } from 'zod';
 import { evidenceOf } from '../../core/failover/history.ts';
+import { parseWith } from '../../core/parse.ts';
 import type { EvidenceKind } from '../../core/safety/evidence.ts';
 import { executionName } from '../../core/safety/ids.ts';
-import { parseWith } from '../../core/parse.ts';
 import { utcOf } from '../../core/safety/time.ts';
 import { mapConcurrently } from '../../runtime/map-concurrently.ts';
 import { configOf, parseValidator, type Context } from '../context.ts';
@@ -13,7 +13,10 @@ export interface HistoryOptions {
   readonly last: string;
 }
 
-/** One time that the right to sign was moved. Null is what Step Functions does not tell, or no longer: it forgets after 90 days. */
+/**
+ * One time that the right to sign was moved. Null is what Step Functions does not tell, or no
+ * longer: it forgets after 90 days.
+ */
 interface Moved {
   readonly execution: string;
   /** When it was settled, by the clock of the function that noted it. */
@@ -29,8 +32,19 @@ interface Moved {
 /** Executions asked about at a time. */
 const most = 4;
 const last = z.coerce.number().int().min(1).max(20);
-const lookUp = async (context: Context, of: { execution: string; atMs: number }): Promise<Moved> => {
-  const nothing = { execution: of.execution, settledMs: of.atMs, status: null, end: null, sentence: null, tookMs: null, evidence: null };
+const lookUp = async (
+  context: Context,
+  of: { execution: string; atMs: number },
+): Promise<Moved> => {
+  const nothing = {
+    execution: of.execution,
+    settledMs: of.atMs,
+    status: null,
+    end: null,
+    sentence: null,
+    tookMs: null,
+    evidence: null,
+  };
   const name = executionName.safeParse(of.execution);
   const found = name.success ? await context.workflow.find(name.data) : undefined;
   if (!name.success || !found) return nothing;
@@ -53,14 +67,27 @@ const linesOf = (one: Moved): string[] => {
     ...(one.tookMs === null ? [] : [`${(one.tookMs / 1_000).toFixed(1)} s`]),
     one.evidence === null ? 'no fence in it' : `fenced by ${one.evidence}`,
   ];
-  return [`${at}  ${one.execution}: ${parts.join(', ')}`, ...(one.sentence === null ? [] : [`    ${one.sentence}`])];
+  return [
+    `${at}  ${one.execution}: ${parts.join(', ')}`,
+    ...(one.sentence === null ? [] : [`    ${one.sentence}`]),
+  ];
 };
 
 /** The last times that the right to sign was moved, newest first. */
-export const history = async (context: Context, name: string, options: HistoryOptions): Promise<Answer> => {
+export const history = async (
+  context: Context,
+  name: string,
+  options: HistoryOptions,
+): Promise<Answer> => {
   const { config } = await configOf(context, parseValidator(name));
-  const wanted = parseWith(last, options.last, { what: '--last', code: 'InputInvalid', fix: 'Give a whole number from 1 to 20.' });
-  const noted = (await context.records.readHistory(config.id)).toSorted((a, b) => b.atMs - a.atMs).slice(0, wanted);
+  const wanted = parseWith(last, options.last, {
+    what: '--last',
+    code: 'InputInvalid',
+    fix: 'Give a whole number from 1 to 20.',
+  });
+  const noted = (await context.records.readHistory(config.id))
+    .toSorted((a, b) => b.atMs - a.atMs)
+    .slice(0, wanted);
   const moves = await mapConcurrently(noted, most, (one) => lookUp(context, one));
   return {
     lines: moves.length === 0 ? [`${config.id} has never been moved.`] : moves.flatMap(linesOf),

@@ -2,7 +2,14 @@ import { BatonError } from '../../core/errors.ts';
 import { failoverName } from '../../core/failover/execution-names.ts';
 import { dutyOf } from '../../core/safety/watermark.ts';
 import { randomHex } from '../../runtime/clock.ts';
-import { configOf, needRelease, nodeLabel, parseValidator, parseWords, type Context } from '../context.ts';
+import {
+  configOf,
+  needRelease,
+  nodeLabel,
+  parseValidator,
+  parseWords,
+  type Context,
+} from '../context.ts';
 import type { Answer } from '../output.ts';
 import { endedAs, follow } from './failover.ts';
 
@@ -13,15 +20,23 @@ export interface LowerFloorOptions {
 }
 
 /**
- * Asks for a lower floor of the holder's term, where a chain stands still and waits for what that floor forbids. Assess looks whether it is so, and
- * another person approves.
+ * Asks for a lower floor of the holder's term, where a chain stands still and waits for what that
+ * floor forbids. Assess looks whether it is so, and another person approves.
  */
-export const lowerFloor = async (context: Context, name: string, options: LowerFloorOptions): Promise<Answer> => {
+export const lowerFloor = async (
+  context: Context,
+  name: string,
+  options: LowerFloorOptions,
+): Promise<Answer> => {
   const { config } = await configOf(context, parseValidator(name));
   needRelease(config);
   const reason = parseWords(options.reason, '--reason');
   const lease = await context.lease.read(config.id);
-  if (!lease) throw new BatonError('LeaseMissing', `${config.id} is not enrolled`, { fix: 'baton apply validators.yaml' });
+  if (!lease) {
+    throw new BatonError('LeaseMissing', `${config.id} is not enrolled`, {
+      fix: 'baton apply validators.yaml',
+    });
+  }
   const floor = lease.watermark ? dutyOf(lease.watermark) : 'none';
   const question = [
     `${nodeLabel(config, lease.holder)} signs nothing up to its floor: ${floor}.`,
@@ -30,16 +45,32 @@ export const lowerFloor = async (context: Context, name: string, options: LowerF
     'Be sure that this node is off for good, or that its disk is gone. Another person must approve.',
     `Type ${config.id} to ask for it:`,
   ].join('\n');
-  if (!options.yes && !(await context.confirm(question, config.id)))
-    throw new BatonError('ApprovalInvalid', `the floor of ${config.id} stays: it was not confirmed`, {
-      fix: `Type ${config.id} when asked, or give --yes.`,
-    });
+  if (!options.yes && !(await context.confirm(question, config.id))) {
+    throw new BatonError(
+      'ApprovalInvalid',
+      `the floor of ${config.id} stays: it was not confirmed`,
+      {
+        fix: `Type ${config.id} when asked, or give --yes.`,
+      },
+    );
+  }
   const by = await context.whoAmI();
-  const execution = failoverName({ validator: config.id, term: lease.term, episode: `lower-floor-${randomHex(4)}` });
-  const input = { validator: config.id, kind: 'failover', lowerFloor: true, cause: { kind: 'operator', by, reason } };
+  const execution = failoverName({
+    validator: config.id,
+    term: lease.term,
+    episode: `lower-floor-${randomHex(4)}`,
+  });
+  const input = {
+    validator: config.id,
+    kind: 'failover',
+    lowerFloor: true,
+    cause: { kind: 'operator', by, reason },
+  };
   await context.workflow.start({ name: execution, input });
   const json = { validator: config.id, execution, status: 'RUNNING' };
-  if (!options.wait) return { lines: [`Started ${execution}.`, `  next: baton explain ${execution}`], json };
+  if (!options.wait) {
+    return { lines: [`Started ${execution}.`, `  next: baton explain ${execution}`], json };
+  }
   context.output.progress(`Started ${execution}.`);
   return endedAs(config.id, execution, await follow(context, execution));
 };

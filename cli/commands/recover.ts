@@ -1,19 +1,29 @@
 import type { NodeConfig, ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
 import type { ExecutionName, ValidatorId } from '../../core/safety/ids.ts';
-import type { Prospect } from '../doctor/proof-outlook.ts';
-import { handOf, mayStart, nextStep, sayApproval, sayFloor, type NextStep } from '../recover/next-step.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import type { Watermark } from '../../core/safety/watermark.ts';
 import { nodeLabel, parseValidator, parseWords, type Context } from '../context.ts';
+import type { Prospect } from '../doctor/proof-outlook.ts';
 import { exitCodes } from '../exit-codes.ts';
 import type { Answer } from '../output.ts';
-import { look, needLease, type Looked } from '../recover/read.ts';
+import {
+  handOf,
+  mayStart,
+  nextStep,
+  sayApproval,
+  sayFloor,
+  type NextStep,
+} from '../recover/next-step.ts';
 import { place, type PlaceOptions } from '../recover/place.ts';
+import { look, needLease, type Looked } from '../recover/read.ts';
 import { requireLost } from '../require-silence.ts';
 import { endedAs, failover, follow } from './failover.ts';
 
-/** Cold recovery onto a fresh machine, as far as these hands may go. Typed again, it goes on from where things stand. */
+/**
+ * Cold recovery onto a fresh machine, as far as these hands may go. Typed again, it goes on from
+ * where things stand.
+ */
 
 export interface RecoverOptions extends PlaceOptions {
   readonly reason: string;
@@ -53,10 +63,15 @@ const jsonOf = (validator: ValidatorId, to: string, told: RecoveryProgress): Ans
   ...told,
 });
 
-const lineOf = ({ kind, outlook, sentence }: Prospect): string => `  ${kind.padEnd(13)} ${outlook.padEnd(9)} ${sentence}`;
+const lineOf = ({ kind, outlook, sentence }: Prospect): string =>
+  `  ${kind.padEnd(13)} ${outlook.padEnd(9)} ${sentence}`;
 
 /** What is known now, in plain sentences. */
-const tell = (context: Context, { config, caller }: { config: ValidatorConfig; caller: string }, { seen, floor, from }: Looked): void => {
+const tell = (
+  context: Context,
+  { config, caller }: { config: ValidatorConfig; caller: string },
+  { seen, floor, from }: Looked,
+): void => {
   const { to, lease, prospects, notReady } = seen;
   const label = nodeLabel(config, to.id);
   const approval = sayApproval(config, caller);
@@ -66,8 +81,9 @@ const tell = (context: Context, { config, caller }: { config: ValidatorConfig; c
     ...prospects.map(lineOf),
     sayFloor(floor, { to: to.name, from }),
     ...(approval === null ? [] : [approval]),
-  ])
+  ]) {
     context.output.progress(line);
+  }
 };
 
 /** Looks until there is something to do, or the time is over. */
@@ -82,18 +98,28 @@ const untilClear = async (
     if (count === 1) tell(context, { config, caller: of.caller }, looked);
     if (next.step !== 'wait') return { looked, next };
     if (!of.wait || count >= maxLooks) {
-      throw new BatonError('CandidateNotReady', `${nodeLabel(config, of.node.id)} is not ready: ${next.why}; nothing was started`, {
-        fix: `${of.wait ? 'Mend that' : 'Mend that, or type it again with --wait,'} and look: baton doctor ${config.id}`,
-      });
+      throw new BatonError(
+        'CandidateNotReady',
+        `${nodeLabel(config, of.node.id)} is not ready: ${next.why}; nothing was started`,
+        {
+          fix: `${of.wait ? 'Mend that' : 'Mend that, or type it again with --wait,'} and look: baton doctor ${config.id}`,
+        },
+      );
     }
     context.output.progress(`Waiting until ${of.node.name} is ready: ${next.why}.`);
     await context.clock.sleep(lookEveryMs);
   }
 };
 
-const again = (validator: ValidatorId, to: string): string => `baton recover ${validator} --to ${to} --reason "…" --wait`;
+const again = (validator: ValidatorId, to: string): string =>
+  `baton recover ${validator} --to ${to} --reason "…" --wait`;
 
-const handOver = (validator: ValidatorId, to: string, told: RecoveryProgress & { readonly next: string }, lines: readonly string[]): Answer => ({
+const handOver = (
+  validator: ValidatorId,
+  to: string,
+  told: RecoveryProgress & { readonly next: string },
+  lines: readonly string[],
+): Answer => ({
   lines: [...lines, `  next: ${told.next}`],
   json: jsonOf(validator, to, told),
   exitCode: exitCodes.handedOver,
@@ -113,7 +139,9 @@ const move = async (
       reason: options.reason,
       wait: options.wait,
     });
-    const { execution, status, ...ends } = json as unknown as Required<Pick<RecoveryProgress, 'execution' | 'status'>> &
+    const { execution, status, ...ends } = json as unknown as Required<
+      Pick<RecoveryProgress, 'execution' | 'status'>
+    > &
       Pick<RecoveryProgress, 'error' | 'cause'>;
     const at = options.wait ? 'ended' : 'running';
     return {
@@ -123,21 +151,35 @@ const move = async (
     };
   }
   const { execution } = known;
-  if (!options.wait)
+  if (!options.wait) {
     return {
-      lines: [`${execution} runs already; nothing else was started.`, `  next: baton explain ${execution}`],
+      lines: [
+        `${execution} runs already; nothing else was started.`,
+        `  next: baton explain ${execution}`,
+      ],
       json: jsonOf(config.id, node.name, { ...known, at: 'running', status: 'RUNNING' }),
     };
+  }
   context.output.progress(`${execution} runs already.`);
   const { lines, json, exitCode } = endedAs(config.id, execution, await follow(context, execution));
-  return { lines, json: jsonOf(config.id, node.name, { ...known, at: 'ended', ...json }), ...(exitCode === undefined ? {} : { exitCode }) };
+  return {
+    lines,
+    json: jsonOf(config.id, node.name, { ...known, at: 'ended', ...json }),
+    ...(exitCode === undefined ? {} : { exitCode }),
+  };
 };
 
 /**
- * Goes on with the recovery of a validator whose machine is lost: the new machine's entry, its readiness, what could be proven, and the failover.
- * @throws BatonError LeaseMissing, InputInvalid, PlanChanged, CandidateNotReady, EvidenceImpossible, RecoverRefused or Paused; nothing is started then.
+ * Goes on with the recovery of a validator whose machine is lost: the new machine's entry, its
+ * readiness, what could be proven, and the failover.
+ * @throws BatonError LeaseMissing, InputInvalid, PlanChanged, CandidateNotReady,
+ * EvidenceImpossible, RecoverRefused or Paused; nothing is started then.
  */
-export const recover = async (context: Context, name: string, options: RecoverOptions): Promise<Answer> => {
+export const recover = async (
+  context: Context,
+  name: string,
+  options: RecoverOptions,
+): Promise<Answer> => {
   const validator = parseValidator(name);
   parseWords(options.reason, '--reason');
   const caller = await context.whoAmI();
@@ -146,7 +188,11 @@ export const recover = async (context: Context, name: string, options: RecoverOp
   const placed = await place(context, validator, options, hand);
   if (placed.place === 'nowhere') {
     const lines = ['Nothing was written. Add --yes to write without a question.'];
-    return { lines, json: jsonOf(validator, options.to, { at: 'add' }), exitCode: exitCodes.refused };
+    return {
+      lines,
+      json: jsonOf(validator, options.to, { at: 'add' }),
+      exitCode: exitCodes.refused,
+    };
   }
   if (placed.place === 'file') {
     const { plan, wrote } = placed;
@@ -156,7 +202,9 @@ export const recover = async (context: Context, name: string, options: RecoverOp
     ]);
   }
   const { config, node, wrote, applied } = placed;
-  context.output.progress(`${nodeLabel(config, node.id)} ${applied ? 'is a node of' : 'is a node already of'} ${validator}.`);
+  context.output.progress(
+    `${nodeLabel(config, node.id)} ${applied ? 'is a node of' : 'is a node already of'} ${validator}.`,
+  );
   if (!mayStart(hand)) {
     const next = `${again(validator, node.name)}   (a requester types this)`;
     return handOver(validator, node.name, { at: 'start', wrote, applied, next }, [
@@ -166,9 +214,15 @@ export const recover = async (context: Context, name: string, options: RecoverOp
   const { looked, next } = await untilClear(context, config, { node, caller, wait: options.wait });
   const known = { wrote, applied, evidence: looked.seen.prospects, floor: looked.floor };
   if (next.step === 'refuse') throw new BatonError(next.code, next.sentence, { fix: next.fix });
-  if (next.step === 'done')
-    return { lines: [next.sentence, `  next: baton status ${validator}`], json: jsonOf(validator, node.name, { at: 'done', ...known }) };
-  if (next.step === 'start') await requireLost(context, config, { holder: looked.from, to: node.name });
+  if (next.step === 'done') {
+    return {
+      lines: [next.sentence, `  next: baton status ${validator}`],
+      json: jsonOf(validator, node.name, { at: 'done', ...known }),
+    };
+  }
+  if (next.step === 'start') {
+    await requireLost(context, config, { holder: looked.from, to: node.name });
+  }
   const execution = next.step === 'follow' ? { execution: next.execution } : {};
   return move(context, { config, node, options }, { at: 'running', ...known, ...execution });
 };

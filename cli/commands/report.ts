@@ -1,16 +1,22 @@
 import { z } from 'zod';
 import type { Listed } from '../../aws/workflow.ts';
-import { overdueDays } from '../doctor/judge-validator.ts';
 import { BatonError } from '../../core/errors.ts';
-import { executionName, type ValidatorId } from '../../core/safety/ids.ts';
 import { isDrill } from '../../core/failover/execution-names.ts';
-import { parseWith } from '../../core/parse.ts';
 import { daysSince } from '../../core/fleet/survey.ts';
+import { parseWith } from '../../core/parse.ts';
+import { executionName, type ValidatorId } from '../../core/safety/ids.ts';
 import { dayMs, utcOf } from '../../core/safety/time.ts';
 import { mapConcurrently } from '../../runtime/map-concurrently.ts';
 import { configOf, parseValidator, type Context } from '../context.ts';
+import { overdueDays } from '../doctor/judge-validator.ts';
 import type { Answer } from '../output.ts';
-import { figuresOf, sparkline, trendOf, type Figures, type FailoverRun } from '../report/figures.ts';
+import {
+  figuresOf,
+  sparkline,
+  trendOf,
+  type Figures,
+  type FailoverRun,
+} from '../report/figures.ts';
 import { timingsOf } from '../report/timings.ts';
 
 export interface ReportOptions {
@@ -36,9 +42,19 @@ const kindOf = (name: string): FailoverRun['kind'] => {
 const runOf = async (context: Context, of: Listed): Promise<FailoverRun> => {
   const name = executionName.parse(of.name);
   const found = await context.workflow.find(name);
-  const { termTakenMs, signedMs, askedMs } = timingsOf(found ? await context.workflow.history(name) : []);
+  const { termTakenMs, signedMs, askedMs } = timingsOf(
+    found ? await context.workflow.history(name) : [],
+  );
   const end = found?.error ?? found?.status ?? of.status;
-  return { execution: name, kind: kindOf(name), startedMs: of.startedMs, end, tookTerm: termTakenMs !== null, toSignatureMs: signedMs, askedMs };
+  return {
+    execution: name,
+    kind: kindOf(name),
+    startedMs: of.startedMs,
+    end,
+    tookTerm: termTakenMs !== null,
+    toSignatureMs: signedMs,
+    askedMs,
+  };
 };
 
 interface ValidatorReport {
@@ -53,22 +69,36 @@ interface ValidatorReport {
   readonly forgotten: number;
 }
 
-const seconds = (ms: number | null): string => (ms === null ? 'none' : `${(ms / 1_000).toFixed(1)} s`);
+const seconds = (ms: number | null): string =>
+  ms === null ? 'none' : `${(ms / 1_000).toFixed(1)} s`;
 
-const linesOf = (one: ValidatorReport, runs: readonly FailoverRun[], objectiveMs: number): string[] => {
+const linesOf = (
+  one: ValidatorReport,
+  runs: readonly FailoverRun[],
+  objectiveMs: number,
+): string[] => {
   const { now, before, trend } = one;
   const ends = Object.entries(now.ends).map(([end, count]) => `${end} ${count}`);
   const share = `${now.within} of ${now.recoveries} within ${seconds(objectiveMs)} (${((now.share ?? 0) * 100).toFixed(0)} %)`;
   const times = `median ${seconds(now.medianMs)}, longest ${seconds(now.longestMs)}`;
-  const recovered = now.share === null ? 'no recovery' : `${now.recoveries} recoveries: ${times}, ${share}`;
+  const recovered =
+    now.share === null ? 'no recovery' : `${now.recoveries} recoveries: ${times}, ${share}`;
   const moved = one.movedDays === null ? 'never moved' : `moved ${one.movedDays} days ago`;
   return [
     `${one.validator ?? 'fleet'}: ${now.runs} executions, ${now.drills} of them drills${ends.length === 0 ? '' : ` (${ends.join(', ')})`}`,
     `  ${recovered}`,
     ...(now.recoveries === 0 ? [] : [`  ${sparkline(runs)}`]),
     `  the period before: ${before.recoveries} recoveries, median ${seconds(before.medianMs)}${trend === null ? '' : `: now ${trend}`}`,
-    ...(one.forgotten === 0 ? [] : [`  ${one.forgotten} moves are known by their time alone: Step Functions has forgotten them`]),
-    ...(one.drillOverdue ? [`  a drill is overdue: ${moved}   next: baton drill --real --validator ${String(one.validator)}`] : []),
+    ...(one.forgotten === 0
+      ? []
+      : [
+          `  ${one.forgotten} moves are known by their time alone: Step Functions has forgotten them`,
+        ]),
+    ...(one.drillOverdue
+      ? [
+          `  a drill is overdue: ${moved}   next: baton drill --real --validator ${String(one.validator)}`,
+        ]
+      : []),
   ];
 };
 
@@ -78,7 +108,10 @@ interface Period {
   readonly objectiveMs: number;
 }
 
-const figuresIn = (runs: readonly FailoverRun[], { nowMs, lengthMs, objectiveMs }: Period): Pick<ValidatorReport, 'now' | 'before' | 'trend'> => {
+const figuresIn = (
+  runs: readonly FailoverRun[],
+  { nowMs, lengthMs, objectiveMs }: Period,
+): Pick<ValidatorReport, 'now' | 'before' | 'trend'> => {
   const fromMs = nowMs - lengthMs;
   const now = figuresOf(
     runs.filter(({ startedMs }) => startedMs >= fromMs),
@@ -91,50 +124,116 @@ const figuresIn = (runs: readonly FailoverRun[], { nowMs, lengthMs, objectiveMs 
   return { now, before, trend: trendOf(now, before) };
 };
 
-const toldOf = async (context: Context, validator: ValidatorId, runs: readonly FailoverRun[], period: Period): Promise<ValidatorReport> => {
+const toldOf = async (
+  context: Context,
+  validator: ValidatorId,
+  runs: readonly FailoverRun[],
+  period: Period,
+): Promise<ValidatorReport> => {
   const { config } = await configOf(context, validator);
   const history = await context.records.readHistory(validator);
   const { nowMs, lengthMs } = period;
   const known = new Set(runs.map(({ execution }) => execution));
-  const forgotten = history.filter(({ execution, atMs }) => atMs >= nowMs - lengthMs && !known.has(execution)).length;
+  const forgotten = history.filter(
+    ({ execution, atMs }) => atMs >= nowMs - lengthMs && !known.has(execution),
+  ).length;
   const lastMs = Math.max(-Infinity, ...history.map(({ atMs }) => atMs));
   const movedDays = lastMs === -Infinity ? null : daysSince(lastMs, context.clock.epochMs());
   const due = config.policy.drill?.everyDays ?? overdueDays.drill;
-  return { validator, ...figuresIn(runs, period), movedDays, drillOverdue: config.nodes.length > 1 && (movedDays ?? Infinity) >= due, forgotten };
+  return {
+    validator,
+    ...figuresIn(runs, period),
+    movedDays,
+    drillOverdue: config.nodes.length > 1 && (movedDays ?? Infinity) >= due,
+    forgotten,
+  };
 };
 
-const listed = async (context: Context, fleet: readonly ValidatorId[], sinceMs: number): Promise<Listed[]> => {
+const listed = async (
+  context: Context,
+  fleet: readonly ValidatorId[],
+  sinceMs: number,
+): Promise<Listed[]> => {
   const all = await context.workflow.list({ sinceMs });
-  return all.filter(({ name }) => fleet.some((validator) => name.startsWith(`${validator}.t`)) && executionName.safeParse(name).success);
+  return all.filter(
+    ({ name }) =>
+      fleet.some((validator) => name.startsWith(`${validator}.t`)) &&
+      executionName.safeParse(name).success,
+  );
 };
 
 /**
- * How long it took until a new holder signed, of each validator and of all, in the last days and in as many before. Reads only.
+ * How long it took until a new holder signed, of each validator and of all, in the last days and in
+ * as many before. Reads only.
  * @throws BatonError InputInvalid.
  */
-export const report = async (context: Context, name: string | undefined, options: ReportOptions): Promise<Answer> => {
-  const wanted = parseWith(days, options.days, { what: '--days', code: 'InputInvalid', fix: 'Give a whole number from 1 to 365.' });
-  const within = parseWith(objective, options.objective, { what: '--objective', code: 'InputInvalid', fix: 'Give seconds from 1 to 86400.' });
+export const report = async (
+  context: Context,
+  name: string | undefined,
+  options: ReportOptions,
+): Promise<Answer> => {
+  const wanted = parseWith(days, options.days, {
+    what: '--days',
+    code: 'InputInvalid',
+    fix: 'Give a whole number from 1 to 365.',
+  });
+  const within = parseWith(objective, options.objective, {
+    what: '--objective',
+    code: 'InputInvalid',
+    fix: 'Give seconds from 1 to 86400.',
+  });
   const fleet = name === undefined ? await context.records.readFleet() : [parseValidator(name)];
-  if (fleet.length === 0) throw new BatonError('ValidatorUnknown', 'no validator is configured', { fix: 'baton apply validators.yaml' });
-  const period = { nowMs: context.clock.epochMs(), lengthMs: wanted * dayMs, objectiveMs: within * 1_000 };
+  if (fleet.length === 0) {
+    throw new BatonError('ValidatorUnknown', 'no validator is configured', {
+      fix: 'baton apply validators.yaml',
+    });
+  }
+  const period = {
+    nowMs: context.clock.epochMs(),
+    lengthMs: wanted * dayMs,
+    objectiveMs: within * 1_000,
+  };
   const found = await listed(context, fleet, period.nowMs - 2 * period.lengthMs);
   const runs = await mapConcurrently(found.slice(0, mostRuns), most, (one) => runOf(context, one));
-  const of = (validator: ValidatorId): FailoverRun[] => runs.filter(({ execution }) => execution.startsWith(`${validator}.t`));
-  const told = await mapConcurrently(fleet, most, (validator) => toldOf(context, validator, of(validator), period));
+  const of = (validator: ValidatorId): FailoverRun[] =>
+    runs.filter(({ execution }) => execution.startsWith(`${validator}.t`));
+  const told = await mapConcurrently(fleet, most, (validator) =>
+    toldOf(context, validator, of(validator), period),
+  );
   const forgotten = told.reduce((sum, one) => sum + one.forgotten, 0);
-  const whole: ValidatorReport = { validator: null, ...figuresIn(runs, period), movedDays: null, drillOverdue: false, forgotten };
+  const whole: ValidatorReport = {
+    validator: null,
+    ...figuresIn(runs, period),
+    movedDays: null,
+    drillOverdue: false,
+    forgotten,
+  };
   const unread = found.length - Math.min(found.length, mostRuns);
-  const inPeriod = (list: readonly FailoverRun[]): FailoverRun[] => list.filter(({ startedMs }) => startedMs >= period.nowMs - period.lengthMs);
+  const inPeriod = (list: readonly FailoverRun[]): FailoverRun[] =>
+    list.filter(({ startedMs }) => startedMs >= period.nowMs - period.lengthMs);
   const knownSinceMs = period.nowMs - Math.min(2 * wanted, keptDays) * dayMs;
   return {
     lines: [
       `The last ${wanted} days, and the ${wanted} before.`,
       `Step Functions forgets after ${keptDays} days: what is told here is known since ${utcOf(knownSinceMs)}.`,
-      ...told.flatMap((one) => linesOf(one, inPeriod(of(one.validator as ValidatorId)), period.objectiveMs)),
+      ...told.flatMap((one) =>
+        linesOf(one, inPeriod(of(one.validator as ValidatorId)), period.objectiveMs),
+      ),
       ...(told.length > 1 ? linesOf(whole, inPeriod(runs), period.objectiveMs) : []),
-      ...(unread === 0 ? [] : [`${unread} older executions were not looked into: ask for fewer days, or for one validator.`]),
+      ...(unread === 0
+        ? []
+        : [
+            `${unread} older executions were not looked into: ask for fewer days, or for one validator.`,
+          ]),
     ],
-    json: { days: wanted, objectiveSeconds: within, knownSinceMs, unread, validators: told, fleet: whole, runs },
+    json: {
+      days: wanted,
+      objectiveSeconds: within,
+      knownSinceMs,
+      unread,
+      validators: told,
+      fleet: whole,
+      runs,
+    },
   };
 };

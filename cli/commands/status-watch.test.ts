@@ -29,20 +29,29 @@ test('a watch that everybody has forgotten ends after half a day', async () => {
     },
     interrupted: () => new AbortController().signal,
   } as unknown as Context;
-  expect(await watchStatus(context, undefined)).toEqual({ lines: ['Looked 21600 times.'], json: { looks: 21_600 }, exitCode: 5 });
+  expect(await watchStatus(context, undefined)).toEqual({
+    lines: ['Looked 21600 times.'],
+    json: { looks: 21_600 },
+    exitCode: 5,
+  });
   expect([slept, shown]).toEqual([43_198_000, 21_600]);
 });
 
 test('an interrupt ends a watch, not the process', () => {
   vi.stubEnv('BATON_KMS_KEY', 'key');
-  vi.stubEnv('BATON_STATE_MACHINE', 'arn:aws:states:us-east-1:123456789012:stateMachine:baton-failover');
+  vi.stubEnv(
+    'BATON_STATE_MACHINE',
+    'arn:aws:states:us-east-1:123456789012:stateMachine:baton-failover',
+  );
   vi.stubEnv('AWS_REGION', 'us-east-1');
   const heard: (() => void)[] = [];
   const once = vi.spyOn(process, 'once').mockImplementation((_, listener) => {
     heard.push(listener as () => void);
     return process;
   });
-  const interrupted = contextFromEnvironment(outputFor({ json: false, verbose: false })).interrupted();
+  const interrupted = contextFromEnvironment(
+    outputFor({ json: false, verbose: false }),
+  ).interrupted();
   expect(once.mock.calls.map(([signal]) => signal)).toEqual(['SIGINT', 'SIGTERM']);
   expect(interrupted.aborted).toBe(false);
   heard[0]?.();

@@ -1,10 +1,10 @@
 import { readFileSync, statSync } from 'node:fs';
 import type { Command } from 'commander';
 import { z } from 'zod';
-import { checkBundle, longestBundle } from '../bundle/format.ts';
 import { BatonError } from '../../core/errors.ts';
 import { parseWith } from '../../core/parse.ts';
 import { claimsOf, type Claim } from '../bundle/claims.ts';
+import { checkBundle, longestBundle } from '../bundle/format.ts';
 import { exitCodes } from '../exit-codes.ts';
 import type { Answer, Output } from '../output.ts';
 
@@ -17,7 +17,9 @@ const largest = 4 * longestBundle;
 const read = (file: string): string => {
   try {
     const found = statSync(file);
-    if (!found.isFile() || found.size > largest) throw new Error(found.isFile() ? `it has ${found.size} bytes` : 'it is no file');
+    if (!found.isFile() || found.size > largest) {
+      throw new Error(found.isFile() ? `it has ${found.size} bytes` : 'it is no file');
+    }
     return new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(readFileSync(file));
   } catch (cause) {
     throw new BatonError('InputInvalid', `${file} cannot be read: ${(cause as Error).message}`, {
@@ -29,12 +31,17 @@ const read = (file: string): string => {
 };
 
 const words = { holds: 'holds', broken: 'BROKEN', unknown: 'unknown' } as const;
-const lineOf = ({ claim, state, sentence }: Claim): string => `  ${words[state].padEnd(8)} ${claim.padEnd(14)} ${sentence}`;
+const lineOf = ({ claim, state, sentence }: Claim): string =>
+  `  ${words[state].padEnd(8)} ${claim.padEnd(14)} ${sentence}`;
 
 const meaning = (expected: boolean | null): string[] => [
   ...(expected === true
-    ? ['It proves that these are the very records that had this last hash when it was printed: none was changed, removed, moved or added since.']
-    : ['It proves that the records agree with each other, and nothing more: whoever can write the file can compute every hash anew.']),
+    ? [
+        'It proves that these are the very records that had this last hash when it was printed: none was changed, removed, moved or added since.',
+      ]
+    : [
+        'It proves that the records agree with each other, and nothing more: whoever can write the file can compute every hash anew.',
+      ]),
   'It does not prove who wrote it, nor that what AWS and the nodes told was true.',
 ];
 
@@ -43,13 +50,29 @@ const meaning = (expected: boolean | null): string[] => [
  * @throws BatonError InputInvalid.
  */
 export const verifyBundle = (file: string, options: { readonly expect?: string }): Answer => {
-  const expected = options.expect === undefined ? null : parseWith(hash, options.expect, { what: '--expect', code: 'InputInvalid' });
+  const expected =
+    options.expect === undefined
+      ? null
+      : parseWith(hash, options.expect, { what: '--expect', code: 'InputInvalid' });
   const found = checkBundle(read(file));
-  const nothing = { file, ok: false, broken: null, execution: null, records: 0, last: null, expected: null, claims: [] };
+  const nothing = {
+    file,
+    ok: false,
+    broken: null,
+    execution: null,
+    records: 0,
+    last: null,
+    expected: null,
+    claims: [],
+  };
   if (!found.ok) {
     const where = found.line === null ? '' : `Line ${found.line}: `;
     return {
-      lines: [`BROKEN: ${file} is not what was written.`, `  ${where}${found.why}.`, '  next: find another copy of it; trust nothing in this one'],
+      lines: [
+        `BROKEN: ${file} is not what was written.`,
+        `  ${where}${found.why}.`,
+        '  next: find another copy of it; trust nothing in this one',
+      ],
       json: { ...nothing, broken: { line: found.line, why: found.why } },
       exitCode: exitCodes.bundleBroken,
     };
@@ -63,18 +86,35 @@ export const verifyBundle = (file: string, options: { readonly expect?: string }
   return {
     lines: [
       `${ok ? 'Sound' : 'BROKEN'}: ${found.records.length} records of ${execution ?? 'no execution'}, chained to the last.`,
-      ...(asExpected === false ? [`  ${words.broken.padEnd(8)} ${'last hash'.padEnd(14)} It is ${last}, not the one that was expected.`] : []),
+      ...(asExpected === false
+        ? [
+            `  ${words.broken.padEnd(8)} ${'last hash'.padEnd(14)} It is ${last}, not the one that was expected.`,
+          ]
+        : []),
       ...claims.map(lineOf),
       `Last hash: ${last}`,
-      ...(ok ? meaning(asExpected) : ['  next: find another copy of it; trust nothing in this one']),
+      ...(ok
+        ? meaning(asExpected)
+        : ['  next: find another copy of it; trust nothing in this one']),
     ],
-    json: { ...nothing, ok, execution, records: found.records.length, last, expected: asExpected, claims },
+    json: {
+      ...nothing,
+      ok,
+      execution,
+      records: found.records.length,
+      last,
+      expected: asExpected,
+      claims,
+    },
     exitCode: ok ? exitCodes.done : exitCodes.bundleBroken,
   };
 };
 
 /** `baton verify-bundle FILE`: needs no AWS and none of its variables. */
-export const registerVerifyBundle = (program: Command, outputOf: (options: { json: boolean; verbose: boolean }) => Output): void => {
+export const registerVerifyBundle = (
+  program: Command,
+  outputOf: (options: { json: boolean; verbose: boolean }) => Output,
+): void => {
   program
     .command('verify-bundle <file>')
     .description('whether a bundle is whole and agrees with itself; needs no AWS')
@@ -82,7 +122,9 @@ export const registerVerifyBundle = (program: Command, outputOf: (options: { jso
     .action((file: string, options: { expect?: string }) => {
       const output = outputOf(program.opts<{ json: boolean; verbose: boolean }>());
       try {
-        output.answer(verifyBundle(file, options.expect === undefined ? {} : { expect: options.expect }));
+        output.answer(
+          verifyBundle(file, options.expect === undefined ? {} : { expect: options.expect }),
+        );
       } catch (error) {
         output.failure(error);
       }

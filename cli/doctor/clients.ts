@@ -9,6 +9,9 @@ const requestMs = 5_000;
 
 export const cloudwatch = (): CloudWatchClient => new CloudWatchClient(limits(requestMs));
 export const scheduler = (): SchedulerClient => new SchedulerClient(limits(requestMs));
-/** One try, which is waited for as long as FenceTest may take: a second would test a second time. */
+/**
+ * One try, which is waited for as long as FenceTest may take: a second would test a second time.
+ */
 const fenceTestMs = 610_000;
-export const lambda = (): LambdaClient => new LambdaClient({ ...limits(fenceTestMs), maxAttempts: 1 });
+export const lambda = (): LambdaClient =>
+  new LambdaClient({ ...limits(fenceTestMs), maxAttempts: 1 });

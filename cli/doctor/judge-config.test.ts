@@ -1,8 +1,14 @@
-import { registry } from '../../chains/registry.ts';
 import { describe, expect, test } from 'vitest';
-import { configOf, robin } from '../../test/support/core.ts';
-import { tellApprovers, tellConfig, tellPrincipals, tellTiming, tellVantages } from './judge-config.ts';
+import { registry } from '../../chains/registry.ts';
 import { durationMs } from '../../core/safety/time.ts';
+import { configOf, robin } from '../../test/support/core.ts';
+import {
+  tellApprovers,
+  tellConfig,
+  tellPrincipals,
+  tellTiming,
+  tellVantages,
+} from './judge-config.ts';
 
 type One = Record<string, unknown>;
 const apply = 'then: baton apply validators.yaml';
@@ -19,7 +25,9 @@ describe('principals', () => {
   test('of its own for each node are well, and so is one node', () => {
     const well = { state: 'ok', sentence: 'Each node has a principal of its own.', next: null };
     expect(tellPrincipals(configOf())).toStrictEqual(well);
-    expect(tellPrincipals(configOf((one) => (one['nodes'] = (one['nodes'] as unknown[]).slice(0, 1))))).toStrictEqual(well);
+    expect(
+      tellPrincipals(configOf((one) => (one['nodes'] = (one['nodes'] as unknown[]).slice(0, 1)))),
+    ).toStrictEqual(well);
   });
   test.each([
     [`${role}/node`, `${role}/node`],
@@ -49,7 +57,11 @@ describe('principals', () => {
   test('are compared each with each', () => {
     const third = (one: One): void => {
       const [amber, birch] = one['nodes'] as One[];
-      one['nodes'] = [amber, { ...birch, name: 'cedar', id: 'i-0ceda00000000003', principal: `${role}/cedar` }, birch];
+      one['nodes'] = [
+        amber,
+        { ...birch, name: 'cedar', id: 'i-0ceda00000000003', principal: `${role}/cedar` },
+        birch,
+      ];
       if (birch && amber) birch['principal'] = `${role}/cedar`;
     };
     expect(tellPrincipals(configOf(third)).sentence).toMatch(/^cedar and birch share/);
@@ -66,24 +78,44 @@ describe('vantages', () => {
     };
   test.each<[string[], string, string]>([
     [['http://10.0.0.2:1', 'http://10.0.0.3:1'], 'ok', 'The chain is seen from 2 places.'],
-    [['http://10.0.0.2:1', 'http://10.0.0.1:26657/rpc'], 'fail', 'Vantage place-1 is a node of this validator: it goes blind when that node fails.'],
+    [
+      ['http://10.0.0.2:1', 'http://10.0.0.1:26657/rpc'],
+      'fail',
+      'Vantage place-1 is a node of this validator: it goes blind when that node fails.',
+    ],
     [['http://10.0.0.2:1'], 'fail', 'The chain is seen from 1 places, 2 are needed.'],
-    [['http://10.0.0.2:1/a', 'http://10.0.0.2:1/b'], 'fail', 'The chain is seen from 1 places, 2 are needed.'],
-    [['http://10.0.0.2:1', 'http://10.0.0.1:1317'], 'warn', 'Vantage place-1 is on the machine of a node of this validator.'],
+    [
+      ['http://10.0.0.2:1/a', 'http://10.0.0.2:1/b'],
+      'fail',
+      'The chain is seen from 1 places, 2 are needed.',
+    ],
+    [
+      ['http://10.0.0.2:1', 'http://10.0.0.1:1317'],
+      'warn',
+      'Vantage place-1 is on the machine of a node of this validator.',
+    ],
     [['http://10.0.0.1:1317'], 'fail', 'The chain is seen from 1 places, 2 are needed.'],
   ])('%j: %s', (urls, state, sentence) => {
-    expect(tellVantages(configOf(seenFrom(...urls)))).toStrictEqual({ state, sentence, next: state === 'ok' ? null : next });
+    expect(tellVantages(configOf(seenFrom(...urls)))).toStrictEqual({
+      state,
+      sentence,
+      next: state === 'ok' ? null : next,
+    });
   });
   test('as many as must agree are needed', () => {
     const three = (one: One): void => {
       one['policy'] = { verdict: { vantages: 3 } };
     };
-    expect(tellVantages(configOf(three)).sentence).toBe('The chain is seen from 2 places, 3 are needed.');
+    expect(tellVantages(configOf(three)).sentence).toBe(
+      'The chain is seen from 2 places, 3 are needed.',
+    );
     const one = (of: One): void => {
       seenFrom('http://10.0.0.2:1')(of);
       of['policy'] = { verdict: { vantages: 1 } };
     };
-    expect(tellVantages(configOf(one)).sentence).toBe('The chain is seen from 1 places, 2 are needed.');
+    expect(tellVantages(configOf(one)).sentence).toBe(
+      'The chain is seen from 1 places, 2 are needed.',
+    );
   });
 });
 
@@ -97,14 +129,29 @@ describe('approvers', () => {
     };
   test.each<[string[], number, string, string]>([
     [['role/approver'], 1, 'ok', '0 people and 1 roles may approve, 1 must.'],
-    [['arn:aws:iam::123456789012:role/approver', 'user/alex'], 3, 'ok', '1 people and 1 roles may approve, 3 must.'],
+    [
+      ['arn:aws:iam::123456789012:role/approver', 'user/alex'],
+      3,
+      'ok',
+      '1 people and 1 roles may approve, 3 must.',
+    ],
     [['user/alex'], 1, 'ok', '1 people and 0 roles may approve, 1 must.'],
     [['user/alex', 'approver/sam'], 2, 'ok', '2 people and 0 roles may approve, 2 must.'],
     [[], 1, 'fail', '0 people and 0 roles may approve, 1 must.'],
     [['user/alex', 'approver/alex'], 2, 'fail', '1 people and 0 roles may approve, 2 must.'],
     [['myrole/alex'], 2, 'fail', '1 people and 0 roles may approve, 2 must.'],
-    [['user/robin'], 1, 'fail', '1 people and 0 roles may approve, 1 must, and who asks may not: with you asking they are too few.'],
-    [['user/robin', 'user/alex'], 2, 'fail', '2 people and 0 roles may approve, 2 must, and who asks may not: with you asking they are too few.'],
+    [
+      ['user/robin'],
+      1,
+      'fail',
+      '1 people and 0 roles may approve, 1 must, and who asks may not: with you asking they are too few.',
+    ],
+    [
+      ['user/robin', 'user/alex'],
+      2,
+      'fail',
+      '2 people and 0 roles may approve, 2 must, and who asks may not: with you asking they are too few.',
+    ],
     [['user/robin', 'user/alex'], 1, 'ok', '2 people and 0 roles may approve, 1 must.'],
     [['user/robin', 'role/approver'], 2, 'ok', '1 people and 1 roles may approve, 2 must.'],
   ])('%j for a quorum of %i: %s', (approvers, quorum, state, sentence) => {
@@ -113,12 +160,19 @@ describe('approvers', () => {
   });
   test('that are too few are a warning only where a verdict acts alone', () => {
     expect(tellApprovers(configOf(policy({ mode: 'auto' })), { value: robin }).state).toBe('warn');
-    expect(tellApprovers(configOf(policy({ mode: 'auto', approvers: ['user/robin'] })), { value: robin }).state).toBe('warn');
+    expect(
+      tellApprovers(configOf(policy({ mode: 'auto', approvers: ['user/robin'] })), { value: robin })
+        .state,
+    ).toBe('warn');
     expect(tellApprovers(configOf(policy({ mode: 'watch' })), { value: robin }).state).toBe('fail');
   });
   test('are not known to be enough for a caller who is not known', () => {
     const nobody = { unknown: 'Who?' };
-    expect(tellApprovers(configOf(), nobody)).toStrictEqual({ state: 'unknown', sentence: 'Who?', next: login });
+    expect(tellApprovers(configOf(), nobody)).toStrictEqual({
+      state: 'unknown',
+      sentence: 'Who?',
+      next: login,
+    });
     expect(tellApprovers(configOf(policy({})), nobody)).toMatchObject({ state: 'fail', next: add });
   });
 });
@@ -145,7 +199,9 @@ test('the timing is told with its sum', () => {
     sentence: `${sum} < lease 15000 ms; a silent guard has stopped after 18579 ms.`,
     next: null,
   });
-  expect(tellTiming({ ...config, timing: { ...config.timing, leaseMs: durationMs(8_000) } })).toStrictEqual({
+  expect(
+    tellTiming({ ...config, timing: { ...config.timing, leaseMs: durationMs(8_000) } }),
+  ).toStrictEqual({
     state: 'fail',
     sentence: expect.stringMatching(/ ≥ lease 8000 ms; .*\.$/) as string,
     next: `Raise timing.leaseMs in validators.yaml, ${apply}`,

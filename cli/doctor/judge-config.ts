@@ -1,20 +1,29 @@
 import type { ChainTable } from '../../core/config/chain-rules.ts';
-import { personOf } from '../../core/safety/approval.ts';
 import { checkValidator } from '../../core/config/check.ts';
+import { timingArithmetic } from '../../core/config/check-timing.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import type { BatonError } from '../../core/errors.ts';
+import { personOf } from '../../core/safety/approval.ts';
 import { fail, not, ok, seenAs, type Observed, type Diagnosis } from './finding.ts';
 import { isGroup } from './proof-outlook.ts';
-import { timingArithmetic } from '../../core/config/check-timing.ts';
 
-/** What the configuration of one validator says of a failover: it is judged as it is stored, by today's rules. */
+/**
+ * What the configuration of one validator says of a failover: it is judged as it is stored, by
+ * today's rules.
+ */
 
-/** The role or user behind a principal. A role and a session of it are one grantee: the session may use what is granted to the role. */
+/**
+ * The role or user behind a principal. A role and a session of it are one grantee: the session may
+ * use what is granted to the role.
+ */
 const behind = (principal: string): { who: string; session: boolean } => {
   const [head, ...names] = principal.split('/');
   const [account, kind] = String(head).split(':').slice(4);
   const session = kind === 'assumed-role';
-  return { who: `${String(account)}:${session ? 'role' : String(kind)}/${String(session ? names[0] : names.at(-1))}`, session };
+  return {
+    who: `${String(account)}:${session ? 'role' : String(kind)}/${String(session ? names[0] : names.at(-1))}`,
+    session,
+  };
 };
 
 /** The same as one text: account, and role or user without its path. */
@@ -28,7 +37,9 @@ const shareAGrant = (a: string, b: string): boolean => {
 
 export const tellPrincipals = ({ id, nodes }: ValidatorConfig): Diagnosis => {
   const pair = nodes.flatMap((a, index) =>
-    nodes.slice(index + 1).flatMap((b) => (shareAGrant(a.principal, b.principal) ? [[a, b] as const] : [])),
+    nodes
+      .slice(index + 1)
+      .flatMap((b) => (shareAGrant(a.principal, b.principal) ? [[a, b] as const] : [])),
   )[0];
   if (!pair) return ok('Each node has a principal of its own.');
   const [a, b] = pair;
@@ -41,19 +52,30 @@ export const tellPrincipals = ({ id, nodes }: ValidatorConfig): Diagnosis => {
 export const tellVantages = ({ nodes, vantages, policy }: ValidatorConfig): Diagnosis => {
   const next = 'Change vantages in validators.yaml, then: baton apply validators.yaml';
   const own = nodes.flatMap(({ url }) => url ?? []).map((url) => new URL(url));
-  const within = (part: 'host' | 'hostname') => vantages.find(({ url }) => own.some((one) => one[part] === new URL(url)[part]));
+  const within = (part: 'host' | 'hostname') =>
+    vantages.find(({ url }) => own.some((one) => one[part] === new URL(url)[part]));
   const same = within('host');
-  if (same) return fail(`Vantage ${same.name} is a node of this validator: it goes blind when that node fails.`, next);
+  if (same) {
+    return fail(
+      `Vantage ${same.name} is a node of this validator: it goes blind when that node fails.`,
+      next,
+    );
+  }
   const places = new Set(vantages.map(({ url }) => new URL(url).host)).size;
   const needed = Math.max(2, policy.verdict.vantages);
-  if (places < needed) return fail(`The chain is seen from ${places} places, ${needed} are needed.`, next);
+  if (places < needed) {
+    return fail(`The chain is seen from ${places} places, ${needed} are needed.`, next);
+  }
   const beside = within('hostname');
   return beside
     ? not('warn', `Vantage ${beside.name} is on the machine of a node of this validator.`, next)
     : ok(`The chain is seen from ${places} places.`);
 };
 
-export const tellApprovers = ({ policy: { mode, approvers, quorum } }: ValidatorConfig, caller: Observed<string>): Diagnosis => {
+export const tellApprovers = (
+  { policy: { mode, approvers, quorum } }: ValidatorConfig,
+  caller: Observed<string>,
+): Diagnosis => {
   const next = 'Add approvers to validators.yaml, then: baton apply validators.yaml';
   const people = new Set(approvers.filter((one) => !isGroup(one)).map(personOf));
   const groups = approvers.filter(isGroup).length;
@@ -79,5 +101,10 @@ export const tellConfig = (config: ValidatorConfig, chains: ChainTable): Diagnos
 
 export const tellTiming = ({ timing }: ValidatorConfig): Diagnosis => {
   const { safe, sentence } = timingArithmetic(timing);
-  return safe ? ok(`${sentence}.`) : fail(`${sentence}.`, 'Raise timing.leaseMs in validators.yaml, then: baton apply validators.yaml');
+  return safe
+    ? ok(`${sentence}.`)
+    : fail(
+        `${sentence}.`,
+        'Raise timing.leaseMs in validators.yaml, then: baton apply validators.yaml',
+      );
 };

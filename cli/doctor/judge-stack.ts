@@ -1,11 +1,14 @@
 import type { ValidatorConfig } from '../../core/config/config.ts';
-import { fail, not, ok, seenAs, type Finding, type Diagnosis } from './finding.ts';
-import type { EpochMs } from '../../core/safety/time.ts';
-import { tellKmsKey, tellKmsSigners } from './judge-kms.ts';
 import { slackUserOf } from '../../core/config/slack-names.ts';
+import type { EpochMs } from '../../core/safety/time.ts';
+import { fail, not, ok, seenAs, type Finding, type Diagnosis } from './finding.ts';
+import { tellKmsKey, tellKmsSigners } from './judge-kms.ts';
 import type { AlarmSeen, StackFacts, ValidatorFacts } from './stack-reader.ts';
 
-/** Whether the stack and the machines are as a failover needs them. Pure: look.ts reads, this judges. */
+/**
+ * Whether the stack and the machines are as a failover needs them. Pure: look.ts reads, this
+ * judges.
+ */
 
 /** An alarm that has had no data for so long does not watch. */
 export const silentAlarmMs = 3_600_000;
@@ -14,12 +17,15 @@ export const skewMs = { warn: 10_000, fail: 240_000 } as const;
 
 const right = 'Use a role with the policy of the stack for people (docs/permissions.md).';
 const deploy = 'sam build && sam deploy';
-const namesOf = (all: readonly { readonly name: string }[]): string => all.map(({ name }) => name).join(', ');
+const namesOf = (all: readonly { readonly name: string }[]): string =>
+  all.map(({ name }) => name).join(', ');
 
 const tellDocuments = ({ documents }: StackFacts): Diagnosis =>
   seenAs(documents, right, (found) => {
     const other = found.filter(({ same }) => !same);
-    if (other.length > 0) return not('warn', `Not those of this checkout: ${namesOf(other)}.`, deploy);
+    if (other.length > 0) {
+      return not('warn', `Not those of this checkout: ${namesOf(other)}.`, deploy);
+    }
     return ok(`${namesOf(found)} are those of this checkout.`);
   });
 
@@ -27,43 +33,74 @@ const tellKey = ({ keyState }: StackFacts): Diagnosis =>
   seenAs(keyState, right, (state) =>
     state === 'Enabled'
       ? ok('The custody key is enabled. Whether it can be granted shows only a release.')
-      : fail(`The custody key is ${state}: no key can be released.`, 'Enable it in KMS, or cancel its deletion.'),
+      : fail(
+          `The custody key is ${state}: no key can be released.`,
+          'Enable it in KMS, or cancel its deletion.',
+        ),
   );
 
 const tellAlarms = ({ alarms, runbooks, stack }: StackFacts, nowMs: EpochMs): Diagnosis =>
   seenAs(alarms, right, (found) => {
-    const missing = runbooks.filter((name) => !found.some((one) => one.name === `${stack}-${name}`));
+    const missing = runbooks.filter(
+      (name) => !found.some((one) => one.name === `${stack}-${name}`),
+    );
     const off = found.filter(({ actionsEnabled }) => !actionsEnabled);
     const telling = found.filter(({ actions }) => actions > 0);
-    const blind = found.filter(({ state, sinceMs }) => state === 'INSUFFICIENT_DATA' && nowMs - sinceMs > silentAlarmMs);
+    const blind = found.filter(
+      ({ state, sinceMs }) => state === 'INSUFFICIENT_DATA' && nowMs - sinceMs > silentAlarmMs,
+    );
     const ringing = found.filter(({ state }) => state === 'ALARM');
     if (telling.length === 0) return fail('No alarm tells anybody.', deploy);
-    if (off.length > 0)
+    if (off.length > 0) {
       return fail(
         `Switched off: ${namesOf(off)}.`,
         `aws cloudwatch enable-alarm-actions --alarm-names ${off.map(({ name }: AlarmSeen) => name).join(' ')}`,
       );
+    }
     if (missing.length > 0) return not('warn', `Missing: ${missing.join(', ')}.`, deploy);
-    if (ringing.length > 0) return not('warn', `Ringing now: ${namesOf(ringing)}.`, 'Read docs/runbooks/NAME.md of each.');
-    if (blind.length > 0) return not('warn', `Without data for an hour or more: ${namesOf(blind)}.`, 'See that what they watch runs.');
+    if (ringing.length > 0) {
+      return not(
+        'warn',
+        `Ringing now: ${namesOf(ringing)}.`,
+        'Read docs/runbooks/NAME.md of each.',
+      );
+    }
+    if (blind.length > 0) {
+      return not(
+        'warn',
+        `Without data for an hour or more: ${namesOf(blind)}.`,
+        'See that what they watch runs.',
+      );
+    }
     return ok(`${found.length} alarms are armed, ${telling.length} of them tell people.`);
   });
 
 const tellSubscriptions = ({ subscriptions }: StackFacts): Diagnosis =>
   seenAs(subscriptions, right, (found) => {
     const next = 'Subscribe to TopicArn of the outputs and confirm it, then: baton alert-test';
-    if (found === null)
-      return not('unchecked', 'Not checked: BATON_TOPIC is not set.', 'export BATON_TOPIC=… (TopicArn in the outputs of the stack)');
-    if (found.confirmed === 0) return fail(`Nobody is subscribed; ${found.pending} have not confirmed.`, next);
+    if (found === null) {
+      return not(
+        'unchecked',
+        'Not checked: BATON_TOPIC is not set.',
+        'export BATON_TOPIC=… (TopicArn in the outputs of the stack)',
+      );
+    }
+    if (found.confirmed === 0) {
+      return fail(`Nobody is subscribed; ${found.pending} have not confirmed.`, next);
+    }
     const sentence = `${found.confirmed} are subscribed`;
-    return found.pending > 0 ? not('warn', `${sentence}, ${found.pending} have not confirmed.`, next) : ok(`${sentence}.`);
+    return found.pending > 0
+      ? not('warn', `${sentence}, ${found.pending} have not confirmed.`, next)
+      : ok(`${sentence}.`);
   });
 
 const tellSchedules = ({ schedules }: StackFacts): Diagnosis =>
   seenAs(schedules, right, (found) => {
     const off = found.filter(({ state }) => state !== 'ENABLED');
     if (found.length === 0) return fail('There is no schedule: nobody watches.', deploy);
-    return off.length > 0 ? fail(`Switched off: ${namesOf(off)}.`, deploy) : ok(`${found.length} schedules are enabled.`);
+    return off.length > 0
+      ? fail(`Switched off: ${namesOf(off)}.`, deploy)
+      : ok(`${found.length} schedules are enabled.`);
   });
 
 const tellClock = ({ clockAheadMs }: StackFacts): Diagnosis =>
@@ -71,7 +108,9 @@ const tellClock = ({ clockAheadMs }: StackFacts): Diagnosis =>
     const sentence = `This machine’s clock is ${Math.round(ahead / 1_000)} s ahead of AWS’s.`;
     const next = 'Set the clock by NTP (timedatectl set-ntp true).';
     if (Math.abs(ahead) > skewMs.fail) return fail(sentence, next);
-    return Math.abs(ahead) > skewMs.warn ? not('warn', sentence, next) : ok('This machine’s clock agrees with AWS’s.');
+    return Math.abs(ahead) > skewMs.warn
+      ? not('warn', sentence, next)
+      : ok('This machine’s clock agrees with AWS’s.');
   });
 
 /** @returns the findings about the stack as it is deployed. */
@@ -89,8 +128,12 @@ export const judgeDeployed = (facts: StackFacts, nowMs: EpochMs): Finding[] => {
 
 const tellChain = ({ watched, head }: ValidatorFacts, { id }: ValidatorConfig): Diagnosis =>
   seenAs(watched, `baton status ${id}`, (state) => {
-    if (state === 'unobservable')
-      return fail('The watch cannot see the chain from enough vantages.', 'See docs/runbooks/ChainUnobservable.md, and the urls of vantages.');
+    if (state === 'unobservable') {
+      return fail(
+        'The watch cannot see the chain from enough vantages.',
+        'See docs/runbooks/ChainUnobservable.md, and the urls of vantages.',
+      );
+    }
     return seenAs(head, `baton explain gates ${id}`, (height) =>
       height === null
         ? not(
@@ -109,7 +152,11 @@ const tellSlack = (): Diagnosis =>
     'baton switchover VALIDATOR --reason drill   (its question must come in Slack; docs/slack.md)',
   );
 
-const tellAgent = ({ agents }: ValidatorFacts, { id, name }: ValidatorConfig['nodes'][number], { policy }: ValidatorConfig): Diagnosis =>
+const tellAgent = (
+  { agents }: ValidatorFacts,
+  { id, name }: ValidatorConfig['nodes'][number],
+  { policy }: ValidatorConfig,
+): Diagnosis =>
   seenAs(agents, right, (found) => {
     const ping = found[id];
     if (ping === 'Online') return ok('SSM reaches it.');
@@ -121,19 +168,38 @@ const tellAgent = ({ agents }: ValidatorFacts, { id, name }: ValidatorConfig['no
     );
   });
 
-const tellMachine = ({ machines, stack }: ValidatorFacts, { id, power }: ValidatorConfig['nodes'][number]): Diagnosis =>
+const tellMachine = (
+  { machines, stack }: ValidatorFacts,
+  { id, power }: ValidatorConfig['nodes'][number],
+): Diagnosis =>
   seenAs(machines, right, (found) => {
     const machine = found[id];
-    if (!machine) return fail('EC2 does not know it.', 'Mend its id in validators.yaml, then: baton plan validators.yaml');
-    if (machine.tag !== stack)
-      return fail(`It lacks the tag baton=${stack}: no fence reaches it.`, `aws ec2 create-tags --resources ${id} --tags Key=baton,Value=${stack}`);
-    if (machine.hibernates)
+    if (!machine) {
+      return fail(
+        'EC2 does not know it.',
+        'Mend its id in validators.yaml, then: baton plan validators.yaml',
+      );
+    }
+    if (machine.tag !== stack) {
+      return fail(
+        `It lacks the tag baton=${stack}: no fence reaches it.`,
+        `aws ec2 create-tags --resources ${id} --tags Key=baton,Value=${stack}`,
+      );
+    }
+    if (machine.hibernates) {
       return fail(
         'It is set up to hibernate: no guard starts on it, and its power-off proves nothing.',
         'Launch another instance without hibernation, and name it in its place: docs/add-a-node.md',
       );
-    if (machine.state !== 'running') return not('warn', `It is ${machine.state}.`, `aws ec2 start-instances --instance-ids ${id}`);
-    return ok(power ? 'Running, and tagged so that EC2 may stop it. Whether it does shows only a fence.' : 'Running, and tagged.');
+    }
+    if (machine.state !== 'running') {
+      return not('warn', `It is ${machine.state}.`, `aws ec2 start-instances --instance-ids ${id}`);
+    }
+    return ok(
+      power
+        ? 'Running, and tagged so that EC2 may stop it. Whether it does shows only a fence.'
+        : 'Running, and tagged.',
+    );
   });
 
 /** @returns the findings about the machines of one validator, and about how its chain is seen. */
@@ -148,7 +214,11 @@ export const judgeMachines = (facts: ValidatorFacts, config: ValidatorConfig): F
         ] as [string, null, Diagnosis][])
       : []),
     ...(inSlack ? [['slack', null, tellSlack()] as [string, null, Diagnosis]] : []),
-    ...config.nodes.map((node): [string, string, Diagnosis] => ['agent', node.name, tellAgent(facts, node, config)]),
+    ...config.nodes.map((node): [string, string, Diagnosis] => [
+      'agent',
+      node.name,
+      tellAgent(facts, node, config),
+    ]),
     ...config.nodes
       .filter(({ id }) => id.startsWith('i-'))
       .map((node): [string, string, Diagnosis] => ['machine', node.name, tellMachine(facts, node)]),

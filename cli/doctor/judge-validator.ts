@@ -1,19 +1,44 @@
 import type { ChainTable } from '../../core/config/chain-rules.ts';
-import { notReady } from '../../core/failover/preconditions.ts';
 import type { NodeConfig, ValidatorConfig } from '../../core/config/config.ts';
-import { tellApprovers, tellConfig, tellPrincipals, tellTiming, tellVantages } from './judge-config.ts';
-import { failedOf, sayFences, wantedFences, type FenceTestRecord } from '../../core/fleet/fence-test.ts';
-import { fail, not, ok, seenAs, unseenAs, valueOf, type Finding, type Observed, type Diagnosis } from './finding.ts';
+import { notReady } from '../../core/failover/preconditions.ts';
+import {
+  failedOf,
+  sayFences,
+  wantedFences,
+  type FenceTestRecord,
+} from '../../core/fleet/fence-test.ts';
+import { daysSince, silentIn, type ReportSnapshot } from '../../core/fleet/survey.ts';
 import type { NodeId, ValidatorId } from '../../core/safety/ids.ts';
 import type { Lease } from '../../core/safety/lease.ts';
-import { daysSince, silentIn, type ReportSnapshot } from '../../core/fleet/survey.ts';
 import type { EpochMs } from '../../core/safety/time.ts';
+import {
+  fail,
+  not,
+  ok,
+  seenAs,
+  unseenAs,
+  valueOf,
+  type Finding,
+  type Observed,
+  type Diagnosis,
+} from './finding.ts';
+import {
+  tellApprovers,
+  tellConfig,
+  tellPrincipals,
+  tellTiming,
+  tellVantages,
+} from './judge-config.ts';
 
 /** Whether a failover could go well now. Pure: `baton doctor` reads, this judges. */
 
 /** What is not of one validator. */
 export interface StackSeen {
-  readonly table: { readonly state: 'safe' | 'unsafe' | 'unknown'; readonly sentence: string; readonly next?: string };
+  readonly table: {
+    readonly state: 'safe' | 'unsafe' | 'unknown';
+    readonly sentence: string;
+    readonly next?: string;
+  };
   /** What freezes the fleet, or null. */
   readonly frozen: Observed<{ readonly sentence: string } | null>;
   /** The caller's ARN. */
@@ -52,110 +77,182 @@ const tableStates = { safe: 'ok', unsafe: 'fail', unknown: 'unknown' } as const;
 export const judgeStack = (seen: StackSeen, nowMs: EpochMs): Finding[] => {
   const { table, fleet } = seen;
   const safe = table.state === 'safe';
-  const tableNext = 'Use a table of one Region or a strongly consistent one, and a role that may call dynamodb:DescribeTable on it.';
+  const tableNext =
+    'Use a table of one Region or a strongly consistent one, and a role that may call dynamodb:DescribeTable on it.';
   const told: [string, Diagnosis][] = [
-    ['table', { state: tableStates[table.state], sentence: table.sentence, next: safe ? null : (table.next ?? tableNext) }],
-    ['caller', seenAs(seen.caller, 'Log in (for example: aws sso login) and run it again.', (arn) => ok(`You are ${arn}.`))],
+    [
+      'table',
+      {
+        state: tableStates[table.state],
+        sentence: table.sentence,
+        next: safe ? null : (table.next ?? tableNext),
+      },
+    ],
+    [
+      'caller',
+      seenAs(seen.caller, 'Log in (for example: aws sso login) and run it again.', (arn) =>
+        ok(`You are ${arn}.`),
+      ),
+    ],
     [
       'fleet',
       seenAs(fleet, 'baton status', ({ length }) =>
-        length === 0 ? fail('No validator is configured.', 'baton apply validators.yaml') : ok(`Validators configured: ${length}.`),
+        length === 0
+          ? fail('No validator is configured.', 'baton apply validators.yaml')
+          : ok(`Validators configured: ${length}.`),
       ),
     ],
     [
       'breaker',
-      seenAs(seen.frozen, 'baton breaker', (frozen) => (frozen === null ? ok('The breaker is closed.') : fail(frozen.sentence, 'baton breaker'))),
+      seenAs(seen.frozen, 'baton breaker', (frozen) =>
+        frozen === null ? ok('The breaker is closed.') : fail(frozen.sentence, 'baton breaker'),
+      ),
     ],
     [
       'alert-test',
       seenAs(seen.acknowledgedMs, 'baton alert-test', (atMs) => {
-        if (atMs === null) return not('warn', 'Nobody has ever acknowledged an alert test.', 'baton alert-test');
+        if (atMs === null) {
+          return not('warn', 'Nobody has ever acknowledged an alert test.', 'baton alert-test');
+        }
         const days = daysSince(atMs, nowMs);
         const sentence = `Alerts reached somebody ${days} days ago.`;
-        return days >= overdueDays.alertTest ? not('warn', sentence, 'baton alert-test') : ok(sentence);
+        return days >= overdueDays.alertTest
+          ? not('warn', sentence, 'baton alert-test')
+          : ok(sentence);
       }),
     ],
   ];
   return told.map(([check, one]) => ({ check, validator: null, node: null, ...one }));
 };
 
-const tellLease = ({ validator, lease, claimRunning }: ValidatorSeen, { nodes, custody }: ValidatorConfig): Diagnosis =>
+const tellLease = (
+  { validator, lease, claimRunning }: ValidatorSeen,
+  { nodes, custody }: ValidatorConfig,
+): Diagnosis =>
   seenAs(lease, `baton status ${validator}`, (found) => {
-    if (custody === 'gate') return ok('Custody gate: every member signs, and the arbiter decides each signature.');
+    if (custody === 'gate') {
+      return ok('Custody gate: every member signs, and the arbiter decides each signature.');
+    }
     if (!found) return fail('Not enrolled: nobody may sign.', 'baton apply validators.yaml');
     const holder = nodes.find(({ id }) => id === found.holder);
-    if (!holder)
+    if (!holder) {
       return fail(
         `The recorded active ${found.holder} is not among the nodes.`,
         'Put it back into validators.yaml, then: baton apply validators.yaml',
       );
+    }
     if (found.phase === 'HELD') return ok(`${holder.name} may sign in term ${found.term}.`);
     const where = `Term ${found.term} is ${found.phase}`;
     return seenAs(claimRunning, `baton explain ${found.claim}`, (running) =>
       running
         ? not('warn', `${where}; ${found.claim} drives it.`, `baton explain ${found.claim}`)
-        : fail(`${where} and ${found.claim} has ended: nothing goes on by itself.`, `baton failover ${validator}`),
+        : fail(
+            `${where} and ${found.claim} has ended: nothing goes on by itself.`,
+            `baton failover ${validator}`,
+          ),
     );
   });
 
-const tellDrill = ({ validator, history }: ValidatorSeen, { nodes, custody }: ValidatorConfig, nowMs: EpochMs): Diagnosis => {
+const tellDrill = (
+  { validator, history }: ValidatorSeen,
+  { nodes, custody }: ValidatorConfig,
+  nowMs: EpochMs,
+): Diagnosis => {
   if (custody === 'gate') return ok('Custody gate: there is nothing to move.');
   const next = `baton switchover ${validator} --reason drill`;
-  if (nodes.length < 2)
-    return not('warn', 'It has one node only: there is nowhere to move to.', 'Add a node to validators.yaml, then: baton apply validators.yaml');
+  if (nodes.length < 2) {
+    return not(
+      'warn',
+      'It has one node only: there is nowhere to move to.',
+      'Add a node to validators.yaml, then: baton apply validators.yaml',
+    );
+  }
   return seenAs(history, next, (failovers) => {
     if (failovers.length === 0) return not('warn', 'It has never been moved.', next);
     const days = daysSince(Math.max(...failovers.map(({ atMs }) => atMs)), nowMs);
-    return days >= overdueDays.drill ? not('warn', `It was moved ${days} days ago.`, next) : ok(`It was moved ${days} days ago.`);
+    return days >= overdueDays.drill
+      ? not('warn', `It was moved ${days} days ago.`, next)
+      : ok(`It was moved ${days} days ago.`);
   });
 };
 
-const tellFences = ({ validator, fenceTest }: ValidatorSeen, config: ValidatorConfig, nowMs: EpochMs): Diagnosis => {
-  if (config.custody === 'gate') return ok('Custody gate: nobody is fenced; closing the arbiter ends all signing.');
+const tellFences = (
+  { validator, fenceTest }: ValidatorSeen,
+  config: ValidatorConfig,
+  nowMs: EpochMs,
+): Diagnosis => {
+  if (config.custody === 'gate') {
+    return ok('Custody gate: nobody is fenced; closing the arbiter ends all signing.');
+  }
   const next = `baton fence-test ${validator}`;
   return seenAs(fenceTest, next, (record) => {
     const { ok: well, sentence } = sayFences({ config, record }, nowMs);
-    return well ? ok(sentence) : not(failedOf(wantedFences(config), record).length > 0 ? 'fail' : 'warn', sentence, next);
+    return well
+      ? ok(sentence)
+      : not(failedOf(wantedFences(config), record).length > 0 ? 'fail' : 'warn', sentence, next);
   });
 };
 
 const tellKey = ({ validator, vault }: ValidatorSeen, { kmsKey }: ValidatorConfig): Diagnosis => {
   if (kmsKey !== undefined) {
-    if (vault !== null && valueOf(vault) === true)
+    if (vault !== null && valueOf(vault) === true) {
       return not(
         'warn',
         'The key lies in KMS, and a sealed one lies in the vault: of what it is a copy, only you know.',
         `baton gate show ${validator}`,
       );
+    }
     return ok('The key lies in KMS: none is sealed.');
   }
   const next = `baton doctor ${validator} --vault   (as custodian)`;
-  if (vault === null) return not('unchecked', 'Not checked: only a custodian may see whether the key is sealed.', next);
+  if (vault === null) {
+    return not(
+      'unchecked',
+      'Not checked: only a custodian may see whether the key is sealed.',
+      next,
+    );
+  }
   return seenAs(vault, next, (sealed) =>
-    sealed ? ok('The key is sealed.') : fail('No key is sealed: none can be released.', `baton seal ${validator} --key-file FILE`),
+    sealed
+      ? ok('The key is sealed.')
+      : fail('No key is sealed: none can be released.', `baton seal ${validator} --key-file FILE`),
   );
 };
 
-const restart = (validator: ValidatorId): string => `On that machine: sudo systemctl restart baton-guard@${validator}.service`;
+const restart = (validator: ValidatorId): string =>
+  `On that machine: sudo systemctl restart baton-guard@${validator}.service`;
 
 type NamedDiagnosis = [check: string, node: string | null, told: Diagnosis];
 
-/** The reports that rose while they were watched: what others say is old, and counts for nothing. */
+/**
+ * The reports that rose while they were watched: what others say is old, and counts for nothing.
+ */
 type Fresh = ReportSnapshot;
 
 const tellArmed = (config: ValidatorConfig, lease: Lease, fresh: Fresh): Diagnosis => {
   const report = fresh[lease.holder];
-  if (config.policy.onControlPlaneLoss === 'hold') return ok('By policy it signs on when it cannot read the lease.');
-  if (lease.phase !== 'HELD') return not('unknown', `Nobody holds term ${lease.term} yet.`, `baton status ${config.id}`);
+  if (config.policy.onControlPlaneLoss === 'hold') {
+    return ok('By policy it signs on when it cannot read the lease.');
+  }
+  if (lease.phase !== 'HELD') {
+    return not('unknown', `Nobody holds term ${lease.term} yet.`, `baton status ${config.id}`);
+  }
   if (!report) return not('unknown', 'Nobody knows: its guard is silent.', restart(config.id));
   return report.armed && report.armedTerm === lease.releasedTerm
-    ? ok(`It stops by itself ${report.leaseMs} ms after it last read the lease${report.asks ? ', unless every other guard promises' : ''}.`)
-    : fail(`Its guard is not armed for term ${lease.releasedTerm}: it gives no proof by lapse.`, restart(config.id));
+    ? ok(
+        `It stops by itself ${report.leaseMs} ms after it last read the lease${report.asks ? ', unless every other guard promises' : ''}.`,
+      )
+    : fail(
+        `Its guard is not armed for term ${lease.releasedTerm}: it gives no proof by lapse.`,
+        restart(config.id),
+      );
 };
 
 const tellBuilds = (config: ValidatorConfig, fresh: Fresh): Diagnosis => {
   const builds = [...new Set(config.nodes.flatMap(({ id }) => fresh[id]?.build ?? []))];
-  if (builds.length === 0) return not('unknown', 'No guard tells its build.', `baton status ${config.id}`);
+  if (builds.length === 0) {
+    return not('unknown', 'No guard tells its build.', `baton status ${config.id}`);
+  }
   return builds.length === 1
     ? ok(`Every guard is build ${builds.join()}.`)
     : fail(`Guards are of builds ${builds.join(', ')}.`, 'Install one build on every node.');
@@ -169,7 +266,9 @@ const tellNode = (
   const next = restart(config.id);
   const report = of.fresh[id];
   if (!report) {
-    const why = of.known ? 'Its guard is silent: its report does not rise.' : 'Its guard has never reported.';
+    const why = of.known
+      ? 'Its guard is silent: its report does not rise.'
+      : 'Its guard has never reported.';
     return [
       ['guard', name, fail(why, next)],
       ['ready', name, not('unknown', 'Nobody knows: there is no fresh report.', next)],
@@ -177,9 +276,16 @@ const tellNode = (
   }
   const status = `baton status ${config.id}`;
   const ready = seenAs(of.quarantined, status, (held): Diagnosis => {
-    if (held.includes(id)) return fail('Not ready: it was fenced, and nobody has brought it back.', `baton readmit ${config.id} ${name}`);
+    if (held.includes(id)) {
+      return fail(
+        'Not ready: it was fenced, and nobody has brought it back.',
+        `baton readmit ${config.id} ${name}`,
+      );
+    }
     const why = notReady({ config, node: id, report, head: of.head, build: undefined });
-    return why === null ? ok(`Synced, at height ${String(report.height)}.`) : fail(`Not ready: ${why}.`, status);
+    return why === null
+      ? ok(`Synced, at height ${String(report.height)}.`)
+      : fail(`Not ready: ${why}.`, status);
   });
   return [
     ['guard', name, ok('Its guard is alive.')],
@@ -194,19 +300,33 @@ const tellGuards = (
 ): NamedDiagnosis[] => {
   const ids = config.nodes.map(({ id }) => id);
   const silent = silentIn(ids, [before, after]);
-  const fresh: Fresh = Object.fromEntries(ids.filter((id) => !silent.includes(id)).map((id) => [id, after[id]]));
+  const fresh: Fresh = Object.fromEntries(
+    ids.filter((id) => !silent.includes(id)).map((id) => [id, after[id]]),
+  );
   const head = Math.max(...ids.map((id) => fresh[id]?.height ?? 0));
   const holders = config.nodes.filter(({ id }) => id === lease?.holder);
   return [
-    ...config.nodes.flatMap((node) => tellNode(config, node, { fresh, known: after[node.id] !== undefined, head, quarantined })),
-    ...holders.map(({ name }): NamedDiagnosis => ['armed', name, tellArmed(config, lease as Lease, fresh)]),
+    ...config.nodes.flatMap((node) =>
+      tellNode(config, node, { fresh, known: after[node.id] !== undefined, head, quarantined }),
+    ),
+    ...holders.map(({ name }): NamedDiagnosis => [
+      'armed',
+      name,
+      tellArmed(config, lease as Lease, fresh),
+    ]),
     ['builds', null, tellBuilds(config, fresh)],
   ];
 };
 
 const tellPause = ({ validator, pause }: ValidatorSeen): Diagnosis =>
   seenAs(pause, `baton status ${validator}`, (found) =>
-    found ? not('warn', `Paused by ${found.by}: ${found.reason}. No failover starts.`, `baton resume ${validator}`) : ok('Not paused.'),
+    found
+      ? not(
+          'warn',
+          `Paused by ${found.by}: ${found.reason}. No failover starts.`,
+          `baton resume ${validator}`,
+        )
+      : ok('Not paused.'),
   );
 
 interface DoctorContext {
@@ -214,7 +334,11 @@ interface DoctorContext {
   readonly chains: ChainTable;
 }
 
-const ofOne = (seen: ValidatorSeen, config: ValidatorConfig, { nowMs, chains }: DoctorContext): NamedDiagnosis[] => {
+const ofOne = (
+  seen: ValidatorSeen,
+  config: ValidatorConfig,
+  { nowMs, chains }: DoctorContext,
+): NamedDiagnosis[] => {
   const { looks } = seen;
   return [
     ['configuration', null, tellConfig(config, chains)],
@@ -228,7 +352,11 @@ const ofOne = (seen: ValidatorSeen, config: ValidatorConfig, { nowMs, chains }: 
     ['drill', null, tellDrill(seen, config, nowMs)],
     ['fences', null, tellFences(seen, config, nowMs)],
     ...('value' in looks
-      ? tellGuards(config, { lease: valueOf(seen.lease), quarantined: seen.quarantined }, looks.value)
+      ? tellGuards(
+          config,
+          { lease: valueOf(seen.lease), quarantined: seen.quarantined },
+          looks.value,
+        )
       : [['guards', null, unseenAs(looks, `baton status ${config.id}`)] as NamedDiagnosis]),
   ];
 };
@@ -238,6 +366,8 @@ export const judgeValidator = (seen: ValidatorSeen, by: DoctorContext): Finding[
   const { validator } = seen;
   const config = valueOf(seen.config);
   const missing = (): Diagnosis => fail('It is not configured.', 'baton apply validators.yaml');
-  const told = config ? ofOne(seen, config, by) : [['configuration', null, seenAs(seen.config, `baton status ${validator}`, missing)] as const];
+  const told = config
+    ? ofOne(seen, config, by)
+    : [['configuration', null, seenAs(seen.config, `baton status ${validator}`, missing)] as const];
   return told.map(([check, node, one]) => ({ check, validator, node, ...one }));
 };

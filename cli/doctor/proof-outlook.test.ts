@@ -1,10 +1,31 @@
 import { describe, expect, test } from 'vitest';
-import { amber, birch, cedar, configOf, fencing, leaseOf, reportOf, robin, sam, t } from '../../test/support/core.ts';
 import type { EvidenceKind } from '../../core/safety/evidence.ts';
-import { canProve, changesFor, enoughBeside, outlookOf, outlooks, type Lost, type OutlookInput } from './proof-outlook.ts';
+import {
+  amber,
+  birch,
+  cedar,
+  configOf,
+  fencing,
+  leaseOf,
+  reportOf,
+  robin,
+  sam,
+  t,
+} from '../../test/support/core.ts';
+import {
+  canProve,
+  changesFor,
+  enoughBeside,
+  outlookOf,
+  outlooks,
+  type Lost,
+  type OutlookInput,
+} from './proof-outlook.ts';
 
 const running = { state: 'running', tag: 'baton' };
-const ec2 = (state: string, tag: string | null = 'baton'): Lost['machine'] => ({ value: { state, tag } });
+const ec2 = (state: string, tag: string | null = 'baton'): Lost['machine'] => ({
+  value: { state, tag },
+});
 const forgotten: Lost['machine'] = { value: undefined };
 const unseen = { unknown: 'Not known: no answer.' };
 
@@ -26,7 +47,17 @@ const inputOf = ({ lost = {}, change, more = {} }: Of = {}): OutlookInput => {
   const config = configOf(change);
   const [node] = config.nodes;
   if (!node) throw new Error('no node');
-  return { config, lease: leaseOf(), node, lost: lostOf(lost), to: cedar, caller: robin, stack: 'baton', guardSigns: true, ...more };
+  return {
+    config,
+    lease: leaseOf(),
+    node,
+    lost: lostOf(lost),
+    to: cedar,
+    caller: robin,
+    stack: 'baton',
+    guardSigns: true,
+    ...more,
+  };
 };
 const policy =
   (of: Record<string, unknown>, power: unknown = true) =>
@@ -35,8 +66,14 @@ const policy =
     one['nodes'] = (one['nodes'] as Record<string, unknown>[]).map((node) => ({ ...node, power }));
   };
 /** What is told of this kind, when the policy accepts it alone. */
-const told = (kind: EvidenceKind, of: Of = {}, power: unknown = true): readonly [string, string] => {
-  const [one, ...others] = outlookOf(inputOf({ change: policy({ evidence: [kind] }, power), ...of }));
+const told = (
+  kind: EvidenceKind,
+  of: Of = {},
+  power: unknown = true,
+): readonly [string, string] => {
+  const [one, ...others] = outlookOf(
+    inputOf({ change: policy({ evidence: [kind] }, power), ...of }),
+  );
   if (one?.kind !== kind || others.length > 0) throw new Error('not of this kind alone');
   return [one.outlook, one.sentence];
 };
@@ -55,7 +92,10 @@ test('each accepted kind is told, in the order of the policy', () => {
 
 describe('relinquished', () => {
   test('silence is no proof, and none is expected of it', () => {
-    expect(told('relinquished')).toEqual(['returns', 'Its guard is silent. That proves nothing: it would have to come back and say so.']);
+    expect(told('relinquished')).toEqual([
+      'returns',
+      'Its guard is silent. That proves nothing: it would have to come back and say so.',
+    ]);
     expect(told('relinquished', { lost: { machine: null } })[0]).toBe('returns');
     expect(told('relinquished', { lost: { machine: unseen } })[0]).toBe('returns');
     expect(told('relinquished', { lost: { machine: { broken: 'Broken.' } } })[0]).toBe('returns');
@@ -66,21 +106,40 @@ describe('relinquished', () => {
       'expected',
       'Its guard is alive, and gives up the term when it reads that it was taken.',
     ]);
-    expect(told('relinquished', { lost: { silent: false, machine: forgotten } })[0]).toBe('expected');
+    expect(told('relinquished', { lost: { silent: false, machine: forgotten } })[0]).toBe(
+      'expected',
+    );
   });
-  test.each([['terminated'], ['shutting-down']])('of a machine that is %s nothing comes any more', (state) => {
-    expect(told('relinquished', { lost: { machine: ec2(state) } })).toEqual(['never', 'Its machine is gone, and its guard with it.']);
-  });
+  test.each([['terminated'], ['shutting-down']])(
+    'of a machine that is %s nothing comes any more',
+    (state) => {
+      expect(told('relinquished', { lost: { machine: ec2(state) } })).toEqual([
+        'never',
+        'Its machine is gone, and its guard with it.',
+      ]);
+    },
+  );
   test('nor of one that EC2 has forgotten', () => {
     expect(told('relinquished', { lost: { machine: forgotten } })[0]).toBe('never');
   });
   test('what was given up in this very term stands already', () => {
     const gave = { report: reportOf({ relinquished: { term: t(2), watermark: null } }) };
-    expect(told('relinquished', { lost: gave, more: { lease: fencing() } })).toEqual(['expected', 'Its guard has given up term 2.']);
-    expect(told('relinquished', { lost: gave, more: { lease: fencing({ term: t(3) }) } })[0]).toBe('returns');
-    expect(told('relinquished', { lost: gave, more: { lease: leaseOf({ term: t(2) }) } })[0]).toBe('returns');
-    expect(told('relinquished', { lost: { report: reportOf() }, more: { lease: fencing() } })[0]).toBe('returns');
-    expect(told('relinquished', { lost: { report: undefined }, more: { lease: fencing() } })[0]).toBe('returns');
+    expect(told('relinquished', { lost: gave, more: { lease: fencing() } })).toEqual([
+      'expected',
+      'Its guard has given up term 2.',
+    ]);
+    expect(told('relinquished', { lost: gave, more: { lease: fencing({ term: t(3) }) } })[0]).toBe(
+      'returns',
+    );
+    expect(told('relinquished', { lost: gave, more: { lease: leaseOf({ term: t(2) }) } })[0]).toBe(
+      'returns',
+    );
+    expect(
+      told('relinquished', { lost: { report: reportOf() }, more: { lease: fencing() } })[0],
+    ).toBe('returns');
+    expect(
+      told('relinquished', { lost: { report: undefined }, more: { lease: fencing() } })[0],
+    ).toBe('returns');
   });
 });
 
@@ -90,13 +149,20 @@ describe('stopped', () => {
       'expected',
       'SSM calls its agent Online, which may be minutes old; a command that ran there would prove it.',
     ]);
-    expect(told('stopped', { lost: { agent: { value: 'Online' }, machine: null } })[0]).toBe('expected');
+    expect(told('stopped', { lost: { agent: { value: 'Online' }, machine: null } })[0]).toBe(
+      'expected',
+    );
   });
   test('not on a machine that EC2 shows as stopped, whatever SSM remembers', () => {
-    expect(told('stopped', { lost: { agent: { value: 'Online' }, machine: ec2('stopped') } })[0]).toBe('returns');
+    expect(
+      told('stopped', { lost: { agent: { value: 'Online' }, machine: ec2('stopped') } })[0],
+    ).toBe('returns');
   });
   test('nor where SSM does not reach it', () => {
-    expect(told('stopped')).toEqual(['returns', 'SSM does not reach it (ConnectionLost): no command runs there unless it comes back.']);
+    expect(told('stopped')).toEqual([
+      'returns',
+      'SSM does not reach it (ConnectionLost): no command runs there unless it comes back.',
+    ]);
     expect(told('stopped', { lost: { agent: { value: undefined } } })).toEqual([
       'returns',
       'SSM does not reach it (not known to SSM): no command runs there unless it comes back.',
@@ -104,11 +170,20 @@ describe('stopped', () => {
   });
   test('nor on one that is gone', () => {
     const lost = { agent: { value: 'Online' }, machine: ec2('terminated') };
-    expect(told('stopped', { lost })).toEqual(['never', 'Its machine is gone: no command runs on it.']);
+    expect(told('stopped', { lost })).toEqual([
+      'never',
+      'Its machine is gone: no command runs on it.',
+    ]);
   });
   test('what SSM does not tell is not known', () => {
-    expect(told('stopped', { lost: { agent: unseen } })).toEqual(['unknown', 'Not known: no answer.']);
-    expect(told('stopped', { lost: { agent: { broken: 'Broken.' } } })).toEqual(['unknown', 'Broken.']);
+    expect(told('stopped', { lost: { agent: unseen } })).toEqual([
+      'unknown',
+      'Not known: no answer.',
+    ]);
+    expect(told('stopped', { lost: { agent: { broken: 'Broken.' } } })).toEqual([
+      'unknown',
+      'Broken.',
+    ]);
   });
 });
 
@@ -123,21 +198,26 @@ describe('powered-off', () => {
     expect(told('powered-off', { lost: { machine: ec2(state) } })).toEqual(['expected', sentence]);
   });
   test('only what is terminated needs no order, and so no tag', () => {
-    for (const state of ['terminated', 'shutting-down']) expect(told('powered-off', { lost: { machine: ec2(state, null) } })[0]).toBe('expected');
-    for (const tag of [null, 'other'])
-      for (const state of ['running', 'stopping', 'stopped'])
+    for (const state of ['terminated', 'shutting-down']) {
+      expect(told('powered-off', { lost: { machine: ec2(state, null) } })[0]).toBe('expected');
+    }
+    for (const tag of [null, 'other']) {
+      for (const state of ['running', 'stopping', 'stopped']) {
         expect(told('powered-off', { lost: { machine: ec2(state, tag) } })).toEqual([
           'never',
           `EC2 shows it as ${state}, and without the tag baton=baton nothing may stop it.`,
         ]);
+      }
+    }
   });
   test('a machine that may have kept its memory proves nothing until it is terminated', () => {
     const machine = (state: string) => ({ value: { state, tag: 'baton', hibernates: true } });
-    for (const state of ['running', 'stopping', 'stopped'])
+    for (const state of ['running', 'stopping', 'stopped']) {
       expect(told('powered-off', { lost: { machine: machine(state) } })).toEqual([
         'never',
         `EC2 shows it as ${state}, and it is set up to hibernate: stopped does not prove that its memory is gone.`,
       ]);
+    }
     expect(told('powered-off', { lost: { machine: machine('terminated') } })[0]).toBe('expected');
   });
   test('of a machine that EC2 does not know any more nothing is shown, and nothing proven', () => {
@@ -146,7 +226,10 @@ describe('powered-off', () => {
     expect(told('powered-off', { lost: { machine: null } })).toEqual(told1);
   });
   test('what EC2 does not tell is not known', () => {
-    expect(told('powered-off', { lost: { machine: unseen } })).toEqual(['unknown', 'Not known: no answer.']);
+    expect(told('powered-off', { lost: { machine: unseen } })).toEqual([
+      'unknown',
+      'Not known: no answer.',
+    ]);
   });
   test('without power in the configuration a terminated machine proves nothing', () => {
     expect(told('powered-off', { lost: { machine: ec2('terminated') } }, false)).toEqual([
@@ -165,29 +248,48 @@ describe('powered-off', () => {
 
 describe('lapsed', () => {
   test('of a guard that was armed for the term that its node holds', () => {
-    expect(told('lapsed')).toEqual(['expected', 'Its guard was armed for term 1: surely closed 18579 ms after the term is taken.']);
+    expect(told('lapsed')).toEqual([
+      'expected',
+      'Its guard was armed for term 1: surely closed 18579 ms after the term is taken.',
+    ]);
   });
   test.each<[string, Partial<Lost>]>([
     ['of one that was not', { report: reportOf({ armed: false }) }],
     ['of one that was armed for another term', { report: reportOf({ armedTerm: t(2) }) }],
     ['without a report', { report: undefined }],
   ])('not %s', (_, lost) => {
-    expect(told('lapsed', { lost })).toEqual(['never', 'Its guard did not declare itself armed for term 1.']);
+    expect(told('lapsed', { lost })).toEqual([
+      'never',
+      'Its guard did not declare itself armed for term 1.',
+    ]);
   });
   test('of one that asks others only by the word of who was asked', () => {
     const asks = (...nodes: (typeof birch)[]) => ({ lost: { report: reportOf({ asks: nodes }) } });
     expect(told('lapsed', asks(birch, cedar))[0]).toBe('expected');
-    expect(told('lapsed', asks(birch))).toEqual(['never', `Its guard goes on while others promise, and ${cedar} is none whom it asked in term 1.`]);
+    expect(told('lapsed', asks(birch))).toEqual([
+      'never',
+      `Its guard goes on while others promise, and ${cedar} is none whom it asked in term 1.`,
+    ]);
   });
 });
 
 describe('attested', () => {
   test('by people beside who asks', () => {
-    expect(told('attested')).toEqual(['people', '1 of role/approver, not who asks, must state what they did to it: baton attest hub-1']);
+    expect(told('attested')).toEqual([
+      'people',
+      '1 of role/approver, not who asks, must state what they did to it: baton attest hub-1',
+    ]);
   });
   test('not when too few are left', () => {
-    const change = policy({ evidence: ['attested'], approvers: ['user/robin', 'user/sam'], quorum: 2 });
-    expect(told('attested', { change })).toEqual(['never', '2 of user/robin, user/sam must state it, and who asks may not: too few are left.']);
+    const change = policy({
+      evidence: ['attested'],
+      approvers: ['user/robin', 'user/sam'],
+      quorum: 2,
+    });
+    expect(told('attested', { change })).toEqual([
+      'never',
+      '2 of user/robin, user/sam must state it, and who asks may not: too few are left.',
+    ]);
   });
   test.each<[string[], number, boolean]>([
     [['user/sam'], 1, true],
@@ -229,43 +331,76 @@ describe('whether anything could prove it', () => {
 });
 
 describe('what a custodian could change', () => {
-  const assumptions = { lapsed: 'The clocks of our nodes run within 5 %.', attested: 'Whoever attests has seen it dark.' };
-  const byPower = 'power: true for amber, and powered-off in policy.evidence. EC2 shows it as terminated: proof, once the term is taken.';
+  const assumptions = {
+    lapsed: 'The clocks of our nodes run within 5 %.',
+    attested: 'Whoever attests has seen it dark.',
+  };
+  const byPower =
+    'power: true for amber, and powered-off in policy.evidence. EC2 shows it as terminated: proof, once the term is taken.';
   const byLapse = [
     'lapsed in policy.evidence, with policy.assumptions.lapsed: clocks within 5 %, no machine resumed.',
     'Its guard was armed for term 1: surely closed 18579 ms after the term is taken.',
   ].join(' ');
-  const byPeople = 'attested in policy.evidence, with policy.assumptions.attested and approvers beside who asks: a second person states it.';
+  const byPeople =
+    'attested in policy.evidence, with policy.assumptions.attested and approvers beside who asks: a second person states it.';
   const gone = { machine: ec2('terminated') };
-  const changes = (change: Of['change'], lost: Partial<Lost> = gone, more: Of['more'] = {}): string[] =>
-    changesFor(inputOf({ lost, more, ...(change ? { change } : {}) }));
+  const changes = (
+    change: Of['change'],
+    lost: Partial<Lost> = gone,
+    more: Of['more'] = {},
+  ): string[] => changesFor(inputOf({ lost, more, ...(change ? { change } : {}) }));
 
   test('the strongest stands first', () => {
     expect(changes(policy({ evidence: ['stopped'] }, false))).toEqual([byPower, byLapse, byPeople]);
   });
   test.each<[string, Of['change']]>([
-    ['power without the kind', policy({ evidence: ['stopped', 'lapsed', 'attested'], assumptions }, true)],
-    ['the kind without power', policy({ evidence: ['powered-off', 'lapsed', 'attested'], assumptions }, false)],
+    [
+      'power without the kind',
+      policy({ evidence: ['stopped', 'lapsed', 'attested'], assumptions }, true),
+    ],
+    [
+      'the kind without power',
+      policy({ evidence: ['powered-off', 'lapsed', 'attested'], assumptions }, false),
+    ],
   ])('%s is half of it', (_, change) => {
     expect(changes(change)).toEqual([byPower]);
   });
   test('of what the policy accepts already nothing is said', () => {
-    expect(changes(policy({ evidence: ['powered-off', 'lapsed', 'attested'], assumptions }))).toEqual([]);
+    expect(
+      changes(policy({ evidence: ['powered-off', 'lapsed', 'attested'], assumptions })),
+    ).toEqual([]);
   });
   test('nor of what would not help', () => {
-    expect(changes(policy({ evidence: ['stopped'] }, false), { machine: forgotten, report: undefined })).toEqual([byPeople]);
-    expect(changes(policy({ evidence: ['stopped'] }, false), { machine: unseen, report: undefined })).toEqual([byPeople]);
+    expect(
+      changes(policy({ evidence: ['stopped'] }, false), { machine: forgotten, report: undefined }),
+    ).toEqual([byPeople]);
+    expect(
+      changes(policy({ evidence: ['stopped'] }, false), { machine: unseen, report: undefined }),
+    ).toEqual([byPeople]);
   });
   test('nor of lapse where the policy forbids it', () => {
-    expect(changes(policy({ evidence: ['stopped'], onControlPlaneLoss: 'hold' }, false))).toEqual([byPower, byPeople]);
+    expect(changes(policy({ evidence: ['stopped'], onControlPlaneLoss: 'hold' }, false))).toEqual([
+      byPower,
+      byPeople,
+    ]);
     const daemon = (one: Record<string, unknown>): void => {
       policy({ evidence: ['stopped'] }, false)(one);
-      one['chain'] = { kind: 'systemd', progressPath: '/p', progressPointer: '/p', headPath: '/h', headPointer: '/h' };
+      one['chain'] = {
+        kind: 'systemd',
+        progressPath: '/p',
+        progressPointer: '/p',
+        headPath: '/h',
+        headPointer: '/h',
+      };
     };
     expect(changes(daemon, gone, { guardSigns: false })).toEqual([byPower, byPeople]);
   });
   test('people are named while too few may state it', () => {
-    const change = policy({ evidence: ['powered-off', 'lapsed', 'attested'], approvers: ['user/robin'], assumptions });
+    const change = policy({
+      evidence: ['powered-off', 'lapsed', 'attested'],
+      approvers: ['user/robin'],
+      assumptions,
+    });
     expect(changes(change)).toEqual([byPeople]);
     expect(changes(change, gone, { caller: sam })).toEqual([]);
   });

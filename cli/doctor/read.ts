@@ -1,14 +1,14 @@
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { canonicalJson } from '../../core/canonical.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
-import type { Observed } from './finding.ts';
-import { canonicalJson } from '../../core/canonical.ts';
 import { durationMs } from '../../core/safety/time.ts';
-import type { KmsKeyLook } from './judge-kms.ts';
 import type { Context } from '../context.ts';
 import { publicKeyFor } from '../kms-key.ts';
 import { valueOf } from '../plan/text.ts';
+import type { Observed } from './finding.ts';
+import type { KmsKeyLook } from './judge-kms.ts';
 import type { DocumentSeen, StackFacts, ValidatorFacts } from './stack-reader.ts';
 
 /** Reads what judge.ts judges. */
@@ -23,7 +23,9 @@ export const seenOf = async <T>(read: Promise<T>): Promise<Observed<T>> => {
     return { value: await read };
   } catch (error) {
     if (!(error instanceof BatonError)) throw error;
-    return error.code === 'LeaseInvalid' ? { broken: error.message } : { unknown: `Not known: ${error.message}.` };
+    return error.code === 'LeaseInvalid'
+      ? { broken: error.message }
+      : { unknown: `Not known: ${error.message}.` };
   }
 };
 
@@ -33,35 +35,60 @@ const documentsOf = (context: Context, signal: AbortSignal): Promise<DocumentSee
       const file = join(root, 'documents', `${name}.yaml`);
       const here = valueOf(await readFile(file, 'utf8'), file);
       const full = `${context.look.stack}-${name}`;
-      return { name: full, same: canonicalJson(await context.look.document(full, signal)) === canonicalJson(here) };
+      return {
+        name: full,
+        same: canonicalJson(await context.look.document(full, signal)) === canonicalJson(here),
+      };
     }),
   );
 
 const runbookNames = async (): Promise<string[]> =>
-  (await readdir(join(root, 'docs', 'runbooks'))).filter((file) => file.endsWith('.md') && file !== 'README.md').map((file) => file.slice(0, -3));
+  (await readdir(join(root, 'docs', 'runbooks')))
+    .filter((file) => file.endsWith('.md') && file !== 'README.md')
+    .map((file) => file.slice(0, -3));
 
 export const readDeployed = async (context: Context): Promise<StackFacts> => {
   const signal = context.clock.timeout(readMs);
   const { look } = context;
-  const [documents, keyState, alarms, subscriptions, schedules, clockAheadMs, runbooks] = await Promise.all([
-    seenOf(documentsOf(context, signal)),
-    seenOf(look.keyState(signal)),
-    seenOf(look.alarms(signal)),
-    seenOf(look.subscriptions(signal)),
-    seenOf(look.schedules(signal)),
-    seenOf(look.clockAheadMs(signal)),
-    runbookNames(),
-  ]);
-  return { stack: look.stack, documents, keyState, alarms, subscriptions, schedules, clockAheadMs, runbooks };
+  const [documents, keyState, alarms, subscriptions, schedules, clockAheadMs, runbooks] =
+    await Promise.all([
+      seenOf(documentsOf(context, signal)),
+      seenOf(look.keyState(signal)),
+      seenOf(look.alarms(signal)),
+      seenOf(look.subscriptions(signal)),
+      seenOf(look.schedules(signal)),
+      seenOf(look.clockAheadMs(signal)),
+      runbookNames(),
+    ]);
+  return {
+    stack: look.stack,
+    documents,
+    keyState,
+    alarms,
+    subscriptions,
+    schedules,
+    clockAheadMs,
+    runbooks,
+  };
 };
 
-const readKmsKey = async ({ kmsKeys }: Context, config: ValidatorConfig, signal: AbortSignal): Promise<KmsKeyLook | null> => {
+const readKmsKey = async (
+  { kmsKeys }: Context,
+  config: ValidatorConfig,
+  signal: AbortSignal,
+): Promise<KmsKeyLook | null> => {
   if (config.kmsKey === undefined) return null;
-  const [key, policy] = await Promise.all([seenOf(kmsKeys.read(config.kmsKey, signal)), seenOf(kmsKeys.policy(config.kmsKey, signal))]);
+  const [key, policy] = await Promise.all([
+    seenOf(kmsKeys.read(config.kmsKey, signal)),
+    seenOf(kmsKeys.policy(config.kmsKey, signal)),
+  ]);
   return { key, policy, publicKey: publicKeyFor(config) };
 };
 
-export const readMachines = async (context: Context, config: ValidatorConfig): Promise<ValidatorFacts> => {
+export const readMachines = async (
+  context: Context,
+  config: ValidatorConfig,
+): Promise<ValidatorFacts> => {
   const signal = context.clock.timeout(readMs);
   const { look, records, chains } = context;
   const nodes = config.nodes.map(({ id }) => id);

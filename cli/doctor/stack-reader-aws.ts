@@ -3,7 +3,11 @@ import { DescribeInstancesCommand, type EC2Client } from '@aws-sdk/client-ec2';
 import { DescribeKeyCommand, type KMSClient } from '@aws-sdk/client-kms';
 import { ListSchedulesCommand, type SchedulerClient } from '@aws-sdk/client-scheduler';
 import { ListSubscriptionsByTopicCommand, type SNSClient } from '@aws-sdk/client-sns';
-import { DescribeInstanceInformationCommand, GetDocumentCommand, type SSMClient } from '@aws-sdk/client-ssm';
+import {
+  DescribeInstanceInformationCommand,
+  GetDocumentCommand,
+  type SSMClient,
+} from '@aws-sdk/client-ssm';
 import { GetCallerIdentityCommand, type STSClient } from '@aws-sdk/client-sts';
 import { BatonError } from '../../core/errors.ts';
 import type { NodeId } from '../../core/safety/ids.ts';
@@ -36,11 +40,17 @@ const asked = async <T>(what: string, call: () => Promise<T>): Promise<T> => {
   try {
     return await call();
   } catch (cause) {
-    throw new BatonError('ProbeFailed', `${what} gives no answer: ${(cause as Error).name}`, { cause, fix: 'Look at your role, then run it again.' });
+    throw new BatonError('ProbeFailed', `${what} gives no answer: ${(cause as Error).name}`, {
+      cause,
+      fix: 'Look at your role, then run it again.',
+    });
   }
 };
 
-/** Every page of a list. What stands on later pages than ten is not known, so then there is no answer. */
+/**
+ * Every page of a list. What stands on later pages than ten is not known, so then there is no
+ * answer.
+ */
 const pages = async <T>(
   what: string,
   page: (token: string | undefined) => Promise<{ items: readonly T[]; next: string | undefined }>,
@@ -53,13 +63,20 @@ const pages = async <T>(
     if (next === undefined) return all;
     token = next;
   }
-  throw new BatonError('ProbeFailed', `${what} has more than ${maxPages} pages`, { fix: 'Look by hand.' });
+  throw new BatonError('ProbeFailed', `${what} has more than ${maxPages} pages`, {
+    fix: 'Look by hand.',
+  });
 };
 
 const alarmsOf = ({ clients, stack }: LookOptions, signal: AbortSignal): Promise<AlarmSeen[]> =>
   pages('cloudwatch:DescribeAlarms', async (token) => {
     const found = await clients.cloudwatch.send(
-      new DescribeAlarmsCommand({ AlarmNamePrefix: `${stack}-`, AlarmTypes: ['MetricAlarm', 'CompositeAlarm'], MaxRecords: 100, NextToken: token }),
+      new DescribeAlarmsCommand({
+        AlarmNamePrefix: `${stack}-`,
+        AlarmTypes: ['MetricAlarm', 'CompositeAlarm'],
+        MaxRecords: 100,
+        NextToken: token,
+      }),
       { abortSignal: signal },
     );
     const all = [...(found.MetricAlarms ?? []), ...(found.CompositeAlarms ?? [])];
@@ -73,10 +90,16 @@ const alarmsOf = ({ clients, stack }: LookOptions, signal: AbortSignal): Promise
     return { items, next: found.NextToken };
   });
 
-const subscriptionsOf = async ({ clients, topic }: LookOptions, signal: AbortSignal): ReturnType<StackLook['subscriptions']> => {
+const subscriptionsOf = async (
+  { clients, topic }: LookOptions,
+  signal: AbortSignal,
+): ReturnType<StackLook['subscriptions']> => {
   if (topic === undefined) return null;
   const all = await pages('sns:ListSubscriptionsByTopic', async (token) => {
-    const found = await clients.sns.send(new ListSubscriptionsByTopicCommand({ TopicArn: topic, NextToken: token }), { abortSignal: signal });
+    const found = await clients.sns.send(
+      new ListSubscriptionsByTopicCommand({ TopicArn: topic, NextToken: token }),
+      { abortSignal: signal },
+    );
     return { items: found.Subscriptions ?? [], next: found.NextToken };
   });
   const confirmed = all.filter(({ SubscriptionArn: arn }) => arn?.startsWith('arn:')).length;
@@ -90,7 +113,9 @@ const aheadOf = async ({ clients, clock }: LookOptions, signal: AbortSignal): Pr
   command.middlewareStack.add(
     (next) => async (args) => {
       const reply = await next(args);
-      date = (reply.response as { headers?: Record<string, unknown> } | undefined)?.headers?.['date'];
+      date = (reply.response as { headers?: Record<string, unknown> } | undefined)?.headers?.[
+        'date'
+      ];
       return reply;
     },
     { step: 'deserialize', priority: 'high' },
@@ -98,23 +123,38 @@ const aheadOf = async ({ clients, clock }: LookOptions, signal: AbortSignal): Pr
   const before = clock.epochMs();
   await asked('sts:GetCallerIdentity', () => clients.sts.send(command, { abortSignal: signal }));
   const told = typeof date === 'string' ? Date.parse(date) : Number.NaN;
-  if (Number.isNaN(told)) throw new BatonError('ProbeFailed', 'AWS’s reply has no date', { fix: 'Run it again.' });
+  if (Number.isNaN(told)) {
+    throw new BatonError('ProbeFailed', 'AWS’s reply has no date', { fix: 'Run it again.' });
+  }
   return (before + clock.epochMs()) / 2 - told;
 };
 
-const agentsOf = async ({ clients }: LookOptions, nodes: readonly NodeId[], signal: AbortSignal): Promise<Record<string, string | undefined>> => {
+const agentsOf = async (
+  { clients }: LookOptions,
+  nodes: readonly NodeId[],
+  signal: AbortSignal,
+): Promise<Record<string, string | undefined>> => {
   const all = await pages('ssm:DescribeInstanceInformation', async (token) => {
     const filter = { Key: 'InstanceIds', Values: [...nodes] };
-    const found = await clients.ssm.send(new DescribeInstanceInformationCommand({ Filters: [filter], NextToken: token }), { abortSignal: signal });
+    const found = await clients.ssm.send(
+      new DescribeInstanceInformationCommand({ Filters: [filter], NextToken: token }),
+      { abortSignal: signal },
+    );
     return { items: found.InstanceInformationList ?? [], next: found.NextToken };
   });
   return Object.fromEntries(all.map(({ InstanceId: id = '', PingStatus: ping }) => [id, ping]));
 };
 
 /** One call for each: a single unknown id makes EC2 refuse all of a list. */
-const machineOf = async ({ clients }: LookOptions, node: NodeId, signal: AbortSignal): Promise<MachineSeen | undefined> => {
+const machineOf = async (
+  { clients }: LookOptions,
+  node: NodeId,
+  signal: AbortSignal,
+): Promise<MachineSeen | undefined> => {
   try {
-    const found = await clients.ec2.send(new DescribeInstancesCommand({ InstanceIds: [node] }), { abortSignal: signal });
+    const found = await clients.ec2.send(new DescribeInstancesCommand({ InstanceIds: [node] }), {
+      abortSignal: signal,
+    });
     const [machine] = (found.Reservations ?? []).flatMap(({ Instances }) => Instances ?? []);
     return (
       machine && {
@@ -135,20 +175,37 @@ export const lookBySdk = (options: LookOptions): StackLook => {
     stack,
     document: (name, signal) =>
       asked(`ssm:GetDocument of ${name}`, async () => {
-        const found = await clients.ssm.send(new GetDocumentCommand({ Name: name, DocumentFormat: 'JSON' }), { abortSignal: signal });
+        const found = await clients.ssm.send(
+          new GetDocumentCommand({ Name: name, DocumentFormat: 'JSON' }),
+          { abortSignal: signal },
+        );
         return JSON.parse(found.Content ?? '') as unknown;
       }),
     keyState: (signal) =>
       asked(
         'kms:DescribeKey',
-        async () => (await clients.kms.send(new DescribeKeyCommand({ KeyId: keyId }), { abortSignal: signal })).KeyMetadata?.KeyState ?? 'unknown',
+        async () =>
+          (
+            await clients.kms.send(new DescribeKeyCommand({ KeyId: keyId }), {
+              abortSignal: signal,
+            })
+          ).KeyMetadata?.KeyState ?? 'unknown',
       ),
     alarms: (signal) => alarmsOf(options, signal),
     subscriptions: (signal) => subscriptionsOf(options, signal),
     schedules: (signal) =>
       pages('scheduler:ListSchedules', async (token) => {
-        const found = await clients.scheduler.send(new ListSchedulesCommand({ NamePrefix: `${stack}-`, NextToken: token }), { abortSignal: signal });
-        return { items: (found.Schedules ?? []).map(({ Name: name = '', State: state = '' }) => ({ name, state })), next: found.NextToken };
+        const found = await clients.scheduler.send(
+          new ListSchedulesCommand({ NamePrefix: `${stack}-`, NextToken: token }),
+          { abortSignal: signal },
+        );
+        return {
+          items: (found.Schedules ?? []).map(({ Name: name = '', State: state = '' }) => ({
+            name,
+            state,
+          })),
+          next: found.NextToken,
+        };
       }),
     clockAheadMs: (signal) => aheadOf(options, signal),
     agents: (nodes, signal) => agentsOf(options, nodes, signal),

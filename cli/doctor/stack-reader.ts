@@ -1,8 +1,11 @@
-import type { KmsKeyLook } from './judge-kms.ts';
-import type { Observed } from './finding.ts';
 import type { NodeId } from '../../core/safety/ids.ts';
+import type { Observed } from './finding.ts';
+import type { KmsKeyLook } from './judge-kms.ts';
 
-/** What `baton doctor` asks AWS about the stack and the machines. Reads only. Each rejects with a BatonError when there is no answer. */
+/**
+ * What `baton doctor` asks AWS about the stack and the machines. Reads only. Each rejects with a
+ * BatonError when there is no answer.
+ */
 
 export interface AlarmSeen {
   readonly name: string;
@@ -31,14 +34,24 @@ export interface StackLook {
   keyState(signal: AbortSignal): Promise<string>;
   alarms(signal: AbortSignal): Promise<readonly AlarmSeen[]>;
   /** Null when nobody said which topic. */
-  subscriptions(signal: AbortSignal): Promise<{ readonly confirmed: number; readonly pending: number } | null>;
-  schedules(signal: AbortSignal): Promise<readonly { readonly name: string; readonly state: string }[]>;
+  subscriptions(
+    signal: AbortSignal,
+  ): Promise<{ readonly confirmed: number; readonly pending: number } | null>;
+  schedules(
+    signal: AbortSignal,
+  ): Promise<readonly { readonly name: string; readonly state: string }[]>;
   /** How far this machine's clock is ahead of AWS's, in milliseconds, to about a second. */
   clockAheadMs(signal: AbortSignal): Promise<number>;
   /** What SSM says of the agents that it knows. */
-  agents(nodes: readonly NodeId[], signal: AbortSignal): Promise<Readonly<Record<string, string | undefined>>>;
+  agents(
+    nodes: readonly NodeId[],
+    signal: AbortSignal,
+  ): Promise<Readonly<Record<string, string | undefined>>>;
   /** The instances that EC2 knows. */
-  machines(nodes: readonly NodeId[], signal: AbortSignal): Promise<Readonly<Record<string, MachineSeen | undefined>>>;
+  machines(
+    nodes: readonly NodeId[],
+    signal: AbortSignal,
+  ): Promise<Readonly<Record<string, MachineSeen | undefined>>>;
 }
 
 /** A document of the stack beside the one of this checkout. */

@@ -1,20 +1,35 @@
 import { describe, expect, test } from 'vitest';
 import { validatorId } from '../../core/safety/ids.ts';
-import { configOf } from '../../test/support/core.ts';
 import { minutesPerMonth } from '../../local/cost/model.ts';
 import { readPrices } from '../../local/cost/prices.ts';
+import { configOf } from '../../test/support/core.ts';
 import { tellWatchers, watcherUsd } from './watchers.ts';
 
-/** So many validators, so many of them on each chain, and what `baton doctor` says of so many watchers. */
+/**
+ * So many validators, so many of them on each chain, and what `baton doctor` says of so many
+ * watchers.
+ */
 const told = (validators: number, perChain: number, watchers: number): string => {
   const configs = Array.from({ length: validators }, (_, index) => ({
     ...configOf(),
     id: validatorId.parse(`v-${index}`),
-    vantages: ['one', 'two'].map((name) => ({ name, url: `http://${name}.example.com:${1_000 + Math.floor(index / perChain)}` })),
+    vantages: ['one', 'two'].map((name) => ({
+      name,
+      url: `http://${name}.example.com:${1_000 + Math.floor(index / perChain)}`,
+    })),
   }));
-  const schedules = Array.from({ length: watchers }, (_, at) => ({ name: `baton-WatchSchedule${at === 0 ? '' : at}-ABC${at}`, state: 'ENABLED' }));
-  const others = ['baton-SurveySchedule-X', 'baton-WatchScheduleOfMine'].map((name) => ({ name, state: 'ENABLED' }));
-  const { state, sentence, next } = tellWatchers({ stack: 'baton', schedules: { value: [...schedules, ...others] } }, configs);
+  const schedules = Array.from({ length: watchers }, (_, at) => ({
+    name: `baton-WatchSchedule${at === 0 ? '' : at}-ABC${at}`,
+    state: 'ENABLED',
+  }));
+  const others = ['baton-SurveySchedule-X', 'baton-WatchScheduleOfMine'].map((name) => ({
+    name,
+    state: 'ENABLED',
+  }));
+  const { state, sentence, next } = tellWatchers(
+    { stack: 'baton', schedules: { value: [...schedules, ...others] } },
+    configs,
+  );
   return `${state}: ${sentence}${next === null ? '' : ` ${next.split('   ')[0]}`}`;
 };
 const fleet = (validators: number, sets: number, watchers: number): string =>
@@ -31,7 +46,12 @@ describe('how many watchers a fleet needs', () => {
     [2_001, 100, 2, `warn: ${fleet(2001, 21, 2)}: ${more} WatchShards=5`],
     [10_000, 100, 5, `warn: ${fleet(10000, 100, 5)}: ${more} WatchShards=10`],
     [10_000, 100, 10, `ok: ${fleet(10000, 100, 10)}.`],
-    [600, 1, 10, `warn: ${fleet(600, 600, 10)}: more than ten have time for in 256 MB. sam deploy --parameter-overrides WatchMemoryMb=1769`],
+    [
+      600,
+      1,
+      10,
+      `warn: ${fleet(600, 600, 10)}: more than ten have time for in 256 MB. sam deploy --parameter-overrides WatchMemoryMb=1769`,
+    ],
   ])('%i validators, %i of each chain, %i watchers', (validators, perChain, watchers, expected) => {
     expect(told(validators, perChain, watchers)).toBe(expected);
   });
@@ -44,10 +64,14 @@ describe('how many watchers a fleet needs', () => {
     expect(told(4_000, 100, 10)).toMatch(/^ok: /);
   });
   test('a month of a watcher is what the prices say', () => {
-    expect(watcherUsd).toBe(Number((60 * 0.25 * minutesPerMonth * readPrices().prices.lambdaGbSecond.usd).toFixed(2)));
+    expect(watcherUsd).toBe(
+      Number((60 * 0.25 * minutesPerMonth * readPrices().prices.lambdaGbSecond.usd).toFixed(2)),
+    );
   });
   test('what nobody may read is unknown', () => {
-    expect(tellWatchers({ stack: 'baton', schedules: { unknown: 'Not known: no.' } }, [configOf()])).toEqual({
+    expect(
+      tellWatchers({ stack: 'baton', schedules: { unknown: 'Not known: no.' } }, [configOf()]),
+    ).toEqual({
       state: 'unknown',
       sentence: 'Not known: no.',
       next: 'baton doctor',

@@ -1,18 +1,19 @@
-import { registry } from '../../chains/registry.ts';
 import { link, open, readFile, realpath, rename, stat, unlink } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { Document, isSeq } from 'yaml';
-import type { ValidatorsFile } from '../../core/config/config.ts';
-import { BatonError } from '../../core/errors.ts';
-import { parseValidatorsFile } from '../../core/config/validators-file.ts';
+import { registry } from '../../chains/registry.ts';
 import { canonicalJson } from '../../core/canonical.ts';
+import type { ValidatorsFile } from '../../core/config/config.ts';
+import { parseValidatorsFile } from '../../core/config/validators-file.ts';
+import { BatonError } from '../../core/errors.ts';
 import { randomHex } from '../../runtime/clock.ts';
 import { documentOf, valueOf } from '../plan/text.ts';
 import type { InitAnswers } from './answers.ts';
 
 /** The text of validators.yaml with what was answered, and how it gets onto the disk. */
 
-const header = ' One file for the whole fleet. `baton plan` tells what it would change, `baton apply` writes it.';
+const header =
+  ' One file for the whole fleet. `baton plan` tells what it would change, `baton apply` writes it.';
 const about: Readonly<Record<string, string>> = {
   holder: ' who signs at first; afterwards the lease knows',
   nodes: ' machines that could sign',
@@ -23,7 +24,8 @@ const format = { lineWidth: 0 } as const;
 
 const explained = (document: Document): string => {
   document.commentBefore = header;
-  const one = document.getIn(['validators', 0], true) as { items?: { key: { value?: unknown; commentBefore?: string | null } }[] } | undefined;
+  const one = document.getIn(['validators', 0], true) as
+    { items?: { key: { value?: unknown; commentBefore?: string | null } }[] } | undefined;
   for (const { key } of one?.items ?? []) {
     const comment = about[String(key.value)];
     if (comment !== undefined) key.commentBefore = comment;
@@ -36,16 +38,27 @@ export interface Made {
   readonly file: ValidatorsFile;
 }
 
-const made = (text: string, file: string): Made => ({ text, file: parseValidatorsFile(valueOf(text, file), registry) });
+const made = (text: string, file: string): Made => ({
+  text,
+  file: parseValidatorsFile(valueOf(text, file), registry),
+});
 
 /** A file that holds this validator alone. @throws BatonError as `apply` would. */
 export const newFile = (answers: InitAnswers, file: string): Made => {
-  if (!('validator' in answers))
-    throw new BatonError('InputInvalid', 'a node is added to a file that is there', { field: '--add', fix: 'Type it again with --add.' });
+  if (!('validator' in answers)) {
+    throw new BatonError('InputInvalid', 'a node is added to a file that is there', {
+      field: '--add',
+      fix: 'Type it again with --add.',
+    });
+  }
   return made(explained(new Document({ version: 1, validators: [answers.validator] })), file);
 };
 
-const addNode = (document: Document, { validator, ...node }: Extract<InitAnswers, { node: unknown }>['node'], file: ValidatorsFile): void => {
+const addNode = (
+  document: Document,
+  { validator, ...node }: Extract<InitAnswers, { node: unknown }>['node'],
+  file: ValidatorsFile,
+): void => {
   const at = file.validators.findIndex(({ id }) => id === validator);
   if (at < 0) {
     throw new BatonError('ValidatorUnknown', `${validator} does not stand in the file`, {
@@ -56,21 +69,34 @@ const addNode = (document: Document, { validator, ...node }: Extract<InitAnswers
   document.addIn(['validators', at, 'nodes'], document.createNode(node));
 };
 
-/** The file with one validator or node more. Its comments stay, and everything else says what it said. @throws BatonError as `apply` would. */
+/**
+ * The file with one validator or node more. Its comments stay, and everything else says what it
+ * said.
+ * @throws BatonError as `apply` would.
+ */
 export const addedTo = (text: string, answers: InitAnswers, file: string): Made => {
   const before = parseValidatorsFile(valueOf(text, file), registry);
   const document = documentOf(text, file);
   if ('node' in answers) addNode(document, answers.node, before);
-  else if (isSeq(document.get('validators'))) document.addIn(['validators'], document.createNode(answers.validator));
+  else if (isSeq(document.get('validators'))) {
+    document.addIn(['validators'], document.createNode(answers.validator));
+  }
   const after = made(document.toString(format), file);
   const same = (id: string, index: number): boolean => {
     const old = before.validators[index];
     const now = after.file.validators[index];
-    const wanted = 'node' in answers && answers.node.validator === id && now ? { ...now, nodes: now.nodes.slice(0, -1) } : now;
+    const wanted =
+      'node' in answers && answers.node.validator === id && now
+        ? { ...now, nodes: now.nodes.slice(0, -1) }
+        : now;
     return canonicalJson(old) === canonicalJson(wanted);
   };
   if (before.validators.every(({ id }, index) => same(id, index))) return after;
-  throw new BatonError('ConfigInvalid', `${file} is built so that something else in it would change too`, { fix: 'Add it by hand.' });
+  throw new BatonError(
+    'ConfigInvalid',
+    `${file} is built so that something else in it would change too`,
+    { fix: 'Add it by hand.' },
+  );
 };
 
 const alreadyThere = (file: string): BatonError =>
@@ -85,7 +111,10 @@ export const textOf = async (file: string): Promise<string | undefined> => {
     return await readFile(file, 'utf8');
   } catch (cause) {
     if ((cause as { code?: unknown }).code === 'ENOENT') return undefined;
-    throw new BatonError('ConfigInvalid', `cannot read ${file}`, { cause, fix: 'Give another path with --out.' });
+    throw new BatonError('ConfigInvalid', `cannot read ${file}`, {
+      cause,
+      fix: 'Give another path with --out.',
+    });
   }
 };
 
@@ -111,9 +140,13 @@ const put = async (text: string, file: string, over: Overwrite): Promise<void> =
     await handle.close();
     // A link fails when somebody made the file in between; a rename would not.
     if (over !== 'anything' && over.exactly === null) await link(beside, target);
-    else if (over !== 'anything' && (await textOf(target)) !== over.exactly)
-      throw new BatonError('PlanChanged', `${file} was changed in between; nothing was written`, { fix: 'Run it again.' });
-    else await rename(beside, target);
+    else if (over !== 'anything' && (await textOf(target)) !== over.exactly) {
+      throw new BatonError('PlanChanged', `${file} was changed in between; nothing was written`, {
+        fix: 'Run it again.',
+      });
+    } else {
+      await rename(beside, target);
+    }
   } finally {
     await handle.close().catch(() => undefined);
     await unlink(beside).catch(() => undefined);
@@ -131,6 +164,9 @@ export const writeWhole = async (text: string, file: string, over: Overwrite): P
   } catch (cause) {
     if (cause instanceof BatonError) throw cause;
     if ((cause as { code?: unknown }).code === 'EEXIST') throw alreadyThere(file);
-    throw new BatonError('ConfigInvalid', `cannot write ${file}`, { cause, fix: 'Give a path that you may write with --out.' });
+    throw new BatonError('ConfigInvalid', `cannot write ${file}`, {
+      cause,
+      fix: 'Give a path that you may write with --out.',
+    });
   }
 };

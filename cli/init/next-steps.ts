@@ -14,7 +14,10 @@ export interface NodeSteps {
   readonly role: string;
   /** Tags of the role: they say which items of the table this node may read and write. */
   readonly tags: Readonly<Record<string, string>>;
-  /** Leading keys that its policies then allow it: the lease to read, or the arbiter to ask and its membership to read; its own report to write. */
+  /**
+   * Leading keys that its policies then allow it: the lease to read, or the arbiter to ask and its
+   * membership to read; its own report to write.
+   */
   readonly keys: readonly string[];
   /** Outputs of the stack that name the policies to attach. */
   readonly policies: readonly string[];
@@ -29,7 +32,10 @@ const roleOf = (principal: string): string => {
   return (principal.includes(':assumed-role/') ? names[0] : names.at(-1)) ?? '';
 };
 
-/** With policy `ask`: where this guard is asked, and every other node; how to make the keys is in docs/ways-to-run.md. */
+/**
+ * With policy `ask`: where this guard is asked, and every other node; how to make the keys is in
+ * docs/ways-to-run.md.
+ */
 const peersFor = ({ nodes, policy }: ValidatorConfig, id: string): Record<string, unknown> =>
   policy.onControlPlaneLoss === 'ask'
     ? {
@@ -38,12 +44,20 @@ const peersFor = ({ nodes, policy }: ValidatorConfig, id: string): Record<string
           keyFile: '/etc/baton/peer.pem',
           nodes: nodes
             .filter((other) => other.id !== id)
-            .map(({ id: node, name }) => ({ node, address: `ADDRESS-OF-${name}:7946`, publicKey: 'BASE64' })),
+            .map(({ id: node, name }) => ({
+              node,
+              address: `ADDRESS-OF-${name}:7946`,
+              publicKey: 'BASE64',
+            })),
         },
       }
     : {};
 
-export const nodeSteps = (config: ValidatorConfig, { id, name, principal }: NodeConfig, install: Install): NodeSteps => {
+export const nodeSteps = (
+  config: ValidatorConfig,
+  { id, name, principal }: NodeConfig,
+  install: Install,
+): NodeSteps => {
   const { unit = 'NAME.service' } = install;
   const { setup, socketOf } = chainOf(config);
   const activeActive = config.custody === 'gate';
@@ -53,8 +67,17 @@ export const nodeSteps = (config: ValidatorConfig, { id, name, principal }: Node
     node: name,
     role: roleOf(principal),
     tags: { 'baton-node': id, 'baton-validator': config.id },
-    keys: [...(activeActive ? [`arbiter#${config.id}`, `member#${config.id}#${id}`] : [`lease#${config.id}`]), `node#${config.id}#${id}`],
-    policies: ['NodePolicyArn', ...(activeActive ? ['GateNodePolicyArn'] : []), ...(config.kmsKey === undefined ? [] : ['SigningNodePolicyArn'])],
+    keys: [
+      ...(activeActive
+        ? [`arbiter#${config.id}`, `member#${config.id}#${id}`]
+        : [`lease#${config.id}`]),
+      `node#${config.id}#${id}`,
+    ],
+    policies: [
+      'NodePolicyArn',
+      ...(activeActive ? ['GateNodePolicyArn'] : []),
+      ...(config.kmsKey === undefined ? [] : ['SigningNodePolicyArn']),
+    ],
     guard: {
       validator: config.id,
       node: id,
@@ -96,19 +119,29 @@ const linesOf = (config: ValidatorConfig, steps: NodeSteps): string[] => {
   ];
 };
 
-const sealOf = (config: ValidatorConfig): string => `baton seal ${config.id} --key-file ${chainOf(config).setup.seal}`;
+const sealOf = (config: ValidatorConfig): string =>
+  `baton seal ${config.id} --key-file ${chainOf(config).setup.seal}`;
 
-/** The commands, in their order. @param enrolled a node is added to it: its key is sealed, and nothing is to be stated. */
+/**
+ * The commands, in their order.
+ * @param enrolled a node is added to it: its key is sealed, and nothing is to be stated.
+ */
 export const commandsFor = (config: ValidatorConfig, file: string, enrolled: boolean): string[] => [
   ...(enrolled || config.kmsKey !== undefined ? [] : [sealOf(config)]),
   `baton plan ${file}`,
   `baton apply ${file} --plan ID`,
-  ...(config.custody === 'gate' ? config.nodes.map(({ name }) => `baton gate add ${config.id} ${name}`) : []),
+  ...(config.custody === 'gate'
+    ? config.nodes.map(({ name }) => `baton gate add ${config.id} ${name}`)
+    : []),
   `baton doctor ${config.id} --vault`,
 ];
 
 /** For people. */
-export const stepLines = (config: ValidatorConfig, nodes: readonly NodeSteps[], commands: readonly string[]): string[] => [
+export const stepLines = (
+  config: ValidatorConfig,
+  nodes: readonly NodeSteps[],
+  commands: readonly string[],
+): string[] => [
   ...nodes.flatMap((one) => linesOf(config, one)),
   'Then, each by who may:',
   ...commands.map((command) => `  ${command}`),

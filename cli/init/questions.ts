@@ -1,15 +1,18 @@
-import { registry } from '../../chains/registry.ts';
 import { z } from 'zod';
+import { registry } from '../../chains/registry.ts';
 import { checkValidator } from '../../core/config/check.ts';
+import { timingArithmetic } from '../../core/config/check-timing.ts';
 import { node, policy, validatorConfig, vantage } from '../../core/config/config.ts';
 import { evidenceKinds } from '../../core/safety/evidence.ts';
 import { nodeId, validatorId } from '../../core/safety/ids.ts';
 import { timing } from '../../core/safety/timing.ts';
-import { timingArithmetic } from '../../core/config/check-timing.ts';
 import { socket, unit, type InitAnswers } from './answers.ts';
 import { ask, askYes, listOf, untilAccepted, type Terminal } from './terminal.ts';
 
-/** The questions of `baton init`. Each answer goes through the schema that reads validators.yaml, each group through its checks. */
+/**
+ * The questions of `baton init`. Each answer goes through the schema that reads validators.yaml,
+ * each group through its checks.
+ */
 
 type ValidatorDraft = z.input<typeof validatorConfig>;
 type Node = z.input<typeof node>;
@@ -25,7 +28,9 @@ const around = (part: Partial<ValidatorDraft>): void => {
     id: 'filler',
     chain: { kind: 'cometbft', chainId: 'filler', publicKey: `${'A'.repeat(43)}=` },
     holder: 'filler',
-    nodes: [{ name: 'filler', id: 'i-00000000', principal: 'arn:aws:iam::000000000000:role/filler' }],
+    nodes: [
+      { name: 'filler', id: 'i-00000000', principal: 'arn:aws:iam::000000000000:role/filler' },
+    ],
     vantages: [
       { name: 'one', url: 'http://one' },
       { name: 'two', url: 'http://two' },
@@ -35,7 +40,10 @@ const around = (part: Partial<ValidatorDraft>): void => {
   checkValidator(validatorConfig.parse({ ...filler, ...part }), registry);
 };
 
-const readers: Readonly<Record<string, (text: string) => unknown>> = { array: listOf, number: Number };
+const readers: Readonly<Record<string, (text: string) => unknown>> = {
+  array: listOf,
+  number: Number,
+};
 
 /** Every field of a chain that has no default, by its own schema and in its words. */
 const askChain = async (terminal: Terminal): Promise<ValidatorDraft['chain']> => {
@@ -50,7 +58,12 @@ const askChain = async (terminal: Terminal): Promise<ValidatorDraft['chain']> =>
   for (const [field, schema] of Object.entries<z.ZodType>(fields)) {
     if (schema.safeParse(undefined).success) continue;
     const read = readers[schema.type];
-    given[field] = await ask(terminal, { field: `chain.${field}`, about: schema.description ?? field, schema, ...(read ? { read } : {}) });
+    given[field] = await ask(terminal, {
+      field: `chain.${field}`,
+      about: schema.description ?? field,
+      schema,
+      ...(read ? { read } : {}),
+    });
   }
   return given;
 };
@@ -68,7 +81,9 @@ const askCustody = async (terminal: Terminal, chain: ValidatorDraft['chain']): P
     schema: validatorConfig.shape.custody.unwrap(),
     fallback: 'release',
   });
-  if (custody === 'release' || rules.keyInKms !== true) return custody === 'release' ? {} : { custody };
+  if (custody === 'release' || rules.keyInKms !== true) {
+    return custody === 'release' ? {} : { custody };
+  }
   const kmsKey = await ask(terminal, {
     field: 'kmsKey',
     about: 'ARN of the KMS key that signs and never leaves KMS, or Enter for a key that is sealed',
@@ -80,41 +95,84 @@ const askCustody = async (terminal: Terminal, chain: ValidatorDraft['chain']): P
 export const askNode = async (terminal: Terminal): Promise<Node> => {
   const { principal, url } = node.shape;
   const called = await ask(terminal, { field: 'name', about: 'Name of the node', schema: name });
-  const id = await ask(terminal, { field: 'id', about: 'Its instance id (i-…) or SSM managed node id (mi-…)', schema: nodeId });
+  const id = await ask(terminal, {
+    field: 'id',
+    about: 'Its instance id (i-…) or SSM managed node id (mi-…)',
+    schema: nodeId,
+  });
   const role = await ask(terminal, {
     field: 'principal',
     about: 'ARN of its own principal: arn:aws:sts::ACCOUNT:assumed-role/ROLE/SESSION',
     schema: principal,
   });
-  const power = id.startsWith('i-') && (await askYes(terminal, 'May EC2 switch it off when nothing else proves that it stopped?', true));
-  const at = await ask(terminal, { field: 'url', about: 'Its own chain endpoint, or Enter for none', schema: url.or(z.literal('')) });
-  return { name: called, id, principal: role, ...(power ? { power } : {}), ...(at === '' || at === undefined ? {} : { url: at }) };
+  const power =
+    id.startsWith('i-') &&
+    (await askYes(
+      terminal,
+      'May EC2 switch it off when nothing else proves that it stopped?',
+      true,
+    ));
+  const at = await ask(terminal, {
+    field: 'url',
+    about: 'Its own chain endpoint, or Enter for none',
+    schema: url.or(z.literal('')),
+  });
+  return {
+    name: called,
+    id,
+    principal: role,
+    ...(power ? { power } : {}),
+    ...(at === '' || at === undefined ? {} : { url: at }),
+  };
 };
 
 const askNodes = async (terminal: Terminal): Promise<Pick<ValidatorDraft, 'nodes' | 'holder'>> => {
   const nodes = [await askNode(terminal)];
-  while (nodes.length < mostNodes && (await askYes(terminal, 'Another node?', nodes.length < 2))) nodes.push(await askNode(terminal));
+  while (nodes.length < mostNodes && (await askYes(terminal, 'Another node?', nodes.length < 2))) {
+    nodes.push(await askNode(terminal));
+  }
   const names = nodes.map((one) => one.name);
-  const holder = await ask(terminal, { field: 'holder', about: 'Which node signs today?', schema: z.enum(names), fallback: names[0] ?? '' });
+  const holder = await ask(terminal, {
+    field: 'holder',
+    about: 'Which node signs today?',
+    schema: z.enum(names),
+    fallback: names[0] ?? '',
+  });
   return { holder, nodes };
 };
 
 const askVantages = async (terminal: Terminal): Promise<ValidatorDraft['vantages']> => {
-  terminal.say('Vantages: places from which the chain is seen, at least two, none of them one of the nodes.');
+  terminal.say(
+    'Vantages: places from which the chain is seen, at least two, none of them one of the nodes.',
+  );
   const vantages: ValidatorDraft['vantages'] = [];
-  while (vantages.length < 2 || (vantages.length < mostVantages && (await askYes(terminal, 'Another vantage?', false)))) {
-    const called = await ask(terminal, { field: 'name', about: `Name of vantage ${vantages.length + 1}`, schema: vantage.shape.name });
+  while (
+    vantages.length < 2 ||
+    (vantages.length < mostVantages && (await askYes(terminal, 'Another vantage?', false)))
+  ) {
+    const called = await ask(terminal, {
+      field: 'name',
+      about: `Name of vantage ${vantages.length + 1}`,
+      schema: vantage.shape.name,
+    });
     vantages.push({
       name: called,
-      url: await ask(terminal, { field: 'url', about: 'Its endpoint, http:// or https://', schema: vantage.shape.url }),
+      url: await ask(terminal, {
+        field: 'url',
+        about: 'Its endpoint, http:// or https://',
+        schema: vantage.shape.url,
+      }),
     });
   }
   return vantages;
 };
 
-const assumption = (kind: 'lapsed' | 'attested') => policy.shape.assumptions.unwrap().shape[kind].unwrap();
+const assumption = (kind: 'lapsed' | 'attested') =>
+  policy.shape.assumptions.unwrap().shape[kind].unwrap();
 
-const askEvidence = async (terminal: Terminal): Promise<Pick<PolicyDraft, 'evidence' | 'assumptions'>> => {
+const askEvidence = async (
+  terminal: Terminal,
+): Promise<Pick<PolicyDraft, 'evidence' | 'assumptions'>> => {
   const evidence = await ask(terminal, {
     field: 'policy.evidence',
     about: `What may prove that a node cannot sign (${evidenceKinds.join(', ')})`,
@@ -124,12 +182,13 @@ const askEvidence = async (terminal: Terminal): Promise<Pick<PolicyDraft, 'evide
   });
   const needed = (['lapsed', 'attested'] as const).filter((kind) => evidence?.includes(kind));
   const assumptions: Record<string, string> = {};
-  for (const kind of needed)
+  for (const kind of needed) {
     assumptions[kind] = await ask(terminal, {
       field: `policy.assumptions.${kind}`,
       about: `${kind} rests on an assumption. State it in your words`,
       schema: assumption(kind),
     });
+  }
   return { evidence, ...(needed.length === 0 ? {} : { assumptions }) };
 };
 
@@ -159,7 +218,8 @@ const askPolicy = async (terminal: Terminal, custody: Custody['custody']): Promi
   if (custody === 'gate') return { mode, approvers, quorum, ...evidence };
   const onControlPlaneLoss = await ask(terminal, {
     field: 'policy.onControlPlaneLoss',
-    about: 'When a guard cannot read the lease: stop, hold (signs on, and gives up lapsed), or ask (goes on while all other guards promise)',
+    about:
+      'When a guard cannot read the lease: stop, hold (signs on, and gives up lapsed), or ask (goes on while all other guards promise)',
     schema: policy.shape.onControlPlaneLoss.unwrap(),
     fallback: 'stop',
   });
@@ -173,24 +233,53 @@ const askTiming = async (terminal: Terminal): Promise<ValidatorDraft['timing']> 
   const given: Record<string, number> = {};
   for (const field of ['pollMs', 'readTimeoutMs', 'stopMs', 'marginMs', 'leaseMs'] as const) {
     const schema = timing.shape[field];
-    given[field] = Number(await ask(terminal, { field: `timing.${field}`, about: field, schema, fallback: String(plain[field]), read: Number }));
+    given[field] = Number(
+      await ask(terminal, {
+        field: `timing.${field}`,
+        about: field,
+        schema,
+        fallback: String(plain[field]),
+        read: Number,
+      }),
+    );
   }
   return given;
 };
 
 /** How the guard is installed: asked for the steps that come next alone. */
-const askInstall = async (terminal: Terminal, kind: string): Promise<Pick<InitAnswers, 'unit' | 'socket'>> => {
-  const named = await ask(terminal, { field: 'unit', about: 'systemd unit of the validator on its nodes, or Enter', schema: unit.or(z.literal('')) });
+const askInstall = async (
+  terminal: Terminal,
+  kind: string,
+): Promise<Pick<InitAnswers, 'unit' | 'socket'>> => {
+  const named = await ask(terminal, {
+    field: 'unit',
+    about: 'systemd unit of the validator on its nodes, or Enter',
+    schema: unit.or(z.literal('')),
+  });
   const at = registry[kind]?.socketOf
-    ? await ask(terminal, { field: 'socket', about: 'Path of its priv_validator_laddr socket, or Enter', schema: socket.or(z.literal('')) })
+    ? await ask(terminal, {
+        field: 'socket',
+        about: 'Path of its priv_validator_laddr socket, or Enter',
+        schema: socket.or(z.literal('')),
+      })
     : '';
   return { ...(named === '' ? {} : { unit: named }), ...(at === '' ? {} : { socket: at }) };
 };
 
-/** Everything about one validator. @throws BatonError InputInvalid when an answer is wrong twenty times. */
-export const askValidator = async (terminal: Terminal, known: readonly string[]): Promise<InitAnswers> => {
+/**
+ * Everything about one validator.
+ * @throws BatonError InputInvalid when an answer is wrong twenty times.
+ */
+export const askValidator = async (
+  terminal: Terminal,
+  known: readonly string[],
+): Promise<InitAnswers> => {
   const fresh = validatorId.refine((id) => !known.includes(id), 'it stands in the file already');
-  const id = await ask(terminal, { field: 'id', about: 'Id of the validator, 1–40 of a–z, 0–9 and -', schema: fresh });
+  const id = await ask(terminal, {
+    field: 'id',
+    about: 'Id of the validator, 1–40 of a–z, 0–9 and -',
+    schema: fresh,
+  });
   const itsChain = await askChain(terminal);
   const custody = await askCustody(terminal, itsChain);
   const nodes = await untilAccepted(

@@ -16,8 +16,12 @@ const maxTries = 20;
 
 /** @throws BatonError InputInvalid when nobody sits there. */
 export const terminalHere = (): Terminal => {
-  if (!process.stdin.isTTY)
-    throw new BatonError('InputInvalid', 'there is no terminal to ask at', { field: '--answers', fix: 'baton init --answers FILE.json --yes' });
+  if (!process.stdin.isTTY) {
+    throw new BatonError('InputInvalid', 'there is no terminal to ask at', {
+      field: '--answers',
+      fix: 'baton init --answers FILE.json --yes',
+    });
+  }
   const lines = createInterface({ input: process.stdin, output: process.stderr });
   return {
     ask: (question) => lines.question(question),
@@ -45,11 +49,19 @@ const tooOften = (field: string): BatonError =>
     fix: 'Read README.md, validators.yaml, and run baton init again.',
   });
 
-/** Asks until the schema takes the answer, and says what is wrong with each that it does not. @throws BatonError InputInvalid after twenty. */
-export const ask = async <S extends z.ZodType>(terminal: Terminal, question: Question<S>): Promise<z.input<S>> => {
+/**
+ * Asks until the schema takes the answer, and says what is wrong with each that it does not.
+ * @throws BatonError InputInvalid after twenty.
+ */
+export const ask = async <S extends z.ZodType>(
+  terminal: Terminal,
+  question: Question<S>,
+): Promise<z.input<S>> => {
   const { field, about, schema, fallback, read = (line) => line } = question;
   for (let tries = 0; tries < maxTries; tries += 1) {
-    const line = (await terminal.ask(`${about}${fallback === undefined ? '' : ` [${fallback}]`}: `)).trim();
+    const line = (
+      await terminal.ask(`${about}${fallback === undefined ? '' : ` [${fallback}]`}: `)
+    ).trim();
     const value = read(line === '' && fallback !== undefined ? fallback : line);
     const found = schema.safeParse(value);
     if (found.success) return value as z.input<S>;
@@ -59,9 +71,15 @@ export const ask = async <S extends z.ZodType>(terminal: Terminal, question: Que
 };
 
 /** @throws BatonError InputInvalid after twenty answers that are neither yes nor no. */
-export const askYes = async (terminal: Terminal, about: string, fallback: boolean): Promise<boolean> => {
+export const askYes = async (
+  terminal: Terminal,
+  about: string,
+  fallback: boolean,
+): Promise<boolean> => {
   for (let tries = 0; tries < maxTries; tries += 1) {
-    const line = (await terminal.ask(`${about} [${fallback ? 'Y/n' : 'y/N'}]: `)).trim().toLowerCase();
+    const line = (await terminal.ask(`${about} [${fallback ? 'Y/n' : 'y/N'}]: `))
+      .trim()
+      .toLowerCase();
     if (line === '') return fallback;
     if (/^(y|yes|n|no)$/.test(line)) return line.startsWith('y');
     terminal.say('  Type y or n.');
@@ -80,7 +98,11 @@ export const listOf = (line: string): string[] =>
  * Asks a group of questions until what they give together is accepted.
  * @param check throws a BatonError that says what does not fit.
  */
-export const untilAccepted = async <T>(terminal: Terminal, questions: () => Promise<T>, check: (given: T) => void): Promise<T> => {
+export const untilAccepted = async <T>(
+  terminal: Terminal,
+  questions: () => Promise<T>,
+  check: (given: T) => void,
+): Promise<T> => {
   for (let tries = 0; tries < maxTries; tries += 1) {
     const given = await questions();
     try {

@@ -11,7 +11,13 @@ export const adoptJson = z.object({
   validators: z.array(
     z.object({
       validator: validatorId,
-      nodes: z.array(z.object({ name: z.string(), place: z.enum(['here', 'elsewhere', 'unknown']), without: z.boolean() })),
+      nodes: z.array(
+        z.object({
+          name: z.string(),
+          place: z.enum(['here', 'elsewhere', 'unknown']),
+          without: z.boolean(),
+        }),
+      ),
       next: z.string().nullable(),
     }),
   ),

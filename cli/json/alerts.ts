@@ -7,7 +7,10 @@ const text = z.string();
 const ms = z.number();
 const count = z.number().int().min(0);
 
-/** What each destination of the relay made of an alert test, by its name; null when the relay has told nothing. */
+/**
+ * What each destination of the relay made of an alert test, by its name; null when the relay has
+ * told nothing.
+ */
 const relays = z.record(text, z.object({ kind: text, taken: z.boolean(), how: text, atMs: ms }));
 
 export const jsonOfAlerts = {
@@ -28,13 +31,21 @@ export const jsonOfAlerts = {
           most: count.nullable(),
           heldBy: z.enum(['limit', 'freeze']).nullable(),
           liftedUntil: text.nullable(),
-          started: z.array(z.object({ execution: text, atMs: ms, refused: z.boolean(), status: text.nullable() })),
+          started: z.array(
+            z.object({ execution: text, atMs: ms, refused: z.boolean(), status: text.nullable() }),
+          ),
           trouble: text.nullable(),
         }),
       ),
     }),
     /** With --clear. `halfway`: nobody signs for these; null when that is not known. */
-    z.object({ frozen: z.boolean(), cleared: count, by: text, reason: text, halfway: z.array(text).nullable() }),
+    z.object({
+      frozen: z.boolean(),
+      cleared: count,
+      by: text,
+      reason: text,
+      halfway: z.array(text).nullable(),
+    }),
     /** With --trip. `stopped` is false when a person had stopped them before. */
     z.object({
       frozen: z.literal(true),

@@ -1,24 +1,27 @@
 import { z } from 'zod';
-import { approvalRecord } from '../../core/safety/approval.ts';
-import { precondition } from '../../core/failover/preconditions.ts';
 import { policy } from '../../core/config/config.ts';
 import { errorCodes } from '../../core/errors.ts';
-import { evidenceKinds } from '../../core/safety/evidence.ts';
-import { healthStates } from '../doctor/finding.ts';
-import { executionName, nodeId, term, validatorId } from '../../core/safety/ids.ts';
-import { phases } from '../../core/safety/lease.ts';
 import { pauseRecord } from '../../core/failover/pause.ts';
 import { plannedMove } from '../../core/failover/planned-move.ts';
+import { precondition } from '../../core/failover/preconditions.ts';
+import { fenceResult } from '../../core/fleet/fence-test.ts';
+import { approvalRecord } from '../../core/safety/approval.ts';
+import { evidenceKinds } from '../../core/safety/evidence.ts';
+import { executionName, nodeId, term, validatorId } from '../../core/safety/ids.ts';
+import { phases } from '../../core/safety/lease.ts';
 import { nodeReport } from '../../core/safety/report.ts';
-import { verdictStates } from '../../core/watch/verdict.ts';
 import { watermark } from '../../core/safety/watermark.ts';
+import { verdictStates } from '../../core/watch/verdict.ts';
+import { healthStates } from '../doctor/finding.ts';
 import { adoptJson } from './adopt-table.ts';
 import { jsonOfAlerts } from './alerts.ts';
 import { gateJson } from './gate.ts';
 import { recoverJson } from './recover.ts';
-import { fenceResult } from '../../core/fleet/fence-test.ts';
 
-/** What `--json` prints, by command: published as docs/cli.schema.json. Fields are added, never renamed; the tests hold every command to it. */
+/**
+ * What `--json` prints, by command: published as docs/cli.schema.json. Fields are added, never
+ * renamed; the tests hold every command to it.
+ */
 
 const text = z.string();
 const ms = z.number();
@@ -31,7 +34,9 @@ const status = z.object({
   validators: z.array(
     z.object({
       validator,
-      lease: lease.extend({ candidate: nodeId, evidence: z.enum(evidenceKinds).nullable() }).nullable(),
+      lease: lease
+        .extend({ candidate: nodeId, evidence: z.enum(evidenceKinds).nullable() })
+        .nullable(),
       /** The pause that holds now. */
       paused: pauseRecord.nullable(),
       /** The planned move that is still to come. */
@@ -39,8 +44,17 @@ const status = z.object({
       mode: policy.shape.mode,
       /** What the last test of its fences found; null when that cannot be read. */
       fences: z.object({ ok: z.boolean(), sentence: text }).nullable(),
-      nodes: z.array(z.object({ name: text, id: nodeId, quarantined: z.boolean(), report: nodeReport.nullable() })),
-      waiting: z.object({ purpose: approvalRecord.shape.purpose, plan: text, sentence: text }).nullable(),
+      nodes: z.array(
+        z.object({
+          name: text,
+          id: nodeId,
+          quarantined: z.boolean(),
+          report: nodeReport.nullable(),
+        }),
+      ),
+      waiting: z
+        .object({ purpose: approvalRecord.shape.purpose, plan: text, sentence: text })
+        .nullable(),
     }),
   ),
 });
@@ -54,7 +68,10 @@ const finding = z.object({
   next: text.nullable(),
 });
 const count = z.number().int().min(0);
-const doctor = z.object({ counts: z.record(z.enum(healthStates), count), findings: z.array(finding) });
+const doctor = z.object({
+  counts: z.record(z.enum(healthStates), count),
+  findings: z.array(finding),
+});
 
 const moved = z.object({
   validator,
@@ -86,9 +103,18 @@ const explained = z.object({
 const preconditionsExplained = z.object({
   validator,
   verdict: z.enum(verdictStates),
-  requests: z.array(z.object({ when: text, kind: text, decision: z.enum(['proceed', 'refused']), code: text.nullable() })),
+  requests: z.array(
+    z.object({
+      when: text,
+      kind: text,
+      decision: z.enum(['proceed', 'refused']),
+      code: text.nullable(),
+    }),
+  ),
   /** `verdicts` in the order of `requests`. */
-  gates: z.array(precondition.omit({ verdict: true }).extend({ verdicts: z.array(precondition.shape.verdict) })),
+  gates: z.array(
+    precondition.omit({ verdict: true }).extend({ verdicts: z.array(precondition.shape.verdict) }),
+  ),
 });
 const outcome = z.object({
   when: text,
@@ -100,13 +126,21 @@ const outcome = z.object({
 });
 const policyExplained = z.object({
   validator,
-  risk: z.object({ chain: text, downtime: text, equivocation: text, sources: z.array(text), guardSigns: z.boolean() }),
+  risk: z.object({
+    chain: text,
+    downtime: text,
+    equivocation: text,
+    sources: z.array(text),
+    guardSigns: z.boolean(),
+  }),
   policy,
   lease: lease.nullable(),
   paused: pauseRecord.nullable(),
   verdict: z.enum(verdictStates),
   failoversWithinADay: count,
-  nodes: z.array(z.object({ name: text, id: nodeId, holder: z.boolean(), notReady: text.nullable() })),
+  nodes: z.array(
+    z.object({ name: text, id: nodeId, holder: z.boolean(), notReady: text.nullable() }),
+  ),
   outcomes: z.array(outcome),
 });
 
@@ -167,7 +201,13 @@ const report = z.object({
 });
 
 const hash = z.string().regex(/^[a-f0-9]{64}$/);
-const bundle = z.object({ validator, execution: executionName, file: text, records: count, last: hash });
+const bundle = z.object({
+  validator,
+  execution: executionName,
+  file: text,
+  records: count,
+  last: hash,
+});
 const verified = z.object({
   file: text,
   ok: z.boolean(),
@@ -177,7 +217,9 @@ const verified = z.object({
   records: count,
   last: hash.nullable(),
   expected: z.boolean().nullable(),
-  claims: z.array(z.object({ claim: text, state: z.enum(['holds', 'broken', 'unknown']), sentence: text })),
+  claims: z.array(
+    z.object({ claim: text, state: z.enum(['holds', 'broken', 'unknown']), sentence: text }),
+  ),
 });
 
 const drill = z.object({
@@ -254,7 +296,14 @@ const drillReal = z.object({
   validator,
   ok: z.boolean(),
   legs: z.array(
-    z.object({ way: z.enum(['there', 'back']), execution: executionName, status: text, error: text.nullable(), cause: text.nullable(), ...timings }),
+    z.object({
+      way: z.enum(['there', 'back']),
+      execution: executionName,
+      status: text,
+      error: text.nullable(),
+      cause: text.nullable(),
+      ...timings,
+    }),
   ),
   /** The execution that goes on by itself after an interruption. */
   open: executionName.nullable(),
@@ -267,7 +316,14 @@ const drillReal = z.object({
 
 const fenceTestJson = z.object({
   ok: z.boolean(),
-  validators: z.array(z.object({ validator: validatorId, ok: z.boolean(), sentence: text, results: z.array(fenceResult) })),
+  validators: z.array(
+    z.object({
+      validator: validatorId,
+      ok: z.boolean(),
+      sentence: text,
+      results: z.array(fenceResult),
+    }),
+  ),
 });
 
 const usd = z.number().min(0);
@@ -277,7 +333,15 @@ const lines = z.array(z.strictObject({ what: z.string(), usd }));
 const costJson = z.object({
   prices: z.object({ date: z.string(), region: z.string() }),
   stack: lines,
-  validators: z.array(z.object({ validator: validatorId, custody: z.enum(['release', 'gate']), nodes: z.number().int().min(1), lines, usd })),
+  validators: z.array(
+    z.object({
+      validator: validatorId,
+      custody: z.enum(['release', 'gate']),
+      nodes: z.number().int().min(1),
+      lines,
+      usd,
+    }),
+  ),
   usd,
   perValidatorUsd: usd,
   /** Of three small machines, for comparison. */
@@ -285,12 +349,27 @@ const costJson = z.object({
 });
 
 export const cliJson = {
-  error: z.object({ error: z.object({ code: z.enum([...errorCodes, 'Unexpected']), message: text, fix: text, field: text.optional() }) }),
+  error: z.object({
+    error: z.object({
+      code: z.enum([...errorCodes, 'Unexpected']),
+      message: text,
+      fix: text,
+      field: text.optional(),
+    }),
+  }),
   'adopt-table': adoptJson,
-  seal: z.object({ validator, sealed: z.literal(true), publicKey: text.nullable(), watermark: watermark.nullable() }),
+  seal: z.object({
+    validator,
+    sealed: z.literal(true),
+    publicKey: text.nullable(),
+    watermark: watermark.nullable(),
+  }),
   init: initialized,
   plan: planned,
-  apply: z.object({ changes: z.array(z.object({ validator, kind: z.enum(['enrol', 'change', 'unchanged']) })), applied: z.boolean() }),
+  apply: z.object({
+    changes: z.array(z.object({ validator, kind: z.enum(['enrol', 'change', 'unchanged']) })),
+    applied: z.boolean(),
+  }),
   /** With --watch an object for each change, and at the end how often it looked. */
   status: z.union([status, z.object({ looks: count })]),
   doctor,
@@ -310,7 +389,13 @@ export const cliJson = {
   report,
   bundle,
   'verify-bundle': verified,
-  pause: z.object({ validator, paused: z.literal(true), by: text, reason: text, untilMs: ms.nullable() }),
+  pause: z.object({
+    validator,
+    paused: z.literal(true),
+    by: text,
+    reason: text,
+    untilMs: ms.nullable(),
+  }),
   resume: z.object({ validator, paused: z.literal(false) }),
   ...jsonOfAlerts,
   'fence-test': fenceTestJson,

@@ -1,19 +1,22 @@
-import { readLast } from '../arbiter-lanes.ts';
-import { registry } from '../../chains/registry.ts';
 import { createHash } from 'node:crypto';
-import { unreadIn } from '../../core/other-builds.ts';
-import type { ValidatorConfig } from '../../core/config/config.ts';
-import { BatonError } from '../../core/errors.ts';
-import type { ValidatorId } from '../../core/safety/ids.ts';
-import { parseValidatorsFile } from '../../core/config/validators-file.ts';
+import { registry } from '../../chains/registry.ts';
 import { hashOf } from '../../core/canonical.ts';
 import { timingArithmetic } from '../../core/config/check-timing.ts';
+import type { ValidatorConfig } from '../../core/config/config.ts';
+import { parseValidatorsFile } from '../../core/config/validators-file.ts';
+import { BatonError } from '../../core/errors.ts';
+import { unreadIn } from '../../core/other-builds.ts';
+import type { ValidatorId } from '../../core/safety/ids.ts';
+import { readLast } from '../arbiter-lanes.ts';
 import type { Context } from '../context.ts';
 import { consequenceOf, type Consequence } from './consequence.ts';
 import { fieldChanges, fieldLine, newFields, type FieldChange } from './fields.ts';
 import { readText, valueOf } from './text.ts';
 
-/** What a file would change of what is stored now: read for `baton plan` and for `baton apply` alike. Writes nothing. */
+/**
+ * What a file would change of what is stored now: read for `baton plan` and for `baton apply`
+ * alike. Writes nothing.
+ */
 
 export type ChangeKind = 'enrol' | 'change' | 'unchanged';
 
@@ -39,24 +42,41 @@ type StoredChange = { readonly change: Change; readonly seen: Readonly<Record<st
 
 type Reads = Pick<Context, 'records' | 'lease' | 'arbiter'>;
 
-/** Two custodies of one key would be two answers to who may sign: whatever stands in the table of one keeps the other out. */
-const requireCustody = ({ id, custody }: ValidatorConfig, of: { readonly stored: string | undefined; readonly other: boolean }): void => {
+/**
+ * Two custodies of one key would be two answers to who may sign: whatever stands in the table of
+ * one keeps the other out.
+ */
+const requireCustody = (
+  { id, custody }: ValidatorConfig,
+  of: { readonly stored: string | undefined; readonly other: boolean },
+): void => {
   if ((of.stored === undefined || of.stored === custody) && !of.other) return;
   const now = custody === 'gate' ? 'release' : 'gate';
   const end = now === 'gate' ? `baton gate close ${id}` : 'fence its holder';
-  throw new BatonError('CustodyFixed', `${id}: custody is ${custody} in the file, and it was enrolled with ${now}: it never changes`, {
-    field: `${id}.custody`,
-    fix: `Keep custody ${now}. To change it, ${end}, then enrol the key under another id (docs/ways-to-run.md).`,
-  });
+  throw new BatonError(
+    'CustodyFixed',
+    `${id}: custody is ${custody} in the file, and it was enrolled with ${now}: it never changes`,
+    {
+      field: `${id}.custody`,
+      fix: `Keep custody ${now}. To change it, ${end}, then enrol the key under another id (docs/ways-to-run.md).`,
+    },
+  );
 };
 
-/** A file of this version cannot say what a newer one has stored: it would be gone, and nothing would show it. */
+/**
+ * A file of this version cannot say what a newer one has stored: it would be gone, and nothing
+ * would show it.
+ */
 const requireKnown = (config: ValidatorConfig): void => {
   const names = [...new Set(unreadIn(config))];
   if (names.length === 0) return;
-  throw new BatonError('LeaseInvalid', `${config.id}: a newer version of Baton stored its configuration, with ${names.join(', ').slice(0, 300)}`, {
-    fix: 'Upgrade this program: docs/upgrade.md. Until then, change it with the newer one.',
-  });
+  throw new BatonError(
+    'LeaseInvalid',
+    `${config.id}: a newer version of Baton stored its configuration, with ${names.join(', ').slice(0, 300)}`,
+    {
+      fix: 'Upgrade this program: docs/upgrade.md. Until then, change it with the newer one.',
+    },
+  );
 };
 
 const changeOf = async (context: Reads, config: ValidatorConfig): Promise<StoredChange> => {
@@ -64,12 +84,19 @@ const changeOf = async (context: Reads, config: ValidatorConfig): Promise<Stored
   const lease = await context.lease.read(config.id);
   const found = await readLast(context, config);
   const activeActive = config.custody === 'gate';
-  requireCustody(config, { stored: stored?.config.custody, other: (activeActive ? lease : found) !== undefined });
+  requireCustody(config, {
+    stored: stored?.config.custody,
+    other: (activeActive ? lease : found) !== undefined,
+  });
   if (lease && !config.nodes.some((node) => node.id === lease.holder)) {
-    throw new BatonError('HolderUnknown', `${config.id}: the recorded active ${lease.holder} is not among the nodes of the file`, {
-      field: 'nodes',
-      fix: `Keep ${lease.holder} in nodes, or switch over to another node first: baton switchover ${config.id} --to NAME`,
-    });
+    throw new BatonError(
+      'HolderUnknown',
+      `${config.id}: the recorded active ${lease.holder} is not among the nodes of the file`,
+      {
+        field: 'nodes',
+        fix: `Keep ${lease.holder} in nodes, or switch over to another node first: baton switchover ${config.id} --to NAME`,
+      },
+    );
   }
   if (stored) requireKnown(stored.config);
   const over = stored?.hash ?? null;
@@ -80,7 +107,10 @@ const changeOf = async (context: Reads, config: ValidatorConfig): Promise<Stored
     config,
     kind,
     over,
-    fields: kind === 'unchanged' ? [] : fields.map((one) => ({ ...one, consequence: consequenceOf(one, config) })),
+    fields:
+      kind === 'unchanged'
+        ? []
+        : fields.map((one) => ({ ...one, consequence: consequenceOf(one, config) })),
     timing: timingArithmetic(config.timing).sentence,
   };
   const seen = {
@@ -94,9 +124,11 @@ const changeOf = async (context: Reads, config: ValidatorConfig): Promise<Stored
 
 /**
  * Reads the file, checks all of it, and compares it with what is stored.
- * @throws BatonError ConfigInvalid, ChainUnknown, TimingUnsafe or HolderUnknown; LeaseUnreachable when the table gives no answer.
+ * @throws BatonError ConfigInvalid, ChainUnknown, TimingUnsafe or HolderUnknown; LeaseUnreachable
+ * when the table gives no answer.
  */
-export const changesOf = async (context: Reads, file: string): Promise<Changes> => changesIn(context, await readText(file), file);
+export const changesOf = async (context: Reads, file: string): Promise<Changes> =>
+  changesIn(context, await readText(file), file);
 
 /** The same of a text that is to stand in the file. */
 export const changesIn = async (context: Reads, text: string, file: string): Promise<Changes> => {
@@ -107,7 +139,11 @@ export const changesIn = async (context: Reads, text: string, file: string): Pro
   return {
     changes: found.map(({ change }) => change),
     kept: fleet.filter((id) => !wanted.some((config) => config.id === id)),
-    id: hashOf({ file: createHash('sha256').update(text).digest('hex'), fleet, stored: found.map(({ seen }) => seen) }),
+    id: hashOf({
+      file: createHash('sha256').update(text).digest('hex'),
+      fleet,
+      stored: found.map(({ seen }) => seen),
+    }),
   };
 };
 
@@ -125,25 +161,40 @@ export const changeLines = ({ config, kind, fields, timing }: Change): string[] 
   heads[kind](config),
   ...fields.flatMap((one) => [
     `  ${fieldLine(one)}`,
-    ...(one.consequence === null ? [] : [`      ${one.consequence.risky ? '! ' : ''}${one.consequence.sentence}`]),
+    ...(one.consequence === null
+      ? []
+      : [`      ${one.consequence.risky ? '! ' : ''}${one.consequence.sentence}`]),
   ]),
   ...(kind === 'unchanged' ? [] : [`  timing: ${timing}`]),
 ];
 
-/** What is not in the file is never taken away: a validator that nobody watches any more would be worse than one too many. */
+/**
+ * What is not in the file is never taken away: a validator that nobody watches any more would be
+ * worse than one too many.
+ */
 export const keptLines = (kept: readonly ValidatorId[]): string[] =>
-  kept.flatMap((id) => [`  ${id}: not in this file; it stays as it is stored, and is watched and moved as before`, `      next: baton pause ${id}`]);
+  kept.flatMap((id) => [
+    `  ${id}: not in this file; it stays as it is stored, and is watched and moved as before`,
+    `      next: baton pause ${id}`,
+  ]);
 
 const planDigits = /^[a-f0-9]{8,64}$/;
 export const shortId = (id: string): string => id.slice(0, 12);
 
-/** @throws BatonError InputInvalid for digits that are none, PlanChanged when the file or what is stored is not what was planned. */
+/**
+ * @throws BatonError InputInvalid for digits that are none, PlanChanged when the file or what is
+ * stored is not what was planned.
+ */
 export const requirePlan = (id: string, plan: string, file: string): void => {
   if (!planDigits.test(plan)) {
-    throw new BatonError('InputInvalid', `--plan is ${plan.slice(0, 80)}: expected the first 8 to 64 digits of a plan id`, {
-      field: '--plan',
-      fix: `baton plan ${file}`,
-    });
+    throw new BatonError(
+      'InputInvalid',
+      `--plan is ${plan.slice(0, 80)}: expected the first 8 to 64 digits of a plan id`,
+      {
+        field: '--plan',
+        fix: `baton plan ${file}`,
+      },
+    );
   }
   if (id.startsWith(plan)) return;
   throw new BatonError(

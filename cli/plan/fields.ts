@@ -1,5 +1,5 @@
-import { policy, type ValidatorConfig } from '../../core/config/config.ts';
 import { canonicalJson } from '../../core/canonical.ts';
+import { policy, type ValidatorConfig } from '../../core/config/config.ts';
 import { timing } from '../../core/safety/timing.ts';
 
 /** How one configuration of a validator differs from another, field by field. */
@@ -28,9 +28,19 @@ type Leaves = Map<string, string>;
 const leavesOf = (value: unknown, path = ''): Leaves => {
   const under = (key: string): string => (path === '' ? key : `${path}.${key}`);
   if (value === null || typeof value !== 'object') return new Map([[path, canonicalJson(value)]]);
-  if (sets.includes(path)) return new Map((value as unknown[]).map((item) => [under(`[${canonicalJson(item)}]`), canonicalJson(item)]));
-  const entries = Array.isArray(value) ? value.map((item, index): [string, unknown] => [named(item) ?? String(index), item]) : Object.entries(value);
-  return new Map(entries.filter(([, item]) => item !== undefined).flatMap(([key, item]) => [...leavesOf(item, under(key))]));
+  if (sets.includes(path)) {
+    return new Map(
+      (value as unknown[]).map((item) => [under(`[${canonicalJson(item)}]`), canonicalJson(item)]),
+    );
+  }
+  const entries = Array.isArray(value)
+    ? value.map((item, index): [string, unknown] => [named(item) ?? String(index), item])
+    : Object.entries(value);
+  return new Map(
+    entries
+      .filter(([, item]) => item !== undefined)
+      .flatMap(([key, item]) => [...leavesOf(item, under(key))]),
+  );
 };
 
 const withoutEntry = (path: string): string => path.replace(/\.\[.*\]$/s, '');
@@ -56,7 +66,8 @@ const compare = (old: Leaves, next: Leaves): FieldChange[] =>
     .sort(order);
 
 /** Every field that differs, in the order of their paths. */
-export const fieldChanges = (before: ValidatorConfig, after: ValidatorConfig): FieldChange[] => compare(leavesOf(before), leavesOf(after));
+export const fieldChanges = (before: ValidatorConfig, after: ValidatorConfig): FieldChange[] =>
+  compare(leavesOf(before), leavesOf(after));
 
 /** What the configuration of a new validator says beyond the defaults; `before` is the default. */
 export const newFields = (config: ValidatorConfig): FieldChange[] => {
@@ -70,4 +81,6 @@ const shown = (value: string | null): string => value ?? '(none)';
 
 /** One line for people, without indentation. */
 export const fieldLine = ({ op, path, before, after }: FieldChange): string =>
-  op === '~' ? `~ ${path}: ${shown(before)} → ${shown(after)}` : `${op} ${path}: ${shown(op === '+' ? after : before)}`;
+  op === '~'
+    ? `~ ${path}: ${shown(before)} → ${shown(after)}`
+    : `${op} ${path}: ${shown(op === '+' ? after : before)}`;

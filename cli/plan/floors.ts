@@ -1,15 +1,16 @@
 import { dutyKindOf } from '../../chains/registry.ts';
+import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { heightOf, type DutyNumbering, type Watermark } from '../../core/safety/watermark.ts';
-import type { ValidatorConfig } from '../../core/config/config.ts';
-import type { Context } from '../context.ts';
 import { readLast } from '../arbiter-lanes.ts';
+import type { Context } from '../context.ts';
 import type { Change } from './changes.ts';
 
 /**
- * A floor that lies far above the head of its chain keeps a validator silent until the chain has come there, and no floor ever falls. It is the sign state of
- * another chain, or a validator that was given another chain: asked about, never taken in silence.
+ * A floor that lies far above the head of its chain keeps a validator silent until the chain has
+ * come there, and no floor ever falls. It is the sign state of another chain, or a validator that
+ * was given another chain: asked about, never taken in silence.
  */
 
 /** What a signer has signed may be ahead of what vantages show; not by so much. */
@@ -18,7 +19,13 @@ const farAhead = 500;
 const farBelow = 100_000;
 const headMs = durationMs(10_000);
 
-const secondsEach: Readonly<Record<string, number>> = { cometbft: 6, ethereum: 12, solana: 0.4, near: 0.6, polkadot: 6 };
+const secondsEach: Readonly<Record<string, number>> = {
+  cometbft: 6,
+  ethereum: 12,
+  solana: 0.4,
+  near: 0.6,
+  polkadot: 6,
+};
 const lengths: readonly (readonly [name: string, seconds: number])[] = [
   ['years', 31_557_600],
   ['days', 86_400],
@@ -33,7 +40,9 @@ const wordsOf = (seconds: number): string => {
 
 /** The height or slot that the chain must have passed before anything is signed. */
 const reachOf = (mark: Watermark, duty: DutyNumbering): number =>
-  mark.kind === 'eip3076' && duty.kind === 'eip3076' ? Math.max(mark.slot, (mark.target - 1) * duty.slotsPerEpoch) : heightOf(mark);
+  mark.kind === 'eip3076' && duty.kind === 'eip3076'
+    ? Math.max(mark.slot, (mark.target - 1) * duty.slotsPerEpoch)
+    : heightOf(mark);
 
 const shown = (height: number): string => height.toLocaleString('en');
 
@@ -49,25 +58,45 @@ type FloorNeeds = Pick<Context, 'records' | 'lease' | 'arbiter' | 'chains' | 'cl
 /** The fields of `chain` that say which chain it is. */
 const whichChain = /^chain\.(kind|chainId|genesisValidatorsRoot|genesisHash)$/;
 
-/** What it would cost, or null when the floor is where it can be. @param head null when it cannot be seen. */
-export const farFloor = ({ config }: Pick<Change, 'config'>, floor: Watermark, head: number | null): Pick<FarFloor, 'height' | 'sentence'> | null => {
+/**
+ * What it would cost, or null when the floor is where it can be.
+ * @param head null when it cannot be seen.
+ */
+export const farFloor = (
+  { config }: Pick<Change, 'config'>,
+  floor: Watermark,
+  head: number | null,
+): Pick<FarFloor, 'height' | 'sentence'> | null => {
   const height = reachOf(floor, dutyKindOf(config));
-  if (head === null)
+  if (head === null) {
     return {
       height,
       sentence: `${config.id} signs nothing below ${shown(height)}, and too few vantages show where the chain is: it may be far below.`,
     };
+  }
   if (height <= head + farAhead) return null;
   const each = secondsEach[config.chain.kind];
   const time = each === undefined ? '' : `, for about ${wordsOf((height - head) * each)}`;
-  return { height, sentence: `${config.id} would sign nothing until the chain is at ${shown(height)}${time}: it is at ${shown(head)}.` };
+  return {
+    height,
+    sentence: `${config.id} would sign nothing until the chain is at ${shown(height)}${time}: it is at ${shown(head)}.`,
+  };
 };
 
-/** A sign state that adds nothing: an old copy, or of another chain. What may have been signed is covered by the head, but somebody took the wrong file. */
-export const lowFloor = (config: ValidatorConfig, mark: Watermark, head: number | null): string | null => {
+/**
+ * A sign state that adds nothing: an old copy, or of another chain. What may have been signed is
+ * covered by the head, but somebody took the wrong file.
+ */
+export const lowFloor = (
+  config: ValidatorConfig,
+  mark: Watermark,
+  head: number | null,
+): string | null => {
   const duty = dutyKindOf(config);
   const goesOn = 'What counts is the head of the chain.';
-  if (mark.kind !== duty.kind) return `${config.id}: the sealed sign state is of another kind of chain, and is left out. ${goesOn}`;
+  if (mark.kind !== duty.kind) {
+    return `${config.id}: the sealed sign state is of another kind of chain, and is left out. ${goesOn}`;
+  }
   const height = reachOf(mark, duty);
   if (head === null || height >= head - farBelow) return null;
   return `${config.id}: the sealed sign state ends at ${shown(height)}, and the chain is at ${shown(head)}: is it that of the last signer? ${goesOn}`;
@@ -82,24 +111,40 @@ const ofState = async (context: FloorNeeds, change: Change): Promise<FarFloor | 
   // Without a head nobody is enrolled at all.
   const far = head === null ? null : farFloor(change, mark, head);
   const fix = `Is it the sign state of another chain? Seal again with the right one: baton seal ${config.id} --key-file FILE --state FILE --replace.`;
-  return far && { ...far, sentence: `The sealed sign state is far above the head. ${far.sentence}`, fix };
+  return (
+    far && { ...far, sentence: `The sealed sign state is far above the head. ${far.sentence}`, fix }
+  );
 };
 
 /** What is signed on the chain that an enrolled validator is given anew. */
 const ofAnotherChain = async (context: FloorNeeds, change: Change): Promise<FarFloor | null> => {
   const { config, fields } = change;
   if (!fields.some(({ op, path }) => op === '~' && whichChain.test(path))) return null;
-  const floor = config.custody === 'gate' ? (await readLast(context, config))?.watermark : (await context.lease.read(config.id))?.watermark;
+  const floor =
+    config.custody === 'gate'
+      ? (await readLast(context, config))?.watermark
+      : (await context.lease.read(config.id))?.watermark;
   if (!floor) return null;
   const fix = `The same key on a relaunched chain is a validator of its own, with a floor of its own: docs/new-chain.md.`;
-  if (floor.kind !== dutyKindOf(config).kind)
+  if (floor.kind !== dutyKindOf(config).kind) {
     return {
       height: heightOf(floor),
       sentence: `${config.id} has a floor of another kind of chain: no key of it could ever be released again.`,
       fix,
     };
-  const far = farFloor(change, floor, await context.chains.headOf(config, context.clock.timeout(headMs)));
-  return far && { ...far, sentence: `This is another chain, and no floor ever falls. ${far.sentence}`, fix };
+  }
+  const far = farFloor(
+    change,
+    floor,
+    await context.chains.headOf(config, context.clock.timeout(headMs)),
+  );
+  return (
+    far && {
+      ...far,
+      sentence: `This is another chain, and no floor ever falls. ${far.sentence}`,
+      fix,
+    }
+  );
 };
 
 /** What a person must be asked about this change, or null. */
@@ -110,10 +155,15 @@ export const floorToAsk = (context: FloorNeeds, change: Change): Promise<FarFloo
 
 /** The change as people read it, with the floor said beside the chain. */
 export const withFloor = (change: Change, far: FarFloor | null): Change => {
-  const at = change.fields.findIndex(({ path }) => whichChain.test(path) || path.startsWith('chain.'));
+  const at = change.fields.findIndex(
+    ({ path }) => whichChain.test(path) || path.startsWith('chain.'),
+  );
   if (far === null || at === -1) return change;
   const consequence = { risky: true, sentence: `${far.sentence} ${far.fix}` };
-  return { ...change, fields: change.fields.map((one, index) => (index === at ? { ...one, consequence } : one)) };
+  return {
+    ...change,
+    fields: change.fields.map((one, index) => (index === at ? { ...one, consequence } : one)),
+  };
 };
 
 /**

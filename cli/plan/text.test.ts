@@ -1,11 +1,17 @@
 import { describe, expect, test } from 'vitest';
 import { valueOf } from './text.ts';
 
-const refused = (reason: string) => expect.objectContaining({ code: 'ConfigInvalid', message: expect.stringContaining(reason) as string }) as Error;
+const refused = (reason: string) =>
+  expect.objectContaining({
+    code: 'ConfigInvalid',
+    message: expect.stringContaining(reason) as string,
+  }) as Error;
 
 describe('the text of validators.yaml', () => {
   test('keys that are no plain text are refused at once: nested, they take the library minutes', () => {
-    expect(() => valueOf('{'.repeat(300) + '}'.repeat(300), 'f')).toThrow(refused('a key is not plain text'));
+    expect(() => valueOf('{'.repeat(300) + '}'.repeat(300), 'f')).toThrow(
+      refused('a key is not plain text'),
+    );
     expect(() => valueOf('? [a]\n: b', 'f')).toThrow(refused('a key is not plain text'));
   });
   test('a map of very many keys is refused: each is compared with all before it', () => {
@@ -18,7 +24,10 @@ describe('the text of validators.yaml', () => {
   });
   test('aliases are read, but not bombs of them', () => {
     expect(valueOf('a: &x [1]\nb: *x', 'f')).toEqual({ a: [1], b: [1] });
-    const bomb = Array.from({ length: 20 }, (_, index) => `l${index + 1}: &l${index + 1} [*l${index}, *l${index}]`).join('\n');
+    const bomb = Array.from(
+      { length: 20 },
+      (_, index) => `l${index + 1}: &l${index + 1} [*l${index}, *l${index}]`,
+    ).join('\n');
     expect(() => valueOf(`l0: &l0 [x]\n${bomb}`, 'f')).toThrow(refused('alias'));
   });
   test('what is wrong is told in a few words', () => {

@@ -2,7 +2,10 @@ import { Argument, type Command, type Option } from 'commander';
 import { BatonError } from '../../core/errors.ts';
 import type { Output } from '../output.ts';
 
-/** Completion for shells, made from the commands themselves, so that it knows no other than there are. */
+/**
+ * Completion for shells, made from the commands themselves, so that it knows no other than there
+ * are.
+ */
 
 export const shells = ['bash', 'zsh', 'fish'] as const;
 export type Shell = (typeof shells)[number];
@@ -43,11 +46,14 @@ const knownOf = (command: Command): CompletedCommand => {
     name: command.name(),
     about: command.description(),
     options: [...command.options.map(optionOf), help],
-    argument: argument?.argChoices ?? (argument !== undefined && files.includes(argument.name()) ? 'file' : 'text'),
+    argument:
+      argument?.argChoices ??
+      (argument !== undefined && files.includes(argument.name()) ? 'file' : 'text'),
   };
 };
 
-const flagsOf = ({ options }: Pick<CompletedCommand, 'options'>): string => options.map(({ flag }) => flag).join(' ');
+const flagsOf = ({ options }: Pick<CompletedCommand, 'options'>): string =>
+  options.map(({ flag }) => flag).join(' ');
 
 const bash = (all: CompletedCommand, commands: readonly CompletedCommand[]): string => {
   const complete = (value: KnownOption['value']): string => {
@@ -55,11 +61,15 @@ const bash = (all: CompletedCommand, commands: readonly CompletedCommand[]): str
     return typeof value === 'string' ? 'return' : `words='${value.join(' ')}'`;
   };
   const values = commands.flatMap(({ name, options }) =>
-    options.filter(({ value }) => value !== 'none').map(({ flag, value }) => `    '${name} ${flag}') ${complete(value)} ;;`),
+    options
+      .filter(({ value }) => value !== 'none')
+      .map(({ flag, value }) => `    '${name} ${flag}') ${complete(value)} ;;`),
   );
   const plain = commands.map((one) => {
     const { argument } = one;
-    if (argument === 'file') return `        ${one.name}) words='${flagsOf(one)}'; [[ $word == -* ]] || { ${complete('file')}; } ;;`;
+    if (argument === 'file') {
+      return `        ${one.name}) words='${flagsOf(one)}'; [[ $word == -* ]] || { ${complete('file')}; } ;;`;
+    }
     return `        ${one.name}) words='${[flagsOf(one), ...(argument === 'text' ? [] : argument)].join(' ')}' ;;`;
   });
   return `# bash completion of baton: eval "$(baton completion bash)"
@@ -101,12 +111,18 @@ const zshArgument = (argument: CompletedCommand['argument']): string => {
 };
 
 const zsh = (all: CompletedCommand, commands: readonly CompletedCommand[]): string => {
-  const described = (name: string, about: string): string => quoted(`${name}:${about.replaceAll(':', String.raw`\:`)}`);
+  const described = (name: string, about: string): string =>
+    quoted(`${name}:${about.replaceAll(':', String.raw`\:`)}`);
   const one = ({ name, options, argument }: CompletedCommand): string => {
-    const values = options.filter(({ value }) => value !== 'none').map(({ flag, value }) => `        ${flag}) ${zshValue(value)}; return ;;`);
+    const values = options
+      .filter(({ value }) => value !== 'none')
+      .map(({ flag, value }) => `        ${flag}) ${zshValue(value)}; return ;;`);
     const rest = zshArgument(argument);
     const flags = options.map(({ flag, about }) => described(flag, about)).join(' ');
-    const choose = values.length === 0 ? '' : `      case $words[CURRENT-1] in\n${values.join('\n')}\n      esac\n`;
+    const choose =
+      values.length === 0
+        ? ''
+        : `      case $words[CURRENT-1] in\n${values.join('\n')}\n      esac\n`;
     return `    ${name})\n${choose}      flags=(${flags})\n      _describe option flags\n${rest}      ;;`;
   };
   return `#compdef baton
@@ -140,7 +156,8 @@ const fishArgument = (argument: CompletedCommand['argument']): string[] => {
 };
 
 const fish = (all: CompletedCommand, commands: readonly CompletedCommand[]): string => {
-  const text = (about: string): string => `'${about.replaceAll('\\', '\\\\').replaceAll("'", String.raw`\'`)}'`;
+  const text = (about: string): string =>
+    `'${about.replaceAll('\\', '\\\\').replaceAll("'", String.raw`\'`)}'`;
   const line = (when: string, { flag, about, value }: KnownOption): string => {
     const takes = fishValue(value);
     return `complete -c baton -n ${when} -l ${flag.slice(2)}${takes} -d ${text(about)}`;
@@ -148,23 +165,33 @@ const fish = (all: CompletedCommand, commands: readonly CompletedCommand[]): str
   const of = ({ name, options, argument }: CompletedCommand): string[] => {
     const when = `'__fish_seen_subcommand_from ${name}'`;
     const rest = fishArgument(argument);
-    return [...rest.map((part) => `complete -c baton -n ${when}${part}`), ...options.map((option) => line(when, option))];
+    return [
+      ...rest.map((part) => `complete -c baton -n ${when}${part}`),
+      ...options.map((option) => line(when, option)),
+    ];
   };
   return `${[
     '# fish completion of baton: baton completion fish | source',
     'complete -c baton -f',
     ...all.options.map((option) => line('__fish_use_subcommand', option)),
-    ...commands.map(({ name, about }) => `complete -c baton -n __fish_use_subcommand -a ${name} -d ${text(about)}`),
+    ...commands.map(
+      ({ name, about }) =>
+        `complete -c baton -n __fish_use_subcommand -a ${name} -d ${text(about)}`,
+    ),
     ...commands.flatMap(of),
   ].join('\n')}\n`;
 };
 
 const scripts = { bash, zsh, fish } as const;
 
-export const completionFor = (shell: Shell, program: Command): string => scripts[shell](knownOf(program), program.commands.map(knownOf));
+export const completionFor = (shell: Shell, program: Command): string =>
+  scripts[shell](knownOf(program), program.commands.map(knownOf));
 
 /** `baton completion SHELL`: needs no AWS. */
-export const registerCompletion = (program: Command, outputOf: (options: { json: boolean; verbose: boolean }) => Output): void => {
+export const registerCompletion = (
+  program: Command,
+  outputOf: (options: { json: boolean; verbose: boolean }) => Output,
+): void => {
   program
     .command('completion')
     .description('completion for a shell, as a script that it can read')
@@ -173,7 +200,11 @@ export const registerCompletion = (program: Command, outputOf: (options: { json:
       const output = outputOf(program.opts<{ json: boolean; verbose: boolean }>());
       const known = shells.find((one) => one === shell);
       if (!known) {
-        output.failure(new BatonError('InputInvalid', `SHELL is ${shell}: expected ${shells.join(', ')}`, { fix: 'baton completion bash' }));
+        output.failure(
+          new BatonError('InputInvalid', `SHELL is ${shell}: expected ${shells.join(', ')}`, {
+            fix: 'baton completion bash',
+          }),
+        );
         return;
       }
       const script = completionFor(known, program);

@@ -7,7 +7,10 @@ export const examples: Readonly<Record<string, readonly string[]>> = {
   plan: ['baton plan validators.yaml', 'baton plan validators.yaml --detailed-exitcode'],
   cost: ['baton cost validators.yaml', 'baton cost validators.yaml --block-seconds 2'],
   apply: ['baton apply validators.yaml --plan 0123456789ab', 'baton apply validators.yaml'],
-  'adopt-table': ['baton adopt-table validators.yaml', 'baton adopt-table validators.yaml --without cedar'],
+  'adopt-table': [
+    'baton adopt-table validators.yaml',
+    'baton adopt-table validators.yaml --without cedar',
+  ],
   seal: [
     'baton seal hub-1 --key-file priv_validator_key.json --state priv_validator_state.json',
     'baton seal pool-1 --key-file validator_keys --password-file password.txt --state slashing_protection.json',
@@ -31,7 +34,11 @@ export const examples: Readonly<Record<string, readonly string[]>> = {
   approve: ['baton approve hub-1 --plan 0123456789ab'],
   deny: ['baton deny hub-1 --plan 0123456789ab', 'baton deny hub-1 --attestation'],
   attest: ['baton attest hub-1'],
-  explain: ['baton explain hub-1.t7.by-hand-0a1b2c3d', 'baton explain policy hub-1', 'baton explain gates hub-1'],
+  explain: [
+    'baton explain hub-1.t7.by-hand-0a1b2c3d',
+    'baton explain policy hub-1',
+    'baton explain gates hub-1',
+  ],
   report: ['baton report', 'baton report hub-1 --days 30 --objective 45'],
   bundle: ['baton bundle hub-1.t5.by-hand-1a2b3c4d --out incident.jsonl'],
   'verify-bundle': ['baton verify-bundle incident.jsonl'],
@@ -46,7 +53,12 @@ export const examples: Readonly<Record<string, readonly string[]>> = {
   ],
   'alert-test': ['baton alert-test', 'baton alert-test --ack 1a2b3c4d'],
   'fence-test': ['baton fence-test', 'baton fence-test hub-1 --node birch'],
-  gate: ['baton gate show hub-1', 'baton gate add hub-1 cedar', 'baton gate remove hub-1 cedar', 'baton gate close hub-1'],
+  gate: [
+    'baton gate show hub-1',
+    'baton gate add hub-1 cedar',
+    'baton gate remove hub-1 cedar',
+    'baton gate close hub-1',
+  ],
   completion: ['eval "$(baton completion bash)"'],
   drill: [
     'baton drill --scenario crash',
@@ -59,6 +71,8 @@ export const examples: Readonly<Record<string, readonly string[]>> = {
 export const withExamples = (program: Command): void => {
   for (const command of program.commands) {
     const lines = examples[command.name()];
-    if (lines) command.addHelpText('after', `\nExample:\n${lines.map((line) => `  ${line}`).join('\n')}\n`);
+    if (lines) {
+      command.addHelpText('after', `\nExample:\n${lines.map((line) => `  ${line}`).join('\n')}\n`);
+    }
   }
 };

@@ -1,6 +1,26 @@
 import { describe, expect, test } from 'vitest';
-import { amber, birch, cedar, configOf, leaseOf, robin, run, t, v } from '../../test/support/core.ts';
-import { floorNow, handOf, mayApply, mayStart, nextStep, onlyAdds, sayApproval, sayFloor, type RecoverSeen } from './next-step.ts';
+import {
+  amber,
+  birch,
+  cedar,
+  configOf,
+  leaseOf,
+  robin,
+  run,
+  t,
+  v,
+} from '../../test/support/core.ts';
+import {
+  floorNow,
+  handOf,
+  mayApply,
+  mayStart,
+  nextStep,
+  onlyAdds,
+  sayApproval,
+  sayFloor,
+  type RecoverSeen,
+} from './next-step.ts';
 
 const seenOf = (of: Partial<RecoverSeen> = {}): RecoverSeen => ({
   validator: v,
@@ -8,12 +28,16 @@ const seenOf = (of: Partial<RecoverSeen> = {}): RecoverSeen => ({
   lease: leaseOf(),
   running: null,
   paused: null,
-  prospects: [{ kind: 'powered-off', outlook: 'expected', sentence: 'EC2 shows it as terminated.' }],
+  prospects: [
+    { kind: 'powered-off', outlook: 'expected', sentence: 'EC2 shows it as terminated.' },
+  ],
   changes: [],
   notReady: null,
   ...of,
 });
-const hopeless = { prospects: [{ kind: 'relinquished', outlook: 'returns', sentence: 'It is silent.' }] } as const;
+const hopeless = {
+  prospects: [{ kind: 'relinquished', outlook: 'returns', sentence: 'It is silent.' }],
+} as const;
 
 describe('whose hands', () => {
   const sts = 'arn:aws:sts::123456789012:assumed-role/';
@@ -66,7 +90,10 @@ describe('the next step', () => {
     expect(nextStep(seenOf())).toEqual({ step: 'start' });
   });
   test('is to wait while the machine is not ready', () => {
-    expect(nextStep(seenOf({ notReady: 'it is not synced' }))).toEqual({ step: 'wait', why: 'it is not synced' });
+    expect(nextStep(seenOf({ notReady: 'it is not synced' }))).toEqual({
+      step: 'wait',
+      why: 'it is not synced',
+    });
   });
   test('is none while nothing could prove it, before anybody waits', () => {
     expect(nextStep(seenOf({ ...hopeless, notReady: 'it is not synced' }))).toEqual({
@@ -75,9 +102,11 @@ describe('the next step', () => {
       sentence: `as things are, nothing could prove that ${amber} cannot sign: a failover would end with nobody signing, so none was started`,
       fix: `Bring ${amber} back if it can be.`,
     });
-    expect(nextStep(seenOf({ ...hopeless, changes: ['power: true.', 'attested.'] }))).toMatchObject({
-      fix: `Bring ${amber} back if it can be. A custodian could change validators.yaml: power: true. Or: attested.`,
-    });
+    expect(nextStep(seenOf({ ...hopeless, changes: ['power: true.', 'attested.'] }))).toMatchObject(
+      {
+        fix: `Bring ${amber} back if it can be. A custodian could change validators.yaml: power: true. Or: attested.`,
+      },
+    );
   });
   test('is none while somebody has paused it', () => {
     expect(nextStep(seenOf({ ...hopeless, paused: { by: 'robin', reason: 'looking' } }))).toEqual({
@@ -94,29 +123,46 @@ describe('the next step', () => {
       sentence: 'birch is the recorded active of hub-1 in term 2.',
     });
   });
-  test.each(['RELEASED', 'FENCING', 'FENCED'] as const)('is for people when it is the recorded active and %s without an execution', (phase) => {
-    expect(nextStep(seenOf({ lease: leaseOf({ holder: birch, term: t(2), phase, claim: run('one') }) }))).toEqual({
-      step: 'refuse',
-      code: 'RecoverRefused',
-      sentence: `birch is the recorded active already, term 2 is ${phase} and nothing drives it`,
-      fix: 'baton explain one',
+  test.each(['RELEASED', 'FENCING', 'FENCED'] as const)(
+    'is for people when it is the recorded active and %s without an execution',
+    (phase) => {
+      expect(
+        nextStep(
+          seenOf({ lease: leaseOf({ holder: birch, term: t(2), phase, claim: run('one') }) }),
+        ),
+      ).toEqual({
+        step: 'refuse',
+        code: 'RecoverRefused',
+        sentence: `birch is the recorded active already, term 2 is ${phase} and nothing drives it`,
+        fix: 'baton explain one',
+      });
+    },
+  );
+  test('takes an abandoned term over', () => {
+    expect(nextStep(seenOf({ lease: leaseOf({ phase: 'FENCING', term: t(2) }) }))).toEqual({
+      step: 'start',
     });
   });
-  test('takes an abandoned term over', () => {
-    expect(nextStep(seenOf({ lease: leaseOf({ phase: 'FENCING', term: t(2) }) }))).toEqual({ step: 'start' });
-  });
   test.each([birch, null])('follows what runs already (to %s), and starts nothing', (to) => {
-    expect(nextStep(seenOf({ running: { execution: run('one'), to }, ...hopeless }))).toEqual({ step: 'follow', execution: 'one' });
+    expect(nextStep(seenOf({ running: { execution: run('one'), to }, ...hopeless }))).toEqual({
+      step: 'follow',
+      execution: 'one',
+    });
   });
   test('follows the end of its own', () => {
     const lease = leaseOf({ holder: birch, term: t(2), phase: 'RELEASED' });
-    expect(nextStep(seenOf({ lease, running: { execution: run('one'), to: birch } }))).toEqual({ step: 'follow', execution: 'one' });
+    expect(nextStep(seenOf({ lease, running: { execution: run('one'), to: birch } }))).toEqual({
+      step: 'follow',
+      execution: 'one',
+    });
   });
   test.each([
     [amber, cedar, cedar],
     [birch, null, 'another node'],
   ] as const)('leaves alone what moves it elsewhere', (holder, to, where) => {
-    expect(nextStep(seenOf({ lease: leaseOf({ holder }), running: { execution: run('one'), to } }))).toEqual({
+    expect(
+      nextStep(seenOf({ lease: leaseOf({ holder }), running: { execution: run('one'), to } })),
+    ).toEqual({
       step: 'refuse',
       code: 'RecoverRefused',
       sentence: `one is moving hub-1 to ${where} already`,
@@ -132,11 +178,15 @@ describe('who is asked', () => {
     });
   test('is told with what they type', () => {
     const of = withPolicy({ approvers: ['role/approver', 'user/sam'], quorum: 2 });
-    expect(sayApproval(of, robin)).toBe('2 of role/approver, user/sam must approve it, and who asks may not: baton approve hub-1');
+    expect(sayApproval(of, robin)).toBe(
+      '2 of role/approver, user/sam must approve it, and who asks may not: baton approve hub-1',
+    );
   });
   test('is told when too few are left', () => {
     const of = withPolicy({ mode: 'watch', approvers: ['user/robin'] });
-    expect(sayApproval(of, robin)).toBe('1 of user/robin must approve it, and who asks may not: too few are left, so it would expire.');
+    expect(sayApproval(of, robin)).toBe(
+      '1 of user/robin must approve it, and who asks may not: too few are left, so it would expire.',
+    );
   });
   test('is nobody with auto', () => {
     expect(sayApproval(withPolicy({ mode: 'auto', approvers: ['user/robin'] }), robin)).toBe(null);
@@ -146,19 +196,38 @@ describe('who is asked', () => {
 describe('the floor', () => {
   const nodes = { heights: [101, 90, null], maxLag: 5 };
   test('is the head and the margin, or more when a node has seen more', () => {
-    const mark = floorNow({ lease: leaseOf(), duty: { kind: 'consensus' }, head: 100, margin: 2, nodes });
+    const mark = floorNow({
+      lease: leaseOf(),
+      duty: { kind: 'consensus' },
+      head: 100,
+      margin: 2,
+      nodes,
+    });
     expect(mark).toEqual({ kind: 'consensus', height: 103, round: 2_147_483_647, step: 3 });
   });
   test('is never below that of the term before', () => {
     const before = { kind: 'consensus', height: 500, round: 0, step: 3 } as const;
-    expect(floorNow({ lease: leaseOf({ watermark: before }), duty: { kind: 'consensus' }, head: 100, margin: 2, nodes })).toEqual(before);
+    expect(
+      floorNow({
+        lease: leaseOf({ watermark: before }),
+        duty: { kind: 'consensus' },
+        head: 100,
+        margin: 2,
+        nodes,
+      }),
+    ).toEqual(before);
   });
   test('is also told of a lease that had none', () => {
     const { watermark: _none, ...lease } = leaseOf();
-    expect(floorNow({ lease, duty: { kind: 'slot' }, head: 100, margin: 2, nodes })).toEqual({ kind: 'slot', slot: 103 });
+    expect(floorNow({ lease, duty: { kind: 'slot' }, head: 100, margin: 2, nodes })).toEqual({
+      kind: 'slot',
+      slot: 103,
+    });
   });
   test('is not known without a head', () => {
-    expect(floorNow({ lease: leaseOf(), duty: { kind: 'consensus' }, head: null, margin: 2, nodes })).toBe(null);
+    expect(
+      floorNow({ lease: leaseOf(), duty: { kind: 'consensus' }, head: null, margin: 2, nodes }),
+    ).toBe(null);
   });
   test.each([
     [{ kind: 'consensus', height: 103, round: 0, step: 3 } as const, 'height 103'],

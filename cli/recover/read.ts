@@ -1,20 +1,23 @@
-import { chainOf } from '../../chains/registry.ts';
 import { z } from 'zod';
-import { notReady } from '../../core/failover/preconditions.ts';
+import { chainOf } from '../../chains/registry.ts';
 import type { NodeConfig, ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
-import { executionName, nodeId, type ValidatorId } from '../../core/safety/ids.ts';
+import { notReady } from '../../core/failover/preconditions.ts';
 import { jsonBy } from '../../core/parse.ts';
+import { executionName, nodeId, type ValidatorId } from '../../core/safety/ids.ts';
 import type { Lease } from '../../core/safety/lease.ts';
-import { changesFor, outlookOf } from '../doctor/proof-outlook.ts';
-import { floorNow, type RecoverSeen } from './next-step.ts';
 import type { Watermark } from '../../core/safety/watermark.ts';
 import { readState } from '../commands/explain-policy.ts';
 import type { Context } from '../context.ts';
-import { readMachines } from '../doctor/read.ts';
 import { valueOf } from '../doctor/finding.ts';
+import { changesFor, outlookOf } from '../doctor/proof-outlook.ts';
+import { readMachines } from '../doctor/read.ts';
+import { floorNow, type RecoverSeen } from './next-step.ts';
 
-/** What a recovery goes by, read once: what Assess reads, what AWS says of the lost machine, and what runs already. */
+/**
+ * What a recovery goes by, read once: what Assess reads, what AWS says of the lost machine, and
+ * what runs already.
+ */
 
 export interface Looked {
   readonly seen: RecoverSeen;
@@ -29,12 +32,23 @@ const asked = z.looseObject({ to: nodeId.optional(), notBefore: z.string().optio
 export const needLease = async (context: Context, validator: ValidatorId): Promise<Lease> => {
   const lease = await context.lease.read(validator);
   if (lease) return lease;
-  throw new BatonError('LeaseMissing', `${validator} is not enrolled`, { fix: 'baton apply validators.yaml' });
+  throw new BatonError('LeaseMissing', `${validator} is not enrolled`, {
+    fix: 'baton apply validators.yaml',
+  });
 };
 
-/** What moves this validator now. A term that is HELD may have an execution too, which waits for approval; one that waits for its window does not count. */
-const runningOf = async (context: Context, lease: Lease, claimRunning: boolean): Promise<RecoverSeen['running']> => {
-  if (lease.phase !== 'HELD') return claimRunning ? { execution: lease.claim, to: lease.candidate } : null;
+/**
+ * What moves this validator now. A term that is HELD may have an execution too, which waits for
+ * approval; one that waits for its window does not count.
+ */
+const runningOf = async (
+  context: Context,
+  lease: Lease,
+  claimRunning: boolean,
+): Promise<RecoverSeen['running']> => {
+  if (lease.phase !== 'HELD') {
+    return claimRunning ? { execution: lease.claim, to: lease.candidate } : null;
+  }
   const ofThisTerm = `${lease.validator}.t${lease.term}.`;
   for (const { name } of await context.workflow.list({ running: true })) {
     const execution = executionName.safeParse(name).data;
@@ -46,18 +60,29 @@ const runningOf = async (context: Context, lease: Lease, claimRunning: boolean):
   return null;
 };
 
-/** The recorded active's entry. The configuration always holds it: nothing is applied without it. @throws BatonError HolderUnknown. */
+/**
+ * The recorded active's entry. The configuration always holds it: nothing is applied without it.
+ * @throws BatonError HolderUnknown.
+ */
 const holderOf = (config: ValidatorConfig, { holder }: Lease): NodeConfig => {
   const node = config.nodes.find(({ id }) => id === holder);
   if (node) return node;
-  throw new BatonError('HolderUnknown', `the recorded active ${holder} is not among the nodes of ${config.id}`, {
-    field: 'nodes',
-    fix: 'Put it back into validators.yaml, then: baton apply validators.yaml',
-  });
+  throw new BatonError(
+    'HolderUnknown',
+    `the recorded active ${holder} is not among the nodes of ${config.id}`,
+    {
+      field: 'nodes',
+      fix: 'Put it back into validators.yaml, then: baton apply validators.yaml',
+    },
+  );
 };
 
 /** Watches the reports for some seconds, as Assess does: one look alone shows nothing. */
-export const look = async (context: Context, validator: ValidatorId, of: { to: NodeConfig; caller: string }): Promise<Looked> => {
+export const look = async (
+  context: Context,
+  validator: ValidatorId,
+  of: { to: NodeConfig; caller: string },
+): Promise<Looked> => {
   const { to, caller } = of;
   const { state } = await readState(context, validator);
   const { config, reports, silent, quarantined, paused } = state;
@@ -73,7 +98,16 @@ export const look = async (context: Context, validator: ValidatorId, of: { to: N
     machine: node.id.startsWith('i-') ? instance : null,
   };
   const chain = chainOf(config);
-  const input = { config, lease, node, lost, to: to.id, caller, stack: context.look.stack, guardSigns: chain.guardSigns(config.chain) };
+  const input = {
+    config,
+    lease,
+    node,
+    lost,
+    to: to.id,
+    caller,
+    stack: context.look.stack,
+    guardSigns: chain.guardSigns(config.chain),
+  };
   const report = reports[to.id];
   const nodes = { heights: [report?.height, lost.report?.height], maxLag: config.policy.maxLag };
   const why = notReady({
@@ -87,7 +121,13 @@ export const look = async (context: Context, validator: ValidatorId, of: { to: N
   });
   return {
     from: node.name,
-    floor: floorNow({ lease, duty: chain.duty(config.chain), head, margin: config.policy.watermarkMargin, nodes }),
+    floor: floorNow({
+      lease,
+      duty: chain.duty(config.chain),
+      head,
+      margin: config.policy.watermarkMargin,
+      nodes,
+    }),
     seen: {
       validator,
       to,

@@ -29,19 +29,28 @@ export interface Figures {
   readonly share: number | null;
 }
 
-/** While a drill waits for an answer the active signs on: that time is no downtime. Of a failover it is. */
+/**
+ * While a drill waits for an answer the active signs on: that time is no downtime. Of a failover it
+ * is.
+ */
 export const recoveryMs = ({ kind, toSignatureMs, askedMs }: FailoverRun): number | null => {
   if (toSignatureMs === null) return null;
   return kind === 'failover' ? toSignatureMs : Math.max(0, toSignatureMs - askedMs);
 };
 
 /** Of an even number the greater of the two in the middle: no time is told that never was. */
-const medianOf = (sorted: readonly number[]): number | null => sorted[Math.floor(sorted.length / 2)] ?? null;
+const medianOf = (sorted: readonly number[]): number | null =>
+  sorted[Math.floor(sorted.length / 2)] ?? null;
 
 const countsOf = (names: readonly string[]): Record<string, number> =>
-  Object.fromEntries([...new Set(names)].sort().map((name) => [name, names.filter((one) => one === name).length]));
+  Object.fromEntries(
+    [...new Set(names)].sort().map((name) => [name, names.filter((one) => one === name).length]),
+  );
 
-/** @param objectiveMs within which a new holder is to sign. One that took the term and was never seen signing is not within it. */
+/**
+ * @param objectiveMs within which a new holder is to sign. One that took the term and was never
+ * seen signing is not within it.
+ */
 export const figuresOf = (runs: readonly FailoverRun[], objectiveMs: number): Figures => {
   const recoveries = runs.filter(({ tookTerm, end }) => tookTerm && end !== 'RUNNING');
   const times = recoveries.flatMap((one) => recoveryMs(one) ?? []).sort((a, b) => a - b);
@@ -69,12 +78,18 @@ export const trendOf = (now: Figures, before: Figures): 'faster' | 'slower' | 's
 
 const bars = '▁▂▃▄▅▆▇█';
 
-/** One bar for each recovery, oldest first, the longest the highest; `×` for one that never signed. */
+/**
+ * One bar for each recovery, oldest first, the longest the highest; `×` for one that never signed.
+ */
 export const sparkline = (runs: readonly FailoverRun[]): string => {
   const times = runs
     .filter(({ tookTerm, end }) => tookTerm && end !== 'RUNNING')
     .toSorted((a, b) => a.startedMs - b.startedMs)
     .map(recoveryMs);
   const most = Math.max(1, ...times.map((ms) => ms ?? 0));
-  return times.map((ms) => (ms === null ? '×' : bars[Math.min(bars.length - 1, Math.floor((ms / most) * bars.length))])).join('');
+  return times
+    .map((ms) =>
+      ms === null ? '×' : bars[Math.min(bars.length - 1, Math.floor((ms / most) * bars.length))],
+    )
+    .join('');
 };

@@ -24,7 +24,12 @@ const asks: readonly string[] = ['RequestApproval', 'RequestAttestation'];
 const askedMsOf = (events: readonly WorkflowEvent[]): number => {
   let [sum, sinceMs]: [number, number | null] = [0, null];
   for (const { type, state = '', atMs } of events) {
-    if (sinceMs !== null && (type.endsWith('StateEntered') || type.endsWith('StateExited') || type.startsWith('Execution'))) {
+    if (
+      sinceMs !== null &&
+      (type.endsWith('StateEntered') ||
+        type.endsWith('StateExited') ||
+        type.startsWith('Execution'))
+    ) {
       sum += atMs - sinceMs;
       sinceMs = null;
     }
@@ -33,12 +38,21 @@ const askedMsOf = (events: readonly WorkflowEvent[]): number => {
   return sum;
 };
 
-const endings: readonly string[] = ['ExecutionSucceeded', 'ExecutionFailed', 'ExecutionTimedOut', 'ExecutionAborted'];
+const endings: readonly string[] = [
+  'ExecutionSucceeded',
+  'ExecutionFailed',
+  'ExecutionTimedOut',
+  'ExecutionAborted',
+];
 
 export const timingsOf = (events: readonly WorkflowEvent[]): Timings => {
   const startedMs = events[0]?.atMs ?? 0;
-  const since = (found: WorkflowEvent | undefined): number | null => (found ? found.atMs - startedMs : null);
-  const left = (state: string, is: (of: z.infer<typeof said>) => boolean = () => true): number | null =>
+  const since = (found: WorkflowEvent | undefined): number | null =>
+    found ? found.atMs - startedMs : null;
+  const left = (
+    state: string,
+    is: (of: z.infer<typeof said>) => boolean = () => true,
+  ): number | null =>
     since(exitsOf(events, state).find(({ output }) => is(jsonBy(said, output) ?? {})));
   return {
     approvedMs: left('RequestApproval', ({ answer }) => answer === 'approved'),

@@ -1,20 +1,40 @@
 import { describe, expect, test } from 'vitest';
 import { registry } from '../../chains/registry.ts';
-import { amber, birch, configOf, leaseOf, reportOf, robin, run, v } from '../../test/support/core.ts';
-import { assessRequest } from '../failover/assess.ts';
-import { checkValidator } from './check.ts';
 import { judgeValidator } from '../../cli/doctor/judge-validator.ts';
+import {
+  amber,
+  birch,
+  configOf,
+  leaseOf,
+  reportOf,
+  robin,
+  run,
+  v,
+} from '../../test/support/core.ts';
 import { BatonError } from '../errors.ts';
+import { assessRequest } from '../failover/assess.ts';
 import { epochMs } from '../safety/time.ts';
+import { checkValidator } from './check.ts';
 
 /** What the rules make of a validator of custody gate. */
 
 type One = Record<string, unknown>;
-const activeActive = (of: One = {}) => configOf((one) => void Object.assign(one, { custody: 'gate', ...of }));
+const activeActive = (of: One = {}) =>
+  configOf((one) => void Object.assign(one, { custody: 'gate', ...of }));
 const policy = (of: One) => ({ policy: { approvers: ['role/approver'], ...of } });
-const systemd = { kind: 'systemd', progressPath: '/', progressPointer: '/p', headPath: '/', headPointer: '/h' };
+const systemd = {
+  kind: 'systemd',
+  progressPath: '/',
+  progressPointer: '/p',
+  headPath: '/',
+  headPointer: '/h',
+};
 const kmsKey = 'arn:aws:kms:eu-central-1:123456789012:key/0a1b2c3d-0000-4000-8000-0123456789ab';
-const alone = { nodes: [{ name: 'amber', id: amber, principal: `arn:aws:sts::123456789012:assumed-role/node/${amber}` }] };
+const alone = {
+  nodes: [
+    { name: 'amber', id: amber, principal: `arn:aws:sts::123456789012:assumed-role/node/${amber}` },
+  ],
+};
 
 const answer = (of: One): unknown => {
   try {
@@ -40,19 +60,39 @@ describe('the configuration', () => {
     [
       'a key in KMS and custody release',
       { custody: 'release', kmsKey },
-      refusal('kmsKey', 'a key in KMS needs custody gate, where the arbiter decides each signature', 'Take kmsKey out, or set custody to gate.'),
+      refusal(
+        'kmsKey',
+        'a key in KMS needs custody gate, where the arbiter decides each signature',
+        'Take kmsKey out, or set custody to gate.',
+      ),
     ],
     [
       'a key in KMS on a chain whose keys are of another kind',
       { chain: systemd, kmsKey },
-      refusal('kmsKey', 'the keys of systemd cannot sign in KMS: Ed25519 alone can', 'Take kmsKey out.'),
+      refusal(
+        'kmsKey',
+        'the keys of systemd cannot sign in KMS: Ed25519 alone can',
+        'Take kmsKey out.',
+      ),
     ],
     [
       'a chain without a signer that asks',
       { chain: systemd },
-      refusal('custody', 'custody is gate: systemd has no signer that asks the arbiter', 'Set custody to release.'),
+      refusal(
+        'custody',
+        'custody is gate: systemd has no signer that asks the arbiter',
+        'Set custody to release.',
+      ),
     ],
-    ['one node', alone, refusal('nodes', 'custody gate with 1 node: expected at least 2, better 3', 'Add nodes, or set custody to release.')],
+    [
+      'one node',
+      alone,
+      refusal(
+        'nodes',
+        'custody gate with 1 node: expected at least 2, better 3',
+        'Add nodes, or set custody to release.',
+      ),
+    ],
     [
       'hold',
       policy({ onControlPlaneLoss: 'hold' }),
@@ -65,7 +105,11 @@ describe('the configuration', () => {
     [
       'drills',
       policy({ drill: { everyDays: 30, window: { from: '02:00', to: '04:00' } } }),
-      refusal('policy.drill', 'drills are asked for, and custody gate has nothing to move', 'Take policy.drill out.'),
+      refusal(
+        'policy.drill',
+        'drills are asked for, and custody gate has nothing to move',
+        'Take policy.drill out.',
+      ),
     ],
   ])('with %s is refused', (_, of, told) => {
     expect(answer(of)).toEqual(told);
@@ -73,7 +117,7 @@ describe('the configuration', () => {
 });
 
 test('there is nothing to move, whatever stands in the table', () => {
-  for (const lease of [undefined, leaseOf()])
+  for (const lease of [undefined, leaseOf()]) {
     expect(
       assessRequest({
         config: activeActive(),
@@ -88,7 +132,11 @@ test('there is nothing to move, whatever stands in the table', () => {
         frozen: null,
         history: [],
         nowMs: epochMs(1),
-        request: { execution: run('one'), kind: 'failover', cause: { kind: 'operator', by: robin, reason: 'Asked.' } },
+        request: {
+          execution: run('one'),
+          kind: 'failover',
+          cause: { kind: 'operator', by: robin, reason: 'Asked.' },
+        },
         window: null,
         claimRunning: false,
         dryRun: false,
@@ -99,12 +147,18 @@ test('there is nothing to move, whatever stands in the table', () => {
       code: 'NothingToMove',
       sentence: 'hub-1 has custody gate: every member signs, so there is nothing to move.',
       next: 'baton gate show hub-1',
-      gates: [{ gate: 'custody', node: null, seen: 'gate', required: 'release', verdict: 'closed' }],
+      gates: [
+        { gate: 'custody', node: null, seen: 'gate', required: 'release', verdict: 'closed' },
+      ],
     });
+  }
 });
 
 test('doctor misses no lease, no drill and no fence, and sees each guard', () => {
-  const look = (sequence: number) => ({ [amber]: reportOf({ sequence }), [birch]: reportOf({ node: birch, sequence }) });
+  const look = (sequence: number) => ({
+    [amber]: reportOf({ sequence }),
+    [birch]: reportOf({ node: birch, sequence }),
+  });
   const findings = judgeValidator(
     {
       validator: v,
@@ -121,9 +175,14 @@ test('doctor misses no lease, no drill and no fence, and sees each guard', () =>
     },
     { nowMs: epochMs(1), chains: registry },
   );
-  const told = (check: string) => findings.filter((one) => one.check === check).map(({ state, sentence }) => [state, sentence]);
-  expect(told('lease')).toEqual([['ok', 'Custody gate: every member signs, and the arbiter decides each signature.']]);
+  const told = (check: string) =>
+    findings.filter((one) => one.check === check).map(({ state, sentence }) => [state, sentence]);
+  expect(told('lease')).toEqual([
+    ['ok', 'Custody gate: every member signs, and the arbiter decides each signature.'],
+  ]);
   expect(told('drill')).toEqual([['ok', 'Custody gate: there is nothing to move.']]);
-  expect(told('fences')).toEqual([['ok', 'Custody gate: nobody is fenced; closing the arbiter ends all signing.']]);
+  expect(told('fences')).toEqual([
+    ['ok', 'Custody gate: nobody is fenced; closing the arbiter ends all signing.'],
+  ]);
   expect(findings.filter(({ state }) => state === 'fail')).toEqual([]);
 });

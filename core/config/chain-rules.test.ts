@@ -8,14 +8,22 @@ const risky: ChainRules = {
   risk: { ...cometbft.risk, policy: { mode: 'auto', maxLag: 9 }, timing: { coolDownMs: 7_000 } },
 };
 const chains = { risky };
-const of = (more: Record<string, unknown>): unknown => withRisk({ id: 'a', chain: { kind: 'risky' }, ...more }, chains);
+const of = (more: Record<string, unknown>): unknown =>
+  withRisk({ id: 'a', chain: { kind: 'risky' }, ...more }, chains);
 
 test('a chain says what holds where the file is silent', () => {
-  expect(of({})).toStrictEqual({ id: 'a', chain: { kind: 'risky' }, policy: { mode: 'auto', maxLag: 9 }, timing: { coolDownMs: 7_000 } });
+  expect(of({})).toStrictEqual({
+    id: 'a',
+    chain: { kind: 'risky' },
+    policy: { mode: 'auto', maxLag: 9 },
+    timing: { coolDownMs: 7_000 },
+  });
 });
 
 test('what the file says is kept', () => {
-  expect(of({ policy: { mode: 'watch', quorum: 2 }, timing: { coolDownMs: 1, probeMs: 2 } })).toStrictEqual({
+  expect(
+    of({ policy: { mode: 'watch', quorum: 2 }, timing: { coolDownMs: 1, probeMs: 2 } }),
+  ).toStrictEqual({
     id: 'a',
     chain: { kind: 'risky' },
     policy: { mode: 'watch', maxLag: 9, quorum: 2 },
@@ -39,7 +47,12 @@ test.each<[string, unknown]>([
 });
 
 test('a policy of another shape is left for the schema to refuse', () => {
-  expect(of({ policy: 'strict', timing: [] })).toStrictEqual({ id: 'a', chain: { kind: 'risky' }, policy: 'strict', timing: [] });
+  expect(of({ policy: 'strict', timing: [] })).toStrictEqual({
+    id: 'a',
+    chain: { kind: 'risky' },
+    policy: 'strict',
+    timing: [],
+  });
 });
 
 test('the rules of a chain, or what is known instead', () => {

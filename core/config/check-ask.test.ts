@@ -1,5 +1,5 @@
-import { registry } from '../../chains/registry.ts';
 import { expect, test } from 'vitest';
+import { registry } from '../../chains/registry.ts';
 import { configOf } from '../../test/support/core.ts';
 import { checkValidator } from './check.ts';
 

@@ -5,9 +5,15 @@ import type { ChainRules } from './chain-rules.ts';
 import { checkValidator } from './check.ts';
 
 describe('what a chain itself refuses', () => {
-  const strict = (found: ReturnType<NonNullable<ChainRules['check']>>) => ({ cometbft: { ...cometbft, check: () => found } });
+  const strict = (found: ReturnType<NonNullable<ChainRules['check']>>) => ({
+    cometbft: { ...cometbft, check: () => found },
+  });
   test('is told with its field', () => {
-    const chains = strict({ field: 'chain.mode', message: 'mode is not for this policy', fix: 'Take another.' });
+    const chains = strict({
+      field: 'chain.mode',
+      message: 'mode is not for this policy',
+      fix: 'Take another.',
+    });
     expect(() => checkValidator(configOf(), chains)).toThrow(
       expect.objectContaining({
         code: 'ConfigInvalid',

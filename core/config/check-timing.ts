@@ -1,10 +1,13 @@
 import { BatonError } from '../errors.ts';
-import { type Timing, lapseMs, usablePromiseMs } from '../safety/timing.ts';
 import { durationMs, type DurationMs } from '../safety/time.ts';
+import { type Timing, lapseMs, usablePromiseMs } from '../safety/timing.ts';
 
 /** Refuses timing that does not add up to a lease which is surely over in time. */
 
-/** Policy `ask` in words and numbers: a read must fail and a round be answered before the deadline, and the next round before the promises end. */
+/**
+ * Policy `ask` in words and numbers: a read must fail and a round be answered before the deadline,
+ * and the next round before the promises end.
+ */
 export const askArithmetic = (of: Timing): { safe: boolean; sentence: string } => {
   const neededMs = of.pollMs + 2 * of.readTimeoutMs;
   const byReadMs = of.leaseMs - of.stopMs - of.marginMs;
@@ -19,7 +22,9 @@ export const askArithmetic = (of: Timing): { safe: boolean; sentence: string } =
 };
 
 /** The guard's duty in words and numbers: `poll + read timeout + stop + margin < lease`. */
-export const timingArithmetic = (of: Timing): { usedMs: DurationMs; safe: boolean; sentence: string } => {
+export const timingArithmetic = (
+  of: Timing,
+): { usedMs: DurationMs; safe: boolean; sentence: string } => {
   const usedMs = durationMs(of.pollMs + of.readTimeoutMs + of.stopMs + of.marginMs);
   const safe = usedMs < of.leaseMs;
   const sum = `poll ${of.pollMs} + read timeout ${of.readTimeoutMs} + stop ${of.stopMs} + margin ${of.marginMs} = ${usedMs} ms`;
@@ -50,10 +55,14 @@ export const checkTiming = (of: Timing): Timing => {
     });
   }
   if (of.movingPollMs > of.pollMs) {
-    throw new BatonError('TimingUnsafe', `timing.movingPollMs ${of.movingPollMs} is above timing.pollMs ${of.pollMs}`, {
-      field: 'timing.movingPollMs',
-      fix: 'Set movingPollMs to at most pollMs.',
-    });
+    throw new BatonError(
+      'TimingUnsafe',
+      `timing.movingPollMs ${of.movingPollMs} is above timing.pollMs ${of.pollMs}`,
+      {
+        field: 'timing.movingPollMs',
+        fix: 'Set movingPollMs to at most pollMs.',
+      },
+    );
   }
   return of;
 };

@@ -1,10 +1,12 @@
-import { registry } from '../../chains/registry.ts';
 import { describe, expect, test } from 'vitest';
+import { registry } from '../../chains/registry.ts';
 import { amber, birch, configOf } from '../../test/support/core.ts';
-import { checkValidator, twice } from './check.ts';
 import { BatonError } from '../errors.ts';
+import { checkValidator, twice } from './check.ts';
 
-/** Every rule between the fields of one validator, with what the operator reads when it is broken. */
+/**
+ * Every rule between the fields of one validator, with what the operator reads when it is broken.
+ */
 
 type One = Record<string, unknown>;
 const verdictOf = (of: One): One => ({ approvers: ['role/approver'], verdict: of });
@@ -20,7 +22,13 @@ const node = (name: string, id: string, of: One = {}): One => ({
   principal: `arn:aws:sts::123456789012:assumed-role/node/${id}`,
   ...of,
 });
-const systemd = { kind: 'systemd', progressPath: '/', progressPointer: '/p', headPath: '/', headPointer: '/h' };
+const systemd = {
+  kind: 'systemd',
+  progressPath: '/',
+  progressPointer: '/p',
+  headPath: '/',
+  headPointer: '/h',
+};
 const place = (name: string, port: number): One => ({ name, url: `http://127.0.0.1:${port}` });
 
 const drillIn = (from: string, to: string): One => ({ everyDays: 30, window: { from, to } });
@@ -48,7 +56,15 @@ describe('is refused', () => {
     ],
     ...[
       ['name', [node('amber', amber), node('amber', birch)], 'amber'] as const,
-      ['id', [node('amber', amber), node('birch', birch), node('cedar', birch, { principal: 'arn:aws:iam::123456789012:role/x' })], birch] as const,
+      [
+        'id',
+        [
+          node('amber', amber),
+          node('birch', birch),
+          node('cedar', birch, { principal: 'arn:aws:iam::123456789012:role/x' }),
+        ],
+        birch,
+      ] as const,
       [
         'principal',
         [
@@ -57,18 +73,25 @@ describe('is refused', () => {
         ],
         'arn:aws:iam::123456789012:role/x',
       ] as const,
-    ].map(([what, nodes, shared]): [string, One, { field: string; message: string; fix: string }] => [
-      `two nodes of one ${what}`,
-      { nodes },
-      {
-        field: 'hub-1.nodes',
-        message: `hub-1: two nodes share "${shared}"`,
-        fix: 'Give each node its own name, id and principal: a shared principal makes the key grant worthless.',
-      },
-    ]),
+    ].map(
+      ([what, nodes, shared]): [string, One, { field: string; message: string; fix: string }] => [
+        `two nodes of one ${what}`,
+        { nodes },
+        {
+          field: 'hub-1.nodes',
+          message: `hub-1: two nodes share "${shared}"`,
+          fix: 'Give each node its own name, id and principal: a shared principal makes the key grant worthless.',
+        },
+      ],
+    ),
     [
       'power over a machine that is not of EC2',
-      { nodes: [node('amber', amber, { power: true }), node('birch', 'mi-0123456789abcdef0', { power: true })] },
+      {
+        nodes: [
+          node('amber', amber, { power: true }),
+          node('birch', 'mi-0123456789abcdef0', { power: true }),
+        ],
+      },
       {
         field: 'hub-1.nodes',
         message: 'hub-1: power is true for an mi-… node: EC2 cannot power it off',
@@ -78,12 +101,20 @@ describe('is refused', () => {
     [
       'two vantages of one name',
       { vantages: [place('east', 1), place('east', 2)] },
-      { field: 'hub-1.vantages', message: 'hub-1: two vantages share "east"', fix: 'Give each vantage its own name and url.' },
+      {
+        field: 'hub-1.vantages',
+        message: 'hub-1: two vantages share "east"',
+        fix: 'Give each vantage its own name and url.',
+      },
     ],
     [
       'two vantages of one url',
       { vantages: [place('east', 1), place('west', 1)] },
-      { field: 'hub-1.vantages', message: 'hub-1: two vantages share "http://127.0.0.1:1"', fix: 'Give each vantage its own name and url.' },
+      {
+        field: 'hub-1.vantages',
+        message: 'hub-1: two vantages share "http://127.0.0.1:1"',
+        fix: 'Give each vantage its own name and url.',
+      },
     ],
     [
       'a verdict of one vantage',
@@ -112,15 +143,17 @@ describe('is refused', () => {
         fix: 'Lower failing or raise window.',
       },
     ],
-    ...['lapsed', 'attested'].map((kind): [string, One, { field: string; message: string; fix: string }] => [
-      `${kind} without its assumption`,
-      { policy: evidenceOf(kind, { assumptions: {} }) },
-      {
-        field: `hub-1.policy.assumptions.${kind}`,
-        message: `hub-1: evidence ${kind} is accepted, but its assumption is not stated`,
-        fix: `Write in policy.assumptions.${kind} what it rests on (20 characters or more).`,
-      },
-    ]),
+    ...['lapsed', 'attested'].map(
+      (kind): [string, One, { field: string; message: string; fix: string }] => [
+        `${kind} without its assumption`,
+        { policy: evidenceOf(kind, { assumptions: {} }) },
+        {
+          field: `hub-1.policy.assumptions.${kind}`,
+          message: `hub-1: evidence ${kind} is accepted, but its assumption is not stated`,
+          fix: `Write in policy.assumptions.${kind} what it rests on (20 characters or more).`,
+        },
+      ],
+    ),
     [
       'a quorum that the approvers cannot make',
       { policy: { approvers: ['role/approver'], quorum: 2 } },
@@ -144,7 +177,8 @@ describe('is refused', () => {
       { chain: systemd, policy: evidenceOf('lapsed') },
       {
         field: 'hub-1.policy.evidence',
-        message: 'hub-1: lapsed cannot be accepted on systemd: what signs by itself may wake from a freeze and sign before its guard stops it',
+        message:
+          'hub-1: lapsed cannot be accepted on systemd: what signs by itself may wake from a freeze and sign before its guard stops it',
         fix: 'Take lapsed out of policy.evidence; powered-off or attested serve instead.',
       },
     ],
@@ -153,13 +187,17 @@ describe('is refused', () => {
       { chain: systemd, policy: { approvers: ['role/approver'], onControlPlaneLoss: 'ask' } },
       {
         field: 'hub-1.policy.onControlPlaneLoss',
-        message: 'hub-1: ask is for chains where the guard is the signer: elsewhere no lapse is proven, and hold serves as well',
+        message:
+          'hub-1: ask is for chains where the guard is the signer: elsewhere no lapse is proven, and hold serves as well',
         fix: 'Set it to stop or hold.',
       },
     ],
     [
       'to ask nobody',
-      { nodes: [node('amber', amber)], policy: { approvers: ['role/approver'], onControlPlaneLoss: 'ask' } },
+      {
+        nodes: [node('amber', amber)],
+        policy: { approvers: ['role/approver'], onControlPlaneLoss: 'ask' },
+      },
       {
         field: 'hub-1.policy.onControlPlaneLoss',
         message: 'hub-1: ask needs another node that can be asked',
@@ -188,7 +226,12 @@ describe('is refused', () => {
     ),
     [
       'a quorum for attestations that Slack can make up by itself',
-      { policy: evidenceOf('attested', { quorum: 2, approvers: ['role/approver', 'slack/T0A/U0A/robin', 'slack/T0A/U0B/sam'] }) },
+      {
+        policy: evidenceOf('attested', {
+          quorum: 2,
+          approvers: ['role/approver', 'slack/T0A/U0A/robin', 'slack/T0A/U0B/sam'],
+        }),
+      },
       {
         field: 'hub-1.policy.assumptions.slack',
         message: [
@@ -230,7 +273,10 @@ describe('is refused', () => {
     ],
     [
       'drills with nowhere to go',
-      { nodes: [node('amber', amber)], policy: { approvers: ['role/a'], drill: drillIn('03:00', '05:00') } },
+      {
+        nodes: [node('amber', amber)],
+        policy: { approvers: ['role/a'], drill: drillIn('03:00', '05:00') },
+      },
       {
         field: 'hub-1.policy.drill',
         message: 'hub-1: drills are asked for, and there is one node only',
@@ -239,10 +285,13 @@ describe('is refused', () => {
     ],
     [
       'a window in which nobody could answer',
-      { policy: { approvers: ['role/a'], approvalMs: 3_600_000, drill: drillIn('23:00', '00:29') } },
+      {
+        policy: { approvers: ['role/a'], approvalMs: 3_600_000, drill: drillIn('23:00', '00:29') },
+      },
       {
         field: 'hub-1.policy.drill.window',
-        message: 'hub-1: the window is open for 89 min; 90 are needed: policy.approvalMs and half an hour',
+        message:
+          'hub-1: the window is open for 89 min; 90 are needed: policy.approvalMs and half an hour',
         fix: 'Widen the window, or lower policy.approvalMs.',
       },
     ],
@@ -254,13 +303,21 @@ describe('is refused', () => {
 describe('is valid', () => {
   test.each<[string, One]>([
     ['the example', {}],
-    ['a machine that is not of EC2, without power over it', { nodes: [node('amber', amber), node('birch', 'mi-0123456789abcdef0')] }],
+    [
+      'a machine that is not of EC2, without power over it',
+      { nodes: [node('amber', amber), node('birch', 'mi-0123456789abcdef0')] },
+    ],
     ['as many vantages as must agree', { policy: verdictOf({ vantages: 2 }) }],
     ['a verdict of every probe in the window', { policy: verdictOf({ failing: 4 }) }],
     ['lapsed with its assumption', { policy: evidenceOf('lapsed') }],
     [
       'attested with fewer approvers in Slack than the quorum',
-      { policy: evidenceOf('attested', { quorum: 2, approvers: ['role/approver', 'slack/T0A/U0A/robin'] }) },
+      {
+        policy: evidenceOf('attested', {
+          quorum: 2,
+          approvers: ['role/approver', 'slack/T0A/U0A/robin'],
+        }),
+      },
     ],
     ['a quorum in Slack for approvals alone', { policy: { approvers: ['slack/T0A/U0A/robin'] } }],
     [
@@ -268,18 +325,47 @@ describe('is valid', () => {
       {
         policy: evidenceOf('attested', {
           approvers: ['slack/T0A/U0A/robin'],
-          assumptions: { attested: 'Whoever attests has seen it dark.', slack: 'Our workspace has single sign-on, and two administrators.' },
+          assumptions: {
+            attested: 'Whoever attests has seen it dark.',
+            slack: 'Our workspace has single sign-on, and two administrators.',
+          },
         }),
       },
     ],
     ['attested with its assumption', { policy: evidenceOf('attested') }],
-    ['attested by itself, for a daemon that signs by itself', { chain: systemd, policy: evidenceOf('attested') }],
+    [
+      'attested by itself, for a daemon that signs by itself',
+      { chain: systemd, policy: evidenceOf('attested') },
+    ],
     ['to ask', { policy: { approvers: ['role/approver'], onControlPlaneLoss: 'ask' } }],
-    ['to hold on, without lapsed', { policy: { approvers: ['role/approver'], onControlPlaneLoss: 'hold' } }],
+    [
+      'to hold on, without lapsed',
+      { policy: { approvers: ['role/approver'], onControlPlaneLoss: 'hold' } },
+    ],
     ['as many approvers as the quorum', { policy: { approvers: ['role/a', 'role/b'], quorum: 2 } }],
-    ['approvers in Slack', { policy: { approvers: ['slack/T0A/U0A/robin', 'slack/T0B/U0A/robin', 'slack/T0A/U0B/robin', 'role/slack'] } }],
-    ['an approver whose name only holds slack', { policy: { approvers: ['role/slack/x', 'xslack/robin'] } }],
-    ['a window that is just long enough', { policy: { approvers: ['role/a'], approvalMs: 3_600_000, drill: drillIn('23:00', '00:30') } }],
+    [
+      'approvers in Slack',
+      {
+        policy: {
+          approvers: [
+            'slack/T0A/U0A/robin',
+            'slack/T0B/U0A/robin',
+            'slack/T0A/U0B/robin',
+            'role/slack',
+          ],
+        },
+      },
+    ],
+    [
+      'an approver whose name only holds slack',
+      { policy: { approvers: ['role/slack/x', 'xslack/robin'] } },
+    ],
+    [
+      'a window that is just long enough',
+      {
+        policy: { approvers: ['role/a'], approvalMs: 3_600_000, drill: drillIn('23:00', '00:30') },
+      },
+    ],
     ['no approvers for a policy that acts alone', { policy: { mode: 'auto' } }],
     ['no approvers for a policy that only tells', { policy: { mode: 'watch' } }],
   ])('%s', (_, of) => {

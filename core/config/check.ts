@@ -1,16 +1,23 @@
-import { rulesOf, type ChainRules, type ChainTable } from './chain-rules.ts';
-import type { ValidatorConfig } from './config.ts';
 import { BatonError, type ErrorCode } from '../errors.ts';
+import { rulesOf, type ChainRules, type ChainTable } from './chain-rules.ts';
+import { checkAsk, checkTiming } from './check-timing.ts';
+import type { ValidatorConfig } from './config.ts';
+import { windowMs } from './daily-window.ts';
 import { machineNames } from './power.ts';
 import { slackUserOf } from './slack-names.ts';
-import { checkAsk, checkTiming } from './check-timing.ts';
-import { windowMs } from './daily-window.ts';
 
 /** Checks that no schema sees: between the fields of one validator. */
 
-export const twice = (names: readonly string[]): string | undefined => names.find((name, index) => names.indexOf(name) !== index);
+export const twice = (names: readonly string[]): string | undefined =>
+  names.find((name, index) => names.indexOf(name) !== index);
 
-const refuse = (config: ValidatorConfig, field: string, message: string, fix: string, code: ErrorCode = 'ConfigInvalid'): never => {
+const refuse = (
+  config: ValidatorConfig,
+  field: string,
+  message: string,
+  fix: string,
+  code: ErrorCode = 'ConfigInvalid',
+): never => {
   throw new BatonError(code, `${config.id}: ${message}`, { field: `${config.id}.${field}`, fix });
 };
 
@@ -25,42 +32,62 @@ const checkNodes = (config: ValidatorConfig): void => {
       'HolderUnknown',
     );
   }
-  const doubled = twice(names) ?? twice(config.nodes.map(({ id }) => id)) ?? twice(config.nodes.map(({ principal }) => principal));
-  if (doubled !== undefined)
+  const doubled =
+    twice(names) ??
+    twice(config.nodes.map(({ id }) => id)) ??
+    twice(config.nodes.map(({ principal }) => principal));
+  if (doubled !== undefined) {
     refuse(
       config,
       'nodes',
       `two nodes share "${doubled}"`,
       'Give each node its own name, id and principal: a shared principal makes the key grant worthless.',
     );
-  if (config.nodes.some(({ id, power }) => power === true && id.startsWith('mi-')))
-    refuse(config, 'nodes', 'power is true for an mi-… node: EC2 cannot power it off', 'Set power to false there.');
+  }
+  if (config.nodes.some(({ id, power }) => power === true && id.startsWith('mi-'))) {
+    refuse(
+      config,
+      'nodes',
+      'power is true for an mi-… node: EC2 cannot power it off',
+      'Set power to false there.',
+    );
+  }
   checkMachines(config);
 };
 
 /** To cut one machine's power and be told of another's would be no fence. */
 const checkMachines = (config: ValidatorConfig): void => {
   const doubled = twice(config.nodes.flatMap(machineNames));
-  if (doubled !== undefined)
+  if (doubled !== undefined) {
     refuse(
       config,
       'nodes',
       `two nodes have the same machine behind power: ${doubled}`,
       'Give each node the url, system and uuid of its own machine.',
     );
+  }
 };
 
 const checkVantages = (config: ValidatorConfig): void => {
   const { policy } = config;
-  const place = twice(config.vantages.map(({ name }) => name)) ?? twice(config.vantages.map(({ url }) => url));
-  if (place !== undefined) refuse(config, 'vantages', `two vantages share "${place}"`, 'Give each vantage its own name and url.');
-  if (policy.verdict.vantages < 2)
+  const place =
+    twice(config.vantages.map(({ name }) => name)) ?? twice(config.vantages.map(({ url }) => url));
+  if (place !== undefined) {
+    refuse(
+      config,
+      'vantages',
+      `two vantages share "${place}"`,
+      'Give each vantage its own name and url.',
+    );
+  }
+  if (policy.verdict.vantages < 2) {
     refuse(
       config,
       'policy.verdict.vantages',
       `policy.verdict.vantages is ${policy.verdict.vantages}: expected at least 2`,
       'One place alone cannot tell a dead validator from its own blindness.',
     );
+  }
   if (config.vantages.length < policy.verdict.vantages) {
     refuse(
       config,
@@ -69,13 +96,14 @@ const checkVantages = (config: ValidatorConfig): void => {
       'Add a vantage, or lower policy.verdict.vantages.',
     );
   }
-  if (policy.verdict.failing > policy.verdict.window)
+  if (policy.verdict.failing > policy.verdict.window) {
     refuse(
       config,
       'policy.verdict',
       `failing ${policy.verdict.failing} of window ${policy.verdict.window} can never be reached`,
       'Lower failing or raise window.',
     );
+  }
 };
 
 const checkSlack = (config: ValidatorConfig): void => {
@@ -92,33 +120,59 @@ const checkSlack = (config: ValidatorConfig): void => {
     );
   }
   const again = twice(inSlack.map((approver) => String(slackUserOf(approver))));
-  if (again !== undefined) refuse(config, 'policy.approvers', `two approvers are the Slack user ${again}`, 'Keep one entry for each Slack user.');
+  if (again !== undefined) {
+    refuse(
+      config,
+      'policy.approvers',
+      `two approvers are the Slack user ${again}`,
+      'Keep one entry for each Slack user.',
+    );
+  }
 };
 
-/** Whoever can reset a login in Slack is every person under `slack/`: enough of these are a proof by one company's word. */
+/**
+ * Whoever can reset a login in Slack is every person under `slack/`: enough of these are a proof by
+ * one company's word.
+ */
 const checkAttesters = (config: ValidatorConfig): void => {
   const { approvers, quorum, assumptions } = config.policy;
   const inSlack = approvers.filter((approver) => slackUserOf(approver) !== undefined).length;
-  if (approvers.length === 0) refuse(config, 'policy.approvers', 'attested is accepted, but nobody may attest', 'Add approvers.');
-  if (inSlack >= quorum && assumptions.slack === undefined)
+  if (approvers.length === 0) {
+    refuse(
+      config,
+      'policy.approvers',
+      'attested is accepted, but nobody may attest',
+      'Add approvers.',
+    );
+  }
+  if (inSlack >= quorum && assumptions.slack === undefined) {
     refuse(
       config,
       'policy.assumptions.slack',
       `attested is accepted, and ${inSlack} approvers in Slack make up a quorum of ${quorum}: whoever administers the workspace could attest alone`,
       'Name fewer approvers under slack/ than the quorum, or write in policy.assumptions.slack why the workspace is trusted (20 characters or more).',
     );
+  }
 };
 
 const checkAsking = (config: ValidatorConfig, guardSigns: boolean): void => {
   const field = 'policy.onControlPlaneLoss';
-  if (!guardSigns)
+  if (!guardSigns) {
     refuse(
       config,
       field,
       'ask is for chains where the guard is the signer: elsewhere no lapse is proven, and hold serves as well',
       'Set it to stop or hold.',
     );
-  if (config.nodes.length < 2) refuse(config, field, 'ask needs another node that can be asked', 'Add a node, or set it to stop.');
+  }
+  if (config.nodes.length < 2) {
+    refuse(
+      config,
+      field,
+      'ask needs another node that can be asked',
+      'Add a node, or set it to stop.',
+    );
+  }
   checkAsk(config.timing);
 };
 
@@ -168,18 +222,31 @@ const drillMs = 1_800_000;
 const checkDrill = (config: ValidatorConfig): void => {
   const { drill, mode, approvalMs } = config.policy;
   if (!drill) return;
-  if (mode === 'watch')
-    refuse(config, 'policy.drill', 'drills are asked for, and mode watch moves nothing by itself', 'Take policy.drill out, or set mode to approve.');
-  if (config.nodes.length < 2)
-    refuse(config, 'policy.drill', 'drills are asked for, and there is one node only', 'Add a node, or take policy.drill out.');
+  if (mode === 'watch') {
+    refuse(
+      config,
+      'policy.drill',
+      'drills are asked for, and mode watch moves nothing by itself',
+      'Take policy.drill out, or set mode to approve.',
+    );
+  }
+  if (config.nodes.length < 2) {
+    refuse(
+      config,
+      'policy.drill',
+      'drills are asked for, and there is one node only',
+      'Add a node, or take policy.drill out.',
+    );
+  }
   const openMs = windowMs(drill.window);
-  if (openMs < approvalMs + drillMs)
+  if (openMs < approvalMs + drillMs) {
     refuse(
       config,
       'policy.drill.window',
       `the window is open for ${openMs / 60_000} min; ${(approvalMs + drillMs) / 60_000} are needed: policy.approvalMs and half an hour`,
       'Widen the window, or lower policy.approvalMs.',
     );
+  }
 };
 
 const checkChain = (config: ValidatorConfig, { check }: ChainRules): void => {
@@ -192,29 +259,57 @@ const fewestMembers = 2;
 /** Custody gate: there is nothing to move, and no signature without the arbiter. */
 const checkCustody = (config: ValidatorConfig, { arbiter, kind, keyInKms }: ChainRules): void => {
   const { custody, nodes, policy, kmsKey } = config;
-  // A key in KMS has no fence of its own: whoever holds the lease could not be kept from signing later than the lease says.
-  if (kmsKey !== undefined && custody !== 'gate')
-    refuse(config, 'kmsKey', 'a key in KMS needs custody gate, where the arbiter decides each signature', 'Take kmsKey out, or set custody to gate.');
-  if (kmsKey !== undefined && keyInKms !== true)
-    refuse(config, 'kmsKey', `the keys of ${kind} cannot sign in KMS: Ed25519 alone can`, 'Take kmsKey out.');
+  // A key in KMS has no fence of its own: whoever holds the lease could not be kept from signing
+  // later than the lease says.
+  if (kmsKey !== undefined && custody !== 'gate') {
+    refuse(
+      config,
+      'kmsKey',
+      'a key in KMS needs custody gate, where the arbiter decides each signature',
+      'Take kmsKey out, or set custody to gate.',
+    );
+  }
+  if (kmsKey !== undefined && keyInKms !== true) {
+    refuse(
+      config,
+      'kmsKey',
+      `the keys of ${kind} cannot sign in KMS: Ed25519 alone can`,
+      'Take kmsKey out.',
+    );
+  }
   if (custody === 'release') return;
-  if (arbiter?.(config.chain) !== true)
-    refuse(config, 'custody', `custody is gate: ${kind} has no signer that asks the arbiter`, 'Set custody to release.');
-  if (nodes.length < fewestMembers)
+  if (arbiter?.(config.chain) !== true) {
+    refuse(
+      config,
+      'custody',
+      `custody is gate: ${kind} has no signer that asks the arbiter`,
+      'Set custody to release.',
+    );
+  }
+  if (nodes.length < fewestMembers) {
     refuse(
       config,
       'nodes',
       `custody gate with ${nodes.length} node: expected at least ${fewestMembers}, better 3`,
       'Add nodes, or set custody to release.',
     );
-  if (policy.onControlPlaneLoss !== 'stop')
+  }
+  if (policy.onControlPlaneLoss !== 'stop') {
     refuse(
       config,
       'policy.onControlPlaneLoss',
       `policy.onControlPlaneLoss is ${policy.onControlPlaneLoss}: with custody gate nothing is signed without the arbiter`,
       'Set it to stop.',
     );
-  if (policy.drill) refuse(config, 'policy.drill', 'drills are asked for, and custody gate has nothing to move', 'Take policy.drill out.');
+  }
+  if (policy.drill) {
+    refuse(
+      config,
+      'policy.drill',
+      'drills are asked for, and custody gate has nothing to move',
+      'Take policy.drill out.',
+    );
+  }
 };
 
 /** @throws BatonError with the field, its value, what was expected and the fix. */

@@ -1,12 +1,15 @@
 import * as z from 'zod';
 import { evidenceKinds } from '../safety/evidence.ts';
 import { nodeId, validatorId } from '../safety/ids.ts';
-import { kmsKeyArn } from './kms-key.ts';
-import { power } from './power.ts';
 import { timing } from '../safety/timing.ts';
 import { dayWindow } from './daily-window.ts';
+import { kmsKeyArn } from './kms-key.ts';
+import { power } from './power.ts';
 
-/** `validators.yaml`, as the functions, the guard and the command line all read it. Times in milliseconds. */
+/**
+ * `validators.yaml`, as the functions, the guard and the command line all read it. Times in
+ * milliseconds.
+ */
 
 const url = z.url({ protocol: /^https?$/ }).max(500);
 const name = z.string().regex(/^[a-z0-9][a-z0-9-]{0,39}$/, 'expected 1–40 of a–z, 0–9 and -');
@@ -22,7 +25,10 @@ export const node = z.strictObject({
       /^arn:aws[a-z-]*:(iam|sts)::\d{12}:(role|assumed-role|user)\/[\w+=,.@/-]{1,200}$/,
       'expected the ARN of a role or of an assumed-role session',
     ),
-  /** Who can power this machine off: `true` is EC2, for `i-…` alone; a management controller or a webhook serve any machine. */
+  /**
+   * Who can power this machine off: `true` is EC2, for `i-…` alone; a management controller or a
+   * webhook serve any machine.
+   */
   power: power.prefault(false),
   /** The node's own chain endpoint, where `watch` may ask how far it is. */
   url: url.optional(),
@@ -37,21 +43,33 @@ export const chain = z.looseObject({ kind: name });
 export type ChainConfig = z.infer<typeof chain>;
 
 /** Which of several on its chain, for people. */
-export const chainLabel = ({ kind, chainId }: ChainConfig): string => (typeof chainId === 'string' ? `${kind} ${chainId}` : kind);
+export const chainLabel = ({ kind, chainId }: ChainConfig): string =>
+  typeof chainId === 'string' ? `${kind} ${chainId}` : kind;
 
 const assumption = z.string().min(20).max(500).optional();
 
 export const policy = z.strictObject({
-  /** `approve`: a person must approve every failover; `auto`: a verdict may act alone; `watch`: only tell. */
+  /**
+   * `approve`: a person must approve every failover; `auto`: a verdict may act alone; `watch`: only
+   * tell.
+   */
   mode: z.enum(['watch', 'approve', 'auto']).prefault('approve'),
   /** IAM ARNs (a role or user, without session) or names of who may approve. */
   approvers: z.array(z.string().min(1).max(200)).max(50).prefault([]),
   quorum: z.number().int().min(1).max(10).prefault(1),
   approvalMs: z.number().int().min(1_000).max(86_400_000).prefault(900_000),
   /** Kinds of evidence that may lead to a release. */
-  evidence: z.array(z.enum(evidenceKinds)).min(1).prefault(['relinquished', 'stopped', 'powered-off']),
-  /** The assumption, in the operator's words; required with `lapsed`, `attested`, and where people in Slack alone could attest (`slack`). */
-  assumptions: z.strictObject({ lapsed: assumption, attested: assumption, slack: assumption }).prefault({}),
+  evidence: z
+    .array(z.enum(evidenceKinds))
+    .min(1)
+    .prefault(['relinquished', 'stopped', 'powered-off']),
+  /**
+   * The assumption, in the operator's words; required with `lapsed`, `attested`, and where people
+   * in Slack alone could attest (`slack`).
+   */
+  assumptions: z
+    .strictObject({ lapsed: assumption, attested: assumption, slack: assumption })
+    .prefault({}),
   onControlPlaneLoss: z.enum(['stop', 'hold', 'ask']).prefault('stop'),
   /** The circuit breaker: more failovers than this within a day need a person. */
   maxPerDay: z.number().int().min(1).max(100).prefault(3),
@@ -62,7 +80,10 @@ export const policy = z.strictObject({
   /** How long the head must stand still until the whole chain counts as halted. */
   haltAfterMs: z.number().int().min(1_000).max(3_600_000).prefault(60_000),
   minDiskFreeBytes: z.number().int().min(0).prefault(1_000_000_000),
-  /** Drills by the stack's schedule (`DrillsEnabled`): there and later back, under the same preconditions as every plan. None without it. */
+  /**
+   * Drills by the stack's schedule (`DrillsEnabled`): there and later back, under the same
+   * preconditions as every plan. None without it.
+   */
   drill: z
     .strictObject({
       /** Due when the validator was not moved for so many days. */
@@ -88,11 +109,20 @@ export type Policy = z.infer<typeof policy>;
 export const validatorConfig = z.strictObject({
   id: validatorId,
   chain,
-  /** `release`: the key moves to one node at a time. `gate`: several nodes have it, and the arbiter decides each signature. Never changes. */
+  /**
+   * `release`: the key moves to one node at a time. `gate`: several nodes have it, and the arbiter
+   * decides each signature. Never changes.
+   */
   custody: z.enum(['release', 'gate']).prefault('release'),
-  /** With custody gate, on chains with Ed25519 keys: the KMS key that signs and never leaves KMS. Without it, a key is sealed for each member. */
+  /**
+   * With custody gate, on chains with Ed25519 keys: the KMS key that signs and never leaves KMS.
+   * Without it, a key is sealed for each member.
+   */
   kmsKey: kmsKeyArn.optional(),
-  /** Who signs at first (a node's name). Read only by the first `apply`; afterwards the lease knows. With custody gate, who signed until now. */
+  /**
+   * Who signs at first (a node's name). Read only by the first `apply`; afterwards the lease knows.
+   * With custody gate, who signed until now.
+   */
   holder: name,
   nodes: z.array(node).min(1).max(20),
   vantages: z.array(vantage).min(1).max(10),

@@ -26,19 +26,37 @@ test.each([
   expect(kmsKeyArn.safeParse(text).success).toBe(valid);
 });
 test('what else stands there is told by what was expected', () => {
-  expect(kmsKeyArn.safeParse('alias/hub-1').error?.issues[0]?.message).toBe('expected the ARN of a KMS key of one Region (no alias, no mrk- key)');
+  expect(kmsKeyArn.safeParse('alias/hub-1').error?.issues[0]?.message).toBe(
+    'expected the ARN of a KMS key of one Region (no alias, no mrk- key)',
+  );
 });
 test('its Region is in its name', () => {
   expect(regionOfKey(kmsKeyArn.parse(arn))).toBe('eu-central-1');
 });
 
-const right: KmsKeySeen = { spec: 'ECC_NIST_EDWARDS25519', usage: 'SIGN_VERIFY', publicKey: 'AAAA' };
+const right: KmsKeySeen = {
+  spec: 'ECC_NIST_EDWARDS25519',
+  usage: 'SIGN_VERIFY',
+  publicKey: 'AAAA',
+};
 test.each<[string, Partial<KmsKeySeen>, string | null]>([
   ['the right one', {}, null],
-  ['of another curve', { spec: 'ECC_NIST_P256', publicKey: null }, 'its KeySpec is ECC_NIST_P256, expected ECC_NIST_EDWARDS25519'],
-  ['of another use', { usage: 'KEY_AGREEMENT' }, 'its KeyUsage is KEY_AGREEMENT, expected SIGN_VERIFY'],
+  [
+    'of another curve',
+    { spec: 'ECC_NIST_P256', publicKey: null },
+    'its KeySpec is ECC_NIST_P256, expected ECC_NIST_EDWARDS25519',
+  ],
+  [
+    'of another use',
+    { usage: 'KEY_AGREEMENT' },
+    'its KeyUsage is KEY_AGREEMENT, expected SIGN_VERIFY',
+  ],
   ['another one', { publicKey: 'BBBB' }, 'its public key is BBBB, the validator’s is AAAA'],
-  ['one that cannot be read', { publicKey: null }, 'its public key is null, the validator’s is AAAA'],
+  [
+    'one that cannot be read',
+    { publicKey: null },
+    'its public key is null, the validator’s is AAAA',
+  ],
 ])('a key: %s', (_, of, told) => {
   expect(wrongOfKey({ ...right, ...of }, 'AAAA')).toBe(told);
 });

@@ -1,8 +1,9 @@
 import * as z from 'zod';
 
 /**
- * Custody `gate`: a validator's own key that lies in AWS KMS, signs there and never leaves it. Named by its ARN alone: an alias may be turned to
- * another key, and a multi-Region key (mrk-…) has replicas with key policies of their own, so that nobody could see from one of them who may sign.
+ * Custody `gate`: a validator's own key that lies in AWS KMS, signs there and never leaves it.
+ * Named by its ARN alone: an alias may be turned to another key, and a multi-Region key (mrk-…) has
+ * replicas with key policies of their own, so that nobody could see from one of them who may sign.
  */
 export const kmsKeyArn = z
   .string()
@@ -27,10 +28,18 @@ export interface KmsKeySeen {
 export const kmsKeySpec = 'ECC_NIST_EDWARDS25519';
 export const kmsKeyUsage = 'SIGN_VERIFY';
 
-/** Why this key cannot sign for the validator, in words; null when it can. @param publicKey of the validator, base64. */
-export const wrongOfKey = ({ spec, usage, publicKey: found }: KmsKeySeen, publicKey: string): string | null => {
+/**
+ * Why this key cannot sign for the validator, in words; null when it can.
+ * @param publicKey of the validator, base64.
+ */
+export const wrongOfKey = (
+  { spec, usage, publicKey: found }: KmsKeySeen,
+  publicKey: string,
+): string | null => {
   if (spec !== kmsKeySpec) return `its KeySpec is ${spec}, expected ${kmsKeySpec}`;
   if (usage !== kmsKeyUsage) return `its KeyUsage is ${usage}, expected ${kmsKeyUsage}`;
-  if (found !== publicKey) return `its public key is ${String(found)}, the validator’s is ${publicKey}`;
+  if (found !== publicKey) {
+    return `its public key is ${String(found)}, the validator’s is ${publicKey}`;
+  }
   return null;
 };

@@ -1,5 +1,5 @@
-import { registry } from '../../chains/registry.ts';
 import { describe, expect, test } from 'vitest';
+import { registry } from '../../chains/registry.ts';
 import { configOf } from '../../test/support/core.ts';
 import { checkValidator } from './check.ts';
 import { machineNames, power, powerOf } from './power.ts';
@@ -14,7 +14,13 @@ const redfish = {
 const webhook = { kind: 'webhook', url: 'https://hooks.example/power', parameter: 'amber' };
 
 describe('power', () => {
-  test.each([true, false, redfish, webhook, { ...redfish, fingerprint: 'a'.repeat(64), allowPrivate: true }])('%j is taken', (value) => {
+  test.each([
+    true,
+    false,
+    redfish,
+    webhook,
+    { ...redfish, fingerprint: 'a'.repeat(64), allowPrivate: true },
+  ])('%j is taken', (value) => {
     expect(power.parse(value)).toEqual(value);
   });
   test.each([
@@ -22,7 +28,10 @@ describe('power', () => {
     ['a path', { ...redfish, url: 'https://10.0.0.9/redfish/v1' }],
     ['a user', { ...redfish, url: 'https://root:pw@10.0.0.9' }],
     ['no UUID', { ...redfish, uuid: undefined }],
-    ['a UUID in capitals', { ...redfish, uuid: redfish.uuid.toUpperCase().replace('38947555', 'ABCDEFAB') }],
+    [
+      'a UUID in capitals',
+      { ...redfish, uuid: redfish.uuid.toUpperCase().replace('38947555', 'ABCDEFAB') },
+    ],
     ['a system that leads away', { ...redfish, system: '../Managers/1' }],
     ['a password', { ...redfish, password: 'secret' }],
     ['a parameter that leads away', { ...redfish, parameter: '../relay' }],
@@ -38,7 +47,10 @@ describe('power', () => {
     expect(powerOf({ power: true })).toEqual({ kind: 'ec2' });
     expect(powerOf({ power: false })).toBeNull();
     expect(powerOf({ power: power.parse(webhook) })).toEqual(webhook);
-    expect(machineNames({ power: redfish as never })).toEqual(['10.0.0.9/437XR1138R2', redfish.uuid]);
+    expect(machineNames({ power: redfish as never })).toEqual([
+      '10.0.0.9/437XR1138R2',
+      redfish.uuid,
+    ]);
     expect([machineNames({ power: true }), machineNames({ power: false })]).toEqual([[], []]);
   });
 });
@@ -47,7 +59,9 @@ describe('two nodes', () => {
   const both = (first: unknown, second: unknown) =>
     configOf((one) => {
       const nodes = one['nodes'] as Record<string, unknown>[];
-      for (const [index, value] of [first, second].entries()) (nodes[index] as Record<string, unknown>)['power'] = value;
+      for (const [index, value] of [first, second].entries()) {
+        (nodes[index] as Record<string, unknown>)['power'] = value;
+      }
     });
   const other = { ...redfish, uuid: '00000000-7742-3448-3784-823347823834' };
   test.each([

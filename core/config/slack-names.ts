@@ -14,9 +14,18 @@ export type SlackMessageAt = z.infer<typeof slackMessageAt>;
 
 const entry = /^slack\/(T[A-Z0-9]{2,20}\/[UW][A-Z0-9]{2,20})\/[\w+=,.@-]{2,64}$/;
 
-/** `TEAM/USER` of an approver who answers in Slack, `slack/TEAM/USER/NAME`. NAME is the person's session name in IAM. */
+/**
+ * `TEAM/USER` of an approver who answers in Slack, `slack/TEAM/USER/NAME`. NAME is the person's
+ * session name in IAM.
+ */
 export const slackUserOf = (approver: string): string | undefined => entry.exec(approver)?.[1];
 
-/** The entry of whoever pressed, whole: so a person with a second identity in IAM is still one person. */
-export const slackEntryOf = (approvers: readonly string[], who: { readonly team: string; readonly user: string }): string | undefined =>
+/**
+ * The entry of whoever pressed, whole: so a person with a second identity in IAM is still one
+ * person.
+ */
+export const slackEntryOf = (
+  approvers: readonly string[],
+  who: { readonly team: string; readonly user: string },
+): string | undefined =>
   approvers.find((approver) => slackUserOf(approver) === `${who.team}/${who.user}`);

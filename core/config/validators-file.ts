@@ -1,9 +1,9 @@
 import * as z from 'zod';
-import { checkValidator, twice } from './check.ts';
-import { isRecord, rulesOf, withRisk, type ChainTable } from './chain-rules.ts';
-import { validatorsFileOf, type ChainConfig, type ValidatorsFile } from './config.ts';
 import { BatonError } from '../errors.ts';
 import { bounded, longestShown, parseWith } from '../parse.ts';
+import { isRecord, rulesOf, withRisk, type ChainTable } from './chain-rules.ts';
+import { checkValidator, twice } from './check.ts';
+import { validatorsFileOf, type ChainConfig, type ValidatorsFile } from './config.ts';
 
 /** The validators of a file that may have any shape. */
 const listOf = (value: unknown): readonly unknown[] =>
@@ -38,28 +38,43 @@ const checkKeysApart = ({ validators }: ValidatorsFile, chains: ChainTable): voi
     for (const key of rulesOf(config, chains).keysOf(config.chain)) {
       const name = `${config.chain.kind} ${key}`;
       const other = seen.get(name);
-      if (other !== undefined)
-        throw new BatonError('ConfigInvalid', `${other} and ${config.id} have the same key, ${bounded(name, longestShown)}`, {
-          field: `${config.id}.chain`,
-          fix: 'Keep one of the two: each key is one validator, with all of its nodes.',
-        });
+      if (other !== undefined) {
+        throw new BatonError(
+          'ConfigInvalid',
+          `${other} and ${config.id} have the same key, ${bounded(name, longestShown)}`,
+          {
+            field: `${config.id}.chain`,
+            fix: 'Keep one of the two: each key is one validator, with all of its nodes.',
+          },
+        );
+      }
       seen.set(name, config.id);
     }
   }
 };
 
 /**
- * `validators.yaml` as one checked value, with each chain's defaults; nothing of it is used before all of it is valid.
+ * `validators.yaml` as one checked value, with each chain's defaults; nothing of it is used before
+ * all of it is valid.
  * @throws BatonError ConfigInvalid, ChainUnknown, HolderUnknown or TimingUnsafe.
  */
 export const parseValidatorsFile = (value: unknown, chains: ChainTable): ValidatorsFile => {
   checkChainsKnown(value, chains);
   const told =
-    isRecord(value) && Array.isArray(value['validators']) ? { ...value, validators: listOf(value).map((one) => withRisk(one, chains)) } : value;
-  const file = parseWith(validatorsFileOf(chainSchemaOf(chains)), told, { what: 'validators.yaml', code: 'ConfigInvalid' });
+    isRecord(value) && Array.isArray(value['validators'])
+      ? { ...value, validators: listOf(value).map((one) => withRisk(one, chains)) }
+      : value;
+  const file = parseWith(validatorsFileOf(chainSchemaOf(chains)), told, {
+    what: 'validators.yaml',
+    code: 'ConfigInvalid',
+  });
   const doubled = twice(file.validators.map(({ id }) => id));
-  if (doubled !== undefined)
-    throw new BatonError('ConfigInvalid', `validator ${doubled} stands twice`, { field: 'validators', fix: 'Remove one of them.' });
+  if (doubled !== undefined) {
+    throw new BatonError('ConfigInvalid', `validator ${doubled} stands twice`, {
+      field: 'validators',
+      fix: 'Remove one of them.',
+    });
+  }
   for (const config of file.validators) checkValidator(config, chains);
   checkKeysApart(file, chains);
   return file;

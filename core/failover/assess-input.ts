@@ -1,14 +1,14 @@
-import type { Frozen } from './breaker.ts';
 import type { ValidatorConfig } from '../config/config.ts';
 import type { ExecutionName, NodeId } from '../safety/ids.ts';
 import type { Lease } from '../safety/lease.ts';
-import type { Cause, Plan } from './plan.ts';
 import type { NodeReport } from '../safety/report.ts';
-import type { WaitsFor } from '../watch/standstill.ts';
 import type { Here } from '../safety/table-identity.ts';
 import type { EpochMs } from '../safety/time.ts';
-import type { VerdictState } from '../watch/verdict.ts';
 import type { Watermark } from '../safety/watermark.ts';
+import type { WaitsFor } from '../watch/standstill.ts';
+import type { VerdictState } from '../watch/verdict.ts';
+import type { Frozen } from './breaker.ts';
+import type { Cause, Plan } from './plan.ts';
 
 /** All that Assess looks at. */
 export interface AssessInput {
@@ -16,7 +16,10 @@ export interface AssessInput {
   readonly configHash: string;
   readonly lease: Lease | undefined;
   readonly reports: Readonly<Record<string, NodeReport | undefined>>;
-  /** Nodes whose reports stood still while they were watched: a stored report alone does not show that its guard still runs. */
+  /**
+   * Nodes whose reports stood still while they were watched: a stored report alone does not show
+   * that its guard still runs.
+   */
   readonly silent: readonly NodeId[];
   /** Nodes that were fenced, and that nobody has brought back. */
   readonly quarantined: readonly NodeId[];
@@ -34,15 +37,22 @@ export interface AssessInput {
     readonly execution: ExecutionName;
     readonly kind: Plan['kind'];
     readonly to?: NodeId | undefined;
-    /** Nothing is to be moved: the floor of the holder's term is to fall below what the chain waits for. */
+    /**
+     * Nothing is to be moved: the floor of the holder's term is to fall below what the chain waits
+     * for.
+     */
     readonly lowerFloor?: boolean | undefined;
     readonly cause: Cause;
   };
-  /** The duty of this validator that a standing chain waits for, as the vantages agree; looked for where the floor is to fall. */
+  /**
+   * The duty of this validator that a standing chain waits for, as the vantages agree; looked for
+   * where the floor is to fall.
+   */
   readonly awaited?: Watermark | null;
   /**
-   * When a planned move must begin, and whether it still stands; null for what is to begin at once. One machine's clock is compared with another's
-   * here, as for a pause: what begins a little early or late is judged as ever.
+   * When a planned move must begin, and whether it still stands; null for what is to begin at once.
+   * One machine's clock is compared with another's here, as for a pause: what begins a little early
+   * or late is judged as ever.
    */
   readonly window: { readonly notAfterMs: EpochMs; readonly cancelled: boolean } | null;
   /** The execution named by the lease's claim is still running. */

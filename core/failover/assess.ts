@@ -1,3 +1,10 @@
+import { hashOf } from '../canonical.ts';
+import type { NodeId } from '../safety/ids.ts';
+import type { Lease } from '../safety/lease.ts';
+import { termAfter } from '../safety/table-identity.ts';
+import type { AssessInput, RefusalCode } from './assess-input.ts';
+import { riskOfLowering } from './lower-floor.ts';
+import type { Plan } from './plan.ts';
 import {
   chooseCandidate,
   nothingToMove,
@@ -9,15 +16,10 @@ import {
   type JudgedPrecondition,
   type Refusal,
 } from './preconditions.ts';
-import type { AssessInput, RefusalCode } from './assess-input.ts';
-import type { NodeId } from '../safety/ids.ts';
-import type { Lease } from '../safety/lease.ts';
-import type { Plan } from './plan.ts';
-import { hashOf } from '../canonical.ts';
-import { termAfter } from '../safety/table-identity.ts';
-import { riskOfLowering } from './lower-floor.ts';
 
-/** Whether a failover may be planned at all, and which. Pure: everything it looks at is given to it. */
+/**
+ * Whether a failover may be planned at all, and which. Pure: everything it looks at is given to it.
+ */
 export type Assessment = (
   | {
       readonly decision: 'proceed';
@@ -28,9 +30,17 @@ export type Assessment = (
       readonly quarantineSeconds: number;
       readonly sentence: string;
     }
-  | { readonly decision: 'refused'; readonly code: RefusalCode; readonly sentence: string; readonly next: string }
+  | {
+      readonly decision: 'refused';
+      readonly code: RefusalCode;
+      readonly sentence: string;
+      readonly next: string;
+    }
 ) & {
-  /** Everything that was looked at, in this order; the first that is closed and refuses is the reason. */
+  /**
+   * Everything that was looked at, in this order; the first that is closed and refuses is the
+   * reason.
+   */
   readonly gates: Precondition[];
 };
 
@@ -38,13 +48,20 @@ export type Assessment = (
 const approvalSeconds = ({ config, window, nowMs }: AssessInput): number =>
   Math.ceil(Math.min(config.policy.approvalMs, (window?.notAfterMs ?? Infinity) - nowMs) / 1_000);
 
-const refusedBy = (judged: readonly JudgedPrecondition[]): Refusal | null => judged.find(({ refusal }) => refusal !== null)?.refusal ?? null;
+const refusedBy = (judged: readonly JudgedPrecondition[]): Refusal | null =>
+  judged.find(({ refusal }) => refusal !== null)?.refusal ?? null;
 
 /** What people are asked to approve, in a sentence. */
-const planned = ({ validator, holder, candidate, cause, lower }: Plan, { config, lease, reports, here }: AssessInput): string => {
-  const labelOf = (id: NodeId): string => `${config.nodes.find((node) => node.id === id)?.name ?? id} (${id})`;
+const planned = (
+  { validator, holder, candidate, cause, lower }: Plan,
+  { config, lease, reports, here }: AssessInput,
+): string => {
+  const labelOf = (id: NodeId): string =>
+    `${config.nodes.find((node) => node.id === id)?.name ?? id} (${id})`;
   const why = `Reason: ${cause.reason}`;
-  if (lower) return `Plan: let ${labelOf(holder)} sign for ${validator} from a lower floor in a new term. ${riskOfLowering(lower)} ${why}`;
+  if (lower) {
+    return `Plan: let ${labelOf(holder)} sign for ${validator} from a lower floor in a new term. ${riskOfLowering(lower)} ${why}`;
+  }
   const what =
     candidate === holder
       ? `give ${labelOf(holder)}, which has given up its term, a new one`
@@ -55,12 +72,17 @@ const planned = ({ validator, holder, candidate, cause, lower }: Plan, { config,
 /** The plan that people approve and TakeTerm takes, or why there is none. */
 export const assessRequest = (of: AssessInput): Assessment => {
   const { config, lease, request } = of;
-  const told = (judged: readonly JudgedPrecondition[]): Precondition[] => judged.map(({ precondition }) => precondition);
+  const told = (judged: readonly JudgedPrecondition[]): Precondition[] =>
+    judged.map(({ precondition }) => precondition);
   if (config.custody === 'gate' || !lease) {
     const only = config.custody === 'gate' ? nothingToMove(of) : notEnrolled(of);
     return { decision: 'refused', ...(only.refusal as Refusal), gates: told([only]) };
   }
-  const { judged: chosen, candidate, lower } = request.lowerFloor === true ? judgeLowering(of, lease) : chooseCandidate(of, lease);
+  const {
+    judged: chosen,
+    candidate,
+    lower,
+  } = request.lowerFloor === true ? judgeLowering(of, lease) : chooseCandidate(of, lease);
   const name = (id: NodeId): string => config.nodes.find((node) => node.id === id)?.name ?? id;
   const dryRun: Refusal | null =
     of.dryRun && candidate !== null
@@ -73,8 +95,13 @@ export const assessRequest = (of: AssessInput): Assessment => {
         }
       : null;
   // Whatever the policy is: a floor falls by the word of two people.
-  const approvalRequired = of.approvalAlways || config.policy.mode !== 'auto' || request.lowerFloor === true;
-  const judged = [...judgeRequest(of, lease), ...chosen, ...judgeDryRunAndApproval(of, dryRun, approvalRequired)];
+  const approvalRequired =
+    of.approvalAlways || config.policy.mode !== 'auto' || request.lowerFloor === true;
+  const judged = [
+    ...judgeRequest(of, lease),
+    ...chosen,
+    ...judgeDryRunAndApproval(of, dryRun, approvalRequired),
+  ];
   const refusal = refusedBy(judged);
   if (refusal) return { decision: 'refused', ...refusal, gates: told(judged) };
   const plan: Plan = {
@@ -88,7 +115,11 @@ export const assessRequest = (of: AssessInput): Assessment => {
     // Without one, the precondition `candidate` refuses.
     candidate: candidate as NodeId,
     accepts: config.policy.evidence,
-    approval: { required: approvalRequired, quorum: config.policy.quorum, approvers: config.policy.approvers },
+    approval: {
+      required: approvalRequired,
+      quorum: config.policy.quorum,
+      approvers: config.policy.approvers,
+    },
     ...(lower ? { lower } : {}),
     config: of.configHash,
   };

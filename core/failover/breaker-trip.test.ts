@@ -1,13 +1,27 @@
 import { describe, expect, test } from 'vitest';
 import * as z from 'zod';
 import { robin, v } from '../../test/support/core.ts';
-import { fenceOnly, frozenBy, stopBy, withClear, withSuspicion, type BreakerRecord, type NewSuspicion } from './breaker.ts';
+import {
+  fenceOnly,
+  frozenBy,
+  stopBy,
+  withClear,
+  withSuspicion,
+  type BreakerRecord,
+  type NewSuspicion,
+} from './breaker.ts';
 
 /** A person's stop of all failovers. */
 
 const none: BreakerRecord = { suspicions: undefined, clearance: undefined };
 const stop = stopBy({ by: robin, reason: 'A wrong view.', atMs: 0 });
-const slashed: NewSuspicion = { kind: 'slashed', validator: stop.validator, what: 'Block 9.', by: 'watch home', atMs: 0 };
+const slashed: NewSuspicion = {
+  kind: 'slashed',
+  validator: stop.validator,
+  what: 'Block 9.',
+  by: 'watch home',
+  atMs: 0,
+};
 const after = (record: BreakerRecord, seen: NewSuspicion): BreakerRecord => ({
   ...record,
   suspicions: withSuspicion(record, seen) ?? record.suspicions,
@@ -30,7 +44,8 @@ test('stands beside what is suspected, and hides none of it', () => {
 });
 
 describe('the release before', () => {
-  // As its readers hold the item to it: a field or a word more, and they take the record for broken.
+  // As its readers hold the item to it: a field or a word more, and they take the record for
+  // broken.
   const suspicion = z.strictObject({
     number: z.number().int().min(1),
     kind: z.enum(['two-signers', 'slashed']),

@@ -1,11 +1,26 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { robin, v } from '../../test/support/core.ts';
-import { clearance, fenceOnly, frozenBy, suspicions, withClear, withSuspicion, type BreakerRecord, type NewSuspicion } from './breaker.ts';
 import type { ValidatorId } from '../safety/ids.ts';
+import {
+  clearance,
+  fenceOnly,
+  frozenBy,
+  suspicions,
+  withClear,
+  withSuspicion,
+  type BreakerRecord,
+  type NewSuspicion,
+} from './breaker.ts';
 
 const none: BreakerRecord = { suspicions: undefined, clearance: undefined };
-const two: NewSuspicion = { kind: 'two-signers', validator: v, what: 'Both say so.', by: 'survey', atMs: 0 };
+const two: NewSuspicion = {
+  kind: 'two-signers',
+  validator: v,
+  what: 'Both say so.',
+  by: 'survey',
+  atMs: 0,
+};
 const slashed: NewSuspicion = { ...two, kind: 'slashed', what: 'Block 9.', by: 'watch home' };
 const hub2 = 'hub-2' as ValidatorId;
 const suspecting = (record: BreakerRecord, seen: NewSuspicion): BreakerRecord => ({
@@ -40,12 +55,18 @@ describe('the breaker', () => {
       ].join(' '),
     );
     expect(frozenBy(suspecting(one, { ...two, validator: hub2 }))?.last).toBe(2);
-    expect(frozenBy(suspecting(cleared(one, 1), two))).toMatchObject({ last: 2, open: [{ number: 2 }] });
+    expect(frozenBy(suspecting(cleared(one, 1), two))).toMatchObject({
+      last: 2,
+      open: [{ number: 2 }],
+    });
   });
   test('a clearance ends what it names, and nothing that came after', () => {
     const one = suspecting(none, two);
     expect(frozenBy(cleared(one, 1))).toBe(null);
-    expect(frozenBy(cleared(suspecting(one, slashed), 1))).toMatchObject({ last: 2, open: [{ kind: 'slashed', number: 2 }] });
+    expect(frozenBy(cleared(suspecting(one, slashed), 1))).toMatchObject({
+      last: 2,
+      open: [{ kind: 'slashed', number: 2 }],
+    });
   });
   test.each([
     ['a clearance of what is not there', { ...cleared(none, 3) }],
@@ -65,11 +86,17 @@ describe('the breaker', () => {
     expect(suspicions.safeParse({ last: 1, found: [] }).success).toBe(false);
   });
   test('after a record was lost, a new suspicion is above what was cleared', () => {
-    expect(frozenBy(suspecting(cleared(none, 3), two))).toMatchObject({ last: 4, open: [{ number: 4 }] });
+    expect(frozenBy(suspecting(cleared(none, 3), two))).toMatchObject({
+      last: 4,
+      open: [{ number: 4 }],
+    });
   });
   test('no sequence of suspicions and clearances of older ones ends in closed while something is open', () => {
     const step = fc.oneof(
-      fc.record({ validator: fc.constantFrom(v, hub2), kind: fc.constantFrom('two-signers' as const, 'slashed' as const) }),
+      fc.record({
+        validator: fc.constantFrom(v, hub2),
+        kind: fc.constantFrom('two-signers' as const, 'slashed' as const),
+      }),
       fc.constant('clear' as const),
     );
     fc.assert(
@@ -95,7 +122,11 @@ describe('the breaker', () => {
   test('the kept records are bounded', () => {
     let record = none;
     for (let index = 1; index <= 30; index += 1) record = cleared(suspecting(record, two), index);
-    expect([record.suspicions?.found.length, record.clearance?.history.length, record.suspicions?.found[0]?.number]).toEqual([20, 20, 11]);
+    expect([
+      record.suspicions?.found.length,
+      record.clearance?.history.length,
+      record.suspicions?.found[0]?.number,
+    ]).toEqual([20, 20, 11]);
   });
 });
 
@@ -105,7 +136,13 @@ describe('a term that is taken although the fleet is frozen', () => {
     ['by a person, where two sign', frozen, v, true, true],
     ['by the watch', frozen, v, false, false],
     ['of another validator', frozen, hub2, true, false],
-    ['of one that was slashed', frozenBy(suspecting(none, slashed)) ?? expect.fail(), v, true, false],
+    [
+      'of one that was slashed',
+      frozenBy(suspecting(none, slashed)) ?? expect.fail(),
+      v,
+      true,
+      false,
+    ],
     ['while nobody can read why', { open: [], last: null, sentence: '' }, v, true, false],
   ])('%s', (_, by, validator, byHand, expected) => {
     expect(fenceOnly(by, { validator, byHand })).toBe(expected);

@@ -4,14 +4,16 @@ import { validatorId, type ValidatorId } from '../safety/ids.ts';
 import { utcOf } from '../safety/time.ts';
 
 /**
- * The circuit breaker of the fleet. A sign that somebody signs twice may be of a cause that all validators share (this program, a clock, a
- * person), so it freezes every one: no term is taken and no key released until a person has looked. Fencing goes on, and holders go on signing.
- * A person freezes the fleet in the same way, to stop every failover at once.
+ * The circuit breaker of the fleet. A sign that somebody signs twice may be of a cause that all
+ * validators share (this program, a clock, a person), so it freezes every one: no term is taken and
+ * no key released until a person has looked. Fencing goes on, and holders go on signing. A person
+ * freezes the fleet in the same way, to stop every failover at once.
  *
  *     suspicions (functions, and people who stop)   1 ── 2 ── 3        frozen: a number above `through`
  *     clearance  (people)                           through ──▲
  *
- * Two items, so that IAM lets functions freeze and never clear. Nothing but a clearance ends a freeze: no time, no later look.
+ * Two items, so that IAM lets functions freeze and never clear. Nothing but a clearance ends a
+ * freeze: no time, no later look.
  */
 
 export const suspicionKinds = ['two-signers', 'slashed'] as const;
@@ -34,10 +36,15 @@ export const suspicion = z.strictObject({
 export type Suspicion = z.infer<typeof suspicion>;
 
 /**
- * A person's stop stands among the suspicions, in the form that every release reads: whichever functions are deployed obey it, also when a stack is
- * rolled back, and every command line can clear it. Its kind and validator are there for those readers; who wrote it tells it apart.
+ * A person's stop stands among the suspicions, in the form that every release reads: whichever
+ * functions are deployed obey it, also when a stack is rolled back, and every command line can
+ * clear it. Its kind and validator are there for those readers; who wrote it tells it apart.
  */
-export const stopBy = (of: { readonly by: string; readonly reason: string; readonly atMs: number }): NewSuspicion => ({
+export const stopBy = (of: {
+  readonly by: string;
+  readonly reason: string;
+  readonly atMs: number;
+}): NewSuspicion => ({
   kind: 'slashed',
   validator: validatorId.parse('stopped-by-hand'),
   what: of.reason,
@@ -54,9 +61,17 @@ export const suspicions = z
   .refine(({ last, found }) => found.at(-1)?.number === last, 'expected the newest last');
 export type Suspicions = z.infer<typeof suspicions>;
 
-const clear = z.strictObject({ through: number, by: who, reason: z.string().min(1).max(1_000), atMs: z.number().int().min(0) });
+const clear = z.strictObject({
+  through: number,
+  by: who,
+  reason: z.string().min(1).max(1_000),
+  atMs: z.number().int().min(0),
+});
 export type Clear = z.infer<typeof clear>;
-export const clearance = z.strictObject({ through: number, history: z.array(clear).min(1).max(mostKept) });
+export const clearance = z.strictObject({
+  through: number,
+  history: z.array(clear).min(1).max(mostKept),
+});
 export type Clearance = z.infer<typeof clearance>;
 
 export interface BreakerRecord {
@@ -80,15 +95,25 @@ export const unreadable = (why: string): Frozen => ({
 });
 
 /** Whether the fleet is frozen, and by what; null when it is not. */
-export const frozenBy = ({ suspicions: found, clearance: cleared }: BreakerRecord): Frozen | null => {
+export const frozenBy = ({
+  suspicions: found,
+  clearance: cleared,
+}: BreakerRecord): Frozen | null => {
   const through = cleared?.through ?? 0;
   const last = found?.last ?? 0;
-  if (last < through) return unreadable(`suspicion ${through} was cleared and ${last} is the newest`);
+  if (last < through) {
+    return unreadable(`suspicion ${through} was cleared and ${last} is the newest`);
+  }
   if (!found || last === through) return null;
   const open = found.found.filter((one) => one.number > through);
   const suspected = open.filter((one) => !isStop(one));
-  const told = suspected.map(({ number: n, validator, what, by, atMs }) => `${n}. ${validator}: ${what} (${by}, ${utcOf(atMs)})`);
-  const stops = open.filter(isStop).map(({ what, by, atMs }) => `${personOf(by)} stopped all failovers (${utcOf(atMs)}): ${what}`);
+  const told = suspected.map(
+    ({ number: n, validator, what, by, atMs }) =>
+      `${n}. ${validator}: ${what} (${by}, ${utcOf(atMs)})`,
+  );
+  const stops = open
+    .filter(isStop)
+    .map(({ what, by, atMs }) => `${personOf(by)} stopped all failovers (${utcOf(atMs)}): ${what}`);
   const frozen = suspected.length > 0 ? [`The fleet is frozen: ${told.join(' ')}`] : [];
   return { open, last, sentence: [...frozen, ...stops].join(' ') };
 };
@@ -98,11 +123,15 @@ export type NewSuspicion = Omit<Suspicion, 'number'>;
 
 /** The record with it added; null when the same is open already: one cause is told once. */
 export const withSuspicion = (record: BreakerRecord, seen: NewSuspicion): Suspicions | null => {
-  const isSame = (one: Suspicion): boolean => one.kind === seen.kind && one.validator === seen.validator && isStop(one) === isStop(seen);
+  const isSame = (one: Suspicion): boolean =>
+    one.kind === seen.kind && one.validator === seen.validator && isStop(one) === isStop(seen);
   if (frozenBy(record)?.open.some(isSame)) return null;
   // Above what was ever cleared, whatever became of the record before.
   const next = Math.max(record.suspicions?.last ?? 0, record.clearance?.through ?? 0) + 1;
-  return { last: next, found: [...(record.suspicions?.found ?? []), { ...seen, number: next }].slice(-mostKept) };
+  return {
+    last: next,
+    found: [...(record.suspicions?.found ?? []), { ...seen, number: next }].slice(-mostKept),
+  };
 };
 
 export const withClear = (record: BreakerRecord, one: Clear): Clearance => ({
@@ -111,8 +140,13 @@ export const withClear = (record: BreakerRecord, one: Clear): Clearance => ({
 });
 
 /**
- * Whether a person may take a term of this validator although the fleet is frozen: where two sign, what must happen is that one is fenced.
- * ReleaseKey knows no such exception, so nobody signs afterwards.
+ * Whether a person may take a term of this validator although the fleet is frozen: where two sign,
+ * what must happen is that one is fenced. ReleaseKey knows no such exception, so nobody signs
+ * afterwards.
  */
-export const fenceOnly = (frozen: Frozen, of: { readonly validator: ValidatorId; readonly byHand: boolean }): boolean =>
-  of.byHand && frozen.open.some(({ kind, validator }) => kind === 'two-signers' && validator === of.validator);
+export const fenceOnly = (
+  frozen: Frozen,
+  of: { readonly validator: ValidatorId; readonly byHand: boolean },
+): boolean =>
+  of.byHand &&
+  frozen.open.some(({ kind, validator }) => kind === 'two-signers' && validator === of.validator);

@@ -9,11 +9,15 @@ test('the time to cool down doubles with each failover of a day, up to a day', (
 });
 test('it never falls, and is never below what is configured', () => {
   fc.assert(
-    fc.property(fc.integer({ min: 1, max: 86_400_000 }), fc.integer({ min: 0, max: 100 }), (base, count) => {
-      const after = coolDownAfter(base, count);
-      expect(after).toBeGreaterThanOrEqual(base);
-      expect(after).toBeLessThanOrEqual(coolDownAfter(base, count + 1));
-      expect(after).toBeLessThanOrEqual(86_400_000);
-    }),
+    fc.property(
+      fc.integer({ min: 1, max: 86_400_000 }),
+      fc.integer({ min: 0, max: 100 }),
+      (base, count) => {
+        const after = coolDownAfter(base, count);
+        expect(after).toBeGreaterThanOrEqual(base);
+        expect(after).toBeLessThanOrEqual(coolDownAfter(base, count + 1));
+        expect(after).toBeLessThanOrEqual(86_400_000);
+      },
+    ),
   );
 });

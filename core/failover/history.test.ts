@@ -1,7 +1,12 @@
 import { describe, expect, test } from 'vitest';
 import { evidenceOf, sentenceIn, signingAfterMs, type WorkflowEvent } from './history.ts';
 
-const exit = (state: string, atMs: number, output: unknown, type = 'TaskStateExited'): WorkflowEvent => ({
+const exit = (
+  state: string,
+  atMs: number,
+  output: unknown,
+  type = 'TaskStateExited',
+): WorkflowEvent => ({
   id: atMs,
   type,
   state,
@@ -12,10 +17,18 @@ const begun: WorkflowEvent = { id: 1, type: 'ExecutionStarted', atMs: 1_000 };
 
 describe('what proved the fence', () => {
   test('is what the last pass of Fence gave that ended it', () => {
-    expect(evidenceOf([exit('Fence', 1, { state: 'pending' }), exit('Fence', 2, { state: 'fenced', kind: 'stopped' })])).toBe('stopped');
-    expect(evidenceOf([exit('Fence', 1, { state: 'fenced', kind: 'stopped' }), exit('Fence', 2, { state: 'fenced', kind: 'lapsed' })])).toBe(
-      'lapsed',
-    );
+    expect(
+      evidenceOf([
+        exit('Fence', 1, { state: 'pending' }),
+        exit('Fence', 2, { state: 'fenced', kind: 'stopped' }),
+      ]),
+    ).toBe('stopped');
+    expect(
+      evidenceOf([
+        exit('Fence', 1, { state: 'fenced', kind: 'stopped' }),
+        exit('Fence', 2, { state: 'fenced', kind: 'lapsed' }),
+      ]),
+    ).toBe('lapsed');
   });
   test.each<[string, WorkflowEvent[]]>([
     ['nothing', []],
@@ -33,7 +46,14 @@ describe('what proved the fence', () => {
 describe('from start to signature', () => {
   const seen = exit('Verify', 6_500, { state: 'signing' });
   test('is until Verify first saw it', () => {
-    expect(signingAfterMs([begun, exit('Verify', 3_000, { state: 'pending' }), seen, exit('Verify', 9_000, { state: 'signing' })])).toBe(5_500);
+    expect(
+      signingAfterMs([
+        begun,
+        exit('Verify', 3_000, { state: 'pending' }),
+        seen,
+        exit('Verify', 9_000, { state: 'signing' }),
+      ]),
+    ).toBe(5_500);
   });
   test.each<[string, WorkflowEvent[]]>([
     ['nothing', []],

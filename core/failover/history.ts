@@ -1,6 +1,6 @@
 import * as z from 'zod';
-import { evidenceKinds, type EvidenceKind } from '../safety/evidence.ts';
 import { jsonBy } from '../parse.ts';
+import { evidenceKinds, type EvidenceKind } from '../safety/evidence.ts';
 
 /** What the history of an execution says. Times are of the workflow service alone. */
 
@@ -33,14 +33,17 @@ const fenced = z.looseObject({ state: z.literal('fenced'), kind: z.enum(evidence
 const signing = z.looseObject({ state: z.literal('signing') });
 
 /** What an output says in words; undefined when it says nothing. */
-export const sentenceIn = (output: string | undefined): string | undefined => jsonBy(withSentence, output)?.sentence;
+export const sentenceIn = (output: string | undefined): string | undefined =>
+  jsonBy(withSentence, output)?.sentence;
 
 /** Each time that this state was left. */
 export const exitsOf = <E extends ToldEvent>(events: readonly E[], state: string): readonly E[] =>
   events.filter((event) => event.state === state && event.type.endsWith('StateExited'));
 
 /** Each pass of Fence that ended it, with what proved it. */
-export const fencedIn = (events: readonly ToldEvent[]): readonly { readonly kind: EvidenceKind; readonly atMs: number }[] =>
+export const fencedIn = (
+  events: readonly ToldEvent[],
+): readonly { readonly kind: EvidenceKind; readonly atMs: number }[] =>
   exitsOf(events, 'Fence').flatMap(({ output, atMs }) => {
     const found = jsonBy(fenced, output);
     return found ? [{ kind: found.kind, atMs }] : [];
@@ -51,9 +54,13 @@ export const signedIn = (events: readonly ToldEvent[]): ToldEvent | undefined =>
   exitsOf(events, 'Verify').find(({ output }) => jsonBy(signing, output) !== undefined);
 
 /** What proved the fence: what the last pass of Fence gave that ended it. */
-export const evidenceOf = (events: readonly ToldEvent[]): EvidenceKind | null => fencedIn(events).at(-1)?.kind ?? null;
+export const evidenceOf = (events: readonly ToldEvent[]): EvidenceKind | null =>
+  fencedIn(events).at(-1)?.kind ?? null;
 
-/** From the start of the execution until Verify saw the new holder's signature; null when it never did. */
+/**
+ * From the start of the execution until Verify saw the new holder's signature; null when it never
+ * did.
+ */
 export const signingAfterMs = (events: readonly ToldEvent[]): number | null => {
   const [first] = events;
   const seen = signedIn(events);

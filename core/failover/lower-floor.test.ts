@@ -1,11 +1,16 @@
 import { describe, expect, test } from 'vitest';
 import { amber, birch, leaseOf, proof, reportOf, t } from '../../test/support/core.ts';
 import type { Lease } from '../safety/lease.ts';
-import { loweringOf, riskOfLowering, type LoweringInput } from './lower-floor.ts';
 import type { NodeReport } from '../safety/report.ts';
 import type { Watermark } from '../safety/watermark.ts';
+import { loweringOf, riskOfLowering, type LoweringInput } from './lower-floor.ts';
 
-const at = (height: number, round: number, step: number): Watermark => ({ kind: 'consensus', height, round, step });
+const at = (height: number, round: number, step: number): Watermark => ({
+  kind: 'consensus',
+  height,
+  round,
+  step,
+});
 const high = at(102, 0, 3);
 const awaited = at(101, 0, 2);
 const held = leaseOf({ watermark: high });
@@ -13,39 +18,83 @@ const held = leaseOf({ watermark: high });
 const handed = (known: Watermark, handover: boolean): Lease => ({
   ...held,
   evidence: proof({ watermark: known }),
-  sealed: { node: birch, term: t(2), box: '', dataKey: '', grantToken: '', ...(handover ? { handover: 'eA==' } : {}) },
+  sealed: {
+    node: birch,
+    term: t(2),
+    box: '',
+    dataKey: '',
+    grantToken: '',
+    ...(handover ? { handover: 'eA==' } : {}),
+  },
 });
 
 describe('a floor above what the chain waits for', () => {
   test('may fall to just below that', () => {
-    expect(loweringOf({ lease: held, awaited, head: 100, reports: {} })).toEqual({ lower: { from: high, to: at(101, 0, 1), head: 100 } });
+    expect(loweringOf({ lease: held, awaited, head: 100, reports: {} })).toEqual({
+      lower: { from: high, to: at(101, 0, 1), head: 100 },
+    });
   });
   test.each<[string, Omit<LoweringInput, 'reports'>, string]>([
     ['without a duty', { lease: held, awaited: null, head: 100 }, 'do not agree on a duty'],
     ['without a head', { lease: held, awaited, head: null }, 'do not agree on a duty'],
-    ['without a floor', { lease: { ...held, watermark: undefined }, awaited, head: 100 }, 'of another kind'],
-    ['of another kind', { lease: held, awaited: { kind: 'slot', slot: 5 }, head: 100 }, 'of another kind'],
-    ['of slots where heights are due', { lease: leaseOf({ watermark: { kind: 'slot', slot: 5 } }), awaited, head: 100 }, 'of another kind'],
-    ['where nothing lies just below the duty', { lease: held, awaited: at(101, 0, 0), head: 100 }, 'just below height 101, round 0, step 0'],
-    ['that does not forbid it', { lease: leaseOf({ watermark: at(101, 0, 1) }), awaited, head: 100 }, 'does not forbid height 101, round 0, step 2'],
-    ['that is a vote which was handed over', { lease: handed(awaited, true), awaited, head: 100 }, 'fail over to it again'],
+    [
+      'without a floor',
+      { lease: { ...held, watermark: undefined }, awaited, head: 100 },
+      'of another kind',
+    ],
+    [
+      'of another kind',
+      { lease: held, awaited: { kind: 'slot', slot: 5 }, head: 100 },
+      'of another kind',
+    ],
+    [
+      'of slots where heights are due',
+      { lease: leaseOf({ watermark: { kind: 'slot', slot: 5 } }), awaited, head: 100 },
+      'of another kind',
+    ],
+    [
+      'where nothing lies just below the duty',
+      { lease: held, awaited: at(101, 0, 0), head: 100 },
+      'just below height 101, round 0, step 0',
+    ],
+    [
+      'that does not forbid it',
+      { lease: leaseOf({ watermark: at(101, 0, 1) }), awaited, head: 100 },
+      'does not forbid height 101, round 0, step 2',
+    ],
+    [
+      'that is a vote which was handed over',
+      { lease: handed(awaited, true), awaited, head: 100 },
+      'fail over to it again',
+    ],
   ])('stays %s', (_, of, why) => {
-    expect(loweringOf({ reports: {}, ...of })).toEqual({ why: expect.stringContaining(why) as string });
+    expect(loweringOf({ reports: {}, ...of })).toEqual({
+      why: expect.stringContaining(why) as string,
+    });
   });
   test('may fall where a record tells a floor and no vote, and where the vote before is an earlier one', () => {
-    for (const lease of [handed(high, false), handed(at(100, 0, 3), true)])
+    for (const lease of [handed(high, false), handed(at(100, 0, 3), true)]) {
       expect(loweringOf({ lease, awaited, head: 100, reports: {} })).toHaveProperty('lower');
+    }
   });
 });
 
 describe('a term that was given without a proof', () => {
   const { evidence: _, ...lease } = handed(high, true);
-  const after = (word: { watermark: Watermark | null; handover?: { term: number; bytes: string } }, node = birch) =>
+  const after = (
+    word: { watermark: Watermark | null; handover?: { term: number; bytes: string } },
+    node = birch,
+  ) =>
     loweringOf({
       lease,
       awaited,
       head: 100,
-      reports: { [node]: reportOf({ node, relinquished: { term: t(1), ...word } as NodeReport['relinquished'] }) },
+      reports: {
+        [node]: reportOf({
+          node,
+          relinquished: { term: t(1), ...word } as NodeReport['relinquished'],
+        }),
+      },
     });
   const handover = { term: 1, bytes: 'eA==' };
 
@@ -55,7 +104,9 @@ describe('a term that was given without a proof', () => {
     });
   });
   test('may have a lower floor where no such vote is known', () => {
-    expect(loweringOf({ lease, awaited, head: 100, reports: { [birch]: undefined } })).toHaveProperty('lower');
+    expect(
+      loweringOf({ lease, awaited, head: 100, reports: { [birch]: undefined } }),
+    ).toHaveProperty('lower');
     expect(after({ watermark: awaited })).toHaveProperty('lower');
     expect(after({ watermark: at(100, 0, 3), handover })).toHaveProperty('lower');
     expect(after({ watermark: null, handover })).toHaveProperty('lower');

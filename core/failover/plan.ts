@@ -24,7 +24,11 @@ export const plan = z.strictObject({
   holder: nodeId,
   candidate: nodeId,
   accepts: z.array(z.enum(evidenceKinds)).min(1),
-  approval: z.strictObject({ required: z.boolean(), quorum: z.number().int().min(1), approvers: z.array(z.string()) }),
+  approval: z.strictObject({
+    required: z.boolean(),
+    quorum: z.number().int().min(1),
+    approvers: z.array(z.string()),
+  }),
   /** Nothing moves then: the holder gets a new term with this floor. */
   lower: loweredFloor.optional(),
   /** Hash of the validator's configuration when this was planned. */

@@ -1,9 +1,16 @@
 import { expect, test } from 'vitest';
 import { birch, robin, run } from '../../test/support/core.ts';
-import { plannedMove, stillStands, toCome, type PlannedMove } from './planned-move.ts';
 import { epochMs } from '../safety/time.ts';
+import { plannedMove, stillStands, toCome, type PlannedMove } from './planned-move.ts';
 
-const move: PlannedMove = { execution: run('one'), to: birch, notBeforeMs: 1_000, notAfterMs: 2_000, by: robin, reason: 'Upgrade.' };
+const move: PlannedMove = {
+  execution: run('one'),
+  to: birch,
+  notBeforeMs: 1_000,
+  notAfterMs: 2_000,
+  by: robin,
+  reason: 'Upgrade.',
+};
 
 test('the execution that was asked for may go on, and no other', () => {
   expect(stillStands(move, run('one'))).toBe(true);

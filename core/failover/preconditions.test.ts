@@ -1,13 +1,28 @@
 import { describe, expect, test } from 'vitest';
-import { amber, birch, cedar, configOf, fencing, leaseOf, reportOf, robin, run, t } from '../../test/support/core.ts';
-import { precondition, notReady, type Precondition } from './preconditions.ts';
+import {
+  amber,
+  birch,
+  cedar,
+  configOf,
+  fencing,
+  leaseOf,
+  reportOf,
+  robin,
+  run,
+  t,
+} from '../../test/support/core.ts';
+import { epochMs } from '../safety/time.ts';
 import { assessRequest } from './assess.ts';
 import type { AssessInput } from './assess-input.ts';
-import { epochMs } from '../safety/time.ts';
+import { precondition, notReady, type Precondition } from './preconditions.ts';
 
 /** Every gate, in words, as `baton explain` shows it. */
 
-const request = { execution: run('one'), kind: 'failover' as const, cause: { kind: 'verdict' as const, by: 'watch', reason: 'Failing.' } };
+const request = {
+  execution: run('one'),
+  kind: 'failover' as const,
+  cause: { kind: 'verdict' as const, by: 'watch', reason: 'Failing.' },
+};
 const byHand = { ...request, cause: { kind: 'operator' as const, by: robin, reason: 'Asked.' } };
 const base = (of: Partial<AssessInput> = {}): AssessInput => ({
   config: configOf(),
@@ -30,13 +45,25 @@ const base = (of: Partial<AssessInput> = {}): AssessInput => ({
   ...of,
 });
 const frozen = {
-  open: [{ number: 1, kind: 'two-signers' as const, validator: configOf().id, what: 'Both say so.', by: 'survey', atMs: 0 }],
+  open: [
+    {
+      number: 1,
+      kind: 'two-signers' as const,
+      validator: configOf().id,
+      what: 'Both say so.',
+      by: 'survey',
+      atMs: 0,
+    },
+  ],
   last: 1,
   sentence: 'The fleet is frozen.',
 };
 const rows = (of: Partial<AssessInput> = {}): string[] =>
-  assessRequest(base(of)).gates.map(({ gate, node, seen, required, verdict }) => [gate, node ?? '-', seen, required, verdict].join(' | '));
-const rowOf = (gate: string, of: Partial<AssessInput> = {}): string | undefined => rows(of).find((row) => row.startsWith(`${gate} |`));
+  assessRequest(base(of)).gates.map(({ gate, node, seen, required, verdict }) =>
+    [gate, node ?? '-', seen, required, verdict].join(' | '),
+  );
+const rowOf = (gate: string, of: Partial<AssessInput> = {}): string | undefined =>
+  rows(of).find((row) => row.startsWith(`${gate} |`));
 
 test('a request that the watch makes, and all that it is held to', () => {
   expect(rows()).toEqual([
@@ -72,24 +99,64 @@ test('of a validator that is not enrolled nothing else is judged', () => {
 
 describe('the request', () => {
   test.each<[string, Partial<AssessInput>, string]>([
-    ['window', { window: { notAfterMs: epochMs(100_060_000), cancelled: false } }, '1970-01-02 03:46:40 UTC | before 1970-01-02 03:47:40 UTC | open'],
+    [
+      'window',
+      { window: { notAfterMs: epochMs(100_060_000), cancelled: false } },
+      '1970-01-02 03:46:40 UTC | before 1970-01-02 03:47:40 UTC | open',
+    ],
     [
       'window',
       { window: { notAfterMs: epochMs(99_940_000), cancelled: false } },
       '1970-01-02 03:46:40 UTC | before 1970-01-02 03:45:40 UTC | closed',
     ],
-    ['window', { window: { notAfterMs: epochMs(100_060_000), cancelled: true } }, 'cancelled | before 1970-01-02 03:47:40 UTC | closed'],
-    ['pause', { paused: { by: robin, reason: 'Upgrade' } }, `paused by ${robin}: Upgrade | not paused | closed`],
+    [
+      'window',
+      { window: { notAfterMs: epochMs(100_060_000), cancelled: true } },
+      'cancelled | before 1970-01-02 03:47:40 UTC | closed',
+    ],
+    [
+      'pause',
+      { paused: { by: robin, reason: 'Upgrade' } },
+      `paused by ${robin}: Upgrade | not paused | closed`,
+    ],
     ['breaker', { frozen }, 'The fleet is frozen. | closed | closed'],
-    ['breaker', { frozen, request: byHand }, 'The fleet is frozen. | closed (waived: it is to be fenced; nobody is released) | waived'],
-    ['breaker', { frozen: { ...frozen, open: [] }, request: byHand }, 'The fleet is frozen. | closed | closed'],
-    ['mode', { config: configOf((one) => (one['policy'] = { mode: 'watch' })) }, 'watch | approve or auto, or a person who asks | closed'],
-    ['claim', { lease: fencing(), claimRunning: true }, 'term 2 is FENCING; one runs | driven by no other | closed'],
+    [
+      'breaker',
+      { frozen, request: byHand },
+      'The fleet is frozen. | closed (waived: it is to be fenced; nobody is released) | waived',
+    ],
+    [
+      'breaker',
+      { frozen: { ...frozen, open: [] }, request: byHand },
+      'The fleet is frozen. | closed | closed',
+    ],
+    [
+      'mode',
+      { config: configOf((one) => (one['policy'] = { mode: 'watch' })) },
+      'watch | approve or auto, or a person who asks | closed',
+    ],
+    [
+      'claim',
+      { lease: fencing(), claimRunning: true },
+      'term 2 is FENCING; one runs | driven by no other | closed',
+    ],
     ['claim', { lease: fencing() }, 'term 2 is FENCING; one has ended | driven by no other | open'],
     ['claim', { claimRunning: true }, 'term 1 is HELD | driven by no other | open'],
-    ['chain', { verdict: 'halted' }, 'halted; nothing shows for whom it waits | not halted, or it waits for this validator | closed'],
-    ['chain', { verdict: 'halted', waitsFor: 'others' }, 'halted; waits for others | not halted, or it waits for this validator | closed'],
-    ['chain', { verdict: 'halted', waitsFor: 'validator' }, 'halted; waits for this validator | not halted, or it waits for this validator | open'],
+    [
+      'chain',
+      { verdict: 'halted' },
+      'halted; nothing shows for whom it waits | not halted, or it waits for this validator | closed',
+    ],
+    [
+      'chain',
+      { verdict: 'halted', waitsFor: 'others' },
+      'halted; waits for others | not halted, or it waits for this validator | closed',
+    ],
+    [
+      'chain',
+      { verdict: 'halted', waitsFor: 'validator' },
+      'halted; waits for this validator | not halted, or it waits for this validator | open',
+    ],
     [
       'chain',
       { verdict: 'halted', request: byHand },
@@ -98,17 +165,41 @@ describe('the request', () => {
     ['verdict', { verdict: 'unobservable' }, 'unobservable | failing | closed'],
     ['verdict', { verdict: 'healthy' }, 'healthy | failing | closed'],
     ['verdict', { verdict: 'suspect' }, 'suspect | failing | closed'],
-    ['verdict', { verdict: 'healthy', request: byHand }, 'healthy | failing (waived: a person asks) | waived'],
-    ['verdict', { request: { ...request, kind: 'switchover' } }, 'failing | failing (waived: a planned move) | waived'],
-    ['cool-down', { lease: fencing() }, 'none within a day | 600 s between two (waived: the term is moving already) | waived'],
-    ['cool-down', { lease: fencing({ phase: 'FENCED' }) }, 'none within a day | 600 s between two (waived: the term is moving already) | waived'],
-    ['cool-down', { history: [{ execution: 'x', atMs: 99_940_000 }] }, '60 s ago | 600 s between two | closed'],
+    [
+      'verdict',
+      { verdict: 'healthy', request: byHand },
+      'healthy | failing (waived: a person asks) | waived',
+    ],
+    [
+      'verdict',
+      { request: { ...request, kind: 'switchover' } },
+      'failing | failing (waived: a planned move) | waived',
+    ],
+    [
+      'cool-down',
+      { lease: fencing() },
+      'none within a day | 600 s between two (waived: the term is moving already) | waived',
+    ],
+    [
+      'cool-down',
+      { lease: fencing({ phase: 'FENCED' }) },
+      'none within a day | 600 s between two (waived: the term is moving already) | waived',
+    ],
+    [
+      'cool-down',
+      { history: [{ execution: 'x', atMs: 99_940_000 }] },
+      '60 s ago | 600 s between two | closed',
+    ],
     [
       'circuit-breaker',
       { lease: fencing({ phase: 'RELEASED' }), request: byHand },
       `0 within a day; ${amber} has never been seen signing in term 2 | fewer than 3, each settled (waived: a person asks) | waived`,
     ],
-    ['cool-down', { history: [1, 2].map((s) => ({ execution: `x${s}`, atMs: 99_900_000 - s * 1_000 })) }, '101 s ago | 1200 s between two | closed'],
+    [
+      'cool-down',
+      { history: [1, 2].map((s) => ({ execution: `x${s}`, atMs: 99_900_000 - s * 1_000 })) },
+      '101 s ago | 1200 s between two | closed',
+    ],
     [
       'circuit-breaker',
       { lease: fencing({ phase: 'RELEASED' }) },
@@ -121,11 +212,21 @@ describe('the request', () => {
     ],
     ['dry-run', { dryRun: true }, 'on | off | closed'],
     ['dry-run', { dryRun: true, silent: [birch] }, 'on | off | open'],
-    ['approval', { approvalAlways: true }, 'mode approve, and the stack asks for everything | 1 of role/approver | asks'],
-    ['approval', { config: configOf((one) => (one['policy'] = { mode: 'auto' })) }, 'mode auto | nobody | open'],
     [
       'approval',
-      { config: configOf((one) => (one['policy'] = { approvers: ['role/a', 'user/b'], quorum: 2 })) },
+      { approvalAlways: true },
+      'mode approve, and the stack asks for everything | 1 of role/approver | asks',
+    ],
+    [
+      'approval',
+      { config: configOf((one) => (one['policy'] = { mode: 'auto' })) },
+      'mode auto | nobody | open',
+    ],
+    [
+      'approval',
+      {
+        config: configOf((one) => (one['policy'] = { approvers: ['role/a', 'user/b'], quorum: 2 })),
+      },
       'mode approve | 2 of role/a, user/b | asks',
     ],
   ])('%s of %o', (gate, of, expected) => {
@@ -150,24 +251,47 @@ describe('a standby', () => {
     ['disk', birchIs({ diskFreeBytes: null }), '? bytes free | 1000000000 bytes | open'],
     ['build', birchIs({ build: 'b2' }), 'b2 | b1 | closed'],
     ['build', { reports: { [birch]: reportOf({ node: birch, build: 'b2' }) } }, 'b2 | any | open'],
-    ['build', { ...birchIs({ build: 'b2' }), request: { ...byHand, kind: 'switchover' } }, 'b2 | any | open'],
+    [
+      'build',
+      { ...birchIs({ build: 'b2' }), request: { ...byHand, kind: 'switchover' } },
+      'b2 | any | open',
+    ],
     ['build', { ...birchIs({ build: 'b2' }), request: byHand }, 'b2 | b1 | closed'],
-    ['build', { ...birchIs({ build: 'b2' }), request: { ...request, kind: 'switchover' } }, 'b2 | b1 | closed'],
+    [
+      'build',
+      { ...birchIs({ build: 'b2' }), request: { ...request, kind: 'switchover' } },
+      'b2 | b1 | closed',
+    ],
     ['alive', { silent: [birch] }, 'its report stands still | it rises | closed'],
   ])('%s of %o', (gate, of, expected) => {
     expect(rowOf(gate, of)).toBe(`${gate} | ${birch} | ${expected}`);
   });
   test.each<[string, Partial<AssessInput>, string]>([
     ['not ready', { silent: [birch] }, 'none is ready | one that is ready | closed'],
-    ['the recorded active', { request: { ...byHand, to: amber } }, `${amber} | not the recorded active | closed`],
-    ['a stranger', { request: { ...byHand, to: cedar } }, `${cedar} | a node of the validator | closed`],
-    ['nobody', { config: configOf((one) => void (one['nodes'] = (one['nodes'] as unknown[]).slice(0, 1))) }, 'no standby | a standby | closed'],
+    [
+      'the recorded active',
+      { request: { ...byHand, to: amber } },
+      `${amber} | not the recorded active | closed`,
+    ],
+    [
+      'a stranger',
+      { request: { ...byHand, to: cedar } },
+      `${cedar} | a node of the validator | closed`,
+    ],
+    [
+      'nobody',
+      { config: configOf((one) => void (one['nodes'] = (one['nodes'] as unknown[]).slice(0, 1))) },
+      'no standby | a standby | closed',
+    ],
   ])('that is %s', (_, of, expected) => {
     expect(rowOf('candidate', of)).toBe(`candidate | - | ${expected}`);
   });
   test('that is not asked for is not judged', () => {
     const three = configOf((one) => {
-      one['nodes'] = [...(one['nodes'] as unknown[]), { name: 'cedar', id: cedar, principal: 'arn:aws:iam::123456789012:role/cedar' }];
+      one['nodes'] = [
+        ...(one['nodes'] as unknown[]),
+        { name: 'cedar', id: cedar, principal: 'arn:aws:iam::123456789012:role/cedar' },
+      ];
     });
     const about = (of: Partial<AssessInput>): (string | null)[] => [
       ...new Set(assessRequest(base({ config: three, ...of })).gates.map(({ node }) => node)),
@@ -186,33 +310,59 @@ describe('the recorded active that has given up its term', () => {
     },
   });
   const alone = configOf((one) => void (one['nodes'] = (one['nodes'] as unknown[]).slice(0, 1)));
-  test.each([told, null])('can be given a new one, whether it asks for that (%j) or not', (distress) => {
-    const of = { ...gaveUp(distress), request: { ...byHand, to: amber } };
-    expect(rowOf('distress', of)).toBe(`distress | ${amber} | none | none | open`);
-    expect(rowOf('candidate', of)).toBe(`candidate | - | ${amber} | one that is ready | open`);
-  });
+  test.each([told, null])(
+    'can be given a new one, whether it asks for that (%j) or not',
+    (distress) => {
+      const of = { ...gaveUp(distress), request: { ...byHand, to: amber } };
+      expect(rowOf('distress', of)).toBe(`distress | ${amber} | none | none | open`);
+      expect(rowOf('candidate', of)).toBe(`candidate | - | ${amber} | one that is ready | open`);
+    },
+  );
   test('is not while anything else is wrong with it', () => {
     const of = { ...gaveUp('DiskFull: RecordLost:'), request: { ...byHand, to: amber } };
-    expect(rowOf('distress', of)).toBe(`distress | ${amber} | DiskFull: RecordLost: | none | closed`);
+    expect(rowOf('distress', of)).toBe(
+      `distress | ${amber} | DiskFull: RecordLost: | none | closed`,
+    );
   });
   test('comes back by itself only where there is no standby', () => {
-    expect(rowOf('candidate', { ...gaveUp(null), config: alone })).toBe(`candidate | - | ${amber} | one that is ready | open`);
-    expect(rowOf('candidate', gaveUp(null))).toBe(`candidate | - | ${birch} | one that is ready | open`);
+    expect(rowOf('candidate', { ...gaveUp(null), config: alone })).toBe(
+      `candidate | - | ${amber} | one that is ready | open`,
+    );
+    expect(rowOf('candidate', gaveUp(null))).toBe(
+      `candidate | - | ${birch} | one that is ready | open`,
+    );
   });
   test('is not another node: a lost record keeps that one from taking over', () => {
     expect(rowOf('distress', gaveUp(told))).toBe(`distress | ${birch} | ${told} | none | closed`);
-    expect(notReady({ config: configOf(), node: birch, report: reportOf({ distress: told }), head: null, build: undefined })).toBe(
-      `its guard reports: ${told}`,
-    );
+    expect(
+      notReady({
+        config: configOf(),
+        node: birch,
+        report: reportOf({ distress: told }),
+        head: null,
+        build: undefined,
+      }),
+    ).toBe(`its guard reports: ${told}`);
   });
   test('is one of this very term', () => {
-    const of = { ...gaveUp(null), lease: leaseOf({ term: t(2) }), request: { ...byHand, to: amber } };
-    expect(rowOf('candidate', of)).toBe(`candidate | - | ${amber} | not the recorded active | closed`);
+    const of = {
+      ...gaveUp(null),
+      lease: leaseOf({ term: t(2) }),
+      request: { ...byHand, to: amber },
+    };
+    expect(rowOf('candidate', of)).toBe(
+      `candidate | - | ${amber} | not the recorded active | closed`,
+    );
   });
 });
 
 describe('a floor that is to fall', () => {
-  const at = (height: number, step: number) => ({ kind: 'consensus' as const, height, round: 0, step });
+  const at = (height: number, step: number) => ({
+    kind: 'consensus' as const,
+    height,
+    round: 0,
+    step,
+  });
   const falls = (of: Partial<AssessInput> = {}): AssessInput =>
     base({
       lease: leaseOf({ watermark: at(102, 3) }),
@@ -223,20 +373,49 @@ describe('a floor that is to fall', () => {
       ...of,
     });
   const required = 'below the duty that the chain waits for';
-  test.each(['HELD', 'RELEASED'] as const)('is that of the holder itself, in a term that is %s', (phase) => {
-    const found = assessRequest(falls({ lease: leaseOf({ phase, watermark: at(102, 3) }) }));
-    expect(found).toMatchObject({
-      decision: 'proceed',
-      plan: { holder: amber, candidate: amber, lower: { from: at(102, 3), to: at(101, 1), head: 101 } },
-      approvalRequired: true,
-    });
-    expect(found.gates).toContainEqual({ gate: 'floor', node: null, seen: 'height 102, round 0, step 3', required, verdict: 'open' });
-  });
+  test.each(['HELD', 'RELEASED'] as const)(
+    'is that of the holder itself, in a term that is %s',
+    (phase) => {
+      const found = assessRequest(falls({ lease: leaseOf({ phase, watermark: at(102, 3) }) }));
+      expect(found).toMatchObject({
+        decision: 'proceed',
+        plan: {
+          holder: amber,
+          candidate: amber,
+          lower: { from: at(102, 3), to: at(101, 1), head: 101 },
+        },
+        approvalRequired: true,
+      });
+      expect(found.gates).toContainEqual({
+        gate: 'floor',
+        node: null,
+        seen: 'height 102, round 0, step 3',
+        required,
+        verdict: 'open',
+      });
+    },
+  );
   test.each<[string, Partial<AssessInput>, string]>([
-    ['the watch asks', { request: { ...request, lowerFloor: true } }, 'only a person may ask for this'],
-    ['another is to take over', { lease: fencing({ watermark: at(102, 3) }) }, 'term 2 is FENCING; fail over first'],
-    ['nothing shows for whom the chain waits', { waitsFor: null }, 'the vantages do not show a chain that stands still and waits for this validator'],
-    ['nobody knows the duty', { awaited: null }, 'the vantages do not agree on a duty that the chain waits for'],
+    [
+      'the watch asks',
+      { request: { ...request, lowerFloor: true } },
+      'only a person may ask for this',
+    ],
+    [
+      'another is to take over',
+      { lease: fencing({ watermark: at(102, 3) }) },
+      'term 2 is FENCING; fail over first',
+    ],
+    [
+      'nothing shows for whom the chain waits',
+      { waitsFor: null },
+      'the vantages do not show a chain that stands still and waits for this validator',
+    ],
+    [
+      'nobody knows the duty',
+      { awaited: null },
+      'the vantages do not agree on a duty that the chain waits for',
+    ],
   ])('stays when %s', (_, of, why) => {
     const found = assessRequest(falls(of));
     expect(found).toMatchObject({
@@ -245,7 +424,13 @@ describe('a floor that is to fall', () => {
       sentence: `The floor of hub-1 stays: ${why}.`,
       next: 'baton status hub-1',
     });
-    expect(found.gates).toContainEqual({ gate: 'floor', node: null, seen: why, required, verdict: 'closed' });
+    expect(found.gates).toContainEqual({
+      gate: 'floor',
+      node: null,
+      seen: why,
+      required,
+      verdict: 'closed',
+    });
   });
 });
 
@@ -253,12 +438,19 @@ test('every gate fits into what the state machine carries, however long the word
   const long: AssessInput = base({
     paused: { by: robin, reason: 'x'.repeat(1_000) },
     reports: { [birch]: reportOf({ node: birch, distress: 'y'.repeat(500) }) },
-    config: configOf((one) => (one['policy'] = { approvers: Array.from({ length: 50 }, (_, index) => `role/${'z'.repeat(100)}${index}`) })),
+    config: configOf(
+      (one) =>
+        (one['policy'] = {
+          approvers: Array.from({ length: 50 }, (_, index) => `role/${'z'.repeat(100)}${index}`),
+        }),
+    ),
   });
   const { gates } = assessRequest(long);
   const shown = gates.map((one): Precondition => precondition.parse(one));
   expect(shown).toHaveLength(23);
-  expect(Math.max(...shown.flatMap(({ seen, required }) => [seen.length, required.length]))).toBe(300);
+  expect(Math.max(...shown.flatMap(({ seen, required }) => [seen.length, required.length]))).toBe(
+    300,
+  );
 });
 
 test.each<[string, Partial<AssessInput>, Record<string, string>]>([
@@ -269,8 +461,17 @@ test.each<[string, Partial<AssessInput>, Record<string, string>]>([
   ],
   [
     'a node is not known to rest on this table',
-    { here: { why: { sentence: 'It rests on another.', next: 'baton adopt-table validators.yaml' }, reports: [] } },
-    { code: 'TableReplaced', sentence: 'It rests on another.', next: 'baton adopt-table validators.yaml' },
+    {
+      here: {
+        why: { sentence: 'It rests on another.', next: 'baton adopt-table validators.yaml' },
+        reports: [],
+      },
+    },
+    {
+      code: 'TableReplaced',
+      sentence: 'It rests on another.',
+      next: 'baton adopt-table validators.yaml',
+    },
   ],
   [
     'the only standby was fenced',

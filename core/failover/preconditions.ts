@@ -1,17 +1,20 @@
 import * as z from 'zod';
-import type { AssessInput, RefusalCode } from './assess-input.ts';
-import { fenceOnly } from './breaker.ts';
 import type { ValidatorConfig } from '../config/config.ts';
 import { nodeId, type NodeId } from '../safety/ids.ts';
 import type { Lease } from '../safety/lease.ts';
-import { loweringOf, type LoweredFloor } from './lower-floor.ts';
-import { isDrill } from './execution-names.ts';
 import type { NodeReport } from '../safety/report.ts';
+import { recordLost } from '../safety/sole-writer.ts';
 import { dayMs, utcOf, type EpochMs } from '../safety/time.ts';
 import { dutyOf } from '../safety/watermark.ts';
-import { recordLost } from '../safety/sole-writer.ts';
+import type { AssessInput, RefusalCode } from './assess-input.ts';
+import { fenceOnly } from './breaker.ts';
+import { isDrill } from './execution-names.ts';
+import { loweringOf, type LoweredFloor } from './lower-floor.ts';
 
-/** What Assess holds a request to, one precondition at a time: what was seen, what was required, and whether it let the request through. */
+/**
+ * What Assess holds a request to, one precondition at a time: what was seen, what was required, and
+ * whether it let the request through.
+ */
 
 export const preconditionVerdicts = ['open', 'closed', 'waived', 'asks'] as const;
 
@@ -42,23 +45,55 @@ export interface JudgedPrecondition {
 }
 
 const bounded = (text: string): string => text.slice(0, longest);
-const refuse = (code: RefusalCode, sentence: string, next: string): Refusal => ({ code, sentence, next });
-const judge = (name: string, seen: string, required: string, refusal: Refusal | null): JudgedPrecondition => ({
-  precondition: { gate: name, node: null, seen: bounded(seen), required: bounded(required), verdict: refusal ? 'closed' : 'open' },
+const refuse = (code: RefusalCode, sentence: string, next: string): Refusal => ({
+  code,
+  sentence,
+  next,
+});
+const judge = (
+  name: string,
+  seen: string,
+  required: string,
+  refusal: Refusal | null,
+): JudgedPrecondition => ({
+  precondition: {
+    gate: name,
+    node: null,
+    seen: bounded(seen),
+    required: bounded(required),
+    verdict: refusal ? 'closed' : 'open',
+  },
   refusal,
 });
-const waivedFor = (reason: string | null, { precondition, refusal }: JudgedPrecondition): JudgedPrecondition =>
+const waivedFor = (
+  reason: string | null,
+  { precondition, refusal }: JudgedPrecondition,
+): JudgedPrecondition =>
   reason === null
     ? { precondition, refusal }
-    : { precondition: { ...precondition, required: `${precondition.required} (waived: ${reason})`, verdict: 'waived' }, refusal: null };
+    : {
+        precondition: {
+          ...precondition,
+          required: `${precondition.required} (waived: ${reason})`,
+          verdict: 'waived',
+        },
+        refusal: null,
+      };
 
 /** What was moved within a day. */
-const recently = <T extends { readonly atMs: number }>(history: readonly T[], nowMs: EpochMs): readonly T[] =>
-  history.filter(({ atMs }) => nowMs - atMs < dayMs);
+const recently = <T extends { readonly atMs: number }>(
+  history: readonly T[],
+  nowMs: EpochMs,
+): readonly T[] => history.filter(({ atMs }) => nowMs - atMs < dayMs);
 
-/** Failovers that the circuit breaker counts. A drill shows that the validator can be moved, not that it flaps: it must not keep a real one away. */
-export const withinADay = <T extends { readonly execution: string; readonly atMs: number }>(history: readonly T[], nowMs: EpochMs): readonly T[] =>
-  recently(history, nowMs).filter(({ execution }) => !isDrill(execution));
+/**
+ * Failovers that the circuit breaker counts. A drill shows that the validator can be moved, not
+ * that it flaps: it must not keep a real one away.
+ */
+export const withinADay = <T extends { readonly execution: string; readonly atMs: number }>(
+  history: readonly T[],
+  nowMs: EpochMs,
+): readonly T[] => recently(history, nowMs).filter(({ execution }) => !isDrill(execution));
 
 interface Candidate {
   readonly config: ValidatorConfig;
@@ -82,12 +117,30 @@ interface StandbyPrecondition {
   readonly why: string | null;
 }
 
-const judgeStandby = ({ config, report, head, build, silent, quarantined = false, anew = false }: Candidate): StandbyPrecondition[] => {
-  if (!report) return [{ gate: 'reported', seen: 'no report', required: 'a report', why: 'its guard has never reported' }];
+const judgeStandby = ({
+  config,
+  report,
+  head,
+  build,
+  silent,
+  quarantined = false,
+  anew = false,
+}: Candidate): StandbyPrecondition[] => {
+  if (!report) {
+    return [
+      {
+        gate: 'reported',
+        seen: 'no report',
+        required: 'a report',
+        why: 'its guard has never reported',
+      },
+    ];
+  }
   const { maxLag, minDiskFreeBytes } = config.policy;
   const { synced, height, diskFreeBytes } = report;
   // A new term is what it asks for.
-  const distress = anew && report.distress?.startsWith(`${recordLost}:`) === true ? null : report.distress;
+  const distress =
+    anew && report.distress?.startsWith(`${recordLost}:`) === true ? null : report.distress;
   // Nobody is behind a head that is not known.
   const behind = height === null ? null : (head ?? height) - height;
   const full = diskFreeBytes !== null && diskFreeBytes < minDiskFreeBytes;
@@ -97,16 +150,36 @@ const judgeStandby = ({ config, report, head, build, silent, quarantined = false
       gate: 'quarantine',
       seen: quarantined ? 'fenced, and not brought back' : 'none',
       required: 'none',
-      why: quarantined ? 'it was fenced, and neither rejoin nor a person has brought it back (baton readmit)' : null,
+      why: quarantined
+        ? 'it was fenced, and neither rejoin nor a person has brought it back (baton readmit)'
+        : null,
     },
-    { gate: 'distress', seen: distress ?? 'none', required: 'none', why: distress === null ? null : `its guard reports: ${distress}` },
-    { gate: 'synced', seen: String(synced), required: 'true', why: synced ? null : 'it is not synced' },
-    { gate: 'height', seen: String(height), required: 'a height', why: height === null ? 'it cannot tell its height' : null },
+    {
+      gate: 'distress',
+      seen: distress ?? 'none',
+      required: 'none',
+      why: distress === null ? null : `its guard reports: ${distress}`,
+    },
+    {
+      gate: 'synced',
+      seen: String(synced),
+      required: 'true',
+      why: synced ? null : 'it is not synced',
+    },
+    {
+      gate: 'height',
+      seen: String(height),
+      required: 'a height',
+      why: height === null ? 'it cannot tell its height' : null,
+    },
     {
       gate: 'lag',
       seen: `${behind ?? '?'} behind head ${head ?? '?'}`,
       required: `at most ${maxLag}`,
-      why: (behind ?? 0) > maxLag ? `it is ${behind} behind the head, at most ${maxLag} allowed` : null,
+      why:
+        (behind ?? 0) > maxLag
+          ? `it is ${behind} behind the head, at most ${maxLag} allowed`
+          : null,
     },
     {
       gate: 'disk',
@@ -118,7 +191,10 @@ const judgeStandby = ({ config, report, head, build, silent, quarantined = false
       gate: 'build',
       seen: report.build,
       required: build ?? 'any',
-      why: build !== undefined && report.build !== build ? `its guard is build ${report.build}, the active's is ${build}` : null,
+      why:
+        build !== undefined && report.build !== build
+          ? `its guard is build ${report.build}, the active's is ${build}`
+          : null,
     },
     {
       gate: 'alive',
@@ -129,72 +205,148 @@ const judgeStandby = ({ config, report, head, build, silent, quarantined = false
   ];
 };
 
-const firstWhy = (preconditions: readonly StandbyPrecondition[]): string | null => preconditions.find(({ why }) => why !== null)?.why ?? null;
+const firstWhy = (preconditions: readonly StandbyPrecondition[]): string | null =>
+  preconditions.find(({ why }) => why !== null)?.why ?? null;
 
 /** Why this node is not ready to take over, or null. */
 export const notReady = (of: Candidate): string | null => firstWhy(judgeStandby(of));
 
 const tellClaim = ({ term, phase, claim }: Lease, running: boolean): string =>
-  phase === 'HELD' ? `term ${term} is HELD` : `term ${term} is ${phase}; ${claim} ${running ? 'runs' : 'has ended'}`;
+  phase === 'HELD'
+    ? `term ${term} is HELD`
+    : `term ${term} is ${phase}; ${claim} ${running ? 'runs' : 'has ended'}`;
 
 const judgeWindow = ({ window, nowMs, config }: AssessInput): JudgedPrecondition => {
-  if (!window) return waivedFor('no window was asked for', judge('window', utcOf(nowMs), 'any time', null));
+  if (!window) {
+    return waivedFor('no window was asked for', judge('window', utcOf(nowMs), 'any time', null));
+  }
   const { cancelled, notAfterMs } = window;
   const seen = cancelled ? 'cancelled' : utcOf(nowMs);
   const end = utcOf(notAfterMs);
-  const late = nowMs >= notAfterMs ? refuse('WindowOver', `Its window ended at ${end}.`, `baton switchover ${config.id}`) : null;
+  const late =
+    nowMs >= notAfterMs
+      ? refuse('WindowOver', `Its window ended at ${end}.`, `baton switchover ${config.id}`)
+      : null;
   const refusal = cancelled
-    ? refuse('Cancelled', 'The planned move was cancelled, or another one took its place.', `baton status ${config.id}`)
+    ? refuse(
+        'Cancelled',
+        'The planned move was cancelled, or another one took its place.',
+        `baton status ${config.id}`,
+      )
     : late;
   return judge('window', seen, `before ${end}`, refusal);
 };
 
-const judgeQuiet = ({ config, request, verdict }: AssessInput, { term, phase }: Lease): JudgedPrecondition => {
+const judgeQuiet = (
+  { config, request, verdict }: AssessInput,
+  { term, phase }: Lease,
+): JudgedPrecondition => {
   const seen = `${verdict}, term ${term} is ${phase}`;
-  const busy = refuse('NotQuiet', `${config.id} is ${seen}: no time for a drill.`, `baton status ${config.id}`);
-  const quiet = judge('quiet', seen, 'healthy and HELD', verdict !== 'healthy' || phase !== 'HELD' ? busy : null);
+  const busy = refuse(
+    'NotQuiet',
+    `${config.id} is ${seen}: no time for a drill.`,
+    `baton status ${config.id}`,
+  );
+  const quiet = judge(
+    'quiet',
+    seen,
+    'healthy and HELD',
+    verdict !== 'healthy' || phase !== 'HELD' ? busy : null,
+  );
   return waivedFor(request.cause.kind === 'drill' ? null : 'no drill', quiet);
 };
 
-/** Twice as long after each failover of the same day: what keeps failing is not mended by moving it faster. */
-export const coolDownAfter = (coolDownMs: number, failovers: number): number => Math.min(dayMs, coolDownMs * 2 ** Math.max(0, failovers - 1));
+/**
+ * Twice as long after each failover of the same day: what keeps failing is not mended by moving it
+ * faster.
+ */
+export const coolDownAfter = (coolDownMs: number, failovers: number): number =>
+  Math.min(dayMs, coolDownMs * 2 ** Math.max(0, failovers - 1));
 
-const judgeWatchVerdict = (of: AssessInput, { term, phase, holder }: Lease): JudgedPrecondition[] => {
+const judgeWatchVerdict = (
+  of: AssessInput,
+  { term, phase, holder }: Lease,
+): JudgedPrecondition[] => {
   const { config, verdict, nowMs } = of;
   const recent = withinADay(of.history, nowMs);
-  // The time to cool down counts drills too: a verdict right after any move may still be of the hand-over.
+  // The time to cool down counts drills too: a verdict right after any move may still be of the
+  // hand-over.
   const moved = recently(of.history, nowMs);
   const agoMs = nowMs - Math.max(-Infinity, ...moved.map(({ atMs }) => atMs));
   const coolDownMs = coolDownAfter(config.timing.coolDownMs, recent.length);
   const { maxPerDay } = config.policy;
   const ago = `${Math.round(agoMs / 1_000)} s ago`;
-  const blind = refuse('Unobservable', 'Fewer vantages than needed can tell; this counts as alive.', `baton status ${config.id}`);
-  const alive = refuse('Recovered', 'A fresh probe saw it sign: nothing to do.', `baton status ${config.id}`);
-  const soon = refuse('CoolDown', `The last failover was ${ago}; ${coolDownMs / 1_000} s must lie between two.`, `baton failover ${config.id}`);
-  const unsettled = phase === 'RELEASED' ? `${holder} has never been seen signing in term ${term}` : null;
-  const seen = [`${recent.length} within a day`, ...(unsettled === null ? [] : [unsettled])].join('; ');
+  const blind = refuse(
+    'Unobservable',
+    'Fewer vantages than needed can tell; this counts as alive.',
+    `baton status ${config.id}`,
+  );
+  const alive = refuse(
+    'Recovered',
+    'A fresh probe saw it sign: nothing to do.',
+    `baton status ${config.id}`,
+  );
+  const soon = refuse(
+    'CoolDown',
+    `The last failover was ${ago}; ${coolDownMs / 1_000} s must lie between two.`,
+    `baton failover ${config.id}`,
+  );
+  const unsettled =
+    phase === 'RELEASED' ? `${holder} has never been seen signing in term ${term}` : null;
+  const seen = [`${recent.length} within a day`, ...(unsettled === null ? [] : [unsettled])].join(
+    '; ',
+  );
   const told = unsettled ?? `${recent.length} failovers within a day`;
-  const often = refuse('CircuitBreaker', `${told}: a person must look first.`, `baton failover ${config.id}`);
+  const often = refuse(
+    'CircuitBreaker',
+    `${told}: a person must look first.`,
+    `baton failover ${config.id}`,
+  );
   const recovered = verdict === 'healthy' || verdict === 'suspect' ? alive : null;
   return [
     judge('verdict', verdict, 'failing', verdict === 'unobservable' ? blind : recovered),
-    judge('circuit-breaker', seen, `fewer than ${maxPerDay}, each settled`, unsettled !== null || recent.length >= maxPerDay ? often : null),
-    judge('cool-down', moved.length === 0 ? 'none within a day' : ago, `${coolDownMs / 1_000} s between two`, agoMs < coolDownMs ? soon : null),
+    judge(
+      'circuit-breaker',
+      seen,
+      `fewer than ${maxPerDay}, each settled`,
+      unsettled !== null || recent.length >= maxPerDay ? often : null,
+    ),
+    judge(
+      'cool-down',
+      moved.length === 0 ? 'none within a day' : ago,
+      `${coolDownMs / 1_000} s between two`,
+      agoMs < coolDownMs ? soon : null,
+    ),
   ];
 };
 
 const waiver = ({ request }: AssessInput, { phase }: Lease): string | null => {
   if (request.kind === 'switchover') return 'a planned move';
-  // A holder that was released and never seen signing is moved away from by people alone: no such move is in the history, so none would be counted.
+  // A holder that was released and never seen signing is moved away from by people alone: no such
+  // move is in the history, so none would be counted.
   if (phase === 'FENCING' || phase === 'FENCED') return 'the term is moving already';
   return request.cause.kind === 'operator' ? 'a person asks' : null;
 };
 
-const waitsInWords = { validator: 'waits for this validator', others: 'waits for others', null: 'nothing shows for whom it waits' } as const;
+const waitsInWords = {
+  validator: 'waits for this validator',
+  others: 'waits for others',
+  null: 'nothing shows for whom it waits',
+} as const;
 
-/** A chain that stands still is a reason to refuse only where moving cannot help. What nobody can tell, a person who asks may know. */
-const judgeChain = ({ config, verdict, waitsFor = null, request }: AssessInput): JudgedPrecondition => {
-  if (verdict !== 'halted') return judge('chain', verdict, 'not halted, or it waits for this validator', null);
+/**
+ * A chain that stands still is a reason to refuse only where moving cannot help. What nobody can
+ * tell, a person who asks may know.
+ */
+const judgeChain = ({
+  config,
+  verdict,
+  waitsFor = null,
+  request,
+}: AssessInput): JudgedPrecondition => {
+  if (verdict !== 'halted') {
+    return judge('chain', verdict, 'not halted, or it waits for this validator', null);
+  }
   const others = refuse(
     'ChainHalted',
     'The whole chain stands still and waits for others; it has the vote of this validator. Moving the right to sign would not help.',
@@ -208,7 +360,12 @@ const judgeChain = ({ config, verdict, waitsFor = null, request }: AssessInput):
   const asked = waitsFor === null && request.cause.kind === 'operator';
   const refusal = waitsFor === 'others' ? others : unknown;
   const seen = `halted; ${waitsInWords[`${waitsFor}`]}`;
-  const judged = judge('chain', seen, 'not halted, or it waits for this validator', waitsFor === 'validator' ? null : refusal);
+  const judged = judge(
+    'chain',
+    seen,
+    'not halted, or it waits for this validator',
+    waitsFor === 'validator' ? null : refusal,
+  );
   return waivedFor(asked ? 'a person asks' : null, judged);
 };
 
@@ -217,22 +374,59 @@ export const judgeRequest = (of: AssessInput, lease: Lease): JudgedPrecondition[
   const { config, paused } = of;
   const { mode } = config.policy;
   const byHand = of.request.cause.kind === 'operator';
-  const pause = paused ? refuse('Paused', `${config.id} is paused by ${paused.by}: ${paused.reason}.`, `baton resume ${config.id}`) : null;
+  const pause = paused
+    ? refuse(
+        'Paused',
+        `${config.id} is paused by ${paused.by}: ${paused.reason}.`,
+        `baton resume ${config.id}`,
+      )
+    : null;
   const { frozen } = of;
   const fenced = frozen !== null && fenceOnly(frozen, { validator: config.id, byHand });
   const still = frozen ? refuse('FleetFrozen', frozen.sentence, 'baton breaker') : null;
-  const watching = refuse('Watching', `Policy of ${config.id} is watch: Baton tells and does nothing.`, `baton failover ${config.id}`);
-  const driven = refuse('ClaimRunning', `${lease.claim} is driving term ${lease.term}.`, `baton explain ${lease.claim}`);
+  const watching = refuse(
+    'Watching',
+    `Policy of ${config.id} is watch: Baton tells and does nothing.`,
+    `baton failover ${config.id}`,
+  );
+  const driven = refuse(
+    'ClaimRunning',
+    `${lease.claim} is driving term ${lease.term}.`,
+    `baton explain ${lease.claim}`,
+  );
   const notHere = of.here?.why;
   const replaced = notHere ? refuse('TableReplaced', notHere.sentence, notHere.next) : null;
   const waived = waiver(of, lease);
   return [
     judgeWindow(of),
-    judge('pause', paused ? `paused by ${paused.by}: ${paused.reason}` : 'not paused', 'not paused', pause),
-    waivedFor(fenced ? 'it is to be fenced; nobody is released' : null, judge('breaker', frozen ? frozen.sentence : 'closed', 'closed', still)),
-    judge('table', notHere?.sentence ?? 'every node rests on it', 'every node rests on it', replaced),
-    judge('mode', mode, 'approve or auto, or a person who asks', mode === 'watch' && !byHand ? watching : null),
-    judge('claim', tellClaim(lease, of.claimRunning), 'driven by no other', lease.phase !== 'HELD' && of.claimRunning ? driven : null),
+    judge(
+      'pause',
+      paused ? `paused by ${paused.by}: ${paused.reason}` : 'not paused',
+      'not paused',
+      pause,
+    ),
+    waivedFor(
+      fenced ? 'it is to be fenced; nobody is released' : null,
+      judge('breaker', frozen ? frozen.sentence : 'closed', 'closed', still),
+    ),
+    judge(
+      'table',
+      notHere?.sentence ?? 'every node rests on it',
+      'every node rests on it',
+      replaced,
+    ),
+    judge(
+      'mode',
+      mode,
+      'approve or auto, or a person who asks',
+      mode === 'watch' && !byHand ? watching : null,
+    ),
+    judge(
+      'claim',
+      tellClaim(lease, of.claimRunning),
+      'driven by no other',
+      lease.phase !== 'HELD' && of.claimRunning ? driven : null,
+    ),
     judgeChain(of),
     judgeQuiet(of, lease),
     ...judgeWatchVerdict(of, lease).map((one) => waivedFor(waived, one)),
@@ -257,20 +451,39 @@ export const chooseCandidate = (of: AssessInput, lease: Lease): Choice => {
   const { config, request } = of;
   const { to } = request;
   const status = `baton status ${config.id}`;
-  // An upgrade goes through a switchover: the standby is of the new build, and the holder of the old one.
+  // An upgrade goes through a switchover: the standby is of the new build, and the holder of the
+  // old one.
   const isUpgrade = request.kind === 'switchover' && request.cause.kind === 'operator';
   const build = isUpgrade ? undefined : of.reports[lease.holder]?.build;
-  // It signs nothing in this term any more: only a new one brings it back, and nobody else gets the key by that.
+  // It signs nothing in this term any more: only a new one brings it back, and nobody else gets the
+  // key by that.
   const anew = (of.reports[lease.holder]?.relinquished?.term ?? 0) >= lease.term;
-  if (to === lease.holder && !anew)
-    return nobody('candidate', to, 'not the recorded active', refuse('CandidateIsHolder', `${to} is the recorded active already.`, status));
+  if (to === lease.holder && !anew) {
+    return nobody(
+      'candidate',
+      to,
+      'not the recorded active',
+      refuse('CandidateIsHolder', `${to} is the recorded active already.`, status),
+    );
+  }
   const standbyIds = config.nodes.map(({ id }) => id).filter((id) => id !== lease.holder);
   const alone = standbyIds.length === 0 && anew ? [lease.holder] : standbyIds;
-  const wanted = to === undefined ? alone : config.nodes.map(({ id }) => id).filter((id) => id === to);
-  if (wanted.length === 0 && to !== undefined)
-    return nobody('candidate', to, 'a node of the validator', refuse('NoCandidate', `${to} is not a node of ${config.id}.`, status));
+  const wanted =
+    to === undefined ? alone : config.nodes.map(({ id }) => id).filter((id) => id === to);
+  if (wanted.length === 0 && to !== undefined) {
+    return nobody(
+      'candidate',
+      to,
+      'a node of the validator',
+      refuse('NoCandidate', `${to} is not a node of ${config.id}.`, status),
+    );
+  }
   if (wanted.length === 0) {
-    const none = refuse('NoCandidate', `${config.id} has no standby.`, 'Add a node to validators.yaml and apply it.');
+    const none = refuse(
+      'NoCandidate',
+      `${config.id} has no standby.`,
+      'Add a node to validators.yaml and apply it.',
+    );
     return nobody('candidate', 'no standby', 'a standby', none);
   }
   const standbys = wanted.map((node) => {
@@ -284,38 +497,77 @@ export const chooseCandidate = (of: AssessInput, lease: Lease): Choice => {
       quarantined: of.quarantined.includes(node),
       anew: node === lease.holder,
     });
-    return { node, preconditions, reason: firstWhy(preconditions), height: of.reports[node]?.height ?? 0 };
+    return {
+      node,
+      preconditions,
+      reason: firstWhy(preconditions),
+      height: of.reports[node]?.height ?? 0,
+    };
   });
-  const [best] = standbys.filter(({ reason }) => reason === null).sort((a, b) => b.height - a.height);
+  const [best] = standbys
+    .filter(({ reason }) => reason === null)
+    .sort((a, b) => b.height - a.height);
   const reasons = standbys.map(({ node, reason }) => `${node}: ${reason}`).join('; ');
-  const unready = to === undefined ? `No standby is ready: ${reasons}.` : `${to} is not ready: ${standbys.map(({ reason }) => reason).join()}.`;
+  const unready =
+    to === undefined
+      ? `No standby is ready: ${reasons}.`
+      : `${to} is not ready: ${standbys.map(({ reason }) => reason).join()}.`;
   const shown = standbys.flatMap(({ node, preconditions }) =>
     preconditions.map(({ gate, seen, required, why }): JudgedPrecondition => {
       const verdict = why === null ? 'open' : 'closed';
-      return { precondition: { gate, node, seen: bounded(seen), required, verdict }, refusal: null };
+      return {
+        precondition: { gate, node, seen: bounded(seen), required, verdict },
+        refusal: null,
+      };
     }),
   );
-  const chosen = judge('candidate', best?.node ?? 'none is ready', 'one that is ready', best ? null : refuse('CandidateNotReady', unready, status));
+  const chosen = judge(
+    'candidate',
+    best?.node ?? 'none is ready',
+    'one that is ready',
+    best ? null : refuse('CandidateNotReady', unready, status),
+  );
   return { judged: [...shown, chosen], candidate: best?.node ?? null };
 };
 
-/** The holder itself goes on, from a lower floor: asked for by a person, and only where that floor is what keeps it silent. */
+/**
+ * The holder itself goes on, from a lower floor: asked for by a person, and only where that floor
+ * is what keeps it silent.
+ */
 export const judgeLowering = (of: AssessInput, lease: Lease): Choice => {
   const { config, awaited = null, head, waitsFor = null, request } = of;
   const status = `baton status ${config.id}`;
   const required = 'below the duty that the chain waits for';
   const found = loweringOf({ lease, awaited, head, reports: of.reports });
-  const stays = (why: string): Choice => nobody('floor', why, required, refuse('FloorStays', `The floor of ${config.id} stays: ${why}.`, status));
+  const stays = (why: string): Choice =>
+    nobody(
+      'floor',
+      why,
+      required,
+      refuse('FloorStays', `The floor of ${config.id} stays: ${why}.`, status),
+    );
   if (request.cause.kind !== 'operator') return stays('only a person may ask for this');
   // What is known of the vote before is told by the release alone.
-  if (lease.phase !== 'HELD' && lease.phase !== 'RELEASED') return stays(`term ${lease.term} is ${lease.phase}; fail over first`);
-  if (waitsFor !== 'validator') return stays('the vantages do not show a chain that stands still and waits for this validator');
+  if (lease.phase !== 'HELD' && lease.phase !== 'RELEASED') {
+    return stays(`term ${lease.term} is ${lease.phase}; fail over first`);
+  }
+  if (waitsFor !== 'validator') {
+    return stays('the vantages do not show a chain that stands still and waits for this validator');
+  }
   if ('why' in found) return stays(found.why);
-  return { judged: [judge('floor', dutyOf(found.lower.from), required, null)], candidate: lease.holder, lower: found.lower };
+  return {
+    judged: [judge('floor', dutyOf(found.lower.from), required, null)],
+    candidate: lease.holder,
+    lower: found.lower,
+  };
 };
 
 /** Whether anything may be moved at all, and whether people are asked first. */
-export const judgeDryRunAndApproval = (of: AssessInput, dryRun: Refusal | null, asks: boolean): JudgedPrecondition[] => {
+export const judgeDryRunAndApproval = (
+  of: AssessInput,
+  dryRun: Refusal | null,
+  asks: boolean,
+): JudgedPrecondition[] => {
   const { mode, quorum, approvers } = of.config.policy;
   const asked = judge(
     'approval',
@@ -335,9 +587,18 @@ export const nothingToMove = ({ config: { id } }: AssessInput): JudgedPreconditi
     'custody',
     'gate',
     'release',
-    refuse('NothingToMove', `${id} has custody gate: every member signs, so there is nothing to move.`, `baton gate show ${id}`),
+    refuse(
+      'NothingToMove',
+      `${id} has custody gate: every member signs, so there is nothing to move.`,
+      `baton gate show ${id}`,
+    ),
   );
 
 /** Of a validator that is not enrolled nothing else can be judged. */
 export const notEnrolled = ({ config }: AssessInput): JudgedPrecondition =>
-  judge('enrolled', 'no lease', 'a lease', refuse('LeaseMissing', `${config.id} is not enrolled.`, 'baton apply validators.yaml'));
+  judge(
+    'enrolled',
+    'no lease',
+    'a lease',
+    refuse('LeaseMissing', `${config.id} is not enrolled.`, 'baton apply validators.yaml'),
+  );

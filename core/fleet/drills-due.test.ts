@@ -2,11 +2,11 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { amber, birch, cedar, configOf, leaseOf, proof, run, t } from '../../test/support/core.ts';
 import { judgementOf } from '../../test/support/looks.ts';
-import { drillsDue, type DrillSeen } from './drills-due.ts';
-import { validatorId, type ValidatorId } from '../safety/ids.ts';
 import { failoverName } from '../failover/execution-names.ts';
-import type { Judgement } from './survey.ts';
+import { validatorId, type ValidatorId } from '../safety/ids.ts';
 import { epochMs } from '../safety/time.ts';
+import { drillsDue, type DrillSeen } from './drills-due.ts';
+import type { Judgement } from './survey.ts';
 
 const day = 86_400_000;
 const at = (text: string) => epochMs(Date.parse(`2026-03-04T${text}Z`));
@@ -18,7 +18,10 @@ interface Of extends Partial<Omit<DrillSeen, 'judgement' | 'config'>> {
   readonly policy?: Record<string, unknown>;
   readonly nodes?: number;
 }
-const policyOf = { approvers: ['role/approver'], drill: { everyDays: 30, window: { from: '02:00', to: '04:00' } } };
+const policyOf = {
+  approvers: ['role/approver'],
+  drill: { everyDays: 30, window: { from: '02:00', to: '04:00' } },
+};
 const seen = (name = 'hub-1', of: Of = {}): DrillSeen => {
   const { judgement, policy, nodes, ...rest } = of;
   const config = configOf((one) => {
@@ -36,7 +39,10 @@ const seen = (name = 'hub-1', of: Of = {}): DrillSeen => {
 };
 const ask = (list: readonly DrillSeen[], of: Partial<Parameters<typeof drillsDue>[0]> = {}) =>
   drillsDue({ seen: list, unseen: [], running: [], nowMs: inWindow, ...of });
-const ago = (days: number, nowMs: number = inWindow): DrillSeen['history'] => [{ atMs: nowMs - days * day }, { atMs: nowMs - (days + 9) * day }];
+const ago = (days: number, nowMs: number = inWindow): DrillSeen['history'] => [
+  { atMs: nowMs - days * day },
+  { atMs: nowMs - (days + 9) * day },
+];
 /** A drill that went there: birch holds it, amber was fenced. */
 const away = (of: Of = {}, name = 'hub-1'): DrillSeen =>
   seen(name, {
@@ -51,8 +57,19 @@ const away = (of: Of = {}, name = 'hub-1'): DrillSeen =>
     ...of,
   });
 
-const there = { validator: 'hub-1', way: 'there', execution: 'hub-1.t1.drill-there-20260304', reason: 'Drill: not moved for 30 days.' };
-const back = { validator: 'hub-1', way: 'back', execution: 'hub-1.t4.drill-back-20260304', reason: `Drill: the way back to ${amber}.`, to: amber };
+const there = {
+  validator: 'hub-1',
+  way: 'there',
+  execution: 'hub-1.t1.drill-there-20260304',
+  reason: 'Drill: not moved for 30 days.',
+};
+const back = {
+  validator: 'hub-1',
+  way: 'back',
+  execution: 'hub-1.t4.drill-back-20260304',
+  reason: `Drill: the way back to ${amber}.`,
+  to: amber,
+};
 
 describe('a drill there', () => {
   test('is due for a validator that was never moved', () => {
@@ -66,7 +83,11 @@ describe('a drill there', () => {
     ['has one node', { nodes: 1 }, false],
   ])('when it %s', (_, of, due) => {
     const found = ask([seen('hub-1', of)]);
-    expect(found).toEqual(due ? { starts: [there], sentence: 'Due: hub-1.' } : { starts: [], sentence: 'No drill is due now.' });
+    expect(found).toEqual(
+      due
+        ? { starts: [there], sentence: 'Due: hub-1.' }
+        : { starts: [], sentence: 'No drill is due now.' },
+    );
   });
   test.each<[string, string, number, string | null]>([
     ['before its window', '01:59:59', 900_000, null],
@@ -76,22 +97,41 @@ describe('a drill there', () => {
     ['after its window', '04:00:00', 1_000, null],
   ])('%s', (_, now, approvalMs, mark) => {
     const { starts } = ask([seen('hub-1', { policy: { approvalMs } })], { nowMs: at(now) });
-    expect(starts.map(({ execution }) => execution)).toEqual(mark === null ? [] : [`hub-1.t1.drill-there-${mark}`]);
+    expect(starts.map(({ execution }) => execution)).toEqual(
+      mark === null ? [] : [`hub-1.t1.drill-there-${mark}`],
+    );
   });
   test('is named for the day on which the window opened', () => {
     const policy = { drill: { everyDays: 30, window: { from: '23:00', to: '03:00' } } };
-    expect(ask([seen('hub-1', { policy })], { nowMs: at('01:00:00') }).starts[0]?.execution).toBe('hub-1.t1.drill-there-20260303');
-    expect(ask([seen('hub-1', { policy })], { nowMs: at('23:10:00') }).starts[0]?.execution).toBe('hub-1.t1.drill-there-20260304');
+    expect(ask([seen('hub-1', { policy })], { nowMs: at('01:00:00') }).starts[0]?.execution).toBe(
+      'hub-1.t1.drill-there-20260303',
+    );
+    expect(ask([seen('hub-1', { policy })], { nowMs: at('23:10:00') }).starts[0]?.execution).toBe(
+      'hub-1.t1.drill-there-20260304',
+    );
   });
   test('goes to the one that was moved longest ago first, and never moved before all', () => {
-    const list = [seen('hub-1', { history: ago(31) }), seen('hub-2', { history: ago(90) }), seen('hub-3'), seen('hub-4', { history: ago(40) })];
+    const list = [
+      seen('hub-1', { history: ago(31) }),
+      seen('hub-2', { history: ago(90) }),
+      seen('hub-3'),
+      seen('hub-4', { history: ago(40) }),
+    ];
     const found = ask(list);
-    expect(found.starts.map(({ validator }) => validator)).toEqual(['hub-3', 'hub-2', 'hub-4', 'hub-1']);
+    expect(found.starts.map(({ validator }) => validator)).toEqual([
+      'hub-3',
+      'hub-2',
+      'hub-4',
+      'hub-1',
+    ]);
     expect(found.sentence).toBe('Due: hub-3, hub-2, hub-4, hub-1.');
   });
   test('names five at most', () => {
     const list = Array.from({ length: 7 }, (_, index) => seen(`hub-${index}`));
-    expect(ask(list)).toMatchObject({ starts: { length: 7 }, sentence: 'Due: hub-0, hub-1, hub-2, hub-3, hub-4.' });
+    expect(ask(list)).toMatchObject({
+      starts: { length: 7 },
+      sentence: 'Due: hub-0, hub-1, hub-2, hub-3, hub-4.',
+    });
   });
 });
 
@@ -107,7 +147,10 @@ describe('the way back', () => {
   });
   test('waits for its window, and every other drill with it', () => {
     const policy = { drill: { everyDays: 30, window: { from: '12:00', to: '14:00' } } };
-    expect(ask([seen('hub-2'), away({ policy })])).toEqual({ starts: [], sentence: 'The way back waits for its window: hub-1.' });
+    expect(ask([seen('hub-2'), away({ policy })])).toEqual({
+      starts: [],
+      sentence: 'The way back waits for its window: hub-1.',
+    });
   });
   const lease = away().lease;
   test.each<[string, Of]>([
@@ -130,11 +173,27 @@ describe('no drill', () => {
   test.each<[string, Of, string]>([
     ['paused', { judgement: { paused: true } }, 'is paused'],
     ['two signers', { judgement: { signers: [amber, birch] } }, 'seems to have two signers'],
-    ['one that needs a person', { judgement: { needsPerson: 'term 2 is FENCED' } }, 'needs a person: term 2 is FENCED'],
-    ['one that is moved', { lease: leaseOf({ term: t(2), phase: 'FENCING' }) }, 'is being moved: term 2 is FENCING'],
+    [
+      'one that needs a person',
+      { judgement: { needsPerson: 'term 2 is FENCED' } },
+      'needs a person: term 2 is FENCED',
+    ],
+    [
+      'one that is moved',
+      { lease: leaseOf({ term: t(2), phase: 'FENCING' }) },
+      'is being moved: term 2 is FENCING',
+    ],
     ['one that waits', { judgement: { approvalWaitingSeconds: 1 } }, 'waits for a person'],
-    ['silent guards', { judgement: { guardsSilent: [amber, birch] } }, `has silent guards: ${amber}, ${birch}`],
-    ['a guard that is not armed', { judgement: { guardUnarmed: true } }, 'has a guard that is not armed'],
+    [
+      'silent guards',
+      { judgement: { guardsSilent: [amber, birch] } },
+      `has silent guards: ${amber}, ${birch}`,
+    ],
+    [
+      'a guard that is not armed',
+      { judgement: { guardUnarmed: true } },
+      'has a guard that is not armed',
+    ],
     ['no standby', { judgement: { standbyNotReady: true } }, 'has no standby that is ready'],
     ['a suspicion', { verdict: 'suspect' }, 'is suspect'],
     ['a chain that stands', { verdict: 'halted' }, 'is halted'],
@@ -147,13 +206,25 @@ describe('no drill', () => {
   });
   test('while anything runs', () => {
     const running = ['a', 'b', 'c', 'd', 'e', 'f'];
-    expect(ask([seen()], { running: ['one'] })).toEqual({ starts: [], sentence: 'No drill: one runs.' });
-    expect(ask([away()], { running })).toEqual({ starts: [], sentence: 'No drill: a, b, c, d, e runs.' });
+    expect(ask([seen()], { running: ['one'] })).toEqual({
+      starts: [],
+      sentence: 'No drill: one runs.',
+    });
+    expect(ask([away()], { running })).toEqual({
+      starts: [],
+      sentence: 'No drill: a, b, c, d, e runs.',
+    });
   });
   test('while one is not seen', () => {
     const unseen = ['a', 'b', 'c', 'd', 'e', 'f'].map(id);
-    expect(ask([seen()], { unseen })).toEqual({ starts: [], sentence: 'No drill: a, b, c, d, e could not be looked at.' });
-    expect(ask([seen()], { unseen: unseen.slice(5) })).toEqual({ starts: [], sentence: 'No drill: f could not be looked at.' });
+    expect(ask([seen()], { unseen })).toEqual({
+      starts: [],
+      sentence: 'No drill: a, b, c, d, e could not be looked at.',
+    });
+    expect(ask([seen()], { unseen: unseen.slice(5) })).toEqual({
+      starts: [],
+      sentence: 'No drill: f could not be looked at.',
+    });
   });
   test('of an empty fleet', () => {
     expect(ask([])).toEqual({ starts: [], sentence: 'No drill is due now.' });
@@ -180,5 +251,11 @@ test('it is driven by what it is told alone: the same look gives the same names,
       }
     }),
   );
-  expect(failoverName({ validator: id('h'.repeat(40)), term: t(Number.MAX_SAFE_INTEGER), episode: 'drill-there-20260304' }).length).toBe(79);
+  expect(
+    failoverName({
+      validator: id('h'.repeat(40)),
+      term: t(Number.MAX_SAFE_INTEGER),
+      episode: 'drill-there-20260304',
+    }).length,
+  ).toBe(79);
 });

@@ -20,14 +20,23 @@ const config = configOf();
 const wanted = wantedFences(config);
 const id = '0a1b2c3d4e5f6071';
 /** A test at this hour in which these failed. */
-const tried = (hour: number, failed: Readonly<Record<string, FenceTestCode>> = {}, before?: FenceTestRecord, chosen = wanted): FenceTestRecord =>
+const tried = (
+  hour: number,
+  failed: Readonly<Record<string, FenceTestCode>> = {},
+  before?: FenceTestRecord,
+  chosen = wanted,
+): FenceTestRecord =>
   recordOf({
     validator: v,
     id,
     by: 'the schedule',
     atMs: hour * hourMs,
     wanted,
-    tested: chosen.map((one) => ({ ...one, code: failed[`${one.node} ${one.kind}`] ?? 'works', how: 'So.' })),
+    tested: chosen.map((one) => ({
+      ...one,
+      code: failed[`${one.node} ${one.kind}`] ?? 'works',
+      how: 'So.',
+    })),
     before,
   });
 const bad = { [`${birch} powered-off`]: 'PowerUnreachable' } as const;
@@ -44,7 +53,10 @@ describe('what is tested', () => {
   test('is only what the policy accepts, and power only where somebody can cut it', () => {
     const some = configOf((one) => {
       one['policy'] = { approvers: ['role/approver'], evidence: ['relinquished', 'powered-off'] };
-      (one['nodes'] as Record<string, unknown>[])[1] = { ...(one['nodes'] as Record<string, unknown>[])[1], power: false };
+      (one['nodes'] as Record<string, unknown>[])[1] = {
+        ...(one['nodes'] as Record<string, unknown>[])[1],
+        power: false,
+      };
     });
     expect(wantedFences(some)).toEqual([{ node: amber, kind: 'powered-off' }]);
   });
@@ -70,14 +82,27 @@ describe('what is noted', () => {
   test('keeps when a fence worked last, through tests that fail', () => {
     const record = tried(30, bad, tried(5));
     expect(fenceTestRecord.parse(record)).toEqual(record);
-    expect(record.results.map(({ workedAtMs }) => (workedAtMs ?? 0) / hourMs)).toEqual([30, 30, 30, 5]);
-    expect(tried(1, bad).results[3]).toEqual({ node: birch, kind: 'powered-off', code: 'PowerUnreachable', how: 'So.', atMs: hourMs });
+    expect(record.results.map(({ workedAtMs }) => (workedAtMs ?? 0) / hourMs)).toEqual([
+      30, 30, 30, 5,
+    ]);
+    expect(tried(1, bad).results[3]).toEqual({
+      node: birch,
+      kind: 'powered-off',
+      code: 'PowerUnreachable',
+      how: 'So.',
+      atMs: hourMs,
+    });
   });
   test('keeps what was not tried this time, and drops what nobody wants any more', () => {
     const only = wanted.filter(({ node }) => node === amber);
-    expect(tried(9, {}, tried(5), only).results.map(({ atMs }) => atMs / hourMs)).toEqual([9, 9, 5, 5]);
+    expect(tried(9, {}, tried(5), only).results.map(({ atMs }) => atMs / hourMs)).toEqual([
+      9, 9, 5, 5,
+    ]);
     expect(tried(9, {}, undefined, only).results).toHaveLength(2);
-    const gone = { ...tried(5), results: [{ ...tried(5).results[0], node: 'i-0dead000000000001' }] } as FenceTestRecord;
+    const gone = {
+      ...tried(5),
+      results: [{ ...tried(5).results[0], node: 'i-0dead000000000001' }],
+    } as FenceTestRecord;
     expect(tried(9, {}, gone, []).results).toEqual([]);
   });
 });
@@ -95,9 +120,15 @@ describe('how old the last success is', () => {
   });
   test('of the fleet is that of its oldest, and each failed fence counts', () => {
     expect(fenceTotals([], 0)).toEqual({ failed: 0, ageHours: 0 });
-    const all = [tried(10), tried(20, bad, tried(5)), tried(9)].map((record) => ({ config, record }));
+    const all = [tried(10), tried(20, bad, tried(5)), tried(9)].map((record) => ({
+      config,
+      record,
+    }));
     expect(fenceTotals(all, 30 * hourMs)).toEqual({ failed: 1, ageHours: 25 });
-    expect(fenceTotals([...all, { config, record: undefined }], 30 * hourMs)).toEqual({ failed: 1, ageHours: neverHours });
+    expect(fenceTotals([...all, { config, record: undefined }], 30 * hourMs)).toEqual({
+      failed: 1,
+      ageHours: neverHours,
+    });
   });
   test('a failed fence that nobody wants any more does not count', () => {
     expect(failedOf(wanted, tried(1, bad))).toHaveLength(1);
@@ -109,7 +140,12 @@ describe('how old the last success is', () => {
 test.each<[string, FenceTestRecord | undefined, number, boolean]>([
   ['All 4 fences worked when they were tested, the oldest 3 h ago.', tried(0), 3, true],
   ['All 4 fences worked when they were tested, the oldest 26 h ago.', tried(0), 26, false],
-  ['1 of 4 fences failed their last test: birch powered-off (PowerUnreachable).', tried(0, bad), 3, false],
+  [
+    '1 of 4 fences failed their last test: birch powered-off (PowerUnreachable).',
+    tried(0, bad),
+    3,
+    false,
+  ],
   ['Not each of its 4 fences has ever been tested with success.', undefined, 3, false],
 ])('%s', (sentence, record, hour, ok) => {
   expect(sayFences({ config, record }, hour * hourMs)).toEqual({ ok, sentence });

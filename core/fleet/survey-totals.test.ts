@@ -41,8 +41,14 @@ describe('the figures', () => {
     });
   });
   test('count guards one by one, validators once, and take the longest wait', () => {
-    const other = judgementOf({ guardsSilent: [amber], approvalWaitingSeconds: 70, drillAgeDays: 5 });
-    expect(totalsOf([loud, other], whole({ table: { state: 'unsafe', sentence: 'x' } }))).toStrictEqual({
+    const other = judgementOf({
+      guardsSilent: [amber],
+      approvalWaitingSeconds: 70,
+      drillAgeDays: 5,
+    });
+    expect(
+      totalsOf([loud, other], whole({ table: { state: 'unsafe', sentence: 'x' } })),
+    ).toStrictEqual({
       SurveyDone: 1,
       Validators: 2,
       ValidatorsPaused: 0,
@@ -59,12 +65,24 @@ describe('the figures', () => {
     });
   });
   test('of no validators are no pause', () => {
-    expect(totalsOf([], whole())).toMatchObject({ Validators: 0, FleetPaused: 0, SurveyDone: 1, ApprovalWaitingSeconds: 0, DrillAgeDays: 0 });
+    expect(totalsOf([], whole())).toMatchObject({
+      Validators: 0,
+      FleetPaused: 0,
+      SurveyDone: 1,
+      ApprovalWaitingSeconds: 0,
+      DrillAgeDays: 0,
+    });
   });
   test('of a fleet that is paused, wholly and in part', () => {
     const paused = judgementOf({ paused: true });
-    expect(totalsOf([paused, paused], whole())).toMatchObject({ ValidatorsPaused: 2, FleetPaused: 1 });
-    expect(totalsOf([paused, judgementOf()], whole())).toMatchObject({ ValidatorsPaused: 1, FleetPaused: 0 });
+    expect(totalsOf([paused, paused], whole())).toMatchObject({
+      ValidatorsPaused: 2,
+      FleetPaused: 1,
+    });
+    expect(totalsOf([paused, judgementOf()], whole())).toMatchObject({
+      ValidatorsPaused: 1,
+      FleetPaused: 0,
+    });
   });
   test('of a survey that did not see all: it is not done, and nobody is called paused unseen', () => {
     expect(totalsOf([judgementOf({ paused: true })], whole({ unseen: ['hub-2'] }))).toMatchObject({
@@ -81,11 +99,18 @@ describe('the figures', () => {
 
 describe('the sentence', () => {
   test('of a fleet that is well is short', () => {
-    expect(sentenceOf([judgementOf(), judgementOf()], whole())).toBe('Looked at 2 of 2 validators.');
+    expect(sentenceOf([judgementOf(), judgementOf()], whole())).toBe(
+      'Looked at 2 of 2 validators.',
+    );
   });
   test('says everything, the worst first', () => {
     const table = { state: 'unsafe', sentence: 'The table is no lock.' } as const;
-    expect(sentenceOf([judgementOf({ validator: hub2, paused: true }), loud], whole({ unseen: ['hub-3'], table }))).toBe(
+    expect(
+      sentenceOf(
+        [judgementOf({ validator: hub2, paused: true }), loud],
+        whole({ unseen: ['hub-3'], table }),
+      ),
+    ).toBe(
       [
         'Looked at 2 of 3 validators, 1 paused.',
         `Two signers suspected: hub-1 (${amber}, ${birch}).`,
@@ -100,10 +125,13 @@ describe('the sentence', () => {
     );
   });
   test('says that nobody knows the table', () => {
-    expect(sentenceOf([], whole({ table: { state: 'unknown', sentence: 'Nobody knows.' } }))).toBe('Looked at 0 of 0 validators. Nobody knows.');
+    expect(sentenceOf([], whole({ table: { state: 'unknown', sentence: 'Nobody knows.' } }))).toBe(
+      'Looked at 0 of 0 validators. Nobody knows.',
+    );
   });
   test('names five of a kind and counts the others', () => {
-    const many = (count: number): string[] => Array.from({ length: count }, (_, index) => `hub-${index}`);
+    const many = (count: number): string[] =>
+      Array.from({ length: count }, (_, index) => `hub-${index}`);
     expect(sentenceOf([], whole({ unseen: many(5) }))).toBe(
       'Looked at 0 of 5 validators. Could not be looked at: hub-0, hub-1, hub-2, hub-3, hub-4.',
     );
@@ -113,6 +141,8 @@ describe('the sentence', () => {
     expect(sentenceOf([judgementOf({ needsPerson: 'x'.repeat(3_000) })], whole())).toMatch(
       /^Looked at 1 of 1 validators\. Needs a person: hub-1 \(x{1900,}$/,
     );
-    expect(sentenceOf([judgementOf({ needsPerson: 'x'.repeat(3_000) })], whole()).length).toBe(2_000);
+    expect(sentenceOf([judgementOf({ needsPerson: 'x'.repeat(3_000) })], whole()).length).toBe(
+      2_000,
+    );
   });
 });

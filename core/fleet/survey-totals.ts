@@ -4,7 +4,10 @@ import type { Judgement } from './survey.ts';
 
 /** What is not of one validator. */
 export interface Whole {
-  /** Validators that could not be looked at: the table or the workflow service gave no answer, or time ran out. */
+  /**
+   * Validators that could not be looked at: the table or the workflow service gave no answer, or
+   * time ran out.
+   */
   readonly unseen: readonly string[];
   readonly alertTestAgeDays: number;
   /** What freezes the fleet, or null. A pause of no validator silences it. */
@@ -32,7 +35,10 @@ export interface Totals {
 
 const longest = (values: readonly number[]): number => Math.max(0, ...values);
 
-/** A table of which nobody knows counts as safe here, for it was when it was enrolled into; the sentence says that it is not known. */
+/**
+ * A table of which nobody knows counts as safe here, for it was when it was enrolled into; the
+ * sentence says that it is not known.
+ */
 export const totalsOf = (judged: readonly Judgement[], whole: Whole): Totals => {
   const count = (is: (one: Judgement) => boolean): number => judged.filter(is).length;
   const paused = count((one) => one.paused);
@@ -65,8 +71,10 @@ const named = (what: string, names: readonly string[]): string[] => {
 
 /** What was found, the worst first. */
 export const sentenceOf = (judged: readonly Judgement[], whole: Whole): string => {
-  const where = (is: (one: Judgement) => boolean): string[] => judged.filter(is).map((one) => one.validator);
-  const of = (list: readonly string[], one: Judgement): string => `${one.validator} (${list.join(', ')})`;
+  const where = (is: (one: Judgement) => boolean): string[] =>
+    judged.filter(is).map((one) => one.validator);
+  const of = (list: readonly string[], one: Judgement): string =>
+    `${one.validator} (${list.join(', ')})`;
   const found = [
     ...named(
       'Two signers suspected',
@@ -81,7 +89,9 @@ export const sentenceOf = (judged: readonly Judgement[], whole: Whole): string =
     ...named('Could not be looked at', whole.unseen),
     ...named(
       'Guards silent',
-      judged.filter(({ guardsSilent }) => guardsSilent.length > 0).map((one) => of(one.guardsSilent, one)),
+      judged
+        .filter(({ guardsSilent }) => guardsSilent.length > 0)
+        .map((one) => of(one.guardsSilent, one)),
     ),
     ...named(
       'Guard not armed',
@@ -93,10 +103,14 @@ export const sentenceOf = (judged: readonly Judgement[], whole: Whole): string =
     ),
     ...named(
       'Waiting for a person',
-      judged.flatMap((one) => (one.approvalWaitingSeconds > 0 ? [of([`${one.approvalWaitingSeconds} s`], one)] : [])),
+      judged.flatMap((one) =>
+        one.approvalWaitingSeconds > 0 ? [of([`${one.approvalWaitingSeconds} s`], one)] : [],
+      ),
     ),
   ];
   const seen = `Looked at ${judged.length} of ${judged.length + whole.unseen.length} validators`;
   const paused = where((one) => one.paused).length;
-  return [`${seen}${paused === 0 ? '' : `, ${paused} paused`}.`, ...found].join(' ').slice(0, longestSentence);
+  return [`${seen}${paused === 0 ? '' : `, ${paused} paused`}.`, ...found]
+    .join(' ')
+    .slice(0, longestSentence);
 };

@@ -1,9 +1,21 @@
 import { describe, expect, test } from 'vitest';
-import { amber, birch, cedar, configOf, fencing, leaseOf, recordOf, run, t, v } from '../../test/support/core.ts';
+import {
+  amber,
+  birch,
+  cedar,
+  configOf,
+  fencing,
+  leaseOf,
+  recordOf,
+  run,
+  t,
+  v,
+} from '../../test/support/core.ts';
 import { both, judgementOf, lookAt } from '../../test/support/looks.ts';
 import type { ValidatorConfig } from '../config/config.ts';
 import { reportEveryMs } from '../guard/pace.ts';
 import type { NodeReport } from '../safety/report.ts';
+import { epochMs } from '../safety/time.ts';
 import {
   betweenLooksMs,
   daysSince,
@@ -18,7 +30,6 @@ import {
   type ReportSnapshot,
   type Surveyed,
 } from './survey.ts';
-import { epochMs } from '../safety/time.ts';
 
 const dayMs = 86_400_000;
 const now = epochMs(1_700_000_000_000);
@@ -48,7 +59,9 @@ test('looks are further apart than a guard’s word may be old', () => {
 
 test('looks go on for longer than a guard that lives is silent', () => {
   const { timing } = configOf();
-  expect(betweenLooksMs).toBeGreaterThan(reportEveryMs({ alert: false, holds: true, failed: false }, timing) + 2 * timing.readTimeoutMs);
+  expect(betweenLooksMs).toBeGreaterThan(
+    reportEveryMs({ alert: false, holds: true, failed: false }, timing) + 2 * timing.readTimeoutMs,
+  );
   expect((surveyLooks - 1) * betweenLooksMs).toBeGreaterThan(
     reportEveryMs({ alert: false, holds: false, failed: false }, timing) + 2 * timing.readTimeoutMs,
   );
@@ -73,7 +86,10 @@ describe('two signers', () => {
   const four = [both(1), both(2), both(3), both(4)];
   test('are suspected when both say so in four looks, each time anew', () => {
     expect(awake({ looks: four }).signers).toEqual([amber, birch]);
-    expect(judge(seen({ looks: four }), { paused: true, nowMs: now }).signers).toEqual([amber, birch]);
+    expect(judge(seen({ looks: four }), { paused: true, nowMs: now }).signers).toEqual([
+      amber,
+      birch,
+    ]);
   });
   test.each<[string, ReportSnapshot[]]>([
     ['from one look', four.slice(3)],
@@ -83,9 +99,18 @@ describe('two signers', () => {
     ['when one closed in between', [both(1), lookAt(2), both(3), both(4)]],
     ['when one closed at last', [...four.slice(0, 3), lookAt(4)]],
     ['when one is missing', [...four.slice(0, 3), lookAt(4, { birch: null })]],
-    ['when one did not rise at first', [both(1), both(2, { birch: { sequence: 1 } }), both(3), both(4)]],
-    ['when one did not rise in the middle', [both(1), both(2), both(3, { birch: { sequence: 2 } }), both(4)]],
-    ['when one did not rise at last', [both(1), both(2), both(3), both(4, { birch: { sequence: 3 } })]],
+    [
+      'when one did not rise at first',
+      [both(1), both(2, { birch: { sequence: 1 } }), both(3), both(4)],
+    ],
+    [
+      'when one did not rise in the middle',
+      [both(1), both(2), both(3, { birch: { sequence: 2 } }), both(4)],
+    ],
+    [
+      'when one did not rise at last',
+      [both(1), both(2), both(3), both(4, { birch: { sequence: 3 } })],
+    ],
   ])('are not suspected %s', (_, looks) => {
     expect(awake({ looks }).signers).toEqual([]);
   });
@@ -94,9 +119,15 @@ describe('two signers', () => {
   });
   test('of three nodes only those that sign are named', () => {
     const config = configOf((one) => {
-      one['nodes'] = [...(one['nodes'] as unknown[]), { name: 'cedar', id: cedar, principal: 'arn:aws:iam::123456789012:role/cedar' }];
+      one['nodes'] = [
+        ...(one['nodes'] as unknown[]),
+        { name: 'cedar', id: cedar, principal: 'arn:aws:iam::123456789012:role/cedar' },
+      ];
     });
-    expect(awake({ config, looks: four })).toMatchObject({ signers: [amber, birch], guardsSilent: [cedar] });
+    expect(awake({ config, looks: four })).toMatchObject({
+      signers: [amber, birch],
+      guardsSilent: [cedar],
+    });
   });
 });
 
@@ -109,7 +140,11 @@ describe('another look', () => {
     ['may rule out the second signer', [both(1), both(2), both(3)], true],
     ['is not needed when the second signer is ruled out', [both(1), lookAt(2)], false],
     ['ends with the fourth', [both(1), both(2), both(3), both(4)], false],
-    ['ends with the fourth, whoever is silent', [lookAt(1), lookAt(1), lookAt(1), lookAt(1)], false],
+    [
+      'ends with the fourth, whoever is silent',
+      [lookAt(1), lookAt(1), lookAt(1), lookAt(1)],
+      false,
+    ],
   ])('%s', (_, looks, on) => {
     expect(looksOn(nodes, { looks })).toBe(on);
   });
@@ -129,12 +164,18 @@ describe('a standby that lags', () => {
   const lags = (first: Parameters<typeof lookAt>[1], last: Parameters<typeof lookAt>[1]): boolean =>
     awake({ looks: [lookAt(1, first), lookAt(2, last)] }).standbyNotReady;
   test('is one whose last word is behind where the active was at the first look', () => {
-    expect(lags({ amber: { height: 100 } }, { amber: { height: 200 }, birch: { height: 95 } })).toBe(false);
-    expect(lags({ amber: { height: 100 } }, { amber: { height: 200 }, birch: { height: 94 } })).toBe(true);
+    expect(
+      lags({ amber: { height: 100 } }, { amber: { height: 200 }, birch: { height: 95 } }),
+    ).toBe(false);
+    expect(
+      lags({ amber: { height: 100 } }, { amber: { height: 200 }, birch: { height: 94 } }),
+    ).toBe(true);
   });
   test('is none when it is not known where the active was', () => {
     expect(lags({ amber: null }, { amber: { height: 200 }, birch: { height: 1 } })).toBe(false);
-    expect(lags({ amber: { height: null } }, { amber: { height: 200 }, birch: { height: 1 } })).toBe(false);
+    expect(
+      lags({ amber: { height: null } }, { amber: { height: 200 }, birch: { height: 1 } }),
+    ).toBe(false);
   });
 });
 
@@ -146,15 +187,23 @@ describe('an unarmed guard', () => {
     expect(unarmed({ armed: false })).toBe(true);
     expect(unarmed({ armedTerm: t(2) })).toBe(true);
     expect(unarmed({ armedTerm: undefined })).toBe(true);
-    expect(unarmed({ armedTerm: t(2) }, { lease: leaseOf({ term: t(2), releasedTerm: t(2) }) })).toBe(false);
+    expect(
+      unarmed({ armedTerm: t(2) }, { lease: leaseOf({ term: t(2), releasedTerm: t(2) }) }),
+    ).toBe(false);
   });
   test('is only looked for in the holder', () => {
-    expect(awake({ looks: [lookAt(1), lookAt(2, { birch: { armed: false } })] }).guardUnarmed).toBe(false);
+    expect(awake({ looks: [lookAt(1), lookAt(2, { birch: { armed: false } })] }).guardUnarmed).toBe(
+      false,
+    );
     const lease = leaseOf({ holder: birch });
-    expect(awake({ lease, looks: [lookAt(1), lookAt(2, { birch: { armed: false } })] }).guardUnarmed).toBe(true);
+    expect(
+      awake({ lease, looks: [lookAt(1), lookAt(2, { birch: { armed: false } })] }).guardUnarmed,
+    ).toBe(true);
   });
   test('is silent, and no more, when it never reported', () => {
-    expect(awake({ looks: [lookAt(1, { amber: null }), lookAt(2, { amber: null })] })).toMatchObject({ guardsSilent: [amber], guardUnarmed: false });
+    expect(
+      awake({ looks: [lookAt(1, { amber: null }), lookAt(2, { amber: null })] }),
+    ).toMatchObject({ guardsSilent: [amber], guardUnarmed: false });
     expect(awake({ looks: [] }).guardUnarmed).toBe(false);
   });
   test('is what the policy asks for when it is hold', () => {
@@ -187,24 +236,46 @@ describe('a standby', () => {
     expect(awake({ quarantined: [amber] }).standbyNotReady).toBe(false);
   });
   test('whose guard is silent is not ready', () => {
-    expect(awake({ looks: [lookAt(1), lookAt(2, { birch: { sequence: 1 } })] })).toMatchObject({ guardsSilent: [birch], standbyNotReady: true });
+    expect(awake({ looks: [lookAt(1), lookAt(2, { birch: { sequence: 1 } })] })).toMatchObject({
+      guardsSilent: [birch],
+      standbyNotReady: true,
+    });
   });
   test('is judged by its newest report', () => {
-    expect(awake({ looks: [lookAt(1, { birch: { synced: false } }), lookAt(2, { birch: { synced: false } }), lookAt(3)] }).standbyNotReady).toBe(
-      false,
-    );
+    expect(
+      awake({
+        looks: [
+          lookAt(1, { birch: { synced: false } }),
+          lookAt(2, { birch: { synced: false } }),
+          lookAt(3),
+        ],
+      }).standbyNotReady,
+    ).toBe(false);
   });
   test('is not held to the height of a holder that is silent or never reported', () => {
     const stale = { amber: { sequence: 1, height: 1_000 } };
-    expect(awake({ looks: [lookAt(1, stale), lookAt(2, stale)] })).toMatchObject({ guardsSilent: [amber], standbyNotReady: false });
-    expect(awake({ looks: [lookAt(1, { amber: null }), lookAt(2, { amber: null })] }).standbyNotReady).toBe(false);
+    expect(awake({ looks: [lookAt(1, stale), lookAt(2, stale)] })).toMatchObject({
+      guardsSilent: [amber],
+      standbyNotReady: false,
+    });
+    expect(
+      awake({ looks: [lookAt(1, { amber: null }), lookAt(2, { amber: null })] }).standbyNotReady,
+    ).toBe(false);
   });
   test('the holder itself is none', () => {
-    expect(awake({ lease: leaseOf({ holder: birch }), looks: [lookAt(1, { amber: null }), lookAt(2, { amber: null })] }).standbyNotReady).toBe(true);
+    expect(
+      awake({
+        lease: leaseOf({ holder: birch }),
+        looks: [lookAt(1, { amber: null }), lookAt(2, { amber: null })],
+      }).standbyNotReady,
+    ).toBe(true);
   });
   test('one that is ready is enough, and who has one node only needs none', () => {
     const three = configOf((one) => {
-      one['nodes'] = [...(one['nodes'] as unknown[]), { name: 'cedar', id: cedar, principal: 'arn:aws:iam::123456789012:role/cedar' }];
+      one['nodes'] = [
+        ...(one['nodes'] as unknown[]),
+        { name: 'cedar', id: cedar, principal: 'arn:aws:iam::123456789012:role/cedar' },
+      ];
     });
     expect(awake({ config: three }).standbyNotReady).toBe(false);
     const one: ValidatorConfig = { ...configOf(), nodes: configOf().nodes.slice(0, 1) };
@@ -217,23 +288,48 @@ describe('a standby', () => {
 
 describe('a person', () => {
   test('is needed when a term stands and its execution has ended', () => {
-    expect(awake({ lease: fencing(), claimRunning: false }).needsPerson).toBe('term 2 is FENCING and one has ended');
+    expect(awake({ lease: fencing(), claimRunning: false }).needsPerson).toBe(
+      'term 2 is FENCING and one has ended',
+    );
     expect(awake({ lease: fencing() }).needsPerson).toBe(null);
-    expect(awake({ lease: leaseOf({ claim: run('one') }), claimRunning: false }).needsPerson).toBe(null);
+    expect(awake({ lease: leaseOf({ claim: run('one') }), claimRunning: false }).needsPerson).toBe(
+      null,
+    );
   });
   test('is needed when the guard of the holder asks for help now; a standby that does is no candidate, which is counted as such', () => {
     const distress = 'DiskFull: no space.';
-    expect(awake({ looks: [lookAt(1), lookAt(2, { amber: { distress } })] }).needsPerson).toBe(`${amber} asks for help: DiskFull: no space.`);
-    expect(awake({ looks: [lookAt(1, { amber: { distress } }), lookAt(2)] }).needsPerson).toBe(null);
-    expect(awake({ looks: [lookAt(1), lookAt(2, { birch: { distress } })] })).toStrictEqual({ ...quiet, standbyNotReady: true });
+    expect(awake({ looks: [lookAt(1), lookAt(2, { amber: { distress } })] }).needsPerson).toBe(
+      `${amber} asks for help: DiskFull: no space.`,
+    );
+    expect(awake({ looks: [lookAt(1, { amber: { distress } }), lookAt(2)] }).needsPerson).toBe(
+      null,
+    );
+    expect(awake({ looks: [lookAt(1), lookAt(2, { birch: { distress } })] })).toStrictEqual({
+      ...quiet,
+      standbyNotReady: true,
+    });
     expect(awake({ looks: [lookAt(1), lookAt(2, { amber: null })] }).needsPerson).toBe(null);
     expect(awake({ looks: [] }).needsPerson).toBe(null);
-    expect(awake({ looks: [lookAt(1), lookAt(2, { amber: { distress } }), lookAt(3)] }).needsPerson).toBe(null);
+    expect(
+      awake({ looks: [lookAt(1), lookAt(2, { amber: { distress } }), lookAt(3)] }).needsPerson,
+    ).toBe(null);
   });
   test('is needed for what cannot be read, and two signers are looked for all the same', () => {
-    const broken = { validator: v, why: 'lease#hub-1: term is 0', nodes, looks: [both(1), both(2), both(3), both(4)] };
-    expect(judgeBroken({ ...broken, paused: false })).toStrictEqual({ ...quiet, signers: [amber, birch], needsPerson: broken.why });
-    expect(judgeBroken({ ...broken, paused: true, looks: [] })).toStrictEqual({ ...quiet, paused: true });
+    const broken = {
+      validator: v,
+      why: 'lease#hub-1: term is 0',
+      nodes,
+      looks: [both(1), both(2), both(3), both(4)],
+    };
+    expect(judgeBroken({ ...broken, paused: false })).toStrictEqual({
+      ...quiet,
+      signers: [amber, birch],
+      needsPerson: broken.why,
+    });
+    expect(judgeBroken({ ...broken, paused: true, looks: [] })).toStrictEqual({
+      ...quiet,
+      paused: true,
+    });
   });
 });
 
@@ -261,7 +357,11 @@ describe('an approval that waits', () => {
 
 describe('the last drill', () => {
   test('is the newest move, in whole days', () => {
-    expect(awake({ history: [{ atMs: now - 9 * dayMs }, { atMs: now - 3 * dayMs }, { atMs: now - 5 * dayMs }] }).drillAgeDays).toBe(3);
+    expect(
+      awake({
+        history: [{ atMs: now - 9 * dayMs }, { atMs: now - 3 * dayMs }, { atMs: now - 5 * dayMs }],
+      }).drillAgeDays,
+    ).toBe(3);
     expect(daysSince(now - 2 * dayMs + 1, now)).toBe(1);
     expect(daysSince(now + dayMs, now)).toBe(0);
   });

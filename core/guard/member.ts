@@ -1,14 +1,18 @@
 import * as z from 'zod';
-import { nodeId, validatorId, type Term } from '../safety/ids.ts';
 import { kmsKeyArn } from '../config/kms-key.ts';
+import { nodeId, validatorId, type Term } from '../safety/ids.ts';
 import { sealed } from '../safety/lease.ts';
 
-/** With custody gate nothing moves from term to term: each key is sealed for the first, as a custodian may. */
+/**
+ * With custody gate nothing moves from term to term: each key is sealed for the first, as a
+ * custodian may.
+ */
 export const memberTerm = 1 as Term;
 
 /**
- * Custody `gate`: one item per node that may sign beside the others. People write it, the node reads it: with a key sealed for it, or the name
- * of one in KMS, it signs, without one it drops what it has. Safety does not rest on it: the arbiter decides each signature, whoever is a member.
+ * Custody `gate`: one item per node that may sign beside the others. People write it, the node
+ * reads it: with a key sealed for it, or the name of one in KMS, it signs, without one it drops
+ * what it has. Safety does not rest on it: the arbiter decides each signature, whoever is a member.
  */
 export const member = z
   .strictObject({
@@ -24,12 +28,16 @@ export const member = z
     by: z.string().min(1).max(300),
     atMs: z.number().min(0),
   })
-  .refine((of) => of.sealed === null || (of.sealed.node === of.node && of.sealed.term === memberTerm), 'sealed for another node or term')
+  .refine(
+    (of) => of.sealed === null || (of.sealed.node === of.node && of.sealed.term === memberTerm),
+    'sealed for another node or term',
+  )
   .refine((of) => of.sealed === null || of.kmsKey === undefined, 'a sealed key, and one in KMS');
 export type Member = z.infer<typeof member>;
 
 /** Whether the node may sign: it has a key of either kind. */
-export const mayAsk = (found: Member | undefined): boolean => found !== undefined && (found.sealed !== null || found.kmsKey !== undefined);
+export const mayAsk = (found: Member | undefined): boolean =>
+  found !== undefined && (found.sealed !== null || found.kmsKey !== undefined);
 
 /** What must stand there for a change to be done: nothing, or this version. */
 export type MemberOver = number | null;

@@ -1,7 +1,18 @@
 import { describe, expect, test } from 'vitest';
 import { amber, birch, leaseOf } from '../../test/support/core.ts';
-import { alertMs, isAlert, isSame, longestReportMs, mayPeek, newPace, onCall, readInMs, reportEveryMs, type Pace } from './pace.ts';
 import { durationMs, steadyMs } from '../safety/time.ts';
+import {
+  alertMs,
+  isAlert,
+  isSame,
+  longestReportMs,
+  mayPeek,
+  newPace,
+  onCall,
+  readInMs,
+  reportEveryMs,
+  type Pace,
+} from './pace.ts';
 
 const call = '0123456789abcdef';
 const other = 'fedcba9876543210';
@@ -19,7 +30,10 @@ describe('a call', () => {
     expect(onCall(uncalled, leaseOf(), steadyMs(9))).toBe(uncalled);
   });
   test('another one counts anew, and so does one that is gone', () => {
-    expect(onCall(seen, leaseOf({ call: other }), steadyMs(9))).toEqual({ call: other, alertUntilMs: 30_009 });
+    expect(onCall(seen, leaseOf({ call: other }), steadyMs(9))).toEqual({
+      call: other,
+      alertUntilMs: 30_009,
+    });
     expect(onCall(seen, leaseOf(), steadyMs(9))).toEqual({ call: '', alertUntilMs: 30_009 });
   });
   test('of no lease is none', () => {
@@ -49,14 +63,27 @@ test.each([
   [true, false, 200],
   [true, true, 200],
 ])('the next read, alert %o, after a failure %o: in %i ms', (alert, failed, ms) => {
-  expect(readInMs({ alert, failed }, { pollMs: durationMs(3_000), movingPollMs: durationMs(200) })).toBe(ms);
+  expect(
+    readInMs({ alert, failed }, { pollMs: durationMs(3_000), movingPollMs: durationMs(200) }),
+  ).toBe(ms);
 });
 test('after a failure no later than it would be', () => {
-  expect(readInMs({ alert: false, failed: true }, { pollMs: durationMs(400), movingPollMs: durationMs(200) })).toBe(400);
+  expect(
+    readInMs(
+      { alert: false, failed: true },
+      { pollMs: durationMs(400), movingPollMs: durationMs(200) },
+    ),
+  ).toBe(400);
 });
 
 describe('a peek', () => {
-  const may = { alert: false, holds: false, lease: leaseOf({ holder: amber }), node: birch, peeks: 0 };
+  const may = {
+    alert: false,
+    holds: false,
+    lease: leaseOf({ holder: amber }),
+    node: birch,
+    peeks: 0,
+  };
   test('is for a quiet standby that knows the lease', () => {
     expect(mayPeek(may)).toBe(true);
     expect(mayPeek({ ...may, peeks: 8 })).toBe(true);
@@ -80,7 +107,11 @@ describe('a peek', () => {
 });
 
 describe('a report', () => {
-  const timing = { leaseMs: durationMs(15_000), stopMs: durationMs(3_000), marginMs: durationMs(2_000) };
+  const timing = {
+    leaseMs: durationMs(15_000),
+    stopMs: durationMs(3_000),
+    marginMs: durationMs(2_000),
+  };
   test.each([
     [false, false, false, 30_000],
     [false, true, false, 5_000],
@@ -93,7 +124,11 @@ describe('a report', () => {
     expect(reportEveryMs({ alert, holds, failed }, timing)).toBe(ms);
   });
   test('of a holder, and of who may become it, leaves time for another one under a short lease', () => {
-    const short = { leaseMs: durationMs(2_000), stopMs: durationMs(500), marginMs: durationMs(300) };
+    const short = {
+      leaseMs: durationMs(2_000),
+      stopMs: durationMs(500),
+      marginMs: durationMs(300),
+    };
     expect(reportEveryMs({ alert: false, holds: true, failed: false }, short)).toBe(600);
     expect(reportEveryMs({ alert: true, holds: true, failed: true }, short)).toBe(600);
     expect(reportEveryMs({ alert: true, holds: false, failed: false }, short)).toBe(600);

@@ -26,14 +26,21 @@ describe('what a person sends', () => {
   ])('%j is refused', (of) => {
     expect(answerRequest.safeParse({ ...request, ...of }).success).toBe(false);
   });
-  test.each(['', 'f'.repeat(7), 'f'.repeat(65), 'F'.repeat(8), 'g'.repeat(8), `${'f'.repeat(8)}\n`, ` ${'f'.repeat(8)}`])(
-    'the plan %j is refused',
-    (plan) => {
-      expect(planDigits.test(plan)).toBe(false);
-      const found = answerRequest.safeParse({ ...request, plan });
-      expect(found.error?.issues.map(({ message }) => message)).toEqual(['expected the first 8 to 64 digits of the plan hash']);
-    },
-  );
+  test.each([
+    '',
+    'f'.repeat(7),
+    'f'.repeat(65),
+    'F'.repeat(8),
+    'g'.repeat(8),
+    `${'f'.repeat(8)}\n`,
+    ` ${'f'.repeat(8)}`,
+  ])('the plan %j is refused', (plan) => {
+    expect(planDigits.test(plan)).toBe(false);
+    const found = answerRequest.safeParse({ ...request, plan });
+    expect(found.error?.issues.map(({ message }) => message)).toEqual([
+      'expected the first 8 to 64 digits of the plan hash',
+    ]);
+  });
 });
 
 test.each([
@@ -44,7 +51,12 @@ test.each([
 });
 
 describe('what is told', () => {
-  test.each([{}, { state: 'approved', counted: 0 }, { state: 'denied', counted: 50 }, { state: 'expired', quorum: 10 }])('%j is taken', (of) => {
+  test.each([
+    {},
+    { state: 'approved', counted: 0 },
+    { state: 'denied', counted: 50 },
+    { state: 'expired', quorum: 10 },
+  ])('%j is taken', (of) => {
     expect(answerReply.parse({ ...reply, ...of })).toEqual({ ...reply, ...of });
   });
   test.each([
@@ -63,12 +75,22 @@ describe('what is told', () => {
 });
 
 describe('a failure', () => {
-  test.each([{}, { field: 'x'.repeat(400) }, { message: 'x'.repeat(3_000), fix: 'y'.repeat(3_000) }])('%j is taken', (of) => {
+  test.each([
+    {},
+    { field: 'x'.repeat(400) },
+    { message: 'x'.repeat(3_000), fix: 'y'.repeat(3_000) },
+  ])('%j is taken', (of) => {
     expect(answerFailure.parse({ ...failure, ...of })).toEqual({ ...failure, ...of });
   });
-  test.each(['Unexpected', '', 7, undefined])('of the code %j is one of the workflow, with its own words', (code) => {
-    expect(answerFailure.parse({ ...failure, code })).toEqual({ ...failure, code: 'WorkflowFailed' });
-  });
+  test.each(['Unexpected', '', 7, undefined])(
+    'of the code %j is one of the workflow, with its own words',
+    (code) => {
+      expect(answerFailure.parse({ ...failure, code })).toEqual({
+        ...failure,
+        code: 'WorkflowFailed',
+      });
+    },
+  );
   test('without end is cut', () => {
     const of = { message: 'm'.repeat(3_001), fix: 'x'.repeat(3_001), field: 'y'.repeat(401) };
     expect(answerFailure.parse({ ...failure, ...of })).toEqual({
@@ -78,7 +100,10 @@ describe('a failure', () => {
       field: 'y'.repeat(400),
     });
   });
-  test.each([{ message: '' }, { fix: '' }, { field: '' }, { message: 7 }, { stack: 'at' }])('%j is refused', (of) => {
-    expect(answerFailure.safeParse({ ...failure, ...of }).success).toBe(false);
-  });
+  test.each([{ message: '' }, { fix: '' }, { field: '' }, { message: 7 }, { stack: 'at' }])(
+    '%j is refused',
+    (of) => {
+      expect(answerFailure.safeParse({ ...failure, ...of }).success).toBe(false);
+    },
+  );
 });

@@ -1,19 +1,33 @@
 import * as z from 'zod';
-import { approvalRecord, decision, type ApprovalRecord } from '../safety/approval.ts';
 import { errorCodes } from '../errors.ts';
+import { approvalRecord, decision, type ApprovalRecord } from '../safety/approval.ts';
 import { executionName, validatorId } from '../safety/ids.ts';
 
-/** What a person sends to the approvals endpoint and what it tells: the function and the command line are both held to it. */
+/**
+ * What a person sends to the approvals endpoint and what it tells: the function and the command
+ * line are both held to it.
+ */
 
 /** Digits of a plan hash; fewer than eight could be guessed right by chance. */
 export const planDigits = /^[a-f0-9]{8,64}$/;
 export const shownDigits = 12;
 
-/** What a person types to answer. An attestation has no words in it: whoever pastes the line is asked what they did. */
-export const commandsFor = (record: Pick<ApprovalRecord, 'purpose' | 'validator' | 'planHash'>): { readonly yes: string; readonly no: string } =>
+/**
+ * What a person types to answer. An attestation has no words in it: whoever pastes the line is
+ * asked what they did.
+ */
+export const commandsFor = (
+  record: Pick<ApprovalRecord, 'purpose' | 'validator' | 'planHash'>,
+): { readonly yes: string; readonly no: string } =>
   record.purpose === 'approval'
-    ? { yes: `baton approve ${record.validator} --plan ${record.planHash.slice(0, shownDigits)}`, no: `baton deny ${record.validator}` }
-    : { yes: `baton attest ${record.validator}`, no: `baton deny ${record.validator} --attestation` };
+    ? {
+        yes: `baton approve ${record.validator} --plan ${record.planHash.slice(0, shownDigits)}`,
+        no: `baton deny ${record.validator}`,
+      }
+    : {
+        yes: `baton attest ${record.validator}`,
+        no: `baton deny ${record.validator} --attestation`,
+      };
 
 /** Who answers is not part of it: that is told by whoever checked the signature. */
 export const answerRequest = z.strictObject({
@@ -44,7 +58,10 @@ const words = (longest: number) =>
     .min(1)
     .transform((text) => text.slice(0, longest));
 
-/** Why it was not counted, as a BatonError tells it. A code of another version is not lost: its words are still told. */
+/**
+ * Why it was not counted, as a BatonError tells it. A code of another version is not lost: its
+ * words are still told.
+ */
 export const answerFailure = z.strictObject({
   code: z.enum(errorCodes).catch('WorkflowFailed'),
   message: words(3_000),
@@ -54,6 +71,9 @@ export const answerFailure = z.strictObject({
 
 /** Whoever gives answers to what waits: over the network, or in a test. */
 export interface Answers {
-  /** @throws BatonError as the endpoint tells it; LeaseUnreachable when nobody can say whether it was counted. */
+  /**
+   * @throws BatonError as the endpoint tells it; LeaseUnreachable when nobody can say whether it
+   * was counted.
+   */
   give(request: AnswerRequest): Promise<AnswerReply>;
 }

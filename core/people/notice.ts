@@ -1,8 +1,9 @@
 /** What people are told outside Baton, whichever way it takes to them. */
 
 /**
- * `waiting`: an answer is needed. `answered`: somebody gave one. `trouble`: the watch sees something. `ended`: a failover ended, and a person is
- * called. `test`: nothing is wrong. An alarm of CloudWatch comes by the same topic and has no kind.
+ * `waiting`: an answer is needed. `answered`: somebody gave one. `trouble`: the watch sees
+ * something. `ended`: a failover ended, and a person is called. `test`: nothing is wrong. An alarm
+ * of CloudWatch comes by the same topic and has no kind.
  */
 export const noticeKinds = ['waiting', 'answered', 'trouble', 'ended', 'test'] as const;
 export type NoticeKind = (typeof noticeKinds)[number];

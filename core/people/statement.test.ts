@@ -1,5 +1,13 @@
 import { describe, expect, test } from 'vitest';
-import { isPlaceholder, names, sameWords, saysUnseen, unseenWords, withNode, wrongStatement } from './statement.ts';
+import {
+  isPlaceholder,
+  names,
+  sameWords,
+  saysUnseen,
+  unseenWords,
+  withNode,
+  wrongStatement,
+} from './statement.ts';
 
 const node = ['amber', 'i-0a11ce0000000001'];
 
@@ -17,7 +25,8 @@ describe('a statement about a node', () => {
   ])('counts: %s', (words) => {
     expect(wrongStatement(words, node)).toBe(null);
   });
-  const example = 'the statement is only the example that Baton shows: say in your own words what you did';
+  const example =
+    'the statement is only the example that Baton shows: say in your own words what you did';
   test.each([
     'what you did',
     '"what you did"',
@@ -48,24 +57,48 @@ describe('a statement about a node', () => {
   test.each([
     ['amber off', 'the statement has 8 letters, at least 10 are needed: say what you did'],
     ['x', 'the statement has 1 letters, at least 10 are needed: say what you did'],
-    ['a......................', 'the statement has 1 letters, at least 10 are needed: say what you did'],
+    [
+      'a......................',
+      'the statement has 1 letters, at least 10 are needed: say what you did',
+    ],
     ['amber amber ok', 'the statement names the node and does not say what you did to it'],
-    ['I pulled both power cords.', 'the statement does not name the node that it is about, amber or i-0a11ce0000000001'],
-    ['I cut the power of birch.', 'the statement does not name the node that it is about, amber or i-0a11ce0000000001'],
-    ['I cut the power of amber-2.', 'the statement does not name the node that it is about, amber or i-0a11ce0000000001'],
-    ['I cut the power of chamber 7.', 'the statement does not name the node that it is about, amber or i-0a11ce0000000001'],
-    ['I cut the power of i-0a11ce00000000012.', 'the statement does not name the node that it is about, amber or i-0a11ce0000000001'],
+    [
+      'I pulled both power cords.',
+      'the statement does not name the node that it is about, amber or i-0a11ce0000000001',
+    ],
+    [
+      'I cut the power of birch.',
+      'the statement does not name the node that it is about, amber or i-0a11ce0000000001',
+    ],
+    [
+      'I cut the power of amber-2.',
+      'the statement does not name the node that it is about, amber or i-0a11ce0000000001',
+    ],
+    [
+      'I cut the power of chamber 7.',
+      'the statement does not name the node that it is about, amber or i-0a11ce0000000001',
+    ],
+    [
+      'I cut the power of i-0a11ce00000000012.',
+      'the statement does not name the node that it is about, amber or i-0a11ce0000000001',
+    ],
   ])('says nothing of it: %s', (words, why) => {
     expect(wrongStatement(words, node)).toBe(why);
   });
 });
 
 test('a name stands as a word of its own', () => {
-  expect(['hub-1', '(hub-1)', 'the hub-1, dark', 'x - hub-1'].map((text) => names(text, 'hub-1'))).toEqual([true, true, true, true]);
-  expect(['hub-10', 'hub-1-a', 'my-hub-1', 'ahub-1', 'hub'].map((text) => names(text, 'hub-1'))).toEqual([false, false, false, false, false]);
+  expect(
+    ['hub-1', '(hub-1)', 'the hub-1, dark', 'x - hub-1'].map((text) => names(text, 'hub-1')),
+  ).toEqual([true, true, true, true]);
+  expect(
+    ['hub-10', 'hub-1-a', 'my-hub-1', 'ahub-1', 'hub'].map((text) => names(text, 'hub-1')),
+  ).toEqual([false, false, false, false, false]);
 });
 test('a sign in a name stands for itself', () => {
-  expect(['hub.1 is dark', 'hub+1 is dark', 'hub1 is dark'].map((text) => names(text, 'hub.1'))).toEqual([true, false, false]);
+  expect(
+    ['hub.1 is dark', 'hub+1 is dark', 'hub1 is dark'].map((text) => names(text, 'hub.1')),
+  ).toEqual([true, false, false]);
 });
 test('the name that was typed is put before words that lack it', () => {
   expect(withNode('I pulled the plug.', 'amber')).toBe('amber: I pulled the plug.');
@@ -76,10 +109,16 @@ test('two people typed the same, whatever their quotes', () => {
   expect(sameWords('I cut amber’s power.', 'I saw amber dark.')).toBe(false);
 });
 test('who knows that the chain shows nothing says so', () => {
-  expect([saysUnseen('Power of amber cut. Chain not seen!'), saysUnseen('Power of amber cut, seen dark.')]).toEqual([true, false]);
+  expect([
+    saysUnseen('Power of amber cut. Chain not seen!'),
+    saysUnseen('Power of amber cut, seen dark.'),
+  ]).toEqual([true, false]);
 });
 test('examples for the key and for the breaker are known too', () => {
-  const ours = ['I removed the key from … and no other copy of it can sign', 'what you found, and why it is safe now'];
+  const ours = [
+    'I removed the key from … and no other copy of it can sign',
+    'what you found, and why it is safe now',
+  ];
   expect(ours.map((text) => isPlaceholder(text, []))).toEqual([true, true]);
   expect(isPlaceholder('I removed the key from amber; no other copy can sign.', [])).toBe(false);
 });

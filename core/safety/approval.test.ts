@@ -1,38 +1,89 @@
 import { describe, expect, test } from 'vitest';
 import { alex, amber, recordOf, robin, run, sam, v } from '../../test/support/core.ts';
-import { approves, isApprover, personOf, type ApprovalRecord, type Decision } from './approval.ts';
 import { decide, nodeNamesOf, type DecideOutcome } from '../people/count-answer.ts';
+import { approves, isApprover, personOf, type ApprovalRecord, type Decision } from './approval.ts';
 
-const yes = (by: string, of: Partial<Decision> = {}): Decision => ({ by, answer: 'approve', atMs: 10, ...of });
+const yes = (by: string, of: Partial<Decision> = {}): Decision => ({
+  by,
+  answer: 'approve',
+  atMs: 10,
+  ...of,
+});
 type Refusal = Extract<DecideOutcome, { outcome: 'refused' }>;
-const refused = (code: Refusal['code'], reason: string): Refusal => ({ outcome: 'refused', code, reason });
+const refused = (code: Refusal['code'], reason: string): Refusal => ({
+  outcome: 'refused',
+  code,
+  reason,
+});
 const eve = 'arn:aws:iam::123456789012:user/eve';
 
 /** The question as RequestApproval writes it. */
 const attestation = (of: Partial<ApprovalRecord> = {}): ApprovalRecord =>
-  recordOf({ purpose: 'attestation', node: amber, sentence: `Nothing proves that amber (${amber}) cannot sign for hub-1.`, ...of });
-const example = refused('ApprovalInvalid', 'the statement is only the example that Baton shows: say in your own words what you did');
+  recordOf({
+    purpose: 'attestation',
+    node: amber,
+    sentence: `Nothing proves that amber (${amber}) cannot sign for hub-1.`,
+    ...of,
+  });
+const example = refused(
+  'ApprovalInvalid',
+  'the statement is only the example that Baton shows: say in your own words what you did',
+);
 
 describe('counting an answer', () => {
   test('one of one approves', () => {
-    expect(decide(recordOf(), yes(alex))).toMatchObject({ outcome: 'counted', record: { state: 'approved', version: 2 } });
+    expect(decide(recordOf(), yes(alex))).toMatchObject({
+      outcome: 'counted',
+      record: { state: 'approved', version: 2 },
+    });
   });
   test('two of two need two people', () => {
     const first = decide(recordOf({ quorum: 2 }), yes(alex));
     expect(first).toMatchObject({ outcome: 'counted', record: { state: 'pending' } });
     if (first.outcome !== 'counted') throw new Error('refused');
-    expect(decide(first.record, yes(alex))).toMatchObject({ outcome: 'refused', code: 'ApprovalInvalid' });
-    expect(decide(first.record, yes(alex.replace('/approver/', '/Approver2/')))).toMatchObject({ outcome: 'refused' });
-    expect(decide(first.record, yes(sam))).toMatchObject({ outcome: 'counted', record: { state: 'approved' } });
+    expect(decide(first.record, yes(alex))).toMatchObject({
+      outcome: 'refused',
+      code: 'ApprovalInvalid',
+    });
+    expect(decide(first.record, yes(alex.replace('/approver/', '/Approver2/')))).toMatchObject({
+      outcome: 'refused',
+    });
+    expect(decide(first.record, yes(sam))).toMatchObject({
+      outcome: 'counted',
+      record: { state: 'approved' },
+    });
   });
   test('one denial denies', () => {
-    expect(decide(recordOf({ quorum: 2 }), yes(sam, { answer: 'deny' }))).toMatchObject({ outcome: 'counted', record: { state: 'denied' } });
+    expect(decide(recordOf({ quorum: 2 }), yes(sam, { answer: 'deny' }))).toMatchObject({
+      outcome: 'counted',
+      record: { state: 'denied' },
+    });
   });
   test.each<[string, () => ApprovalRecord, Decision, DecideOutcome]>([
-    ['a record that was answered', () => recordOf({ state: 'approved' }), yes(alex), refused('ApprovalInvalid', 'it is approved already')],
-    ['an answer at the very end', () => recordOf(), yes(alex, { atMs: 1_000_000 }), refused('ApprovalExpired', 'the time to answer has passed')],
-    ['a stranger', () => recordOf(), yes(eve), refused('ApproverNotAllowed', `${eve} is not among the approvers`)],
-    ['a stranger who denies', () => recordOf(), yes(eve, { answer: 'deny' }), refused('ApproverNotAllowed', `${eve} is not among the approvers`)],
+    [
+      'a record that was answered',
+      () => recordOf({ state: 'approved' }),
+      yes(alex),
+      refused('ApprovalInvalid', 'it is approved already'),
+    ],
+    [
+      'an answer at the very end',
+      () => recordOf(),
+      yes(alex, { atMs: 1_000_000 }),
+      refused('ApprovalExpired', 'the time to answer has passed'),
+    ],
+    [
+      'a stranger',
+      () => recordOf(),
+      yes(eve),
+      refused('ApproverNotAllowed', `${eve} is not among the approvers`),
+    ],
+    [
+      'a stranger who denies',
+      () => recordOf(),
+      yes(eve, { answer: 'deny' }),
+      refused('ApproverNotAllowed', `${eve} is not among the approvers`),
+    ],
     [
       'the requester',
       () => recordOf({ approvers: ['role/requester'] }),
@@ -45,10 +96,16 @@ describe('counting an answer', () => {
       yes(alex.replace('/alex', '/robin')),
       refused('ApproverNotAllowed', 'who asks for it may not approve it'),
     ],
-    ['a second answer', () => recordOf({ quorum: 2, decisions: [yes(alex)] }), yes(alex), refused('ApprovalInvalid', `${alex} has answered already`)],
+    [
+      'a second answer',
+      () => recordOf({ quorum: 2, decisions: [yes(alex)] }),
+      yes(alex),
+      refused('ApprovalInvalid', `${alex} has answered already`),
+    ],
     [
       'a second answer by another role',
-      () => recordOf({ quorum: 2, decisions: [yes(alex.replace('/approver/', '/other/')), yes(sam)] }),
+      () =>
+        recordOf({ quorum: 2, decisions: [yes(alex.replace('/approver/', '/other/')), yes(sam)] }),
       yes(alex),
       refused('ApprovalInvalid', `${alex} has answered already`),
     ],
@@ -58,23 +115,43 @@ describe('counting an answer', () => {
       yes(alex),
       refused('ApprovalInvalid', 'an attestation needs a statement of what was done'),
     ],
-    ['the line that was shown, pasted as it is', () => attestation(), yes(alex, { statement: 'what you did' }), example],
-    ['the same with the name in it', () => attestation(), yes(alex, { statement: '“What you did” (amber)…' }), example],
+    [
+      'the line that was shown, pasted as it is',
+      () => attestation(),
+      yes(alex, { statement: 'what you did' }),
+      example,
+    ],
+    [
+      'the same with the name in it',
+      () => attestation(),
+      yes(alex, { statement: '“What you did” (amber)…' }),
+      example,
+    ],
     [
       'an attestation of too few letters',
       () => attestation(),
       yes(alex, { statement: 'amber off' }),
-      refused('ApprovalInvalid', 'the statement has 8 letters, at least 10 are needed: say what you did'),
+      refused(
+        'ApprovalInvalid',
+        'the statement has 8 letters, at least 10 are needed: say what you did',
+      ),
     ],
     [
       'an attestation for another node than the one that is fenced',
       () => attestation(),
       yes(alex, { statement: 'I cut the power of birch at the PDU' }),
-      refused('ApprovalInvalid', `the statement does not name the node that it is about, amber or ${amber}`),
+      refused(
+        'ApprovalInvalid',
+        `the statement does not name the node that it is about, amber or ${amber}`,
+      ),
     ],
     [
       'what another person has pasted',
-      () => attestation({ quorum: 2, decisions: [yes(sam, { statement: 'I cut the power of amber.' })] }),
+      () =>
+        attestation({
+          quorum: 2,
+          decisions: [yes(sam, { statement: 'I cut the power of amber.' })],
+        }),
       yes(alex, { statement: '"I cut the power of AMBER"' }),
       refused('ApprovalInvalid', 'sam has stated the same words: say what you did or saw yourself'),
     ],
@@ -83,9 +160,21 @@ describe('counting an answer', () => {
   });
   test.each<[string, () => ApprovalRecord, Decision]>([
     ['an answer a millisecond before the end', () => recordOf(), yes(alex, { atMs: 999_999 })],
-    ['an attestation with a statement', () => recordOf({ purpose: 'attestation' }), yes(alex, { statement: 'I pulled the plug.' })],
-    ['an attestation that names the node', () => attestation(), yes(alex, { statement: 'I cut the power of amber at the PDU' })],
-    ['an attestation that names its id', () => attestation(), yes(alex, { statement: `${amber} is terminated.` })],
+    [
+      'an attestation with a statement',
+      () => recordOf({ purpose: 'attestation' }),
+      yes(alex, { statement: 'I pulled the plug.' }),
+    ],
+    [
+      'an attestation that names the node',
+      () => attestation(),
+      yes(alex, { statement: 'I cut the power of amber at the PDU' }),
+    ],
+    [
+      'an attestation that names its id',
+      () => attestation(),
+      yes(alex, { statement: `${amber} is terminated.` }),
+    ],
     ['an approval without a statement', () => recordOf(), yes(alex)],
   ])('%s counts', (_, record, given) => {
     const before = record();
@@ -96,26 +185,43 @@ describe('counting an answer', () => {
   });
   test('the requester may deny, and so may who would attest, without a statement', () => {
     const by = recordOf({ approvers: ['role/requester'], purpose: 'attestation' });
-    expect(decide(by, yes(robin, { answer: 'deny' }))).toMatchObject({ outcome: 'counted', record: { state: 'denied' } });
+    expect(decide(by, yes(robin, { answer: 'deny' }))).toMatchObject({
+      outcome: 'counted',
+      record: { state: 'denied' },
+    });
   });
   test('an earlier denial is no step towards the quorum', () => {
     const record = recordOf({ quorum: 2, decisions: [yes(alex, { answer: 'deny' })] });
-    expect(decide(record, yes(sam))).toMatchObject({ outcome: 'counted', record: { state: 'pending' } });
+    expect(decide(record, yes(sam))).toMatchObject({
+      outcome: 'counted',
+      record: { state: 'pending' },
+    });
   });
 });
 
 test('who attests after another one needs words of their own, and no more', () => {
   const after = (first: Decision): DecideOutcome =>
-    decide(attestation({ quorum: 2, decisions: [first] }), yes(alex, { statement: 'I cut the power of amber at the PDU.' }));
-  expect(after(yes(sam, { statement: 'I saw amber dark.' }))).toMatchObject({ outcome: 'counted', record: { state: 'approved' } });
-  expect(after(yes(sam, { answer: 'deny' }))).toMatchObject({ outcome: 'counted', record: { state: 'pending' } });
+    decide(
+      attestation({ quorum: 2, decisions: [first] }),
+      yes(alex, { statement: 'I cut the power of amber at the PDU.' }),
+    );
+  expect(after(yes(sam, { statement: 'I saw amber dark.' }))).toMatchObject({
+    outcome: 'counted',
+    record: { state: 'approved' },
+  });
+  expect(after(yes(sam, { answer: 'deny' }))).toMatchObject({
+    outcome: 'counted',
+    record: { state: 'pending' },
+  });
 });
 
 test('a question that waits since before an upgrade names its node in its sentence alone, and can be answered', () => {
   const sentence = `Nothing proves that amber (${amber}) cannot sign for hub-1. State what you did so that it cannot (power cut, disk out).`;
   const before = recordOf({ purpose: 'attestation', node: amber, sentence });
   expect(nodeNamesOf(before)).toEqual(['amber', amber]);
-  expect(decide(before, yes(alex, { statement: 'Power of amber cut at the PDU.' }))).toMatchObject({ outcome: 'counted' });
+  expect(decide(before, yes(alex, { statement: 'Power of amber cut at the PDU.' }))).toMatchObject({
+    outcome: 'counted',
+  });
   expect([nodeNamesOf(recordOf()), nodeNamesOf(recordOf({ node: amber }))]).toEqual([[], [amber]]);
 });
 
@@ -126,8 +232,16 @@ describe('who is an approver', () => {
     [[alex], alex, true],
     [['approver/alex'], alex, true],
     [['arn:aws:iam::123456789012:role/approver'], alex, true],
-    [['role/on-call+=,.@_1'], 'arn:aws-us-gov:sts::123456789012:assumed-role/on-call+=,.@_1/kim+=,.@-_1', true],
-    [['on-call/kim+=,.@-_1'], 'arn:aws-us-gov:sts::123456789012:assumed-role/on-call/kim+=,.@-_1', true],
+    [
+      ['role/on-call+=,.@_1'],
+      'arn:aws-us-gov:sts::123456789012:assumed-role/on-call+=,.@_1/kim+=,.@-_1',
+      true,
+    ],
+    [
+      ['on-call/kim+=,.@-_1'],
+      'arn:aws-us-gov:sts::123456789012:assumed-role/on-call/kim+=,.@-_1',
+      true,
+    ],
     [['user/kim'], 'arn:aws:iam::123456789012:user/kim', true],
     [['user/ops/kim+=,.@-_1'], 'arn:aws-cn:iam::123456789012:user/ops/kim+=,.@-_1', true],
     [['role/kim'], 'arn:aws:iam::123456789012:role/kim', true],
@@ -138,7 +252,14 @@ describe('who is an approver', () => {
   ])('approvers %j and %s: %s', (approvers, arn, expected) => {
     expect(isApprover(approvers, arn)).toBe(expected);
   });
-  const short = ['role/approver', 'approver/alex', 'user/kim', 'role/kim', 'arn:aws:iam::123456789012:role/approver', 'arn:aws:iam::1:role/approver'];
+  const short = [
+    'role/approver',
+    'approver/alex',
+    'user/kim',
+    'role/kim',
+    'arn:aws:iam::123456789012:role/approver',
+    'arn:aws:iam::1:role/approver',
+  ];
   test.each([
     'x arn:aws:sts::123456789012:assumed-role/approver/alex',
     'arn:aws:sts::123456789012:assumed-role/approver/alex x',
@@ -184,11 +305,35 @@ describe('does a record approve exactly this plan', () => {
   test.each<[string, ApprovalRecord | undefined, Of, string, { ok: false; reason: string }]>([
     ['no record', undefined, plan, planHash, no('there is no such approval')],
     ['a pending one', { ...given, state: 'pending' }, plan, planHash, no('it is pending')],
-    ['an attestation', { ...given, purpose: 'attestation' }, plan, planHash, no('the record is an attestation')],
+    [
+      'an attestation',
+      { ...given, purpose: 'attestation' },
+      plan,
+      planHash,
+      no('the record is an attestation'),
+    ],
     ['another plan', given, plan, 'e'.repeat(64), no('it was given to another plan')],
-    ['another execution', given, { ...plan, execution: run('two') }, planHash, no('it was given to another execution')],
-    ['another validator', given, { ...plan, validator: 'hub-2' }, planHash, no('it was given to another execution')],
-    ['an approver who is none in the plan', given, { ...plan, approval: other }, planHash, no('0 of 1 people approved')],
+    [
+      'another execution',
+      given,
+      { ...plan, execution: run('two') },
+      planHash,
+      no('it was given to another execution'),
+    ],
+    [
+      'another validator',
+      given,
+      { ...plan, validator: 'hub-2' },
+      planHash,
+      no('it was given to another execution'),
+    ],
+    [
+      'an approver who is none in the plan',
+      given,
+      { ...plan, approval: other },
+      planHash,
+      no('0 of 1 people approved'),
+    ],
     [
       'a requester who approves',
       { ...given, decisions: [yes(robin)] },
@@ -196,7 +341,13 @@ describe('does a record approve exactly this plan', () => {
       planHash,
       no('0 of 1 people approved'),
     ],
-    ['a denial', { ...given, decisions: [yes(alex, { answer: 'deny' })] }, plan, planHash, no('0 of 1 people approved')],
+    [
+      'a denial',
+      { ...given, decisions: [yes(alex, { answer: 'deny' })] },
+      plan,
+      planHash,
+      no('0 of 1 people approved'),
+    ],
     [
       'one person twice, by two roles',
       { ...given, decisions: [yes(alex), yes(alex.replace('/approver/', '/other/'))] },
@@ -209,6 +360,12 @@ describe('does a record approve exactly this plan', () => {
   });
   test('two people of two: yes', () => {
     const two = { ...given, decisions: [yes(alex), yes(sam)] };
-    expect(approves({ record: two, plan: { ...plan, approval: { quorum: 2, approvers: ['role/approver'] } }, planHash })).toEqual({ ok: true });
+    expect(
+      approves({
+        record: two,
+        plan: { ...plan, approval: { quorum: 2, approvers: ['role/approver'] } },
+        planHash,
+      }),
+    ).toEqual({ ok: true });
   });
 });

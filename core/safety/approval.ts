@@ -2,7 +2,10 @@ import * as z from 'zod';
 import { evidenceKinds } from './evidence.ts';
 import { executionName, nodeId, term, validatorId } from './ids.ts';
 
-/** One person's answer. `by` comes from the signature of the request (an ARN, or an approver's Slack entry), never from what the caller claims. */
+/**
+ * One person's answer. `by` comes from the signature of the request (an ARN, or an approver's Slack
+ * entry), never from what the caller claims.
+ */
 export const decision = z.strictObject({
   by: z.string().min(1).max(2_048),
   answer: z.enum(['approve', 'deny']),
@@ -31,7 +34,9 @@ export const approvalRecord = z.strictObject({
   quorum: z.number().int().min(1).max(10),
   state: z.enum(['pending', 'approved', 'denied', 'expired']),
   decisions: z.array(decision).max(50),
-  /** Since when it waits, by the clock that set `expiresAtMs`. Absent in records of older versions. */
+  /**
+   * Since when it waits, by the clock that set `expiresAtMs`. Absent in records of older versions.
+   */
   createdAtMs: z.number().int().min(0).optional(),
   expiresAtMs: z.number().int().min(0),
   sentence: z.string().max(2_000),
@@ -51,22 +56,36 @@ export const waitingRecord = shownRecord.omit({ accepts: true });
 export type WaitingRecord = z.infer<typeof waitingRecord>;
 
 /**
- * The person behind an ARN: the session or user name, whatever role it came by. One person with two roles is still one person.
- * It rests on session names that people cannot choose for themselves (IAM Identity Center, or a trust policy on sts:RoleSessionName).
+ * The person behind an ARN: the session or user name, whatever role it came by. One person with two
+ * roles is still one person. It rests on session names that people cannot choose for themselves
+ * (IAM Identity Center, or a trust policy on sts:RoleSessionName).
  */
 export const personOf = (arn: string): string => arn.slice(arn.lastIndexOf('/') + 1);
 
 const matchesOf = (arn: string): readonly string[] => {
   const session = /^arn:[\w-]+:sts::(\d{12}):assumed-role\/([\w+=,.@-]+)\/([\w+=,.@-]+)$/.exec(arn);
-  if (session) return [arn, `role/${session[2]}`, `arn:aws:iam::${session[1]}:role/${session[2]}`, `${session[2]}/${session[3]}`];
+  if (session) {
+    return [
+      arn,
+      `role/${session[2]}`,
+      `arn:aws:iam::${session[1]}:role/${session[2]}`,
+      `${session[2]}/${session[3]}`,
+    ];
+  }
   const plain = /^arn:[\w-]+:iam::\d{12}:((?:user|role)\/[\w+=,.@/-]+)$/.exec(arn);
   return plain?.[1] === undefined ? [arn] : [arn, plain[1]];
 };
 
-/** True when `arn` is one of the approvers: by full ARN, `role/Name`, `user/Name` or `Role/session`. */
-export const isApprover = (approvers: readonly string[], arn: string): boolean => matchesOf(arn).some((name) => approvers.includes(name));
+/**
+ * True when `arn` is one of the approvers: by full ARN, `role/Name`, `user/Name` or `Role/session`.
+ */
+export const isApprover = (approvers: readonly string[], arn: string): boolean =>
+  matchesOf(arn).some((name) => approvers.includes(name));
 
-/** Does this record approve exactly this plan? Judged again from the record itself by TakeTerm: a task's output is not trusted. */
+/**
+ * Does this record approve exactly this plan? Judged again from the record itself by TakeTerm: a
+ * task's output is not trusted.
+ */
 export const approves = (of: {
   record: ApprovalRecord | undefined;
   planHash: string;
@@ -83,12 +102,21 @@ export const approves = (of: {
   if (record.purpose !== 'approval') return no(`the record is an ${record.purpose}`);
   if (record.state !== 'approved') return no(`it is ${record.state}`);
   if (record.planHash !== planHash) return no('it was given to another plan');
-  if (record.validator !== plan.validator || record.execution !== plan.execution) return no('it was given to another execution');
+  if (record.validator !== plan.validator || record.execution !== plan.execution) {
+    return no('it was given to another execution');
+  }
   const people = new Set(
     record.decisions
-      .filter(({ answer, by }) => answer === 'approve' && personOf(by) !== personOf(plan.cause.by) && isApprover(plan.approval.approvers, by))
+      .filter(
+        ({ answer, by }) =>
+          answer === 'approve' &&
+          personOf(by) !== personOf(plan.cause.by) &&
+          isApprover(plan.approval.approvers, by),
+      )
       .map(({ by }) => personOf(by)),
   );
-  if (people.size < plan.approval.quorum) return no(`${people.size} of ${plan.approval.quorum} people approved`);
+  if (people.size < plan.approval.quorum) {
+    return no(`${people.size} of ${plan.approval.quorum} people approved`);
+  }
   return { ok: true };
 };

@@ -1,10 +1,18 @@
 import * as z from 'zod';
-import { attemptId, nodeId, validatorId, type AttemptId, type NodeId, type ValidatorId } from './ids.ts';
+import {
+  attemptId,
+  nodeId,
+  validatorId,
+  type AttemptId,
+  type NodeId,
+  type ValidatorId,
+} from './ids.ts';
 import { compare, covers, watermark, type Watermark, isSameMark } from './watermark.ts';
 
 /**
- * Custody `gate` (active-active): several nodes run signers for one validator, and every signature asks the arbiter. The arbiter is one item
- * per validator, opened with a floor; a duty is claimed by one conditional write, made after signing and before the signature leaves:
+ * Custody `gate` (active-active): several nodes run signers for one validator, and every signature
+ * asks the arbiter. The arbiter is one item per validator, opened with a floor; a duty is claimed
+ * by one conditional write, made after signing and before the signature leaves:
  *
  *     open, above the item's watermark ──▶ won: the signature may leave
  *     open, the very message that is stored  ──▶ repeat: the stored signature may leave, and no other
@@ -14,7 +22,10 @@ import { compare, covers, watermark, type Watermark, isSameMark } from './waterm
  *     Open → open ── Close ──▶ closed: no claim wins or repeats, and the watermark is exactly the last duty that may have been signed
  */
 
-/** The time inside a signed message, as CometBFT writes it; both as text and number can hold them: 64 and 32 bits. */
+/**
+ * The time inside a signed message, as CometBFT writes it; both as text and number can hold them:
+ * 64 and 32 bits.
+ */
 export const signedTime = z.strictObject({
   seconds: z
     .string()
@@ -36,7 +47,10 @@ export const claimed = z.strictObject({
 });
 export type Claimed = z.infer<typeof claimed>;
 
-/** One sequence of duties, with an arbiter item of its own. On Ethereum each key has one lane for blocks and one for votes. Other chains need none. */
+/**
+ * One sequence of duties, with an arbiter item of its own. On Ethereum each key has one lane for
+ * blocks and one for votes. Other chains need none.
+ */
 export const lane = z.string().regex(/^[a-z0-9]{1,120}$/);
 export type Lane = z.infer<typeof lane>;
 
@@ -46,7 +60,10 @@ export const arbiter = z.strictObject({
   phase: z.enum(['open', 'closed']),
   /** The highest duty that may have been signed, here or before. */
   watermark,
-  /** Null while nothing has been claimed: the watermark is then the floor that the item was opened with. */
+  /**
+   * Null while nothing has been claimed: the watermark is then the floor that the item was opened
+   * with.
+   */
   claimed: claimed.nullable(),
   /** Rises by one with each write. */
   version: z.number().int().min(1),
@@ -65,7 +82,9 @@ export interface DutyClaim {
 }
 
 /** A message whose signature is wanted, and may have been made by another signer. */
-export type Sought = Pick<DutyClaim, 'validator' | 'lane' | 'duty'> & { readonly claimed: Pick<Claimed, 'content'> };
+export type Sought = Pick<DutyClaim, 'validator' | 'lane' | 'duty'> & {
+  readonly claimed: Pick<Claimed, 'content'>;
+};
 
 /** One conditional write: there must be no item. A closed one is never opened again. */
 export interface Opening {
@@ -88,7 +107,10 @@ export type ClaimOutcome =
   | { readonly outcome: 'repeat'; readonly claimed: Claimed }
   | { readonly outcome: 'refused'; readonly found: Arbiter | undefined };
 
-/** No answer that can be trusted: it may or may not have happened. Nothing leaves; the same write may be sent again. */
+/**
+ * No answer that can be trusted: it may or may not have happened. Nothing leaves; the same write
+ * may be sent again.
+ */
 export interface Unknown {
   readonly outcome: 'unknown';
   readonly cause: unknown;
@@ -99,58 +121,106 @@ export type ArbiterOutcome =
   | { readonly outcome: 'done'; readonly item: Arbiter; readonly earlier: boolean }
   | { readonly outcome: 'refused'; readonly found: Arbiter | undefined };
 
-/** True when the duty may follow the mark. A vote on Ethereum needs a higher target and no lower source, which rules out double and surround votes. */
+/**
+ * True when the duty may follow the mark. A vote on Ethereum needs a higher target and no lower
+ * source, which rules out double and surround votes.
+ */
 export const isAbove = (duty: Watermark, mark: Watermark): boolean => {
-  if (duty.kind === 'eip3076') return mark.kind === duty.kind && covers(duty, mark) && duty.target > mark.target;
+  if (duty.kind === 'eip3076') {
+    return mark.kind === duty.kind && covers(duty, mark) && duty.target > mark.target;
+  }
   return duty.kind === mark.kind && compare(duty, mark) > 0;
 };
 
 /**
- * What a refused claim may give all the same: the stored signature, when this very message is what the open item holds. So a claim that won
- * and lost its reply is found again, and so is that of another signer.
+ * What a refused claim may give all the same: the stored signature, when this very message is what
+ * the open item holds. So a claim that won and lost its reply is found again, and so is that of
+ * another signer.
  */
 export const judgeRefused = (found: Arbiter | undefined, claim: Sought): ClaimOutcome =>
-  found?.phase === 'open' && found.claimed && isSameMark(found.watermark, claim.duty) && found.claimed.content === claim.claimed.content
+  found?.phase === 'open' &&
+  found.claimed &&
+  isSameMark(found.watermark, claim.duty) &&
+  found.claimed.content === claim.claimed.content
     ? { outcome: 'repeat', claimed: found.claimed }
     : { outcome: 'refused', found };
 
-/** Judges a message by a consistent read, before any claim: null when a claim could win, else what a refused claim would give. A read costs a fifth of a write. */
+/**
+ * Judges a message by a consistent read, before any claim: null when a claim could win, else what a
+ * refused claim would give. A read costs a fifth of a write.
+ */
 export const judgeLook = (found: Arbiter | undefined, sought: Sought): ClaimOutcome | null =>
-  found?.phase === 'open' && isAbove(sought.duty, found.watermark) ? null : judgeRefused(found, sought);
+  found?.phase === 'open' && isAbove(sought.duty, found.watermark)
+    ? null
+    : judgeRefused(found, sought);
 
-/** The claim as the table would judge it: it wins only above the watermark of an item that is there, open, and counts as the duty does. */
+/**
+ * The claim as the table would judge it: it wins only above the watermark of an item that is there,
+ * open, and counts as the duty does.
+ */
 export const applyClaim = (found: Arbiter | undefined, claim: DutyClaim): ClaimOutcome => {
   const wins = found?.phase === 'open' && isAbove(claim.duty, found.watermark);
   if (!wins) return judgeRefused(found, claim);
-  const item: Arbiter = { ...found, watermark: claim.duty, claimed: claim.claimed, attempt: claim.attempt, version: found.version + 1 };
+  const item: Arbiter = {
+    ...found,
+    watermark: claim.duty,
+    claimed: claim.claimed,
+    attempt: claim.attempt,
+    version: found.version + 1,
+  };
   return { outcome: 'won', item, claimed: claim.claimed };
 };
 
 /** A refused opening: done earlier when its own attempt stands there. */
 export const judgeNotOpened = (found: Arbiter | undefined, { attempt }: Opening): ArbiterOutcome =>
-  found?.attempt === attempt ? { outcome: 'done', item: found, earlier: true } : { outcome: 'refused', found };
+  found?.attempt === attempt
+    ? { outcome: 'done', item: found, earlier: true }
+    : { outcome: 'refused', found };
 
 export const applyOpening = (found: Arbiter | undefined, opening: Opening): ArbiterOutcome => {
   const { validator, lane: its, attempt, floor } = opening;
   if (found !== undefined) return judgeNotOpened(found, opening);
   return {
     outcome: 'done',
-    item: { validator, ...(its === undefined ? {} : { lane: its }), phase: 'open', watermark: floor, claimed: null, version: 1, attempt },
+    item: {
+      validator,
+      ...(its === undefined ? {} : { lane: its }),
+      phase: 'open',
+      watermark: floor,
+      claimed: null,
+      version: 1,
+      attempt,
+    },
     earlier: false,
   };
 };
 
 /** A refused closing: closed is closed, whoever did it. */
 export const judgeNotClosed = (found: Arbiter | undefined): ArbiterOutcome =>
-  found?.phase === 'closed' ? { outcome: 'done', item: found, earlier: true } : { outcome: 'refused', found };
+  found?.phase === 'closed'
+    ? { outcome: 'done', item: found, earlier: true }
+    : { outcome: 'refused', found };
 
 export const applyClosing = (found: Arbiter | undefined, { attempt }: Closing): ArbiterOutcome =>
   found?.phase === 'open'
-    ? { outcome: 'done', item: { ...found, phase: 'closed', attempt, version: found.version + 1 }, earlier: false }
+    ? {
+        outcome: 'done',
+        item: { ...found, phase: 'closed', attempt, version: found.version + 1 },
+        earlier: false,
+      }
     : judgeNotClosed(found);
 
-/** The claim of a node for a message: named by what it is about, so that each try of it is the same claim. */
-export const claimOf = (of: { validator: ValidatorId; lane?: Lane; node: NodeId; duty: Watermark; claimed: Omit<Claimed, 'signer'> }): DutyClaim => ({
+/**
+ * The claim of a node for a message: named by what it is about, so that each try of it is the same
+ * claim.
+ */
+export const claimOf = (of: {
+  validator: ValidatorId;
+  lane?: Lane;
+  node: NodeId;
+  duty: Watermark;
+  claimed: Omit<Claimed, 'signer'>;
+}): DutyClaim => ({
   validator: of.validator,
   lane: of.lane,
   attempt: `${of.node}/${of.claimed.content}` as AttemptId,

@@ -1,20 +1,50 @@
 import { describe, expect, test } from 'vitest';
-import { alex, amber, birch, fenceOutputOf, fencing, recordOf, reportOf, robin, run, sam, t } from '../../test/support/core.ts';
-import { accepts, proofOfAttestation, proofOfLapse, proofOfRelinquish, proofOfStop } from './proofs.ts';
+import {
+  alex,
+  amber,
+  birch,
+  fenceOutputOf,
+  fencing,
+  recordOf,
+  reportOf,
+  robin,
+  run,
+  sam,
+  t,
+} from '../../test/support/core.ts';
 import { nonceOf } from '../failover/fence-nonce.ts';
+import {
+  accepts,
+  proofOfAttestation,
+  proofOfLapse,
+  proofOfRelinquish,
+  proofOfStop,
+} from './proofs.ts';
 import { durationMs } from './time.ts';
 
 const lease = fencing();
 const nonce = 'd4e2f6bc177ef2a37a12beadb6d3903e';
-const output = fenceOutputOf({ nonce, guardActive: 'failed', watermark: { kind: 'consensus', height: 12, round: 0, step: 3 } });
+const output = fenceOutputOf({
+  nonce,
+  guardActive: 'failed',
+  watermark: { kind: 'consensus', height: 12, round: 0, step: 3 },
+});
 const timing = { drift: 0.05, marginMs: durationMs(2_000) };
 
 describe('relinquished', () => {
-  const relinquished = { term: t(2), watermark: { kind: 'consensus' as const, height: 12, round: 1, step: 2 } };
+  const relinquished = {
+    term: t(2),
+    watermark: { kind: 'consensus' as const, height: 12, round: 1, step: 2 },
+  };
   test('is proof in the holder’s own item, for exactly this term, with its watermark', () => {
     expect(proofOfRelinquish(lease, reportOf({ relinquished }), { atMs: 5 })).toMatchObject({
       outcome: 'proof',
-      evidence: { kind: 'relinquished', node: amber, term: 2, watermark: { height: 12, round: 1, step: 2 } },
+      evidence: {
+        kind: 'relinquished',
+        node: amber,
+        term: 2,
+        watermark: { height: 12, round: 1, step: 2 },
+      },
     });
   });
   test.each([
@@ -27,7 +57,9 @@ describe('relinquished', () => {
     expect(proofOfRelinquish(lease, report, { atMs: 5 }).outcome).toBe('none');
   });
   test('in any phase but FENCING is none', () => {
-    expect(proofOfRelinquish(fencing({ phase: 'FENCED' }), reportOf({ relinquished }), { atMs: 5 })).toEqual({
+    expect(
+      proofOfRelinquish(fencing({ phase: 'FENCED' }), reportOf({ relinquished }), { atMs: 5 }),
+    ).toEqual({
       outcome: 'none',
       reason: 'the lease is FENCED, not FENCING',
     });
@@ -49,7 +81,10 @@ describe('stopped', () => {
   test.each([
     ['another instance', { ...given, instance: birch }],
     ['another nonce', { ...given, nonce: 'b'.repeat(32) }],
-    ['a nonce of another term in the output', { ...given, output: { ...output, nonce: 'c'.repeat(32) } }],
+    [
+      'a nonce of another term in the output',
+      { ...given, output: { ...output, nonce: 'c'.repeat(32) } },
+    ],
     ['another term in the output', { ...given, output: { ...output, term: 3 } }],
     ['another validator', { ...given, output: { ...output, validator: 'hub-2' } }],
     ['a unit that still runs', { ...given, output: { ...output, unitActive: 'active' } }],
@@ -59,7 +94,10 @@ describe('stopped', () => {
     ['a key left', { ...given, output: { ...output, keyFiles: 1 } }],
     ['ok false', { ...given, output: { ...output, ok: false } }],
     ['an unknown field', { ...given, output: { ...output, extra: 1 } }],
-    ['a unit too long for the evidence', { ...given, output: { ...output, unit: 'u'.repeat(1_001) } }],
+    [
+      'a unit too long for the evidence',
+      { ...given, output: { ...output, unit: 'u'.repeat(1_001) } },
+    ],
     ['a unit that is no name', { ...given, output: { ...output, unit: 'a\nb' } }],
     ['no output', { ...given, output: undefined }],
   ])('%s is none', (_, of) => {
@@ -68,7 +106,8 @@ describe('stopped', () => {
   test('of a copy of the machine is none: the guard that reports is another one', () => {
     const [mine, theirs] = ['a'.repeat(32), 'b'.repeat(32)];
     const report = reportOf({ writer: mine });
-    const ranOn = (writer: string | null, by = report) => proofOfStop(lease, { ...given, report: by, output: { ...output, writer } }, nonceOf);
+    const ranOn = (writer: string | null, by = report) =>
+      proofOfStop(lease, { ...given, report: by, output: { ...output, writer } }, nonceOf);
     expect(ranOn(mine).outcome).toBe('proof');
     expect(ranOn(theirs)).toEqual({
       outcome: 'none',
@@ -88,23 +127,42 @@ describe('stopped', () => {
     expect(nonceOf(fencing({ claim: run('two') }))).not.toBe(nonce);
   });
   test('each command of a term has a nonce of its own, and is proof by that one alone', () => {
-    const [first, second, third] = [0, 1, 2].map((attempt) => nonceOf(lease, attempt)) as [string, string, string];
+    const [first, second, third] = [0, 1, 2].map((attempt) => nonceOf(lease, attempt)) as [
+      string,
+      string,
+      string,
+    ];
     expect(first).toBe(nonce);
     expect(new Set([first, second, third]).size).toBe(3);
-    const by = (attempt: number) => proofOfStop(lease, { ...given, nonce: second, output: { ...output, nonce: second }, attempt }, nonceOf);
+    const by = (attempt: number) =>
+      proofOfStop(
+        lease,
+        { ...given, nonce: second, output: { ...output, nonce: second }, attempt },
+        nonceOf,
+      );
     expect(by(1).outcome).toBe('proof');
-    expect(by(2)).toEqual({ outcome: 'none', reason: 'the command was not sent for this term of this execution' });
+    expect(by(2)).toEqual({
+      outcome: 'none',
+      reason: 'the command was not sent for this term of this execution',
+    });
   });
 });
 
 describe('lapsed', () => {
   // 15,000 × 1.05 ÷ 0.95 + 2,000, rounded up
   test('is proof after lease × (1 + drift) ÷ (1 − drift) + margin of an armed guard', () => {
-    expect(proofOfLapse(lease, reportOf(), { waitedMs: 18_578, timing, atMs: 5 }).outcome).toBe('none');
-    expect(proofOfLapse(lease, reportOf(), { waitedMs: 18_579, timing, atMs: 5 }).outcome).toBe('proof');
+    expect(proofOfLapse(lease, reportOf(), { waitedMs: 18_578, timing, atMs: 5 }).outcome).toBe(
+      'none',
+    );
+    expect(proofOfLapse(lease, reportOf(), { waitedMs: 18_579, timing, atMs: 5 }).outcome).toBe(
+      'proof',
+    );
   });
   test('counts by the lease length that the guard declared, not by the configured one', () => {
-    expect(proofOfLapse(lease, reportOf({ leaseMs: 60_000 }), { waitedMs: 18_579, timing, atMs: 5 }).outcome).toBe('none');
+    expect(
+      proofOfLapse(lease, reportOf({ leaseMs: 60_000 }), { waitedMs: 18_579, timing, atMs: 5 })
+        .outcome,
+    ).toBe('none');
   });
   test.each([
     ['an unarmed guard', reportOf({ armed: false })],
@@ -113,23 +171,44 @@ describe('lapsed', () => {
     ['another node', reportOf({ node: birch })],
     ['no report', undefined],
   ])('%s is none, however long it is', (_, report) => {
-    expect(proofOfLapse(lease, report, { waitedMs: 86_400_000, timing, atMs: 5 }).outcome).toBe('none');
+    expect(proofOfLapse(lease, report, { waitedMs: 86_400_000, timing, atMs: 5 }).outcome).toBe(
+      'none',
+    );
   });
   test('a stolen claim needs the term in which the holder was released', () => {
     const stolen = fencing({ term: t(5), releasedTerm: t(3) });
-    expect(proofOfLapse(stolen, reportOf({ armedTerm: t(3) }), { waitedMs: 20_000, timing, atMs: 5 }).outcome).toBe('proof');
-    expect(proofOfLapse(stolen, reportOf({ armedTerm: t(4) }), { waitedMs: 20_000, timing, atMs: 5 }).outcome).toBe('none');
+    expect(
+      proofOfLapse(stolen, reportOf({ armedTerm: t(3) }), { waitedMs: 20_000, timing, atMs: 5 })
+        .outcome,
+    ).toBe('proof');
+    expect(
+      proofOfLapse(stolen, reportOf({ armedTerm: t(4) }), { waitedMs: 20_000, timing, atMs: 5 })
+        .outcome,
+    ).toBe('none');
   });
   test('a time that is not a number is none', () => {
-    expect(proofOfLapse(lease, reportOf(), { waitedMs: Number.NaN, timing, atMs: 5 }).outcome).toBe('none');
+    expect(proofOfLapse(lease, reportOf(), { waitedMs: Number.NaN, timing, atMs: 5 }).outcome).toBe(
+      'none',
+    );
   });
 });
 
 describe('attested', () => {
-  const decisions = [{ by: alex, answer: 'approve' as const, statement: 'I pulled the plug.', atMs: 2 }];
-  const given = recordOf({ purpose: 'attestation', state: 'approved', term: t(2), node: amber, decisions });
+  const decisions = [
+    { by: alex, answer: 'approve' as const, statement: 'I pulled the plug.', atMs: 2 },
+  ];
+  const given = recordOf({
+    purpose: 'attestation',
+    state: 'approved',
+    term: t(2),
+    node: amber,
+    decisions,
+  });
   test('is proof from a second person, for exactly this term and node', () => {
-    expect(proofOfAttestation(lease, given, { atMs: 5 })).toMatchObject({ outcome: 'proof', evidence: { by: alex, how: 'I pulled the plug.' } });
+    expect(proofOfAttestation(lease, given, { atMs: 5 })).toMatchObject({
+      outcome: 'proof',
+      evidence: { by: alex, how: 'I pulled the plug.' },
+    });
   });
   test.each([
     ['an approval', { ...given, purpose: 'approval' as const }],
@@ -138,14 +217,30 @@ describe('attested', () => {
     ['another term', { ...given, term: t(3) }],
     ['another node', { ...given, node: birch }],
     ['another execution', { ...given, execution: run('two') }],
-    ['the requester alone', { ...given, decisions: [{ ...decisions[0], by: robin, answer: 'approve' as const, statement: 'x', atMs: 2 }] }],
+    [
+      'the requester alone',
+      {
+        ...given,
+        decisions: [
+          { ...decisions[0], by: robin, answer: 'approve' as const, statement: 'x', atMs: 2 },
+        ],
+      },
+    ],
     ['too few people', { ...given, quorum: 2 }],
     [
       'one person by two roles',
       {
         ...given,
         quorum: 2,
-        decisions: [...decisions, { by: alex.replace('/approver/', '/admin/'), answer: 'approve' as const, statement: 'Me too.', atMs: 3 }],
+        decisions: [
+          ...decisions,
+          {
+            by: alex.replace('/approver/', '/admin/'),
+            answer: 'approve' as const,
+            statement: 'Me too.',
+            atMs: 3,
+          },
+        ],
       },
     ],
     ['no statement', { ...given, decisions: [{ by: alex, answer: 'approve' as const, atMs: 2 }] }],
@@ -153,11 +248,21 @@ describe('attested', () => {
     expect(proofOfAttestation(lease, record, { atMs: 5 }).outcome).toBe('none');
   });
   test('two people make a quorum of two', () => {
-    const two = { ...given, quorum: 2, decisions: [...decisions, { by: sam, answer: 'approve' as const, statement: 'I saw it dark.', atMs: 3 }] };
+    const two = {
+      ...given,
+      quorum: 2,
+      decisions: [
+        ...decisions,
+        { by: sam, answer: 'approve' as const, statement: 'I saw it dark.', atMs: 3 },
+      ],
+    };
     expect(proofOfAttestation(lease, two, { atMs: 5 }).outcome).toBe('proof');
   });
   test('nothing at all is none', () => {
-    expect(proofOfAttestation(lease, undefined, { atMs: 5 })).toEqual({ outcome: 'none', reason: 'there is no attestation' });
+    expect(proofOfAttestation(lease, undefined, { atMs: 5 })).toEqual({
+      outcome: 'none',
+      reason: 'there is no attestation',
+    });
   });
 });
 

@@ -2,7 +2,13 @@ import * as z from 'zod';
 import { nodeId, term } from './ids.ts';
 import { watermark } from './watermark.ts';
 
-export const evidenceKinds = ['relinquished', 'stopped', 'powered-off', 'lapsed', 'attested'] as const;
+export const evidenceKinds = [
+  'relinquished',
+  'stopped',
+  'powered-off',
+  'lapsed',
+  'attested',
+] as const;
 export type EvidenceKind = (typeof evidenceKinds)[number];
 
 /** What proved that `node` cannot sign, in exactly this term. */

@@ -1,12 +1,33 @@
 import { describe, expect, test } from 'vitest';
-import { alex, amber, birch, fenceOutputOf, fencing, recordOf, reportOf, robin, run, sam, t } from '../../test/support/core.ts';
+import {
+  alex,
+  amber,
+  birch,
+  fenceOutputOf,
+  fencing,
+  recordOf,
+  reportOf,
+  robin,
+  run,
+  sam,
+  t,
+} from '../../test/support/core.ts';
 import { long } from '../../test/support/schema.ts';
-import type { Decision } from './approval.ts';
 import { nonceOf } from '../failover/fence-nonce.ts';
-import { proofOfAttestation, proofOfLapse, proofOfRelinquish, proofOfStop, type Proof } from './proofs.ts';
+import type { Decision } from './approval.ts';
+import {
+  proofOfAttestation,
+  proofOfLapse,
+  proofOfRelinquish,
+  proofOfStop,
+  type Proof,
+} from './proofs.ts';
 import { durationMs } from './time.ts';
 
-/** The whole evidence as it is kept in the lease, and the reason an operator reads when there is none. */
+/**
+ * The whole evidence as it is kept in the lease, and the reason an operator reads when there is
+ * none.
+ */
 
 const lease = fencing();
 const fenced = fencing({ phase: 'FENCED' });
@@ -31,24 +52,36 @@ describe('relinquished', () => {
       outcome: 'proof',
       evidence: { ...evidence, watermark: mark },
     });
-    expect(proofOfRelinquish(lease, reportOf({ relinquished: { term: t(2), watermark: null } }), { atMs: 5 })).toStrictEqual({
+    expect(
+      proofOfRelinquish(lease, reportOf({ relinquished: { term: t(2), watermark: null } }), {
+        atMs: 5,
+      }),
+    ).toStrictEqual({
       outcome: 'proof',
       evidence,
     });
   });
   test('the reasons', () => {
-    expect(proofOfRelinquish(fenced, reportOf({ relinquished }), { atMs: 5 })).toStrictEqual(notFencing);
-    expect(proofOfRelinquish(lease, undefined, { atMs: 5 })).toStrictEqual(none('the guard has not relinquished'));
-    expect(proofOfRelinquish(lease, reportOf(), { atMs: 5 })).toStrictEqual(none('the guard has not relinquished'));
-    expect(proofOfRelinquish(lease, reportOf({ node: birch, relinquished }), { atMs: 5 })).toStrictEqual(
-      none(`the report is about ${birch}, not about the recorded active ${amber}`),
+    expect(proofOfRelinquish(fenced, reportOf({ relinquished }), { atMs: 5 })).toStrictEqual(
+      notFencing,
     );
+    expect(proofOfRelinquish(lease, undefined, { atMs: 5 })).toStrictEqual(
+      none('the guard has not relinquished'),
+    );
+    expect(proofOfRelinquish(lease, reportOf(), { atMs: 5 })).toStrictEqual(
+      none('the guard has not relinquished'),
+    );
+    expect(
+      proofOfRelinquish(lease, reportOf({ node: birch, relinquished }), { atMs: 5 }),
+    ).toStrictEqual(none(`the report is about ${birch}, not about the recorded active ${amber}`));
     expect(proofOfRelinquish(other, reportOf({ relinquished }), { atMs: 5 })).toStrictEqual(
       none(`the report is about ${amber}, not about the recorded active ${amber}`),
     );
-    expect(proofOfRelinquish(lease, reportOf({ relinquished: { ...relinquished, term: t(1) } }), { atMs: 5 })).toStrictEqual(
-      none('it relinquished term 1, not term 2'),
-    );
+    expect(
+      proofOfRelinquish(lease, reportOf({ relinquished: { ...relinquished, term: t(1) } }), {
+        atMs: 5,
+      }),
+    ).toStrictEqual(none('it relinquished term 1, not term 2'));
   });
 });
 
@@ -67,8 +100,13 @@ describe('stopped', () => {
     expect(nonceOf(lease)).toBe(nonce);
   });
   test('the proof carries the watermark when the node knew it', () => {
-    expect(proofOfStop(lease, given, nonceOf)).toStrictEqual({ outcome: 'proof', evidence: { ...evidence, watermark: mark } });
-    expect(proofOfStop(lease, { ...given, output: { ...output, watermark: null } }, nonceOf)).toStrictEqual({ outcome: 'proof', evidence });
+    expect(proofOfStop(lease, given, nonceOf)).toStrictEqual({
+      outcome: 'proof',
+      evidence: { ...evidence, watermark: mark },
+    });
+    expect(
+      proofOfStop(lease, { ...given, output: { ...output, watermark: null } }, nonceOf),
+    ).toStrictEqual({ outcome: 'proof', evidence });
   });
   test('the reasons', () => {
     const unverified = "the command's output does not show a verified stop: ";
@@ -76,16 +114,27 @@ describe('stopped', () => {
     expect(proofOfStop(lease, { ...given, instance: birch }, nonceOf)).toStrictEqual(
       none(`the command ran on ${birch}, not on the recorded active ${amber}`),
     );
-    expect(proofOfStop(lease, { ...given, nonce: 'x' }, nonceOf)).toStrictEqual(none('the command was not sent for this term of this execution'));
-    expect(proofOfStop(lease, { ...given, output: null }, nonceOf)).toStrictEqual(none(`${unverified}output`));
-    expect(proofOfStop(lease, { ...given, output: { ...output, tasks: 1, keyFiles: 1 } }, nonceOf)).toStrictEqual(none(`${unverified}tasks`));
-    expect(proofOfStop(lease, { ...given, output: { ...output, watermark: { ...mark, step: 9 } } }, nonceOf)).toStrictEqual(
-      none(`${unverified}watermark.step`),
+    expect(proofOfStop(lease, { ...given, nonce: 'x' }, nonceOf)).toStrictEqual(
+      none('the command was not sent for this term of this execution'),
     );
-    for (const wrong of [{ validator: 'hub-2' }, { term: 3 }, { nonce: 'x' }])
-      expect(proofOfStop(lease, { ...given, output: { ...output, ...wrong } }, nonceOf)).toStrictEqual(
-        none('the output is of another validator, term or nonce'),
-      );
+    expect(proofOfStop(lease, { ...given, output: null }, nonceOf)).toStrictEqual(
+      none(`${unverified}output`),
+    );
+    expect(
+      proofOfStop(lease, { ...given, output: { ...output, tasks: 1, keyFiles: 1 } }, nonceOf),
+    ).toStrictEqual(none(`${unverified}tasks`));
+    expect(
+      proofOfStop(
+        lease,
+        { ...given, output: { ...output, watermark: { ...mark, step: 9 } } },
+        nonceOf,
+      ),
+    ).toStrictEqual(none(`${unverified}watermark.step`));
+    for (const wrong of [{ validator: 'hub-2' }, { term: 3 }, { nonce: 'x' }]) {
+      expect(
+        proofOfStop(lease, { ...given, output: { ...output, ...wrong } }, nonceOf),
+      ).toStrictEqual(none('the output is of another validator, term or nonce'));
+    }
   });
 });
 
@@ -106,20 +155,41 @@ describe('lapsed', () => {
   });
   test('the reasons', () => {
     expect(proofOfLapse(fenced, reportOf(), of)).toStrictEqual(notFencing);
-    expect(proofOfLapse(lease, undefined, of)).toStrictEqual(none('the recorded active never reported'));
+    expect(proofOfLapse(lease, undefined, of)).toStrictEqual(
+      none('the recorded active never reported'),
+    );
     expect(proofOfLapse(lease, reportOf({ node: birch }), of)).toStrictEqual(
       none(`the report is about ${birch}, not about the recorded active ${amber}`),
     );
-    expect(proofOfLapse(other, reportOf(), of)).toStrictEqual(none(`the report is about ${amber}, not about the recorded active ${amber}`));
-    for (const wrong of [{ armed: false }, { armedTerm: t(2) }])
-      expect(proofOfLapse(lease, reportOf(wrong), of)).toStrictEqual(none('its guard did not declare itself armed for term 1'));
-    expect(proofOfLapse(lease, reportOf(), { ...of, waitedMs: 18_578.9 })).toStrictEqual(none('18578 of 18579 ms have passed'));
+    expect(proofOfLapse(other, reportOf(), of)).toStrictEqual(
+      none(`the report is about ${amber}, not about the recorded active ${amber}`),
+    );
+    for (const wrong of [{ armed: false }, { armedTerm: t(2) }]) {
+      expect(proofOfLapse(lease, reportOf(wrong), of)).toStrictEqual(
+        none('its guard did not declare itself armed for term 1'),
+      );
+    }
+    expect(proofOfLapse(lease, reportOf(), { ...of, waitedMs: 18_578.9 })).toStrictEqual(
+      none('18578 of 18579 ms have passed'),
+    );
   });
 });
 
 describe('attested', () => {
-  const says = (by: string, statement: string, of: Partial<Decision> = {}): Decision => ({ by, answer: 'approve', statement, atMs: 2, ...of });
-  const given = recordOf({ purpose: 'attestation', state: 'approved', term: t(2), node: amber, decisions: [says(alex, 'I pulled the plug.')] });
+  const says = (by: string, statement: string, of: Partial<Decision> = {}): Decision => ({
+    by,
+    answer: 'approve',
+    statement,
+    atMs: 2,
+    ...of,
+  });
+  const given = recordOf({
+    purpose: 'attestation',
+    state: 'approved',
+    term: t(2),
+    node: amber,
+    decisions: [says(alex, 'I pulled the plug.')],
+  });
   test('the proof names everyone who counts, and nobody else', () => {
     const decisions = [
       says(alex, 'I pulled the plug.'),
@@ -128,7 +198,9 @@ describe('attested', () => {
       says('role/kim', 'It runs.', { answer: 'deny' }),
       { by: 'role/lee', answer: 'approve' as const, atMs: 3 },
     ];
-    expect(proofOfAttestation(lease, { ...given, quorum: 2, decisions }, { atMs: 5 })).toStrictEqual({
+    expect(
+      proofOfAttestation(lease, { ...given, quorum: 2, decisions }, { atMs: 5 }),
+    ).toStrictEqual({
       outcome: 'proof',
       evidence: {
         kind: 'attested',
@@ -139,7 +211,9 @@ describe('attested', () => {
         how: 'I pulled the plug.; I saw it dark.',
       },
     });
-    expect(proofOfAttestation(lease, { ...given, quorum: 3, decisions }, { atMs: 5 })).toStrictEqual(none('2 of 3 people attested'));
+    expect(
+      proofOfAttestation(lease, { ...given, quorum: 3, decisions }, { atMs: 5 }),
+    ).toStrictEqual(none('2 of 3 people attested'));
   });
   test('long names and statements are cut to what the lease takes', () => {
     const decisions = [says(`role/${long(2_043)}`, long(1_000)), says(sam, 'I saw it dark.')];
@@ -149,15 +223,26 @@ describe('attested', () => {
   });
   test('the reasons', () => {
     expect(proofOfAttestation(fenced, given, { atMs: 5 })).toStrictEqual(notFencing);
-    expect(proofOfAttestation(lease, undefined, { atMs: 5 })).toStrictEqual(none('there is no attestation'));
-    expect(proofOfAttestation(lease, { ...given, purpose: 'approval' }, { atMs: 5 })).toStrictEqual(none('the record is an approval and approved'));
-    expect(proofOfAttestation(lease, { ...given, state: 'expired' }, { atMs: 5 })).toStrictEqual(none('the record is an attestation and expired'));
-    for (const wrong of [{ validator: 'hub-2' as typeof lease.validator }, { term: t(1) }, { node: birch }])
+    expect(proofOfAttestation(lease, undefined, { atMs: 5 })).toStrictEqual(
+      none('there is no attestation'),
+    );
+    expect(proofOfAttestation(lease, { ...given, purpose: 'approval' }, { atMs: 5 })).toStrictEqual(
+      none('the record is an approval and approved'),
+    );
+    expect(proofOfAttestation(lease, { ...given, state: 'expired' }, { atMs: 5 })).toStrictEqual(
+      none('the record is an attestation and expired'),
+    );
+    for (const wrong of [
+      { validator: 'hub-2' as typeof lease.validator },
+      { term: t(1) },
+      { node: birch },
+    ]) {
       expect(proofOfAttestation(lease, { ...given, ...wrong }, { atMs: 5 })).toStrictEqual(
         none('the attestation is about another validator, term or node'),
       );
-    expect(proofOfAttestation(lease, { ...given, execution: run('two') }, { atMs: 5 })).toStrictEqual(
-      none('the attestation was given to another execution'),
-    );
+    }
+    expect(
+      proofOfAttestation(lease, { ...given, execution: run('two') }, { atMs: 5 }),
+    ).toStrictEqual(none('the attestation was given to another execution'));
   });
 });

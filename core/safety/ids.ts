@@ -1,6 +1,9 @@
 import * as z from 'zod';
 
-/** Names as they cross every edge. All are safe in shell words, DynamoDB keys, IAM resources and execution names. */
+/**
+ * Names as they cross every edge. All are safe in shell words, DynamoDB keys, IAM resources and
+ * execution names.
+ */
 
 export const validatorId = z
   .string()
@@ -11,9 +14,15 @@ export type ValidatorId = z.infer<typeof validatorId>;
 
 export const nodeId = z
   .string()
-  .regex(/^m?i-[a-f0-9]{8,17}$/, 'expected an EC2 instance id (i-…) or an SSM managed node id (mi-…)')
+  .regex(
+    /^m?i-[a-f0-9]{8,17}$/,
+    'expected an EC2 instance id (i-…) or an SSM managed node id (mi-…)',
+  )
   .brand<'NodeId'>();
-/** The machine itself: `i-…` or `mi-…`. Recorded in the lease, so that a changed configuration can never point a fence at another machine. */
+/**
+ * The machine itself: `i-…` or `mi-…`. Recorded in the lease, so that a changed configuration can
+ * never point a fence at another machine.
+ */
 export type NodeId = z.infer<typeof nodeId>;
 
 export const term = z.number().int().min(1).max(Number.MAX_SAFE_INTEGER).brand<'Term'>();

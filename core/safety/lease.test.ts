@@ -1,13 +1,44 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { amber, attempt, birch, fencing, leaseOf, proof, run, t, v } from '../../test/support/core.ts';
-import { applyWrite, enrol, lease, phases, recordProof, reinstate, release, settle, takeTerm, type Lease, type LeaseWrite } from './lease.ts';
+import {
+  amber,
+  attempt,
+  birch,
+  fencing,
+  leaseOf,
+  proof,
+  run,
+  t,
+  v,
+} from '../../test/support/core.ts';
+import {
+  applyWrite,
+  enrol,
+  lease,
+  phases,
+  recordProof,
+  reinstate,
+  release,
+  settle,
+  takeTerm,
+  type Lease,
+  type LeaseWrite,
+} from './lease.ts';
 
 const mine = { validator: v, term: t(2), claim: run('one') };
 const seal = { node: birch, term: t(2), box: 'Ym94', dataKey: 'a2V5', grantToken: 'g' };
 const writes: Record<string, LeaseWrite> = {
-  Enrol: enrol({ validator: v, holder: amber, evidence: proof({ kind: 'attested', term: t(1) }), attempt: attempt('e') }),
-  TakeTerm: takeTerm(leaseOf({ term: t(2), phase: 'FENCING' }), { claim: run('two'), candidate: birch, attempt: attempt('t') }),
+  Enrol: enrol({
+    validator: v,
+    holder: amber,
+    evidence: proof({ kind: 'attested', term: t(1) }),
+    attempt: attempt('e'),
+  }),
+  TakeTerm: takeTerm(leaseOf({ term: t(2), phase: 'FENCING' }), {
+    claim: run('two'),
+    candidate: birch,
+    attempt: attempt('t'),
+  }),
   RecordProof: recordProof(mine, { evidence: proof(), attempt: attempt('p') }),
   Release: release(mine, { candidate: birch, sealed: seal, attempt: attempt('r') }),
   Settle: settle(mine, { attempt: attempt('s') }),
@@ -35,26 +66,48 @@ describe('each transition is judged by term, phase and claim', () => {
       expect(applyWrite(fencing({ term: t(3), phase: 'FENCED' }), write).outcome).toBe('refused');
     });
   }
-  test.each(['RecordProof', 'Release', 'Settle', 'Reinstate'])('%s under another claim is refused', (name) => {
-    const phase = doneIn[name]?.[0] as Lease['phase'];
-    expect(applyWrite(fencing({ phase, claim: run('other') }), writes[name] as LeaseWrite).outcome).toBe('refused');
-  });
+  test.each(['RecordProof', 'Release', 'Settle', 'Reinstate'])(
+    '%s under another claim is refused',
+    (name) => {
+      const phase = doneIn[name]?.[0] as Lease['phase'];
+      expect(
+        applyWrite(fencing({ phase, claim: run('other') }), writes[name] as LeaseWrite).outcome,
+      ).toBe('refused');
+    },
+  );
 });
 
 test('TakeTerm raises the term, keeps the holder, and drops evidence and key', () => {
   const found = leaseOf({ sealed: { ...seal, node: amber, term: t(1) }, evidence: proof() });
-  const result = applyWrite(found, takeTerm(found, { claim: run('one'), candidate: birch, attempt: attempt('x') }));
+  const result = applyWrite(
+    found,
+    takeTerm(found, { claim: run('one'), candidate: birch, attempt: attempt('x') }),
+  );
   expect(result).toMatchObject({
     outcome: 'done',
     earlier: false,
-    lease: { term: 2, holder: amber, phase: 'FENCING', candidate: birch, releasedTerm: 1, version: 2 },
+    lease: {
+      term: 2,
+      holder: amber,
+      phase: 'FENCING',
+      candidate: birch,
+      releasedTerm: 1,
+      version: 2,
+    },
   });
-  expect(result.outcome === 'done' && ('sealed' in result.lease || 'evidence' in result.lease)).toBe(false);
+  expect(
+    result.outcome === 'done' && ('sealed' in result.lease || 'evidence' in result.lease),
+  ).toBe(false);
 });
 
 test('a stolen RELEASED keeps its holder as the one to fence', () => {
   const found = fencing({ phase: 'RELEASED', holder: birch, releasedTerm: t(2) });
-  expect(applyWrite(found, takeTerm(found, { claim: run('two'), candidate: amber, attempt: attempt('x') }))).toMatchObject({
+  expect(
+    applyWrite(
+      found,
+      takeTerm(found, { claim: run('two'), candidate: amber, attempt: attempt('x') }),
+    ),
+  ).toMatchObject({
     lease: { term: 3, holder: birch, releasedTerm: 2 },
   });
 });
@@ -63,7 +116,11 @@ test('a refused write whose attempt is already there was done earlier', () => {
   const write = writes['RecordProof'] as LeaseWrite;
   const first = applyWrite(fencing(), write);
   if (first.outcome !== 'done') throw new Error('refused');
-  expect(applyWrite(first.lease, write)).toEqual({ outcome: 'done', lease: first.lease, earlier: true });
+  expect(applyWrite(first.lease, write)).toEqual({
+    outcome: 'done',
+    lease: first.lease,
+    earlier: true,
+  });
 });
 
 test('an item with a field too many is not a lease', () => {
@@ -87,9 +144,23 @@ test('late and doubled writes of two executions keep the rules', () => {
         const driven = { validator: v, term: now.term, claim: run(who) };
         const id = attempt(`${who}/${what}/${now.term}/${now.holder}`);
         const write = {
-          take: () => takeTerm(now, { claim: run(who), candidate: now.holder === amber ? birch : amber, attempt: id }),
-          proof: () => recordProof(driven, { evidence: proof({ node: now.holder, term: now.term }), attempt: id }),
-          release: () => release(driven, { candidate: now.candidate, sealed: { ...seal, node: now.candidate, term: now.term }, attempt: id }),
+          take: () =>
+            takeTerm(now, {
+              claim: run(who),
+              candidate: now.holder === amber ? birch : amber,
+              attempt: id,
+            }),
+          proof: () =>
+            recordProof(driven, {
+              evidence: proof({ node: now.holder, term: now.term }),
+              attempt: id,
+            }),
+          release: () =>
+            release(driven, {
+              candidate: now.candidate,
+              sealed: { ...seal, node: now.candidate, term: now.term },
+              attempt: id,
+            }),
           settle: () => settle(driven, { attempt: id }),
           reinstate: () => reinstate(driven, { holder: now.holder, attempt: id }),
           late: () => sent[pick % Math.max(1, sent.length)] ?? settle(driven, { attempt: id }),

@@ -22,14 +22,18 @@ import { watermark, type Watermark } from './watermark.ts';
  *                 (any phase can be taken:          └─ Reinstate (term+1) ─┴──────────────▲
  *                  term+1, holder unchanged)
  *
- * A transition is data: what must be true of the item (`expect`) and what is then written (`set`, `remove`).
- * The DynamoDB adapter compiles it to one conditional UpdateItem; the explorer judges it with `applyWrite`.
+ * A transition is data: what must be true of the item (`expect`) and what is then written (`set`,
+ * `remove`). The DynamoDB adapter compiles it to one conditional UpdateItem; the explorer judges it
+ * with `applyWrite`.
  */
 
 export const phases = ['HELD', 'FENCING', 'FENCED', 'RELEASED'] as const;
 export type Phase = (typeof phases)[number];
 
-/** Key material sealed for one node and one term. All strings are base64, but for the grant token as KMS gives it. */
+/**
+ * Key material sealed for one node and one term. All strings are base64, but for the grant token as
+ * KMS gives it.
+ */
 export const sealed = z.strictObject({
   node: nodeId,
   term,
@@ -38,7 +42,10 @@ export const sealed = z.strictObject({
   /** The data key, encrypted by KMS under exactly {validator, node, term}. */
   dataKey: z.string().max(8_000),
   grantToken: z.string().max(3_000),
-  /** The previous holder's own record of its votes, up to 16 KB. It is no secret; the new holder's driver judges it. */
+  /**
+   * The previous holder's own record of its votes, up to 16 KB. It is no secret; the new holder's
+   * driver judges it.
+   */
   handover: z.base64().max(21_848).optional(),
 });
 export type Sealed = z.infer<typeof sealed>;
@@ -52,7 +59,10 @@ export const lease = z.strictObject({
   /** The execution that drives this term; `enrol` before the first. */
   claim: executionName,
   candidate: nodeId,
-  /** The term in which `holder` was released or enrolled: the term its guard's `armed` report must name. */
+  /**
+   * The term in which `holder` was released or enrolled: the term its guard's `armed` report must
+   * name.
+   */
   releasedTerm: term,
   evidence: evidence.optional(),
   sealed: sealed.optional(),
@@ -68,11 +78,18 @@ export const lease = z.strictObject({
 });
 export type Lease = z.infer<typeof lease>;
 
-export type TransitionName = 'Enrol' | 'TakeTerm' | 'RecordProof' | 'Release' | 'Settle' | 'Reinstate';
+export type TransitionName =
+  'Enrol' | 'TakeTerm' | 'RecordProof' | 'Release' | 'Settle' | 'Reinstate';
 
 /** What must be true of the stored item; `absent` means that there is no item. */
 export type Expectation =
-  { readonly absent: true } | { readonly absent: false; readonly term: Term; readonly phases: readonly Phase[]; readonly claim?: ExecutionName };
+  | { readonly absent: true }
+  | {
+      readonly absent: false;
+      readonly term: Term;
+      readonly phases: readonly Phase[];
+      readonly claim?: ExecutionName;
+    };
 
 type Optional = 'evidence' | 'sealed' | 'watermark';
 
@@ -121,8 +138,14 @@ export const enrol = (of: {
   };
 };
 
-/** Takes the next term from exactly the (term, phase) that was assessed. The holder stays: it is the one to fence. */
-export const takeTerm = (seen: Lease, by: { claim: ExecutionName; candidate: NodeId; attempt: AttemptId }): LeaseWrite => ({
+/**
+ * Takes the next term from exactly the (term, phase) that was assessed. The holder stays: it is the
+ * one to fence.
+ */
+export const takeTerm = (
+  seen: Lease,
+  by: { claim: ExecutionName; candidate: NodeId; attempt: AttemptId },
+): LeaseWrite => ({
   transition: 'TakeTerm',
   validator: seen.validator,
   attempt: by.attempt,
@@ -138,7 +161,10 @@ export interface Driven {
   readonly claim: ExecutionName;
 }
 
-export const recordProof = (of: Driven, by: { evidence: Evidence; attempt: AttemptId }): LeaseWrite => ({
+export const recordProof = (
+  of: Driven,
+  by: { evidence: Evidence; attempt: AttemptId },
+): LeaseWrite => ({
   transition: 'RecordProof',
   validator: of.validator,
   attempt: by.attempt,
@@ -147,7 +173,10 @@ export const recordProof = (of: Driven, by: { evidence: Evidence; attempt: Attem
   remove: [],
 });
 
-export const release = (of: Driven, by: { candidate: NodeId; watermark?: Watermark; sealed?: Sealed; attempt: AttemptId }): LeaseWrite => ({
+export const release = (
+  of: Driven,
+  by: { candidate: NodeId; watermark?: Watermark; sealed?: Sealed; attempt: AttemptId },
+): LeaseWrite => ({
   transition: 'Release',
   validator: of.validator,
   attempt: by.attempt,
@@ -171,8 +200,14 @@ export const settle = (of: Driven, by: { attempt: AttemptId }): LeaseWrite => ({
   remove: [],
 });
 
-/** Gives a new term to the recorded active itself. `holder` is what the caller read in this very term. */
-export const reinstate = (of: Driven, by: { holder: NodeId; watermark?: Watermark; sealed?: Sealed; attempt: AttemptId }): LeaseWrite => ({
+/**
+ * Gives a new term to the recorded active itself. `holder` is what the caller read in this very
+ * term.
+ */
+export const reinstate = (
+  of: Driven,
+  by: { holder: NodeId; watermark?: Watermark; sealed?: Sealed; attempt: AttemptId },
+): LeaseWrite => ({
   transition: 'Reinstate',
   validator: of.validator,
   attempt: by.attempt,
@@ -189,7 +224,10 @@ export const reinstate = (of: Driven, by: { holder: NodeId; watermark?: Watermar
   remove: ['evidence'],
 });
 
-/** True when the stored item meets the expectation. The same judgement DynamoDB makes of the compiled condition. */
+/**
+ * True when the stored item meets the expectation. The same judgement DynamoDB makes of the
+ * compiled condition.
+ */
 export const meets = (found: Lease | undefined, expect: Expectation): boolean => {
   if (expect.absent) return found === undefined;
   return (
@@ -205,7 +243,13 @@ export const applyWrite = (found: Lease | undefined, write: LeaseWrite): WriteOu
   if (meets(found, write.expect)) {
     const kept: Partial<Lease> = { ...found };
     for (const field of write.remove) delete kept[field];
-    const next = { ...kept, ...write.set, validator: write.validator, attempt: write.attempt, version: (found?.version ?? 0) + 1 } as Lease;
+    const next = {
+      ...kept,
+      ...write.set,
+      validator: write.validator,
+      attempt: write.attempt,
+      version: (found?.version ?? 0) + 1,
+    } as Lease;
     return { outcome: 'done', lease: next, earlier: false };
   }
   if (found?.attempt === write.attempt) return { outcome: 'done', lease: found, earlier: true };

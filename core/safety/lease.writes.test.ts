@@ -1,8 +1,33 @@
 import { describe, expect, test } from 'vitest';
-import { amber, attempt, birch, cedar, fencing, leaseOf, proof, run, t, v } from '../../test/support/core.ts';
-import { applyWrite, enrol, meets, recordProof, reinstate, release, settle, takeTerm, type Expectation, type LeaseWrite } from './lease.ts';
+import {
+  amber,
+  attempt,
+  birch,
+  cedar,
+  fencing,
+  leaseOf,
+  proof,
+  run,
+  t,
+  v,
+} from '../../test/support/core.ts';
+import {
+  applyWrite,
+  enrol,
+  meets,
+  recordProof,
+  reinstate,
+  release,
+  settle,
+  takeTerm,
+  type Expectation,
+  type LeaseWrite,
+} from './lease.ts';
 
-/** What each transition asks of the stored item, and what it writes: the table of the design, word for word. */
+/**
+ * What each transition asks of the stored item, and what it writes: the table of the design, word
+ * for word.
+ */
 
 const driven = { validator: v, term: t(4), claim: run('one') };
 const seal = { node: birch, term: t(4), box: 'Ym94', dataKey: 'a2V5', grantToken: 'g' };
@@ -18,13 +43,26 @@ test.each<[string, () => LeaseWrite, LeaseWrite]>([
       validator: v,
       attempt: attempt('a'),
       expect: { absent: true },
-      set: { term: t(1), holder: amber, phase: 'HELD', claim: run('enrol'), candidate: amber, releasedTerm: t(1), evidence },
+      set: {
+        term: t(1),
+        holder: amber,
+        phase: 'HELD',
+        claim: run('enrol'),
+        candidate: amber,
+        releasedTerm: t(1),
+        evidence,
+      },
       remove: [],
     },
   ],
   [
     'TakeTerm asks for the term and phase as assessed, raises the term, leaves the holder and drops proof and key',
-    () => takeTerm(leaseOf({ term: t(4), phase: 'RELEASED' }), { claim: run('two'), candidate: birch, attempt: attempt('a') }),
+    () =>
+      takeTerm(leaseOf({ term: t(4), phase: 'RELEASED' }), {
+        claim: run('two'),
+        candidate: birch,
+        attempt: attempt('a'),
+      }),
     {
       transition: 'TakeTerm',
       validator: v,
@@ -87,15 +125,39 @@ test.each<[string, () => LeaseWrite, LeaseWrite]>([
 });
 
 test.each<[string, () => LeaseWrite]>([
-  ['Enrol', () => enrol({ validator: v, holder: amber, evidence, attempt: attempt('a'), sealed: seal, watermark: mark })],
-  ['Release', () => release(driven, { candidate: birch, attempt: attempt('a'), sealed: seal, watermark: mark })],
-  ['Reinstate', () => reinstate(driven, { holder: amber, attempt: attempt('a'), sealed: seal, watermark: mark })],
+  [
+    'Enrol',
+    () =>
+      enrol({
+        validator: v,
+        holder: amber,
+        evidence,
+        attempt: attempt('a'),
+        sealed: seal,
+        watermark: mark,
+      }),
+  ],
+  [
+    'Release',
+    () =>
+      release(driven, { candidate: birch, attempt: attempt('a'), sealed: seal, watermark: mark }),
+  ],
+  [
+    'Reinstate',
+    () =>
+      reinstate(driven, { holder: amber, attempt: attempt('a'), sealed: seal, watermark: mark }),
+  ],
 ])('%s carries the sealed key and the watermark when it is given them', (_, write) => {
   expect(write().set).toMatchObject({ sealed: seal, watermark: mark });
 });
 
 describe('meets', () => {
-  const expected: Expectation = { absent: false, term: t(2), phases: ['FENCING', 'FENCED'], claim: run('one') };
+  const expected: Expectation = {
+    absent: false,
+    term: t(2),
+    phases: ['FENCING', 'FENCED'],
+    claim: run('one'),
+  };
   test('an item of this term, one of the phases and the claim', () => {
     expect(meets(fencing(), expected)).toBe(true);
     expect(meets(fencing({ phase: 'FENCED' }), expected)).toBe(true);
@@ -118,7 +180,12 @@ describe('meets', () => {
 
 describe('a write as the table judges it', () => {
   test('the first one makes version 1', () => {
-    expect(applyWrite(undefined, enrol({ validator: v, holder: amber, evidence, attempt: attempt('e') }))).toStrictEqual({
+    expect(
+      applyWrite(
+        undefined,
+        enrol({ validator: v, holder: amber, evidence, attempt: attempt('e') }),
+      ),
+    ).toStrictEqual({
       outcome: 'done',
       earlier: false,
       lease: {
@@ -137,7 +204,9 @@ describe('a write as the table judges it', () => {
   });
   test('a later one raises the version, keeps what it does not name and removes what it says', () => {
     const found = fencing({ phase: 'FENCED', term: t(4), version: 7, evidence, candidate: cedar });
-    expect(applyWrite(found, reinstate(driven, { holder: amber, attempt: attempt('i') }))).toStrictEqual({
+    expect(
+      applyWrite(found, reinstate(driven, { holder: amber, attempt: attempt('i') })),
+    ).toStrictEqual({
       outcome: 'done',
       earlier: false,
       lease: {
@@ -156,11 +225,21 @@ describe('a write as the table judges it', () => {
   });
   test('one that the item does not meet is refused, with the item', () => {
     const found = fencing({ phase: 'HELD' });
-    expect(applyWrite(found, settle(driven, { attempt: attempt('s') }))).toStrictEqual({ outcome: 'refused', found });
-    expect(applyWrite(undefined, settle(driven, { attempt: attempt('s') }))).toStrictEqual({ outcome: 'refused', found: undefined });
+    expect(applyWrite(found, settle(driven, { attempt: attempt('s') }))).toStrictEqual({
+      outcome: 'refused',
+      found,
+    });
+    expect(applyWrite(undefined, settle(driven, { attempt: attempt('s') }))).toStrictEqual({
+      outcome: 'refused',
+      found: undefined,
+    });
   });
   test('one whose attempt is stored already was done earlier', () => {
     const found = fencing({ phase: 'HELD', attempt: attempt('s') });
-    expect(applyWrite(found, settle(driven, { attempt: attempt('s') }))).toStrictEqual({ outcome: 'done', lease: found, earlier: true });
+    expect(applyWrite(found, settle(driven, { attempt: attempt('s') }))).toStrictEqual({
+      outcome: 'done',
+      lease: found,
+      earlier: true,
+    });
   });
 });

@@ -1,6 +1,16 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { amber, birch, cedar, fencing, questionOf, reportOf, t, v } from '../../test/support/core.ts';
+import {
+  amber,
+  birch,
+  cedar,
+  fencing,
+  questionOf,
+  reportOf,
+  t,
+  v,
+} from '../../test/support/core.ts';
+import { signedText } from '../guard/peer-signature.ts';
 import {
   answer,
   answerTo,
@@ -15,12 +25,11 @@ import {
   type PeerQuestion,
   type PromiseRound,
 } from './peer-promises.ts';
-import { signedText } from '../guard/peer-signature.ts';
-import { maySign, newHold, onPromises } from './right-to-sign.ts';
 import { proofOfLapse } from './proofs.ts';
+import { maySign, newHold, onPromises } from './right-to-sign.ts';
+import { newWriter, onAcknowledged, onSeen, whyNotWrite } from './sole-writer.ts';
 import { durationMs, steadyMs, type SteadyMs } from './time.ts';
 import { lapseMs, usablePromiseMs } from './timing.ts';
-import { newWriter, onAcknowledged, onSeen, whyNotWrite } from './sole-writer.ts';
 
 const at = (ms: number): SteadyMs => steadyMs(ms);
 const timing = { drift: 0.05, marginMs: durationMs(2_000), stopMs: durationMs(3_000) };
@@ -33,7 +42,11 @@ const asked = (of: Partial<AskedGuard> = {}): AskedGuard => ({
   peers: [amber, cedar],
   ...of,
 });
-const whyOf = (of: Partial<AskedGuard>, what: Partial<PeerQuestion> = {}, nowMs = at(1_000)): string => {
+const whyOf = (
+  of: Partial<AskedGuard>,
+  what: Partial<PeerQuestion> = {},
+  nowMs = at(1_000),
+): string => {
   const before = asked(of);
   const { answer: said, promises } = answerTo(before, questionOf(what), nowMs);
   expect(said).toEqual({ ...questionOf(what), outcome: 'refused', why: said.why });
@@ -44,11 +57,17 @@ const whyOf = (of: Partial<AskedGuard>, what: Partial<PeerQuestion> = {}, nowMs 
 describe('one question', () => {
   test('an idle guard that has read no higher term promises, from now', () => {
     const said = answerTo(asked(), questionOf(), at(1_000));
-    expect(said.answer).toEqual({ ...questionOf(), outcome: 'promised', why: 'This guard holds nothing and has read no term above 1.' });
+    expect(said.answer).toEqual({
+      ...questionOf(),
+      outcome: 'promised',
+      why: 'This guard holds nothing and has read no term above 1.',
+    });
     expect(said.promises).toEqual({ untilMs: 16_000 });
   });
   test('a shorter promise does not end a longer one', () => {
-    expect(answerTo(asked({ promises: { untilMs: at(60_000) } }), questionOf(), at(1_000)).promises).toEqual({ untilMs: 60_000 });
+    expect(
+      answerTo(asked({ promises: { untilMs: at(60_000) } }), questionOf(), at(1_000)).promises,
+    ).toEqual({ untilMs: 60_000 });
   });
   test('is refused by a guard of something else', () => {
     expect(whyOf({}, { validator: 'hub-2' as typeof v })).toBe('it asks another guard');
@@ -56,7 +75,9 @@ describe('one question', () => {
   });
   test('is refused to a node that it does not know, and to itself', () => {
     expect(whyOf({ peers: [cedar] })).toBe(`${amber} is none of the nodes that this guard knows`);
-    expect(whyOf({ peers: [amber, birch] }, { asker: birch })).toBe(`${birch} is none of the nodes that this guard knows`);
+    expect(whyOf({ peers: [amber, birch] }, { asker: birch })).toBe(
+      `${birch} is none of the nodes that this guard knows`,
+    );
   });
   test('is refused by a guard that is not the proven writer, or was not for too long', () => {
     const why = 'the table has acknowledged no report of this guard for too long';
@@ -71,8 +92,13 @@ describe('one question', () => {
     const hold = newHold(birch, { relinquished: 0, floor: 1 });
     expect(whyOf({ hold: { ...hold, term: t(1) } })).toBe('this guard holds term 1');
     expect(whyOf({ idle: false })).toBe('this guard is not idle');
-    expect(whyOf({ hold: { ...hold, floor: 2 } })).toBe('this guard has read term 2, which is above term 1');
-    expect(answerTo(asked({ hold: { ...hold, floor: 2 } }), questionOf({ term: t(2) }), at(1_000)).answer.outcome).toBe('promised');
+    expect(whyOf({ hold: { ...hold, floor: 2 } })).toBe(
+      'this guard has read term 2, which is above term 1',
+    );
+    expect(
+      answerTo(asked({ hold: { ...hold, floor: 2 } }), questionOf({ term: t(2) }), at(1_000)).answer
+        .outcome,
+    ).toBe('promised');
   });
   test('what is said has limits', () => {
     const said = { ...questionOf(), outcome: 'promised', why: 'x' };
@@ -91,9 +117,12 @@ describe('one question', () => {
       expect(question.safeParse({ ...questionOf(), ...of }).success).toBe(false);
       expect(answer.safeParse({ ...said, ...of }).success).toBe(false);
     }
-    for (const of of [{ outcome: 'perhaps' }, { why: '' }, { why: 'x'.repeat(201) }])
+    for (const of of [{ outcome: 'perhaps' }, { why: '' }, { why: 'x'.repeat(201) }]) {
       expect(answer.safeParse({ ...said, ...of }).success).toBe(false);
-    expect(answer.safeParse({ ...said, why: 'x'.repeat(200), promiseMs: 60_000 }).success).toBe(true);
+    }
+    expect(answer.safeParse({ ...said, why: 'x'.repeat(200), promiseMs: 60_000 }).success).toBe(
+      true,
+    );
   });
   test('the signed text names purpose, challenge and all that is said', () => {
     expect(signedText('question', 'c', questionOf())).toBe(
@@ -103,31 +132,48 @@ describe('one question', () => {
 });
 
 describe('what a guard takes for promised when it takes over', () => {
-  const said = (promised: boolean | undefined) => (promised === undefined ? reportOf() : reportOf({ promised }));
+  const said = (promised: boolean | undefined) =>
+    promised === undefined ? reportOf() : reportOf({ promised });
   test('the longest promise, where the guard before has ended and had promised nothing', () => {
-    expect(newPromises({ before: said(false), ended: true, timing }, at(100))).toEqual({ untilMs: 60_100 });
-    expect(newPromises({ before: undefined, ended: false, timing }, at(100))).toEqual({ untilMs: 60_100 });
-    expect(newPromises({ before: undefined, ended: false, timing, promiseMs: durationMs(4) }, at(100))).toEqual({ untilMs: 104 });
+    expect(newPromises({ before: said(false), ended: true, timing }, at(100))).toEqual({
+      untilMs: 60_100,
+    });
+    expect(newPromises({ before: undefined, ended: false, timing }, at(100))).toEqual({
+      untilMs: 60_100,
+    });
+    expect(
+      newPromises({ before: undefined, ended: false, timing, promiseMs: durationMs(4) }, at(100)),
+    ).toEqual({ untilMs: 104 });
   });
   test.each([
     [false, false],
     [true, true],
     [undefined, true],
   ])('promised %s, ended %s: as long as a copy could promise on', (promised, ended) => {
-    expect(newPromises({ before: said(promised), ended, timing }, at(100))).toEqual({ untilMs: 15_984_206 });
+    expect(newPromises({ before: said(promised), ended, timing }, at(100))).toEqual({
+      untilMs: 15_984_206,
+    });
   });
   test('is said until it is over; unknown is promised', () => {
     expect(isPromised({ untilMs: at(100) }, at(99))).toBe(true);
     expect(isPromised({ untilMs: at(100) }, at(100))).toBe(false);
     expect(isPromised(null, at(100))).toBe(true);
-    expect(testimonyOf({ floor: 7 }, { untilMs: at(100) }, at(100))).toEqual({ floor: 7, promised: false });
+    expect(testimonyOf({ floor: 7 }, { untilMs: at(100) }, at(100))).toEqual({
+      floor: 7,
+      promised: false,
+    });
     expect(testimonyOf({ floor: 7 }, null, at(100))).toEqual({ floor: 7, promised: true });
   });
 });
 
 describe('a round', () => {
   const questions = [questionOf(), questionOf({ asked: cedar, nonce: 'b'.repeat(64) })];
-  const round: PromiseRound = { term: t(1), sentMs: at(0), promiseMs: durationMs(15_000), questions };
+  const round: PromiseRound = {
+    term: t(1),
+    sentMs: at(0),
+    promiseMs: durationMs(15_000),
+    questions,
+  };
   const said = (index: number, of: Partial<PeerAnswer> = {}): PeerAnswer => ({
     ...(questions[index] ?? questionOf()),
     outcome: 'promised',
@@ -143,10 +189,18 @@ describe('a round', () => {
     expect(whyNotUnanimous(round, [], [])).toBe('there is nobody to ask');
     expect(whyNotUnanimous(round, [birch, cedar], [said(0), null])).toBe(none(cedar));
     expect(whyNotUnanimous(round, [birch, cedar], [said(0)])).toBe(none(cedar));
-    expect(whyNotUnanimous({ ...round, questions: [questionOf()] }, [birch, cedar], [said(0)])).toBe(`${cedar} was not asked`);
-    expect(whyNotUnanimous({ ...round, term: t(2) }, [birch], [said(0)])).toBe(`${birch} was not asked`);
-    expect(whyNotUnanimous({ ...round, promiseMs: durationMs(15_001) }, [birch], [said(0)])).toBe(`${birch} was not asked`);
-    expect(whyNotUnanimous(round, [birch], [said(0, { outcome: 'refused', why: 'no' })])).toBe(`${birch} refuses: no`);
+    expect(
+      whyNotUnanimous({ ...round, questions: [questionOf()] }, [birch, cedar], [said(0)]),
+    ).toBe(`${cedar} was not asked`);
+    expect(whyNotUnanimous({ ...round, term: t(2) }, [birch], [said(0)])).toBe(
+      `${birch} was not asked`,
+    );
+    expect(whyNotUnanimous({ ...round, promiseMs: durationMs(15_001) }, [birch], [said(0)])).toBe(
+      `${birch} was not asked`,
+    );
+    expect(whyNotUnanimous(round, [birch], [said(0, { outcome: 'refused', why: 'no' })])).toBe(
+      `${birch} refuses: no`,
+    );
   });
   test.each<Partial<PeerAnswer>>([
     { validator: 'hub-2' as typeof v },
@@ -161,11 +215,17 @@ describe('a round', () => {
 });
 
 describe('what a holder may sign by', () => {
-  const held = { ...newHold(amber, { relinquished: 0, floor: 1 }), term: t(1), deadlineMs: at(12_000) };
+  const held = {
+    ...newHold(amber, { relinquished: 0, floor: 1 }),
+    term: t(1),
+    deadlineMs: at(12_000),
+  };
   const round = { term: t(1), sentMs: at(10_000), promiseMs: durationMs(15_000) };
   test('the later of its read and the promises, from the start of the round', () => {
     expect(onPromises(held, round, timing, at(11_000))).toEqual({ ...held, deadlineMs: 18_571 });
-    expect(onPromises({ ...held, deadlineMs: at(20_000) }, round, timing, at(11_000)).deadlineMs).toBe(20_000);
+    expect(
+      onPromises({ ...held, deadlineMs: at(20_000) }, round, timing, at(11_000)).deadlineMs,
+    ).toBe(20_000);
   });
   test('nothing of another term, nothing that it does not hold, and no deadline that has passed', () => {
     expect(onPromises(held, { ...round, term: t(2) }, timing, at(11_000))).toBe(held);
@@ -190,34 +250,79 @@ describe('what a holder may sign by', () => {
   });
 });
 
-/** One node identity on two machines: birch promises on, cut off from the table, and a copy of it takes its item over. */
+/**
+ * One node identity on two machines: birch promises on, cut off from the table, and a copy of it
+ * takes its item over.
+ */
 test('a copy of a standby says that nothing is promised only when the guard that is cut off promises no more', () => {
-  const item = reportOf({ node: birch, writer: 'b'.repeat(32), sequence: 7, floor: 1, promised: false, leaseMs: 15_000 });
+  const item = reportOf({
+    node: birch,
+    writer: 'b'.repeat(32),
+    sequence: 7,
+    floor: 1,
+    promised: false,
+    leaseMs: 15_000,
+  });
   const cutOff = { mode: 'writer', ackedMs: at(0) } as const;
   const waits = lapseMs(durationMs(15_000), timing);
   const copy = onSeen(newWriter('c'.repeat(32)), item, at(0));
-  expect(whyNotWrite(copy, { nowMs: at(waits), timing, seldomMs: durationMs(1), lease: undefined, ended: false })).toBe(null);
+  expect(
+    whyNotWrite(copy, {
+      nowMs: at(waits),
+      timing,
+      seldomMs: durationMs(1),
+      lease: undefined,
+      ended: false,
+    }),
+  ).toBe(null);
   const promises = newPromises({ before: item, ended: false, timing }, at(waits));
-  const word = (ms: number) => reportOf({ node: birch, ...testimonyOf({ floor: 2 }, promises, at(ms)) });
-  const lapse = (ms: number) => proofOfLapse(fencing(), reportOf({ asks: [birch] }), { waitedMs: ms, timing, atMs: 0, candidate: word(ms) }).outcome;
+  const word = (ms: number) =>
+    reportOf({ node: birch, ...testimonyOf({ floor: 2 }, promises, at(ms)) });
+  const lapse = (ms: number) =>
+    proofOfLapse(fencing(), reportOf({ asks: [birch] }), {
+      waitedMs: ms,
+      timing,
+      atMs: 0,
+      candidate: word(ms),
+    }).outcome;
   // The slowest clock of the one and the fastest of the other.
   const lastRealMs = longestSilenceMs / 0.95;
-  expect(answerTo(asked({ writer: cutOff }), questionOf(), at(longestSilenceMs - 1)).answer.outcome).toBe('promised');
+  expect(
+    answerTo(asked({ writer: cutOff }), questionOf(), at(longestSilenceMs - 1)).answer.outcome,
+  ).toBe('promised');
   expect(lapse((lastRealMs + 60_000 / 0.95) * 1.05)).toBe('none');
   expect(lapse(16_100_000)).toBe('proof');
 });
 
-/** amber is cut off from AWS alone and goes on by birch's promises; a machine with amber's disk waits until amber's report has stood still. */
+/**
+ * amber is cut off from AWS alone and goes on by birch's promises; a machine with amber's disk
+ * waits until amber's report has stood still.
+ */
 test('a copy of a holder that asks does not open when the report has stood still', () => {
   const item = reportOf({ writer: 'a'.repeat(32), sequence: 7, asks: [birch] });
   const held = { leaseMs: durationMs(15_000), stopMs: durationMs(3_000), timed: false };
   const holder = onAcknowledged(newWriter('a'.repeat(32)), item, { ...held, sentMs: at(0) });
-  const hold = { ...newHold(amber, { relinquished: 0, floor: 1 }), term: t(1), deadlineMs: at(12_000) };
-  const on = onPromises(hold, { term: t(1), sentMs: at(11_000), promiseMs: durationMs(60_000) }, timing, at(11_500));
+  const hold = {
+    ...newHold(amber, { relinquished: 0, floor: 1 }),
+    term: t(1),
+    deadlineMs: at(12_000),
+  };
+  const on = onPromises(
+    hold,
+    { term: t(1), sentMs: at(11_000), promiseMs: durationMs(60_000) },
+    timing,
+    at(11_500),
+  );
   expect(holder.mode).toBe('writer');
   expect(maySign(on, at(40_000))).toBe(true);
   const copy = onSeen(newWriter('c'.repeat(32)), item, at(0));
-  const now = { nowMs: at(40_000), timing, seldomMs: durationMs(1), lease: undefined, ended: false };
+  const now = {
+    nowMs: at(40_000),
+    timing,
+    seldomMs: durationMs(1),
+    lease: undefined,
+    ended: false,
+  };
   expect(whyNotWrite(copy, now)).toContain('NodeUnproven');
   const plain = reportOf({ writer: 'a'.repeat(32), sequence: 7 });
   expect(whyNotWrite(onSeen(newWriter('c'.repeat(32)), plain, at(0)), now)).toBe(null);
@@ -227,7 +332,11 @@ describe('a lapse of a holder that asks', () => {
   const of = { waitedMs: 100_000, timing, atMs: 0 };
   const holder = reportOf({ asks: [birch, cedar] });
   const word = (more: object = {}) => reportOf({ node: birch, floor: 2, promised: false, ...more });
-  const reason = (candidate: ReturnType<typeof word> | undefined, lease = fencing(), report = holder): string => {
+  const reason = (
+    candidate: ReturnType<typeof word> | undefined,
+    lease = fencing(),
+    report = holder,
+  ): string => {
     const found = proofOfLapse(lease, report, { ...of, candidate });
     return found.outcome === 'none' ? found.reason : '';
   };
@@ -247,25 +356,38 @@ describe('a lapse of a holder that asks', () => {
     });
   });
   test('needs one who was asked', () => {
-    const why = (node: string) => `${node} is none of the nodes that the recorded active asks in term 1: its word says nothing about it`;
+    const why = (node: string) =>
+      `${node} is none of the nodes that the recorded active asks in term 1: its word says nothing about it`;
     expect(reason(word(), fencing(), reportOf({ asks: [cedar] }))).toBe(why(birch));
-    expect(reason(word(), fencing({ candidate: amber }), reportOf({ asks: [amber] }))).toBe(why(amber));
+    expect(reason(word(), fencing({ candidate: amber }), reportOf({ asks: [amber] }))).toBe(
+      why(amber),
+    );
   });
   test('needs a report of the candidate itself', () => {
-    expect(reason(undefined)).toBe(`${birch} never reported: it may have promised the recorded active not to take over`);
-    expect(reason(word({ node: cedar }))).toBe(`the report is about ${cedar}, not about the candidate ${birch}`);
-    expect(reason(word({ validator: 'hub-2' }))).toBe(`the report is about ${birch}, not about the candidate ${birch}`);
+    expect(reason(undefined)).toBe(
+      `${birch} never reported: it may have promised the recorded active not to take over`,
+    );
+    expect(reason(word({ node: cedar }))).toBe(
+      `the report is about ${cedar}, not about the candidate ${birch}`,
+    );
+    expect(reason(word({ validator: 'hub-2' }))).toBe(
+      `the report is about ${birch}, not about the candidate ${birch}`,
+    );
   });
   test('needs one that has read this term and has promised nothing', () => {
-    expect(reason(word({ floor: 1 }))).toBe(`the guard of ${birch} has not read term 2 yet, and may promise the recorded active more time`);
+    expect(reason(word({ floor: 1 }))).toBe(
+      `the guard of ${birch} has not read term 2 yet, and may promise the recorded active more time`,
+    );
     const live = `the guard of ${birch} says that a promise to the recorded active may be live: it may sign until that is over`;
     expect(reason(word({ promised: true }))).toBe(live);
     expect(reason(reportOf({ node: birch, floor: 2 }))).toBe(live);
   });
   test('needs the wait too', () => {
-    expect(proofOfLapse(fencing(), holder, { ...of, waitedMs: 18_578, candidate: word() })).toEqual({
-      outcome: 'none',
-      reason: '18578 of 18579 ms have passed',
-    });
+    expect(proofOfLapse(fencing(), holder, { ...of, waitedMs: 18_578, candidate: word() })).toEqual(
+      {
+        outcome: 'none',
+        reason: '18578 of 18579 ms have passed',
+      },
+    );
   });
 });

@@ -6,16 +6,40 @@ import { proofOfPower, type Ec2Shown, type PowerAsk, type PowerSaid } from './po
 import type { NodeReport } from './report.ts';
 
 const uuid = '38947555-7742-3448-3784-823347823834';
-const redfish: PowerConfig = { kind: 'redfish', url: 'https://10.0.0.9', system: '1', uuid, parameter: 'cedar' };
-const webhook: PowerConfig = { kind: 'webhook', url: 'https://hooks.example/power', parameter: 'cedar' };
+const redfish: PowerConfig = {
+  kind: 'redfish',
+  url: 'https://10.0.0.9',
+  system: '1',
+  uuid,
+  parameter: 'cedar',
+};
+const webhook: PowerConfig = {
+  kind: 'webhook',
+  url: 'https://hooks.example/power',
+  parameter: 'cedar',
+};
 const lease = fencing({ holder: cedar });
 const ask = (power: PowerConfig): PowerAsk => ({ validator: v, node: cedar, term: t(2), power });
-const shown = { kind: 'redfish' as const, node: cedar, host: '10.0.0.9', system: '1', uuid, state: 'Off', wasOn: true, chassis: null };
+const shown = {
+  kind: 'redfish' as const,
+  node: cedar,
+  host: '10.0.0.9',
+  system: '1',
+  uuid,
+  state: 'Off',
+  wasOn: true,
+  chassis: null,
+};
 const asked = { validator: v, node: cedar, term: 2, nonce: 'n' };
 const answered = { ...asked, state: 'off' };
 const told = { kind: 'webhook' as const, host: 'hooks.example', asked, answered, wasOn: true };
 const ec2 = { kind: 'ec2' as const };
-const plain: Ec2Shown = { state: 'stopped', hibernates: false, reason: 'Client.UserInitiatedShutdown', spot: false };
+const plain: Ec2Shown = {
+  state: 'stopped',
+  hibernates: false,
+  reason: 'Client.UserInitiatedShutdown',
+  spot: false,
+};
 interface Of {
   power?: PowerConfig;
   ordered?: boolean;
@@ -37,25 +61,46 @@ describe('power that is off', () => {
     const evidence = { kind: 'powered-off', node: cedar, term: 2, atMs: 9 };
     expect(judge(shown)).toEqual({
       outcome: 'proof',
-      evidence: { ...evidence, by: 'Redfish 10.0.0.9', how: `Redfish shows system 1 (UUID ${uuid}) as Off.` },
+      evidence: {
+        ...evidence,
+        by: 'Redfish 10.0.0.9',
+        how: `Redfish shows system 1 (UUID ${uuid}) as Off.`,
+      },
     });
     expect(judge(told)).toEqual({
       outcome: 'proof',
-      evidence: { ...evidence, by: 'webhook hooks.example', how: 'The signed answer of hooks.example says that the power is off.' },
+      evidence: {
+        ...evidence,
+        by: 'webhook hooks.example',
+        how: 'The signed answer of hooks.example says that the power is off.',
+      },
     });
-    expect(judge({ ...ec2, node: cedar, shown: plain, answered: 'stopped' }, { power: ec2 })).toEqual({
+    expect(
+      judge({ ...ec2, node: cedar, shown: plain, answered: 'stopped' }, { power: ec2 }),
+    ).toEqual({
       outcome: 'proof',
-      evidence: { ...evidence, by: 'EC2', how: 'EC2 shows the instance as stopped, and answered the order to stop it with the same word.' },
+      evidence: {
+        ...evidence,
+        by: 'EC2',
+        how: 'EC2 shows the instance as stopped, and answered the order to stop it with the same word.',
+      },
     });
   });
   test('is none before an order of this term was taken', () => {
-    for (const said of [shown, told])
-      expect(judge(said, { ordered: false })).toEqual({ outcome: 'none', reason: 'no order of this term to cut its power was taken yet' });
+    for (const said of [shown, told]) {
+      expect(judge(said, { ordered: false })).toEqual({
+        outcome: 'none',
+        reason: 'no order of this term to cut its power was taken yet',
+      });
+    }
   });
   test('is none of another machine, node, validator, term or question', () => {
     const another = 'the answer is of another validator, node or term';
     const others: [PowerSaid, string][] = [
-      [{ ...shown, uuid: '00000000-7742-3448-3784-823347823834' }, `the system behind 10.0.0.9 has another UUID than ${uuid}`],
+      [
+        { ...shown, uuid: '00000000-7742-3448-3784-823347823834' },
+        `the system behind 10.0.0.9 has another UUID than ${uuid}`,
+      ],
       [{ ...shown, system: '2' }, 'the answer is of system 2, not of 1'],
       [{ ...shown, node: amber }, `the state is of ${amber}, not of the recorded active ${cedar}`],
       [{ ...told, answered: { ...answered, node: amber } }, another],
@@ -69,22 +114,32 @@ describe('power that is off', () => {
     for (const [said, reason] of others) expect(judge(said)).toEqual({ outcome: 'none', reason });
   });
   test('is none when something else was asked than the recorded active of this term', () => {
-    for (const change of [{ node: birch }, { term: t(1) }, { validator: 'hub-2' as typeof v }])
+    for (const change of [{ node: birch }, { term: t(1) }, { validator: 'hub-2' as typeof v }]) {
       expect(judge(shown, { ask: { ...ask(redfish), ...change } })).toEqual({
         outcome: 'none',
         reason: `${change.node ?? cedar} was asked about, not the recorded active ${cedar} in this term`,
       });
+    }
   });
   test('is none by another way than the configured one', () => {
-    expect(judge(shown, { power: webhook })).toEqual({ outcome: 'none', reason: 'Redfish answered, not the webhook' });
-    expect(judge({ ...ec2, node: cedar, shown: plain, answered: 'stopped' }, { power: redfish })).toEqual({
+    expect(judge(shown, { power: webhook })).toEqual({
+      outcome: 'none',
+      reason: 'Redfish answered, not the webhook',
+    });
+    expect(
+      judge({ ...ec2, node: cedar, shown: plain, answered: 'stopped' }, { power: redfish }),
+    ).toEqual({
       outcome: 'none',
       reason: 'EC2 answered, not Redfish',
     });
   });
   test('is none in any phase but FENCING', () => {
-    for (const phase of ['HELD', 'FENCED', 'RELEASED'] as const)
-      expect(judge(shown, { lease: { ...lease, phase } })).toEqual({ outcome: 'none', reason: `the lease is ${phase}, not FENCING` });
+    for (const phase of ['HELD', 'FENCED', 'RELEASED'] as const) {
+      expect(judge(shown, { lease: { ...lease, phase } })).toEqual({
+        outcome: 'none',
+        reason: `the lease is ${phase}, not FENCING`,
+      });
+    }
   });
 });
 
@@ -92,23 +147,43 @@ describe('EC2', () => {
   const by = (shown: Partial<Ec2Shown>, answered: string | null = 'stopped', node = cedar) =>
     judge({ ...ec2, node, shown: { ...plain, ...shown }, answered }, { power: ec2 });
   test('is believed about an instance that is terminated, whatever it answered to an order', () => {
-    for (const answered of [null, 'stopping', 'unknown'])
+    for (const answered of [null, 'stopping', 'unknown']) {
       expect(by({ state: 'terminated', hibernates: true }, answered)).toMatchObject({
         outcome: 'proof',
         evidence: { how: 'EC2 shows the instance as terminated.' },
       });
+    }
   });
-  test.each(['running', 'pending', 'stopping', 'shutting-down', 'unknown', '', 'Stopped'])('%o is none', (state) => {
-    expect(by({ state })).toEqual({ outcome: 'none', reason: `EC2 says ${state}; only stopped and terminated count` });
-  });
-  test.each(['stopping', 'running', 'unknown', ''])('one look that its answer to the order contradicts with %o is none', (answered) => {
-    expect(by({}, answered)).toEqual({ outcome: 'none', reason: `EC2 shows the instance as stopped, but answered the order with ${answered}` });
-  });
+  test.each(['running', 'pending', 'stopping', 'shutting-down', 'unknown', '', 'Stopped'])(
+    '%o is none',
+    (state) => {
+      expect(by({ state })).toEqual({
+        outcome: 'none',
+        reason: `EC2 says ${state}; only stopped and terminated count`,
+      });
+    },
+  );
+  test.each(['stopping', 'running', 'unknown', ''])(
+    'one look that its answer to the order contradicts with %o is none',
+    (answered) => {
+      expect(by({}, answered)).toEqual({
+        outcome: 'none',
+        reason: `EC2 shows the instance as stopped, but answered the order with ${answered}`,
+      });
+    },
+  );
   test('a look after an order that was refused is none', () => {
-    expect(by({}, null)).toEqual({ outcome: 'none', reason: 'EC2 shows the instance as stopped, but refused the order to stop it' });
+    expect(by({}, null)).toEqual({
+      outcome: 'none',
+      reason: 'EC2 shows the instance as stopped, but refused the order to stop it',
+    });
   });
   test.each<[string, Partial<Ec2Shown>, string]>([
-    ['that is set up to hibernate', { hibernates: true }, 'it is set up to hibernate, and its memory may have been kept'],
+    [
+      'that is set up to hibernate',
+      { hibernates: true },
+      'it is set up to hibernate, and its memory may have been kept',
+    ],
     [
       'that was hibernated',
       { reason: 'Client.UserInitiatedHibernate' },
@@ -125,16 +200,25 @@ describe('EC2', () => {
       'EC2 interrupted this Spot instance by itself (no reason given): its memory may have been kept',
     ],
   ])('an instance %s is none', (_, shown, why) => {
-    expect(by(shown)).toEqual({ outcome: 'none', reason: `EC2 shows the instance as stopped, but ${why}` });
+    expect(by(shown)).toEqual({
+      outcome: 'none',
+      reason: `EC2 shows the instance as stopped, but ${why}`,
+    });
   });
-  test.each(['', 'Client.InstanceInitiatedShutdown', 'Server.ScheduledStop'])('an instance on demand that was stopped for %o is off', (reason) => {
-    expect(by({ reason }).outcome).toBe('proof');
-  });
+  test.each(['', 'Client.InstanceInitiatedShutdown', 'Server.ScheduledStop'])(
+    'an instance on demand that was stopped for %o is off',
+    (reason) => {
+      expect(by({ reason }).outcome).toBe('proof');
+    },
+  );
   test('a Spot instance that was stopped by the order is off', () => {
     expect(by({ spot: true }).outcome).toBe('proof');
   });
   test('the state of another instance is none', () => {
-    expect(by({}, 'stopped', amber)).toEqual({ outcome: 'none', reason: `the state is of ${amber}, not of the recorded active ${cedar}` });
+    expect(by({}, 'stopped', amber)).toEqual({
+      outcome: 'none',
+      reason: `the state is of ${amber}, not of the recorded active ${cedar}`,
+    });
   });
 });
 
@@ -158,13 +242,27 @@ describe('a machine that was called off before anybody cut its power', () => {
     });
   });
   test.each<[string, NodeReport | undefined, string]>([
-    ['has reported in this term', reportOf({ node: cedar, floor: 2 }), 'its guard has reported since this term was taken'],
+    [
+      'has reported in this term',
+      reportOf({ node: cedar, floor: 2 }),
+      'its guard has reported since this term was taken',
+    ],
     ['cannot be read', undefined, 'no report of its guard can be read'],
     ['is that of another node', reportOf({ node: amber }), 'no report of its guard can be read'],
-    ['is that of another validator', reportOf({ node: cedar, validator: 'hub-2' as typeof v }), 'no report of its guard can be read'],
+    [
+      'is that of another validator',
+      reportOf({ node: cedar, validator: 'hub-2' as typeof v }),
+      'no report of its guard can be read',
+    ],
   ])('is not known to be off when the word of its guard %s', (_, report, words) => {
-    expect(judge(early, { report })).toEqual({ outcome: 'none', reason: `Redfish said Off before the power was cut, and ${words}` });
-    expect(judge(earlyHook, { report })).toEqual({ outcome: 'none', reason: `the webhook said off before the power was cut, and ${words}` });
+    expect(judge(early, { report })).toEqual({
+      outcome: 'none',
+      reason: `Redfish said Off before the power was cut, and ${words}`,
+    });
+    expect(judge(earlyHook, { report })).toEqual({
+      outcome: 'none',
+      reason: `the webhook said off before the power was cut, and ${words}`,
+    });
   });
   test('is judged by none of that when it went off after the order', () => {
     expect(judge(shown, { report: reportOf({ node: cedar, floor: 2 }) }).outcome).toBe('proof');
@@ -174,12 +272,29 @@ describe('a machine that was called off before anybody cut its power', () => {
 test('no other word than Off and off is proof, whatever it is', () => {
   const words = fc.oneof(
     fc.string(),
-    fc.constantFrom('On', 'PoweringOff', 'PoweringOn', 'Paused', 'OFF', ' Off', 'Off ', 'stopped', 'off', 'Off', 'unknown', ''),
+    fc.constantFrom(
+      'On',
+      'PoweringOff',
+      'PoweringOn',
+      'Paused',
+      'OFF',
+      ' Off',
+      'Off ',
+      'stopped',
+      'off',
+      'Off',
+      'unknown',
+      '',
+    ),
   );
   fc.assert(
     fc.property(words, fc.boolean(), (state, ordered) => {
-      expect(judge({ ...shown, state }, { ordered }).outcome === 'proof').toBe(ordered && state === 'Off');
-      expect(judge({ ...told, answered: { ...answered, state } }, { ordered }).outcome === 'proof').toBe(ordered && state === 'off');
+      expect(judge({ ...shown, state }, { ordered }).outcome === 'proof').toBe(
+        ordered && state === 'Off',
+      );
+      expect(
+        judge({ ...told, answered: { ...answered, state } }, { ordered }).outcome === 'proof',
+      ).toBe(ordered && state === 'off');
       expect(judge({ kind: 'unknown', reason: state }, { ordered }).outcome).toBe('none');
     }),
   );

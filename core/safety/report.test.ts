@@ -5,7 +5,11 @@ import { handoverOf, nodeReport, type NodeReport } from './report.ts';
 const handed = (of: { term?: number; signedIn?: number; node?: typeof amber } = {}): NodeReport =>
   reportOf({
     node: of.node ?? amber,
-    relinquished: { term: t(of.term ?? 4), watermark: null, handover: { term: t(of.signedIn ?? 3), bytes: 'dG93ZXI=' } },
+    relinquished: {
+      term: t(of.term ?? 4),
+      watermark: null,
+      handover: { term: t(of.signedIn ?? 3), bytes: 'dG93ZXI=' },
+    },
   });
 const lease = leaseOf({ term: t(4), holder: amber, releasedTerm: t(3) });
 
@@ -30,7 +34,10 @@ describe('what the fenced holder has handed over', () => {
     ['A'.repeat(21_852), false],
     ['not base64!', false],
   ])('%.12s… is read: %s', (bytes, fits) => {
-    const value = { ...handed(), relinquished: { term: 4, watermark: null, handover: { term: 3, bytes } } };
+    const value = {
+      ...handed(),
+      relinquished: { term: 4, watermark: null, handover: { term: 3, bytes } },
+    };
     expect(nodeReport.safeParse(value).success).toBe(fits);
   });
 });

@@ -2,7 +2,6 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { amber, birch, leaseOf, reportOf, t } from '../../test/support/core.ts';
 import type { NodeReport } from './report.ts';
-import { durationMs, steadyMs } from './time.ts';
 import {
   continues,
   hasEnded,
@@ -22,13 +21,16 @@ import {
   type TakeoverInput,
   type WriterState,
 } from './sole-writer.ts';
+import { durationMs, steadyMs } from './time.ts';
 
 const [me, other] = ['a'.repeat(32), 'b'.repeat(32)];
 const held = { leaseMs: durationMs(15_000), stopMs: durationMs(3_000), timed: true };
 const timing = { drift: 0.05, marginMs: durationMs(2_000) };
 const at = steadyMs;
-const stored = (of: Partial<NodeReport> = {}): NodeReport => reportOf({ writer: other, sequence: 7, after: 6, ...of });
-const own = (sequence: number, after: number): NodeReport => reportOf({ writer: me, sequence, after });
+const stored = (of: Partial<NodeReport> = {}): NodeReport =>
+  reportOf({ writer: other, sequence: 7, after: 6, ...of });
+const own = (sequence: number, after: number): NodeReport =>
+  reportOf({ writer: me, sequence, after });
 const nowAt = (ms: number, of: Partial<TakeoverInput> = {}): TakeoverInput => ({
   nowMs: at(ms),
   timing,
@@ -37,7 +39,8 @@ const nowAt = (ms: number, of: Partial<TakeoverInput> = {}): TakeoverInput => ({
   ended: false,
   ...of,
 });
-const seenAt = (ms: number, report: NodeReport | undefined): WriterState => onSeen(newWriter(me), report, at(ms));
+const seenAt = (ms: number, report: NodeReport | undefined): WriterState =>
+  onSeen(newWriter(me), report, at(ms));
 const ack = (state: WriterState, report: NodeReport, sentMs: number): WriterState =>
   onAcknowledged(onSent(state, report.sequence), report, { ...held, sentMs: at(sentMs) });
 
@@ -56,27 +59,46 @@ describe('a guard that starts', () => {
   });
   test.each<[string, Partial<NodeReport>, boolean]>([
     ['has declared no term', { armedTerm: undefined }, true],
-    ['has given up the term that it declared', { armedTerm: t(3), relinquished: { term: t(3), watermark: null } }, true],
-    ['has given up a later term', { armedTerm: t(3), relinquished: { term: t(4), watermark: null } }, true],
-    ['has given up an earlier term alone', { armedTerm: t(3), relinquished: { term: t(2), watermark: null } }, false],
+    [
+      'has given up the term that it declared',
+      { armedTerm: t(3), relinquished: { term: t(3), watermark: null } },
+      true,
+    ],
+    [
+      'has given up a later term',
+      { armedTerm: t(3), relinquished: { term: t(4), watermark: null } },
+      true,
+    ],
+    [
+      'has given up an earlier term alone',
+      { armedTerm: t(3), relinquished: { term: t(2), watermark: null } },
+      false,
+    ],
   ])('longer where that guard %s: it may live, and reports seldom', (_, of, longer) => {
     // 30,000 × 1.05 ÷ 0.95 + 2,000.
     const neededMs = longer ? 35_158 : 18_579;
     const state = seenAt(0, stored(of));
     expect(whyNotWrite(state, nowAt(neededMs - 1))).toContain(`stand still for ${neededMs} ms`);
     expect(whyNotWrite(state, nowAt(neededMs))).toBe(null);
-    expect(whyNotWrite(state, nowAt(18_578, { seldomMs: durationMs(1_000) }))).toContain('stand still for 18579 ms');
+    expect(whyNotWrite(state, nowAt(18_578, { seldomMs: durationMs(1_000) }))).toContain(
+      'stand still for 18579 ms',
+    );
     expect(whyNotWrite(state, nowAt(18_579, { seldomMs: durationMs(1_000) }))).toBe(null);
   });
   test('by the lease that the report declares, not by its own', () => {
-    expect(whyNotWrite(seenAt(0, stored({ leaseMs: 60_000 })), nowAt(60_000))).toContain('68316 ms');
+    expect(whyNotWrite(seenAt(0, stored({ leaseMs: 60_000 })), nowAt(60_000))).toContain(
+      '68316 ms',
+    );
   });
   test('begins to wait anew when the report moves, by number or by writer', () => {
     const state = seenAt(0, stored());
     expect(onSeen(state, stored(), at(9_000)).seen?.sinceMs).toBe(0);
     expect(onSeen(state, stored({ sequence: 8 }), at(9_000)).seen?.sinceMs).toBe(9_000);
     expect(onSeen(state, stored({ writer: me }), at(9_000)).seen?.sinceMs).toBe(9_000);
-    expect(onRefused(state, stored({ sequence: 8 }), at(9_000))).toMatchObject({ mode: 'new', seen: { sinceMs: 9_000 } });
+    expect(onRefused(state, stored({ sequence: 8 }), at(9_000))).toMatchObject({
+      mode: 'new',
+      seen: { sinceMs: 9_000 },
+    });
   });
   test('takes over at once what has ended here', () => {
     expect(whyNotWrite(seenAt(0, stored()), nowAt(0, { ended: true }))).toBe(null);
@@ -93,7 +115,15 @@ describe('a guard that starts', () => {
     expect(by({ ...later, term: t(3) })).toContain('NodeUnproven');
     expect(by(later)).toBe(null);
     expect(by({ ...later, phase: 'RELEASED' })).toBe(null);
-    expect(whyNotWrite(seenAt(0, stored({ armed: false, armedTerm: t(3), relinquished: { term: t(3), watermark: null } })), nowAt(1e9))).toBe(null);
+    expect(
+      whyNotWrite(
+        seenAt(
+          0,
+          stored({ armed: false, armedTerm: t(3), relinquished: { term: t(3), watermark: null } }),
+        ),
+        nowAt(1e9),
+      ),
+    ).toBe(null);
     const { armedTerm: _, ...undeclared } = stored({ armed: false });
     expect(whyNotWrite(seenAt(0, undeclared), nowAt(1e9))).toBe(null);
   });
@@ -103,13 +133,34 @@ describe('what this machine remembers', () => {
   const remembered = { writer: other, acked: 7, sent: 7, place: 'boot 1' };
   test.each<[string, NodeReport, typeof remembered | null, string | null, boolean, boolean]>([
     ['the very report, here', stored(), remembered, 'boot 1', true, true],
-    ['one that left and was not heard of', stored({ sequence: 8, after: 7 }), { ...remembered, sent: 8 }, 'boot 1', false, true],
+    [
+      'one that left and was not heard of',
+      stored({ sequence: 8, after: 7 }),
+      { ...remembered, sent: 8 },
+      'boot 1',
+      false,
+      true,
+    ],
     ['one that never arrived', stored(), { ...remembered, sent: 8 }, 'boot 1', true, true],
     ['nothing', stored(), null, 'boot 1', false, false],
     ['another boot', stored(), remembered, 'boot 2', false, true],
     ['a place that cannot be told', stored(), remembered, null, false, true],
-    ['an earlier report: a copy went on from there', stored({ sequence: 8, after: 7 }), remembered, 'boot 1', false, false],
-    ['a later report: the table was set back', stored({ sequence: 6 }), remembered, 'boot 1', false, false],
+    [
+      'an earlier report: a copy went on from there',
+      stored({ sequence: 8, after: 7 }),
+      remembered,
+      'boot 1',
+      false,
+      false,
+    ],
+    [
+      'a later report: the table was set back',
+      stored({ sequence: 6 }),
+      remembered,
+      'boot 1',
+      false,
+      false,
+    ],
     ['another writer', stored({ writer: me }), remembered, 'boot 1', false, false],
   ])('%s', (_, report, last, place, ended, goesOn) => {
     expect(hasEnded(report, last, place)).toBe(ended);
@@ -130,7 +181,9 @@ describe('what this machine remembers', () => {
     const { armedTerm: _, ...undeclared } = stored();
     expect(lostTermOf(undeclared, null)).toEqual({});
     expect(lostRecord({ armedTerm: t(1), ...lostTermOf(stored(), null) })).toBe(true);
-    expect(lostRecord({ armedTerm: t(1), relinquished: { term: t(2), watermark: null } })).toBe(false);
+    expect(lostRecord({ armedTerm: t(1), relinquished: { term: t(2), watermark: null } })).toBe(
+      false,
+    );
     expect(lostRecord({})).toBe(false);
   });
 });
@@ -176,22 +229,29 @@ describe('the writer', () => {
 
 test('of two copies that share the id and every number, one is refused as soon as both have written', () => {
   fc.assert(
-    fc.property(fc.array(fc.record({ who: fc.nat(1), heard: fc.boolean() }), { minLength: 1, maxLength: 40 }), (writes) => {
-      let item = own(1, 0);
-      const copies = [ack(seenAt(0, undefined), item, 0), ack(seenAt(0, undefined), item, 0)];
-      const heard = [0, 0];
-      for (const { who, heard: answered } of writes) {
-        const state = copies[who] as WriterState;
-        if (state.mode === 'displaced') continue;
-        const next = own(nextSequence(state), state.seen?.report?.sequence ?? 0);
-        const taken = standsOn(item, overOf(state), next.sequence);
-        if (taken) item = next;
-        copies[who] = !answered ? onSent(state, next.sequence) : taken ? ack(state, next, 0) : onRefused(onSent(state, next.sequence), item, at(0));
-        if (answered && taken) heard[who] = (heard[who] ?? 0) + 1;
-      }
-      // Whoever was answered twice has the item to itself.
-      expect(heard.filter((count) => count >= 2).length).toBeLessThan(2);
-    }),
+    fc.property(
+      fc.array(fc.record({ who: fc.nat(1), heard: fc.boolean() }), { minLength: 1, maxLength: 40 }),
+      (writes) => {
+        let item = own(1, 0);
+        const copies = [ack(seenAt(0, undefined), item, 0), ack(seenAt(0, undefined), item, 0)];
+        const heard = [0, 0];
+        for (const { who, heard: answered } of writes) {
+          const state = copies[who] as WriterState;
+          if (state.mode === 'displaced') continue;
+          const next = own(nextSequence(state), state.seen?.report?.sequence ?? 0);
+          const taken = standsOn(item, overOf(state), next.sequence);
+          if (taken) item = next;
+          copies[who] = !answered
+            ? onSent(state, next.sequence)
+            : taken
+              ? ack(state, next, 0)
+              : onRefused(onSent(state, next.sequence), item, at(0));
+          if (answered && taken) heard[who] = (heard[who] ?? 0) + 1;
+        }
+        // Whoever was answered twice has the item to itself.
+        expect(heard.filter((count) => count >= 2).length).toBeLessThan(2);
+      },
+    ),
   );
 });
 
@@ -203,16 +263,40 @@ describe('a write counts', () => {
     ['over exactly what was seen', stored(), over, 8, true],
     ['over a later report of the same guard', stored({ sequence: 8 }), over, 8, false],
     ['over the same number of another guard', stored({ writer: 'c'.repeat(32) }), over, 8, false],
-    ['over one of a guard that names none', reportOf({ sequence: 7 }), { me, base: { writer: null, sequence: 7 } }, 8, true],
-    ['over one of a guard that names itself, where none was seen', stored(), { me, base: { writer: null, sequence: 7 } }, 8, false],
+    [
+      'over one of a guard that names none',
+      reportOf({ sequence: 7 }),
+      { me, base: { writer: null, sequence: 7 } },
+      8,
+      true,
+    ],
+    [
+      'over one of a guard that names itself, where none was seen',
+      stored(),
+      { me, base: { writer: null, sequence: 7 } },
+      8,
+      false,
+    ],
     ['where an item came, over none', stored(), { me, base: null }, 8, false],
     ['over an own earlier try on the same base', own(8, 7), over, 9, true],
     ['over an own try with the same number', own(9, 7), over, 9, false],
     ['over an own later try', own(10, 7), over, 9, false],
     ['over an own try on another base', own(8, 6), over, 9, false],
     ['over an own first try, where there was no item', own(1, 0), { me, base: null }, 2, true],
-    ['over an own try that stood on something, where there was no item', own(2, 1), { me, base: null }, 3, false],
-    ['over a try of another guard on the same base', stored({ sequence: 8, after: 7 }), over, 9, false],
+    [
+      'over an own try that stood on something, where there was no item',
+      own(2, 1),
+      { me, base: null },
+      3,
+      false,
+    ],
+    [
+      'over a try of another guard on the same base',
+      stored({ sequence: 8, after: 7 }),
+      over,
+      9,
+      false,
+    ],
   ])('%s', (_name, found, base, sequence, counts) => {
     expect(standsOn(found, base, sequence)).toBe(counts);
   });
@@ -223,17 +307,25 @@ describe('what is remembered of the item', () => {
     const none = seenAt(1_000, undefined);
     expect(onSeen(none, undefined, at(9_000)).seen).toEqual({ report: undefined, sinceMs: 1_000 });
     expect(onSeen(none, stored(), at(9_000)).seen?.sinceMs).toBe(9_000);
-    expect(onSeen(seenAt(1_000, stored()), undefined, at(9_000)).seen).toEqual({ report: undefined, sinceMs: 9_000 });
+    expect(onSeen(seenAt(1_000, stored()), undefined, at(9_000)).seen).toEqual({
+      report: undefined,
+      sinceMs: 9_000,
+    });
     expect(nextSequence(none)).toBe(1);
   });
   test('who is displaced may write nothing more, and is proven no more', () => {
     const writer = ack(ack(seenAt(0, undefined), own(1, 0), 0), own(2, 1), 100);
-    expect([isProven(writer, at(200), held), whyNotWrite(writer, nowAt(200))]).toEqual([true, null]);
+    expect([isProven(writer, at(200), held), whyNotWrite(writer, nowAt(200))]).toEqual([
+      true,
+      null,
+    ]);
     const displaced = onRefused(writer, stored(), at(200));
     expect(whyNotWrite(displaced, nowAt(200))).toBe(
       'NodeCloned: another guard has this node identity; this one stays closed until it is started anew.',
     );
-    for (const timed of [true, false]) expect(isProven(displaced, at(200), { ...held, timed })).toBe(false);
+    for (const timed of [true, false]) {
+      expect(isProven(displaced, at(200), { ...held, timed })).toBe(false);
+    }
   });
   test('a guard whose report was put back to an earlier one stays closed, and says why', () => {
     const back = onRefused(seenAt(0, stored()), stored({ sequence: 6 }), at(200));
@@ -243,14 +335,23 @@ describe('what is remembered of the item', () => {
     );
   });
   test('nothing was put back for a guard that has seen no report yet', () => {
-    for (const state of [newWriter(me), seenAt(0, undefined)])
-      for (const found of [undefined, stored()])
-        expect(onRefused(state, found, at(200))).toMatchObject({ mode: 'new', wentBack: false, seen: { report: found } });
+    for (const state of [newWriter(me), seenAt(0, undefined)]) {
+      for (const found of [undefined, stored()]) {
+        expect(onRefused(state, found, at(200))).toMatchObject({
+          mode: 'new',
+          wentBack: false,
+          seen: { report: found },
+        });
+      }
+    }
   });
   test('a guard that signs on through an outage is named, when it names itself', () => {
     const told = (writer: string | undefined) =>
       whyNotWrite(
-        seenAt(0, { ...reportOf({ armed: false, armedTerm: t(1), sequence: 7 }), ...(writer === undefined ? {} : { writer }) }),
+        seenAt(0, {
+          ...reportOf({ armed: false, armedTerm: t(1), sequence: 7 }),
+          ...(writer === undefined ? {} : { writer }),
+        }),
         nowAt(60_000),
       );
     expect(told(other)).toContain(`a person states the end of ${other} here.`);
@@ -258,10 +359,23 @@ describe('what is remembered of the item', () => {
   });
   test('the declared term is given up on a disk that does not go on, unless it was given up before', () => {
     const of = (relinquished: number | null) =>
-      lostTermOf(stored({ armedTerm: t(4), ...(relinquished === null ? {} : { relinquished: { term: t(relinquished), watermark: null } }) }), null);
+      lostTermOf(
+        stored({
+          armedTerm: t(4),
+          ...(relinquished === null
+            ? {}
+            : { relinquished: { term: t(relinquished), watermark: null } }),
+        }),
+        null,
+      );
     expect(of(null)).toEqual({ relinquished: { term: 4, watermark: null } });
     expect(of(3)).toEqual({ relinquished: { term: 4, watermark: null } });
-    expect([of(4), of(5), lostTermOf(undefined, null), lostTermOf(reportOf({ armedTerm: undefined }), null)]).toEqual([{}, {}, {}, {}]);
+    expect([
+      of(4),
+      of(5),
+      lostTermOf(undefined, null),
+      lostTermOf(reportOf({ armedTerm: undefined }), null),
+    ]).toEqual([{}, {}, {}, {}]);
   });
   test('a record is lost in exactly the term that was given up', () => {
     const watermark = null;

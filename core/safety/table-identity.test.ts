@@ -1,6 +1,5 @@
 import { describe, expect, test } from 'vitest';
 import { amber, birch, cedar, leaseOf, reportOf, t, v } from '../../test/support/core.ts';
-import { steadyMs } from './time.ts';
 import { newWriter, onRefused, onSeen } from './sole-writer.ts';
 import {
   givenUp,
@@ -12,20 +11,49 @@ import {
   type TableStanding,
   type TableFacts,
 } from './table-identity.ts';
+import { steadyMs } from './time.ts';
 
 const plain: TableFacts = { id: 'table-a', restored: null };
-const copy: TableFacts = { id: 'table-b', restored: { from: 'arn:aws:dynamodb:us-east-1:1:table/baton', atMs: 0 } };
-const adoption = (of: Partial<Adoption> = {}): Adoption => ({ table: copy.id, validators: [v], without: [], by: 'me', atMs: 1, ...of });
+const copy: TableFacts = {
+  id: 'table-b',
+  restored: { from: 'arn:aws:dynamodb:us-east-1:1:table/baton', atMs: 0 },
+};
+const adoption = (of: Partial<Adoption> = {}): Adoption => ({
+  table: copy.id,
+  validators: [v],
+  without: [],
+  by: 'me',
+  atMs: 1,
+  ...of,
+});
 const nodes = [
   { id: amber, name: 'amber' },
   { id: birch, name: 'birch' },
   { id: cedar, name: 'cedar' },
 ];
 const on = (node: typeof amber, id?: string, of: Partial<PlacedReport> = {}): PlacedReport =>
-  reportOf({ node, armedTerm: undefined, ...(id === undefined ? {} : { rest: { table: id, term: 1 } }), ...of });
-const all = (id?: string): Record<string, PlacedReport | undefined> => ({ [amber]: on(amber, id), [birch]: on(birch, id), [cedar]: on(cedar, id) });
+  reportOf({
+    node,
+    armedTerm: undefined,
+    ...(id === undefined ? {} : { rest: { table: id, term: 1 } }),
+    ...of,
+  });
+const all = (id?: string): Record<string, PlacedReport | undefined> => ({
+  [amber]: on(amber, id),
+  [birch]: on(birch, id),
+  [cedar]: on(cedar, id),
+});
 const notHere = (of: Partial<TableStanding> = {}): ReturnType<typeof whyNotHere> =>
-  whyNotHere({ validator: v, nodes, table: copy, adoption: adoption(), reports: all(copy.id), lease: leaseOf(), relinquishes: true, ...of });
+  whyNotHere({
+    validator: v,
+    nodes,
+    table: copy,
+    adoption: adoption(),
+    reports: all(copy.id),
+    lease: leaseOf(),
+    relinquishes: true,
+    ...of,
+  });
 const why = (of: Partial<TableStanding> = {}): string | null => notHere(of)?.sentence ?? null;
 
 describe('a table that was never restored', () => {
@@ -53,26 +81,48 @@ describe('a restored table releases', () => {
   test.each<[string, PlacedReport | undefined, string]>([
     ['never reported', undefined, 'its guard has never reported into it'],
     ['names none', on(birch), 'its guard does not say which table it rests on'],
-    ['names the table before', on(birch, plain.id), 'its guard rests on another table, and may sign by the leases there'],
+    [
+      'names the table before',
+      on(birch, plain.id),
+      'its guard rests on another table, and may sign by the leases there',
+    ],
   ])('nobody while a node %s', (_, report, told) => {
     const reports = { ...all(copy.id), [birch]: report };
     expect(why({ reports })).toBe(`birch (${birch}) is not known to rest on this table: ${told}.`);
-    const without = [{ validator: v, node: birch, statement: 'It was terminated.', by: 'me', atMs: 1 }];
+    const without = [
+      { validator: v, node: birch, statement: 'It was terminated.', by: 'me', atMs: 1 },
+    ];
     expect(why({ reports, adoption: adoption({ without }) })).toBe(null);
-    for (const other of [{ node: cedar }, { validator: 'hub-2' as typeof v }])
-      expect(why({ reports, adoption: adoption({ without: without.map((one) => ({ ...one, ...other })) }) })).not.toBe(null);
+    for (const other of [{ node: cedar }, { validator: 'hub-2' as typeof v }]) {
+      expect(
+        why({
+          reports,
+          adoption: adoption({ without: without.map((one) => ({ ...one, ...other })) }),
+        }),
+      ).not.toBe(null);
+    }
   });
   test('instead of the recorded active too: only one that gives up its term here need not name the table', () => {
-    const where = (report: PlacedReport | undefined, relinquishes: boolean) => why({ reports: { ...all(copy.id), [amber]: report }, relinquishes });
+    const where = (report: PlacedReport | undefined, relinquishes: boolean) =>
+      why({ reports: { ...all(copy.id), [amber]: report }, relinquishes });
     expect(where(on(amber), true)).toBe(null);
-    for (const told of [where(on(amber), false), where(undefined, true), where(on(amber, plain.id), true)])
+    for (const told of [
+      where(on(amber), false),
+      where(undefined, true),
+      where(on(amber, plain.id), true),
+    ]) {
       expect(told).toContain(`amber (${amber}) is not known to rest on this table`);
+    }
   });
 });
 
 describe('a lease that was put back from a copy releases nobody', () => {
   const put = (of: Partial<PlacedReport>, node = birch): ReturnType<typeof whyNotHere> =>
-    notHere({ table: plain, reports: { ...all(plain.id), [node]: on(node, plain.id, of) }, lease: leaseOf({ term: t(1) }) });
+    notHere({
+      table: plain,
+      reports: { ...all(plain.id), [node]: on(node, plain.id, of) },
+      lease: leaseOf({ term: t(1) }),
+    });
   test('while a node holds a term that it does not know', () => {
     expect(put({ armedTerm: t(2) })).toEqual({
       sentence: `birch (${birch}) held term 2, of which this lease knows nothing: the lease was put back from a copy.`,
@@ -85,11 +135,19 @@ describe('a lease that was put back from a copy releases nobody', () => {
     expect(put({ armedTerm: t(2) }, amber)).toBe(null);
   });
   test('and the next term is above all that were seen, but for what nobody can have seen', () => {
-    const seen = [on(amber, 'a', { floor: 3 }), undefined, on(birch, 'a', { rest: { table: 'a', term: 7 } })];
+    const seen = [
+      on(amber, 'a', { floor: 3 }),
+      undefined,
+      on(birch, 'a', { rest: { table: 'a', term: 7 } }),
+    ];
     expect(termAfter(leaseOf(), seen)).toBe(8);
     expect(termAfter(leaseOf({ term: t(9) }), seen)).toBe(10);
     expect(termAfter(leaseOf(), [on(amber, 'a', { armedTerm: t(4) })])).toBe(5);
-    expect(termAfter(leaseOf(), [on(amber, 'a', { armedTerm: t(4), relinquished: { term: t(5), watermark: null } })])).toBe(6);
+    expect(
+      termAfter(leaseOf(), [
+        on(amber, 'a', { armedTerm: t(4), relinquished: { term: t(5), watermark: null } }),
+      ]),
+    ).toBe(6);
     expect(termAfter(leaseOf(), [on(amber, 'a', { floor: 1_000_001 })])).toBe(1_000_002);
     expect(termAfter(leaseOf(), [on(amber, 'a', { floor: 1_000_002 })])).toBe(2);
   });
@@ -98,19 +156,30 @@ describe('a lease that was put back from a copy releases nobody', () => {
 describe('a report that has fallen', () => {
   const [me, sent] = ['a'.repeat(32), steadyMs(0)];
   const seen = onSeen(newWriter(me), reportOf({ sequence: 7 }), sent);
-  test.each([reportOf({ sequence: 6 }), undefined])('is that of a copy, for a guard that still waits too', (found) => {
-    expect(onRefused(seen, found, sent)).toMatchObject({ mode: 'displaced', wentBack: true });
-  });
+  test.each([reportOf({ sequence: 6 }), undefined])(
+    'is that of a copy, for a guard that still waits too',
+    (found) => {
+      expect(onRefused(seen, found, sent)).toMatchObject({ mode: 'displaced', wentBack: true });
+    },
+  );
   test('and one that rises is that of another guard', () => {
-    expect(onRefused(seen, reportOf({ sequence: 8 }), sent)).toMatchObject({ mode: 'new', wentBack: false });
-    expect(onRefused({ ...seen, mode: 'writer' }, reportOf({ sequence: 7 }), sent)).toMatchObject({ mode: 'displaced', wentBack: false });
+    expect(onRefused(seen, reportOf({ sequence: 8 }), sent)).toMatchObject({
+      mode: 'new',
+      wentBack: false,
+    });
+    expect(onRefused({ ...seen, mode: 'writer' }, reportOf({ sequence: 7 }), sent)).toMatchObject({
+      mode: 'displaced',
+      wentBack: false,
+    });
   });
 });
 
 test('time proves nothing of a guard that does not read this table, or when nobody can tell', () => {
   expect(whyNoLapse(on(amber), plain)).toBe(null);
   expect(whyNoLapse(on(amber, copy.id), copy)).toBe(null);
-  for (const report of [undefined, on(amber), on(amber, plain.id)]) expect(whyNoLapse(report, copy)).toContain('restored or replaced');
+  for (const report of [undefined, on(amber), on(amber, plain.id)]) {
+    expect(whyNoLapse(report, copy)).toContain('restored or replaced');
+  }
   expect(whyNoLapse(on(amber), null)).toContain('does not tell');
 });
 

@@ -6,7 +6,9 @@ describe('a duration', () => {
     expect(durationMs(value)).toBe(value);
   });
   test.each([-1, -0.001, Number.NaN, Infinity, -Infinity])('of %d ms is none', (value) => {
-    expect(() => durationMs(value)).toThrow(new RangeError(`a duration must be a finite number of milliseconds ≥ 0, got ${value}`));
+    expect(() => durationMs(value)).toThrow(
+      new RangeError(`a duration must be a finite number of milliseconds ≥ 0, got ${value}`),
+    );
   });
 });
 

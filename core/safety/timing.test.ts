@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { holdsRows, type Row } from '../../test/support/schema.ts';
+import { askArithmetic, timingArithmetic, checkAsk, checkTiming } from '../config/check-timing.ts';
 import { BatonError } from '../errors.ts';
 import { durationMs } from './time.ts';
-import { askArithmetic, timingArithmetic, checkAsk, checkTiming } from '../config/check-timing.ts';
 import { lapseMs, timing, usablePromiseMs, type Timing } from './timing.ts';
 
 const defaults = (): Timing => timing.parse({});
@@ -69,7 +69,8 @@ describe('the guard’s duty', () => {
     expect(timingArithmetic(defaults())).toStrictEqual({
       usedMs: 10_000,
       safe: true,
-      sentence: 'poll 3000 + read timeout 2000 + stop 3000 + margin 2000 = 10000 ms < lease 15000 ms; a silent guard has stopped after 18579 ms',
+      sentence:
+        'poll 3000 + read timeout 2000 + stop 3000 + margin 2000 = 10000 ms < lease 15000 ms; a silent guard has stopped after 18579 ms',
     });
     const same = defaults();
     expect(checkTiming(same)).toBe(same);
@@ -104,7 +105,12 @@ describe('policy ask', () => {
   test('a promise is good for less than it says', () => {
     expect(usablePromiseMs(durationMs(15_000), of())).toBe(8_571);
     expect(usablePromiseMs(durationMs(5_000), of())).toBe(0);
-    expect(usablePromiseMs(durationMs(4), of({ drift: 0.33, stopMs: durationMs(0), marginMs: durationMs(0) }))).toBe(2);
+    expect(
+      usablePromiseMs(
+        durationMs(4),
+        of({ drift: 0.33, stopMs: durationMs(0), marginMs: durationMs(0) }),
+      ),
+    ).toBe(2);
   });
   test('the defaults leave time to ask', () => {
     expect(askArithmetic(of())).toEqual({
@@ -114,21 +120,24 @@ describe('policy ask', () => {
     });
     expect(checkAsk(of())).toEqual(of());
   });
-  test.each<Partial<Timing>>([{ leaseMs: durationMs(12_000) }, { promiseMs: durationMs(13_264) }, { pollMs: durationMs(4_571) }])(
-    'what leaves none is refused: %o',
-    (more) => {
-      expect(askArithmetic(of(more)).safe).toBe(false);
-      expect(askArithmetic(of(more)).sentence).toContain('both must be longer');
-      expect(() => checkAsk(of(more))).toThrow(
-        expect.objectContaining({
-          code: 'TimingUnsafe',
-          field: 'timing.promiseMs',
-          message: expect.stringContaining('unsafe timing for onControlPlaneLoss ask: poll') as string,
-          fix: 'Raise timing.promiseMs or leaseMs, or lower pollMs, readTimeoutMs, stopMs or marginMs, until there is time to ask.',
-        }) as Error,
-      );
-    },
-  );
+  test.each<Partial<Timing>>([
+    { leaseMs: durationMs(12_000) },
+    { promiseMs: durationMs(13_264) },
+    { pollMs: durationMs(4_571) },
+  ])('what leaves none is refused: %o', (more) => {
+    expect(askArithmetic(of(more)).safe).toBe(false);
+    expect(askArithmetic(of(more)).sentence).toContain('both must be longer');
+    expect(() => checkAsk(of(more))).toThrow(
+      expect.objectContaining({
+        code: 'TimingUnsafe',
+        field: 'timing.promiseMs',
+        message: expect.stringContaining(
+          'unsafe timing for onControlPlaneLoss ask: poll',
+        ) as string,
+        fix: 'Raise timing.promiseMs or leaseMs, or lower pollMs, readTimeoutMs, stopMs or marginMs, until there is time to ask.',
+      }) as Error,
+    );
+  });
   test('one millisecond more is enough', () => {
     expect(askArithmetic(of({ leaseMs: durationMs(12_001) })).safe).toBe(true);
     expect(askArithmetic(of({ promiseMs: durationMs(13_265) })).safe).toBe(true);

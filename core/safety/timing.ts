@@ -3,7 +3,10 @@ import { durationMs, type DurationMs } from './time.ts';
 
 const ms = (max: number) => z.number().int().min(1).max(max).transform(durationMs);
 
-/** No guard promises for longer. One that has just started may have promised so much in its last life. */
+/**
+ * No guard promises for longer. One that has just started may have promised so much in its last
+ * life.
+ */
 export const longestPromiseMs = durationMs(60_000);
 
 /** Every duration of one validator, in milliseconds; all are checked together by `checkTiming`. */
@@ -12,7 +15,9 @@ export const timing = z.strictObject({
   probeMs: ms(60_000).prefault(5_000),
   /** How often the guard reads the lease while nothing happens. */
   pollMs: ms(60_000).prefault(3_000),
-  /** How often the guard reads it while a phase is moving, and after a call (core/guard/pace.ts). */
+  /**
+   * How often the guard reads it while a phase is moving, and after a call (core/guard/pace.ts).
+   */
   movingPollMs: ms(60_000).prefault(200),
   readTimeoutMs: ms(60_000).prefault(2_000),
   /** Longest time the guard may need to close the gate and stop the validator. */
@@ -32,7 +37,10 @@ export const timing = z.strictObject({
   /** When `fence` gives up and asks a person or reinstates. */
   fenceDeadlineMs: ms(3_600_000).prefault(120_000),
   verifyDeadlineMs: ms(3_600_000).prefault(120_000),
-  /** How long a switchover waits at most for a time in which nothing is due of the validator, on chains that tell it ahead; 0: not at all. */
+  /**
+   * How long a switchover waits at most for a time in which nothing is due of the validator, on
+   * chains that tell it ahead; 0: not at all.
+   */
   quietWaitMs: z.number().int().min(0).max(3_600_000).transform(durationMs).prefault(600_000),
   /** How long the fenced node stays in quarantine before `rejoin`. */
   quarantineMs: ms(86_400_000).prefault(1_000),
@@ -42,15 +50,25 @@ export const timing = z.strictObject({
 export type Timing = z.infer<typeof timing>;
 
 /**
- * How long after an acknowledged TakeTerm an armed guard with this lease length has surely stopped: lease × (1 + drift) ÷ (1 − drift) + margin.
- * Two clocks may be wrong at once: the guard's may run slow, so that it holds longer, and the one that measures the wait may run fast.
+ * How long after an acknowledged TakeTerm an armed guard with this lease length has surely stopped:
+ * lease × (1 + drift) ÷ (1 − drift) + margin. Two clocks may be wrong at once: the guard's may run
+ * slow, so that it holds longer, and the one that measures the wait may run fast.
  */
 export const lapseMs = (leaseMs: DurationMs, of: Pick<Timing, 'drift' | 'marginMs'>): DurationMs =>
   durationMs(Math.ceil((leaseMs * (1 + of.drift)) / (1 - of.drift)) + of.marginMs);
 
 /**
- * How long after its question a holder may sign by a promise: promise × (1 − drift) ÷ (1 + drift) − stop − margin. The clock of the guard that
- * promised may run fast, so that its promise is over early, and the holder's may run slow.
+ * How long after its question a holder may sign by a promise: promise × (1 − drift) ÷ (1 + drift) −
+ * stop − margin. The clock of the guard that promised may run fast, so that its promise is over
+ * early, and the holder's may run slow.
  */
-export const usablePromiseMs = (promiseMs: DurationMs, of: Pick<Timing, 'drift' | 'stopMs' | 'marginMs'>): DurationMs =>
-  durationMs(Math.max(0, Math.floor((promiseMs * (1 - of.drift)) / (1 + of.drift)) - of.stopMs - of.marginMs));
+export const usablePromiseMs = (
+  promiseMs: DurationMs,
+  of: Pick<Timing, 'drift' | 'stopMs' | 'marginMs'>,
+): DurationMs =>
+  durationMs(
+    Math.max(
+      0,
+      Math.floor((promiseMs * (1 - of.drift)) / (1 + of.drift)) - of.stopMs - of.marginMs,
+    ),
+  );

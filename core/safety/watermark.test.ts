@@ -19,7 +19,12 @@ import {
   type Watermark,
 } from './watermark.ts';
 
-const at = (height: number, round: number, step: number): Watermark => ({ kind: 'consensus', height, round, step });
+const at = (height: number, round: number, step: number): Watermark => ({
+  kind: 'consensus',
+  height,
+  round,
+  step,
+});
 const consensus: DutyNumbering = { kind: 'consensus' };
 const slots: DutyNumbering = { kind: 'slot' };
 const slot = (value: number): Watermark => ({ kind: 'slot', slot: value });
@@ -36,7 +41,9 @@ test.each([
 });
 
 test('watermarks of two kinds have no order', () => {
-  expect(() => compare(at(1, 0, 0), slot(1))).toThrow(new RangeError('a consensus watermark cannot be compared with a slot one'));
+  expect(() => compare(at(1, 0, 0), slot(1))).toThrow(
+    new RangeError('a consensus watermark cannot be compared with a slot one'),
+  );
 });
 
 test('compare is a total order, as that of the digits written in a row', () => {
@@ -51,8 +58,13 @@ test('compare is a total order, as that of the digits written in a row', () => {
 });
 
 test('two marks are the same in every part, and of one kind', () => {
-  expect([isSameMark(at(5, 0, 1), at(5, 0, 1)), isSameMark(slot(5), slot(5))]).toEqual([true, true]);
-  for (const other of [at(5, 0, 2), at(5, 0, 0), slot(5)]) expect(isSameMark(at(5, 0, 1), other)).toBe(false);
+  expect([isSameMark(at(5, 0, 1), at(5, 0, 1)), isSameMark(slot(5), slot(5))]).toEqual([
+    true,
+    true,
+  ]);
+  for (const other of [at(5, 0, 2), at(5, 0, 0), slot(5)]) {
+    expect(isSameMark(at(5, 0, 1), other)).toBe(false);
+  }
 });
 
 test('just below a duty lies the step before it, where there is one', () => {
@@ -73,23 +85,38 @@ test('highest never falls', () => {
 
 describe('the floor of the next holder', () => {
   test('is exact when the proof carries it', () => {
-    expect(watermarkAfter({ duty: consensus, evidence: { watermark: at(7, 1, 2) }, head: 9, margin: 2 })).toEqual(at(7, 1, 2));
+    expect(
+      watermarkAfter({ duty: consensus, evidence: { watermark: at(7, 1, 2) }, head: 9, margin: 2 }),
+    ).toEqual(at(7, 1, 2));
   });
   test('is the head and a margin, at its last round and step, when it does not', () => {
-    expect(watermarkAfter({ duty: consensus, evidence: {}, head: 9, margin: 2 })).toEqual(at(11, 2_147_483_647, 3));
+    expect(watermarkAfter({ duty: consensus, evidence: {}, head: 9, margin: 2 })).toEqual(
+      at(11, 2_147_483_647, 3),
+    );
     expect(watermarkAfter({ duty: slots, evidence: {}, head: 9, margin: 2 })).toEqual(slot(11));
-    expect(watermarkAfter({ duty: slots, evidence: { watermark: at(7, 1, 2) }, head: 0, margin: 2 })).toEqual(slot(2));
+    expect(
+      watermarkAfter({ duty: slots, evidence: { watermark: at(7, 1, 2) }, head: 0, margin: 2 }),
+    ).toEqual(slot(2));
   });
   test('is unknown without either', () => {
     expect(watermarkAfter({ duty: consensus, evidence: {}, head: null, margin: 2 })).toBe(null);
-    expect(watermarkAfter({ duty: consensus, evidence: { watermark: slot(3) }, head: null, margin: 2 })).toBe(null);
-    expect(watermarkAfter({ duty: consensus, evidence: {}, head: Number.NaN, margin: 2 })).toBe(null);
+    expect(
+      watermarkAfter({ duty: consensus, evidence: { watermark: slot(3) }, head: null, margin: 2 }),
+    ).toBe(null);
+    expect(watermarkAfter({ duty: consensus, evidence: {}, head: Number.NaN, margin: 2 })).toBe(
+      null,
+    );
     expect(watermarkAfter({ duty: consensus, evidence: {}, head: -1, margin: 2 })).toBe(null);
-    expect(watermarkAfter({ duty: slots, evidence: {}, head: Number.MAX_SAFE_INTEGER - 1, margin: 2 })).toBe(null);
+    expect(
+      watermarkAfter({ duty: slots, evidence: {}, head: Number.MAX_SAFE_INTEGER - 1, margin: 2 }),
+    ).toBe(null);
   });
   describe('when the vantages lag', () => {
-    const after = (head: number | null, heights: (number | null | undefined)[], duty: DutyNumbering = slots) =>
-      watermarkAfter({ duty, evidence: {}, head, margin: 2, nodes: { heights, maxLag: 5 } });
+    const after = (
+      head: number | null,
+      heights: (number | null | undefined)[],
+      duty: DutyNumbering = slots,
+    ) => watermarkAfter({ duty, evidence: {}, head, margin: 2, nodes: { heights, maxLag: 5 } });
     test.each<[string, number, (number | null | undefined)[], number]>([
       ['nodes that know no more change nothing', 100, [100, 7], 102],
       ['nodes that cannot tell change nothing', 100, [null, undefined], 102],
@@ -108,24 +135,46 @@ describe('the floor of the next holder', () => {
       expect(after(null, [103])).toBe(null);
     });
     test('an exact last duty needs neither', () => {
-      const exact = { duty: slots, evidence: { watermark: slot(7) }, head: 9, margin: 2, nodes: { heights: [1_000], maxLag: 5 } } as const;
+      const exact = {
+        duty: slots,
+        evidence: { watermark: slot(7) },
+        head: 9,
+        margin: 2,
+        nodes: { heights: [1_000], maxLag: 5 },
+      } as const;
       expect(watermarkAfter(exact)).toEqual(slot(7));
     });
     test('the floor is above everything that any honest node has seen, or there is none', () => {
       const height = fc.nat({ max: 1_000 });
       fc.assert(
-        fc.property(height, height, height, fc.nat({ max: 50 }), fc.integer({ min: 1, max: 50 }), (head, one, other, maxLag, margin) => {
-          const floor = watermarkAfter({ duty: slots, evidence: {}, head, margin, nodes: { heights: [one, other], maxLag } });
-          expect(floor === null).toBe(Math.max(one, other) > head + maxLag);
-          if (floor) expect(heightOf(floor)).toBe(Math.max(head, one, other) + margin);
-        }),
+        fc.property(
+          height,
+          height,
+          height,
+          fc.nat({ max: 50 }),
+          fc.integer({ min: 1, max: 50 }),
+          (head, one, other, maxLag, margin) => {
+            const floor = watermarkAfter({
+              duty: slots,
+              evidence: {},
+              head,
+              margin,
+              nodes: { heights: [one, other], maxLag },
+            });
+            expect(floor === null).toBe(Math.max(one, other) > head + maxLag);
+            if (floor) expect(heightOf(floor)).toBe(Math.max(head, one, other) + margin);
+          },
+        ),
       );
     });
   });
 });
 
 describe('one duty', () => {
-  const duty = (height: number, round: number, step: number, content = 'a'): LastDuty => ({ watermark: at(height, round, step), content });
+  const duty = (height: number, round: number, step: number, content = 'a'): LastDuty => ({
+    watermark: at(height, round, step),
+    content,
+  });
   test.each([
     ['a higher one is signed', duty(5, 0, 1), null, duty(5, 0, 2), 'sign'],
     ['the same again is repeated', duty(5, 0, 2), null, duty(5, 0, 2), 'repeat'],
@@ -136,9 +185,27 @@ describe('one duty', () => {
     ['the floor itself is refused', null, at(5, 0, 2), duty(5, 0, 2), 'refuse'],
     ['below the floor is refused', null, at(5, 0, 2), duty(5, 0, 1), 'refuse'],
     ['above the floor is signed', null, at(5, 0, 2), duty(5, 0, 3), 'sign'],
-    ['above the last one but at the floor is refused', duty(5, 0, 1), at(5, 0, 3), duty(5, 0, 3), 'refuse'],
-    ['above the last one and the floor is signed', duty(5, 0, 1), at(5, 0, 2), duty(5, 0, 3), 'sign'],
-    ['the last one again is repeated below a floor too', duty(5, 0, 2), at(6, 0, 3), duty(5, 0, 2), 'repeat'],
+    [
+      'above the last one but at the floor is refused',
+      duty(5, 0, 1),
+      at(5, 0, 3),
+      duty(5, 0, 3),
+      'refuse',
+    ],
+    [
+      'above the last one and the floor is signed',
+      duty(5, 0, 1),
+      at(5, 0, 2),
+      duty(5, 0, 3),
+      'sign',
+    ],
+    [
+      'the last one again is repeated below a floor too',
+      duty(5, 0, 2),
+      at(6, 0, 3),
+      duty(5, 0, 2),
+      'repeat',
+    ],
     ['the first ever is signed', null, null, duty(1, 0, 1), 'sign'],
   ] as const)('%s', (_, last, floor, next, expected) => {
     expect(judgeDuty({ last, floor, duty: next })).toBe(expected);
@@ -183,7 +250,9 @@ describe('the floor of a new term', () => {
   });
   test('never falls below the one before', () => {
     expect(floorAfter({ ...of, before: at(12, 0, 1) })).toEqual(at(12, 0, 1));
-    expect(floorAfter({ ...of, evidence: { watermark: at(7, 1, 2) }, before: at(12, 0, 1) })).toEqual(at(12, 0, 1));
+    expect(
+      floorAfter({ ...of, evidence: { watermark: at(7, 1, 2) }, before: at(12, 0, 1) }),
+    ).toEqual(at(12, 0, 1));
   });
   test('is unknown when nobody knows what was signed, whatever the one before', () => {
     expect(floorAfter({ ...of, head: null, before: at(12, 0, 1) })).toBe(null);
@@ -194,7 +263,11 @@ describe('the floor of a new term', () => {
 });
 
 test.each<[Watermark, string, string]>([
-  [{ kind: 'consensus', height: 12, round: 1, step: 2 }, 'height 12, round 1, step 2', 'consensus-12-1-2'],
+  [
+    { kind: 'consensus', height: 12, round: 1, step: 2 },
+    'height 12, round 1, step 2',
+    'consensus-12-1-2',
+  ],
   [{ kind: 'slot', slot: 98 }, 'slot 98', 'slot-98'],
 ])('a duty in words, and as one', (mark, words, word) => {
   expect([dutyOf(mark), markWord(mark)]).toEqual([words, word]);
@@ -203,7 +276,9 @@ test.each<[Watermark, string, string]>([
 describe('the exact duty of a proof', () => {
   test('is what it says when nothing shows that the disk is old', () => {
     expect(soundMark({ mark: at(7, 1, 2), before: null, signedAbove: false })).toEqual(at(7, 1, 2));
-    expect(soundMark({ mark: at(7, 1, 2), before: at(7, 1, 2), signedAbove: false })).toEqual(at(7, 1, 2));
+    expect(soundMark({ mark: at(7, 1, 2), before: at(7, 1, 2), signedAbove: false })).toEqual(
+      at(7, 1, 2),
+    );
     expect(soundMark({ mark: undefined, before: null, signedAbove: false })).toBe(undefined);
     expect(soundMark({ mark: undefined, before: at(7, 1, 2), signedAbove: false })).toBe(undefined);
   });
@@ -216,29 +291,45 @@ describe('the exact duty of a proof', () => {
     expect(soundMark({ mark: at(7, 1, 2), before, signedAbove })).toBe(undefined);
   });
   test('ends where a signature above would contradict it', () => {
-    expect([endOf(at(7, 0, 1), consensus), endOf(at(7, 0, 2), consensus), endOf(at(7, 0, 3), consensus), endOf(slot(7), consensus)]).toEqual([
-      6, 6, 7, 7,
-    ]);
+    expect([
+      endOf(at(7, 0, 1), consensus),
+      endOf(at(7, 0, 2), consensus),
+      endOf(at(7, 0, 3), consensus),
+      endOf(slot(7), consensus),
+    ]).toEqual([6, 6, 7, 7]);
   });
 });
 
 describe('Ethereum: slot, source and target are apart', () => {
   const eth: DutyNumbering = { kind: 'eip3076', slotsPerEpoch: 32 };
-  const mark = (slot: number, source: number, target: number): Watermark => ({ kind: 'eip3076', slot, source, target });
+  const mark = (slot: number, source: number, target: number): Watermark => ({
+    kind: 'eip3076',
+    slot,
+    source,
+    target,
+  });
   test('one covers another when no part of it is lower', () => {
     expect(covers(mark(5, 3, 4), mark(5, 3, 4))).toBe(true);
     expect(covers(mark(6, 3, 4), mark(5, 3, 4))).toBe(true);
     expect(covers(mark(9, 3, 3), mark(5, 3, 4))).toBe(false);
     expect(covers(mark(9, 2, 9), mark(5, 3, 4))).toBe(false);
     expect(covers(mark(4, 9, 9), mark(5, 3, 4))).toBe(false);
-    expect(() => covers(mark(1, 1, 1), slot(1))).toThrow(new RangeError('a eip3076 watermark cannot be compared with a slot one'));
+    expect(() => covers(mark(1, 1, 1), slot(1))).toThrow(
+      new RangeError('a eip3076 watermark cannot be compared with a slot one'),
+    );
   });
   test('the others cover what is not above them', () => {
-    expect([covers(at(5, 0, 2), at(5, 0, 2)), covers(at(5, 0, 1), at(5, 0, 2)), covers(at(5, 1, 1), at(5, 0, 2))]).toEqual([true, false, true]);
+    expect([
+      covers(at(5, 0, 2), at(5, 0, 2)),
+      covers(at(5, 0, 1), at(5, 0, 2)),
+      covers(at(5, 1, 1), at(5, 0, 2)),
+    ]).toEqual([true, false, true]);
     expect([covers(slot(5), slot(5)), covers(slot(4), slot(5))]).toEqual([true, false]);
   });
   test('they have no order', () => {
-    expect(() => compare(mark(1, 1, 1), mark(1, 1, 1))).toThrow(new RangeError('two eip3076 watermarks have no order'));
+    expect(() => compare(mark(1, 1, 1), mark(1, 1, 1))).toThrow(
+      new RangeError('two eip3076 watermarks have no order'),
+    );
   });
   test('the highest of two is that of each part', () => {
     expect(highest(mark(5, 3, 4), mark(9, 1, 2))).toEqual(mark(9, 3, 4));
@@ -248,20 +339,39 @@ describe('Ethereum: slot, source and target are apart', () => {
     expect(() => highest(mark(5, 3, 4), slot(1))).toThrow(RangeError);
   });
   test('from the head: an attestation in a slot is for its epoch, its source an epoch before, and the node may have been an epoch further', () => {
-    expect(watermarkAfter({ duty: eth, evidence: {}, head: 61, margin: 2 })).toEqual(mark(63, 1, 2));
-    expect(watermarkAfter({ duty: eth, evidence: {}, head: 62, margin: 2 })).toEqual(mark(64, 2, 3));
-    expect(watermarkAfter({ duty: eth, evidence: { watermark: mark(7, 1, 2) }, head: 62, margin: 2 })).toEqual(mark(7, 1, 2));
-    expect(watermarkAfter({ duty: eth, evidence: { watermark: slot(7) }, head: 62, margin: 2 })).toEqual(mark(64, 2, 3));
+    expect(watermarkAfter({ duty: eth, evidence: {}, head: 61, margin: 2 })).toEqual(
+      mark(63, 1, 2),
+    );
+    expect(watermarkAfter({ duty: eth, evidence: {}, head: 62, margin: 2 })).toEqual(
+      mark(64, 2, 3),
+    );
+    expect(
+      watermarkAfter({ duty: eth, evidence: { watermark: mark(7, 1, 2) }, head: 62, margin: 2 }),
+    ).toEqual(mark(7, 1, 2));
+    expect(
+      watermarkAfter({ duty: eth, evidence: { watermark: slot(7) }, head: 62, margin: 2 }),
+    ).toEqual(mark(64, 2, 3));
   });
   test('no duty up to that slot lies above the mark, whatever the epochs', () => {
     fc.assert(
-      fc.property(fc.nat(10_000), fc.integer({ min: 1, max: 64 }), fc.nat(10_000), fc.nat(400), (head, slotsPerEpoch, signedAt, back) => {
-        fc.pre(signedAt <= head + 2);
-        const floor = watermarkAfter({ duty: { kind: 'eip3076', slotsPerEpoch }, evidence: {}, head, margin: 2 });
-        const target = Math.floor(signedAt / slotsPerEpoch);
-        const signed = mark(signedAt, Math.max(0, target - 1 - back), target);
-        expect(floor !== null && covers(floor, signed)).toBe(true);
-      }),
+      fc.property(
+        fc.nat(10_000),
+        fc.integer({ min: 1, max: 64 }),
+        fc.nat(10_000),
+        fc.nat(400),
+        (head, slotsPerEpoch, signedAt, back) => {
+          fc.pre(signedAt <= head + 2);
+          const floor = watermarkAfter({
+            duty: { kind: 'eip3076', slotsPerEpoch },
+            evidence: {},
+            head,
+            margin: 2,
+          });
+          const target = Math.floor(signedAt / slotsPerEpoch);
+          const signed = mark(signedAt, Math.max(0, target - 1 - back), target);
+          expect(floor !== null && covers(floor, signed)).toBe(true);
+        },
+      ),
     );
   });
   test('an attestation of its target may land in any slot of that epoch', () => {
@@ -276,7 +386,8 @@ describe('Ethereum: slot, source and target are apart', () => {
     expect(heightOf(mark(70, 1, 2))).toBe(70);
   });
   test('a mark below the floor of its own term in any part is none', () => {
-    const of = (before: Watermark) => soundMark({ mark: mark(70, 1, 2), before, signedAbove: false });
+    const of = (before: Watermark) =>
+      soundMark({ mark: mark(70, 1, 2), before, signedAbove: false });
     expect(of(mark(60, 1, 2))).toEqual(mark(70, 1, 2));
     expect(of(mark(60, 1, 3))).toBe(undefined);
     expect(of(mark(60, 2, 2))).toBe(undefined);

@@ -4,12 +4,19 @@ import * as z from 'zod';
 const counter = z.number().int().min(0).max(Number.MAX_SAFE_INTEGER);
 
 /** Ethereum: slot of a block, source and target epoch of a vote. */
-export const eip3076 = z.strictObject({ kind: z.literal('eip3076'), slot: counter, source: counter, target: counter });
+export const eip3076 = z.strictObject({
+  kind: z.literal('eip3076'),
+  slot: counter,
+  source: counter,
+  target: counter,
+});
 
 /**
  * The highest duty that may have been signed. Only marks of one kind can be compared.
  *
- * `consensus` is CometBFT's height, round and step. `slot` is one counter, for any daemon with numbered duties. `eip3076` is Ethereum's highest block slot, source epoch and target epoch over all keys; each part is compared by itself.
+ * `consensus` is CometBFT's height, round and step. `slot` is one counter, for any daemon with
+ * numbered duties. `eip3076` is Ethereum's highest block slot, source epoch and target epoch over
+ * all keys; each part is compared by itself.
  */
 export const watermark = z.discriminatedUnion('kind', [
   z.strictObject({
@@ -25,18 +32,26 @@ export const watermark = z.discriminatedUnion('kind', [
 export type Watermark = z.infer<typeof watermark>;
 
 /** The counter of a mark that the head of its chain is compared with: its height or its slot. */
-export const heightOf = (mark: Watermark): number => (mark.kind === 'consensus' ? mark.height : mark.slot);
+export const heightOf = (mark: Watermark): number =>
+  mark.kind === 'consensus' ? mark.height : mark.slot;
 
 /** How a chain numbers its duties. */
 export type DutyNumbering =
   | { readonly kind: 'consensus' }
   | { readonly kind: 'slot' }
-  | { readonly kind: 'eip3076'; /** Slots of one epoch: 32, on some networks fewer. */ readonly slotsPerEpoch: number };
+  | {
+      readonly kind: 'eip3076';
+      /** Slots of one epoch: 32, on some networks fewer. */ readonly slotsPerEpoch: number;
+    };
 
 /** In words. */
 export const dutyOf = (mark: Watermark): string => {
-  if (mark.kind === 'consensus') return `height ${mark.height}, round ${mark.round}, step ${mark.step}`;
-  return mark.kind === 'slot' ? `slot ${mark.slot}` : `slot ${mark.slot}, source ${mark.source}, target ${mark.target}`;
+  if (mark.kind === 'consensus') {
+    return `height ${mark.height}, round ${mark.round}, step ${mark.step}`;
+  }
+  return mark.kind === 'slot'
+    ? `slot ${mark.slot}`
+    : `slot ${mark.slot}, source ${mark.source}, target ${mark.target}`;
 };
 
 const highestRound = 2_147_483_647;
@@ -48,10 +63,13 @@ const parts = (mark: Watermark): readonly [number, number, number] => {
 };
 
 /** As one word, for parameters of commands. */
-export const markWord = (mark: Watermark): string => (mark.kind === 'slot' ? `slot-${mark.slot}` : `${mark.kind}-${parts(mark).join('-')}`);
+export const markWord = (mark: Watermark): string =>
+  mark.kind === 'slot' ? `slot-${mark.slot}` : `${mark.kind}-${parts(mark).join('-')}`;
 
 const sameKind = (a: Watermark, b: Watermark): void => {
-  if (a.kind !== b.kind) throw new RangeError(`a ${a.kind} watermark cannot be compared with a ${b.kind} one`);
+  if (a.kind !== b.kind) {
+    throw new RangeError(`a ${a.kind} watermark cannot be compared with a ${b.kind} one`);
+  }
 };
 
 /**
@@ -63,7 +81,9 @@ export const compare = (a: Watermark, b: Watermark): -1 | 0 | 1 => {
   if (a.kind === 'eip3076') throw new RangeError('two eip3076 watermarks have no order');
   const [height, round, step] = parts(a);
   const [otherHeight, otherRound, otherStep] = parts(b);
-  return (Math.sign(height - otherHeight) || Math.sign(round - otherRound) || Math.sign(step - otherStep)) as -1 | 0 | 1;
+  return (Math.sign(height - otherHeight) ||
+    Math.sign(round - otherRound) ||
+    Math.sign(step - otherStep)) as -1 | 0 | 1;
 };
 
 /**
@@ -78,7 +98,8 @@ export const covers = (a: Watermark, b: Watermark): boolean => {
 };
 
 /** True when two marks, of whatever kinds, are the same. */
-export const isSameMark = (a: Watermark, b: Watermark): boolean => a.kind === b.kind && covers(a, b) && covers(b, a);
+export const isSameMark = (a: Watermark, b: Watermark): boolean =>
+  a.kind === b.kind && covers(a, b) && covers(b, a);
 
 /** What covers both and nothing more; null is below everything. */
 export const highest = (a: Watermark | null, b: Watermark | null): Watermark | null => {
@@ -86,7 +107,12 @@ export const highest = (a: Watermark | null, b: Watermark | null): Watermark | n
   if (covers(a, b)) return a;
   if (a.kind !== 'eip3076') return b;
   const [slot, source, target] = parts(b);
-  return { kind: a.kind, slot: Math.max(a.slot, slot), source: Math.max(a.source, source), target: Math.max(a.target, target) };
+  return {
+    kind: a.kind,
+    slot: Math.max(a.slot, slot),
+    source: Math.max(a.source, source),
+    target: Math.max(a.target, target),
+  };
 };
 
 export interface NodeHeights {
@@ -95,27 +121,36 @@ export interface NodeHeights {
   readonly maxLag: number;
 }
 
-/** The head, raised to what the nodes report: vantages that lag would put the floor below what the fenced node signed. A node more than `maxLag` ahead gives NaN and no release, because either side may be wrong and a floor that is too high stays. */
+/**
+ * The head, raised to what the nodes report: vantages that lag would put the floor below what the
+ * fenced node signed. A node more than `maxLag` ahead gives NaN and no release, because either side
+ * may be wrong and a floor that is too high stays.
+ */
 const headWith = (head: number, nodes: NodeHeights | undefined): number => {
   const highestSeen = Math.max(head, ...(nodes?.heights ?? []).map((height) => height ?? head));
   return highestSeen > head + (nodes?.maxLag ?? 0) ? Number.NaN : highestSeen;
 };
 
 /**
- * All that may have been signed up to a height or slot. An attestation in a slot is for the epoch of that slot, and its source is an epoch before its
- * target; whoever was ahead of the head may have been an epoch further.
+ * All that may have been signed up to a height or slot. An attestation in a slot is for the epoch
+ * of that slot, and its source is an epoch before its target; whoever was ahead of the head may
+ * have been an epoch further.
  */
 export const markUpTo = (reached: number, duty: DutyNumbering): Watermark => {
-  if (duty.kind === 'consensus') return { kind: duty.kind, height: reached, round: highestRound, step: lastStep };
+  if (duty.kind === 'consensus') {
+    return { kind: duty.kind, height: reached, round: highestRound, step: lastStep };
+  }
   if (duty.kind === 'slot') return { kind: duty.kind, slot: reached };
   const epoch = Math.floor(reached / duty.slotsPerEpoch);
   return { kind: duty.kind, slot: reached, source: epoch, target: epoch + 1 };
 };
 
 /**
- * The floor for the next holder: the exact last duty when the proof carries it, else the head seen after the proof plus a margin, else null.
- * Null means that nobody knows what was signed: no release.
- * @param head highest head over the vantages, read after the fence was proven; null when too few answered.
+ * The floor for the next holder: the exact last duty when the proof carries it, else the head seen
+ * after the proof plus a margin, else null. Null means that nobody knows what was signed: no
+ * release.
+ * @param head highest head over the vantages, read after the fence was proven; null when too few
+ * answered.
  * @param margin how far the fenced node may have been ahead of that head, in heights or slots.
  * @param nodes how far the fenced node and the candidate said they were: see headWith.
  */
@@ -134,27 +169,34 @@ export const watermarkAfter = (of: {
 };
 
 /**
- * The floor that a new term is given: what may have been signed, and never below the floor of the term before. Null: no release.
+ * The floor that a new term is given: what may have been signed, and never below the floor of the
+ * term before. Null: no release.
  * @throws RangeError when the floor before is of another kind: nobody can tell which is higher.
  */
-export const floorAfter = (of: Parameters<typeof watermarkAfter>[0] & { readonly before: Watermark | null }): Watermark | null => {
+export const floorAfter = (
+  of: Parameters<typeof watermarkAfter>[0] & { readonly before: Watermark | null },
+): Watermark | null => {
   const reached = watermarkAfter(of);
   return reached === null ? null : highest(of.before, reached);
 };
 
 /**
- * A signature of the validator above this height shows that the mark is not its last duty. A precommit is the last step that lands; an attestation
- * for an epoch may land for any slot of it.
+ * A signature of the validator above this height shows that the mark is not its last duty. A
+ * precommit is the last step that lands; an attestation for an epoch may land for any slot of it.
  */
 export const endOf = (mark: Watermark, duty: DutyNumbering): number => {
   if (mark.kind === 'consensus') return mark.step < lastStep ? mark.height - 1 : mark.height;
-  return mark.kind === 'eip3076' && duty.kind === 'eip3076' ? Math.max(mark.slot, (mark.target + 1) * duty.slotsPerEpoch - 1) : mark.slot;
+  return mark.kind === 'eip3076' && duty.kind === 'eip3076'
+    ? Math.max(mark.slot, (mark.target + 1) * duty.slotsPerEpoch - 1)
+    : mark.slot;
 };
 
 /**
- * The exact last duty that a proof carries, if it can be. A disk that came back from a snapshot tells an old one: below the floor of its own
- * term, or below what the chain shows. Then it is none, and the head counts.
- * @param of.signedAbove whether the chain shows a signature above `endOf` the mark; null when nobody can tell.
+ * The exact last duty that a proof carries, if it can be. A disk that came back from a snapshot
+ * tells an old one: below the floor of its own term, or below what the chain shows. Then it is
+ * none, and the head counts.
+ * @param of.signedAbove whether the chain shows a signature above `endOf` the mark; null when
+ * nobody can tell.
  */
 export const soundMark = (of: {
   readonly mark: Watermark | undefined;
@@ -166,7 +208,10 @@ export const soundMark = (of: {
   return before !== null && (before.kind !== mark.kind || !covers(mark, before)) ? undefined : mark;
 };
 
-/** The highest mark below a duty: whoever begins there may sign it. Null where a chain has no such mark. */
+/**
+ * The highest mark below a duty: whoever begins there may sign it. Null where a chain has no such
+ * mark.
+ */
 export const justBelow = (duty: Watermark): Watermark | null =>
   duty.kind !== 'consensus' || duty.step === 0 ? null : { ...duty, step: duty.step - 1 };
 
@@ -178,10 +223,15 @@ export interface LastDuty {
 }
 
 /**
- * May this duty be signed? `repeat`: it is the last one again, give back the stored signature. `refuse`: it is at or below something
- * that may have been signed. The caller must make check and advance one atomic step.
+ * May this duty be signed? `repeat`: it is the last one again, give back the stored signature.
+ * `refuse`: it is at or below something that may have been signed. The caller must make check and
+ * advance one atomic step.
  */
-export const judgeDuty = (of: { last: LastDuty | null; floor: Watermark | null; duty: LastDuty }): 'sign' | 'repeat' | 'refuse' => {
+export const judgeDuty = (of: {
+  last: LastDuty | null;
+  floor: Watermark | null;
+  duty: LastDuty;
+}): 'sign' | 'repeat' | 'refuse' => {
   const { last, floor, duty } = of;
   if (last !== null) {
     const order = compare(duty.watermark, last.watermark);

@@ -1,11 +1,14 @@
-import { personOf, type Decision, type ShownRecord } from '../safety/approval.ts';
 import { commandsFor, shownDigits } from '../people/answer.ts';
+import { personOf, type Decision, type ShownRecord } from '../safety/approval.ts';
 import type { EvidenceKind } from '../safety/evidence.ts';
+import { utcOf } from '../safety/time.ts';
 import { atStake } from '../watch/still-signing.ts';
 import { approveAction, attestAction, buttonValueOf, denyAction } from './request.ts';
-import { utcOf } from '../safety/time.ts';
 
-/** The message in Slack about what waits, in each of its states: one function of the record, so that an edit can lose nothing. */
+/**
+ * The message in Slack about what waits, in each of its states: one function of the record, so that
+ * an edit can lose nothing.
+ */
 
 const longestText = 3_000;
 const longestPlain = 150;
@@ -15,9 +18,14 @@ const mostShown = 11;
 
 const entities: Readonly<Record<string, string>> = { '&': '&amp;', '<': '&lt;', '>': '&gt;' };
 
-/** Text from outside on one line: no markup of Slack's can begin in it, no line of ours can be forged, and it is never longer than `longest`. */
+/**
+ * Text from outside on one line: no markup of Slack's can begin in it, no line of ours can be
+ * forged, and it is never longer than `longest`.
+ */
 export const escaped = (text: string, longest: number): string => {
-  const letters = [...text.replaceAll(/[\p{C}\p{Z}]+/gu, ' ')].map((letter) => entities[letter] ?? letter);
+  const letters = [...text.replaceAll(/[\p{C}\p{Z}]+/gu, ' ')].map(
+    (letter) => entities[letter] ?? letter,
+  );
   let shown = '';
   for (const letter of letters) {
     if (shown.length + letter.length >= longest) return `${shown}…`;
@@ -27,7 +35,8 @@ export const escaped = (text: string, longest: number): string => {
 };
 
 /** A moment as Slack shows it in each reader's own time; in UTC where it cannot. */
-export const momentOf = (atMs: number): string => `<!date^${Math.floor(atMs / 1_000)}^{date_short_pretty} {time_secs}|${utcOf(atMs)}>`;
+export const momentOf = (atMs: number): string =>
+  `<!date^${Math.floor(atMs / 1_000)}^{date_short_pretty} {time_secs}|${utcOf(atMs)}>`;
 
 const told = {
   relinquished: 'its own word',
@@ -36,13 +45,15 @@ const told = {
   lapsed: 'lease ran out',
   attested: 'a person',
 };
-const evidenceOf = (accepts: readonly EvidenceKind[]): string => accepts.map((kind) => `${kind} (${told[kind]})`).join(', ');
+const evidenceOf = (accepts: readonly EvidenceKind[]): string =>
+  accepts.map((kind) => `${kind} (${told[kind]})`).join(', ');
 
 const happens = {
   approval:
     'The node that signs is fenced until there is a proof that it cannot sign; then the other node gets the key and signs in a new term. ' +
     'In between nobody signs.',
-  attestation: 'Your words become the proof: the other node then gets the key and signs in a new term. Until then nobody signs.',
+  attestation:
+    'Your words become the proof: the other node then gets the key and signs in a new term. Until then nobody signs.',
 };
 const risks = {
   approval:
@@ -57,7 +68,11 @@ interface Text {
   readonly emoji?: false;
 }
 /** No bold, no pictures: a reason can look like nothing but a reason. */
-export const plain = (text: string, longest: number): Text => ({ type: 'plain_text', text: escaped(text, longest), emoji: false });
+export const plain = (text: string, longest: number): Text => ({
+  type: 'plain_text',
+  text: escaped(text, longest),
+  emoji: false,
+});
 /** Verbatim: what looks like a link or a name in a text from outside becomes none. */
 const marked = (text: string): Text => ({ type: 'mrkdwn', text, verbatim: true });
 /** Text of ours with markup; what is from outside in it is escaped before. */
@@ -92,11 +107,24 @@ const buttonsOf = (record: ShownRecord) => {
   const button = (own: Readonly<Record<string, unknown>>) => ({ type: 'button', ...own, value });
   const yes =
     record.purpose === 'approval'
-      ? { action_id: approveAction, style: 'primary', text: plain('Approve', 75), confirm: confirmOf(record, 'Approve') }
+      ? {
+          action_id: approveAction,
+          style: 'primary',
+          text: plain('Approve', 75),
+          confirm: confirmOf(record, 'Approve'),
+        }
       : { action_id: attestAction, style: 'primary', text: plain('Attest…', 75) };
   return {
     type: 'actions',
-    elements: [button(yes), button({ action_id: denyAction, style: 'danger', text: plain('Deny', 75), confirm: confirmOf(record, 'Deny') })],
+    elements: [
+      button(yes),
+      button({
+        action_id: denyAction,
+        style: 'danger',
+        text: plain('Deny', 75),
+        confirm: confirmOf(record, 'Deny'),
+      }),
+    ],
   };
 };
 
@@ -123,11 +151,14 @@ const headOf = (record: ShownRecord, shown: MessageContext): string => {
 };
 
 const minuteMs = 60_000;
-const leftOf = (leftMs: number): string => (leftMs < minuteMs ? 'in less than a minute' : `in about ${Math.floor(leftMs / minuteMs)} min`);
+const leftOf = (leftMs: number): string =>
+  leftMs < minuteMs ? 'in less than a minute' : `in about ${Math.floor(leftMs / minuteMs)} min`;
 
 const openBlocks = (record: ShownRecord, { nowMs }: MessageContext) => [
   section(`*What will happen* ${happens[record.purpose]}`),
-  ...(record.purpose === 'approval' && record.accepts ? [section(`*Evidence that is accepted* ${evidenceOf(record.accepts)}`)] : []),
+  ...(record.purpose === 'approval' && record.accepts
+    ? [section(`*Evidence that is accepted* ${evidenceOf(record.accepts)}`)]
+    : []),
   section(`*What can go wrong* ${risks[record.purpose]}`),
   section(`*Until* ${momentOf(record.expiresAtMs)}, ${leftOf(record.expiresAtMs - nowMs)}`),
   buttonsOf(record),
@@ -135,15 +166,20 @@ const openBlocks = (record: ShownRecord, { nowMs }: MessageContext) => [
 ];
 
 /** True as long as an answer to it could count. */
-export const isOpen = (record: ShownRecord, { nowMs, over }: Pick<MessageContext, 'nowMs' | 'over'>): boolean =>
-  record.state === 'pending' && nowMs < record.expiresAtMs && over !== true;
+export const isOpen = (
+  record: ShownRecord,
+  { nowMs, over }: Pick<MessageContext, 'nowMs' | 'over'>,
+): boolean => record.state === 'pending' && nowMs < record.expiresAtMs && over !== true;
 
 /** The message about a record as it is now: the same for everybody who makes it. */
 export const slackMessageOf = (record: ShownRecord, shown: MessageContext): SlackMessage => {
   const open = isOpen(record, shown);
   const head = headOf(record, shown);
   // A denial would have ended it: who has answered has approved.
-  const far = open && record.quorum > 1 ? [`${record.decisions.length} of ${record.quorum} have ${words[record.purpose].have}`] : [];
+  const far =
+    open && record.quorum > 1
+      ? [`${record.decisions.length} of ${record.quorum} have ${words[record.purpose].have}`]
+      : [];
   const lines = [...far, ...record.decisions.slice(-mostShown).map(decisionOf(record))];
   const asked = `Asked by ${escaped(personOf(record.requester), 100)}`;
   return {
@@ -155,7 +191,11 @@ export const slackMessageOf = (record: ShownRecord, shown: MessageContext): Slac
       ...(lines.length === 0 ? [] : [section(lines.join('\n'))]),
       {
         type: 'context',
-        elements: [marked(`${asked} · plan \`${record.planHash.slice(0, shownDigits)}\` · <${shown.link}|${escaped(record.execution, 100)}>`)],
+        elements: [
+          marked(
+            `${asked} · plan \`${record.planHash.slice(0, shownDigits)}\` · <${shown.link}|${escaped(record.execution, 100)}>`,
+          ),
+        ],
       },
     ],
   };

@@ -1,8 +1,21 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { formOf, payloadOf, signatureOf, signingSecret, submissionOf } from '../../test/support/slack.ts';
+import {
+  formOf,
+  payloadOf,
+  signatureOf,
+  signingSecret,
+  submissionOf,
+} from '../../test/support/slack.ts';
 import { BatonError } from '../errors.ts';
-import { buttonValueOf, isFromSlack, metadataOf, requestOf, slackSignatureOf, wrongIn } from './request.ts';
+import {
+  buttonValueOf,
+  isFromSlack,
+  metadataOf,
+  requestOf,
+  slackSignatureOf,
+  wrongIn,
+} from './request.ts';
 
 const bytes = (text: string): Uint8Array => Buffer.from(text);
 const nowMs = 1_700_000_000_000;
@@ -10,10 +23,16 @@ const other = 'another-signing-secret';
 const body = bytes('payload=%7B%7D');
 const at = (offsetMs: number, of: { secret?: string; body?: Uint8Array } = {}) => {
   const timestamp = String((nowMs + offsetMs) / 1_000);
-  return { timestamp, signature: signatureOf(of.secret ?? signingSecret, timestamp, of.body ?? body), body };
+  return {
+    timestamp,
+    signature: signatureOf(of.secret ?? signingSecret, timestamp, of.body ?? body),
+    body,
+  };
 };
-const judge = (request: Parameters<typeof isFromSlack>[0], secrets: readonly string[] = [signingSecret]): boolean =>
-  isFromSlack(request, { secrets, nowMs });
+const judge = (
+  request: Parameters<typeof isFromSlack>[0],
+  secrets: readonly string[] = [signingSecret],
+): boolean => isFromSlack(request, { secrets, nowMs });
 
 describe('a signature', () => {
   test('is the one of the example in Slack’s documentation', () => {
@@ -30,7 +49,11 @@ describe('a signature', () => {
     fc.assert(
       fc.property(fc.uint8Array(), fc.string(), fc.nat(4_000_000_000), (given, secret, seconds) => {
         const timestamp = String(seconds);
-        const request = { timestamp, signature: signatureOf(secret, timestamp, given), body: given };
+        const request = {
+          timestamp,
+          signature: signatureOf(secret, timestamp, given),
+          body: given,
+        };
         expect(isFromSlack(request, { secrets: [secret], nowMs: seconds * 1_000 })).toBe(true);
         const longer = { ...request, body: Uint8Array.from([...given, 0]) };
         expect(isFromSlack(longer, { secrets: [secret], nowMs: seconds * 1_000 })).toBe(false);
@@ -78,7 +101,9 @@ describe('a signature', () => {
     '1'.repeat(13),
     'x1700000000',
   ])('refuses the time %j, however it is signed', (timestamp) => {
-    expect(judge({ timestamp, signature: signatureOf(signingSecret, timestamp, body), body })).toBe(false);
+    expect(judge({ timestamp, signature: signatureOf(signingSecret, timestamp, body), body })).toBe(
+      false,
+    );
   });
 });
 
@@ -88,7 +113,15 @@ const failureOf = (work: () => unknown): unknown => {
   try {
     return work();
   } catch (error) {
-    return error instanceof BatonError ? { code: error.code, field: error.field, message: error.message, fix: error.fix, cause: error.cause } : error;
+    return error instanceof BatonError
+      ? {
+          code: error.code,
+          field: error.field,
+          message: error.message,
+          fix: error.fix,
+          cause: error.cause,
+        }
+      : error;
   }
 };
 
@@ -107,14 +140,23 @@ describe('a press', () => {
   };
   test('is read', () => {
     expect(pressed({})).toEqual(click);
-    expect(pressed({ actions: [{ ...action, action_id: 'baton_deny' }] })).toEqual({ ...click, asks: 'deny' });
-    expect(pressed({ actions: [{ ...action, action_id: 'baton_attest' }] })).toEqual({ ...click, asks: 'attest' });
+    expect(pressed({ actions: [{ ...action, action_id: 'baton_deny' }] })).toEqual({
+      ...click,
+      asks: 'deny',
+    });
+    expect(pressed({ actions: [{ ...action, action_id: 'baton_attest' }] })).toEqual({
+      ...click,
+      asks: 'attest',
+    });
   });
   test('of somebody whose workspace is not told is of this one', () => {
     expect(pressed({ user: { id: 'W0ALEX' } })).toEqual({ ...click, user: 'W0ALEX' });
   });
   test('of somebody of another workspace is a guest’s', () => {
-    expect(pressed({ user: { id: 'U0ALEX', team_id: 'T0OTHER' } })).toEqual({ ...click, guest: true });
+    expect(pressed({ user: { id: 'U0ALEX', team_id: 'T0OTHER' } })).toEqual({
+      ...click,
+      guest: true,
+    });
   });
   test('its value is an approval and a plan, and no more', () => {
     const record = { id: '0'.repeat(32), planHash: '1'.repeat(64), token: 'secret' };
@@ -136,37 +178,105 @@ describe('a press', () => {
     ['a user with more after it', { user: { id: 'U0ALEX/robin' } }, 'user.id'],
     ['a home of another form', { user: { id: 'U0ALEX', team_id: 1 } }, 'user.team_id'],
     ['no message', { container: { type: 'view' } }, 'container.type'],
-    ['a channel with more before it', { container: { type: 'message', channel_id: 'xC0BATON', message_ts: '1.1' } }, 'container.channel_id'],
-    ['a channel with more after it', { container: { type: 'message', channel_id: 'C0BATON ', message_ts: '1.1' } }, 'container.channel_id'],
-    ['a message with more before it', { container: { type: 'message', channel_id: 'C0BATON', message_ts: 'x1.1' } }, 'container.message_ts'],
-    ['a message with more after it', { container: { type: 'message', channel_id: 'C0BATON', message_ts: '1.1x' } }, 'container.message_ts'],
+    [
+      'a channel with more before it',
+      { container: { type: 'message', channel_id: 'xC0BATON', message_ts: '1.1' } },
+      'container.channel_id',
+    ],
+    [
+      'a channel with more after it',
+      { container: { type: 'message', channel_id: 'C0BATON ', message_ts: '1.1' } },
+      'container.channel_id',
+    ],
+    [
+      'a message with more before it',
+      { container: { type: 'message', channel_id: 'C0BATON', message_ts: 'x1.1' } },
+      'container.message_ts',
+    ],
+    [
+      'a message with more after it',
+      { container: { type: 'message', channel_id: 'C0BATON', message_ts: '1.1x' } },
+      'container.message_ts',
+    ],
     ['no press', { actions: [] }, 'actions'],
     ['two presses', { actions: [action, action] }, 'actions'],
-    ['another button', { actions: [{ ...action, action_id: 'baton_release' }] }, 'actions.0.action_id'],
+    [
+      'another button',
+      { actions: [{ ...action, action_id: 'baton_release' }] },
+      'actions.0.action_id',
+    ],
     ['no button', { actions: [{ ...action, type: 'static_select' }] }, 'actions.0.type'],
     ['no value', { actions: [{ ...action, value: undefined }] }, 'actions.0.value'],
-    ['fewer digits of the plan', { actions: [{ ...action, value: `${'a'.repeat(32)}.${'f'.repeat(63)}` }] }, 'actions.0.value'],
-    ['more before its value', { actions: [{ ...action, value: `0${String(action['value'])}` }] }, 'actions.0.value'],
-    ['more after its value', { actions: [{ ...action, value: `${String(action['value'])}0` }] }, 'actions.0.value'],
-    ['another separator', { actions: [{ ...action, value: String(action['value']).replace('.', 'x') }] }, 'actions.0.value'],
+    [
+      'fewer digits of the plan',
+      { actions: [{ ...action, value: `${'a'.repeat(32)}.${'f'.repeat(63)}` }] },
+      'actions.0.value',
+    ],
+    [
+      'more before its value',
+      { actions: [{ ...action, value: `0${String(action['value'])}` }] },
+      'actions.0.value',
+    ],
+    [
+      'more after its value',
+      { actions: [{ ...action, value: `${String(action['value'])}0` }] },
+      'actions.0.value',
+    ],
+    [
+      'another separator',
+      { actions: [{ ...action, value: String(action['value']).replace('.', 'x') }] },
+      'actions.0.value',
+    ],
     ['a reply by plain HTTP', { response_url: 'http://hooks.slack.com/a' }, 'response_url'],
-    ['a reply to another host', { response_url: 'https://hooks.slack.com.example.com/a' }, 'response_url'],
+    [
+      'a reply to another host',
+      { response_url: 'https://hooks.slack.com.example.com/a' },
+      'response_url',
+    ],
     ['a reply to a host below', { response_url: 'https://evil.hooks.slack.com/a' }, 'response_url'],
-    ['a reply to a host that looks like it', { response_url: 'https://hooksxslack.com/a' }, 'response_url'],
+    [
+      'a reply to a host that looks like it',
+      { response_url: 'https://hooksxslack.com/a' },
+      'response_url',
+    ],
     ['a reply by another scheme', { response_url: 'xhttps://hooks.slack.com/a' }, 'response_url'],
-    ['a reply by a scheme that begins like it', { response_url: 'httpsx://hooks.slack.com/a' }, 'response_url'],
-    ['a reply without end', { response_url: `https://hooks.slack.com/${'a'.repeat(480)}` }, 'response_url'],
+    [
+      'a reply by a scheme that begins like it',
+      { response_url: 'httpsx://hooks.slack.com/a' },
+      'response_url',
+    ],
+    [
+      'a reply without end',
+      { response_url: `https://hooks.slack.com/${'a'.repeat(480)}` },
+      'response_url',
+    ],
   ])('with %s is refused', (_, change, field) => {
-    expect(failureOf(() => pressed(change))).toMatchObject({ code: 'InputInvalid', field, message: expect.stringMatching(/^payload: /) as string });
+    expect(failureOf(() => pressed(change))).toMatchObject({
+      code: 'InputInvalid',
+      field,
+      message: expect.stringMatching(/^payload: /) as string,
+    });
   });
-  const broken = { code: 'InputInvalid', field: 'body', fix: 'Set the interactivity URL for nothing but the buttons of this app.' };
+  const broken = {
+    code: 'InputInvalid',
+    field: 'body',
+    fix: 'Set the interactivity URL for nothing but the buttons of this app.',
+  };
   test.each<[string, Uint8Array, string]>([
     ['nothing', bytes(''), 'has not one field payload'],
     ['another field', bytes('ssl_check=1'), 'has not one field payload'],
-    ['two payloads', bytes(`${formOf(payloadOf())}&${formOf(payloadOf())}`), 'has not one field payload'],
+    [
+      'two payloads',
+      bytes(`${formOf(payloadOf())}&${formOf(payloadOf())}`),
+      'has not one field payload',
+    ],
     ['JSON without a form', bytes(JSON.stringify(payloadOf())), 'has not one field payload'],
   ])('that is %s is refused', (_, given, message) => {
-    expect(failureOf(() => requestOf(given))).toEqual({ ...broken, message: `the body of Slack ${message}`, cause: undefined });
+    expect(failureOf(() => requestOf(given))).toEqual({
+      ...broken,
+      message: `the body of Slack ${message}`,
+      cause: undefined,
+    });
   });
   test('that is half a payload or no text is refused, with the reason as its cause', () => {
     expect(failureOf(() => requestOf(bytes('payload=%7B')))).toEqual({
@@ -175,7 +285,11 @@ describe('a press', () => {
       cause: expect.any(SyntaxError) as Error,
     });
     const noText = Uint8Array.from([...bytes('payload='), 0xff]);
-    expect(failureOf(() => requestOf(noText))).toEqual({ ...broken, message: 'the body of Slack is no text', cause: expect.any(TypeError) as Error });
+    expect(failureOf(() => requestOf(noText))).toEqual({
+      ...broken,
+      message: 'the body of Slack is no text',
+      cause: expect.any(TypeError) as Error,
+    });
   });
 });
 
@@ -195,20 +309,37 @@ describe('a dialog that was sent', () => {
   };
   test('is read, with the message that it was opened from', () => {
     expect(sent({})).toEqual(form);
-    const click = { approvalId: '0'.repeat(32), plan: '1'.repeat(64), message: { channel: 'G0X', ts: '123456789012.123456789' } };
-    expect(metadataOf(click)).toBe(`${'0'.repeat(32)}.${'1'.repeat(64)} G0X 123456789012.123456789`);
+    const click = {
+      approvalId: '0'.repeat(32),
+      plan: '1'.repeat(64),
+      message: { channel: 'G0X', ts: '123456789012.123456789' },
+    };
+    expect(metadataOf(click)).toBe(
+      `${'0'.repeat(32)}.${'1'.repeat(64)} G0X 123456789012.123456789`,
+    );
     expect(sent({ view: { private_metadata: metadataOf(click) } })).toEqual({ ...form, ...click });
   });
   test('of somebody of another workspace is a guest’s', () => {
-    expect(sent({ more: { user: { id: 'U0ALEX', team_id: 'T0OTHER' } } })).toEqual({ ...form, guest: true });
+    expect(sent({ more: { user: { id: 'U0ALEX', team_id: 'T0OTHER' } } })).toEqual({
+      ...form,
+      guest: true,
+    });
   });
   test('what stands around its words does not count, nor what is no letter', () => {
-    expect(sent({ statement: ' \n Plug\npulled. \t', node: ' amber ' })).toEqual({ ...form, statement: 'Plug\npulled.' });
+    expect(sent({ statement: ' \n Plug\npulled. \t', node: ' amber ' })).toEqual({
+      ...form,
+      statement: 'Plug\npulled.',
+    });
     expect(sent({ statement: 'a\ud800b' })).toEqual({ ...form, statement: 'a\ufffdb' });
     expect(sent({ statement: null, node: null })).toEqual({ ...form, statement: '', node: '' });
-    expect(sent({ statement: 'x'.repeat(3_000) })).toEqual({ ...form, statement: 'x'.repeat(3_000) });
+    expect(sent({ statement: 'x'.repeat(3_000) })).toEqual({
+      ...form,
+      statement: 'x'.repeat(3_000),
+    });
   });
-  const metadata = String((submissionOf({})['view'] as Record<string, unknown>)['private_metadata']);
+  const metadata = String(
+    (submissionOf({})['view'] as Record<string, unknown>)['private_metadata'],
+  );
   const values = { statement: { statement: { type: 'plain_text_input', value: 'x' } } };
   test.each<[string, Parameters<typeof submissionOf>[0], string]>([
     ['no team', { more: { team: null } }, 'team'],
@@ -216,25 +347,78 @@ describe('a dialog that was sent', () => {
     ['another dialog', { view: { callback_id: 'baton_approve' } }, 'view.callback_id'],
     ['no dialog', { view: { type: 'home' } }, 'view.type'],
     ['nothing kept', { view: { private_metadata: '' } }, 'view.private_metadata'],
-    ['more before what is kept', { view: { private_metadata: `0${metadata}` } }, 'view.private_metadata'],
-    ['more after what is kept', { view: { private_metadata: `${metadata}x` } }, 'view.private_metadata'],
-    ['another separator', { view: { private_metadata: metadata.replace('.', 'x') } }, 'view.private_metadata'],
-    ['another channel', { view: { private_metadata: metadata.replace('C0BATON', 'X0BATON') } }, 'view.private_metadata'],
-    ['no channel', { view: { private_metadata: metadata.replace('C0BATON', 'C0') } }, 'view.private_metadata'],
-    ['a channel without end', { view: { private_metadata: metadata.replace('C0BATON', `C${'0'.repeat(21)}`) } }, 'view.private_metadata'],
-    ['a message without end', { view: { private_metadata: `${metadata}0000` } }, 'view.private_metadata'],
-    ['a message of long ago or far ahead', { view: { private_metadata: metadata.replace(' 17', ' 10017') } }, 'view.private_metadata'],
-    ['a message that is no moment', { view: { private_metadata: metadata.replace('0.0', '0x0') } }, 'view.private_metadata'],
-    ['a message without parts', { view: { private_metadata: metadata.replace('.000100', '.') } }, 'view.private_metadata'],
+    [
+      'more before what is kept',
+      { view: { private_metadata: `0${metadata}` } },
+      'view.private_metadata',
+    ],
+    [
+      'more after what is kept',
+      { view: { private_metadata: `${metadata}x` } },
+      'view.private_metadata',
+    ],
+    [
+      'another separator',
+      { view: { private_metadata: metadata.replace('.', 'x') } },
+      'view.private_metadata',
+    ],
+    [
+      'another channel',
+      { view: { private_metadata: metadata.replace('C0BATON', 'X0BATON') } },
+      'view.private_metadata',
+    ],
+    [
+      'no channel',
+      { view: { private_metadata: metadata.replace('C0BATON', 'C0') } },
+      'view.private_metadata',
+    ],
+    [
+      'a channel without end',
+      { view: { private_metadata: metadata.replace('C0BATON', `C${'0'.repeat(21)}`) } },
+      'view.private_metadata',
+    ],
+    [
+      'a message without end',
+      { view: { private_metadata: `${metadata}0000` } },
+      'view.private_metadata',
+    ],
+    [
+      'a message of long ago or far ahead',
+      { view: { private_metadata: metadata.replace(' 17', ' 10017') } },
+      'view.private_metadata',
+    ],
+    [
+      'a message that is no moment',
+      { view: { private_metadata: metadata.replace('0.0', '0x0') } },
+      'view.private_metadata',
+    ],
+    [
+      'a message without parts',
+      { view: { private_metadata: metadata.replace('.000100', '.') } },
+      'view.private_metadata',
+    ],
     ['no fields', { view: { state: { values: {} } } }, 'view.state.values.statement'],
     ['one field', { view: { state: { values } } }, 'view.state.values.validator'],
-    ['more words than Slack lets through', { statement: 'x'.repeat(3_001) }, 'view.state.values.statement.statement.value'],
+    [
+      'more words than Slack lets through',
+      { statement: 'x'.repeat(3_001) },
+      'view.state.values.statement.statement.value',
+    ],
   ])('with %s is refused', (_, change, field) => {
-    expect(failureOf(() => sent(change))).toMatchObject({ code: 'InputInvalid', field, message: expect.stringMatching(/^payload: /) as string });
+    expect(failureOf(() => sent(change))).toMatchObject({
+      code: 'InputInvalid',
+      field,
+      message: expect.stringMatching(/^payload: /) as string,
+    });
   });
   test('with a list for a field is refused', () => {
-    const list = { statement: { statement: { type: 'static_select', value: 'x' } }, validator: values.statement };
-    expect(failureOf(() => sent({ view: { state: { values: list } } }))).toMatchObject({ field: 'view.state.values.statement.statement.type' });
+    const list = {
+      statement: { statement: { type: 'static_select', value: 'x' } },
+      validator: values.statement,
+    };
+    expect(failureOf(() => sent({ view: { state: { values: list } } }))).toMatchObject({
+      field: 'view.state.values.statement.statement.type',
+    });
   });
 });
 
@@ -242,7 +426,9 @@ describe('what is wrong in a dialog', () => {
   const node = ['amber', 'i-0a11ce0000000001'];
   const wrong = (of: { statement?: string; node?: string }) =>
     wrongIn({ ...(sent({}) as Parameters<typeof wrongIn>[0]), node: 'amber', ...of }, node);
-  const name = { validator: 'This is about the node amber, i-0a11ce0000000001. Type exactly that name.' };
+  const name = {
+    validator: 'This is about the node amber, i-0a11ce0000000001. Type exactly that name.',
+  };
   test.each<[{ statement?: string; node?: string }, Record<string, string>]>([
     [{}, {}],
     [{ statement: 'Plug pulled.' }, {}],
@@ -250,10 +436,19 @@ describe('what is wrong in a dialog', () => {
     [{ node: 'i-0a11ce0000000001' }, {}],
     [{ statement: 'x'.repeat(993) }, {}],
     [{ statement: 'x'.repeat(994) }, { statement: 'Not counted: it has more than 1000 letters.' }],
-    [{ statement: 'off' }, { statement: 'Not counted: the statement has 8 letters, at least 10 are needed: say what you did.' }],
+    [
+      { statement: 'off' },
+      {
+        statement:
+          'Not counted: the statement has 8 letters, at least 10 are needed: say what you did.',
+      },
+    ],
     [
       { statement: 'what you did' },
-      { statement: 'Not counted: the statement is only the example that Baton shows: say in your own words what you did.' },
+      {
+        statement:
+          'Not counted: the statement is only the example that Baton shows: say in your own words what you did.',
+      },
     ],
     [{ node: 'birch' }, name],
     [{ node: 'hub-1' }, name],

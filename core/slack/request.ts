@@ -1,13 +1,21 @@
 import { createHmac, timingSafeEqual } from 'node:crypto';
 import * as z from 'zod';
+import {
+  slackChannel,
+  slackTeam,
+  slackTrigger,
+  slackTs,
+  slackUser,
+  type SlackMessageAt,
+} from '../config/slack-names.ts';
 import { BatonError } from '../errors.ts';
 import { parseWith } from '../parse.ts';
 import { longestStatement, withNode, wrongStatement } from '../people/statement.ts';
-import { slackChannel, slackTeam, slackTrigger, slackTs, slackUser, type SlackMessageAt } from '../config/slack-names.ts';
 
 /**
- * What Slack sends when a person presses a button or sends our dialog: whose signature it is, and what it says.
- * docs.slack.dev: "Verifying requests from Slack" (version v0), "block_actions payload" and "View submission payload".
+ * What Slack sends when a person presses a button or sends our dialog: whose signature it is, and
+ * what it says. docs.slack.dev: "Verifying requests from Slack" (version v0), "block_actions
+ * payload" and "View submission payload".
  */
 
 /** Older or newer than this, a request is a replay or comes from a clock that is wrong. */
@@ -31,20 +39,34 @@ const sameText = (one: string, other: string): boolean => {
   return a.length === b.length && timingSafeEqual(a, b);
 };
 
-/** True when one of the secrets has signed exactly this body within five minutes, before or after `nowMs`. */
-export const isFromSlack = (request: SlackRequest, of: { secrets: readonly string[]; nowMs: number }): boolean => {
+/**
+ * True when one of the secrets has signed exactly this body within five minutes, before or after
+ * `nowMs`.
+ */
+export const isFromSlack = (
+  request: SlackRequest,
+  of: { secrets: readonly string[]; nowMs: number },
+): boolean => {
   if (!/^\d{1,12}$/.test(request.timestamp)) return false;
   const inTime = Math.abs(of.nowMs - Number(request.timestamp) * 1_000) <= slackWindowMs;
   // Every secret is tried, whatever the one before it said: how long it takes tells nothing.
-  const signed = of.secrets.map((secret) => sameText(slackSignatureOf(secret, request.timestamp, request.body), request.signature));
+  const signed = of.secrets.map((secret) =>
+    sameText(slackSignatureOf(secret, request.timestamp, request.body), request.signature),
+  );
   return inTime && signed.includes(true);
 };
 
-/** Which button of our own message was pressed. `attestAction` opens a dialog, and is its name too. */
+/**
+ * Which button of our own message was pressed. `attestAction` opens a dialog, and is its name too.
+ */
 export const approveAction = 'baton_approve';
 export const denyAction = 'baton_deny';
 export const attestAction = 'baton_attest';
-const asked = { [approveAction]: 'approve', [denyAction]: 'deny', [attestAction]: 'attest' } as const;
+const asked = {
+  [approveAction]: 'approve',
+  [denyAction]: 'deny',
+  [attestAction]: 'attest',
+} as const;
 /** The two fields of the dialog, each the only one of its block. */
 export const statementField = 'statement';
 /** Named as in dialogs of earlier versions, which asked for the validator. */
@@ -52,8 +74,12 @@ export const nodeField = 'validator';
 
 const idLetters = 32;
 const buttonValue = /^[a-f0-9]{32}\.[a-f0-9]{64}$/;
-/** The approval and the whole hash of its plan: nothing in it is a secret, and nothing in it opens anything. */
-export const buttonValueOf = (record: { readonly id: string; readonly planHash: string }): string => `${record.id}.${record.planHash}`;
+/**
+ * The approval and the whole hash of its plan: nothing in it is a secret, and nothing in it opens
+ * anything.
+ */
+export const buttonValueOf = (record: { readonly id: string; readonly planHash: string }): string =>
+  `${record.id}.${record.planHash}`;
 
 /** What a dialog keeps of the message that it was opened from; nothing in it is a secret. */
 const metadata = /^([a-f0-9]{32})\.([a-f0-9]{64}) ([CDG][A-Z0-9]{2,20}) (\d{1,12}\.\d{1,9})$/;
@@ -61,7 +87,10 @@ export const metadataOf = (click: Pick<SlackClick, 'approvalId' | 'plan' | 'mess
   `${click.approvalId}.${click.plan} ${click.message.channel} ${click.message.ts}`;
 
 /** Slack adds fields as it likes; those that are read are held to their form. */
-const person = { team: z.looseObject({ id: slackTeam }), user: z.looseObject({ id: slackUser, team_id: slackTeam.optional() }) };
+const person = {
+  team: z.looseObject({ id: slackTeam }),
+  user: z.looseObject({ id: slackUser, team_id: slackTeam.optional() }),
+};
 
 const pressed = z.looseObject({
   type: z.literal('button'),
@@ -72,15 +101,23 @@ const pressed = z.looseObject({
 const interaction = z.looseObject({
   ...person,
   type: z.literal('block_actions'),
-  container: z.looseObject({ type: z.literal('message'), channel_id: slackChannel, message_ts: slackTs }),
+  container: z.looseObject({
+    type: z.literal('message'),
+    channel_id: slackChannel,
+    message_ts: slackTs,
+  }),
   actions: z.tuple([pressed]),
   trigger_id: slackTrigger,
   response_url: z.url({ protocol: /^https$/, hostname: /^hooks\.slack\.com$/ }).max(500),
 });
 
 /** What a field holds that nobody filled is null. */
-const typed = z.looseObject({ type: z.literal('plain_text_input'), value: z.string().max(3_000).nullable() });
-const field = <N extends string>(name: N) => z.looseObject({ [name]: typed } as Record<N, typeof typed>);
+const typed = z.looseObject({
+  type: z.literal('plain_text_input'),
+  value: z.string().max(3_000).nullable(),
+});
+const field = <N extends string>(name: N) =>
+  z.looseObject({ [name]: typed } as Record<N, typeof typed>);
 
 const submission = z.looseObject({
   ...person,
@@ -90,7 +127,10 @@ const submission = z.looseObject({
     callback_id: z.literal(attestAction),
     private_metadata: z.string().regex(metadata),
     state: z.looseObject({
-      values: z.looseObject({ [statementField]: field(statementField), [nodeField]: field(nodeField) }),
+      values: z.looseObject({
+        [statementField]: field(statementField),
+        [nodeField]: field(nodeField),
+      }),
     }),
   }),
 });
@@ -175,7 +215,13 @@ const clickOf = (found: z.output<typeof interaction>): SlackClick => {
 
 const submittedOf = (found: z.output<typeof submission>): SlackForm => {
   const { private_metadata: kept, state } = found.view;
-  const [, approvalId, plan, channel, ts] = metadata.exec(kept) as unknown as [string, string, string, string, string];
+  const [, approvalId, plan, channel, ts] = metadata.exec(kept) as unknown as [
+    string,
+    string,
+    string,
+    string,
+    string,
+  ];
   const { [statementField]: statement, [nodeField]: node } = state.values;
   return {
     kind: 'form',
@@ -197,14 +243,26 @@ export const requestOf = (body: Uint8Array): SlackClick | SlackForm => {
   return found.type === 'block_actions' ? clickOf(found) : submittedOf(found);
 };
 
-/** What is wrong in a dialog that was sent, by field; nothing when its words may be held against the chain. @param node its name and its id. */
-export const wrongIn = (form: SlackForm, node: readonly string[]): Readonly<Record<string, string>> => {
+/**
+ * What is wrong in a dialog that was sent, by field; nothing when its words may be held against the
+ * chain.
+ * @param node its name and its id.
+ */
+export const wrongIn = (
+  form: SlackForm,
+  node: readonly string[],
+): Readonly<Record<string, string>> => {
   const whole = statementOf(form);
-  const statement = whole.length > longestStatement ? `it has more than ${longestStatement} letters` : wrongStatement(whole, node);
+  const statement =
+    whole.length > longestStatement
+      ? `it has more than ${longestStatement} letters`
+      : wrongStatement(whole, node);
   const isNamed = node.some((name) => name.toLowerCase() === form.node.toLowerCase());
   return {
     ...(statement === null || !isNamed ? {} : { [statementField]: `Not counted: ${statement}.` }),
-    ...(isNamed ? {} : { [nodeField]: `This is about the node ${node.join(', ')}. Type exactly that name.` }),
+    ...(isNamed
+      ? {}
+      : { [nodeField]: `This is about the node ${node.join(', ')}. Type exactly that name.` }),
   };
 };
 

@@ -19,7 +19,9 @@ describe('for whom a halted chain waits', () => {
 describe('a holder that does not sign', () => {
   const now = reportOf({ node: amber, sequence: 9, signing: true });
   test('says so, or is silent', () => {
-    expect(holderIsDown({ before: undefined, now: { ...now, distress: 'ValidatorDown: it is.' } })).toBe(true);
+    expect(
+      holderIsDown({ before: undefined, now: { ...now, distress: 'ValidatorDown: it is.' } }),
+    ).toBe(true);
     expect(holderIsDown({ before: undefined, now: { ...now, signing: false } })).toBe(true);
     expect(holderIsDown({ before: now, now })).toBe(true);
   });

@@ -1,14 +1,21 @@
 import * as z from 'zod';
 import type { Observation } from './verdict.ts';
 
-/** Whether a validator signs now, by what the chain shows: held against what a person states of the node that had its key. */
+/**
+ * Whether a validator signs now, by what the chain shows: held against what a person states of the
+ * node that had its key.
+ */
 
 /** What a wrong statement costs, in one sentence. */
-export const atStake = 'If it can still sign, two nodes sign: the stake is slashed, and the validator may be shut out for good.';
+export const atStake =
+  'If it can still sign, two nodes sign: the stake is slashed, and the validator may be shut out for good.';
 
 const count = z.number().int().min(0);
 
-/** The look that each vantage is compared with, by its name, and when it was taken: stored beside what waits for people. */
+/**
+ * The look that each vantage is compared with, by its name, and when it was taken: stored beside
+ * what waits for people.
+ */
 export const compared = z.record(
   z.string(),
   z.object({
@@ -31,7 +38,10 @@ export interface Sight {
   readonly head: number | null;
   readonly lastSigned: number | null;
   readonly sentence: string;
-  /** How far the chain has gone on since a look after which nothing of the validator was seen; null where there is none. */
+  /**
+   * How far the chain has gone on since a look after which nothing of the validator was seen; null
+   * where there is none.
+   */
   readonly since: { readonly blocks: number; readonly ms: number } | null;
 }
 
@@ -42,8 +52,9 @@ export interface Silence {
 }
 
 /**
- * `signs`: a vantage shows a signature among the newest blocks. `open`: none yet, and too little has passed. `stopped`: the chain has gone on without it.
- * `still` and `unseen`: the chain stands still, or cannot be seen, so that it clears nobody.
+ * `signs`: a vantage shows a signature among the newest blocks. `open`: none yet, and too little
+ * has passed. `stopped`: the chain has gone on without it. `still` and `unseen`: the chain stands
+ * still, or cannot be seen, so that it clears nobody.
  */
 export interface Signs {
   readonly state: 'signs' | 'open' | 'stopped' | 'still' | 'unseen';
@@ -51,24 +62,43 @@ export interface Signs {
   readonly sentence: string;
 }
 
-const most = (some: readonly unknown[], all: readonly unknown[]): boolean => some.length * 2 > all.length;
+const most = (some: readonly unknown[], all: readonly unknown[]): boolean =>
+  some.length * 2 > all.length;
 
-const listOf = (sights: readonly Sight[]): string => sights.map(({ vantage, sentence }) => `${vantage}: ${sentence}`).join(' ');
+const listOf = (sights: readonly Sight[]): string =>
+  sights.map(({ vantage, sentence }) => `${vantage}: ${sentence}`).join(' ');
 
 /** One signature that any vantage shows outweighs the silence of all others. */
 export const signsBy = (sights: readonly Sight[], needed: Silence): Signs => {
   const signing = sights.find(({ observation }) => observation === 'signing');
   if (signing) {
     const where = signing.lastSigned ?? signing.head;
-    return { state: 'signs', sentence: `The chain shows its signature${where === null ? '' : ` at ${where}`}, seen from ${signing.vantage}.` };
+    return {
+      state: 'signs',
+      sentence: `The chain shows its signature${where === null ? '' : ` at ${where}`}, seen from ${signing.vantage}.`,
+    };
   }
   const silent = sights.filter(({ observation }) => observation === 'failing');
-  const stopped = silent.filter(({ since }) => since !== null && since.blocks >= needed.blocks && since.ms >= needed.ms);
-  if (most(stopped, sights)) return { state: 'stopped', sentence: 'The chain has gone on without its signature.' };
+  const stopped = silent.filter(
+    ({ since }) => since !== null && since.blocks >= needed.blocks && since.ms >= needed.ms,
+  );
+  if (most(stopped, sights)) {
+    return { state: 'stopped', sentence: 'The chain has gone on without its signature.' };
+  }
   // A vantage that answers with the same head as before has only not gone on yet.
-  const waits = sights.filter(({ observation, head }) => observation === 'failing' || (observation === 'unobservable' && head !== null));
-  if (most(waits, sights)) return { state: 'open', sentence: 'It has not been silent for long enough to tell.' };
+  const waits = sights.filter(
+    ({ observation, head }) =>
+      observation === 'failing' || (observation === 'unobservable' && head !== null),
+  );
+  if (most(waits, sights)) {
+    return { state: 'open', sentence: 'It has not been silent for long enough to tell.' };
+  }
   const still = sights.filter(({ observation }) => observation === 'halted');
-  if (still.length > 0) return { state: 'still', sentence: `The chain stands still. ${listOf(still)}` };
-  return { state: 'unseen', sentence: `Too few vantages can tell whether it signs. ${listOf(sights)}` };
+  if (still.length > 0) {
+    return { state: 'still', sentence: `The chain stands still. ${listOf(still)}` };
+  }
+  return {
+    state: 'unseen',
+    sentence: `Too few vantages can tell whether it signs. ${listOf(sights)}`,
+  };
 };

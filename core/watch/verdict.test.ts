@@ -1,14 +1,29 @@
 import { describe, expect, test } from 'vitest';
-import { judgeSample, verdict, type Observation, type Sample, type VerdictState } from './verdict.ts';
+import {
+  judgeSample,
+  verdict,
+  type Observation,
+  type Sample,
+  type VerdictState,
+} from './verdict.ts';
 
 const rule = { failing: 3, window: 4, healthy: 3, vantages: 2 };
-const letters: Record<string, Observation> = { s: 'signing', f: 'failing', h: 'halted', u: 'unobservable' };
+const letters: Record<string, Observation> = {
+  s: 'signing',
+  f: 'failing',
+  h: 'halted',
+  u: 'unobservable',
+};
 /** `ff` is one round seen as failing from both vantages. */
 const rounds = (text: string): Sample[] =>
   text
     .split(' ')
     .filter((one) => one !== '')
-    .map((one) => ({ observations: Object.fromEntries([...one].map((letter, index) => [`v${index}`, letters[letter] ?? 'unobservable'])) }));
+    .map((one) => ({
+      observations: Object.fromEntries(
+        [...one].map((letter, index) => [`v${index}`, letters[letter] ?? 'unobservable']),
+      ),
+    }));
 
 describe('one round', () => {
   test.each([
@@ -57,12 +72,24 @@ describe('state in, verdict out', () => {
     ['', 'healthy', 'No probe yet.'],
     ['hh', 'healthy', 'The whole chain stands still.'],
     ['ff ff ff ff', 'suspect', 'Failing: 4 of the last 4 probes saw no signature (3 of 4 needed).'],
-    ['ss ss ff ff ff', 'suspect', 'Failing: 3 of the last 4 probes saw no signature (3 of 4 needed).'],
+    [
+      'ss ss ff ff ff',
+      'suspect',
+      'Failing: 3 of the last 4 probes saw no signature (3 of 4 needed).',
+    ],
     ['ff ff ff', 'suspect', 'Failing: 3 of the last 3 probes saw no signature (3 of 4 needed).'],
     ['ff uu', 'suspect', 'Fewer vantages than needed can tell; this counts as alive.'],
     ['ss', 'healthy', 'Its signatures land on the chain.'],
-    ['ss ff ff ss ss', 'suspect', 'Suspect: 2 of the last 4 probes saw no signature; 2 good ones in a row, 3 needed.'],
-    ['ff ss ss', 'healthy', 'Suspect: 1 of the last 3 probes saw no signature; 2 good ones in a row, 3 needed.'],
+    [
+      'ss ff ff ss ss',
+      'suspect',
+      'Suspect: 2 of the last 4 probes saw no signature; 2 good ones in a row, 3 needed.',
+    ],
+    [
+      'ff ss ss',
+      'healthy',
+      'Suspect: 1 of the last 3 probes saw no signature; 2 good ones in a row, 3 needed.',
+    ],
   ])('%s after %s says: %s', (text, before, expected) => {
     expect(verdict(rounds(text), rule, before).sentence).toBe(expected);
   });

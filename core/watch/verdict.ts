@@ -1,6 +1,8 @@
 import type { Policy } from '../config/config.ts';
 
-/** What one vantage saw in one round. `unobservable` counts as alive: it never adds to a failure. */
+/**
+ * What one vantage saw in one round. `unobservable` counts as alive: it never adds to a failure.
+ */
 export type Observation = 'signing' | 'failing' | 'halted' | 'unobservable';
 
 /** One round: what each vantage saw, by its name. */
@@ -19,8 +21,9 @@ export interface Verdict {
 type Rule = Policy['verdict'];
 
 /**
- * One round in one word. Failing needs `vantages` places that agree and not one that saw a signature: a signature is proof of life.
- * The chain has halted when some place says so and none saw anything move.
+ * One round in one word. Failing needs `vantages` places that agree and not one that saw a
+ * signature: a signature is proof of life. The chain has halted when some place says so and none
+ * saw anything move.
  */
 export const judgeSample = (sample: Sample, rule: Rule): Observation => {
   const seen = Object.values(sample.observations);
@@ -37,7 +40,8 @@ const trailing = (rounds: readonly Observation[], what: Observation): number => 
 };
 
 /**
- * The verdict over the last rounds, oldest first: K of N failing; back to healthy only after `healthy` good rounds in a row.
+ * The verdict over the last rounds, oldest first: K of N failing; back to healthy only after
+ * `healthy` good rounds in a row.
  * @param before the verdict of the round before; hysteresis starts from it.
  */
 export const verdict = (samples: readonly Sample[], rule: Rule, before: VerdictState): Verdict => {
@@ -54,8 +58,15 @@ export const verdict = (samples: readonly Sample[], rule: Rule, before: VerdictS
       sentence: `Failing: ${failing} of the last ${window.length} probes saw no signature (${rule.failing} of ${rule.window} needed).`,
     };
   }
-  if (last === 'unobservable') return { state: 'unobservable', sentence: 'Fewer vantages than needed can tell; this counts as alive.' };
-  if (good >= rule.healthy || (before === 'healthy' && failing === 0)) return { state: 'healthy', sentence: 'Its signatures land on the chain.' };
+  if (last === 'unobservable') {
+    return {
+      state: 'unobservable',
+      sentence: 'Fewer vantages than needed can tell; this counts as alive.',
+    };
+  }
+  if (good >= rule.healthy || (before === 'healthy' && failing === 0)) {
+    return { state: 'healthy', sentence: 'Its signatures land on the chain.' };
+  }
   return {
     state: 'suspect',
     sentence: `Suspect: ${failing} of the last ${window.length} probes saw no signature; ${good} good ones in a row, ${rule.healthy} needed.`,

@@ -1,5 +1,5 @@
-import { type SteadyMs, elapsedMs } from '../../core/safety/time.ts';
 import type { ProbeMemory } from '../../chains/index.ts';
+import { type SteadyMs, elapsedMs } from '../../core/safety/time.ts';
 
 /** What each vantage remembers of the look before, by its name. */
 export type Memories = Readonly<Record<string, ProbeMemory | undefined>>;
@@ -10,8 +10,9 @@ export interface HeadsSeen {
 }
 
 /**
- * Where each vantage saw the head last, kept over the calls of one process: a watcher lives for a minute, and a halt may take longer to show. Only for
- * how long a head has stood; what a validator does is looked at anew.
+ * Where each vantage saw the head last, kept over the calls of one process: a watcher lives for a
+ * minute, and a halt may take longer to show. Only for how long a head has stood; what a validator
+ * does is looked at anew.
  */
 export class LastHeads {
   readonly #heads = new Map<string, HeadsSeen>();
@@ -30,6 +31,8 @@ export class LastHeads {
       if (!memory || !known || memory.head === null || memory.head !== known.head) return memory;
       return { ...memory, stillMs: memory.stillMs + known.stillMs + agoMs };
     };
-    return Object.fromEntries(Object.entries(memories).map(([vantage, memory]) => [vantage, carried(vantage, memory)]));
+    return Object.fromEntries(
+      Object.entries(memories).map(([vantage, memory]) => [vantage, carried(vantage, memory)]),
+    );
   }
 }

@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
+import { validatorId } from '../../core/safety/ids.ts';
+import { steadyMs } from '../../core/safety/time.ts';
+import { uncalledMs } from '../../readers/reports.ts';
 import { v } from '../../test/support/core.ts';
 import { lookAt } from '../../test/support/looks.ts';
-import { steadyMs } from '../../core/safety/time.ts';
-import { validatorId } from '../../core/safety/ids.ts';
 import { LastReports } from './last-reports.ts';
-import { uncalledMs } from '../../readers/reports.ts';
 
 describe('the look before', () => {
   test.each([

@@ -3,7 +3,9 @@ import { steadyMs } from '../../core/safety/time.ts';
 import { Pulse } from './pulse.ts';
 
 const at = steadyMs;
-const pulseOf = (...notes: readonly (readonly [atMs: number, sequence: number])[]): Pulse<{ sequence: number }> => {
+const pulseOf = (
+  ...notes: readonly (readonly [atMs: number, sequence: number])[]
+): Pulse<{ sequence: number }> => {
   const pulse = new Pulse<{ sequence: number }>(4_500);
   for (const [atMs, sequence] of notes) pulse.note('amber', { sequence }, at(atMs));
   return pulse;

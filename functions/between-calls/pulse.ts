@@ -1,15 +1,22 @@
-import { durationMs, elapsedMs, type DurationMs, type SteadyMs } from '../../core/safety/time.ts';
 import type { NodeReport } from '../../core/safety/report.ts';
+import { durationMs, elapsedMs, type DurationMs, type SteadyMs } from '../../core/safety/time.ts';
 import { uncalledMs } from '../../readers/reports.ts';
 
-/** Whether numbers that somebody must raise are raised: of guards, and of the watch. A stored number alone shows no life. */
+/**
+ * Whether numbers that somebody must raise are raised: of guards, and of the watch. A stored number
+ * alone shows no life.
+ */
 
 /** More rounds than any watcher makes before the next one takes over. */
 const mostRounds = 1_000_000;
 
-/** What a watcher raises: each takeover begins to count anew, under a higher generation. Nobody's item is less than any. */
-export const sequenceOf = (watcher: { readonly generation: number; readonly round: number } | undefined): number =>
-  watcher === undefined ? -1 : watcher.generation * mostRounds + watcher.round;
+/**
+ * What a watcher raises: each takeover begins to count anew, under a higher generation. Nobody's
+ * item is less than any.
+ */
+export const sequenceOf = (
+  watcher: { readonly generation: number; readonly round: number } | undefined,
+): number => (watcher === undefined ? -1 : watcher.generation * mostRounds + watcher.round);
 
 interface Sequenced {
   readonly sequence: number;
@@ -35,8 +42,11 @@ export class Pulse<T extends Sequenced> {
   note(key: string, found: T, atMs: SteadyMs): void {
     const known = this.#beats.get(key);
     if (!known) this.#beats.set(key, { now: found, before: null, firstMs: atMs, roseMs: null });
-    else if (found.sequence > known.now.sequence) this.#beats.set(key, { ...known, now: found, before: known.now, roseMs: atMs });
-    else this.#beats.set(key, { ...known, now: found });
+    else if (found.sequence > known.now.sequence) {
+      this.#beats.set(key, { ...known, now: found, before: known.now, roseMs: atMs });
+    } else {
+      this.#beats.set(key, { ...known, now: found });
+    }
   }
 
   /** `unknown`: not watched long enough. */

@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
-import { makersOf, World } from '../../test/support/deps.ts';
-import { alex } from '../../test/support/core.ts';
 import type { Notice } from '../../core/people/notice.ts';
-import { alertTest } from './alert-test.ts';
+import { alex } from '../../test/support/core.ts';
+import { makersOf, World } from '../../test/support/deps.ts';
 import { alertTest as contract } from '../contract.ts';
 import { handlerOf } from '../frame/handler.ts';
+import { alertTest } from './alert-test.ts';
 
 const start = (world: World, sent: Notice[], took = true) => {
   const deps = world.deps();
@@ -14,7 +14,11 @@ const start = (world: World, sent: Notice[], took = true) => {
       return took;
     },
   };
-  const handler = handlerOf({ name: 'AlertTest', ...contract }, alertTest, makersOf({ ...deps, notify }));
+  const handler = handlerOf(
+    { name: 'AlertTest', ...contract },
+    alertTest,
+    makersOf({ ...deps, notify }),
+  );
   return handler({ any: 'thing' }, { getRemainingTimeInMillis: () => 10_000 }, undefined as never);
 };
 
@@ -23,12 +27,15 @@ describe('the schedule', () => {
     const [world, sent] = [new World(), [] as Notice[]];
     const acknowledged = { code: 'ffffffff', atMs: 1, by: alex };
     world.alertTest = { code: 'ffffffff', sentAtMs: 0, by: alex, acknowledged };
-    expect(await start(world, sent)).toEqual({ sentence: 'Sent the alert test 0000000000000001; it waits for baton alert-test --ack CODE.' });
+    expect(await start(world, sent)).toEqual({
+      sentence: 'Sent the alert test 0000000000000001; it waits for baton alert-test --ack CODE.',
+    });
     expect(sent).toEqual([
       {
         kind: 'test',
         subject: 'Baton: alert test',
-        message: 'This is a test of the way that alerts take to you; nothing is wrong. Type what shows that it came: baton alert-test --ack 00000002',
+        message:
+          'This is a test of the way that alerts take to you; nothing is wrong. Type what shows that it came: baton alert-test --ack 00000002',
         test: '0000000000000001',
       },
     ]);

@@ -1,10 +1,16 @@
+import { sendTest } from '../../aws/send-alert-test.ts';
 import { alertTest as contract } from '../contract.ts';
 import { handlerOf, type Task } from '../frame/handler.ts';
 import * as make from '../frame/make.ts';
-import { sendTest } from '../../aws/send-alert-test.ts';
 
-/** Sends one test the way that alerts take, each time that the schedule asks. Nobody's acknowledgement of an older one counts for it. */
-export const alertTest: Task<typeof contract, 'clock' | 'randomHex' | 'alertTests' | 'notify'> = async (_input, deps, signal) => {
+/**
+ * Sends one test the way that alerts take, each time that the schedule asks. Nobody's
+ * acknowledgement of an older one counts for it.
+ */
+export const alertTest: Task<
+  typeof contract,
+  'clock' | 'randomHex' | 'alertTests' | 'notify'
+> = async (_input, deps, signal) => {
   const { id } = await sendTest('the schedule', deps, signal);
   return { sentence: `Sent the alert test ${id}; it waits for baton alert-test --ack CODE.` };
 };

@@ -1,18 +1,36 @@
 import type { ValidatorConfig } from '../../core/config/config.ts';
+import { powerOf } from '../../core/config/power.ts';
 import { BatonError } from '../../core/errors.ts';
-import { judgeStop, recordOf, wantedFences, type FenceTestRecord, type FenceVerdict, type WantedFence } from '../../core/fleet/fence-test.ts';
+import {
+  judgeStop,
+  recordOf,
+  wantedFences,
+  type FenceTestRecord,
+  type FenceVerdict,
+  type WantedFence,
+} from '../../core/fleet/fence-test.ts';
 import type { NodeId, ValidatorId } from '../../core/safety/ids.ts';
 import type { Lease } from '../../core/safety/lease.ts';
-import { powerOf } from '../../core/config/power.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { mapConcurrently } from '../../runtime/map-concurrently.ts';
-import type { Deps } from '../frame/deps.ts';
-import { switchOf } from '../failover/seek-proof.ts';
 import { untilDone } from '../failover/run-document.ts';
+import { switchOf } from '../failover/seek-proof.ts';
+import type { Deps } from '../frame/deps.ts';
 
-/** One validator's fences, each tried as far as it goes without stopping anything. Trouble with one is that one's verdict. */
+/**
+ * One validator's fences, each tried as far as it goes without stopping anything. Trouble with one
+ * is that one's verdict.
+ */
 
-export type TrialNeeds = 'clock' | 'randomHex' | 'records' | 'lease' | 'inspectCommand' | 'power' | 'remotePower' | 'fenceTests';
+export type TrialNeeds =
+  | 'clock'
+  | 'randomHex'
+  | 'records'
+  | 'lease'
+  | 'inspectCommand'
+  | 'power'
+  | 'remotePower'
+  | 'fenceTests';
 
 interface Trial {
   readonly deps: Pick<Deps, TrialNeeds>;
@@ -41,10 +59,16 @@ const stopped = async ({ deps, config, node, signal }: Trial): Promise<FenceVerd
     limitMs: commandMs,
     signal,
   });
-  if (result.outcome === 'done') return judgeStop({ validator: config.id, nonce, output: result.output });
+  if (result.outcome === 'done') {
+    return judgeStop({ validator: config.id, nonce, output: result.output });
+  }
   // What failed on the machine has run there; what has no known end may never have.
-  if (result.outcome === 'failed') return { code: 'CommandUnusable', how: `The document inspect failed there: ${result.reason}` };
-  if (result.outcome === 'unknown') return { code: 'CommandNotRun', how: `The command has no known end: ${result.reason}` };
+  if (result.outcome === 'failed') {
+    return { code: 'CommandUnusable', how: `The document inspect failed there: ${result.reason}` };
+  }
+  if (result.outcome === 'unknown') {
+    return { code: 'CommandNotRun', how: `The command has no known end: ${result.reason}` };
+  }
   return { code: 'CommandNotRun', how: 'The agent did not run the command in time.' };
 };
 
@@ -52,7 +76,10 @@ const poweredOff = async ({ deps, config, lease, node, signal }: Trial): Promise
   const found = config.nodes.find(({ id }) => id === node);
   const power = found && powerOf(found);
   if (!power) return { code: 'PowerUnusable', how: 'Its power cannot be switched.' };
-  const { works, code, how } = await switchOf(deps, power).test({ validator: config.id, node, term: lease.term, power }, signal);
+  const { works, code, how } = await switchOf(deps, power).test(
+    { validator: config.id, node, term: lease.term, power },
+    signal,
+  );
   return { code: works || code !== 'works' ? code : 'PowerUnusable', how };
 };
 
@@ -60,7 +87,8 @@ const tryOne = async (trial: Trial, { kind }: WantedFence): Promise<FenceVerdict
   try {
     return await (kind === 'stopped' ? stopped(trial) : poweredOff(trial));
   } catch (error) {
-    const how = error instanceof BatonError ? `${error.message}.` : 'It could not be tried to the end.';
+    const how =
+      error instanceof BatonError ? `${error.message}.` : 'It could not be tried to the end.';
     return { code: kind === 'stopped' ? 'CommandNotRun' : 'PowerUnreachable', how };
   }
 };
@@ -82,11 +110,24 @@ export const tryFences = async (
 ): Promise<FenceTestRecord> => {
   const { validator, config, only, id, by } = of;
   const lease = await deps.lease.read(validator, signal);
-  if (!lease) throw new BatonError('ValidatorUnknown', `${validator} is not enrolled`, { fix: 'baton apply validators.yaml' });
+  if (!lease) {
+    throw new BatonError('ValidatorUnknown', `${validator} is not enrolled`, {
+      fix: 'baton apply validators.yaml',
+    });
+  }
   const wanted = wantedFences(config);
-  const chosen = wanted.filter(({ node }) => only === undefined || node === only || config.nodes.find(({ id: own }) => own === node)?.name === only);
-  if (only !== undefined && !config.nodes.some(({ id, name }) => id === only || name === only))
-    throw new BatonError('InputInvalid', `${validator} has no node ${only}`, { field: '--node', fix: `baton status ${validator}` });
+  const chosen = wanted.filter(
+    ({ node }) =>
+      only === undefined ||
+      node === only ||
+      config.nodes.find(({ id: own }) => own === node)?.name === only,
+  );
+  if (only !== undefined && !config.nodes.some(({ id, name }) => id === only || name === only)) {
+    throw new BatonError('InputInvalid', `${validator} has no node ${only}`, {
+      field: '--node',
+      fix: `baton status ${validator}`,
+    });
+  }
   const tested = await mapConcurrently(chosen, mostAtOnce, async (one) => ({
     ...one,
     ...(await tryOne({ deps, config, lease, node: one.node, signal }, one)),
@@ -96,7 +137,15 @@ export const tryFences = async (
     if (error instanceof BatonError && error.code === 'LeaseInvalid') return undefined;
     throw error;
   });
-  const record = recordOf({ validator, id, by, atMs: deps.clock.epochMs(), wanted, tested, before });
+  const record = recordOf({
+    validator,
+    id,
+    by,
+    atMs: deps.clock.epochMs(),
+    wanted,
+    tested,
+    before,
+  });
   await deps.fenceTests.write(record, signal);
   return record;
 };

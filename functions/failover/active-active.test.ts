@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
 import { amber, birch, cedar, configOf, reportOf, run, v } from '../../test/support/core.ts';
 import { never, World } from '../../test/support/deps.ts';
-import { assess } from './assess.ts';
-import { startOnAlarm } from '../watch/start-on-alarm.ts';
 import { figureOf, look } from '../../test/support/survey.ts';
+import { startOnAlarm } from '../watch/start-on-alarm.ts';
 import { watch } from '../watch/watch.ts';
+import { assess } from './assess.ts';
 
 /** What the functions make of a validator of custody gate, which has no lease. */
 
@@ -13,18 +13,29 @@ const activeActive = (): World => {
   world.config = configOf((one) => {
     one['custody'] = 'gate';
     const nodes = one['nodes'] as unknown[];
-    nodes.push({ name: 'cedar', id: cedar, principal: `arn:aws:sts::123456789012:assumed-role/node/${cedar}` });
+    nodes.push({
+      name: 'cedar',
+      id: cedar,
+      principal: `arn:aws:sts::123456789012:assumed-role/node/${cedar}`,
+    });
   });
   world.lease = undefined;
   world.silent = new Set();
-  world.reports = new Map([amber, birch, cedar].map((node) => [node, reportOf({ node, signing: true })]));
+  world.reports = new Map(
+    [amber, birch, cedar].map((node) => [node, reportOf({ node, signing: true })]),
+  );
   return world;
 };
 
 test('Assess refuses by name: there is nothing to move', async () => {
   const world = activeActive();
   const asked = assess(
-    { validator: v, execution: run('hub-1.x'), kind: 'failover', cause: { kind: 'operator', by: 'robin', reason: 'amber burns' } },
+    {
+      validator: v,
+      execution: run('hub-1.x'),
+      kind: 'failover',
+      cause: { kind: 'operator', by: 'robin', reason: 'amber burns' },
+    },
     world.deps(),
     never,
     () => 60_000,
@@ -64,7 +75,9 @@ test('when no signature lands the watch starts nothing, and tells people once wh
     messages.push(notice.message);
     return send(notice, signal);
   };
-  const result = await world.clock.run(watch({}, deps, never, () => 60_000 - (world.clock.steadyMs() - startMs)));
+  const result = await world.clock.run(
+    watch({}, deps, never, () => 60_000 - (world.clock.steadyMs() - startMs)),
+  );
   expect(result.started).toEqual([]);
   expect(world.started).toEqual([]);
   expect(world.notices).toEqual(['Baton: hub-1 is failing']);
@@ -74,13 +87,24 @@ test('when no signature lands the watch starts nothing, and tells people once wh
 test('a survey measures it without a lease: three that sign at once are as it must be', async () => {
   const world = activeActive();
   await look(world);
-  for (const name of ['TwoSigners', 'NeedsPerson', 'GuardsSilent', 'StandbysNotReady', 'GuardsUnarmed']) expect(figureOf(world, name)).toBe(0);
+  for (const name of [
+    'TwoSigners',
+    'NeedsPerson',
+    'GuardsSilent',
+    'StandbysNotReady',
+    'GuardsUnarmed',
+  ]) {
+    expect(figureOf(world, name)).toBe(0);
+  }
   expect(world.measured.figures).not.toContain('LeaseTerm/hub-1 1');
 });
 test('a survey tells which member is down', async () => {
   const world = activeActive();
   world.silent.add(cedar);
-  world.reports.set(birch, reportOf({ node: birch, signing: true, distress: 'ArbiterSilent: no answer' }));
+  world.reports.set(
+    birch,
+    reportOf({ node: birch, signing: true, distress: 'ArbiterSilent: no answer' }),
+  );
   await look(world);
   expect(figureOf(world, 'GuardsSilent')).toBe(1);
   expect(figureOf(world, 'NeedsPerson')).toBe(1);

@@ -1,18 +1,35 @@
 import { describe, expect, test } from 'vitest';
-import { amber, birch, cedar, configOf, fencing, leaseOf, reportOf, robin, run, t } from '../../test/support/core.ts';
-import { never, World as Plain } from '../../test/support/deps.ts';
-import { assess } from './assess.ts';
-import { assess as contract, executionInput } from '../contract.ts';
 import type { PlannedMove } from '../../core/failover/planned-move.ts';
+import {
+  amber,
+  birch,
+  cedar,
+  configOf,
+  fencing,
+  leaseOf,
+  reportOf,
+  robin,
+  run,
+  t,
+} from '../../test/support/core.ts';
+import { never, World as Plain } from '../../test/support/deps.ts';
+import { assess as contract, executionInput } from '../contract.ts';
 import type { Deps } from '../frame/deps.ts';
+import { assess } from './assess.ts';
 
-/** A planned move when its time has come: whatever happened meanwhile, it is judged as things are then. */
+/**
+ * A planned move when its time has come: whatever happened meanwhile, it is judged as things are
+ * then.
+ */
 
 class World extends Plain {
   planned: PlannedMove | undefined;
   override deps(): Deps {
     const deps = super.deps();
-    return { ...deps, records: Object.assign(deps.records, { readPlanned: async () => this.planned }) };
+    return {
+      ...deps,
+      records: Object.assign(deps.records, { readPlanned: async () => this.planned }),
+    };
   }
 }
 
@@ -36,7 +53,10 @@ const move = {
   reason: 'Upgrade.',
 };
 const three = configOf((one) => {
-  one['nodes'] = [...(one['nodes'] as unknown[]), { name: 'cedar', id: cedar, principal: 'arn:aws:iam::123456789012:role/cedar' }];
+  one['nodes'] = [
+    ...(one['nodes'] as unknown[]),
+    { name: 'cedar', id: cedar, principal: 'arn:aws:iam::123456789012:role/cedar' },
+  ];
 });
 const world = (change: (of: World) => void = () => undefined): World => {
   const of = new World();
@@ -45,14 +65,23 @@ const world = (change: (of: World) => void = () => undefined): World => {
   change(of);
   return of;
 };
-const judged = async (of: World, input = asked) => contract.output.parse(await of.clock.run(assess(input, of.deps(), never, () => 100_000)));
+const judged = async (of: World, input = asked) =>
+  contract.output.parse(await of.clock.run(assess(input, of.deps(), never, () => 100_000)));
 
 describe('a planned move whose time has come', () => {
   test('is planned afresh, and asks people no longer than its window', async () => {
     expect(await judged(world())).toMatchObject({
       decision: 'proceed',
-      plan: { term: 1, holder: amber, candidate: birch, execution: 'planned-one', kind: 'switchover' },
-      approvalSeconds: expect.toSatisfy((seconds: number) => seconds > 580 && seconds <= 600) as number,
+      plan: {
+        term: 1,
+        holder: amber,
+        candidate: birch,
+        execution: 'planned-one',
+        kind: 'switchover',
+      },
+      approvalSeconds: expect.toSatisfy(
+        (seconds: number) => seconds > 580 && seconds <= 600,
+      ) as number,
     });
   });
   test('after a failover to a third node moves from that node, in the new term', async () => {
@@ -61,10 +90,17 @@ describe('a planned move whose time has come', () => {
       of.reports.set(cedar, reportOf({ node: cedar }));
       of.history = [{ execution: 'watch', atMs: openMs - 1_000 }];
     });
-    expect(await judged(moved)).toMatchObject({ decision: 'proceed', plan: { term: 4, holder: cedar, candidate: birch } });
+    expect(await judged(moved)).toMatchObject({
+      decision: 'proceed',
+      plan: { term: 4, holder: cedar, candidate: birch },
+    });
   });
   test.each<[string, (of: World) => void, string]>([
-    ['after a failover to the very node that it was to', (of) => (of.lease = leaseOf({ term: t(2), holder: birch })), 'CandidateIsHolder'],
+    [
+      'after a failover to the very node that it was to',
+      (of) => (of.lease = leaseOf({ term: t(2), holder: birch })),
+      'CandidateIsHolder',
+    ],
     [
       'while a failover is under way',
       (of) => {
@@ -76,14 +112,29 @@ describe('a planned move whose time has come', () => {
     ['whose node is no longer ready', (of) => of.silent.add(birch), 'CandidateNotReady'],
     [
       'whose node was taken out of the file',
-      (of) => (of.config = configOf((one) => void (one['nodes'] = (one['nodes'] as unknown[]).slice(0, 1)))),
+      (of) =>
+        (of.config = configOf(
+          (one) => void (one['nodes'] = (one['nodes'] as unknown[]).slice(0, 1)),
+        )),
       'NoCandidate',
     ],
-    ['of a paused validator', (of) => (of.paused = { by: robin, reason: 'Holidays.', atMs: 1 }), 'Paused'],
+    [
+      'of a paused validator',
+      (of) => (of.paused = { by: robin, reason: 'Holidays.', atMs: 1 }),
+      'Paused',
+    ],
     ['that was cancelled', (of) => (of.planned = { ...move, cancelledBy: robin }), 'Cancelled'],
-    ['that another one replaced', (of) => (of.planned = { ...move, execution: run('planned-two') }), 'Cancelled'],
+    [
+      'that another one replaced',
+      (of) => (of.planned = { ...move, execution: run('planned-two') }),
+      'Cancelled',
+    ],
     ['of which there is no record', (of) => (of.planned = undefined), 'Cancelled'],
-    ['in a stack that moves nothing', (of) => (of.settings = { dryRun: true, approvalRequired: true }), 'DryRun'],
+    [
+      'in a stack that moves nothing',
+      (of) => (of.settings = { dryRun: true, approvalRequired: true }),
+      'DryRun',
+    ],
   ])('%s is refused', async (_, change, code) => {
     expect(await judged(world(change))).toMatchObject({ decision: 'refused', code });
   });
@@ -93,7 +144,10 @@ describe('a planned move whose time has come', () => {
   });
   test('is told with every gate', async () => {
     const { gates } = await judged(world());
-    expect(gates.find(({ gate }) => gate === 'window')).toMatchObject({ verdict: 'open', required: 'before 2023-11-14 22:23:20 UTC' });
+    expect(gates.find(({ gate }) => gate === 'window')).toMatchObject({
+      verdict: 'open',
+      required: 'before 2023-11-14 22:23:20 UTC',
+    });
   });
 });
 

@@ -5,18 +5,18 @@ import { holding } from '../../core/failover/pause.ts';
 import { stillStands } from '../../core/failover/planned-move.ts';
 import { accepts } from '../../core/safety/proofs.ts';
 import { epochMs } from '../../core/safety/time.ts';
-import type { Deps } from '../frame/deps.ts';
-import { assess as contract } from '../contract.ts';
-import { handlerOf, type Task } from '../frame/handler.ts';
-import { needConfig } from '../../readers/validator.ts';
-import * as make from '../frame/make.ts';
 import { frozenNow } from '../../readers/breaker.ts';
-import { giveBack, overLimit } from '../watch/hourly-limit.ts';
-import { probeUntilVerdict } from '../watch/probe-vantages.ts';
 import { quarantinedOf } from '../../readers/quarantine.ts';
 import { callAndWait } from '../../readers/reports.ts';
-import { waitsForOf } from '../watch/standstill.ts';
 import { lookHere } from '../../readers/table-identity.ts';
+import { needConfig } from '../../readers/validator.ts';
+import { assess as contract } from '../contract.ts';
+import type { Deps } from '../frame/deps.ts';
+import { handlerOf, type Task } from '../frame/handler.ts';
+import * as make from '../frame/make.ts';
+import { giveBack, overLimit } from '../watch/hourly-limit.ts';
+import { probeUntilVerdict } from '../watch/probe-vantages.ts';
+import { waitsForOf } from '../watch/standstill.ts';
 import { homeVantage } from '../watch/watch-round.ts';
 
 /** The window of a planned move; null for what begins at once. */
@@ -27,12 +27,25 @@ const windowOf = async (
 ): Promise<AssessInput['window']> =>
   notAfter === undefined
     ? null
-    : { notAfterMs: epochMs(Date.parse(notAfter)), cancelled: !stillStands(await records.readPlanned(validator, signal), execution) };
+    : {
+        notAfterMs: epochMs(Date.parse(notAfter)),
+        cancelled: !stillStands(await records.readPlanned(validator, signal), execution),
+      };
 
-/** Looks afresh, reads what is stored, and lets core decide. A refusal is an answer, not an error. */
+/**
+ * Looks afresh, reads what is stored, and lets core decide. A refusal is an answer, not an error.
+ */
 export const assess: Task<
   typeof contract,
-  'clock' | 'randomHex' | 'settings' | 'records' | 'lease' | 'limits' | 'chains' | 'workflow' | 'tableCheck'
+  | 'clock'
+  | 'randomHex'
+  | 'settings'
+  | 'records'
+  | 'lease'
+  | 'limits'
+  | 'chains'
+  | 'workflow'
+  | 'tableCheck'
 > = async (input, deps, signal) => {
   const [{ config, hash }, lease, seen] = await Promise.all([
     needConfig(deps, input.validator, signal),
@@ -41,9 +54,12 @@ export const assess: Task<
     deps.records.readWatch(input.validator, homeVantage, signal).catch(() => undefined),
   ]);
   const nodes = config.nodes.map(({ id }) => id);
-  const watched = nodes.filter((id) => (input.to === undefined ? id !== lease?.holder : id === input.to));
+  const watched = nodes.filter((id) =>
+    input.to === undefined ? id !== lease?.holder : id === input.to,
+  );
   // What a person asks for is not held up by a chain that seems well.
-  const anew = input.lowerFloor === true || (input.kind === 'failover' && input.cause.kind !== 'operator');
+  const anew =
+    input.lowerFloor === true || (input.kind === 'failover' && input.cause.kind !== 'operator');
   // Nobody signs meanwhile: the chain is looked at while the standbys' reports rise.
   const [told, risen] = await Promise.all([
     probeUntilVerdict(deps, { config, anew, halted: seen?.state === 'halted' }, signal),
@@ -58,7 +74,9 @@ export const assess: Task<
     deps.records.readHistory(config.id, signal),
     windowOf(input, deps, signal),
     moving && deps.workflow.isRunning(lease.claim, signal),
-    lease && config.custody === 'release' ? lookHere(deps, { config, lease, relinquishes }, signal) : null,
+    lease && config.custody === 'release'
+      ? lookHere(deps, { config, lease, relinquishes }, signal)
+      : null,
   ]);
   const awaited = input.lowerFloor === true ? await deps.chains.awaited(config, signal) : null;
   const waitsFor = await waitsForOf(deps, { config, told, lease, reports: risen.reports }, signal);
@@ -76,7 +94,13 @@ export const assess: Task<
     frozen,
     history,
     nowMs: deps.clock.epochMs(),
-    request: { execution: input.execution, kind: input.kind, to: input.to, lowerFloor: input.lowerFloor, cause: input.cause },
+    request: {
+      execution: input.execution,
+      kind: input.kind,
+      to: input.to,
+      lowerFloor: input.lowerFloor,
+      cause: input.cause,
+    },
     awaited,
     dryRun: deps.settings.dryRun,
     approvalAlways: deps.settings.approvalRequired,
@@ -92,7 +116,13 @@ export const assess: Task<
   }
   const held = await overLimit(deps, asked, signal);
   if (held === null) return assessment;
-  return { decision: 'refused', code: 'HeldBack', sentence: held, next: 'baton breaker', gates: assessment.gates };
+  return {
+    decision: 'refused',
+    code: 'HeldBack',
+    sentence: held,
+    next: 'baton breaker',
+    gates: assessment.gates,
+  };
 };
 
 export const handler = handlerOf({ name: 'Assess', ...contract, warm: 'config' }, assess, {

@@ -1,31 +1,54 @@
 import { describe, expect, test } from 'vitest';
-import { amber, birch, fencing, leaseOf, proof, reportOf, robin, run, t, v } from '../../test/support/core.ts';
+import { hashOf } from '../../core/canonical.ts';
+import type { Plan } from '../../core/failover/plan.ts';
+import type { ValidatorId } from '../../core/safety/ids.ts';
+import {
+  amber,
+  birch,
+  fencing,
+  leaseOf,
+  proof,
+  reportOf,
+  robin,
+  run,
+  t,
+  v,
+} from '../../test/support/core.ts';
 import { never, verdictRequest, World } from '../../test/support/deps.ts';
 import { look, wellWorld } from '../../test/support/survey.ts';
-import type { ValidatorId } from '../../core/safety/ids.ts';
-import type { Plan } from '../../core/failover/plan.ts';
-import { hashOf } from '../../core/canonical.ts';
+import type { Act } from '../frame/handler.ts';
+import { watch } from '../watch/watch.ts';
 import { assess } from './assess.ts';
 import { reinstate } from './reinstate.ts';
 import { releaseKey } from './release-key.ts';
-import type { Act } from '../frame/handler.ts';
 import { takeTerm } from './take-term.ts';
-import { watch } from '../watch/watch.ts';
 
 /** The breaker of the fleet, at every place that could let somebody sign. */
 
 const remaining = (): number => 100_000;
-const call = <In, Out>(world: World, act: Act<In, Out>, input: In): Promise<Out> => world.clock.run(act(input, world.deps(), never, remaining));
+const call = <In, Out>(world: World, act: Act<In, Out>, input: In): Promise<Out> =>
+  world.clock.run(act(input, world.deps(), never, remaining));
 const day = 86_400_000;
-const suspect = (world: World, of: { kind?: 'two-signers' | 'slashed'; validator?: string } = {}): void => {
+const suspect = (
+  world: World,
+  of: { kind?: 'two-signers' | 'slashed'; validator?: string } = {},
+): void => {
   const { kind = 'slashed', validator = 'hub-9' } = of;
-  const found = [{ number: 1, kind, validator: validator as ValidatorId, what: 'Seen.', by: 'survey', atMs: 0 }];
+  const found = [
+    { number: 1, kind, validator: validator as ValidatorId, what: 'Seen.', by: 'survey', atMs: 0 },
+  ];
   world.breaker = { suspicions: { last: 1, found }, clearance: undefined };
 };
 const clear = (world: World): void => {
-  world.breaker = { ...world.breaker, clearance: { through: 1, history: [{ through: 1, by: robin, reason: 'Looked.', atMs: 1 }] } };
+  world.breaker = {
+    ...world.breaker,
+    clearance: { through: 1, history: [{ through: 1, by: robin, reason: 'Looked.', atMs: 1 }] },
+  };
 };
-const byHand = { ...verdictRequest, cause: { kind: 'operator' as const, by: robin, reason: 'Two sign.' } };
+const byHand = {
+  ...verdictRequest,
+  cause: { kind: 'operator' as const, by: robin, reason: 'Two sign.' },
+};
 const failing = (): World => {
   const world = new World();
   world.observe = () => 'failing';
@@ -55,7 +78,10 @@ describe('a frozen fleet: no failover starts', () => {
   test('nor when nobody can tell whether it is frozen', async () => {
     const broken = failing();
     broken.broken.add('breaker');
-    expect(await call(broken, assess, byHand)).toMatchObject({ decision: 'refused', code: 'FleetFrozen' });
+    expect(await call(broken, assess, byHand)).toMatchObject({
+      decision: 'refused',
+      code: 'FleetFrozen',
+    });
     const down = failing();
     down.down.add('breaker');
     await expect(call(down, assess, byHand)).rejects.toMatchObject({ code: 'LeaseUnreachable' });
@@ -88,7 +114,10 @@ describe('a frozen fleet: no term is taken', () => {
     const world = failing();
     const input = await planned(world, who === 'operator' ? byHand : verdictRequest);
     suspect(world);
-    await expect(call(world, takeTerm, input)).rejects.toMatchObject({ code: 'FleetFrozen', fix: 'baton breaker' });
+    await expect(call(world, takeTerm, input)).rejects.toMatchObject({
+      code: 'FleetFrozen',
+      fix: 'baton breaker',
+    });
     expect(world.lease).toEqual(leaseOf());
     clear(world);
     await call(world, takeTerm, input);
@@ -130,7 +159,9 @@ describe('a frozen fleet: nobody is released', () => {
     const alive = new World();
     alive.lease = fencing();
     make(alive);
-    await expect(call(alive, reinstate, { ...driven, holder: amber })).rejects.toMatchObject({ code });
+    await expect(call(alive, reinstate, { ...driven, holder: amber })).rejects.toMatchObject({
+      code,
+    });
     expect(alive.lease).toEqual(fencing());
   });
   test('also when it freezes while the key is sealed', async () => {
@@ -141,7 +172,9 @@ describe('a frozen fleet: nobody is released', () => {
       suspect(world);
       return releaseTo(of, signal);
     };
-    await expect(world.clock.run(releaseKey({ ...driven, candidate: birch }, deps, never, remaining))).rejects.toMatchObject({ code: 'FleetFrozen' });
+    await expect(
+      world.clock.run(releaseKey({ ...driven, candidate: birch }, deps, never, remaining)),
+    ).rejects.toMatchObject({ code: 'FleetFrozen' });
     expect(world.lease?.phase).toBe('FENCED');
   });
   test('after it was cleared, the same execution releases', async () => {
@@ -160,7 +193,14 @@ describe('what freezes it', () => {
     await look(world);
     expect(world.breaker.suspicions).toMatchObject({
       last: 1,
-      found: [{ kind: 'two-signers', validator: v, by: 'survey', what: `${amber}, ${birch} said in 4 looks that they sign.` }],
+      found: [
+        {
+          kind: 'two-signers',
+          validator: v,
+          by: 'survey',
+          what: `${amber}, ${birch} said in 4 looks that they sign.`,
+        },
+      ],
     });
     expect((await look(world)).sentence).toContain('The fleet is frozen: 1. hub-1');
     expect(world.breaker.suspicions?.last).toBe(1);
@@ -185,7 +225,9 @@ describe('what freezes it', () => {
       expect(world.breaker.suspicions?.found).toMatchObject([
         { kind: 'slashed', validator: v, by: 'watch home', what: 'east: Block 9 holds evidence.' },
       ]);
-      expect(world.notices.filter((one) => one.includes('frozen'))).toEqual(['Baton: the fleet is frozen, hub-1 may be slashed']);
+      expect(world.notices.filter((one) => one.includes('frozen'))).toEqual([
+        'Baton: the fleet is frozen, hub-1 may be slashed',
+      ]);
     }
   });
 });

@@ -5,20 +5,34 @@ import { amber, fenceOutputOf, fencing, run } from '../../test/support/core.ts';
 import { never, World } from '../../test/support/deps.ts';
 import { mostTries, readTries, stopByCommand, type Tries } from './fence-command.ts';
 
-/** The fence commands of one term: what comes to nothing is followed by another, and each is proof for itself alone. */
+/**
+ * The fence commands of one term: what comes to nothing is followed by another, and each is proof
+ * for itself alone.
+ */
 
 let world: World;
 /** What SSM says of each command, by its id. */
 let results: Record<string, CommandResult>;
 const timedOut: CommandResult = { outcome: 'unknown', reason: 'SSM says TimedOut' };
-const nonces = (count: number): string[] => Array.from({ length: count }, (_, attempt) => nonceOf(fencing(), attempt));
-const done = (attempt: number): CommandResult => ({ outcome: 'done', output: fenceOutputOf({ nonce: nonceOf(fencing(), attempt) }) });
+const nonces = (count: number): string[] =>
+  Array.from({ length: count }, (_, attempt) => nonceOf(fencing(), attempt));
+const done = (attempt: number): CommandResult => ({
+  outcome: 'done',
+  output: fenceOutputOf({ nonce: nonceOf(fencing(), attempt) }),
+});
 
 /** One look, as an invocation that begins with it would have it. */
 const look = async (waitedMs: number, tries?: Tries) => {
   const deps = world.deps();
   deps.fenceCommand.result = async ({ commandId }) => results[commandId] ?? { outcome: 'pending' };
-  const of = { deps, config: world.config, lease: fencing(), report: undefined, waitedMs, signal: never };
+  const of = {
+    deps,
+    config: world.config,
+    lease: fencing(),
+    report: undefined,
+    waitedMs,
+    signal: never,
+  };
   return stopByCommand(of, tries ?? (await readTries(of)));
 };
 const sent = (): string[] => world.sent.map((one) => one.replace(`${amber}/`, ''));
@@ -49,7 +63,8 @@ describe('a command that came to nothing', () => {
     results['c-1'] = { outcome: 'failed', reason: 'process 7 (x) is in the way: kill 7' };
     expect(await look(3_000)).toEqual({
       outcome: 'none',
-      reason: 'the command failed: process 7 (x) is in the way: kill 7 (command 1 of 6; the next one is sent in 9 s)',
+      reason:
+        'the command failed: process 7 (x) is in the way: kill 7 (command 1 of 6; the next one is sent in 9 s)',
     });
   });
   test('is proof when it ends well after all', async () => {
@@ -58,7 +73,10 @@ describe('a command that came to nothing', () => {
     await look(12_000);
     expect(sent()).toEqual(nonces(2));
     results['c-1'] = done(0);
-    expect(await look(13_000)).toMatchObject({ outcome: 'proof', evidence: { kind: 'stopped', by: 'SSM command c-1' } });
+    expect(await look(13_000)).toMatchObject({
+      outcome: 'proof',
+      evidence: { kind: 'stopped', by: 'SSM command c-1' },
+    });
   });
   test('lends its proof to no other, nor takes one', async () => {
     results['c-1'] = timedOut;
@@ -67,7 +85,10 @@ describe('a command that came to nothing', () => {
     results['c-2'] = done(0);
     expect((await look(13_000)).outcome).toBe('none');
     results['c-2'] = done(1);
-    expect(await look(14_000)).toMatchObject({ outcome: 'proof', evidence: { by: 'SSM command c-2' } });
+    expect(await look(14_000)).toMatchObject({
+      outcome: 'proof',
+      evidence: { by: 'SSM command c-2' },
+    });
   });
   test('is asked for once by each invocation', async () => {
     await look(2_000);
@@ -119,7 +140,10 @@ describe('never a storm', () => {
   test('in a term that another execution fences nothing is sent', async () => {
     world.intents = [{ nonce: nonceOf(fencing({ claim: run('two') })), commandId: 'c-9' }];
     results['c-9'] = timedOut;
-    expect(await look(500_000)).toEqual({ outcome: 'none', reason: 'another execution sent the command of this term' });
+    expect(await look(500_000)).toEqual({
+      outcome: 'none',
+      reason: 'another execution sent the command of this term',
+    });
     expect(world.sent).toEqual([]);
   });
 });
@@ -132,5 +156,8 @@ test('what a release before this one has stored and sent goes on', async () => {
   await look(12_000);
   expect(sent()).toEqual([nonceOf(fencing(), 1)]);
   results['old'] = done(0);
-  expect(await look(13_000)).toMatchObject({ outcome: 'proof', evidence: { by: 'SSM command old' } });
+  expect(await look(13_000)).toMatchObject({
+    outcome: 'proof',
+    evidence: { by: 'SSM command old' },
+  });
 });

@@ -6,7 +6,16 @@ import { fence } from './fence.ts';
 
 /** What a whole pass of Fence makes of power that is said to be off. */
 
-const input = { validator: v, term: t(2), claim: run('one'), holder: amber, planHash: 'f'.repeat(64), pass: 4, waitedMs: 20_000, approvalId: null };
+const input = {
+  validator: v,
+  term: t(2),
+  claim: run('one'),
+  holder: amber,
+  planHash: 'f'.repeat(64),
+  pass: 4,
+  waitedMs: 20_000,
+  approvalId: null,
+};
 const remaining = (): number => 100_000;
 
 const worldOf = (): World => {
@@ -27,7 +36,9 @@ test.each<[string, Partial<Ec2Shown>, string]>([
   const deps = world.deps();
   deps.power.off = async () => answer;
   deps.power.look = async () => ({ ...stopped, ...shown });
-  expect(await world.clock.run(fence(input, deps, never, remaining))).toMatchObject({ state: 'pending' });
+  expect(await world.clock.run(fence(input, deps, never, remaining))).toMatchObject({
+    state: 'pending',
+  });
   expect(world.lease?.phase).toBe('FENCING');
 });
 
@@ -53,17 +64,24 @@ test('EC2 gets an order a second at most, however often it is looked at', async 
   deps.power.look = async () => stopped;
   await world.clock.run(fence(input, deps, never, remaining));
   expect(ordered.length).toBeGreaterThan(1);
-  for (const [index, at] of ordered.entries()) if (index > 0) expect(at - (ordered[index - 1] ?? 0)).toBeGreaterThanOrEqual(1_000);
+  for (const [index, at] of ordered.entries()) {
+    if (index > 0) expect(at - (ordered[index - 1] ?? 0)).toBeGreaterThanOrEqual(1_000);
+  }
 });
 
 test('what a pass kept open with a controller ends with it, also when it fails', async () => {
   const world = worldOf();
   let ended = 0;
   const deps = world.deps();
-  const remotePower = { ...deps.remotePower, redfish: { ...deps.remotePower.redfish, end: async () => void (ended += 1) } };
+  const remotePower = {
+    ...deps.remotePower,
+    redfish: { ...deps.remotePower.redfish, end: async () => void (ended += 1) },
+  };
   await world.clock.run(fence(input, { ...deps, remotePower }, never, remaining));
   expect(ended).toBe(1);
   world.lease = fencing({ term: t(3), claim: run('two') });
-  await expect(world.clock.run(fence(input, { ...deps, remotePower }, never, remaining))).rejects.toMatchObject({ name: 'StaleTerm' });
+  await expect(
+    world.clock.run(fence(input, { ...deps, remotePower }, never, remaining)),
+  ).rejects.toMatchObject({ name: 'StaleTerm' });
   expect(ended).toBe(2);
 });

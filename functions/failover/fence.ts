@@ -1,13 +1,13 @@
-import { recordProof } from '../../core/safety/lease.ts';
 import { attemptId } from '../../core/safety/ids.ts';
+import { recordProof } from '../../core/safety/lease.ts';
 import type { NodeReport } from '../../core/safety/report.ts';
 import { durationMs, elapsedMs } from '../../core/safety/time.ts';
 import { endAll } from '../../power/switch.ts';
-import { fence as contract } from '../contract.ts';
-import { seekProof, type Pass } from './seek-proof.ts';
-import { handlerOf, type Task } from '../frame/handler.ts';
 import { needConfig, needDriven } from '../../readers/validator.ts';
+import { fence as contract } from '../contract.ts';
+import { handlerOf, type Task } from '../frame/handler.ts';
 import * as make from '../frame/make.ts';
+import { seekProof, type Pass } from './seek-proof.ts';
 
 /** How long one pass looks before it hands back to the state machine. */
 const passMs = durationMs(3_000);
@@ -16,14 +16,26 @@ const maxLooks = 60;
 /** Seeks proof that the recorded active cannot sign, and records the first one in the lease. */
 const seek: Task<
   typeof contract,
-  'clock' | 'measure' | 'records' | 'lease' | 'approvals' | 'fenceCommand' | 'power' | 'remotePower' | 'tableCheck'
+  | 'clock'
+  | 'measure'
+  | 'records'
+  | 'lease'
+  | 'approvals'
+  | 'fenceCommand'
+  | 'power'
+  | 'remotePower'
+  | 'tableCheck'
 > = async (input, deps, signal) => {
   const { clock, records } = deps;
   const startedMs = clock.steadyMs();
-  const [driven, { config }] = await Promise.all([needDriven(deps, input, signal), needConfig(deps, input.validator, signal)]);
+  const [driven, { config }] = await Promise.all([
+    needDriven(deps, input, signal),
+    needConfig(deps, input.validator, signal),
+  ]);
   const waitedMs = (): number => input.waitedMs + elapsedMs(startedMs, clock.steadyMs());
   const progress = () => ({ pass: input.pass + 1, waitedMs: waitedMs() });
-  const attestation = input.approvalId === null ? undefined : await deps.approvals.read(input.approvalId, signal);
+  const attestation =
+    input.approvalId === null ? undefined : await deps.approvals.read(input.approvalId, signal);
 
   let firstReport: NodeReport | undefined;
   let lastReport: NodeReport | undefined;
@@ -35,12 +47,23 @@ const seek: Task<
     if (look > 0) lease = await needDriven(deps, input, signal);
     if (lease.phase !== 'FENCING') {
       const kind = lease.evidence?.kind ?? 'attested';
-      return { state: 'fenced', kind, ...progress(), sentence: `${lease.holder} is fenced already: ${lease.evidence?.how ?? ''}` };
+      return {
+        state: 'fenced',
+        kind,
+        ...progress(),
+        sentence: `${lease.holder} is fenced already: ${lease.evidence?.how ?? ''}`,
+      };
     }
-    // A report that cannot be read is no report: silence, not an error of the other kinds of evidence.
-    lastReport = await records.readReport(input.validator, lease.holder, signal).catch(() => undefined);
+    // A report that cannot be read is no report: silence, not an error of the other kinds of
+    // evidence.
+    lastReport = await records
+      .readReport(input.validator, lease.holder, signal)
+      .catch(() => undefined);
     firstReport ??= lastReport;
-    const proof = await seekProof({ ...of, lease, report: lastReport, waitedMs: waitedMs() }, config.policy.evidence);
+    const proof = await seekProof(
+      { ...of, lease, report: lastReport, waitedMs: waitedMs() },
+      config.policy.evidence,
+    );
     if (proof.outcome === 'proof') {
       const { evidence } = proof;
       const attempt = attemptId.parse(`${input.claim}/RecordProof/${input.term}`);
@@ -54,8 +77,13 @@ const seek: Task<
     await clock.sleep(config.timing.fencePollMs, signal);
   }
 
-  if (waitedMs() < config.timing.fenceDeadlineMs) return { state: 'pending', ...progress(), sentence: `No proof yet. ${reason}` };
-  const holderAlive = firstReport !== undefined && lastReport !== undefined && lastReport.sequence > firstReport.sequence;
+  if (waitedMs() < config.timing.fenceDeadlineMs) {
+    return { state: 'pending', ...progress(), sentence: `No proof yet. ${reason}` };
+  }
+  const holderAlive =
+    firstReport !== undefined &&
+    lastReport !== undefined &&
+    lastReport.sequence > firstReport.sequence;
   return {
     state: 'exhausted',
     attestable: config.policy.evidence.includes('attested'),

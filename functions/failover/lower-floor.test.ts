@@ -1,17 +1,35 @@
 import { describe, expect, test } from 'vitest';
-import type { ApprovalRecord } from '../../core/safety/approval.ts';
-import type { Plan } from '../../core/failover/plan.ts';
 import { hashOf } from '../../core/canonical.ts';
+import type { Plan } from '../../core/failover/plan.ts';
+import type { ApprovalRecord } from '../../core/safety/approval.ts';
 import type { Watermark } from '../../core/safety/watermark.ts';
-import { amber, birch, configOf, leaseOf, reportOf, robin, run, t, v } from '../../test/support/core.ts';
+import {
+  amber,
+  birch,
+  configOf,
+  leaseOf,
+  reportOf,
+  robin,
+  run,
+  t,
+  v,
+} from '../../test/support/core.ts';
 import { never, World } from '../../test/support/deps.ts';
 import { assess } from './assess.ts';
 import { reinstate } from './reinstate.ts';
 import { takeTerm } from './take-term.ts';
 
-/** A floor that keeps the holder silent while the chain waits for it: a person asks, another approves, and it falls once. */
+/**
+ * A floor that keeps the holder silent while the chain waits for it: a person asks, another
+ * approves, and it falls once.
+ */
 
-const at = (height: number, round: number, step: number): Watermark => ({ kind: 'consensus', height, round, step });
+const at = (height: number, round: number, step: number): Watermark => ({
+  kind: 'consensus',
+  height,
+  round,
+  step,
+});
 const high = at(102, 2_147_483_647, 3);
 const awaited = at(101, 0, 2);
 const operator = { kind: 'operator', by: robin, reason: 'birch burned down.' } as const;
@@ -19,14 +37,26 @@ const operator = { kind: 'operator', by: robin, reason: 'birch burned down.' } a
 /** Amber was released with a floor above what the chain waits for, and was never seen signing. */
 const stuck = (change: (world: World) => void = () => undefined): World => {
   const world = new World();
-  Object.assign(world, { observe: () => 'failing', waitsFor: 'validator', awaited, silent: new Set() });
+  Object.assign(world, {
+    observe: () => 'failing',
+    waitsFor: 'validator',
+    awaited,
+    silent: new Set(),
+  });
   world.lease = leaseOf({ term: t(3), phase: 'RELEASED', holder: amber, watermark: high });
   change(world);
   return world;
 };
 
 const assessed = (world: World, cause: Parameters<typeof assess>[0]['cause'] = operator) =>
-  world.clock.run(assess({ validator: v, kind: 'failover', lowerFloor: true, execution: run('one'), cause }, world.deps(), never, () => 100_000));
+  world.clock.run(
+    assess(
+      { validator: v, kind: 'failover', lowerFloor: true, execution: run('one'), cause },
+      world.deps(),
+      never,
+      () => 100_000,
+    ),
+  );
 
 const planOf = async (world: World): Promise<Plan> => {
   const found = await assessed(world);
@@ -45,23 +75,40 @@ describe('Assess', () => {
     expect(found).toMatchObject({
       decision: 'proceed',
       approvalRequired: true,
-      plan: { holder: amber, candidate: amber, lower: { from: high, to: at(101, 0, 1), head: 100 }, approval: { required: true } },
+      plan: {
+        holder: amber,
+        candidate: amber,
+        lower: { from: high, to: at(101, 0, 1), head: 100 },
+        approval: { required: true },
+      },
     });
     expect(found.sentence).toContain('may have signed one more vote that nobody has seen');
   });
   test.each<[string, (world: World) => void, Parameters<typeof assess>[0]['cause']?]>([
-    ['the chain goes on', (world) => Object.assign(world, { observe: () => 'signing', waitsFor: null })],
+    [
+      'the chain goes on',
+      (world) => Object.assign(world, { observe: () => 'signing', waitsFor: null }),
+    ],
     ['the chain waits for others', (world) => (world.waitsFor = 'others')],
     ['the vantages agree on no duty', (world) => (world.awaited = null)],
-    ['the floor does not forbid the duty', (world) => (world.lease = leaseOf({ term: t(3), watermark: at(101, 0, 1) }))],
-    ['a term is moving', (world) => (world.lease = leaseOf({ term: t(3), phase: 'FENCING', watermark: high }))],
+    [
+      'the floor does not forbid the duty',
+      (world) => (world.lease = leaseOf({ term: t(3), watermark: at(101, 0, 1) })),
+    ],
+    [
+      'a term is moving',
+      (world) => (world.lease = leaseOf({ term: t(3), phase: 'FENCING', watermark: high })),
+    ],
     [
       'no person asks',
       (world) => (world.lease = leaseOf({ term: t(3), watermark: high })),
       { kind: 'verdict', by: 'watch', reason: 'It is silent.' },
     ],
   ])('refuses it when %s', async (_, change, cause = operator) => {
-    expect(await assessed(stuck(change), cause)).toMatchObject({ decision: 'refused', code: 'FloorStays' });
+    expect(await assessed(stuck(change), cause)).toMatchObject({
+      decision: 'refused',
+      code: 'FloorStays',
+    });
   });
 });
 
@@ -90,12 +137,26 @@ const reinstated = async (of: {
     version: 2,
   };
   world.approvals.set(record.id, record);
-  const taken = await world.clock.run(takeTerm({ plan, planHash: hashOf(plan), approvalId: record.id }, world.deps(), never, () => 100_000));
+  const taken = await world.clock.run(
+    takeTerm(
+      { plan, planHash: hashOf(plan), approvalId: record.id },
+      world.deps(),
+      never,
+      () => 100_000,
+    ),
+  );
   if (taken.state !== 'taken') throw new Error(taken.sentence);
   of.later?.(world);
   const { validator, term, claim, holder } = taken;
   const given = of.change?.(world, plan) ?? plan;
-  const input = { validator, term, claim, holder, plan: given, approvalId: record.id } as Parameters<typeof reinstate>[0];
+  const input = {
+    validator,
+    term,
+    claim,
+    holder,
+    plan: given,
+    approvalId: record.id,
+  } as Parameters<typeof reinstate>[0];
   await world.clock.run(reinstate(input, world.deps(), never, () => 100_000));
   const { lease } = world;
   return {
@@ -111,7 +172,9 @@ describe('Reinstate', () => {
   test('gives the holder a new term with the floor that was approved, and tells its guard', async () => {
     const found = await reinstated({ approvedBy: [approver] });
     expect(found).toMatchObject({ floor: at(101, 0, 1), term: 5, holder: amber });
-    expect(JSON.parse(found.order)).toEqual({ lowerFloor: { term: 5, from: high, to: at(101, 0, 1) } });
+    expect(JSON.parse(found.order)).toEqual({
+      lowerFloor: { term: 5, from: high, to: at(101, 0, 1) },
+    });
   });
   test.each<[string, (world: World) => void]>([
     ['the chain has gone on since', (world) => (world.head = 101)],
@@ -120,19 +183,36 @@ describe('Reinstate', () => {
   ])('leaves the floor where it is when %s', async (_, later) => {
     const found = await reinstated({ approvedBy: [approver], later });
     expect(found).toMatchObject({ term: 5, holder: amber, order: '' });
-    expect(found.floor).toMatchObject({ round: high.kind === 'consensus' ? high.round : 0, step: 3 });
+    expect(found.floor).toMatchObject({
+      round: high.kind === 'consensus' ? high.round : 0,
+      step: 3,
+    });
   });
   test('leaves the floor where it is when another node has told of that vote since', async () => {
-    const relinquished = { term: t(2), watermark: awaited, handover: { term: t(1), bytes: 'eA==' } };
-    const found = await reinstated({ approvedBy: [approver], later: (world) => world.reports.set(birch, reportOf({ node: birch, relinquished })) });
+    const relinquished = {
+      term: t(2),
+      watermark: awaited,
+      handover: { term: t(1), bytes: 'eA==' },
+    };
+    const found = await reinstated({
+      approvedBy: [approver],
+      later: (world) => world.reports.set(birch, reportOf({ node: birch, relinquished })),
+    });
     expect(found).toMatchObject({ term: 5, order: '' });
   });
   test('takes no other floor than the one that was approved', async () => {
-    const change = (_: World, plan: Plan): Plan => ({ ...plan, lower: { from: high, to: at(90, 0, 1), head: 100 } });
-    await expect(reinstated({ approvedBy: [approver], change })).rejects.toThrow('the floor of hub-1 stays: it was given to another plan');
+    const change = (_: World, plan: Plan): Plan => ({
+      ...plan,
+      lower: { from: high, to: at(90, 0, 1), head: 100 },
+    });
+    await expect(reinstated({ approvedBy: [approver], change })).rejects.toThrow(
+      'the floor of hub-1 stays: it was given to another plan',
+    );
   });
 });
 
 test('who asks for it cannot approve it, also in another role', async () => {
-  await expect(reinstated({ approvedBy: ['arn:aws:sts::123456789012:assumed-role/approver/robin'] })).rejects.toThrow('0 of 1 people approved');
+  await expect(
+    reinstated({ approvedBy: ['arn:aws:sts::123456789012:assumed-role/approver/robin'] }),
+  ).rejects.toThrow('0 of 1 people approved');
 });

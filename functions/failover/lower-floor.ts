@@ -1,13 +1,17 @@
-import { approves } from '../../core/safety/approval.ts';
+import { hashOf } from '../../core/canonical.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
+import {
+  loweringOf,
+  type LoweredFloor,
+  type LoweringOrder,
+} from '../../core/failover/lower-floor.ts';
+import type { Plan } from '../../core/failover/plan.ts';
+import { approves } from '../../core/safety/approval.ts';
 import { nextTerm } from '../../core/safety/ids.ts';
 import type { Lease, Sealed } from '../../core/safety/lease.ts';
-import { loweringOf, type LoweredFloor, type LoweringOrder } from '../../core/failover/lower-floor.ts';
-import type { Plan } from '../../core/failover/plan.ts';
-import { hashOf } from '../../core/canonical.ts';
-import type { Deps } from '../frame/deps.ts';
 import { readReports } from '../../readers/reports.ts';
+import type { Deps } from '../frame/deps.ts';
 
 export interface LoweringRequest {
   readonly config: ValidatorConfig;
@@ -17,8 +21,8 @@ export interface LoweringRequest {
 }
 
 /**
- * The floor that people have approved for the holder's new term. It counts for exactly this term, floor and head: null when the plan lowers none,
- * and when the chain has gone on since.
+ * The floor that people have approved for the holder's new term. It counts for exactly this term,
+ * floor and head: null when the plan lowers none, and when the chain has gone on since.
  * @throws BatonError ApprovalInvalid.
  */
 export const approvedFloor = async (
@@ -30,10 +34,15 @@ export const approvedFloor = async (
   const record = approvalId ? await deps.approvals.read(approvalId, signal) : undefined;
   const verdict = approves({ record, plan, planHash: hashOf(plan) });
   const isOfTerm =
-    plan.validator === lease.validator && plan.execution === lease.claim && plan.holder === lease.holder && lease.term === plan.term + 1;
+    plan.validator === lease.validator &&
+    plan.execution === lease.claim &&
+    plan.holder === lease.holder &&
+    lease.term === plan.term + 1;
   if (!verdict.ok || !isOfTerm) {
     const why = verdict.ok ? 'it was approved for another term' : verdict.reason;
-    throw new BatonError('ApprovalInvalid', `the floor of ${config.id} stays: ${why}`, { fix: `baton status ${config.id}` });
+    throw new BatonError('ApprovalInvalid', `the floor of ${config.id} stays: ${why}`, {
+      fix: `baton status ${config.id}`,
+    });
   }
   const nodes = config.nodes.map(({ id }) => id);
   const [awaited, head, reports] = await Promise.all([

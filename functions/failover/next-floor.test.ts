@@ -4,15 +4,35 @@ import { amber, leaseOf, proof, t } from '../../test/support/core.ts';
 import { never, World } from '../../test/support/deps.ts';
 import { needFloor } from './next-floor.ts';
 
-/** Where the old node's record tells its last vote, the next holder may sign whatever comes after the head. */
+/**
+ * Where the old node's record tells its last vote, the next holder may sign whatever comes after
+ * the head.
+ */
 
-const at = (height: number, round = 2_147_483_647, step = 3): Watermark => ({ kind: 'consensus', height, round, step });
+const at = (height: number, round = 2_147_483_647, step = 3): Watermark => ({
+  kind: 'consensus',
+  height,
+  round,
+  step,
+});
 const last = at(80, 0, 3);
 
-/** The floor after amber told its last vote; the chain shows its signatures at these heights, five blocks at a look. */
-const floorWith = (of: { signed: readonly number[]; head: number; mark?: Watermark }): Promise<Watermark> => {
+/**
+ * The floor after amber told its last vote; the chain shows its signatures at these heights, five
+ * blocks at a look.
+ */
+const floorWith = (of: {
+  signed: readonly number[];
+  head: number;
+  mark?: Watermark;
+}): Promise<Watermark> => {
   const world = new World();
-  const lease = leaseOf({ term: t(2), phase: 'FENCED', watermark: at(50), evidence: proof({ node: amber, watermark: of.mark ?? last }) });
+  const lease = leaseOf({
+    term: t(2),
+    phase: 'FENCED',
+    watermark: at(50),
+    evidence: proof({ node: amber, watermark: of.mark ?? last }),
+  });
   world.reports.clear();
   const deps = world.deps();
   const signedAbove = async (_: unknown, above: number): Promise<boolean | null> => {
@@ -20,7 +40,11 @@ const floorWith = (of: { signed: readonly number[]; head: number; mark?: Waterma
     return of.head <= above + 5 ? false : null;
   };
   const chains = { ...deps.chains, signedAbove };
-  return needFloor({ ...deps, chains }, { config: world.config, lease, head: of.head, candidate: undefined }, never);
+  return needFloor(
+    { ...deps, chains },
+    { config: world.config, lease, head: of.head, candidate: undefined },
+    never,
+  );
 };
 
 describe('the floor after a node whose record tells its last vote', () => {

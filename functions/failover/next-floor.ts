@@ -3,7 +3,15 @@ import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
 import type { Lease, Sealed } from '../../core/safety/lease.ts';
 import { type NodeReport, handoverOf } from '../../core/safety/report.ts';
-import { endOf, floorAfter, highest, markUpTo, soundMark, type NodeHeights, type Watermark } from '../../core/safety/watermark.ts';
+import {
+  endOf,
+  floorAfter,
+  highest,
+  markUpTo,
+  soundMark,
+  type NodeHeights,
+  type Watermark,
+} from '../../core/safety/watermark.ts';
 import type { Deps } from '../frame/deps.ts';
 
 /** Why there is no floor, for people. */
@@ -13,7 +21,10 @@ const noFloor = (head: number | null, { heights, maxLag }: NodeHeights): string 
   return `${unknown} the vantages show head ${head} while a node has reported ${Math.max(...heights.map((height) => height ?? 0))}, more than ${maxLag} ahead`;
 };
 
-/** The fenced node's report. A node without a guard has none. A failed read throws, because the report may show a greater height than the vantages. */
+/**
+ * The fenced node's report. A node without a guard has none. A failed read throws, because the
+ * report may show a greater height than the vantages.
+ */
 const lastReportOf = async (
   { records }: Pick<Deps, 'records'>,
   { validator, holder }: Lease,
@@ -39,7 +50,11 @@ interface ClaimedMark {
   readonly head: number | null;
 }
 
-/** The last duty that the proof names, unless the chain contradicts it. The chain may have gone further than a probe reads. If its newest blocks hold no signature, the floor is then the higher of head and record. */
+/**
+ * The last duty that the proof names, unless the chain contradicts it. The chain may have gone
+ * further than a probe reads. If its newest blocks hold no signature, the floor is then the higher
+ * of head and record.
+ */
 const soundOf = async (
   { chains }: Pick<Deps, 'chains'>,
   { config, mark, before, head }: ClaimedMark,
@@ -57,12 +72,18 @@ const soundOf = async (
 
 /**
  * What the next holder may not sign at or below: all that the fenced node may have signed.
- * @param of.candidate its report, whose height counts beside the vantages', as the fenced node's does.
+ * @param of.candidate its report, whose height counts beside the vantages', as the fenced node's
+ * does.
  * @throws BatonError WatermarkUnknown.
  */
 export const needFloor = async (
   deps: Pick<Deps, 'records' | 'chains'>,
-  of: { readonly config: ValidatorConfig; readonly lease: Lease; readonly head: number | null; readonly candidate: NodeReport | undefined },
+  of: {
+    readonly config: ValidatorConfig;
+    readonly lease: Lease;
+    readonly head: number | null;
+    readonly candidate: NodeReport | undefined;
+  },
   signal: AbortSignal,
 ): Promise<Watermark> => {
   const { config, lease, head } = of;
@@ -77,7 +98,14 @@ export const needFloor = async (
   const evidence = sound === undefined ? {} : { watermark: sound };
   // The node's record may be too low but never too high, so it is a lower bound.
   const least = highest(before, mark ?? null);
-  const floor = floorAfter({ before: least, duty, evidence, head, margin: policy.watermarkMargin, nodes });
+  const floor = floorAfter({
+    before: least,
+    duty,
+    evidence,
+    head,
+    margin: policy.watermarkMargin,
+    nodes,
+  });
   if (floor !== null) return floor;
   throw new BatonError('WatermarkUnknown', noFloor(head, nodes), {
     field: 'vantages',
@@ -85,9 +113,19 @@ export const needFloor = async (
   });
 };
 
-/** The sealed key with what the fenced holder has handed over, where it has. Without it the next one only begins later. */
-export const withHandover = async (deps: Pick<Deps, 'records'>, lease: Lease, sealed: Sealed, signal: AbortSignal): Promise<Sealed> => {
-  const report = await deps.records.readReport(lease.validator, lease.holder, signal).catch(() => undefined);
+/**
+ * The sealed key with what the fenced holder has handed over, where it has. Without it the next one
+ * only begins later.
+ */
+export const withHandover = async (
+  deps: Pick<Deps, 'records'>,
+  lease: Lease,
+  sealed: Sealed,
+  signal: AbortSignal,
+): Promise<Sealed> => {
+  const report = await deps.records
+    .readReport(lease.validator, lease.holder, signal)
+    .catch(() => undefined);
   const handover = handoverOf(report, lease);
   return handover === undefined ? sealed : { ...sealed, handover };
 };

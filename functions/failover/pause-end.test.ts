@@ -1,11 +1,11 @@
 import { describe, expect, test } from 'vitest';
+import type { Plan } from '../../core/failover/plan.ts';
 import { alex, configOf, recordOf, robin } from '../../test/support/core.ts';
 import { never, verdictRequest as request, World } from '../../test/support/deps.ts';
-import type { Plan } from '../../core/failover/plan.ts';
 import { look, wellWorld } from '../../test/support/survey.ts';
+import { watch } from '../watch/watch.ts';
 import { assess } from './assess.ts';
 import { takeTerm } from './take-term.ts';
-import { watch } from '../watch/watch.ts';
 
 /** A pause with an end, as each of those who ask for it sees it. */
 
@@ -13,7 +13,12 @@ const remaining = (): number => 100_000;
 
 /** Ends so long after now, by the clock of whoever asks. */
 const pausedFor = (world: World, lengthMs: number): void => {
-  world.paused = { by: robin, reason: 'Upgrade.', atMs: 1, untilMs: world.clock.epochMs() + lengthMs };
+  world.paused = {
+    by: robin,
+    reason: 'Upgrade.',
+    atMs: 1,
+    untilMs: world.clock.epochMs() + lengthMs,
+  };
 };
 const failing = (): World => {
   const world = new World();
@@ -27,7 +32,10 @@ describe('a pause that has not ended', () => {
     pausedFor(world, 60_000);
     await world.clock.run(watch({}, world.deps(), never, () => 30_000 - world.clock.steadyMs()));
     expect(world.started).toEqual([]);
-    expect(await world.clock.run(assess(request, world.deps(), never, remaining))).toMatchObject({ decision: 'refused', code: 'Paused' });
+    expect(await world.clock.run(assess(request, world.deps(), never, remaining))).toMatchObject({
+      decision: 'refused',
+      code: 'Paused',
+    });
   });
   test('is counted', async () => {
     const world = wellWorld();
@@ -42,8 +50,12 @@ describe('a pause that has not ended', () => {
     const { planHash } = found;
     const plan = found.plan as Plan;
     const decisions = [{ by: alex, answer: 'approve' as const, atMs: 1 }];
-    world.approvals.set('a'.repeat(32), recordOf({ state: 'approved', planHash, requester: 'watch', decisions }));
-    const take = () => takeTerm({ plan, planHash, approvalId: 'a'.repeat(32) }, world.deps(), never, remaining);
+    world.approvals.set(
+      'a'.repeat(32),
+      recordOf({ state: 'approved', planHash, requester: 'watch', decisions }),
+    );
+    const take = () =>
+      takeTerm({ plan, planHash, approvalId: 'a'.repeat(32) }, world.deps(), never, remaining);
     pausedFor(world, 1);
     await expect(take()).rejects.toMatchObject({ code: 'Paused' });
     pausedFor(world, 0);
@@ -58,7 +70,9 @@ describe('a pause that has ended', () => {
     await world.clock.run(watch({}, world.deps(), never, () => 60_000 - world.clock.steadyMs()));
     expect(world.started.length).toBe(1);
     expect(world.clock.steadyMs()).toBeGreaterThan(40_000);
-    expect(await world.clock.run(assess(request, world.deps(), never, remaining))).toMatchObject({ decision: 'proceed' });
+    expect(await world.clock.run(assess(request, world.deps(), never, remaining))).toMatchObject({
+      decision: 'proceed',
+    });
   });
   test('is not counted', async () => {
     const world = wellWorld();

@@ -1,14 +1,26 @@
 import { describe, expect, test } from 'vitest';
-import { amber, birch, fencing, leaseOf, proof, reportOf, robin, run, t, v } from '../../test/support/core.ts';
+import {
+  amber,
+  birch,
+  fencing,
+  leaseOf,
+  proof,
+  reportOf,
+  robin,
+  run,
+  t,
+  v,
+} from '../../test/support/core.ts';
 import { never, verdictRequest, World } from '../../test/support/deps.ts';
+import type { Act } from '../frame/handler.ts';
 import { assess } from './assess.ts';
 import { rejoin } from './rejoin.ts';
 import { releaseKey } from './release-key.ts';
-import type { Act } from '../frame/handler.ts';
 
 /** A fenced node is no candidate until rejoin or a person has brought it back. */
 
-const call = <In, Out>(world: World, act: Act<In, Out>, input: In): Promise<Out> => world.clock.run(act(input, world.deps(), never, () => 100_000));
+const call = <In, Out>(world: World, act: Act<In, Out>, input: In): Promise<Out> =>
+  world.clock.run(act(input, world.deps(), never, () => 100_000));
 const driven = { validator: v, term: t(2), claim: run('one') };
 const fenced = (): World => {
   const world = new World();
@@ -22,13 +34,19 @@ describe('a node that was fenced', () => {
   test('is in quarantine before its successor is released', async () => {
     const world = fenced();
     await release(world);
-    expect(world.quarantines.get(amber)).toEqual({ term: 2, kind: proof().kind, atMs: world.clock.epochMs() });
+    expect(world.quarantines.get(amber)).toEqual({
+      term: 2,
+      kind: proof().kind,
+      atMs: world.clock.epochMs(),
+    });
     const down = fenced();
     const deps = down.deps();
     deps.records.writeQuarantine = async () => {
       throw new Error('no answer');
     };
-    await expect(down.clock.run(releaseKey({ ...driven, candidate: birch }, deps, never, () => 1))).rejects.toThrow('no answer');
+    await expect(
+      down.clock.run(releaseKey({ ...driven, candidate: birch }, deps, never, () => 1)),
+    ).rejects.toThrow('no answer');
     expect(down.lease?.phase).toBe('FENCED');
   });
   test('is no candidate, however well its guard is', async () => {
@@ -50,7 +68,9 @@ describe('a node that was fenced', () => {
     expect(await call(world, assess, verdictRequest)).toMatchObject({ code: 'CandidateNotReady' });
     world.broken.clear();
     world.down.add('quarantine');
-    await expect(call(world, assess, verdictRequest)).rejects.toMatchObject({ code: 'LeaseUnreachable' });
+    await expect(call(world, assess, verdictRequest)).rejects.toMatchObject({
+      code: 'LeaseUnreachable',
+    });
   });
   test('is not released, when it came into quarantine after the plan', async () => {
     const world = fenced();
@@ -61,16 +81,24 @@ describe('a node that was fenced', () => {
 });
 
 describe('a node that rejoins', () => {
-  const rejoining = async (before: Parameters<World['quarantines']['set']>[1] | undefined, done = true): Promise<World> => {
+  const rejoining = async (
+    before: Parameters<World['quarantines']['set']>[1] | undefined,
+    done = true,
+  ): Promise<World> => {
     const world = new World();
     world.lease = fencing({ phase: 'HELD', holder: birch });
     if (before) world.quarantines.set(amber, before);
-    world.rejoinResult = done ? { outcome: 'done', output: { ok: true } } : { outcome: 'failed', reason: 'OldTerm' };
+    world.rejoinResult = done
+      ? { outcome: 'done', output: { ok: true } }
+      : { outcome: 'failed', reason: 'OldTerm' };
     await call(world, rejoin, { ...driven, node: amber });
     return world;
   };
   test('is back, and it is known by whom', async () => {
-    expect((await rejoining(record)).quarantines.get(amber)).toMatchObject({ term: 1, ended: { by: 'rejoin' } });
+    expect((await rejoining(record)).quarantines.get(amber)).toMatchObject({
+      term: 1,
+      ended: { by: 'rejoin' },
+    });
     expect((await rejoining(undefined)).quarantines.size).toBe(0);
   });
   test('is not, when the command did not verify it, or when a newer term has fenced it', async () => {

@@ -2,17 +2,23 @@ import type { z } from 'zod';
 import { BatonError } from '../../core/errors.ts';
 import { attemptId, nextTerm } from '../../core/safety/ids.ts';
 import { reinstate as reinstateWrite } from '../../core/safety/lease.ts';
-import { reinstate as contract } from '../contract.ts';
 import { needClosedBreaker } from '../../readers/breaker.ts';
-import { withHandover, needFloor } from './next-floor.ts';
-import { handlerOf, type Task } from '../frame/handler.ts';
-import { needConfig, needDriven } from '../../readers/validator.ts';
-import { approvedFloor, withLowering } from './lower-floor.ts';
-import * as make from '../frame/make.ts';
 import { needHere } from '../../readers/table-identity.ts';
+import { needConfig, needDriven } from '../../readers/validator.ts';
+import { reinstate as contract } from '../contract.ts';
+import { handlerOf, type Task } from '../frame/handler.ts';
+import * as make from '../frame/make.ts';
+import { approvedFloor, withLowering } from './lower-floor.ts';
+import { withHandover, needFloor } from './next-floor.ts';
 
-/** Gives a new term to the recorded active itself. Safe without proof: nobody else was ever released, here or in a table that this one is a copy of. */
-export const reinstate: Task<typeof contract, 'records' | 'lease' | 'chains' | 'keys' | 'approvals' | 'tableCheck'> = async (input, deps, signal) => {
+/**
+ * Gives a new term to the recorded active itself. Safe without proof: nobody else was ever
+ * released, here or in a table that this one is a copy of.
+ */
+export const reinstate: Task<
+  typeof contract,
+  'records' | 'lease' | 'chains' | 'keys' | 'approvals' | 'tableCheck'
+> = async (input, deps, signal) => {
   const attempt = attemptId.parse(`${input.claim}/Reinstate/${input.term}`);
   const found = await deps.lease.read(input.validator, signal);
   const answer = (term: typeof input.term): z.input<typeof contract.output> => ({
@@ -30,23 +36,48 @@ export const reinstate: Task<typeof contract, 'records' | 'lease' | 'chains' | '
   const { config } = await needConfig(deps, input.validator, signal);
   const node = config.nodes.find(({ id }) => id === lease.holder);
   const vault = await deps.records.readVault(input.validator, signal);
-  if (lease.holder !== input.holder || !node)
-    throw new BatonError('StaleTerm', `${input.holder} is not the recorded active of term ${lease.term}`, { fix: `baton status ${input.validator}` });
-  if (!vault) throw new BatonError('KeyMissing', `no key of ${config.id} is sealed`, { fix: `baton seal ${config.id} --key-file FILE` });
+  if (lease.holder !== input.holder || !node) {
+    throw new BatonError(
+      'StaleTerm',
+      `${input.holder} is not the recorded active of term ${lease.term}`,
+      { fix: `baton status ${input.validator}` },
+    );
+  }
+  if (!vault) {
+    throw new BatonError('KeyMissing', `no key of ${config.id} is sealed`, {
+      fix: `baton seal ${config.id} --key-file FILE`,
+    });
+  }
   await needHere(deps, { config, lease, relinquishes: true }, signal);
 
   const head = await deps.chains.headOf(config, signal);
-  const lower = await approvedFloor(deps, { config, lease, plan: input.plan, approvalId: input.approvalId }, signal);
-  const floor = lower?.to ?? (await needFloor(deps, { config, lease, head, candidate: undefined }, signal));
+  const lower = await approvedFloor(
+    deps,
+    { config, lease, plan: input.plan, approvalId: input.approvalId },
+    signal,
+  );
+  const floor =
+    lower?.to ?? (await needFloor(deps, { config, lease, head, candidate: undefined }, signal));
 
   // A reinstatement takes a term and releases a key, so the breaker applies.
   await needClosedBreaker(deps, {}, signal);
   const sealed = await deps.keys.releaseTo(
-    { vault, validator: input.validator, node: node.id, term: nextTerm(input.term), principal: node.principal },
+    {
+      vault,
+      validator: input.validator,
+      node: node.id,
+      term: nextTerm(input.term),
+      principal: node.principal,
+    },
     signal,
   );
-  const handed = lower ? withLowering(sealed, lease, lower) : await withHandover(deps, lease, sealed, signal);
-  const next = await deps.lease.mustWrite(reinstateWrite(input, { holder: lease.holder, sealed: handed, watermark: floor, attempt }), signal);
+  const handed = lower
+    ? withLowering(sealed, lease, lower)
+    : await withHandover(deps, lease, sealed, signal);
+  const next = await deps.lease.mustWrite(
+    reinstateWrite(input, { holder: lease.holder, sealed: handed, watermark: floor, attempt }),
+    signal,
+  );
   return answer(next.term);
 };
 

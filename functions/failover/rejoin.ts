@@ -4,31 +4,58 @@ import type { NodeId } from '../../core/safety/ids.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { markWord } from '../../core/safety/watermark.ts';
+import { needConfig, needDriven } from '../../readers/validator.ts';
 import { rejoin as contract } from '../contract.ts';
 import type { Deps } from '../frame/deps.ts';
 import { handlerOf, type Task } from '../frame/handler.ts';
-import { needConfig, needDriven } from '../../readers/validator.ts';
 import * as make from '../frame/make.ts';
 import { untilDone } from './run-document.ts';
 
 const waitMs = durationMs(45_000);
-const downInstanceStates: readonly string[] = ['stopping', 'stopped', 'shutting-down', 'terminated'];
+const downInstanceStates: readonly string[] = [
+  'stopping',
+  'stopped',
+  'shutting-down',
+  'terminated',
+];
 
-/** What the node's own record must lie between: what the fence command read there, and what nobody may have signed above. */
+/**
+ * What the node's own record must lie between: what the fence command read there, and what nobody
+ * may have signed above.
+ */
 const marksOf = ({ evidence, watermark }: Lease, node: NodeId): { Least: string; Most: string } => {
-  const proved = evidence?.kind === 'stopped' && evidence.node === node ? evidence.watermark : undefined;
-  return { Least: proved ? markWord(proved) : 'none', Most: watermark ? markWord(watermark) : 'none' };
+  const proved =
+    evidence?.kind === 'stopped' && evidence.node === node ? evidence.watermark : undefined;
+  return {
+    Least: proved ? markWord(proved) : 'none',
+    Most: watermark ? markWord(watermark) : 'none',
+  };
 };
 
-const endQuarantine = async ({ records, clock }: Pick<Deps, 'records' | 'clock'>, { validator, term }: Lease, node: NodeId, signal: AbortSignal) => {
+const endQuarantine = async (
+  { records, clock }: Pick<Deps, 'records' | 'clock'>,
+  { validator, term }: Lease,
+  node: NodeId,
+  signal: AbortSignal,
+) => {
   const record = await records.readQuarantine(validator, node, signal);
   if (record === undefined || record.ended || record.term > term) return;
-  const ended = { by: 'rejoin', reason: 'The node verified its state and its guard runs.', atMs: clock.epochMs() };
+  const ended = {
+    by: 'rejoin',
+    reason: 'The node verified its state and its guard runs.',
+    atMs: clock.epochMs(),
+  };
   await records.writeQuarantine(validator, node, { ...record, ended }, signal);
 };
 
-/** Asks the old node to become a standby. One that cannot be reached stays fenced, which is safe: that is no failure of the failover. */
-export const rejoin: Task<typeof contract, 'clock' | 'records' | 'lease' | 'power' | 'rejoinCommand'> = async (input, deps, signal, remainingMs) => {
+/**
+ * Asks the old node to become a standby. One that cannot be reached stays fenced, which is safe:
+ * that is no failure of the failover.
+ */
+export const rejoin: Task<
+  typeof contract,
+  'clock' | 'records' | 'lease' | 'power' | 'rejoinCommand'
+> = async (input, deps, signal, remainingMs) => {
   const lease = await needDriven(deps, input, signal);
   const quarantined = (why: string): z.input<typeof contract.output> => ({
     state: 'quarantined',
@@ -38,16 +65,35 @@ export const rejoin: Task<typeof contract, 'clock' | 'records' | 'lease' | 'powe
   const { config } = await needConfig(deps, input.validator, signal);
   const node = config.nodes.find(({ id }) => id === input.node);
   if (!node) return quarantined('it is not a node of this validator any more');
-  if (node.power === true && downInstanceStates.includes(await deps.power.state(input.node, signal))) return quarantined('it is powered off');
+  if (
+    node.power === true &&
+    downInstanceStates.includes(await deps.power.state(input.node, signal))
+  ) {
+    return quarantined('it is powered off');
+  }
 
   const nonceOf = (attempt: number): string =>
     createHash('sha256')
-      .update(['rejoin', input.validator, input.term, input.claim, ...(attempt === 0 ? [] : [attempt])].join('/'))
+      .update(
+        [
+          'rejoin',
+          input.validator,
+          input.term,
+          input.claim,
+          ...(attempt === 0 ? [] : [attempt]),
+        ].join('/'),
+      )
       .digest('hex')
       .slice(0, 32);
   const send = (attempt: number): Promise<string> =>
     deps.rejoinCommand.sendOnce(
-      { node: input.node, validator: input.validator, term: input.term, nonce: nonceOf(attempt), more: marksOf(lease, input.node) },
+      {
+        node: input.node,
+        validator: input.validator,
+        term: input.term,
+        nonce: nonceOf(attempt),
+        more: marksOf(lease, input.node),
+      },
       signal,
     );
   try {

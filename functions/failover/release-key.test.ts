@@ -1,6 +1,16 @@
 import { describe, expect, test } from 'vitest';
 import { BatonError } from '../../core/errors.ts';
-import { amber, birch, cedar, fencing, proof, reportOf, run, t, v } from '../../test/support/core.ts';
+import {
+  amber,
+  birch,
+  cedar,
+  fencing,
+  proof,
+  reportOf,
+  run,
+  t,
+  v,
+} from '../../test/support/core.ts';
 import { never, World } from '../../test/support/deps.ts';
 import type { Act } from '../frame/handler.ts';
 import { reinstate } from './reinstate.ts';
@@ -10,7 +20,8 @@ import { settle } from './settle.ts';
 import { verify } from './verify.ts';
 
 const remaining = (): number => 100_000;
-const call = <In, Out>(world: World, act: Act<In, Out>, input: In): Promise<Out> => world.clock.run(act(input, world.deps(), never, remaining));
+const call = <In, Out>(world: World, act: Act<In, Out>, input: In): Promise<Out> =>
+  world.clock.run(act(input, world.deps(), never, remaining));
 const driven = { validator: v, term: t(2), claim: run('one') };
 
 describe('release-key', () => {
@@ -22,8 +33,16 @@ describe('release-key', () => {
   };
   test('releases to the candidate with the exact watermark of the proof', async () => {
     const world = fenced({ watermark: { kind: 'consensus', height: 90, round: 1, step: 2 } });
-    expect(await call(world, releaseKey, input)).toMatchObject({ holder: birch, watermark: { height: 90, round: 1, step: 2 } });
-    expect(world.lease).toMatchObject({ phase: 'RELEASED', holder: birch, releasedTerm: 2, sealed: { node: birch, term: 2 } });
+    expect(await call(world, releaseKey, input)).toMatchObject({
+      holder: birch,
+      watermark: { height: 90, round: 1, step: 2 },
+    });
+    expect(world.lease).toMatchObject({
+      phase: 'RELEASED',
+      holder: birch,
+      releasedTerm: 2,
+      sealed: { node: birch, term: 2 },
+    });
     expect(world.released).toEqual([{ node: birch, term: 2 }]);
   });
   test('a disk from a snapshot tells an old watermark: then the head counts', async () => {
@@ -34,16 +53,26 @@ describe('release-key', () => {
       expect(await call(world, releaseKey, input)).toMatchObject({ watermark: { height: 102 } });
     }
     const belowItsOwnFloor = fenced(old);
-    belowItsOwnFloor.lease = fencing({ phase: 'FENCED', evidence: proof(old), watermark: { kind: 'consensus', height: 95, round: 0, step: 3 } });
-    expect(await call(belowItsOwnFloor, releaseKey, input)).toMatchObject({ watermark: { height: 102 } });
+    belowItsOwnFloor.lease = fencing({
+      phase: 'FENCED',
+      evidence: proof(old),
+      watermark: { kind: 'consensus', height: 95, round: 0, step: 3 },
+    });
+    expect(await call(belowItsOwnFloor, releaseKey, input)).toMatchObject({
+      watermark: { height: 102 },
+    });
   });
   test('a watermark that the chain contradicts still counts where it is the highest', async () => {
     const world = fenced({ watermark: { kind: 'consensus', height: 103, round: 1, step: 2 } });
     world.signedAbove = true;
-    expect(await call(world, releaseKey, input)).toMatchObject({ watermark: { height: 103, round: 1 } });
+    expect(await call(world, releaseKey, input)).toMatchObject({
+      watermark: { height: 103, round: 1 },
+    });
   });
   test('without an exact one, the head and a margin', async () => {
-    expect(await call(fenced(), releaseKey, input)).toMatchObject({ watermark: { height: 102, round: 2_147_483_647, step: 3 } });
+    expect(await call(fenced(), releaseKey, input)).toMatchObject({
+      watermark: { height: 102, round: 2_147_483_647, step: 3 },
+    });
   });
   test('the head is read anew for each release', async () => {
     await call(fenced(), releaseKey, input);
@@ -57,7 +86,9 @@ describe('release-key', () => {
     expect(await call(ofFenced, releaseKey, input)).toMatchObject({ watermark: { height: 106 } });
     const ofCandidate = fenced();
     ofCandidate.reports.set(birch, reportOf({ node: birch, height: 105 }));
-    expect(await call(ofCandidate, releaseKey, input)).toMatchObject({ watermark: { height: 107 } });
+    expect(await call(ofCandidate, releaseKey, input)).toMatchObject({
+      watermark: { height: 107 },
+    });
   });
   test('a fenced node that never reported, or what nobody can read, is no obstacle', async () => {
     const world = fenced();
@@ -93,8 +124,14 @@ describe('release-key', () => {
   });
   test('the watermark never falls below the lease’s', async () => {
     const world = fenced();
-    world.lease = fencing({ phase: 'FENCED', evidence: proof(), watermark: { kind: 'consensus', height: 200, round: 0, step: 1 } });
-    expect(await call(world, releaseKey, input)).toMatchObject({ watermark: { height: 200, round: 0, step: 1 } });
+    world.lease = fencing({
+      phase: 'FENCED',
+      evidence: proof(),
+      watermark: { kind: 'consensus', height: 200, round: 0, step: 1 },
+    });
+    expect(await call(world, releaseKey, input)).toMatchObject({
+      watermark: { height: 200, round: 0, step: 1 },
+    });
   });
   test.each<[string, (world: World) => void, string]>([
     [
@@ -198,7 +235,9 @@ describe('release-key', () => {
   test('after a lost reply it answers what was released', async () => {
     const world = fenced();
     world.loseReply = true;
-    await expect(call(world, releaseKey, input)).rejects.toMatchObject({ name: 'LeaseUnreachable' });
+    await expect(call(world, releaseKey, input)).rejects.toMatchObject({
+      name: 'LeaseUnreachable',
+    });
     expect(await call(world, releaseKey, input)).toMatchObject({ holder: birch });
     expect(world.lease?.version).toBe(3);
   });
@@ -213,26 +252,43 @@ describe('after the release', () => {
   const verifyInput = { ...driven, holder: birch, pass: 1, waitedMs: 0, baseline: null };
   test('verify sees signatures above its first look, from two vantages', async () => {
     const world = released();
-    expect(await call(world, verify, verifyInput)).toMatchObject({ state: 'pending', baseline: 100 });
+    expect(await call(world, verify, verifyInput)).toMatchObject({
+      state: 'pending',
+      baseline: 100,
+    });
     world.landed = true;
-    expect(await call(world, verify, { ...verifyInput, baseline: 100 })).toMatchObject({ state: 'signing', baseline: 100 });
+    expect(await call(world, verify, { ...verifyInput, baseline: 100 })).toMatchObject({
+      state: 'signing',
+      baseline: 100,
+    });
     world.landed = false;
-    expect(await call(world, verify, { ...verifyInput, waitedMs: 118_000 })).toMatchObject({ state: 'exhausted' });
+    expect(await call(world, verify, { ...verifyInput, waitedMs: 118_000 })).toMatchObject({
+      state: 'exhausted',
+    });
     world.head = null;
-    expect(await call(world, verify, verifyInput)).toMatchObject({ state: 'pending', baseline: null });
+    expect(await call(world, verify, verifyInput)).toMatchObject({
+      state: 'pending',
+      baseline: null,
+    });
   });
   test('settle holds the term and remembers the failover', async () => {
     const world = released();
-    expect(await call(world, settle, driven)).toEqual({ sentence: `${birch} holds term 2 of hub-1.` });
+    expect(await call(world, settle, driven)).toEqual({
+      sentence: `${birch} holds term 2 of hub-1.`,
+    });
     expect(world.lease?.phase).toBe('HELD');
     expect(world.history).toEqual([{ execution: 'one', atMs: 1_700_000_000_000 }]);
   });
   test('rejoin: back as a standby, or in quarantine, never an error', async () => {
     const world = released();
     world.rejoinResult = { outcome: 'done', output: { ok: true } };
-    expect(await call(world, rejoin, { ...driven, node: amber })).toMatchObject({ state: 'rejoined' });
+    expect(await call(world, rejoin, { ...driven, node: amber })).toMatchObject({
+      state: 'rejoined',
+    });
     world.rejoinResult = { outcome: 'pending' };
-    expect(await call(world, rejoin, { ...driven, node: amber })).toMatchObject({ state: 'quarantined' });
+    expect(await call(world, rejoin, { ...driven, node: amber })).toMatchObject({
+      state: 'quarantined',
+    });
     world.powerState = 'stopped';
     expect(await call(world, rejoin, { ...driven, node: amber })).toMatchObject({
       state: 'quarantined',
@@ -240,17 +296,27 @@ describe('after the release', () => {
     });
     world.powerState = 'running';
     world.down.add('ssm');
-    expect(await call(world, rejoin, { ...driven, node: amber })).toMatchObject({ state: 'quarantined' });
+    expect(await call(world, rejoin, { ...driven, node: amber })).toMatchObject({
+      state: 'quarantined',
+    });
     expect(await call(world, rejoin, { ...driven, node: birch })).toMatchObject({
       state: 'quarantined',
       sentence: expect.stringContaining('the holder itself') as string,
     });
   });
   test('rejoin tells the node between what its own record must lie', async () => {
-    const marks = { least: { kind: 'consensus', height: 90, round: 1, step: 2 }, most: { kind: 'slot', slot: 102 } } as const;
+    const marks = {
+      least: { kind: 'consensus', height: 90, round: 1, step: 2 },
+      most: { kind: 'slot', slot: 102 },
+    } as const;
     const told = async (kind: 'stopped' | 'relinquished', node = amber) => {
       const world = released();
-      world.lease = fencing({ phase: 'HELD', holder: birch, watermark: marks.most, evidence: proof({ kind, node, watermark: marks.least }) });
+      world.lease = fencing({
+        phase: 'HELD',
+        holder: birch,
+        watermark: marks.most,
+        evidence: proof({ kind, node, watermark: marks.least }),
+      });
       const deps = world.deps();
       const sent: unknown[] = [];
       deps.rejoinCommand.sendOnce = async ({ more }) => {
@@ -269,13 +335,26 @@ describe('after the release', () => {
     const world = new World();
     world.lease = fencing();
     world.loseReply = true;
-    await expect(call(world, reinstate, { ...driven, holder: amber })).rejects.toMatchObject({ name: 'LeaseUnreachable' });
-    expect(await call(world, reinstate, { ...driven, holder: amber })).toMatchObject({ term: 3, holder: amber });
-    expect(world.lease).toMatchObject({ term: 3, phase: 'RELEASED', holder: amber, releasedTerm: 3, sealed: { node: amber, term: 3 } });
+    await expect(call(world, reinstate, { ...driven, holder: amber })).rejects.toMatchObject({
+      name: 'LeaseUnreachable',
+    });
+    expect(await call(world, reinstate, { ...driven, holder: amber })).toMatchObject({
+      term: 3,
+      holder: amber,
+    });
+    expect(world.lease).toMatchObject({
+      term: 3,
+      phase: 'RELEASED',
+      holder: amber,
+      releasedTerm: 3,
+      sealed: { node: amber, term: 3 },
+    });
   });
   test('reinstate is for the recorded active alone', async () => {
     const world = new World();
     world.lease = fencing();
-    await expect(call(world, reinstate, { ...driven, holder: birch })).rejects.toMatchObject({ name: 'StaleTerm' });
+    await expect(call(world, reinstate, { ...driven, holder: birch })).rejects.toMatchObject({
+      name: 'StaleTerm',
+    });
   });
 });

@@ -1,28 +1,34 @@
-import { notReady } from '../../core/failover/preconditions.ts';
+import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
+import { notReady } from '../../core/failover/preconditions.ts';
+import type { Evidence } from '../../core/safety/evidence.ts';
 import { attemptId } from '../../core/safety/ids.ts';
 import { release, type Lease } from '../../core/safety/lease.ts';
 import { accepts } from '../../core/safety/proofs.ts';
 import { dutyOf } from '../../core/safety/watermark.ts';
-import { releaseKey as contract } from '../contract.ts';
 import { needClosedBreaker } from '../../readers/breaker.ts';
-import { withHandover, needFloor } from './next-floor.ts';
-import { handlerOf, type Task } from '../frame/handler.ts';
-import { needConfig, needDriven } from '../../readers/validator.ts';
 import { quarantinedOf } from '../../readers/quarantine.ts';
-import * as make from '../frame/make.ts';
 import { needHere } from '../../readers/table-identity.ts';
-import type { Evidence } from '../../core/safety/evidence.ts';
-import type { ValidatorConfig } from '../../core/config/config.ts';
+import { needConfig, needDriven } from '../../readers/validator.ts';
+import { releaseKey as contract } from '../contract.ts';
+import { handlerOf, type Task } from '../frame/handler.ts';
+import * as make from '../frame/make.ts';
+import { withHandover, needFloor } from './next-floor.ts';
 
 /**
- * The one rule: the recorded active is proven fenced in this term, by evidence that the policy accepts.
+ * The one rule: the recorded active is proven fenced in this term, by evidence that the policy
+ * accepts.
  * @throws BatonError EvidenceRefused.
  */
 const needProof = (lease: Lease, config: ValidatorConfig): Evidence => {
   const fix = `baton failover ${lease.validator}`;
   const { evidence } = lease;
-  if (lease.phase !== 'FENCED' || !evidence || evidence.term !== lease.term || evidence.node !== lease.holder) {
+  if (
+    lease.phase !== 'FENCED' ||
+    !evidence ||
+    evidence.term !== lease.term ||
+    evidence.node !== lease.holder
+  ) {
     const why = `there is no proof in term ${lease.term} that ${lease.holder} is fenced (phase ${lease.phase})`;
     throw new BatonError('EvidenceRefused', why, { fix });
   }
@@ -33,11 +39,22 @@ const needProof = (lease: Lease, config: ValidatorConfig): Evidence => {
   return evidence;
 };
 
-/** Seals the key for the candidate and this term, then publishes it with the new holder in one write. Only from FENCED. */
-export const releaseKey: Task<typeof contract, 'clock' | 'records' | 'lease' | 'chains' | 'keys' | 'tableCheck'> = async (input, deps, signal) => {
+/**
+ * Seals the key for the candidate and this term, then publishes it with the new holder in one
+ * write. Only from FENCED.
+ */
+export const releaseKey: Task<
+  typeof contract,
+  'clock' | 'records' | 'lease' | 'chains' | 'keys' | 'tableCheck'
+> = async (input, deps, signal) => {
   const lease = await needDriven(deps, input, signal);
-  if (lease.phase === 'RELEASED')
-    return { holder: lease.holder, watermark: lease.watermark ?? null, sentence: `${lease.holder} has been released already in term ${lease.term}.` };
+  if (lease.phase === 'RELEASED') {
+    return {
+      holder: lease.holder,
+      watermark: lease.watermark ?? null,
+      sentence: `${lease.holder} has been released already in term ${lease.term}.`,
+    };
+  }
   const [{ config }, vault, report, quarantined] = await Promise.all([
     needConfig(deps, input.validator, signal),
     deps.records.readVault(input.validator, signal),
@@ -48,19 +65,47 @@ export const releaseKey: Task<typeof contract, 'clock' | 'records' | 'lease' | '
   const again = `baton failover ${input.validator}`;
   const evidence = needProof(lease, config);
   const candidate = config.nodes.find(({ id }) => id === input.candidate);
-  if (lease.candidate !== input.candidate || !candidate)
-    throw new BatonError('CandidateNotReady', `${input.candidate} is not the candidate of term ${lease.term}`, { fix: again });
-  if (!vault) throw new BatonError('KeyMissing', `no key of ${config.id} is sealed`, { fix: `baton seal ${config.id} --key-file FILE` });
+  if (lease.candidate !== input.candidate || !candidate) {
+    throw new BatonError(
+      'CandidateNotReady',
+      `${input.candidate} is not the candidate of term ${lease.term}`,
+      { fix: again },
+    );
+  }
+  if (!vault) {
+    throw new BatonError('KeyMissing', `no key of ${config.id} is sealed`, {
+      fix: `baton seal ${config.id} --key-file FILE`,
+    });
+  }
   await needHere(deps, { config, lease, relinquishes: evidence.kind === 'relinquished' }, signal);
   const head = await deps.chains.headOf(config, signal);
-  const reason = notReady({ config, node: input.candidate, report, head, build: undefined, quarantined: quarantined.length > 0 });
-  if (reason !== null) throw new BatonError('CandidateNotReady', `${input.candidate} is not ready: ${reason}`, { fix: again });
+  const reason = notReady({
+    config,
+    node: input.candidate,
+    report,
+    head,
+    build: undefined,
+    quarantined: quarantined.length > 0,
+  });
+  if (reason !== null) {
+    throw new BatonError('CandidateNotReady', `${input.candidate} is not ready: ${reason}`, {
+      fix: again,
+    });
+  }
 
   const watermark = await needFloor(deps, { config, lease, head, candidate: report }, signal);
   const { kind, term } = evidence;
   const [sealed] = await Promise.all([
-    deps.keys.releaseTo({ vault, validator: config.id, node: candidate.id, term, principal: candidate.principal }, signal),
-    deps.records.writeQuarantine(config.id, lease.holder, { term, kind, atMs: deps.clock.epochMs() }, signal),
+    deps.keys.releaseTo(
+      { vault, validator: config.id, node: candidate.id, term, principal: candidate.principal },
+      signal,
+    ),
+    deps.records.writeQuarantine(
+      config.id,
+      lease.holder,
+      { term, kind, atMs: deps.clock.epochMs() },
+      signal,
+    ),
   ]);
   // As late as can be: a grant alone is worth nothing.
   await needClosedBreaker(deps, {}, signal);

@@ -1,14 +1,14 @@
 import { describe, expect, test } from 'vitest';
 import type { z } from 'zod';
+import { hashOf } from '../../core/canonical.ts';
+import type { Plan } from '../../core/failover/plan.ts';
 import { nodeNamesOf } from '../../core/people/count-answer.ts';
 import type { ApprovalRecord } from '../../core/safety/approval.ts';
-import type { Plan } from '../../core/failover/plan.ts';
-import { hashOf } from '../../core/canonical.ts';
 import { amber, birch, robin, run, t, v } from '../../test/support/core.ts';
 import { never, World } from '../../test/support/deps.ts';
 import type { requestApproval as contract } from '../contract.ts';
-import { requestApproval } from './request-approval.ts';
 import { linkOf } from '../people/slack-show.ts';
+import { requestApproval } from './request-approval.ts';
 
 const plan: Plan = {
   validator: v,
@@ -27,7 +27,15 @@ const planHash = hashOf(plan);
 const token = 'task-token-7f3a';
 type Input = z.output<typeof contract.input>;
 const approval: Input = { purpose: 'approval', plan, planHash, seconds: 900, token };
-const attestation: Input = { purpose: 'attestation', plan, planHash, term: t(2), node: amber, seconds: 900, token };
+const attestation: Input = {
+  purpose: 'attestation',
+  plan,
+  planHash,
+  term: t(2),
+  node: amber,
+  seconds: 900,
+  token,
+};
 const ask = async (world: World, input: Input = approval) => {
   const { approvalId, sentence } = await requestApproval(input, world.deps(), never, () => 10_000);
   return { approvalId, sentence, record: world.approvals.get(approvalId) };
@@ -50,13 +58,21 @@ describe('what waits is posted', () => {
     for (const part of [
       `Fence amber (${amber}), then let birch (${birch}) sign for hub-1. Reason: Its disk &lt;died&gt;.`,
       'stopped (stopped by command), powered-off',
-    ])
+    ]) {
       expect(shown).toContain(part);
+    }
     expect(shown.split(`"${approvalId}.${planHash}"`).length).toBe(3);
     expect(shown).not.toContain(token);
-    expect(record).toMatchObject({ state: 'pending', version: 1, token, accepts: ['stopped', 'powered-off'] });
+    expect(record).toMatchObject({
+      state: 'pending',
+      version: 1,
+      token,
+      accepts: ['stopped', 'powered-off'],
+    });
     expect(world.slack.threads.get('hub-1.t1.e')).toEqual({
-      messages: [{ channel: 'C0BATON', ts: '1700000000.000100', approval: approvalId, closed: false }],
+      messages: [
+        { channel: 'C0BATON', ts: '1700000000.000100', approval: approvalId, closed: false },
+      ],
       said: [],
     });
     expect(shown).toContain(
@@ -75,7 +91,11 @@ describe('what waits is posted', () => {
     const { record } = await ask(world, attestation);
     expect(world.slack.posted[0]?.text).toBe('Attestation needed: hub-1');
     const shown = JSON.stringify(world.slack.posted);
-    expect([shown.includes('baton_approve'), shown.includes('baton_attest'), shown.includes('baton_deny')]).toEqual([false, true, true]);
+    expect([
+      shown.includes('baton_approve'),
+      shown.includes('baton_attest'),
+      shown.includes('baton_deny'),
+    ]).toEqual([false, true, true]);
     expect(record).toMatchObject({ purpose: 'attestation', term: 2, node: amber });
   });
 });
@@ -84,7 +104,12 @@ describe('what waits is stored and told', () => {
   test('when Slack takes nothing', async () => {
     const world = new World();
     const { record, sentence } = await ask(world);
-    expect([record?.version, world.slack.threads.size, world.notices.length, sentence]).toEqual([1, 0, 1, 'Waiting up to 900 s for the approval.']);
+    expect([record?.version, world.slack.threads.size, world.notices.length, sentence]).toEqual([
+      1,
+      0,
+      1,
+      'Waiting up to 900 s for the approval.',
+    ]);
   });
   test('when where the message is cannot be kept', async () => {
     const world = withSlack();
@@ -104,17 +129,38 @@ describe('what waits is stored and told', () => {
   });
   test('not at all when nobody may answer', async () => {
     const world = withSlack();
-    const nobody = { ...approval, plan: { ...plan, approval: { ...plan.approval, approvers: [] } } };
-    await expect(ask(world, nobody)).rejects.toMatchObject({ code: 'ApproverNotAllowed', field: 'policy.approvers' });
+    const nobody = {
+      ...approval,
+      plan: { ...plan, approval: { ...plan.approval, approvers: [] } },
+    };
+    await expect(ask(world, nobody)).rejects.toMatchObject({
+      code: 'ApproverNotAllowed',
+      field: 'policy.approvers',
+    });
     expect([world.approvals.size, world.slack.posted, world.notices]).toEqual([0, [], []]);
   });
 });
 
 test.each([
-  ['aws', 'eu-central-1', 'https://eu-central-1.console.aws.amazon.com/states/home?region=eu-central-1#'],
-  ['aws-cn', 'cn-north-1', 'https://cn-north-1.console.amazonaws.cn/states/home?region=cn-north-1#'],
-  ['aws-us-gov', 'us-gov-west-1', 'https://us-gov-west-1.console.amazonaws-us-gov.com/states/home?region=us-gov-west-1#'],
+  [
+    'aws',
+    'eu-central-1',
+    'https://eu-central-1.console.aws.amazon.com/states/home?region=eu-central-1#',
+  ],
+  [
+    'aws-cn',
+    'cn-north-1',
+    'https://cn-north-1.console.amazonaws.cn/states/home?region=cn-north-1#',
+  ],
+  [
+    'aws-us-gov',
+    'us-gov-west-1',
+    'https://us-gov-west-1.console.amazonaws-us-gov.com/states/home?region=us-gov-west-1#',
+  ],
 ])('an execution in %s is found in the console of its partition', (partition, region, begin) => {
-  const arn = (kind: string) => `arn:${partition}:states:${region}:123456789012:${kind}:baton-failover`;
-  expect(linkOf(arn('stateMachine'), 'hub-1.t1.e')).toBe(`${begin}/v2/executions/details/${arn('execution')}:hub-1.t1.e`);
+  const arn = (kind: string) =>
+    `arn:${partition}:states:${region}:123456789012:${kind}:baton-failover`;
+  expect(linkOf(arn('stateMachine'), 'hub-1.t1.e')).toBe(
+    `${begin}/v2/executions/details/${arn('execution')}:hub-1.t1.e`,
+  );
 });

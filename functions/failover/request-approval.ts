@@ -1,18 +1,18 @@
 import { createHash } from 'node:crypto';
 import type { z } from 'zod';
-import { commandsFor } from '../../core/people/answer.ts';
-import type { ApprovalRecord } from '../../core/safety/approval.ts';
 import { nodeLabel, type ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
 import { riskOfLowering } from '../../core/failover/lower-floor.ts';
-import { atStake } from '../../core/watch/still-signing.ts';
+import { commandsFor } from '../../core/people/answer.ts';
+import type { ApprovalRecord } from '../../core/safety/approval.ts';
 import { slackMessageOf } from '../../core/slack/message.ts';
+import { atStake } from '../../core/watch/still-signing.ts';
+import { needConfig } from '../../readers/validator.ts';
 import { requestApproval as contract } from '../contract.ts';
 import { handlerOf, type Task } from '../frame/handler.ts';
-import { needConfig } from '../../readers/validator.ts';
-import { linkOf } from '../people/slack-show.ts';
 import * as make from '../frame/make.ts';
 import { lookBefore } from '../people/require-stopped.ts';
+import { linkOf } from '../people/slack-show.ts';
 
 /** What people are asked, before the command that answers it. */
 const aboutOf = (config: ValidatorConfig, input: z.output<typeof contract.input>): string => {
@@ -22,25 +22,41 @@ const aboutOf = (config: ValidatorConfig, input: z.output<typeof contract.input>
     return `Nothing proves that ${node} cannot sign for ${plan.validator}. State what you did so that it cannot.`;
   }
   const reason = `Reason: ${plan.cause.reason}`;
-  if (plan.lower)
+  if (plan.lower) {
     return `Let ${nodeLabel(config, plan.holder)} sign for ${plan.validator} from a lower floor. ${riskOfLowering(plan.lower)} ${reason}`;
+  }
   return `Fence ${nodeLabel(config, plan.holder)}, then let ${nodeLabel(config, plan.candidate)} sign for ${plan.validator}. ${reason}`;
 };
 
-/** Stores what waits for people and tells them. The id is one-way from the task token, so that a retry of the same task finds its own record. */
+/**
+ * Stores what waits for people and tells them. The id is one-way from the task token, so that a
+ * retry of the same task finds its own record.
+ */
 export const requestApproval: Task<
   typeof contract,
-  'clock' | 'records' | 'chains' | 'approvals' | 'notify' | 'slack' | 'slackThreads' | 'stateMachine'
+  | 'clock'
+  | 'records'
+  | 'chains'
+  | 'approvals'
+  | 'notify'
+  | 'slack'
+  | 'slackThreads'
+  | 'stateMachine'
 > = async (input, deps, signal) => {
   const { plan, planHash, purpose } = input;
   const { config } = await needConfig(deps, plan.validator, signal);
   const id = createHash('sha256').update(`${purpose}/${input.token}`).digest('hex').slice(0, 32);
   const approvers = purpose === 'approval' ? plan.approval.approvers : config.policy.approvers;
-  if (approvers.length === 0)
-    throw new BatonError('ApproverNotAllowed', `nobody may give the ${purpose} of ${plan.validator}`, {
-      field: 'policy.approvers',
-      fix: 'Add approvers to validators.yaml and apply it.',
-    });
+  if (approvers.length === 0) {
+    throw new BatonError(
+      'ApproverNotAllowed',
+      `nobody may give the ${purpose} of ${plan.validator}`,
+      {
+        field: 'policy.approvers',
+        fix: 'Add approvers to validators.yaml and apply it.',
+      },
+    );
+  }
   const about = aboutOf(config, input);
   const nowMs = deps.clock.epochMs();
   const record: ApprovalRecord = {
@@ -71,28 +87,40 @@ export const requestApproval: Task<
     subject: `Baton: ${purpose} needed for ${plan.validator}`,
     message: `${about}${purpose === 'attestation' ? ` ${atStake}` : ''} You have ${input.seconds} s. Next: ${yes}   (or: ${no})`,
   };
-  const message = slackMessageOf(record, { nowMs, link: linkOf(deps.stateMachine, record.execution) });
+  const message = slackMessageOf(record, {
+    nowMs,
+    link: linkOf(deps.stateMachine, record.execution),
+  });
   const [sent, posted] = await Promise.all([
     deps.notify.send(notice, signal),
     deps.slack.post(message, signal),
     purpose === 'attestation' ? lookBefore(deps, record, signal) : undefined,
   ]);
-  // What waits is stored and people are told: without this note the message is still found by whoever presses in it.
-  if (posted) await deps.slackThreads.add(plan.execution, { ...posted, approval: id }, signal).catch(() => undefined);
+  // What waits is stored and people are told: without this note the message is still found by
+  // whoever presses in it.
+  if (posted) {
+    await deps.slackThreads
+      .add(plan.execution, { ...posted, approval: id }, signal)
+      .catch(() => undefined);
+  }
   return {
     approvalId: id,
     sentence: `Waiting up to ${input.seconds} s for the ${purpose}${sent || posted ? '' : '; the message could not be sent'}.`,
   };
 };
 
-export const handler = handlerOf({ name: 'RequestApproval', ...contract, warm: 'config' }, requestApproval, {
-  clock: make.clock,
-  records: make.records,
-  chains: make.chains,
-  approvals: make.approvals,
-  notify: make.notify,
-  slack: make.slack,
-  slackThreads: make.slackThreads,
-  stateMachine: make.stateMachine,
-  measure: make.measure,
-});
+export const handler = handlerOf(
+  { name: 'RequestApproval', ...contract, warm: 'config' },
+  requestApproval,
+  {
+    clock: make.clock,
+    records: make.records,
+    chains: make.chains,
+    approvals: make.approvals,
+    notify: make.notify,
+    slack: make.slack,
+    slackThreads: make.slackThreads,
+    stateMachine: make.stateMachine,
+    measure: make.measure,
+  },
+);

@@ -5,8 +5,16 @@ import { VirtualClock } from '../../test/support/virtual-clock.ts';
 import { untilDone } from './run-document.ts';
 
 const done: CommandResult = { outcome: 'done', output: {} };
-const busy: CommandResult = { outcome: 'failed', reason: 'another command of this validator is at work', code: 'Refused' };
-const old: CommandResult = { outcome: 'failed', reason: 'this node has seen term 9', code: 'OldTerm' };
+const busy: CommandResult = {
+  outcome: 'failed',
+  reason: 'another command of this validator is at work',
+  code: 'Refused',
+};
+const old: CommandResult = {
+  outcome: 'failed',
+  reason: 'this node has seen term 9',
+  code: 'OldTerm',
+};
 
 /** Each command ends with the next of these; the last one goes on. */
 const tryWith = async (ends: readonly CommandResult[], limitMs = 45_000) => {

@@ -5,7 +5,10 @@ import { durationMs, elapsedMs, type Clock } from '../../core/safety/time.ts';
 
 export interface UntilDone {
   readonly clock: Clock;
-  /** Sends the command of this attempt, from 0, or finds it sent; each needs a nonce of its own. @returns its id. */
+  /**
+   * Sends the command of this attempt, from 0, or finds it sent; each needs a nonce of its own.
+   * @returns its id.
+   */
   readonly send: (attempt: number) => Promise<string>;
   readonly result: (commandId: string) => Promise<CommandResult>;
   /** True when another try would end in the same way. */
@@ -33,7 +36,9 @@ export const untilDone = async (of: UntilDone): Promise<CommandResult> => {
     }
     const pauseMs = againMs * (attempt + 1);
     if (result.outcome === 'done' || result.outcome === 'pending') return result;
-    if (attempt + 1 >= mostTries || of.isFinal?.(result) === true || leftMs() <= pauseMs) return result;
+    if (attempt + 1 >= mostTries || of.isFinal?.(result) === true || leftMs() <= pauseMs) {
+      return result;
+    }
     await clock.sleep(durationMs(pauseMs), signal);
   }
 };

@@ -1,24 +1,37 @@
-import type { ApprovalRecord } from '../../core/safety/approval.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
+import { powerOf, type PowerConfig } from '../../core/config/power.ts';
+import type { ApprovalRecord } from '../../core/safety/approval.ts';
 import type { EvidenceKind } from '../../core/safety/evidence.ts';
 import type { Lease } from '../../core/safety/lease.ts';
-import { powerOf, type PowerConfig } from '../../core/config/power.ts';
 import { proofOfPower } from '../../core/safety/power-proof.ts';
-import { accepts, proofOfAttestation, proofOfLapse, proofOfRelinquish, type Proof } from '../../core/safety/proofs.ts';
+import {
+  accepts,
+  proofOfAttestation,
+  proofOfLapse,
+  proofOfRelinquish,
+  type Proof,
+} from '../../core/safety/proofs.ts';
 import type { NodeReport } from '../../core/safety/report.ts';
 import { whyNoLapse } from '../../core/safety/table-identity.ts';
-import type { Deps } from '../frame/deps.ts';
-import { readTries, stopByCommand, type Tries } from './fence-command.ts';
 import { ec2Switch } from '../../power/ec2.ts';
 import type { PowerSwitch } from '../../power/switch.ts';
+import type { Deps } from '../frame/deps.ts';
+import { readTries, stopByCommand, type Tries } from './fence-command.ts';
 
-/** One look at every kind of evidence that the policy accepts, side by side. Trouble with one kind never stops the others and never is proof. */
+/**
+ * One look at every kind of evidence that the policy accepts, side by side. Trouble with one kind
+ * never stops the others and never is proof.
+ */
 
-export type FenceNeeds = 'clock' | 'records' | 'fenceCommand' | 'power' | 'remotePower' | 'tableCheck';
+export type FenceNeeds =
+  'clock' | 'records' | 'fenceCommand' | 'power' | 'remotePower' | 'tableCheck';
 
 /** What one invocation has done by now. */
 export interface Pass {
-  /** An order to cut the power was taken: it is given once in a pass, and then only the state is asked for. */
+  /**
+   * An order to cut the power was taken: it is given once in a pass, and then only the state is
+   * asked for.
+   */
   ordered: boolean;
   /** The commands of this term; read by the first look that needs them. */
   tries?: Tries;
@@ -44,7 +57,15 @@ const stop = async (search: ProofSearch): Promise<Proof> => {
   return stopByCommand(search, search.pass.tries);
 };
 
-const powerOff = async ({ deps, config, lease, report, waitedMs, pass, signal }: ProofSearch): Promise<Proof> => {
+const powerOff = async ({
+  deps,
+  config,
+  lease,
+  report,
+  waitedMs,
+  pass,
+  signal,
+}: ProofSearch): Promise<Proof> => {
   const node = config.nodes.find(({ id }) => id === lease.holder);
   const power = node && powerOf(node);
   if (!power) return none('its power cannot be switched');
@@ -57,30 +78,60 @@ const powerOff = async ({ deps, config, lease, report, waitedMs, pass, signal }:
   return proofOfPower(lease, { ask, ordered, said, report, atMs: deps.clock.epochMs() });
 };
 
-/** The word of the candidate is read after the term was taken, and only where it is needed. One that cannot be read is none. */
-const lapse = async ({ deps, config, lease, report, waitedMs, signal }: ProofSearch): Promise<Proof> => {
-  const read = () => deps.records.readReport(lease.validator, lease.candidate, signal).catch(() => undefined);
+/**
+ * The word of the candidate is read after the term was taken, and only where it is needed. One that
+ * cannot be read is none.
+ */
+const lapse = async ({
+  deps,
+  config,
+  lease,
+  report,
+  waitedMs,
+  signal,
+}: ProofSearch): Promise<Proof> => {
+  const read = () =>
+    deps.records.readReport(lease.validator, lease.candidate, signal).catch(() => undefined);
   const candidate = report?.asks === undefined ? undefined : await read();
-  const proof = proofOfLapse(lease, report, { waitedMs, timing: config.timing, atMs: deps.clock.epochMs(), candidate });
+  const proof = proofOfLapse(lease, report, {
+    waitedMs,
+    timing: config.timing,
+    atMs: deps.clock.epochMs(),
+    candidate,
+  });
   if (proof.outcome !== 'proof') return proof;
-  const [placed, table] = await Promise.all([deps.records.readPlaced(lease.validator, lease.holder, signal), deps.tableCheck.identity(signal)]);
+  const [placed, table] = await Promise.all([
+    deps.records.readPlaced(lease.validator, lease.holder, signal),
+    deps.tableCheck.identity(signal),
+  ]);
   const elsewhere = whyNoLapse(placed, table);
   return elsewhere === null ? proof : none(elsewhere);
 };
 
 const seekers: Record<EvidenceKind, (search: ProofSearch) => Promise<Proof>> = {
-  relinquished: async ({ deps, lease, report }) => proofOfRelinquish(lease, report, { atMs: deps.clock.epochMs() }),
+  relinquished: async ({ deps, lease, report }) =>
+    proofOfRelinquish(lease, report, { atMs: deps.clock.epochMs() }),
   stopped: stop,
   'powered-off': powerOff,
   lapsed: lapse,
-  attested: async ({ deps, lease, attestation }) => proofOfAttestation(lease, attestation, { atMs: deps.clock.epochMs() }),
+  attested: async ({ deps, lease, attestation }) =>
+    proofOfAttestation(lease, attestation, { atMs: deps.clock.epochMs() }),
 };
 
 /** Waits for every kind: the first proof among them, or all their reasons. */
-const whenAllEnded = async (sought: readonly { kind: EvidenceKind; proof: Promise<Proof> }[]): Promise<Proof> => {
-  const proofs = await Promise.all(sought.map(async ({ kind, proof }) => [kind, await proof] as const));
+const whenAllEnded = async (
+  sought: readonly { kind: EvidenceKind; proof: Promise<Proof> }[],
+): Promise<Proof> => {
+  const proofs = await Promise.all(
+    sought.map(async ({ kind, proof }) => [kind, await proof] as const),
+  );
   const found = proofs.find(([, { outcome }]) => outcome === 'proof');
-  return found?.[1] ?? none(proofs.map(([kind, proof]) => `${kind}: ${(proof as { reason: string }).reason}`).join('; '));
+  return (
+    found?.[1] ??
+    none(
+      proofs.map(([kind, proof]) => `${kind}: ${(proof as { reason: string }).reason}`).join('; '),
+    )
+  );
 };
 
 /** Seeks one kind of evidence. An error is a reason, never a proof. */
@@ -92,8 +143,14 @@ const seekOne = async (kind: EvidenceKind, search: ProofSearch): Promise<Proof> 
   }
 };
 
-/** The first accepted proof, or why each kind is none. The policy's order decides between proofs that are known at once. A slow service holds up no other proof. */
-export const seekProof = async (search: ProofSearch, kinds: readonly EvidenceKind[]): Promise<Proof> => {
+/**
+ * The first accepted proof, or why each kind is none. The policy's order decides between proofs
+ * that are known at once. A slow service holds up no other proof.
+ */
+export const seekProof = async (
+  search: ProofSearch,
+  kinds: readonly EvidenceKind[],
+): Promise<Proof> => {
   const enough = new AbortController();
   const own = { ...search, signal: AbortSignal.any([search.signal, enough.signal]) };
   const wanted = kinds.filter((kind) => accepts(search.config.policy, kind));
@@ -112,5 +169,7 @@ export const seekProof = async (search: ProofSearch, kinds: readonly EvidenceKin
 };
 
 /** What cuts this power. Each kind is asked only about nodes that are configured with it. */
-export const switchOf = ({ clock, power, remotePower }: Pick<Deps, 'clock' | 'power' | 'remotePower'>, { kind }: PowerConfig): PowerSwitch =>
-  kind === 'ec2' ? ec2Switch(power, clock) : remotePower[kind];
+export const switchOf = (
+  { clock, power, remotePower }: Pick<Deps, 'clock' | 'power' | 'remotePower'>,
+  { kind }: PowerConfig,
+): PowerSwitch => (kind === 'ec2' ? ec2Switch(power, clock) : remotePower[kind]);

@@ -5,10 +5,18 @@ import { handlerOf, type Task } from '../frame/handler.ts';
 import * as make from '../frame/make.ts';
 
 /** RELEASED → HELD, after Verify saw it sign. */
-export const settle: Task<typeof contract, 'clock' | 'records' | 'lease'> = async (input, deps, signal) => {
+export const settle: Task<typeof contract, 'clock' | 'records' | 'lease'> = async (
+  input,
+  deps,
+  signal,
+) => {
   const attempt = attemptId.parse(`${input.claim}/Settle/${input.term}`);
   const lease = await deps.lease.mustWrite(settleWrite(input, { attempt }), signal);
-  await deps.records.addHistory(input.validator, { execution: input.claim, atMs: deps.clock.epochMs() }, signal);
+  await deps.records.addHistory(
+    input.validator,
+    { execution: input.claim, atMs: deps.clock.epochMs() },
+    signal,
+  );
   return { sentence: `${lease.holder} holds term ${lease.term} of ${lease.validator}.` };
 };
 

@@ -1,8 +1,19 @@
 import { describe, expect, test } from 'vitest';
-import type { Plan } from '../../core/failover/plan.ts';
 import { hashOf } from '../../core/canonical.ts';
+import type { Plan } from '../../core/failover/plan.ts';
 import type { TableFacts } from '../../core/safety/table-identity.ts';
-import { amber, birch, cedar, fencing, leaseOf, proof, reportOf, run, t, v } from '../../test/support/core.ts';
+import {
+  amber,
+  birch,
+  cedar,
+  fencing,
+  leaseOf,
+  proof,
+  reportOf,
+  run,
+  t,
+  v,
+} from '../../test/support/core.ts';
 import { never, World } from '../../test/support/deps.ts';
 import { look, wellWorld } from '../../test/support/survey.ts';
 import { assess } from './assess.ts';
@@ -11,7 +22,10 @@ import { reinstate } from './reinstate.ts';
 import { releaseKey } from './release-key.ts';
 import { takeTerm } from './take-term.ts';
 
-/** Each function that takes a term or releases, in a table that was restored and that not every node rests on. */
+/**
+ * Each function that takes a term or releases, in a table that was restored and that not every node
+ * rests on.
+ */
 
 const copy: TableFacts = { id: 'table-2', restored: { from: null, atMs: 0 } };
 const driven = { validator: v, term: t(2), claim: run('one') };
@@ -20,8 +34,16 @@ const restoredWorld = (missing: typeof amber = birch): World => {
   const world = new World();
   world.identity = copy;
   world.adoption = { table: copy.id, validators: [v], without: [], by: 'sam', atMs: 1 };
-  for (const node of [amber, birch])
-    world.reports.set(node, reportOf({ node, signing: false, ...(node === missing ? {} : { rest: { table: copy.id, term: 1 } }) }));
+  for (const node of [amber, birch]) {
+    world.reports.set(
+      node,
+      reportOf({
+        node,
+        signing: false,
+        ...(node === missing ? {} : { rest: { table: copy.id, term: 1 } }),
+      }),
+    );
+  }
   return world;
 };
 const fenced = leaseOf({ ...fencing(), phase: 'FENCED', evidence: proof({ kind: 'stopped' }) });
@@ -42,7 +64,12 @@ const planOf = (world: World): Plan => ({
 const take = (world: World) => {
   world.config = { ...world.config, policy: { ...world.config.policy, mode: 'auto' } };
   const plan = planOf(world);
-  return takeTerm({ plan, planHash: hashOf(plan), approvalId: null }, world.deps(), never, () => 20_000);
+  return takeTerm(
+    { plan, planHash: hashOf(plan), approvalId: null },
+    world.deps(),
+    never,
+    () => 20_000,
+  );
 };
 const release = (world: World) => {
   world.lease = fenced;
@@ -61,7 +88,10 @@ describe.each([
   test('while a node is not known to rest on the restored table', async () => {
     const world = restoredWorld();
     const before = world.lease;
-    await expect(act(world)).rejects.toMatchObject({ code: 'TableReplaced', fix: 'baton adopt-table validators.yaml' });
+    await expect(act(world)).rejects.toMatchObject({
+      code: 'TableReplaced',
+      fix: 'baton adopt-table validators.yaml',
+    });
     expect(world.released).toEqual([]);
     expect([before?.term, 2]).toContain(world.lease?.term);
   });
@@ -83,7 +113,10 @@ test('ReleaseKey releases nobody for a proof that does not tell which table the 
 
 test('TakeTerm takes a term above all that the nodes have seen', async () => {
   const world = restoredWorld(amber);
-  world.reports.set(birch, reportOf({ node: birch, armedTerm: undefined, rest: { table: copy.id, term: 7 } }));
+  world.reports.set(
+    birch,
+    reportOf({ node: birch, armedTerm: undefined, rest: { table: copy.id, term: 7 } }),
+  );
   expect(await take(world)).toMatchObject({ state: 'taken', term: 8 });
 });
 
@@ -107,7 +140,14 @@ describe('a recorded active that has given up its term', () => {
   const ask = async (of: (world: World) => void, to?: typeof amber) => {
     const world = restoredWorld(cedar);
     world.silent.clear();
-    world.reports.set(amber, reportOf({ signing: false, relinquished: { term: t(1), watermark: null }, rest: { table: copy.id, term: 4 } }));
+    world.reports.set(
+      amber,
+      reportOf({
+        signing: false,
+        relinquished: { term: t(1), watermark: null },
+        rest: { table: copy.id, term: 4 },
+      }),
+    );
     of(world);
     const cause = { kind: 'operator' as const, by: 'robin', reason: 'The table was restored.' };
     const request = { validator: v, kind: 'failover' as const, to, cause, execution: run('one') };
@@ -119,20 +159,40 @@ describe('a recorded active that has given up its term', () => {
   };
   test('gets a new one when it is asked for, and where it is the only node', async () => {
     const sentence = `Plan: give amber (${amber}), which has given up its term, a new one for hub-1 in term 5. Reason: The table was restored.`;
-    expect(await ask(() => undefined, amber)).toMatchObject({ decision: 'proceed', plan: { holder: amber, candidate: amber }, sentence });
-    expect(await ask(alone)).toMatchObject({ decision: 'proceed', plan: { holder: amber, candidate: amber } });
+    expect(await ask(() => undefined, amber)).toMatchObject({
+      decision: 'proceed',
+      plan: { holder: amber, candidate: amber },
+      sentence,
+    });
+    expect(await ask(alone)).toMatchObject({
+      decision: 'proceed',
+      plan: { holder: amber, candidate: amber },
+    });
   });
   test('is not preferred to a standby, and one that holds its term gets none', async () => {
-    expect(await ask(() => undefined)).toMatchObject({ decision: 'proceed', plan: { candidate: birch } });
-    const holds = (world: World): void => void world.reports.set(amber, reportOf({ rest: { table: copy.id, term: 1 } }));
-    expect(await ask(holds, amber)).toMatchObject({ decision: 'refused', code: 'CandidateIsHolder' });
+    expect(await ask(() => undefined)).toMatchObject({
+      decision: 'proceed',
+      plan: { candidate: birch },
+    });
+    const holds = (world: World): void =>
+      void world.reports.set(amber, reportOf({ rest: { table: copy.id, term: 1 } }));
+    expect(await ask(holds, amber)).toMatchObject({
+      decision: 'refused',
+      code: 'CandidateIsHolder',
+    });
   });
 });
 
 test('Survey tells the next command, and rings', async () => {
   const world = wellWorld();
-  world.table = { state: 'unsafe', sentence: 'The table was restored.', next: 'baton adopt-table validators.yaml' };
-  expect((await look(world)).sentence).toBe('Looked at 1 of 1 validators. The table was restored. Next: baton adopt-table validators.yaml.');
+  world.table = {
+    state: 'unsafe',
+    sentence: 'The table was restored.',
+    next: 'baton adopt-table validators.yaml',
+  };
+  expect((await look(world)).sentence).toBe(
+    'Looked at 1 of 1 validators. The table was restored. Next: baton adopt-table validators.yaml.',
+  );
   expect(world.measured.figures).toContain('TableUnsafe 1');
 });
 
@@ -140,7 +200,14 @@ test('Fence takes no time for proof of a guard that is not known to read this ta
   const world = restoredWorld(amber);
   world.lease = fencing();
   world.config = { ...world.config, policy: { ...world.config.policy, evidence: ['lapsed'] } };
-  const asked = { ...driven, holder: amber, planHash: 'f'.repeat(64), pass: 1, waitedMs: 100_000, approvalId: null };
+  const asked = {
+    ...driven,
+    holder: amber,
+    planHash: 'f'.repeat(64),
+    pass: 1,
+    waitedMs: 100_000,
+    approvalId: null,
+  };
   const found = await world.clock.run(fence(asked, world.deps(), never, () => 20_000));
   expect(found).toMatchObject({ state: 'pending' });
   expect(found.sentence).toContain('lapsed: its guard is not known to read this table');

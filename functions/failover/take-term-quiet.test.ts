@@ -1,20 +1,40 @@
 import { describe, expect, test } from 'vitest';
 import type { z } from 'zod';
-import { attempt, birch, configOf, fencing, leaseOf, robin, run, t } from '../../test/support/core.ts';
-import { never, World } from '../../test/support/deps.ts';
-import type { Plan } from '../../core/failover/plan.ts';
 import { hashOf } from '../../core/canonical.ts';
+import type { Plan } from '../../core/failover/plan.ts';
 import { durationMs } from '../../core/safety/time.ts';
-import { assess } from './assess.ts';
+import {
+  attempt,
+  birch,
+  configOf,
+  fencing,
+  leaseOf,
+  robin,
+  run,
+  t,
+} from '../../test/support/core.ts';
+import { never, World } from '../../test/support/deps.ts';
 import { takeTerm as contract } from '../contract.ts';
+import { assess } from './assess.ts';
 import { takeTerm } from './take-term.ts';
 
-/** A switchover waits for a time in which nothing is due of the validator, before anything is taken. */
+/**
+ * A switchover waits for a time in which nothing is due of the validator, before anything is taken.
+ */
 
 const openMs = 1_700_000_000_000;
 const iso = (ms: number): string => `${new Date(openMs + ms).toISOString().slice(0, 19)}Z`;
-const systemd = { kind: 'systemd', progressPath: '/', progressPointer: '/p', headPath: '/', headPointer: '/h' };
-const at = async (change: (world: World) => void = () => undefined, kind: 'switchover' | 'failover' = 'switchover') => {
+const systemd = {
+  kind: 'systemd',
+  progressPath: '/',
+  progressPointer: '/p',
+  headPath: '/',
+  headPointer: '/h',
+};
+const at = async (
+  change: (world: World) => void = () => undefined,
+  kind: 'switchover' | 'failover' = 'switchover',
+) => {
   const world = new World();
   world.config = configOf((one) => {
     one['policy'] = { mode: 'auto' };
@@ -23,7 +43,13 @@ const at = async (change: (world: World) => void = () => undefined, kind: 'switc
   change(world);
   const found = await world.clock.run(
     assess(
-      { validator: world.config.id, execution: run('one'), kind, to: birch, cause: { kind: 'operator', by: robin, reason: 'Move.' } },
+      {
+        validator: world.config.id,
+        execution: run('one'),
+        kind,
+        to: birch,
+        cause: { kind: 'operator', by: robin, reason: 'Move.' },
+      },
       world.deps(),
       never,
       () => 100_000,
@@ -37,7 +63,9 @@ const at = async (change: (world: World) => void = () => undefined, kind: 'switc
       ...asked,
       ...(quiet ? { quiet: { waitedMs: 0, notAfter: null, ...quiet } } : {}),
     });
-    return contract.output.parse(await world.clock.run(takeTerm(input, world.deps(), never, () => 100_000)));
+    return contract.output.parse(
+      await world.clock.run(takeTerm(input, world.deps(), never, () => 100_000)),
+    );
   };
   return { world, asked, take };
 };
@@ -48,7 +76,10 @@ describe('a switchover', () => {
     world.heads = [100, 101];
     const before = [world.calls.length, world.clock.steadyMs()];
     await take();
-    expect([world.calls.length - (before[0] ?? 0), world.clock.steadyMs() - (before[1] ?? 0)]).toEqual([1, 3_225]);
+    expect([
+      world.calls.length - (before[0] ?? 0),
+      world.clock.steadyMs() - (before[1] ?? 0),
+    ]).toEqual([1, 3_225]);
     const late = await at();
     const paused = late.world.clock.sleep(durationMs(3_000)).then(() => {
       late.world.paused = { by: robin, reason: 'x', atMs: 1 };
@@ -61,9 +92,21 @@ describe('a switchover', () => {
     ['right after the next block', 75, (world) => (world.heads = [100, 100, 100, 101])],
     ['though no block comes for eight seconds', 8_000, () => undefined],
     ['at once where the chain is not seen', 0, (world) => (world.heads = [null])],
-    ['at once where nothing is to be waited', 0, ({ config }) => Object.assign(config.timing, { quietWaitMs: 0 })],
-    ['no later than it may', 2_000, ({ config }) => Object.assign(config.timing, { quietWaitMs: 2_000 })],
-    ['at once on a chain that does not sign for each block', 0, (world) => (world.config = { ...world.config, chain: systemd })],
+    [
+      'at once where nothing is to be waited',
+      0,
+      ({ config }) => Object.assign(config.timing, { quietWaitMs: 0 }),
+    ],
+    [
+      'no later than it may',
+      2_000,
+      ({ config }) => Object.assign(config.timing, { quietWaitMs: 2_000 }),
+    ],
+    [
+      'at once on a chain that does not sign for each block',
+      0,
+      (world) => (world.config = { ...world.config, chain: systemd }),
+    ],
   ])('begins %s, when the guards are awake', async (_, waitedMs, change) => {
     const { world, take } = await at(change);
     const beforeMs = world.clock.steadyMs();
@@ -73,7 +116,11 @@ describe('a switchover', () => {
   test('waits for no block in a failover', async () => {
     const { world, asked } = await at(undefined, 'failover');
     const beforeMs = world.clock.steadyMs();
-    expect(await world.clock.run(takeTerm(contract.input.parse(asked), world.deps(), never, () => 100_000))).toMatchObject({ state: 'taken' });
+    expect(
+      await world.clock.run(
+        takeTerm(contract.input.parse(asked), world.deps(), never, () => 100_000),
+      ),
+    ).toMatchObject({ state: 'taken' });
     expect(world.clock.steadyMs() - beforeMs).toBe(0);
   });
   test('waits while something is due, and leaves the lease as it is', async () => {
@@ -118,7 +165,9 @@ describe('a switchover', () => {
     world.quietIn = [40_000];
     expect(await take(quiet)).toMatchObject({
       state: 'taken',
-      sentence: expect.stringContaining(' It has waited as long as it may for a time in which nothing is due.') as string,
+      sentence: expect.stringContaining(
+        ' It has waited as long as it may for a time in which nothing is due.',
+      ) as string,
     });
   });
   test('is begun at once where nobody tells, where nothing is to be waited, and by a workflow that knows of no wait', async () => {
@@ -156,5 +205,8 @@ test('a failover never waits', async () => {
   world.quietIn = [40_000];
   const plan: Plan = { ...asked.plan, kind: 'failover' };
   const input = { ...asked, plan, planHash: hashOf(plan), quiet: { waitedMs: 0, notAfter: null } };
-  expect(await world.clock.run(takeTerm(input, world.deps(), never, () => 100_000))).toMatchObject({ state: 'taken', term: 2 });
+  expect(await world.clock.run(takeTerm(input, world.deps(), never, () => 100_000))).toMatchObject({
+    state: 'taken',
+    term: 2,
+  });
 });

@@ -3,7 +3,15 @@ import { birch, leaseOf, run, t, v } from '../../test/support/core.ts';
 import { never, World } from '../../test/support/deps.ts';
 import { verify } from './verify.ts';
 
-const input = { validator: v, term: t(2), claim: run('one'), holder: birch, pass: 1, waitedMs: 0, baseline: null };
+const input = {
+  validator: v,
+  term: t(2),
+  claim: run('one'),
+  holder: birch,
+  pass: 1,
+  waitedMs: 0,
+  baseline: null,
+};
 
 /** The chain's newest commit with a signature of the validator, whoever made it. */
 const verifyWith = (newest: number) => {
@@ -16,7 +24,14 @@ const verifyWith = (newest: number) => {
     watermark: { kind: 'consensus', height: 101, round: 0, step: 3 },
   });
   const deps = world.deps();
-  const chains = { ...deps.chains, landed: async (_: unknown, __: string, above: number) => ({ signed: newest > above, head: newest, whole: true }) };
+  const chains = {
+    ...deps.chains,
+    landed: async (_: unknown, __: string, above: number) => ({
+      signed: newest > above,
+      head: newest,
+      whole: true,
+    }),
+  };
   return world.clock.run(verify(input, { ...deps, chains }, never, () => 30_000));
 };
 
@@ -31,9 +46,16 @@ test('a signature above the floor does', async () => {
 test('a holder that its floor keeps silent is told apart, with the way out', async () => {
   const world = new World();
   const floor = { kind: 'consensus', height: 103, round: 0, step: 3 } as const;
-  world.lease = leaseOf({ term: t(2), phase: 'RELEASED', holder: birch, claim: run('one'), watermark: floor });
+  world.lease = leaseOf({
+    term: t(2),
+    phase: 'RELEASED',
+    holder: birch,
+    claim: run('one'),
+    watermark: floor,
+  });
   const told = async (waitedMs: number): Promise<string> =>
-    (await world.clock.run(verify({ ...input, waitedMs }, world.deps(), never, () => 30_000))).sentence;
+    (await world.clock.run(verify({ ...input, waitedMs }, world.deps(), never, () => 30_000)))
+      .sentence;
   expect(await told(1_000_000)).not.toContain('lower-floor');
   world.awaited = { kind: 'consensus', height: 101, round: 0, step: 2 };
   expect(await told(0)).not.toContain('lower-floor');

@@ -1,17 +1,19 @@
+import type { ValidatorConfig } from '../../core/config/config.ts';
 import { durationMs, elapsedMs } from '../../core/safety/time.ts';
 import { covers, dutyOf, heightOf, type Watermark } from '../../core/safety/watermark.ts';
+import { needConfig, needDriven } from '../../readers/validator.ts';
 import { verify as contract } from '../contract.ts';
-import type { ValidatorConfig } from '../../core/config/config.ts';
 import type { Deps } from '../frame/deps.ts';
 import { handlerOf, type Task } from '../frame/handler.ts';
-import { needConfig, needDriven } from '../../readers/validator.ts';
 import * as make from '../frame/make.ts';
 
 const passMs = durationMs(3_000);
 const pollMs = durationMs(200);
 const maxLooks = 60;
 
-/** Where the floor of its term is what keeps the holder silent, no time and no other holder helps. */
+/**
+ * Where the floor of its term is what keeps the holder silent, no time and no other holder helps.
+ */
 const whyHeld = async (
   { chains }: Pick<Deps, 'chains'>,
   { config, floor }: { readonly config: ValidatorConfig; readonly floor: Watermark | undefined },
@@ -24,22 +26,32 @@ const whyHeld = async (
 };
 
 /**
- * Looks for the holder's signatures above the baseline, from as many vantages as a verdict needs. What lies at or below the floor of its
- * term may be a signature of the holder before, which landed late: it is nobody's proof of life.
+ * Looks for the holder's signatures above the baseline, from as many vantages as a verdict needs.
+ * What lies at or below the floor of its term may be a signature of the holder before, which landed
+ * late: it is nobody's proof of life.
  */
-export const verify: Task<typeof contract, 'clock' | 'measure' | 'records' | 'lease' | 'chains'> = async (input, deps, signal) => {
+export const verify: Task<
+  typeof contract,
+  'clock' | 'measure' | 'records' | 'lease' | 'chains'
+> = async (input, deps, signal) => {
   const { clock } = deps;
   const startedMs = clock.steadyMs();
   const { config } = await needConfig(deps, input.validator, signal);
   const { watermark } = await needDriven(deps, input, signal);
   const floor = watermark === undefined ? 0 : heightOf(watermark);
-  const aboveOf = (seen: number | null): number | null => (seen === null ? null : Math.max(seen, floor));
+  const aboveOf = (seen: number | null): number | null =>
+    seen === null ? null : Math.max(seen, floor);
   const waitedMs = (): number => input.waitedMs + elapsedMs(startedMs, clock.steadyMs());
   let { baseline } = input;
   for (let look = 0; look < maxLooks; look += 1) {
     baseline ??= await deps.chains.headOf(config, signal);
     const above = aboveOf(baseline);
-    const seen = above === null ? [] : await Promise.all(config.vantages.map(({ name }) => deps.chains.landed(config, name, above, signal)));
+    const seen =
+      above === null
+        ? []
+        : await Promise.all(
+            config.vantages.map(({ name }) => deps.chains.landed(config, name, above, signal)),
+          );
     const agree = seen.filter(({ signed }) => signed).length;
     if (agree >= config.policy.verdict.vantages) {
       deps.measure.add('ReleaseToSignatureMs', waitedMs());
@@ -56,9 +68,18 @@ export const verify: Task<typeof contract, 'clock' | 'measure' | 'records' | 'le
   }
   const late = waitedMs() >= config.timing.verifyDeadlineMs;
   const above = aboveOf(baseline);
-  const seen = above === null ? 'Too few vantages show the chain.' : `No signature above ${above} yet, after ${Math.round(waitedMs() / 1_000)} s.`;
+  const seen =
+    above === null
+      ? 'Too few vantages show the chain.'
+      : `No signature above ${above} yet, after ${Math.round(waitedMs() / 1_000)} s.`;
   const sentence = `${seen}${late ? await whyHeld(deps, { config, floor: watermark }, signal) : ''}`;
-  return { state: late ? 'exhausted' : 'pending', pass: input.pass + 1, waitedMs: waitedMs(), baseline, sentence };
+  return {
+    state: late ? 'exhausted' : 'pending',
+    pass: input.pass + 1,
+    waitedMs: waitedMs(),
+    baseline,
+    sentence,
+  };
 };
 
 export const handler = handlerOf({ name: 'Verify', ...contract, warm: 'config' }, verify, {

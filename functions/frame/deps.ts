@@ -1,10 +1,9 @@
 import type { AlertTests } from '../../aws/alert-test.ts';
 import type { Approvals } from '../../aws/approvals.ts';
-import type { Command } from '../../aws/ssm-command.ts';
 import type { FenceTests } from '../../aws/fence-tests.ts';
+import type { Limits } from '../../aws/hourly-limit.ts';
 import type { Keys } from '../../aws/keys.ts';
 import type { LeaseStore } from '../../aws/lease.ts';
-import type { Limits } from '../../aws/hourly-limit.ts';
 import type { Notify } from '../../aws/notify.ts';
 import type { Power } from '../../aws/power.ts';
 import type { Records } from '../../aws/records.ts';
@@ -12,6 +11,7 @@ import type { RelayLog } from '../../aws/relay-log.ts';
 import type { Slack } from '../../aws/slack.ts';
 import type { SlackParameter } from '../../aws/slack-settings.ts';
 import type { SlackThreads } from '../../aws/slack-threads.ts';
+import type { Command } from '../../aws/ssm-command.ts';
 import type { TableCheck } from '../../aws/table.ts';
 import type { TaskAnswers } from '../../aws/task-tokens.ts';
 import type { Workflow } from '../../aws/workflow.ts';
@@ -19,12 +19,15 @@ import type { Chains } from '../../chains/index.ts';
 import type { Clock } from '../../core/safety/time.ts';
 import type { RemoteSwitches } from '../../power/switch.ts';
 import type { Hosts, Reach, RelaySettings } from '../../relay/index.ts';
-import type { Pulses } from '../between-calls/pulse.ts';
-import type { LastReports } from '../between-calls/last-reports.ts';
 import type { LastHeads } from '../between-calls/last-heads.ts';
+import type { LastReports } from '../between-calls/last-reports.ts';
+import type { Pulses } from '../between-calls/pulse.ts';
 import type { Measure } from './metrics.ts';
 
-/** Everything that handlers work with. Each names in its type which parts it needs; make.ts makes the real ones, tests give their own. */
+/**
+ * Everything that handlers work with. Each names in its type which parts it needs; make.ts makes
+ * the real ones, tests give their own.
+ */
 export interface Deps {
   readonly clock: Clock;
   /** `bytes` of randomness, in lower-case hex. */
@@ -44,7 +47,10 @@ export interface Deps {
   readonly remotePower: RemoteSwitches;
   readonly inspectCommand: Pick<Command, 'sendOnce' | 'result'>;
   readonly fenceTests: Pick<FenceTests, 'read' | 'write'>;
-  readonly workflow: Pick<Workflow, 'start' | 'isRunning' | 'describe' | 'history' | 'running' | 'list'>;
+  readonly workflow: Pick<
+    Workflow,
+    'start' | 'isRunning' | 'describe' | 'history' | 'running' | 'list'
+  >;
   /** What executions did, for people to look at. */
   readonly executions: Pick<Workflow, 'find' | 'history'>;
   /** Hands an answer to the execution that waits for it: the Answer function alone may. */
@@ -67,7 +73,9 @@ export interface Deps {
   readonly relayLog: Pick<RelayLog, 'takenBy' | 'note'>;
   /** The name of an alarm that may start a failover is this and the validator's. */
   readonly alarmPrefix: string;
-  /** So many validators of the fleet have figures of their own: each is a metric that is paid for. */
+  /**
+   * So many validators of the fleet have figures of their own: each is a metric that is paid for.
+   */
   readonly validatorsMeasured: number;
   /** So many watchers share the fleet. */
   readonly watchShards: number;

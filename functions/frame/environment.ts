@@ -34,7 +34,9 @@ const variables = {
 } as const;
 
 /** One variable of the function's environment. @throws BatonError ConfigInvalid naming it. */
-export const variable = <N extends keyof typeof variables>(name: N): z.output<(typeof variables)[N]> =>
+export const variable = <N extends keyof typeof variables>(
+  name: N,
+): z.output<(typeof variables)[N]> =>
   parseWith(z.object({ [name]: variables[name] }), process.env, {
     what: 'environment',
     code: 'ConfigInvalid',

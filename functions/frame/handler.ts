@@ -2,14 +2,17 @@ import { Logger } from '@aws-lambda-powertools/logger';
 import middy from '@middy/core';
 import type { Context } from 'aws-lambda';
 import * as z from 'zod';
-import { parseWritten } from '../../core/other-builds.ts';
 import { BatonError } from '../../core/errors.ts';
+import { parseWritten } from '../../core/other-builds.ts';
 import { parseWith } from '../../core/parse.ts';
+import type { ValidatorId } from '../../core/safety/ids.ts';
 import { durationMs, elapsedMs, type SteadyMs } from '../../core/safety/time.ts';
 import type { Deps, Makers } from './deps.ts';
-import type { ValidatorId } from '../../core/safety/ids.ts';
 
-/** The frame of every function: input and output held to contract.ts, a deadline for every call, one sentence in the log. */
+/**
+ * The frame of every function: input and output held to contract.ts, a deadline for every call, one
+ * sentence in the log.
+ */
 
 /** Time kept free at the end of the invocation, to answer in. */
 const reserveMs = 500;
@@ -23,11 +26,10 @@ export type Act<In, Out, Need extends keyof Deps = keyof Deps> = (
 ) => Promise<Out>;
 
 /** The same, with the input and output of one entry of contract.ts. */
-export type Task<Contract extends { input: z.ZodType; output: z.ZodType }, Need extends keyof Deps> = Act<
-  z.output<Contract['input']>,
-  z.input<Contract['output']>,
-  Need
->;
+export type Task<
+  Contract extends { input: z.ZodType; output: z.ZodType },
+  Need extends keyof Deps,
+> = Act<z.output<Contract['input']>, z.input<Contract['output']>, Need>;
 
 /** What the frame itself works with. */
 export type Framed = 'clock' | 'measure';
@@ -40,19 +42,25 @@ export interface Verb<I extends z.ZodType, O extends z.ZodType> {
   readonly warm?: WarmRead;
 }
 
-/** These run every minute and have metrics of their own, so the frame does not count their successes. */
+/**
+ * These run every minute and have metrics of their own, so the frame does not count their
+ * successes.
+ */
 const unceasing = ['Watch', 'Survey'];
 
 const logger = new Logger();
 
-const sentenceOf = (value: unknown): string => (value !== null && typeof value === 'object' && 'sentence' in value ? String(value.sentence) : '');
+const sentenceOf = (value: unknown): string =>
+  value !== null && typeof value === 'object' && 'sentence' in value ? String(value.sentence) : '';
 
 export const logged = (name: string, { clock, measure }: Pick<Deps, Framed>) => {
   let startedMs: SteadyMs | undefined;
   const ended = (how: 'Done' | 'Failed'): void => {
     if (how === 'Done' && unceasing.includes(name)) return;
     measure.split(how, name, 1);
-    if (startedMs !== undefined) measure.split('StepMs', name, elapsedMs(startedMs, clock.steadyMs()));
+    if (startedMs !== undefined) {
+      measure.split('StepMs', name, elapsedMs(startedMs, clock.steadyMs()));
+    }
     measure.flush();
   };
   return {
@@ -97,7 +105,10 @@ const warmUp = z.strictObject({ warm: z.literal(true) });
 export const isWarmUp = (event: unknown): boolean => warmUp.safeParse(event).success;
 
 /** Ahead of all else. A warm-up never fails: what is wrong is told by the event that needs it. */
-export const warmed = (deps: () => WarmParts & Pick<Deps, 'clock'>, read: WarmRead | undefined) => ({
+export const warmed = (
+  deps: () => WarmParts & Pick<Deps, 'clock'>,
+  read: WarmRead | undefined,
+) => ({
   before: async ({ event }: { event: unknown }): Promise<unknown> => {
     if (!isWarmUp(event)) return undefined;
     try {
@@ -112,15 +123,21 @@ export const warmed = (deps: () => WarmParts & Pick<Deps, 'clock'>, read: WarmRe
   },
 });
 
-/** The frame itself: what goes in and out is held to the contract, and every call has a deadline. */
+/**
+ * The frame itself: what goes in and out is held to the contract, and every call has a deadline.
+ */
 export const frameOf =
   <I extends z.ZodType, O extends z.ZodType, Need extends keyof Deps>(
     verb: Verb<I, O>,
     act: Act<z.output<I>, z.input<O>, Need>,
     deps: () => Pick<Deps, Need | 'clock'>,
   ) =>
-  async (event: unknown, context: Pick<Context, 'getRemainingTimeInMillis'>): Promise<z.output<O>> => {
-    // An execution keeps the definition that it began with, also when the stack was taken back meanwhile.
+  async (
+    event: unknown,
+    context: Pick<Context, 'getRemainingTimeInMillis'>,
+  ): Promise<z.output<O>> => {
+    // An execution keeps the definition that it began with, also when the stack was taken back
+    // meanwhile.
     const input = parseWritten(verb.input, event, {
       what: `input of ${verb.name}`,
       code: 'InputInvalid',
@@ -128,7 +145,12 @@ export const frameOf =
     });
     const remainingMs = (): number => Math.max(0, context.getRemainingTimeInMillis() - reserveMs);
     const made = deps();
-    const result = await act(input, made, made.clock.timeout(durationMs(remainingMs())), remainingMs);
+    const result = await act(
+      input,
+      made,
+      made.clock.timeout(durationMs(remainingMs())),
+      remainingMs,
+    );
     return parseWith(verb.output, result, {
       what: `output of ${verb.name}`,
       code: 'InputInvalid',
@@ -136,15 +158,25 @@ export const frameOf =
     });
   };
 
-/** What the frame works with, made at once, and what its verb needs, made at the first call. Both have the same clock and the same figures. */
+/**
+ * What the frame works with, made at once, and what its verb needs, made at the first call. Both
+ * have the same clock and the same figures.
+ */
 export const partsOf = <Need extends keyof Deps>(
   makers: Makers<Need> & Makers<Framed>,
 ): { readonly framed: Pick<Deps, Framed>; readonly deps: () => Pick<Deps, Need | Framed> } => {
   const framed = { clock: makers.clock(), measure: makers.measure() };
-  const all: Record<string, () => unknown> = { ...makers, clock: () => framed.clock, measure: () => framed.measure };
+  const all: Record<string, () => unknown> = {
+    ...makers,
+    clock: () => framed.clock,
+    measure: () => framed.measure,
+  };
   let made: Pick<Deps, Need | Framed> | undefined;
   const deps = (): Pick<Deps, Need | Framed> =>
-    (made ??= Object.fromEntries(Object.entries(all).map(([name, make]) => [name, make()])) as Pick<Deps, Need | Framed>);
+    (made ??= Object.fromEntries(Object.entries(all).map(([name, make]) => [name, make()])) as Pick<
+      Deps,
+      Need | Framed
+    >);
   return { framed, deps };
 };
 

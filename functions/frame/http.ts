@@ -6,14 +6,18 @@ import { parseWith } from '../../core/parse.ts';
 import type { Deps, Makers } from './deps.ts';
 import { frameOf, logged, partsOf, type Act, type Framed, type Verb, warmed } from './handler.ts';
 
-/** The frame of a function behind an HTTP API with IAM: who called, what they sent, and an HTTP response also for every error. */
+/**
+ * The frame of a function behind an HTTP API with IAM: who called, what they sent, and an HTTP
+ * response also for every error.
+ */
 
 /** Far above the longest answer. */
 const maxBodyBytes = 16_384;
 
 /** Nobody stands behind the request: it came past the authorizer. */
 class Unidentified extends BatonError {}
-export const unidentified = (message: string, fix: string): BatonError => new Unidentified('ApproverNotAllowed', message, { fix });
+export const unidentified = (message: string, fix: string): BatonError =>
+  new Unidentified('ApproverNotAllowed', message, { fix });
 
 const statuses: Partial<Readonly<Record<ErrorCode, number>>> = {
   InputInvalid: 400,
@@ -28,7 +32,10 @@ const statuses: Partial<Readonly<Record<ErrorCode, number>>> = {
   WorkflowFailed: 503,
 };
 
-/** A failure of which the caller is told within an answer of their own form: the function has failed, the request has not. */
+/**
+ * A failure of which the caller is told within an answer of their own form: the function has
+ * failed, the request has not.
+ */
 export class EarlyReply extends BatonError {
   readonly reply: unknown;
 
@@ -50,14 +57,22 @@ const always = { 'cache-control': 'no-store', 'x-content-type-options': 'nosniff
 const responseOf = (statusCode: number, body: unknown): HttpResponse =>
   body === undefined
     ? { statusCode, headers: always, body: '' }
-    : { statusCode, headers: { 'content-type': 'application/json', ...always }, body: JSON.stringify(body) };
+    : {
+        statusCode,
+        headers: { 'content-type': 'application/json', ...always },
+        body: JSON.stringify(body),
+      };
 
 const failureOf = (error: unknown): HttpResponse => {
   if (error instanceof Unidentified) return responseOf(401, error);
   if (error instanceof EarlyReply) return responseOf(200, error.reply);
   if (error instanceof BatonError) return responseOf(statuses[error.code] ?? 500, error);
   // What else went wrong may hold anything; the log has it.
-  return responseOf(500, { code: 'Unexpected', message: 'an unexpected failure', fix: 'Do it again; if it stays, read the log of this function.' });
+  return responseOf(500, {
+    code: 'Unexpected',
+    message: 'an unexpected failure',
+    fix: 'Do it again; if it stays, read the log of this function.',
+  });
 };
 
 const identified = z.looseObject({
@@ -74,17 +89,25 @@ const identified = z.looseObject({
 });
 
 /**
- * The caller's ARN as the IAM authorizer tells it. Headers and body are the caller's own words and are never asked.
+ * The caller's ARN as the IAM authorizer tells it. Headers and body are the caller's own words and
+ * are never asked.
  * @throws Unidentified
  */
 export const callerOf = (event: unknown): string => {
   const found = identified.safeParse(event);
   if (found.success) return found.data.requestContext.authorizer.iam.userArn;
-  throw unidentified('the request is signed by nobody', 'Sign it with AWS Signature Version 4, as baton does.');
+  throw unidentified(
+    'the request is signed by nobody',
+    'Sign it with AWS Signature Version 4, as baton does.',
+  );
 };
 
 const refused = (message: string, cause?: unknown): BatonError =>
-  new BatonError('InputInvalid', message, { field: 'body', fix: 'Send one JSON object of at most 16 KB.', cause });
+  new BatonError('InputInvalid', message, {
+    field: 'body',
+    fix: 'Send one JSON object of at most 16 KB.',
+    cause,
+  });
 
 const withBody = z.looseObject({ body: z.string(), isBase64Encoded: z.boolean().optional() });
 
@@ -130,7 +153,8 @@ const asResponse = (answerOf: (result: unknown) => unknown) => ({
 });
 
 /**
- * A handler around one verb; `read` takes its input from the event. What is answered for an error is no failure of the function to Lambda.
+ * A handler around one verb; `read` takes its input from the event. What is answered for an error
+ * is no failure of the function to Lambda.
  * @param answerOf the body of an answer, nothing for an empty one.
  */
 export const httpHandlerOf = <I extends z.ZodType, O extends z.ZodType, Need extends keyof Deps>(
@@ -143,7 +167,9 @@ export const httpHandlerOf = <I extends z.ZodType, O extends z.ZodType, Need ext
   const { framed, deps } = partsOf<Need>(makers);
   const frame = frameOf(verb, act, deps);
   // Hooks run from the last to the first: the log sees the result, then it becomes a response.
-  return middy(async (event: unknown, context: Context): Promise<unknown> => frame(read(event), context))
+  return middy(async (event: unknown, context: Context): Promise<unknown> =>
+    frame(read(event), context),
+  )
     .use(warmed(deps, verb.warm))
     .use(asResponse(answerOf as (result: unknown) => unknown))
     .use(logged(verb.name, framed));

@@ -3,11 +3,11 @@ import { AlertTests } from '../../aws/alert-test.ts';
 import { Approvals } from '../../aws/approvals.ts';
 import { BatchReads } from '../../aws/batch.ts';
 import * as clients from '../../aws/clients.ts';
-import { Command } from '../../aws/ssm-command.ts';
 import { FenceTests } from '../../aws/fence-tests.ts';
+import { Limits } from '../../aws/hourly-limit.ts';
+import type { Table } from '../../aws/items.ts';
 import { Keys } from '../../aws/keys.ts';
 import { LeaseStore } from '../../aws/lease.ts';
-import { Limits } from '../../aws/hourly-limit.ts';
 import { Notify } from '../../aws/notify.ts';
 import { SecretParameter } from '../../aws/parameter.ts';
 import { Power } from '../../aws/power.ts';
@@ -17,8 +17,8 @@ import { RelayLog } from '../../aws/relay-log.ts';
 import { Slack } from '../../aws/slack.ts';
 import { SlackParameter } from '../../aws/slack-settings.ts';
 import { SlackThreads } from '../../aws/slack-threads.ts';
+import { Command } from '../../aws/ssm-command.ts';
 import { TableCheck } from '../../aws/table.ts';
-import type { Table } from '../../aws/items.ts';
 import { TaskAnswers } from '../../aws/task-tokens.ts';
 import { Workflow } from '../../aws/workflow.ts';
 import * as everyChain from '../../chains/index.ts';
@@ -29,24 +29,31 @@ import type { ReadSecret, RemoteSwitches } from '../../power/switch.ts';
 import { WebhookSwitch, webhookPowerSecret } from '../../power/webhook.ts';
 import * as destinations from '../../relay/index.ts';
 import * as runtime from '../../runtime/clock.ts';
-import { variable } from './environment.ts';
 import type { Relay, Settings } from './deps.ts';
+import { variable } from './environment.ts';
 import { emf, sparing, type Measure } from './metrics.ts';
 
 /**
- * Makes the real parts from the environment. Each is a function of its own, named by the handler that needs it, so that a bundle holds the
- * SDK clients of its own parts and no other.
+ * Makes the real parts from the environment. Each is a function of its own, named by the handler
+ * that needs it, so that a bundle holds the SDK clients of its own parts and no other.
  */
 
 const deliverySeconds = 30;
 /** Secrets of power that are kept for a minute. */
 const mostSecrets = 100;
 let known: Table | undefined;
-const table = (): Table => (known ??= { client: clients.dynamo({ region: variable('BATON_HOME_REGION') }), table: variable('BATON_TABLE') });
+const table = (): Table =>
+  (known ??= {
+    client: clients.dynamo({ region: variable('BATON_HOME_REGION') }),
+    table: variable('BATON_TABLE'),
+  });
 
 export const clock = (): Clock => runtime.systemClock;
 export const randomHex = (): ((bytes: number) => string) => runtime.randomHex;
-export const settings = (): Settings => ({ dryRun: variable('BATON_DRY_RUN'), approvalRequired: variable('BATON_APPROVAL_REQUIRED') });
+export const settings = (): Settings => ({
+  dryRun: variable('BATON_DRY_RUN'),
+  approvalRequired: variable('BATON_APPROVAL_REQUIRED'),
+});
 export const measure = (): Measure => sparing(emf());
 export const lease = (): LeaseStore => new LeaseStore(table());
 export const records = (): Records => new Records(table());
@@ -56,11 +63,23 @@ const batched = (): Table => (many ??= { ...table(), batch: new BatchReads(table
 export const fleetRecords = (): Records => new Records(batched());
 export const fleetLease = (): LeaseStore => new LeaseStore(batched());
 export const limits = (): Limits => new Limits(table(), variable('BATON_FAILOVERS_PER_HOUR'));
-export const fleetLimits = (): Limits => new Limits(batched(), variable('BATON_FAILOVERS_PER_HOUR'));
+export const fleetLimits = (): Limits =>
+  new Limits(batched(), variable('BATON_FAILOVERS_PER_HOUR'));
 export const approvals = (): Approvals => new Approvals(table());
-export const fenceCommand = (): Command => new Command({ client: clients.ssm(), document: variable('BATON_FENCE_DOCUMENT'), deliverySeconds });
-export const rejoinCommand = (): Command => new Command({ client: clients.ssm(), document: variable('BATON_REJOIN_DOCUMENT'), deliverySeconds });
-export const keys = (): Keys => new Keys({ client: clients.kms(), keyId: variable('BATON_KMS_KEY') });
+export const fenceCommand = (): Command =>
+  new Command({
+    client: clients.ssm(),
+    document: variable('BATON_FENCE_DOCUMENT'),
+    deliverySeconds,
+  });
+export const rejoinCommand = (): Command =>
+  new Command({
+    client: clients.ssm(),
+    document: variable('BATON_REJOIN_DOCUMENT'),
+    deliverySeconds,
+  });
+export const keys = (): Keys =>
+  new Keys({ client: clients.kms(), keyId: variable('BATON_KMS_KEY') });
 export const power = (): Power => new Power({ client: clients.ec2() });
 export const remotePower = (): RemoteSwitches => {
   const path = variable('BATON_POWER_PATH');
@@ -71,29 +90,52 @@ export const remotePower = (): RemoteSwitches => {
     const fix = 'Put the parameter as docs/fences.md says.';
     const known = new Map<string, SecretParameter<S>>();
     return (name, signal) => {
-      const found = known.get(name) ?? new SecretParameter({ client: ssm, name: `${path}${name}`, schema, clock: clock(), fix });
+      const found =
+        known.get(name) ??
+        new SecretParameter({ client: ssm, name: `${path}${name}`, schema, clock: clock(), fix });
       if (known.size < mostSecrets) known.set(name, found);
       return found.read(signal);
     };
   };
   return {
     redfish: new Redfish({ clock: clock(), secret: secretOf(redfishSecret), sightings, loopback }),
-    webhook: new WebhookSwitch({ clock: clock(), randomHex: runtime.randomHex, secret: secretOf(webhookPowerSecret), sightings, loopback }),
+    webhook: new WebhookSwitch({
+      clock: clock(),
+      randomHex: runtime.randomHex,
+      secret: secretOf(webhookPowerSecret),
+      sightings,
+      loopback,
+    }),
   };
 };
-export const inspectCommand = (): Command => new Command({ client: clients.ssm(), document: variable('BATON_INSPECT_DOCUMENT'), deliverySeconds });
+export const inspectCommand = (): Command =>
+  new Command({
+    client: clients.ssm(),
+    document: variable('BATON_INSPECT_DOCUMENT'),
+    deliverySeconds,
+  });
 export const fenceTests = (): FenceTests => new FenceTests(table());
 let failovers: Workflow | undefined;
 export const workflow = (): Workflow =>
-  (failovers ??= new Workflow({ client: clients.sfn({ region: variable('BATON_HOME_REGION') }), stateMachine: variable('BATON_STATE_MACHINE') }));
+  (failovers ??= new Workflow({
+    client: clients.sfn({ region: variable('BATON_HOME_REGION') }),
+    stateMachine: variable('BATON_STATE_MACHINE'),
+  }));
 export const executions = (): Workflow => workflow();
-export const answers = (): TaskAnswers => new TaskAnswers(clients.sfn({ region: variable('BATON_HOME_REGION') }));
-export const notify = (): Notify => new Notify({ client: clients.sns(), topic: variable('BATON_TOPIC') });
+export const answers = (): TaskAnswers =>
+  new TaskAnswers(clients.sfn({ region: variable('BATON_HOME_REGION') }));
+export const notify = (): Notify =>
+  new Notify({ client: clients.sns(), topic: variable('BATON_TOPIC') });
 let parameter: SlackParameter | undefined;
 export const slackSettings = (): SlackParameter =>
-  (parameter ??= new SlackParameter({ client: clients.ssm(), name: variable('BATON_SLACK_PARAMETER'), clock: clock() }));
+  (parameter ??= new SlackParameter({
+    client: clients.ssm(),
+    name: variable('BATON_SLACK_PARAMETER'),
+    clock: clock(),
+  }));
 export const slack = (): Slack => new Slack({ settings: slackSettings(), clock: clock() });
-export const slackThreads = (): SlackThreads => new SlackThreads({ table: table(), randomHex: runtime.randomHex });
+export const slackThreads = (): SlackThreads =>
+  new SlackThreads({ table: table(), randomHex: runtime.randomHex });
 export const stateMachine = (): string => variable('BATON_STATE_MACHINE');
 export const chains = (): everyChain.Chains => everyChain.chains;
 export const tableCheck = (): TableCheck => new TableCheck(table(), clock());
@@ -103,8 +145,19 @@ export const relay = (): Relay => {
   const name = variable('BATON_RELAY_PARAMETER');
   const reach = variable('BATON_RELAY_REACH');
   const fix = 'Put the parameter again as docs/alerts.md says.';
-  const secrets = new SecretParameter({ client: clients.ssm(), name, schema: destinations.relaySettings(reach), clock: clock(), fix });
-  return { stack: name.split('/')[1] ?? '', hosts: destinations.publicHosts, reach, settings: (signal) => secrets.read(signal) };
+  const secrets = new SecretParameter({
+    client: clients.ssm(),
+    name,
+    schema: destinations.relaySettings(reach),
+    clock: clock(),
+    fix,
+  });
+  return {
+    stack: name.split('/')[1] ?? '',
+    hosts: destinations.publicHosts,
+    reach,
+    settings: (signal) => secrets.read(signal),
+  };
 };
 export const validatorsMeasured = (): number => variable('BATON_VALIDATORS_MEASURED');
 export const watchShards = (): number => variable('BATON_WATCH_SHARDS');

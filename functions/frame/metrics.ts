@@ -1,9 +1,11 @@
 import { Metrics, MetricUnit } from '@aws-lambda-powertools/metrics';
 
 /**
- * Every metric that Baton writes, by EMF into the namespace `Baton`. All have the dimension `service`, which is the stack's name; one with
- * `by` is split by that dimension too, whose values are few: steps of the workflow, kinds of evidence and of destinations, the first
- * validators of the fleet. One that is `calm` is 0 while all is well, and is paid for only in the hours in which it is told.
+ * Every metric that Baton writes, by EMF into the namespace `Baton`. All have the dimension
+ * `service`, which is the stack's name; one with `by` is split by that dimension too, whose values
+ * are few: steps of the workflow, kinds of evidence and of destinations, the first validators of
+ * the fleet. One that is `calm` is 0 while all is well, and is paid for only in the hours in which
+ * it is told.
  */
 export const metricTable = {
   Done: { unit: MetricUnit.Count, by: 'Step' },
@@ -42,12 +44,18 @@ export const metricTable = {
   RelayFailed: { unit: MetricUnit.Count, by: 'Destination' },
 } as const satisfies Record<
   string,
-  { unit: (typeof MetricUnit)[keyof typeof MetricUnit]; by?: 'Step' | 'Evidence' | 'Validator' | 'Destination'; calm?: true }
+  {
+    unit: (typeof MetricUnit)[keyof typeof MetricUnit];
+    by?: 'Step' | 'Evidence' | 'Validator' | 'Destination';
+    calm?: true;
+  }
 >;
 
 type MetricTable = typeof metricTable;
 export type MetricName = keyof MetricTable;
-export type SplitMetric = { [K in MetricName]: MetricTable[K] extends { by: string } ? K : never }[MetricName];
+export type SplitMetric = {
+  [K in MetricName]: MetricTable[K] extends { by: string } ? K : never;
+}[MetricName];
 export type PlainMetric = Exclude<MetricName, SplitMetric>;
 
 /** Notes figures; they leave with `flush`. */
@@ -62,8 +70,9 @@ export interface Measure {
 const zerosTold = 5;
 
 /**
- * Leaves out the zeros of what is calm, but for the first ones of a process and those after something else: its alarms keep their state when it is
- * silent, and whether anybody looks is told by WatchRounds and SurveyDone.
+ * Leaves out the zeros of what is calm, but for the first ones of a process and those after
+ * something else: its alarms keep their state when it is silent, and whether anybody looks is told
+ * by WatchRounds and SurveyDone.
  */
 export const sparing = (measure: Measure): Measure => {
   const zeros = new Map<string, number>();
@@ -87,7 +96,10 @@ export const sparing = (measure: Measure): Measure => {
   };
 };
 
-/** Figures as EMF lines in the function's log. Namespace and service come from the environment that the template sets. */
+/**
+ * Figures as EMF lines in the function's log. Namespace and service come from the environment that
+ * the template sets.
+ */
 export const emf = (): Measure => {
   const metrics = new Metrics({ namespace: 'Baton' });
   return {

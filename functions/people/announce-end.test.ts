@@ -1,7 +1,20 @@
 import { describe, expect, test } from 'vitest';
 import type { WorkflowEvent } from '../../aws/workflow.ts';
 import type { ApprovalRecord } from '../../core/safety/approval.ts';
-import { blocksOf, edits, ended, execution, id, link, message, nowMs, posted, shownIn, tell, waiting } from '../../test/support/announced.ts';
+import {
+  blocksOf,
+  edits,
+  ended,
+  execution,
+  id,
+  link,
+  message,
+  nowMs,
+  posted,
+  shownIn,
+  tell,
+  waiting,
+} from '../../test/support/announced.ts';
 import type { World } from '../../test/support/deps.ts';
 
 describe('a failover that ended', () => {
@@ -25,8 +38,16 @@ describe('a failover that ended', () => {
   };
   test('is summed up under its message: who signs, what proved it, how long it took, what to type', async () => {
     const world = done();
-    expect(await tell(world, ended())).toEqual({ posted: 1, edited: 1, sentence: 'hub-1.t1.e ended SUCCEEDED: how it ended is posted.' });
-    expect([posted(world), world.slack.under, edits(world)]).toEqual([['hub-1: failed over'], [message], [[message, 'Approved: hub-1']]]);
+    expect(await tell(world, ended())).toEqual({
+      posted: 1,
+      edited: 1,
+      sentence: 'hub-1.t1.e ended SUCCEEDED: how it ended is posted.',
+    });
+    expect([posted(world), world.slack.under, edits(world)]).toEqual([
+      ['hub-1: failed over'],
+      [message],
+      [[message, 'Approved: hub-1']],
+    ]);
     const shown = blocksOf(world);
     for (const line of [
       '*Who signs now* i-0b signs for hub-1 in term 2.',
@@ -34,13 +55,16 @@ describe('a failover that ended', () => {
       '*From start to signature* 41.3 s',
       '*Next* baton status hub-1',
       link,
-    ])
+    ]) {
       expect(shown).toContain(line);
+    }
   });
   test('is posted once, and again only when it ended again', async () => {
     const world = done();
     await tell(world, ended());
-    expect((await tell(world, ended())).sentence).toBe('hub-1.t1.e ended SUCCEEDED: how it ended was posted before.');
+    expect((await tell(world, ended())).sentence).toBe(
+      'hub-1.t1.e ended SUCCEEDED: how it ended was posted before.',
+    );
     expect(posted(world).length).toBe(1);
     await tell(world, ended({ stopDate: nowMs + 90_000 }));
     expect(posted(world).length).toBe(2);
@@ -49,11 +73,16 @@ describe('a failover that ended', () => {
     const world = done();
     world.slack.threads.clear();
     await tell(world, ended());
-    expect([posted(world), world.slack.under, edits(world)]).toEqual([['hub-1: failed over'], [undefined], []]);
+    expect([posted(world), world.slack.under, edits(world)]).toEqual([
+      ['hub-1: failed over'],
+      [undefined],
+      [],
+    ]);
   });
   test('badly says in its own words what happened, who may sign and what is next', async () => {
     const world = waiting({ state: 'approved' });
-    const cause = 'No <proof>. Who may sign now: nobody new; i-0a must stop. Next: Stop i-0a, then: baton failover hub-1 (execution hub-1.t1.e)';
+    const cause =
+      'No <proof>. Who may sign now: nobody new; i-0a must stop. Next: Stop i-0a, then: baton failover hub-1 (execution hub-1.t1.e)';
     world.described = { status: 'FAILED', error: 'Unfenceable', cause };
     await tell(world, ended({ status: 'FAILED' }));
     expect(posted(world)).toEqual(['hub-1: FAILED Unfenceable']);
@@ -63,15 +92,19 @@ describe('a failover that ended', () => {
       '*Who signs now* nobody new; i-0a must stop',
       '*What proved the fence* nothing',
       '*Next* Stop i-0a, then: baton failover hub-1',
-    ])
+    ]) {
       expect(shown).toContain(line);
+    }
     expect(shown).not.toContain('From start');
   });
   test.each(['TIMED_OUT', 'ABORTED'])('%s withdraws what still waits', async (status) => {
     const world = waiting();
     world.described = { status };
     await tell(world, ended({ status }));
-    expect([edits(world), posted(world)]).toEqual([[[message, 'Withdrawn: hub-1']], [`hub-1: ${status}`]]);
+    expect([edits(world), posted(world)]).toEqual([
+      [[message, 'Withdrawn: hub-1']],
+      [`hub-1: ${status}`],
+    ]);
     expect(blocksOf(world)).toContain('*Who signs now* ask: baton status hub-1');
     expect(world.slack.threads.get(execution)?.messages).toEqual(shownIn(id, true).messages);
   });
@@ -83,9 +116,16 @@ describe('a failover that ended', () => {
   });
   test('expired shows so', async () => {
     const world = waiting({ expiresAtMs: nowMs - 1 });
-    world.described = { status: 'FAILED', error: 'Expired', cause: 'Nobody approved the plan in time.' };
+    world.described = {
+      status: 'FAILED',
+      error: 'Expired',
+      cause: 'Nobody approved the plan in time.',
+    };
     await tell(world, ended({ status: 'FAILED' }));
-    expect([edits(world), blocksOf(world).includes('Nobody approved the plan in time.')]).toEqual([[[message, 'Expired: hub-1']], true]);
+    expect([edits(world), blocksOf(world).includes('Nobody approved the plan in time.')]).toEqual([
+      [[message, 'Expired: hub-1']],
+      true,
+    ]);
   });
   test.each([
     ['no input', null],
@@ -99,7 +139,9 @@ describe('a failover that ended', () => {
   test('that Slack does not take is said when the event comes again', async () => {
     const world = done();
     world.slack.up = false;
-    expect((await tell(world, ended())).sentence).toBe('hub-1.t1.e ended SUCCEEDED: Slack did not take how it ended.');
+    expect((await tell(world, ended())).sentence).toBe(
+      'hub-1.t1.e ended SUCCEEDED: Slack did not take how it ended.',
+    );
     world.slack.up = true;
     expect(await tell(world, ended())).toMatchObject({ posted: 1, edited: 1 });
   });

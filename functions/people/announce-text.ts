@@ -2,12 +2,20 @@ import type { Execution, WorkflowEvent } from '../../aws/workflow.ts';
 import { evidenceOf, signingAfterMs } from '../../core/failover/history.ts';
 import { escaped, plain, section, type SlackMessage } from '../../core/slack/message.ts';
 
-/** What is written under a message in Slack: notices as they were sent, alarms in short, and how a failover ended. */
+/**
+ * What is written under a message in Slack: notices as they were sent, alarms in short, and how a
+ * failover ended.
+ */
 
 const longestHead = 150;
 const longestText = 3_000;
 
-const messageOf = (head: string, text: string, lines: readonly string[], about: string | undefined): SlackMessage => ({
+const messageOf = (
+  head: string,
+  text: string,
+  lines: readonly string[],
+  about: string | undefined,
+): SlackMessage => ({
   text: escaped(head, longestHead),
   blocks: [
     { type: 'header', text: plain(head, longestHead) },
@@ -51,7 +59,10 @@ export const endText = ({ validator, execution, found, events }: Ended): SlackMe
     `${validator}: ${isDone ? 'failed over' : `${found.status} ${found.error ?? ''}`.trim()}`,
     isDone ? '' : what,
     [
-      line('Who signs now', isDone ? (found.sentence ?? `ask: ${asked}`) : (who ?? `ask: ${asked}`)),
+      line(
+        'Who signs now',
+        isDone ? (found.sentence ?? `ask: ${asked}`) : (who ?? `ask: ${asked}`),
+      ),
       line('What proved the fence', evidence ?? (isDone ? 'not in its history' : 'nothing')),
       ...(tookMs === null ? [] : [line('From start to signature', secondsOf(tookMs))]),
       line('Next', next ?? asked),

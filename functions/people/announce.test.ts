@@ -1,18 +1,38 @@
 import { describe, expect, test } from 'vitest';
-import { blocksOf, edits, ended, execution, id, link, message, notice, nowMs, posted, shownIn, tell, waiting } from '../../test/support/announced.ts';
+import {
+  blocksOf,
+  edits,
+  ended,
+  execution,
+  id,
+  link,
+  message,
+  notice,
+  nowMs,
+  posted,
+  shownIn,
+  tell,
+  waiting,
+} from '../../test/support/announced.ts';
 import { alex, recordOf, run, sam } from '../../test/support/core.ts';
 import { never, type World } from '../../test/support/deps.ts';
 import { announce } from './announce.ts';
 
 describe('what is published to the topic', () => {
-  test.each(['trouble', 'ended', 'test'])('%s is posted under the message of its execution', async (kind) => {
-    const world = waiting();
-    const told = await tell(world, notice({ attributes: { kind, validator: 'hub-1', execution } }));
-    expect(told).toEqual({ posted: 1, edited: 0, sentence: 'Baton: trouble: posted.' });
-    expect([posted(world), world.slack.under]).toEqual([['Baton: trouble'], [message]]);
-    expect(blocksOf(world)).toContain('hub-1 signs nothing.');
-    expect(blocksOf(world)).toContain(link);
-  });
+  test.each(['trouble', 'ended', 'test'])(
+    '%s is posted under the message of its execution',
+    async (kind) => {
+      const world = waiting();
+      const told = await tell(
+        world,
+        notice({ attributes: { kind, validator: 'hub-1', execution } }),
+      );
+      expect(told).toEqual({ posted: 1, edited: 0, sentence: 'Baton: trouble: posted.' });
+      expect([posted(world), world.slack.under]).toEqual([['Baton: trouble'], [message]]);
+      expect(blocksOf(world)).toContain('hub-1 signs nothing.');
+      expect(blocksOf(world)).toContain(link);
+    },
+  );
   test('is posted under what waits for its validator when it names no execution', async () => {
     const world = waiting();
     await tell(world, notice({ attributes: { kind: 'trouble', validator: 'hub-1' } }));
@@ -28,7 +48,11 @@ describe('what is published to the topic', () => {
     ['another validator waits', () => undefined, { kind: 'trouble', validator: 'hub-2' }],
     ['no validator is told', () => undefined, { kind: 'test' }],
     ['the validator is none', () => undefined, { kind: 'test', validator: 'HUB <1>' }],
-    ['the execution was never shown', (world) => world.slack.threads.clear(), { kind: 'ended', validator: 'hub-1', execution }],
+    [
+      'the execution was never shown',
+      (world) => world.slack.threads.clear(),
+      { kind: 'ended', validator: 'hub-1', execution },
+    ],
   ])('is posted into the channel when %s', async (_, change, attributes) => {
     const world = waiting();
     change(world);
@@ -37,8 +61,15 @@ describe('what is published to the topic', () => {
   });
   test('what waits is not posted a second time', async () => {
     const world = waiting();
-    const told = await tell(world, notice({ attributes: { kind: 'waiting', validator: 'hub-1', execution } }));
-    expect([told, posted(world), edits(world)]).toEqual([{ posted: 0, edited: 0, sentence: 'What waits is posted by RequestApproval.' }, [], []]);
+    const told = await tell(
+      world,
+      notice({ attributes: { kind: 'waiting', validator: 'hub-1', execution } }),
+    );
+    expect([told, posted(world), edits(world)]).toEqual([
+      { posted: 0, edited: 0, sentence: 'What waits is posted by RequestApproval.' },
+      [],
+      [],
+    ]);
   });
   test('an alarm of CloudWatch is posted in short', async () => {
     const world = waiting();
@@ -48,10 +79,26 @@ describe('what is published to the topic', () => {
       NewStateValue: 'ALARM',
       NewStateReason: 'x',
     };
-    await tell(world, notice({ subject: 'ALARM: "baton-GuardSilent" in US East', message: JSON.stringify(alarm) }));
-    expect([posted(world), world.slack.under]).toEqual([['ALARM: baton-&lt;GuardSilent&gt;'], [undefined]]);
+    await tell(
+      world,
+      notice({ subject: 'ALARM: "baton-GuardSilent" in US East', message: JSON.stringify(alarm) }),
+    );
+    expect([posted(world), world.slack.under]).toEqual([
+      ['ALARM: baton-&lt;GuardSilent&gt;'],
+      [undefined],
+    ]);
     expect(blocksOf(world)).toContain('baton status - A guard is silent.');
-    await tell(world, notice({ id: 'm-2', message: JSON.stringify({ ...alarm, AlarmDescription: null, NewStateReason: 'Threshold crossed.' }) }));
+    await tell(
+      world,
+      notice({
+        id: 'm-2',
+        message: JSON.stringify({
+          ...alarm,
+          AlarmDescription: null,
+          NewStateReason: 'Threshold crossed.',
+        }),
+      }),
+    );
     expect(blocksOf(world)).toContain('Threshold crossed.');
   });
   test.each([
@@ -60,7 +107,11 @@ describe('what is published to the topic', () => {
     ['no alarm', { message: '{"AlarmName":1}', subject: 'S' }, 'S'],
     ['nothing but spaces', { message: ' ', subject: 'S' }, 'S'],
     ['a kind of another version', { attributes: { kind: 'other' }, subject: 'S' }, 'S'],
-    ['words like markup', { subject: '<!channel>', message: '<https://evil.example|click> &' }, '&lt;!channel&gt;'],
+    [
+      'words like markup',
+      { subject: '<!channel>', message: '<https://evil.example|click> &' },
+      '&lt;!channel&gt;',
+    ],
   ])('with %s it is posted as it came, as text', async (_, of, head) => {
     const world = waiting();
     expect((await tell(world, notice(of))).posted).toBe(1);
@@ -71,23 +122,36 @@ describe('what is published to the topic', () => {
     const world = waiting();
     const event = notice({ attributes: { kind: 'ended', validator: 'hub-1', execution } });
     await tell(world, event);
-    expect(await tell(world, event)).toEqual({ posted: 0, edited: 0, sentence: 'Baton: trouble: it was posted before.' });
+    expect(await tell(world, event)).toEqual({
+      posted: 0,
+      edited: 0,
+      sentence: 'Baton: trouble: it was posted before.',
+    });
     expect(posted(world).length).toBe(1);
-    await tell(world, notice({ id: 'm-2', attributes: { kind: 'ended', validator: 'hub-1', execution } }));
+    await tell(
+      world,
+      notice({ id: 'm-2', attributes: { kind: 'ended', validator: 'hub-1', execution } }),
+    );
     expect(posted(world).length).toBe(2);
   });
   test('that Slack does not take stops nothing, and is said when it is delivered again', async () => {
     const world = waiting();
     world.slack.up = false;
     const event = notice({ attributes: { kind: 'ended', validator: 'hub-1', execution } });
-    expect(await tell(world, event)).toEqual({ posted: 0, edited: 0, sentence: 'Baton: trouble: Slack did not take it.' });
+    expect(await tell(world, event)).toEqual({
+      posted: 0,
+      edited: 0,
+      sentence: 'Baton: trouble: Slack did not take it.',
+    });
     world.slack.up = true;
     expect((await tell(world, event)).posted).toBe(1);
   });
   test('is tried again by Lambda when the table gives no answer, and nothing is said unclaimed', async () => {
     const world = waiting();
     world.down.add('threads');
-    await expect(tell(world, notice({ attributes: { kind: 'test' } }))).rejects.toMatchObject({ code: 'LeaseUnreachable' });
+    await expect(tell(world, notice({ attributes: { kind: 'test' } }))).rejects.toMatchObject({
+      code: 'LeaseUnreachable',
+    });
     expect(world.slack.posted).toEqual([]);
   });
 });
@@ -95,8 +159,15 @@ describe('what is published to the topic', () => {
 describe('an answer at the command line', () => {
   const answered = notice({ attributes: { kind: 'answered', validator: 'hub-1', execution } });
   test('edits the message into what it is now, once it is over for the last time', async () => {
-    const world = waiting({ state: 'approved', decisions: [{ by: alex, answer: 'approve', atMs: nowMs }] });
-    expect(await tell(world, answered)).toEqual({ posted: 0, edited: 1, sentence: 'Answered: 1 messages show it.' });
+    const world = waiting({
+      state: 'approved',
+      decisions: [{ by: alex, answer: 'approve', atMs: nowMs }],
+    });
+    expect(await tell(world, answered)).toEqual({
+      posted: 0,
+      edited: 1,
+      sentence: 'Answered: 1 messages show it.',
+    });
     expect([edits(world), posted(world)]).toEqual([[[message, 'Approved: hub-1']], []]);
     expect(JSON.stringify(world.slack.updated)).toContain('Approved by alex, ');
     expect(world.slack.threads.get(execution)).toEqual(shownIn(id, true));
@@ -105,7 +176,10 @@ describe('an answer at the command line', () => {
   test('of two needed leaves the buttons', async () => {
     const world = waiting({ quorum: 2, decisions: [{ by: sam, answer: 'approve', atMs: nowMs }] });
     await tell(world, answered);
-    expect([edits(world), world.slack.threads.get(execution)]).toEqual([[[message, 'Approve or deny: hub-1']], shownIn()]);
+    expect([edits(world), world.slack.threads.get(execution)]).toEqual([
+      [[message, 'Approve or deny: hub-1']],
+      shownIn(),
+    ]);
     expect(JSON.stringify(world.slack.updated)).toContain('1 of 2 have approved');
   });
   test('whose edit is lost is shown later', async () => {
@@ -150,12 +224,17 @@ describe('each minute', () => {
     const world = waiting();
     world.executions = [execution];
     const told = await announce({ refresh: true }, world.deps(), never, () => 12_999);
-    expect([told.sentence, world.slack.updated]).toEqual(['0 of 1 executions that run were looked at; 0 messages are edited.', []]);
+    expect([told.sentence, world.slack.updated]).toEqual([
+      '0 of 1 executions that run were looked at; 0 messages are edited.',
+      [],
+    ]);
   });
   test('fails where nobody can say what runs', async () => {
     const world = waiting();
     world.down.add('workflow');
-    await expect(tell(world, { refresh: true })).rejects.toMatchObject({ code: 'LeaseUnreachable' });
+    await expect(tell(world, { refresh: true })).rejects.toMatchObject({
+      code: 'LeaseUnreachable',
+    });
   });
 });
 

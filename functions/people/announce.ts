@@ -1,16 +1,26 @@
 import type { z } from 'zod';
 import { announce as contract, type EndedEvent } from '../contract.ts';
+import { handlerOf, type Act } from '../frame/handler.ts';
+import * as make from '../frame/make.ts';
 import { announceEnd } from './announce-end.ts';
 import { announceNotice, type Announced } from './announce-notice.ts';
 import { refresh, type AnnounceDeps } from './announce-thread.ts';
-import { handlerOf, type Act } from '../frame/handler.ts';
-import * as make from '../frame/make.ts';
 
-/** Time that one more edit may need when Slack asks for patience: three tries of two seconds, two pauses of three. */
+/**
+ * Time that one more edit may need when Slack asks for patience: three tries of two seconds, two
+ * pauses of three.
+ */
 const leastMs = 13_000;
 
-/** Keeps what is shown in Slack true for every execution that runs: the time that is left, and what is over. */
-const everyMinute = async (deps: AnnounceDeps, signal: AbortSignal, remainingMs: () => number): Promise<Announced> => {
+/**
+ * Keeps what is shown in Slack true for every execution that runs: the time that is left, and what
+ * is over.
+ */
+const everyMinute = async (
+  deps: AnnounceDeps,
+  signal: AbortSignal,
+  remainingMs: () => number,
+): Promise<Announced> => {
   const running = await deps.workflow.running(signal);
   let edited = 0;
   let looked = 0;
@@ -19,15 +29,27 @@ const everyMinute = async (deps: AnnounceDeps, signal: AbortSignal, remainingMs:
     edited += await refresh(execution, deps, signal);
     looked += 1;
   }
-  return { posted: 0, edited, sentence: `${looked} of ${running.length} executions that run were looked at; ${edited} messages are edited.` };
+  return {
+    posted: 0,
+    edited,
+    sentence: `${looked} of ${running.length} executions that run were looked at; ${edited} messages are edited.`,
+  };
 };
 
 type AnnounceInput = z.output<typeof contract.input>;
 const isRefresh = (input: AnnounceInput): input is { refresh: true } => input['refresh'] === true;
-const isEnded = (input: AnnounceInput): input is EndedEvent => 'detail' in input && 'source' in input;
+const isEnded = (input: AnnounceInput): input is EndedEvent =>
+  'detail' in input && 'source' in input;
 
-/** Tells in Slack what happens: what is published to the topic, how failovers end, and each minute how much time is left. */
-export const announce: Act<AnnounceInput, z.input<typeof contract.output>, keyof AnnounceDeps> = async (input, deps, signal, remainingMs) => {
+/**
+ * Tells in Slack what happens: what is published to the topic, how failovers end, and each minute
+ * how much time is left.
+ */
+export const announce: Act<
+  AnnounceInput,
+  z.input<typeof contract.output>,
+  keyof AnnounceDeps
+> = async (input, deps, signal, remainingMs) => {
   if (isRefresh(input)) return everyMinute(deps, signal, remainingMs);
   if (isEnded(input)) return announceEnd(input, deps, signal);
   const all: Announced[] = [];

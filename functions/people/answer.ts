@@ -1,14 +1,18 @@
 import type { z } from 'zod';
 import { answerRequest } from '../../core/people/answer.ts';
 import { answer as contract } from '../contract.ts';
-import { giveAnswer } from './give-answer.ts';
+import type { Task } from '../frame/handler.ts';
 import { bodyOf, callerOf, httpHandlerOf } from '../frame/http.ts';
 import * as make from '../frame/make.ts';
-import type { Task } from '../frame/handler.ts';
+import { giveAnswer } from './give-answer.ts';
 
-/** Counts the answer of a person whom API Gateway has identified by the signature of the request. */
-export const answer: Task<typeof contract, 'clock' | 'records' | 'chains' | 'approvals' | 'answers' | 'measure' | 'notify'> = (input, deps, signal) =>
-  giveAnswer(input, deps, signal);
+/**
+ * Counts the answer of a person whom API Gateway has identified by the signature of the request.
+ */
+export const answer: Task<
+  typeof contract,
+  'clock' | 'records' | 'chains' | 'approvals' | 'answers' | 'measure' | 'notify'
+> = (input, deps, signal) => giveAnswer(input, deps, signal);
 
 const makers = {
   clock: make.clock,
@@ -21,6 +25,9 @@ const makers = {
 };
 
 /** Identity first: what an unidentified caller sent is not even read. */
-export const read = (event: unknown): z.input<typeof contract.input> => ({ by: callerOf(event), request: bodyOf(event, answerRequest) });
+export const read = (event: unknown): z.input<typeof contract.input> => ({
+  by: callerOf(event),
+  request: bodyOf(event, answerRequest),
+});
 
 export const handler = httpHandlerOf({ name: 'Answer', ...contract }, read, answer, makers);

@@ -1,36 +1,51 @@
 import type { Context } from 'aws-lambda';
 import { describe, expect, test } from 'vitest';
+import { durationMs } from '../../core/safety/time.ts';
 import { eventsOf } from '../../test/support/console.ts';
 import { amber, birch, leaseOf, proof, recordOf, run } from '../../test/support/core.ts';
 import { makersOf, type World } from '../../test/support/deps.ts';
 import { fleetOf, wellWorld } from '../../test/support/survey.ts';
-import { durationMs } from '../../core/safety/time.ts';
-import { consolePage } from './console.ts';
 import { console as contract } from '../contract.ts';
 import type { Deps } from '../frame/deps.ts';
+import { consolePage } from './console.ts';
 import { widgetHandlerOf } from './console-widget.ts';
 
 const endpoint = 'arn:aws:lambda:us-east-1:123456789012:function:baton-console';
-const context = (remainingMs = 25_000) => ({ getRemainingTimeInMillis: () => remainingMs, invokedFunctionArn: endpoint }) as unknown as Context;
+const context = (remainingMs = 25_000) =>
+  ({
+    getRemainingTimeInMillis: () => remainingMs,
+    invokedFunctionArn: endpoint,
+  }) as unknown as Context;
 
 /** A world whose watch takes a round each second. */
 const watched = (): { world: World; deps: Deps } => {
   const world = wellWorld();
   const deps = world.deps();
-  deps.records.readWatcher = async () => ({ owner: 'w', generation: 3, round: Math.floor(world.clock.steadyMs() / 1_000) });
+  deps.records.readWatcher = async () => ({
+    owner: 'w',
+    generation: 3,
+    round: Math.floor(world.clock.steadyMs() / 1_000),
+  });
   return { world, deps };
 };
 
-const show = async (event: unknown, { world, deps }: { world: World; deps: Deps } = watched(), remainingMs?: number): Promise<string> => {
-  const handler = widgetHandlerOf({ name: 'Console', ...contract }, consolePage, makersOf(deps)) as unknown as (
-    event: unknown,
-    context: Context,
-  ) => Promise<string>;
+const show = async (
+  event: unknown,
+  { world, deps }: { world: World; deps: Deps } = watched(),
+  remainingMs?: number,
+): Promise<string> => {
+  const handler = widgetHandlerOf(
+    { name: 'Console', ...contract },
+    consolePage,
+    makersOf(deps),
+  ) as unknown as (event: unknown, context: Context) => Promise<string>;
   return world.clock.run(handler(event, context(remainingMs)));
 };
 
 test('a dashboard that asks is told the parameters', async () => {
-  expect(await show({ describe: true, widgetContext: { theme: 'dark' } })).toEqual({ markdown: expect.stringContaining('| page |') as string });
+  expect(await show({ describe: true, widgetContext: { theme: 'dark' } })).toEqual({
+    markdown: expect.stringContaining('| page |') as string,
+  });
 });
 
 describe('the fleet', () => {
@@ -62,7 +77,9 @@ describe('the fleet', () => {
     const at = watched();
     at.world.silent = new Set([birch]);
     // A quiet standby may report later than anybody waits for a page.
-    expect(await show({}, at, 25_000)).toContain('hub-1 signs. Nobody knows whether it could fail over.');
+    expect(await show({}, at, 25_000)).toContain(
+      'hub-1 signs. Nobody knows whether it could fail over.',
+    );
     expect(at.world.clock.steadyMs()).toBe(13_000);
     await at.world.clock.run(at.world.clock.sleep(durationMs(60_000)));
     expect(await show({}, at, 25_000)).toContain('hub-1 signs. It could not fail over now.');
@@ -98,20 +115,38 @@ describe('the fleet', () => {
 });
 
 describe('what is never on a page', () => {
-  test.each(['fleet', 'validator', 'failover'])('a task token, a grant, or a box: %s', async (page) => {
-    const at = watched();
-    at.world.lease = leaseOf({
-      evidence: proof(),
-      sealed: { node: amber, term: 1 as never, box: 'BOX-SECRET', dataKey: 'DATA-SECRET', grantToken: 'GRANT-SECRET' },
-    });
-    const record = recordOf({ token: 'TASK-TOKEN', expiresAtMs: at.world.clock.epochMs() + 900_000 });
-    at.world.approvals.set(record.id, record);
-    at.world.execution = { status: 'RUNNING' };
-    at.world.events = eventsOf(true).map((one, id) => ({ id, ...one, input: '{"token":"TASK-TOKEN"}' }));
-    const text = await show({ page, validator: 'hub-1', execution: 'hub-1.t1.9c2e' }, at);
-    expect(text).not.toMatch(/TASK-TOKEN|SECRET/);
-    expect(text).toContain(page === 'failover' ? 'It is in Verify' : 'baton approve hub-1 --plan');
-  });
+  test.each(['fleet', 'validator', 'failover'])(
+    'a task token, a grant, or a box: %s',
+    async (page) => {
+      const at = watched();
+      at.world.lease = leaseOf({
+        evidence: proof(),
+        sealed: {
+          node: amber,
+          term: 1 as never,
+          box: 'BOX-SECRET',
+          dataKey: 'DATA-SECRET',
+          grantToken: 'GRANT-SECRET',
+        },
+      });
+      const record = recordOf({
+        token: 'TASK-TOKEN',
+        expiresAtMs: at.world.clock.epochMs() + 900_000,
+      });
+      at.world.approvals.set(record.id, record);
+      at.world.execution = { status: 'RUNNING' };
+      at.world.events = eventsOf(true).map((one, id) => ({
+        id,
+        ...one,
+        input: '{"token":"TASK-TOKEN"}',
+      }));
+      const text = await show({ page, validator: 'hub-1', execution: 'hub-1.t1.9c2e' }, at);
+      expect(text).not.toMatch(/TASK-TOKEN|SECRET/);
+      expect(text).toContain(
+        page === 'failover' ? 'It is in Verify' : 'baton approve hub-1 --plan',
+      );
+    },
+  );
 });
 
 describe('a failover', () => {
@@ -119,10 +154,14 @@ describe('a failover', () => {
     const at = watched();
     at.world.execution = { status: 'SUCCEEDED', sentence: 'birch signs.' };
     at.world.events = eventsOf(false).map((one, id) => ({ id, ...one }));
-    expect(await show({ page: 'failover', execution: run('hub-1.t1.9c2e') }, at)).toContain('Timeline of hub-1.t1.9c2e');
+    expect(await show({ page: 'failover', execution: run('hub-1.t1.9c2e') }, at)).toContain(
+      'Timeline of hub-1.t1.9c2e',
+    );
   });
   test('that the service has forgotten is said to be', async () => {
-    expect(await show({ page: 'failover', execution: 'hub-1.t1.old' })).toContain('The workflow service does not know it, or has forgotten it');
+    expect(await show({ page: 'failover', execution: 'hub-1.t1.old' })).toContain(
+      'The workflow service does not know it, or has forgotten it',
+    );
   });
 });
 
@@ -130,10 +169,25 @@ describe('what is wrong is a page that says so', () => {
   test.each([
     ['a parameter that there is not', { pages: 'fleet' }, 'InputInvalid', 'docs/console.md'],
     ['a page that there is not', { page: 'keys' }, 'InputInvalid', 'docs/console.md'],
-    ['no validator', { page: 'validator' }, 'InputInvalid', 'Give the widget the parameter validator.'],
-    ['no execution', { page: 'failover' }, 'InputInvalid', 'Give the widget the parameter execution.'],
+    [
+      'no validator',
+      { page: 'validator' },
+      'InputInvalid',
+      'Give the widget the parameter validator.',
+    ],
+    [
+      'no execution',
+      { page: 'failover' },
+      'InputInvalid',
+      'Give the widget the parameter execution.',
+    ],
     ['a stranger', { page: 'validator', validator: 'hub-9' }, 'ValidatorUnknown', 'baton status'],
-    ['markup', { page: 'validator', validator: '<script>alert(1)</script>' }, 'InputInvalid', 'docs/console.md'],
+    [
+      'markup',
+      { page: 'validator', validator: '<script>alert(1)</script>' },
+      'InputInvalid',
+      'docs/console.md',
+    ],
     ['nothing at all', null, 'InputInvalid', 'docs/console.md'],
   ])('%s', async (_, event, code, next) => {
     const text = await show(event);
@@ -144,7 +198,10 @@ describe('what is wrong is a page that says so', () => {
   test.each(['fleet', 'watcher', 'executions'])('no answer to %s', async (service) => {
     const world = wellWorld();
     world.down.add(service);
-    const text = await show(service === 'executions' ? { page: 'failover', execution: 'one' } : {}, { world, deps: world.deps() });
+    const text = await show(
+      service === 'executions' ? { page: 'failover', execution: 'one' } : {},
+      { world, deps: world.deps() },
+    );
     expect(text).toContain('LeaseUnreachable: this page could not be made.');
     expect(world.measured.figures).toContain('Failed/Console 1');
   });
@@ -202,6 +259,8 @@ describe('several watchers', () => {
 test('the watch that took over counts anew, and is alive', async () => {
   const { world, deps } = watched();
   deps.records.readWatcher = async () =>
-    world.clock.steadyMs() < 1_000 ? { owner: 'a', generation: 3, round: 11 } : { owner: 'b', generation: 4, round: 0 };
+    world.clock.steadyMs() < 1_000
+      ? { owner: 'a', generation: 3, round: 11 }
+      : { owner: 'b', generation: 4, round: 0 };
   expect(await show({}, { world, deps })).toContain('hub-1 signs.');
 });

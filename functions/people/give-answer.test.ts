@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import type { AnswerRequest } from '../../core/people/answer.ts';
 import { unobservable } from '../../chains/probe.ts';
 import { BatonError } from '../../core/errors.ts';
+import type { AnswerRequest } from '../../core/people/answer.ts';
 import type { Notice } from '../../core/people/notice.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { alex, amber, recordOf, robin, run, sam, t, v } from '../../test/support/core.ts';
@@ -12,13 +12,19 @@ import { giveAnswer } from './give-answer.ts';
 const id = 'a'.repeat(32);
 const later = 2_000_000_000_000;
 const nowMs = 1_700_000_000_000;
-const yes: AnswerRequest = { validator: v, purpose: 'approval', answer: 'approve', plan: 'f'.repeat(12) };
+const yes: AnswerRequest = {
+  validator: v,
+  purpose: 'approval',
+  answer: 'approve',
+  plan: 'f'.repeat(12),
+};
 const waiting = (of: Parameters<typeof recordOf>[0] = {}): World => {
   const world = new World();
   world.approvals.set(id, recordOf({ expiresAtMs: later, ...of }));
   return world;
 };
-const give = (world: World, by: string, of: Partial<AnswerRequest> = {}) => giveAnswer({ by, request: { ...yes, ...of } }, world.deps(), never);
+const give = (world: World, by: string, of: Partial<AnswerRequest> = {}) =>
+  giveAnswer({ by, request: { ...yes, ...of } }, world.deps(), never);
 /** As RequestApproval writes it. */
 const attestation = {
   purpose: 'attestation',
@@ -27,7 +33,9 @@ const attestation = {
   sentence: `Nothing proves that amber (${amber}) cannot sign for hub-1.`,
 } as const;
 const lost = new BatonError('WorkflowFailed', 'no answer', { fix: 'Answer again.' });
-const over = new BatonError('ApprovalExpired', 'the execution no longer waits for this answer', { fix: 'baton status' });
+const over = new BatonError('ApprovalExpired', 'the execution no longer waits for this answer', {
+  fix: 'baton status',
+});
 
 describe('an answer', () => {
   test('that completes the quorum closes the record, and then tells the execution', async () => {
@@ -40,24 +48,50 @@ describe('an answer', () => {
       validator: v,
       sentence: `${alex} answers approve to the approval of hub-1: 1 of 1, approved.`,
     });
-    expect(world.approvals.get(id)?.decisions).toEqual([{ by: alex, answer: 'approve', atMs: nowMs }]);
-    expect(world.handed).toEqual([{ token: 'token', answer: { answer: 'approved', approvalId: id, by: [alex], sentence: `Approved by ${alex}.` } }]);
+    expect(world.approvals.get(id)?.decisions).toEqual([
+      { by: alex, answer: 'approve', atMs: nowMs },
+    ]);
+    expect(world.handed).toEqual([
+      {
+        token: 'token',
+        answer: {
+          answer: 'approved',
+          approvalId: id,
+          by: [alex],
+          sentence: `Approved by ${alex}.`,
+        },
+      },
+    ]);
     expect(world.measured.figures).toEqual(['ApprovalWaitMs 90000']);
   });
   test('of two needed waits for the second, of another person', async () => {
     const world = waiting({ quorum: 2, createdAtMs: nowMs + 5 });
     expect(await give(world, alex)).toMatchObject({ state: 'pending', counted: 1, quorum: 2 });
     expect([world.handed, world.measured.figures]).toEqual([[], []]);
-    await expect(give(world, alex.replace('/approver/', '/Approver2/'))).rejects.toMatchObject({ code: 'ApproverNotAllowed' });
+    await expect(give(world, alex.replace('/approver/', '/Approver2/'))).rejects.toMatchObject({
+      code: 'ApproverNotAllowed',
+    });
     expect(await give(world, sam)).toMatchObject({ state: 'approved', counted: 2 });
-    expect(world.handed[0]?.answer).toMatchObject({ by: [alex, sam], sentence: `Approved by ${alex}, ${sam}.` });
+    expect(world.handed[0]?.answer).toMatchObject({
+      by: [alex, sam],
+      sentence: `Approved by ${alex}, ${sam}.`,
+    });
     // The other machine's clock was ahead.
     expect(world.measured.figures).toEqual(['ApprovalWaitMs 0']);
   });
   test('that denies ends it, whatever was said before', async () => {
     const world = waiting({ quorum: 3, decisions: [{ by: sam, answer: 'approve', atMs: 1 }] });
-    expect(await give(world, alex, { answer: 'deny' })).toMatchObject({ state: 'denied', counted: 1, quorum: 3 });
-    expect(world.handed[0]?.answer).toEqual({ answer: 'denied', approvalId: id, by: [sam, alex], sentence: `Denied by ${sam}, ${alex}.` });
+    expect(await give(world, alex, { answer: 'deny' })).toMatchObject({
+      state: 'denied',
+      counted: 1,
+      quorum: 3,
+    });
+    expect(world.handed[0]?.answer).toEqual({
+      answer: 'denied',
+      approvalId: id,
+      by: [sam, alex],
+      sentence: `Denied by ${sam}, ${alex}.`,
+    });
     expect(world.measured.figures).toEqual([]);
   });
   test('to an attestation holds what was done', async () => {
@@ -67,11 +101,14 @@ describe('an answer', () => {
       message: 'an attestation needs a statement of what was done',
     });
     expect(world.handed).toEqual([]);
-    expect(await give(world, alex, { purpose: 'attestation', statement: 'I cut the power of amber.' })).toMatchObject({ state: 'approved' });
+    expect(
+      await give(world, alex, { purpose: 'attestation', statement: 'I cut the power of amber.' }),
+    ).toMatchObject({ state: 'approved' });
     expect(world.approvals.get(id)?.decisions[0]?.statement).toBe('I cut the power of amber.');
   });
   test('by very long names still tells a sentence that the workflow takes', async () => {
-    const by = (name: string): string => `arn:aws:sts::123456789012:assumed-role/approver/${name.repeat(1_500)}`;
+    const by = (name: string): string =>
+      `arn:aws:sts::123456789012:assumed-role/approver/${name.repeat(1_500)}`;
     const world = waiting({ quorum: 2, decisions: [{ by: by('a'), answer: 'approve', atMs: 1 }] });
     expect((await give(world, by('b'))).sentence.length).toBeLessThanOrEqual(2_000);
     expect(world.handed[0]?.answer['sentence']).toHaveLength(2_000);
@@ -79,7 +116,15 @@ describe('an answer', () => {
 });
 
 describe('what does not count', () => {
-  test.each<[string, string, Partial<AnswerRequest>, Parameters<typeof recordOf>[0], Record<string, unknown>]>([
+  test.each<
+    [
+      string,
+      string,
+      Partial<AnswerRequest>,
+      Parameters<typeof recordOf>[0],
+      Record<string, unknown>,
+    ]
+  >([
     [
       'another plan',
       alex,
@@ -92,9 +137,27 @@ describe('what does not count', () => {
         fix: 'Read the plan that waits (baton status hub-1), then type: baton approve hub-1 --plan ffffffffffff',
       },
     ],
-    ['more digits than the plan agrees with', alex, { plan: `${'f'.repeat(63)}e` }, {}, { code: 'PlanChanged' }],
-    ['the requester', robin, {}, { approvers: ['role/approver', 'role/requester'] }, { code: 'ApproverNotAllowed', fix: 'x' }],
-    ['the requester in another role', robin.replace('/requester/', '/approver/'), {}, {}, { code: 'ApproverNotAllowed' }],
+    [
+      'more digits than the plan agrees with',
+      alex,
+      { plan: `${'f'.repeat(63)}e` },
+      {},
+      { code: 'PlanChanged' },
+    ],
+    [
+      'the requester',
+      robin,
+      {},
+      { approvers: ['role/approver', 'role/requester'] },
+      { code: 'ApproverNotAllowed', fix: 'x' },
+    ],
+    [
+      'the requester in another role',
+      robin.replace('/requester/', '/approver/'),
+      {},
+      {},
+      { code: 'ApproverNotAllowed' },
+    ],
     ['a stranger', 'arn:aws:iam::123456789012:user/eve', {}, {}, { code: 'ApproverNotAllowed' }],
     ['an answer after its time', alex, {}, { expiresAtMs: nowMs }, { code: 'ApprovalExpired' }],
     [
@@ -111,7 +174,13 @@ describe('what does not count', () => {
       { state: 'expired', decisions: [{ by: alex, answer: 'approve', atMs: 1 }] },
       { code: 'ApprovalInvalid' },
     ],
-    ['a change of mind', alex, { answer: 'deny' }, { quorum: 2, decisions: [{ by: alex, answer: 'approve', atMs: 1 }] }, { code: 'ApprovalInvalid' }],
+    [
+      'a change of mind',
+      alex,
+      { answer: 'deny' },
+      { quorum: 2, decisions: [{ by: alex, answer: 'approve', atMs: 1 }] },
+      { code: 'ApprovalInvalid' },
+    ],
     [
       'another statement',
       alex,
@@ -124,23 +193,34 @@ describe('what does not count', () => {
       alex,
       { purpose: 'attestation', statement: 'x' },
       {},
-      { code: 'ApprovalUnknown', message: 'nothing of hub-1 waits for an attestation', fix: 'baton status hub-1' },
+      {
+        code: 'ApprovalUnknown',
+        message: 'nothing of hub-1 waits for an attestation',
+        fix: 'baton status hub-1',
+      },
     ],
-  ])('%s is refused, nothing is written and nobody is told', async (_, by, asked, record, failure) => {
-    const world = waiting(record);
-    const before = world.approvals.get(id);
-    await expect(give(world, by, asked)).rejects.toMatchObject(failure);
-    expect(world.approvals.get(id)).toBe(before);
-    expect([world.handed, world.measured.figures]).toEqual([[], []]);
-  });
+  ])(
+    '%s is refused, nothing is written and nobody is told',
+    async (_, by, asked, record, failure) => {
+      const world = waiting(record);
+      const before = world.approvals.get(id);
+      await expect(give(world, by, asked)).rejects.toMatchObject(failure);
+      expect(world.approvals.get(id)).toBe(before);
+      expect([world.handed, world.measured.figures]).toEqual([[], []]);
+    },
+  );
   test('an answer to another record than the one that waits is refused, whatever its plan', async () => {
     const world = waiting();
-    await expect(giveAnswer({ by: alex, request: yes, id: 'b'.repeat(32) }, world.deps(), never)).rejects.toMatchObject({
+    await expect(
+      giveAnswer({ by: alex, request: yes, id: 'b'.repeat(32) }, world.deps(), never),
+    ).rejects.toMatchObject({
       code: 'ApprovalUnknown',
       message: 'nothing of hub-1 waits for an approval',
     });
     expect(world.approvals.get(id)?.decisions).toEqual([]);
-    expect(await giveAnswer({ by: alex, request: yes, id }, world.deps(), never)).toMatchObject({ state: 'approved' });
+    expect(await giveAnswer({ by: alex, request: yes, id }, world.deps(), never)).toMatchObject({
+      state: 'approved',
+    });
   });
   test('an answer where nothing was ever asked is refused', async () => {
     await expect(give(new World(), alex)).rejects.toMatchObject({ code: 'ApprovalUnknown' });
@@ -153,7 +233,9 @@ describe('what does not count', () => {
         throw new BatonError('LeaseUnreachable', 'no answer from the table', { fix: 'Again.' });
       },
     }) as typeof deps.approvals;
-    await expect(giveAnswer({ by: alex, request: yes }, { ...deps, approvals }, never)).rejects.toMatchObject({ code: 'LeaseUnreachable' });
+    await expect(
+      giveAnswer({ by: alex, request: yes }, { ...deps, approvals }, never),
+    ).rejects.toMatchObject({ code: 'LeaseUnreachable' });
     expect(world.handed).toEqual([]);
   });
 });
@@ -164,7 +246,10 @@ describe('the same answer again', () => {
     world.handOver = [lost];
     await expect(give(world, alex)).rejects.toMatchObject({ code: 'WorkflowFailed' });
     expect([world.handed, world.approvals.get(id)?.state]).toEqual([[], 'approved']);
-    await expect(give(world, alex, { answer: 'deny' })).rejects.toMatchObject({ code: 'ApprovalInvalid', message: 'it is approved already' });
+    await expect(give(world, alex, { answer: 'deny' })).rejects.toMatchObject({
+      code: 'ApprovalInvalid',
+      message: 'it is approved already',
+    });
     await expect(give(world, sam)).rejects.toMatchObject({ code: 'ApprovalInvalid' });
     const told: unknown = await give(world, alex).catch((error: unknown) => error);
     expect(told).toMatchObject({ state: 'approved', counted: 1 });
@@ -201,7 +286,11 @@ describe('people are told that somebody has answered', () => {
     const notices: Notice[] = [];
     const send = async (notice: Notice): Promise<boolean> => notices.push(notice) > 0;
     const giving = (by: string, request: Partial<AnswerRequest> = {}) =>
-      giveAnswer({ by, request: { ...yes, ...request } }, { ...world.deps(), notify: { send } }, never);
+      giveAnswer(
+        { by, request: { ...yes, ...request } },
+        { ...world.deps(), notify: { send } },
+        never,
+      );
     return { world, notices, giving };
   };
   test('once, with what it is about', async () => {
@@ -218,7 +307,10 @@ describe('people are told that somebody has answered', () => {
       },
     ]);
     await giving(sam, { answer: 'deny' });
-    expect(notices.map(({ subject }) => subject)).toEqual(['Baton: approval of hub-1 is pending', 'Baton: approval of hub-1 is denied']);
+    expect(notices.map(({ subject }) => subject)).toEqual([
+      'Baton: approval of hub-1 is pending',
+      'Baton: approval of hub-1 is denied',
+    ]);
   });
   test('also when the execution gives no answer, and not for an answer that is refused', async () => {
     const { world, notices, giving } = withNotices();
@@ -231,27 +323,40 @@ describe('people are told that somebody has answered', () => {
   test('and an answer counts when they cannot be told', async () => {
     const world = waiting();
     const mute = { ...world.deps(), notify: { send: async () => false } };
-    expect(await giveAnswer({ by: alex, request: yes }, mute, never)).toMatchObject({ state: 'approved' });
+    expect(await giveAnswer({ by: alex, request: yes }, mute, never)).toMatchObject({
+      state: 'approved',
+    });
     expect(world.handed.length).toBe(1);
   });
 });
 
 describe('an attestation is held against what the chain shows', () => {
-  const asked = { purpose: 'attestation', statement: 'I cut the power of amber at the PDU.' } as const;
-  const attest = (world: World, of: Partial<AnswerRequest> = {}) => world.clock.run(give(world, alex, { ...asked, ...of }));
-  const stake = 'If it can still sign, two nodes sign: the stake is slashed, and the validator may be shut out for good.';
+  const asked = {
+    purpose: 'attestation',
+    statement: 'I cut the power of amber at the PDU.',
+  } as const;
+  const attest = (world: World, of: Partial<AnswerRequest> = {}) =>
+    world.clock.run(give(world, alex, { ...asked, ...of }));
+  const stake =
+    'If it can still sign, two nodes sign: the stake is slashed, and the validator may be shut out for good.';
   /** A block each second. */
   const moving = (world: World, observe: World['observe']): World => {
-    Object.defineProperty(world, 'head', { get: () => 100 + Math.floor(world.clock.steadyMs() / 1_000) });
+    Object.defineProperty(world, 'head', {
+      get: () => 100 + Math.floor(world.clock.steadyMs() / 1_000),
+    });
     world.observe = observe;
     return world;
   };
 
   test('while it signs nothing counts, and the person is told from where it was seen and what is at stake', async () => {
-    const world = moving(waiting(attestation), (vantage) => (vantage === 'west' ? 'signing' : 'failing'));
+    const world = moving(waiting(attestation), (vantage) =>
+      vantage === 'west' ? 'signing' : 'failing',
+    );
     await expect(attest(world)).rejects.toMatchObject({
       code: 'HolderSigns',
-      message: expect.stringMatching(/^hub-1 signs now, so amber may\. The chain shows its signature at \d+, seen from west\. If it can/) as string,
+      message: expect.stringMatching(
+        /^hub-1 signs now, so amber may\. The chain shows its signature at \d+, seen from west\. If it can/,
+      ) as string,
       fix: 'Make sure that amber is off. Answer again in 15 s: baton attest hub-1',
     });
     expect([world.approvals.get(id)?.decisions, world.handed]).toEqual([[], []]);
@@ -274,33 +379,47 @@ describe('an attestation is held against what the chain shows', () => {
   test.each<[string, World['observe'], RegExp]>([
     ['that stands still', () => 'halted', /The chain stands still\. east: halted west: halted/],
     ['that nobody sees', () => 'unobservable', /Too few vantages can tell whether it signs/],
-  ])('a chain %s clears nobody: the word of a person counts once they say to know it', async (_, observe, why) => {
-    const world = waiting(attestation);
-    if (observe('east') === 'unobservable') world.head = null;
-    world.observe = observe;
-    const refusal = (await attest(world).catch((error: unknown) => error)) as BatonError;
-    expect(refusal).toMatchObject({ code: 'ProbeFailed', message: expect.stringMatching(why) as string });
-    expect(refusal.message).toContain(stake);
-    expect(refusal.fix).toBe(
-      'Only if you have seen yourself that it is off: baton attest hub-1, and add the words "chain not seen" to what you did.',
-    );
-    expect(world.approvals.get(id)?.decisions).toEqual([]);
-    expect(await attest(world, { statement: `${asked.statement} Chain not seen.` })).toMatchObject({ state: 'approved' });
-  });
+  ])(
+    'a chain %s clears nobody: the word of a person counts once they say to know it',
+    async (_, observe, why) => {
+      const world = waiting(attestation);
+      if (observe('east') === 'unobservable') world.head = null;
+      world.observe = observe;
+      const refusal = (await attest(world).catch((error: unknown) => error)) as BatonError;
+      expect(refusal).toMatchObject({
+        code: 'ProbeFailed',
+        message: expect.stringMatching(why) as string,
+      });
+      expect(refusal.message).toContain(stake);
+      expect(refusal.fix).toBe(
+        'Only if you have seen yourself that it is off: baton attest hub-1, and add the words "chain not seen" to what you did.',
+      );
+      expect(world.approvals.get(id)?.decisions).toEqual([]);
+      expect(
+        await attest(world, { statement: `${asked.statement} Chain not seen.` }),
+      ).toMatchObject({ state: 'approved' });
+    },
+  );
   test('who says to know that the chain shows nothing is refused all the same while it shows a signature', async () => {
     const world = moving(waiting(attestation), () => 'signing');
-    await expect(attest(world, { statement: `${asked.statement} Chain not seen.` })).rejects.toMatchObject({ code: 'HolderSigns' });
+    await expect(
+      attest(world, { statement: `${asked.statement} Chain not seen.` }),
+    ).rejects.toMatchObject({ code: 'HolderSigns' });
   });
   test('a vantage that falls silent takes nothing back', async () => {
     const world = waiting(attestation);
     let looks = 0;
     world.observe = () => ((looks += 1) <= 2 ? 'signing' : 'unobservable');
     Object.defineProperty(world, 'head', { get: () => (looks <= 2 ? 100 : null) });
-    await expect(attest(world, { statement: `${asked.statement} Chain not seen.` })).rejects.toMatchObject({ code: 'HolderSigns' });
+    await expect(
+      attest(world, { statement: `${asked.statement} Chain not seen.` }),
+    ).rejects.toMatchObject({ code: 'HolderSigns' });
   });
   test('a denial needs neither words nor the chain', async () => {
     const world = moving(waiting(attestation), () => 'signing');
-    expect(await attest(world, { answer: 'deny', statement: undefined as never })).toMatchObject({ state: 'denied' });
+    expect(await attest(world, { answer: 'deny', statement: undefined as never })).toMatchObject({
+      state: 'denied',
+    });
   });
   test('the same words again, after their reply was lost, need no further look', async () => {
     const world = stopped(waiting(attestation));
@@ -320,7 +439,13 @@ describe('an attestation is held against what the chain shows', () => {
       });
     const request = { ...yes, ...asked, statement: `${asked.statement} Chain not seen.` };
     const given = (lookMs: number) =>
-      world.clock.run(giveAnswer({ by: alex, request, lookMs: durationMs(lookMs) }, { ...deps, chains: { ...deps.chains, look } }, never));
+      world.clock.run(
+        giveAnswer(
+          { by: alex, request, lookMs: durationMs(lookMs) },
+          { ...deps, chains: { ...deps.chains, look } },
+          never,
+        ),
+      );
     await expect(given(1_800)).rejects.toMatchObject({
       code: 'ProbeFailed',
       fix: 'There was no time to see more here. Answer at a terminal: baton attest hub-1',
@@ -336,6 +461,8 @@ describe('an attestation is held against what the chain shows', () => {
     const world = moving(waiting(attestation), () => {
       throw new Error('looked');
     });
-    await expect(world.clock.run(give(world, 'arn:aws:iam::123456789012:user/eve', asked))).rejects.toMatchObject({ code: 'ApproverNotAllowed' });
+    await expect(
+      world.clock.run(give(world, 'arn:aws:iam::123456789012:user/eve', asked)),
+    ).rejects.toMatchObject({ code: 'ApproverNotAllowed' });
   });
 });

@@ -1,54 +1,85 @@
 import type { z } from 'zod';
+import { BatonError } from '../../core/errors.ts';
 import { shownDigits, type AnswerRequest } from '../../core/people/answer.ts';
 import { decide, refusalOf } from '../../core/people/count-answer.ts';
 import type { ApprovalRecord, Decision } from '../../core/safety/approval.ts';
-import { BatonError } from '../../core/errors.ts';
 import { durationMs, type DurationMs } from '../../core/safety/time.ts';
 import type { answer } from '../contract.ts';
 import type { Deps } from '../frame/deps.ts';
 import { requireStopped } from './require-stopped.ts';
 
-/** One person's answer to what waits: one conditional write; when it completes the quorum or denies, the execution is told. */
+/**
+ * One person's answer to what waits: one conditional write; when it completes the quorum or denies,
+ * the execution is told.
+ */
 
 type Given = z.input<typeof answer.output>;
-type AnswerDeps = Pick<Deps, 'clock' | 'records' | 'chains' | 'approvals' | 'answers' | 'measure' | 'notify'>;
+type AnswerDeps = Pick<
+  Deps,
+  'clock' | 'records' | 'chains' | 'approvals' | 'answers' | 'measure' | 'notify'
+>;
 
 /** Who answered waits for it. */
 const noticeMs = durationMs(800);
 /** Of the fifteen seconds of the function behind the endpoint. */
 const lookMs = durationMs(10_000);
 
-const openRecord = async ({ approvals }: AnswerDeps, asked: AnswerRequest, id: string | undefined, signal: AbortSignal): Promise<ApprovalRecord> => {
+const openRecord = async (
+  { approvals }: AnswerDeps,
+  asked: AnswerRequest,
+  id: string | undefined,
+  signal: AbortSignal,
+): Promise<ApprovalRecord> => {
   const record = await approvals.findOpen(asked.validator, signal);
-  if (record?.purpose !== asked.purpose || (id !== undefined && record.id !== id))
-    throw new BatonError('ApprovalUnknown', `nothing of ${asked.validator} waits for an ${asked.purpose}`, {
-      fix: `baton status ${asked.validator}`,
-    });
+  if (record?.purpose !== asked.purpose || (id !== undefined && record.id !== id)) {
+    throw new BatonError(
+      'ApprovalUnknown',
+      `nothing of ${asked.validator} waits for an ${asked.purpose}`,
+      {
+        fix: `baton status ${asked.validator}`,
+      },
+    );
+  }
   if (!record.planHash.startsWith(asked.plan)) {
     const plan = record.planHash.slice(0, shownDigits);
-    throw new BatonError('PlanChanged', `plan ${asked.plan} is not the one that waits: that is ${plan}`, {
-      field: 'plan',
-      fix: `Read the plan that waits (baton status ${asked.validator}), then type: baton ${asked.answer} ${asked.validator} --plan ${plan}`,
-    });
+    throw new BatonError(
+      'PlanChanged',
+      `plan ${asked.plan} is not the one that waits: that is ${plan}`,
+      {
+        field: 'plan',
+        fix: `Read the plan that waits (baton status ${asked.validator}), then type: baton ${asked.answer} ${asked.validator} --plan ${plan}`,
+      },
+    );
   }
   return record;
 };
 
 const isClosed = ({ state }: ApprovalRecord): boolean => state === 'approved' || state === 'denied';
 
-/** The record, when this very answer of this very person is what closed it: then only the message to the execution may be missing. */
+/**
+ * The record, when this very answer of this very person is what closed it: then only the message to
+ * the execution may be missing.
+ */
 const alreadyGiven = (record: ApprovalRecord, given: Decision): ApprovalRecord | null => {
   const last = record.decisions.at(-1);
   return isClosed(record) && last?.by === given.by && last.answer === given.answer ? record : null;
 };
 
-/** The record, when it waits for others and holds this very answer: its reply may have been lost, so it is told again and counted once. */
+/**
+ * The record, when it waits for others and holds this very answer: its reply may have been lost, so
+ * it is told again and counted once.
+ */
 const stillCounted = (record: ApprovalRecord, given: Decision): ApprovalRecord | null => {
-  const same = (one: Decision): boolean => one.by === given.by && one.answer === given.answer && one.statement === given.statement;
+  const same = (one: Decision): boolean =>
+    one.by === given.by && one.answer === given.answer && one.statement === given.statement;
   return record.state === 'pending' && record.decisions.some(same) ? record : null;
 };
 
-const tellExecution = async ({ answers }: AnswerDeps, record: ApprovalRecord, signal: AbortSignal): Promise<void> => {
+const tellExecution = async (
+  { answers }: AnswerDeps,
+  record: ApprovalRecord,
+  signal: AbortSignal,
+): Promise<void> => {
   const approved = record.state === 'approved';
   const people = record.decisions.map(({ by }) => by);
   await answers.sendAnswer(
@@ -63,8 +94,16 @@ const tellExecution = async ({ answers }: AnswerDeps, record: ApprovalRecord, si
   );
 };
 
-/** Whoever was asked learns that somebody has answered, wherever that was. It was counted before: a notice that is lost changes nothing. */
-const tellPeople = async (deps: AnswerDeps, record: ApprovalRecord, sentence: string, signal: AbortSignal): Promise<void> => {
+/**
+ * Whoever was asked learns that somebody has answered, wherever that was. It was counted before: a
+ * notice that is lost changes nothing.
+ */
+const tellPeople = async (
+  deps: AnswerDeps,
+  record: ApprovalRecord,
+  sentence: string,
+  signal: AbortSignal,
+): Promise<void> => {
   const { validator, execution, purpose } = record;
   const subject = `Baton: ${purpose} of ${validator} is ${record.state}`;
   await deps.notify.send(
@@ -87,7 +126,11 @@ const requireSound = async (
     const next = refusalOf(record, given) === null ? 'attest' : 'status';
     throw new BatonError(judged.code, judged.reason, { fix: `baton ${next} ${record.validator}` });
   }
-  await requireStopped(deps, { record, statement: given.statement ?? '', lookMs: of.lookMs }, signal);
+  await requireStopped(
+    deps,
+    { record, statement: given.statement ?? '', lookMs: of.lookMs },
+    signal,
+  );
 };
 
 /**
@@ -109,9 +152,13 @@ export const giveAnswer = async (
     ...(request.statement === undefined ? {} : { statement: request.statement }),
   };
   const before = alreadyGiven(record, given) ?? stillCounted(record, given);
-  if (before === null) await requireSound(deps, { record, given, lookMs: of.lookMs ?? lookMs }, signal);
+  if (before === null) {
+    await requireSound(deps, { record, given, lookMs: of.lookMs ?? lookMs }, signal);
+  }
   // The chain was looked at meanwhile: an answer counts by when it is written.
-  const stored = before ?? (await deps.approvals.decide(record.id, { ...given, atMs: deps.clock.epochMs() }, signal));
+  const stored =
+    before ??
+    (await deps.approvals.decide(record.id, { ...given, atMs: deps.clock.epochMs() }, signal));
   const counted = stored.decisions.filter(({ answer }) => answer === 'approve').length;
   const sentence =
     `${by} answers ${request.answer} to the ${stored.purpose} of ${stored.validator}: ${counted} of ${stored.quorum}, ${stored.state}.`.slice(
@@ -121,7 +168,9 @@ export const giveAnswer = async (
   const told = before === null ? tellPeople(deps, stored, sentence, signal) : undefined;
   if (isClosed(stored)) {
     // A figure for people: two machines' wall clocks may differ by a little.
-    if (before === null && stored.createdAtMs !== undefined) deps.measure.add('ApprovalWaitMs', Math.max(0, given.atMs - stored.createdAtMs));
+    if (before === null && stored.createdAtMs !== undefined) {
+      deps.measure.add('ApprovalWaitMs', Math.max(0, given.atMs - stored.createdAtMs));
+    }
     // Counted it is, also when the execution gives no answer.
     await tellExecution(deps, stored, signal).finally(() => told);
   }

@@ -16,15 +16,30 @@ type RelayDeps = Pick<Deps, 'clock' | 'relay' | 'relayLog' | 'alertTests' | 'mea
 // What cannot be noted or read is sent again: twice is better than never.
 const orNothing = <T>(work: Promise<T>, nothing: T): Promise<T> => work.catch(() => nothing);
 
-const noteTest = async (alert: Alert, outcomes: readonly SendOutcome[], deps: RelayDeps, signal: AbortSignal): Promise<void> => {
+const noteTest = async (
+  alert: Alert,
+  outcomes: readonly SendOutcome[],
+  deps: RelayDeps,
+  signal: AbortSignal,
+): Promise<void> => {
   if (alert.test === undefined) return;
   const atMs = deps.clock.epochMs();
-  const relays = Object.fromEntries(outcomes.map(({ name, kind, taken, how }): [string, Relayed] => [name, { kind, taken, how, atMs }]));
+  const relays = Object.fromEntries(
+    outcomes.map(({ name, kind, taken, how }): [string, Relayed] => [
+      name,
+      { kind, taken, how, atMs },
+    ]),
+  );
   await orNothing(deps.alertTests.noteRelays(alert.test, relays, signal), false);
 };
 
 /** Never rejects for a destination: what each made of it is in the result. */
-const passOn = async (alert: Alert, deps: RelayDeps, signal: AbortSignal, until: AbortSignal): Promise<readonly SendOutcome[]> => {
+const passOn = async (
+  alert: Alert,
+  deps: RelayDeps,
+  signal: AbortSignal,
+  until: AbortSignal,
+): Promise<readonly SendOutcome[]> => {
   const { destinations } = await deps.relay.settings(signal);
   const before = await orNothing(deps.relayLog.takenBy(alert.id, signal), []);
   const outcomes = await Promise.all(
@@ -36,7 +51,9 @@ const passOn = async (alert: Alert, deps: RelayDeps, signal: AbortSignal, until:
       return outcome;
     }),
   );
-  const fresh = outcomes.flatMap(({ name, taken }) => (taken && !before.includes(name) ? [name] : []));
+  const fresh = outcomes.flatMap(({ name, taken }) =>
+    taken && !before.includes(name) ? [name] : [],
+  );
   await Promise.all([
     fresh.length === 0 ? undefined : orNothing(deps.relayLog.note(alert.id, fresh, signal), false),
     noteTest(alert, outcomes, deps, signal),
@@ -44,13 +61,30 @@ const passOn = async (alert: Alert, deps: RelayDeps, signal: AbortSignal, until:
   return outcomes;
 };
 
-/** Passes on what is published to the topic. When a destination did not take it the function fails after the others have it: Lambda asks again. */
-export const relay: Task<typeof contract, 'clock' | 'relay' | 'relayLog' | 'alertTests' | 'measure'> = async (input, deps, signal, remainingMs) => {
-  const until = AbortSignal.any([signal, deps.clock.timeout(durationMs(Math.max(0, remainingMs() - noteMs)))]);
+/**
+ * Passes on what is published to the topic. When a destination did not take it the function fails
+ * after the others have it: Lambda asks again.
+ */
+export const relay: Task<
+  typeof contract,
+  'clock' | 'relay' | 'relayLog' | 'alertTests' | 'measure'
+> = async (input, deps, signal, remainingMs) => {
+  const until = AbortSignal.any([
+    signal,
+    deps.clock.timeout(durationMs(Math.max(0, remainingMs() - noteMs))),
+  ]);
   const outcomes: SendOutcome[] = [];
-  for (const { Sns: sns } of input.Records) outcomes.push(...(await passOn(alertOf(sns, deps.relay.stack), deps, signal, until)));
-  const missed = outcomes.filter(({ taken }) => !taken).map(({ name, kind, how }) => `${name} (${kind}): ${how}`);
-  if (missed.length === 0) return { sentence: `Passed on to ${outcomes.map(({ name }) => name).join(', ')}.`.slice(0, 2_000) };
+  for (const { Sns: sns } of input.Records) {
+    outcomes.push(...(await passOn(alertOf(sns, deps.relay.stack), deps, signal, until)));
+  }
+  const missed = outcomes
+    .filter(({ taken }) => !taken)
+    .map(({ name, kind, how }) => `${name} (${kind}): ${how}`);
+  if (missed.length === 0) {
+    return {
+      sentence: `Passed on to ${outcomes.map(({ name }) => name).join(', ')}.`.slice(0, 2_000),
+    };
+  }
   throw new BatonError('AlertFailed', `not taken by ${missed.join('; ')}`.slice(0, 2_000), {
     fix: 'Mend that destination in the parameter as docs/alerts.md says, then: baton alert-test --wait',
   });

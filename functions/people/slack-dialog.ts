@@ -1,10 +1,16 @@
-import { nodeNamesOf } from '../../core/people/count-answer.ts';
-import type { ApprovalRecord } from '../../core/safety/approval.ts';
 import type { BatonError } from '../../core/errors.ts';
-import { escaped, momentOf, plain, section } from '../../core/slack/message.ts';
-import { atStake } from '../../core/watch/still-signing.ts';
-import { attestAction, metadataOf, nodeField, statementField, type SlackClick } from '../../core/slack/request.ts';
+import { nodeNamesOf } from '../../core/people/count-answer.ts';
 import { longestStatement, shortestStatement } from '../../core/people/statement.ts';
+import type { ApprovalRecord } from '../../core/safety/approval.ts';
+import { escaped, momentOf, plain, section } from '../../core/slack/message.ts';
+import {
+  attestAction,
+  metadataOf,
+  nodeField,
+  statementField,
+  type SlackClick,
+} from '../../core/slack/request.ts';
+import { atStake } from '../../core/watch/still-signing.ts';
 import { nameOf, toldOf } from './slack-person.ts';
 
 /** The dialog in which a person attests, and what it becomes when nothing was counted. */
@@ -14,7 +20,10 @@ const longestTyped = longestStatement - 60;
 
 type SlackDialog = Readonly<Record<string, unknown>>;
 
-const inputOf = (name: string, of: { readonly label: string; readonly hint: string; readonly element: SlackDialog }): SlackDialog => ({
+const inputOf = (
+  name: string,
+  of: { readonly label: string; readonly hint: string; readonly element: SlackDialog },
+): SlackDialog => ({
   type: 'input',
   block_id: name,
   label: plain(of.label, 2_000),
@@ -22,8 +31,14 @@ const inputOf = (name: string, of: { readonly label: string; readonly hint: stri
   element: { type: 'plain_text_input', action_id: name, ...of.element },
 });
 
-/** What is asked, about which node, and two fields; the message that it was opened from comes back with it. */
-export const dialogOf = (record: ApprovalRecord, click: Pick<SlackClick, 'approvalId' | 'plan' | 'message'>): SlackDialog => ({
+/**
+ * What is asked, about which node, and two fields; the message that it was opened from comes back
+ * with it.
+ */
+export const dialogOf = (
+  record: ApprovalRecord,
+  click: Pick<SlackClick, 'approvalId' | 'plan' | 'message'>,
+): SlackDialog => ({
   type: 'modal',
   callback_id: attestAction,
   private_metadata: metadataOf(click),

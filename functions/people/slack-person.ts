@@ -1,12 +1,15 @@
 import type { SlackSettings } from '../../aws/slack-settings.ts';
-import { personOf, type ApprovalRecord } from '../../core/safety/approval.ts';
-import { BatonError, type ErrorCode } from '../../core/errors.ts';
-import { escaped } from '../../core/slack/message.ts';
 import { slackEntryOf } from '../../core/config/slack-names.ts';
+import { BatonError, type ErrorCode } from '../../core/errors.ts';
+import { personOf, type ApprovalRecord } from '../../core/safety/approval.ts';
+import { escaped } from '../../core/slack/message.ts';
 import type { FromSlack } from '../../core/slack/request.ts';
 import type { Deps } from '../frame/deps.ts';
 
-/** Who it is that Slack vouches for, what that person asks about, and how a failure is told to people. */
+/**
+ * Who it is that Slack vouches for, what that person asks about, and how a failure is told to
+ * people.
+ */
 
 const longestReply = 1_000;
 
@@ -24,7 +27,9 @@ export const isRefusal = ({ code }: BatonError): boolean => refusals.includes(co
 
 /** For Slack, escaped. */
 export const toldOf = (failure: BatonError): string => {
-  const what = isRefusal(failure) ? 'Not counted' : 'Nobody can say whether it was counted; do it again, it is counted once';
+  const what = isRefusal(failure)
+    ? 'Not counted'
+    : 'Nobody can say whether it was counted; do it again, it is counted once';
   return escaped(`${what}: ${failure.message}. ${failure.fix}`, longestReply);
 };
 
@@ -45,12 +50,19 @@ export const askedBy = async (
   signal: AbortSignal,
 ): Promise<{ record: ApprovalRecord; by: string }> => {
   const record = await approvals.read(asked.approvalId, signal);
-  if (record === undefined) throw new BatonError('ApprovalUnknown', 'there is no such approval', { fix: 'baton status' });
-  const by = asked.guest || asked.team !== settings.team ? undefined : slackEntryOf(record.approvers, asked);
+  if (record === undefined) {
+    throw new BatonError('ApprovalUnknown', 'there is no such approval', { fix: 'baton status' });
+  }
+  const by =
+    asked.guest || asked.team !== settings.team ? undefined : slackEntryOf(record.approvers, asked);
   if (by !== undefined) return { record, by };
-  throw new BatonError('ApproverNotAllowed', `${asked.team}/${asked.user} is not among the approvers`, {
-    fix: 'Approvers in Slack stand in validators.yaml as slack/TEAM/USER/NAME.',
-  });
+  throw new BatonError(
+    'ApproverNotAllowed',
+    `${asked.team}/${asked.user} is not among the approvers`,
+    {
+      fix: 'Approvers in Slack stand in validators.yaml as slack/TEAM/USER/NAME.',
+    },
+  );
 };
 
 export const nameOf = (arn: string): string => escaped(personOf(arn), 100);

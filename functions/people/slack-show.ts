@@ -1,5 +1,5 @@
-import { isOpen, slackMessageOf } from '../../core/slack/message.ts';
 import type { SlackMessageAt } from '../../core/config/slack-names.ts';
+import { isOpen, slackMessageOf } from '../../core/slack/message.ts';
 import type { Deps } from '../frame/deps.ts';
 
 /** Edits messages into what their record says now. */
@@ -17,11 +17,15 @@ export interface Edited {
 }
 
 /**
- * Whoever edits looks at the record again afterwards: of two edits that overtake each other, the one that lands last is followed by the newest.
- * Undefined when there is no such record.
+ * Whoever edits looks at the record again afterwards: of two edits that overtake each other, the
+ * one that lands last is followed by the newest. Undefined when there is no such record.
  */
 export const show = async (
-  of: { readonly approval: string; readonly at: readonly SlackMessageAt[]; readonly over?: boolean },
+  of: {
+    readonly approval: string;
+    readonly at: readonly SlackMessageAt[];
+    readonly over?: boolean;
+  },
   deps: ShowDeps,
   signal: AbortSignal,
 ): Promise<Edited | undefined> => {
@@ -30,7 +34,11 @@ export const show = async (
   for (let round = 0; round < maxRounds; round += 1) {
     const record = await deps.approvals.shown(of.approval, signal);
     if (record === undefined || record.version === shownVersion) return edited;
-    const shown = { nowMs: deps.clock.epochMs(), link: linkOf(deps.stateMachine, record.execution), over: of.over === true };
+    const shown = {
+      nowMs: deps.clock.epochMs(),
+      link: linkOf(deps.stateMachine, record.execution),
+      over: of.over === true,
+    };
     const message = slackMessageOf(record, shown);
     const taken = await Promise.all(of.at.map((at) => deps.slack.update(at, message, signal)));
     shownVersion = record.version;
@@ -39,7 +47,10 @@ export const show = async (
   return edited;
 };
 
-const hosts: Readonly<Record<string, string>> = { 'aws-cn': 'console.amazonaws.cn', 'aws-us-gov': 'console.amazonaws-us-gov.com' };
+const hosts: Readonly<Record<string, string>> = {
+  'aws-cn': 'console.amazonaws.cn',
+  'aws-us-gov': 'console.amazonaws-us-gov.com',
+};
 
 /** @param stateMachine its ARN: the partition and Region in it say which console. */
 export const linkOf = (stateMachine: string, execution: string): string => {

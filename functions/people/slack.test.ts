@@ -3,7 +3,17 @@ import type { SlackSettings } from '../../aws/slack-settings.ts';
 import { BatonError } from '../../core/errors.ts';
 import { alex, recordOf, robin, sam, t } from '../../test/support/core.ts';
 import { makersOf, World } from '../../test/support/deps.ts';
-import { botToken, channel, eventOf, formOf, payloadOf, signatureOf, signingSecret, submissionOf, team } from '../../test/support/slack.ts';
+import {
+  botToken,
+  channel,
+  eventOf,
+  formOf,
+  payloadOf,
+  signatureOf,
+  signingSecret,
+  submissionOf,
+  team,
+} from '../../test/support/slack.ts';
 import { slack as contract } from '../contract.ts';
 import { httpHandlerOf, type HttpResponse } from '../frame/http.ts';
 import { read, replyOf, slack } from './slack.ts';
@@ -24,50 +34,95 @@ const waiting = (of: Parameters<typeof recordOf>[0] = {}): World => {
   world.slack.up = true;
   world.slack.settings = settings;
   const approvers = ['role/approver', alexInSlack, samInSlack, robinInSlack];
-  world.approvals.set(id, recordOf({ expiresAtMs: nowMs + 60_000, token: secret, approvers, ...of }));
+  world.approvals.set(
+    id,
+    recordOf({ expiresAtMs: nowMs + 60_000, token: secret, approvers, ...of }),
+  );
   return world;
 };
 const [button] = payloadOf()['actions'] as [Record<string, unknown>];
-const pressed = (of: { user?: string; answer?: 'approve' | 'deny'; value?: string; more?: Record<string, unknown> } = {}): string =>
+const pressed = (
+  of: {
+    user?: string;
+    answer?: 'approve' | 'deny';
+    value?: string;
+    more?: Record<string, unknown>;
+  } = {},
+): string =>
   formOf(
     payloadOf({
       user: { id: of.user ?? 'U0ALEX', team_id: team },
-      actions: [{ ...button, action_id: `baton_${of.answer ?? 'approve'}`, value: of.value ?? `${id}.${plan}` }],
+      actions: [
+        {
+          ...button,
+          action_id: `baton_${of.answer ?? 'approve'}`,
+          value: of.value ?? `${id}.${plan}`,
+        },
+      ],
       ...of.more,
     }),
   );
-const handlerOf = (world: World) => httpHandlerOf({ name: 'Slack', ...contract }, read, slack, makersOf(world.deps()), replyOf);
-const send = async (world: World, event: unknown): Promise<{ status: number; told: Record<string, unknown> }> => {
+const handlerOf = (world: World) =>
+  httpHandlerOf({ name: 'Slack', ...contract }, read, slack, makersOf(world.deps()), replyOf);
+const send = async (
+  world: World,
+  event: unknown,
+): Promise<{ status: number; told: Record<string, unknown> }> => {
   const response = (await handlerOf(world)(event, lambda, undefined as never)) as HttpResponse;
   const everything = JSON.stringify([response, world.slack]);
   expect(everything).not.toContain(secret);
   expect(response.body).not.toContain(signingSecret);
   expect(response.body.length).toBeLessThan(4_000);
   // What was pressed gets an empty answer: Slack would show any other.
-  return { status: response.statusCode, told: response.body === '' ? {} : (JSON.parse(response.body) as Record<string, unknown>) };
+  return {
+    status: response.statusCode,
+    told: response.body === '' ? {} : (JSON.parse(response.body) as Record<string, unknown>),
+  };
 };
-const press = (world: World, of: Parameters<typeof pressed>[0] = {}, event: Parameters<typeof eventOf>[2] = {}) =>
-  send(world, eventOf(pressed(of), nowMs, event));
-const people = (world: World): string[] => (world.approvals.get(id)?.decisions ?? []).map(({ by, answer }) => `${by} ${answer}`);
+const press = (
+  world: World,
+  of: Parameters<typeof pressed>[0] = {},
+  event: Parameters<typeof eventOf>[2] = {},
+) => send(world, eventOf(pressed(of), nowMs, event));
+const people = (world: World): string[] =>
+  (world.approvals.get(id)?.decisions ?? []).map(({ by, answer }) => `${by} ${answer}`);
 const untouched = (world: World): void => {
   expect([people(world), world.handed, world.slack.posted]).toEqual([[], [], []]);
   expect(world.approvals.get(id)?.version ?? 1).toBe(1);
 };
 const head = (world: World): unknown[] =>
-  world.slack.updated.map(({ at, message: { text, blocks } }) => [at, text, JSON.stringify(blocks).includes('baton_approve')]);
+  world.slack.updated.map(({ at, message: { text, blocks } }) => [
+    at,
+    text,
+    JSON.stringify(blocks).includes('baton_approve'),
+  ]);
 
 describe('a press that counts', () => {
   test('approves in the name of the whole entry, tells the execution and ends the message', async () => {
     const world = waiting({ createdAtMs: nowMs - 1_500 });
     expect(await press(world)).toEqual({ status: 200, told: {} });
-    expect(world.approvals.get(id)?.decisions).toEqual([{ by: alexInSlack, answer: 'approve', atMs: nowMs }]);
+    expect(world.approvals.get(id)?.decisions).toEqual([
+      { by: alexInSlack, answer: 'approve', atMs: nowMs },
+    ]);
     expect(world.handed).toEqual([
-      { token: secret, answer: { answer: 'approved', approvalId: id, by: [alexInSlack], sentence: `Approved by ${alexInSlack}.` } },
+      {
+        token: secret,
+        answer: {
+          answer: 'approved',
+          approvalId: id,
+          by: [alexInSlack],
+          sentence: `Approved by ${alexInSlack}.`,
+        },
+      },
     ]);
     expect(head(world)).toEqual([[message, 'Approved: hub-1', false]]);
     expect(JSON.stringify(world.slack.updated)).toContain('Approved by alex, ');
     expect(world.slack.replies).toEqual([]);
-    expect(world.measured.figures).toEqual(['ApprovalWaitMs 1500', 'Done/Slack 1', 'StepMs/Slack 0']);
+    expect(world.measured.figures).toEqual([
+      'ApprovalWaitMs 1500',
+      'Done/Slack 1',
+      'StepMs/Slack 0',
+    ]);
   });
   test('denies', async () => {
     const world = waiting({ quorum: 2 });
@@ -88,11 +143,17 @@ describe('a press that counts', () => {
     expect(head(world).at(-1)).toEqual([message, 'Approved: hub-1', false]);
   });
   test('also edits the message that the record knows, when it is another', async () => {
-    const known = (at: typeof message, approval = id) => ({ said: [], messages: [{ ...at, approval, closed: false }] });
+    const known = (at: typeof message, approval = id) => ({
+      said: [],
+      messages: [{ ...at, approval, closed: false }],
+    });
     const world = waiting();
     world.slack.threads.set('one', known({ channel: 'C0OTHER', ts: '1.1' }));
     await press(world);
-    expect(world.slack.updated.map(({ at }) => at)).toEqual([message, { channel: 'C0OTHER', ts: '1.1' }]);
+    expect(world.slack.updated.map(({ at }) => at)).toEqual([
+      message,
+      { channel: 'C0OTHER', ts: '1.1' },
+    ]);
     const another = waiting();
     another.slack.threads.set('one', known({ channel: 'C0OTHER', ts: '1.1' }, 'b'.repeat(32)));
     await press(another);
@@ -105,11 +166,17 @@ describe('a press that counts', () => {
   test('counts when Slack takes nothing any more', async () => {
     const world = waiting();
     world.slack.up = false;
-    expect([(await press(world)).status, people(world), world.handed.length]).toEqual([200, [`${alexInSlack} approve`], 1]);
+    expect([(await press(world)).status, people(world), world.handed.length]).toEqual([
+      200,
+      [`${alexInSlack} approve`],
+      1,
+    ]);
   });
   test('doubled, or sent again by Slack, counts once', async () => {
     const world = waiting({ quorum: 2 });
-    const body = eventOf(pressed(), nowMs, { headers: { 'x-slack-retry-num': '1', 'x-slack-retry-reason': 'http_timeout' } });
+    const body = eventOf(pressed(), nowMs, {
+      headers: { 'x-slack-retry-num': '1', 'x-slack-retry-reason': 'http_timeout' },
+    });
     await press(world);
     expect((await send(world, body)).status).toBe(200);
     expect([people(world), world.slack.replies]).toEqual([[`${alexInSlack} approve`], []]);
@@ -117,32 +184,57 @@ describe('a press that counts', () => {
   test('again after everything is over says so to whoever pressed, and shows how it ended', async () => {
     const world = waiting();
     await press(world);
-    world.handOver = [new BatonError('ApprovalExpired', 'the execution no longer waits for this answer', { fix: 'baton status' })];
+    world.handOver = [
+      new BatonError('ApprovalExpired', 'the execution no longer waits for this answer', {
+        fix: 'baton status',
+      }),
+    ];
     expect((await press(world)).status).toBe(200);
-    expect(world.slack.replies.map(({ text }) => text)).toEqual(['Not counted: the execution no longer waits for this answer. baton status']);
-    expect([people(world), head(world).at(-1)]).toEqual([[`${alexInSlack} approve`], [message, 'Approved: hub-1', false]]);
+    expect(world.slack.replies.map(({ text }) => text)).toEqual([
+      'Not counted: the execution no longer waits for this answer. baton status',
+    ]);
+    expect([people(world), head(world).at(-1)]).toEqual([
+      [`${alexInSlack} approve`],
+      [message, 'Approved: hub-1', false],
+    ]);
   });
 });
 
 describe('nothing is read that Slack has not signed', () => {
   const good = (): ReturnType<typeof eventOf> => eventOf(pressed(), nowMs);
-  const headers = (of: Record<string, unknown>) => ({ ...good(), headers: { ...(good()['headers'] as Record<string, unknown>), ...of } });
-  const at = (offsetMs: number) => eventOf(pressed(), nowMs, { timestamp: String((nowMs + offsetMs) / 1_000) });
+  const headers = (of: Record<string, unknown>) => ({
+    ...good(),
+    headers: { ...(good()['headers'] as Record<string, unknown>), ...of },
+  });
+  const at = (offsetMs: number) =>
+    eventOf(pressed(), nowMs, { timestamp: String((nowMs + offsetMs) / 1_000) });
   test.each<[string, unknown]>([
     ['no signature', headers({ 'x-slack-signature': undefined })],
     ['an empty signature', headers({ 'x-slack-signature': '' })],
-    ['two signatures', headers({ 'x-slack-signature': [signatureOf(signingSecret, '1700000000', pressed())] })],
+    [
+      'two signatures',
+      headers({ 'x-slack-signature': [signatureOf(signingSecret, '1700000000', pressed())] }),
+    ],
     ['no time', headers({ 'x-slack-request-timestamp': undefined })],
     ['another secret', eventOf(pressed(), nowMs, { secret: 'another-secret-0123456789' })],
     ['the bot token as secret', eventOf(pressed(), nowMs, { secret: botToken })],
     ['an old request', at(-301_000)],
     ['a request from further ahead', at(301_000)],
     ['another time than was signed', headers({ 'x-slack-request-timestamp': '1700000001' })],
-    ['another body than was signed', { ...good(), body: Buffer.from(pressed({ answer: 'deny' })).toString('base64') }],
+    [
+      'another body than was signed',
+      { ...good(), body: Buffer.from(pressed({ answer: 'deny' })).toString('base64') },
+    ],
     ['one byte more', { ...good(), body: Buffer.from(`${pressed()}&`).toString('base64') }],
-    ['the same form in other letters', { ...good(), body: Buffer.from(pressed().replaceAll('%7B', '%7b')).toString('base64') }],
+    [
+      'the same form in other letters',
+      { ...good(), body: Buffer.from(pressed().replaceAll('%7B', '%7b')).toString('base64') },
+    ],
     ['the bytes as text', { ...good(), isBase64Encoded: false }],
-    ['a signature by AWS alone', { ...good(), headers: {}, requestContext: { authorizer: { iam: { userArn: alex } } } }],
+    [
+      'a signature by AWS alone',
+      { ...good(), headers: {}, requestContext: { authorizer: { iam: { userArn: alex } } } },
+    ],
     ['what is no form', eventOf('{', nowMs, { secret: 'another-secret-0123456789' })],
     ['nothing at all', undefined],
     ['no object', 'POST'],
@@ -165,7 +257,10 @@ describe('nothing is read that Slack has not signed', () => {
   });
   test('either of two secrets counts, and neither when there is no Slack', async () => {
     const world = waiting();
-    world.slack.settings = { ...settings, signingSecrets: ['next-secret-0123456789', signingSecret] };
+    world.slack.settings = {
+      ...settings,
+      signingSecrets: ['next-secret-0123456789', signingSecret],
+    };
     expect((await press(world)).status).toBe(200);
     const off = waiting();
     off.slack.settings = null;
@@ -183,7 +278,10 @@ describe('nothing is read that Slack has not signed', () => {
     ['more than anybody sends', { body: 'A'.repeat(174_768) }, /^the body is too long$/],
   ])('%s is 400', async (_, change, told) => {
     const world = waiting();
-    expect(await send(world, { ...good(), ...change })).toMatchObject({ status: 400, told: { message: expect.stringMatching(told) as string } });
+    expect(await send(world, { ...good(), ...change })).toMatchObject({
+      status: 400,
+      told: { message: expect.stringMatching(told) as string },
+    });
     untouched(world);
   });
 });
@@ -192,11 +290,18 @@ describe('what Slack has signed and is no press of ours is 400', () => {
   test.each<[string, string, string]>([
     ['half a payload', 'payload=%7B', 'body'],
     ['a shortcut', formOf({ type: 'shortcut', team: { id: team } }), 'type'],
-    ['another button', formOf(payloadOf({ actions: [{ ...button, action_id: 'other' }] })), 'actions.0.action_id'],
+    [
+      'another button',
+      formOf(payloadOf({ actions: [{ ...button, action_id: 'other' }] })),
+      'actions.0.action_id',
+    ],
     ['a dialog that was closed', formOf(submissionOf({ more: { type: 'view_closed' } })), 'type'],
   ])('%s', async (_, body, field) => {
     const world = waiting();
-    expect(await send(world, eventOf(body, nowMs))).toMatchObject({ status: 400, told: { code: 'InputInvalid', field } });
+    expect(await send(world, eventOf(body, nowMs))).toMatchObject({
+      status: 400,
+      told: { code: 'InputInvalid', field },
+    });
     untouched(world);
   });
 });
@@ -204,10 +309,18 @@ describe('what Slack has signed and is no press of ours is 400', () => {
 describe('who may not, or what is over, is told to whoever pressed; nothing is counted', () => {
   const not = (message: string, fix: string): string => `Not counted: ${message}. ${fix}`;
   const asStranger = (who: string): string =>
-    not(`${who} is not among the approvers`, 'Approvers in Slack stand in validators.yaml as slack/TEAM/USER/NAME.');
+    not(
+      `${who} is not among the approvers`,
+      'Approvers in Slack stand in validators.yaml as slack/TEAM/USER/NAME.',
+    );
   test.each<[string, Parameters<typeof recordOf>[0], Parameters<typeof pressed>[0], string]>([
     ['a stranger', {}, { user: 'U0EVE' }, asStranger('T0BATON/U0EVE')],
-    ['an approver by IAM alone', { approvers: ['role/approver'] }, {}, asStranger('T0BATON/U0ALEX')],
+    [
+      'an approver by IAM alone',
+      { approvers: ['role/approver'] },
+      {},
+      asStranger('T0BATON/U0ALEX'),
+    ],
     [
       'somebody of the same id in another workspace',
       {},
@@ -220,11 +333,31 @@ describe('who may not, or what is over, is told to whoever pressed; nothing is c
       { more: { team: { id: 'T0OTHER' }, user: { id: 'U0ALEX', team_id: 'T0OTHER' } } },
       asStranger('T0OTHER/U0ALEX'),
     ],
-    ['a guest from another workspace', {}, { more: { user: { id: 'U0ALEX', team_id: 'T0OTHER' } } }, asStranger('T0BATON/U0ALEX')],
-    ['who asked for it by IAM', { requester: robin }, { user: 'U0ROBIN' }, not('who asks for it may not approve it', 'x')],
+    [
+      'a guest from another workspace',
+      {},
+      { more: { user: { id: 'U0ALEX', team_id: 'T0OTHER' } } },
+      asStranger('T0BATON/U0ALEX'),
+    ],
+    [
+      'who asked for it by IAM',
+      { requester: robin },
+      { user: 'U0ROBIN' },
+      not('who asks for it may not approve it', 'x'),
+    ],
     ['another plan', {}, { value: `${id}.${'e'.repeat(64)}` }, 'Not counted: plan eeee'],
-    ['another approval', {}, { value: `${'b'.repeat(32)}.${plan}` }, not('there is no such approval', 'baton status')],
-    ['an attestation', { purpose: 'attestation', term: t(2) }, {}, not('nothing of hub-1 waits for an approval', 'baton status hub-1')],
+    [
+      'another approval',
+      {},
+      { value: `${'b'.repeat(32)}.${plan}` },
+      not('there is no such approval', 'baton status'),
+    ],
+    [
+      'an attestation',
+      { purpose: 'attestation', term: t(2) },
+      {},
+      not('nothing of hub-1 waits for an approval', 'baton status hub-1'),
+    ],
     ['what has expired', { expiresAtMs: nowMs }, {}, not('the time to answer has passed', 'x')],
     [
       'what another has approved',
@@ -238,13 +371,20 @@ describe('who may not, or what is over, is told to whoever pressed; nothing is c
     const before = world.approvals.get(id);
     expect(await press(world, of)).toEqual({ status: 200, told: {} });
     expect([world.approvals.get(id), world.handed]).toEqual([before, []]);
-    expect(world.slack.replies).toEqual([{ url: 'https://hooks.slack.com/actions/T0BATON/1/abc', text: expect.stringContaining(reply) as string }]);
+    expect(world.slack.replies).toEqual([
+      {
+        url: 'https://hooks.slack.com/actions/T0BATON/1/abc',
+        text: expect.stringContaining(reply) as string,
+      },
+    ]);
     expect(world.measured.figures).toEqual(['Done/Slack 1', 'StepMs/Slack 0']);
   });
   test('one person with two identities is one person', async () => {
     const world = waiting({ quorum: 2, decisions: [{ by: alex, answer: 'approve', atMs: 1 }] });
     await press(world);
-    expect(world.slack.replies.map(({ text }) => text)).toEqual([not(`${alexInSlack} has answered already`, 'x')]);
+    expect(world.slack.replies.map(({ text }) => text)).toEqual([
+      not(`${alexInSlack} has answered already`, 'x'),
+    ]);
     expect([people(world), world.handed]).toEqual([[`${alex} approve`], []]);
   });
   test('a press in an old message of the same plan is not one in the new', async () => {
@@ -255,8 +395,14 @@ describe('who may not, or what is over, is told to whoever pressed; nothing is c
       [id, world.approvals.get(id) ?? recordOf()],
     ]);
     await press(world, { value: `${old}.${plan}` });
-    expect([people(world), world.approvals.get(old)?.decisions, world.handed]).toEqual([[], [], []]);
-    expect(world.slack.replies.map(({ text }) => text)).toEqual([not('nothing of hub-1 waits for an approval', 'baton status hub-1')]);
+    expect([people(world), world.approvals.get(old)?.decisions, world.handed]).toEqual([
+      [],
+      [],
+      [],
+    ]);
+    expect(world.slack.replies.map(({ text }) => text)).toEqual([
+      not('nothing of hub-1 waits for an approval', 'baton status hub-1'),
+    ]);
   });
   test('what is over is shown as over, and a stranger changes nothing that is shown', async () => {
     const over = waiting({ expiresAtMs: nowMs });
@@ -279,7 +425,9 @@ describe('when nobody can say whether it was counted', () => {
     ]);
     expect(head(world)).toEqual([[message, 'Approved: hub-1', false]]);
     expect(world.measured.figures.slice(-2)).toEqual(['Failed/Slack 1', 'StepMs/Slack 0']);
-    expect([(await press(world)).status, people(world).length, world.handed.length]).toEqual([200, 1, 1]);
+    expect([(await press(world)).status, people(world).length, world.handed.length]).toEqual([
+      200, 1, 1,
+    ]);
   });
   test('a table that gives no answer is told too', async () => {
     const world = waiting();

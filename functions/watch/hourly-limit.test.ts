@@ -1,27 +1,32 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
-import { stopBy, withSuspicion } from '../../core/failover/breaker.ts';
+import { hashOf } from '../../core/canonical.ts';
 import { chainLabel } from '../../core/config/config.ts';
-import type { ExecutionName, ValidatorId } from '../../core/safety/ids.ts';
+import { stopBy, withSuspicion } from '../../core/failover/breaker.ts';
 import { hourMs, mostRefused } from '../../core/failover/hourly-limit.ts';
 import type { Notice } from '../../core/people/notice.ts';
-import { hashOf } from '../../core/canonical.ts';
+import type { ExecutionName, ValidatorId } from '../../core/safety/ids.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { configOf, leaseOf, reportOf, robin, run } from '../../test/support/core.ts';
 import { never, verdictRequest, World } from '../../test/support/deps.ts';
-import { assess } from '../failover/assess.ts';
 import { startOnAlarm as contract } from '../contract.ts';
+import { assess } from '../failover/assess.ts';
 import type { Deps } from '../frame/deps.ts';
 import { calling, tellHeld } from './hourly-limit.ts';
 import { startOnAlarm } from './start-on-alarm.ts';
 import { watch } from './watch.ts';
 
-/** Failovers that start by themselves: a wrong view moves a few validators of a chain, and not all. */
+/**
+ * Failovers that start by themselves: a wrong view moves a few validators of a chain, and not all.
+ */
 
-const names = (count: number): ValidatorId[] => Array.from({ length: count }, (_, index) => `hub-${index + 1}` as ValidatorId);
+const names = (count: number): ValidatorId[] =>
+  Array.from({ length: count }, (_, index) => `hub-${index + 1}` as ValidatorId);
 const hub = chainLabel(configOf().chain);
 
-/** Many validators of one chain. Each call of `deps` is a process of its own; they share the table. */
+/**
+ * Many validators of one chain. Each call of `deps` is a process of its own; they share the table.
+ */
 const chainOf = (count: number, change: (world: World) => void = () => undefined) => {
   const world = new World();
   world.observe = () => 'failing';
@@ -40,7 +45,8 @@ const chainOf = (count: number, change: (world: World) => void = () => undefined
       return { config, hash: hashOf(config) };
     };
     // Each holder's guard lives, and says that it signs.
-    made.records.readReport = async (validator, node) => reportOf({ validator, node, signing: true, sequence: (reports += 1) });
+    made.records.readReport = async (validator, node) =>
+      reportOf({ validator, node, signing: true, sequence: (reports += 1) });
     const lease: Deps['lease'] = {
       ...made.lease,
       read: async (validator) => leaseOf({ validator }),
@@ -87,7 +93,13 @@ describe('two vantages that are wrong in the same way', () => {
   });
   test('seen from two Regions by several watchers, move no more than one watcher would', async () => {
     const chain = chainOf(60);
-    const inputs = [{}, { shard: 1, shards: 2 }, { shard: 0, shards: 2 }, { vantage: 'north' }, { vantage: 'south' }];
+    const inputs = [
+      {},
+      { shard: 1, shards: 2 },
+      { shard: 0, shards: 2 },
+      { vantage: 'north' },
+      { vantage: 'south' },
+    ];
     await chain.world.clock.run(Promise.all(inputs.map((input) => look(chain, 42_000, input))));
     expect(chain.world.started).toHaveLength(5);
     expect(chain.notices).toHaveLength(1);
@@ -102,7 +114,9 @@ describe('two vantages that are wrong in the same way', () => {
   test('of one chain keep no failover of another away', async () => {
     const chain = chainOf(30);
     await chain.world.clock.run(look(chain, 42_000));
-    chain.world.config = configOf((one) => Object.assign(one['chain'] as object, { chainId: 'other' }));
+    chain.world.config = configOf((one) =>
+      Object.assign(one['chain'] as object, { chainId: 'other' }),
+    );
     await chain.world.clock.run(look(chain, 42_000));
     expect(chain.world.started).toHaveLength(10);
   });
@@ -117,13 +131,21 @@ describe('what is only told', () => {
   test.each<[string, (world: World) => void, string]>([
     ['a chain that stands still', (world) => (world.observe = () => 'halted'), 'halted'],
     ['a chain that nobody sees', (world) => (world.observe = () => 'unobservable'), 'unobservable'],
-    ['validators that are only watched', (world) => (world.config = configOf((one) => (one['policy'] = { mode: 'watch' }))), 'failing'],
+    [
+      'validators that are only watched',
+      (world) => (world.config = configOf((one) => (one['policy'] = { mode: 'watch' }))),
+      'failing',
+    ],
   ])('of 300 validators is one message: %s', async (_, change, state) => {
     const chain = chainOf(300, change);
     await chain.world.clock.run(look(chain, 62_000));
     expect(chain.world.started).toEqual([]);
-    expect(chain.notices.map(({ subject }) => subject)).toEqual([`Baton: 300 validators of ${hub} are ${state}`]);
-    expect(chain.notices[0]?.message).toMatch(/^300 validators of .*: hub-1, .* and 280 more\.\nSeen of hub-1: .*\nNext: baton status$/);
+    expect(chain.notices.map(({ subject }) => subject)).toEqual([
+      `Baton: 300 validators of ${hub} are ${state}`,
+    ]);
+    expect(chain.notices[0]?.message).toMatch(
+      /^300 validators of .*: hub-1, .* and 280 more\.\nSeen of hub-1: .*\nNext: baton status$/,
+    );
   });
   test('that could not be sent is sent in the next round', async () => {
     const chain = chainOf(3, (world) => (world.observe = () => 'halted'));
@@ -131,12 +153,17 @@ describe('what is only told', () => {
     const sent: string[] = [];
     const notify: Deps['notify'] = { send: async ({ subject }) => sent.push(subject) > 1 };
     await chain.world.clock.run(look(chain, 62_000, {}, { ...deps, notify }));
-    expect(sent).toEqual(Array.from({ length: 2 }, () => `Baton: 3 validators of ${hub} are halted`));
+    expect(sent).toEqual(
+      Array.from({ length: 2 }, () => `Baton: 3 validators of ${hub} are halted`),
+    );
   });
 });
 
 test('the state machine calls a person of exactly those refusals that keep a place', () => {
-  const machine = readFileSync(new URL('../../statemachines/failover.asl.json', import.meta.url), 'utf8');
+  const machine = readFileSync(
+    new URL('../../statemachines/failover.asl.json', import.meta.url),
+    'utf8',
+  );
   const listed = /\$states\.input\.code in \[([^\]]+)\]/
     .exec(machine)?.[1]
     ?.split(', ')
@@ -155,7 +182,9 @@ describe('as many as fail', () => {
     const chain = chainOf(30);
     await chain.world.clock.run(look(chain, 42_000));
     const { clock } = chain.world;
-    await chain.deps().limits.lift(hub, { by: robin, reason: 'The data centre is down.', atMs: clock.epochMs() });
+    await chain
+      .deps()
+      .limits.lift(hub, { by: robin, reason: 'The data centre is down.', atMs: clock.epochMs() });
     await clock.run(look(chain, 42_000));
     expect(chain.world.started).toHaveLength(30);
     await clock.run(clock.sleep(durationMs(hourMs)));
@@ -178,16 +207,19 @@ describe('as many as fail', () => {
 });
 
 describe('the count', () => {
-  test.each(['down', 'broken'] as const)('that is %s starts nothing, and the round shows it', async (how) => {
-    const chain = chainOf(3);
-    chain.world[how].add('limits');
-    await chain.world.clock.run(look(chain, 42_000));
-    expect(chain.world.started).toEqual([]);
-    expect(chain.world.measured.figures).toContain('FleetUnobservable 3');
-    chain.world[how].clear();
-    await chain.world.clock.run(look(chain, 42_000));
-    expect(chain.world.started).toHaveLength(3);
-  });
+  test.each(['down', 'broken'] as const)(
+    'that is %s starts nothing, and the round shows it',
+    async (how) => {
+      const chain = chainOf(3);
+      chain.world[how].add('limits');
+      await chain.world.clock.run(look(chain, 42_000));
+      expect(chain.world.started).toEqual([]);
+      expect(chain.world.measured.figures).toContain('FleetUnobservable 3');
+      chain.world[how].clear();
+      await chain.world.clock.run(look(chain, 42_000));
+      expect(chain.world.started).toHaveLength(3);
+    },
+  );
   test('that cannot be written starts nothing either', async () => {
     const chain = chainOf(3);
     const deps = chain.deps();
@@ -228,17 +260,25 @@ describe('assess', () => {
     change(world);
     return world;
   };
-  const judge = (world: World, request: Parameters<typeof assess>[0]) => world.clock.run(assess(request, world.deps(), never, () => 60_000));
+  const judge = (world: World, request: Parameters<typeof assess>[0]) =>
+    world.clock.run(assess(request, world.deps(), never, () => 60_000));
   test('counts what a watcher of an earlier release started, and refuses what is over the limit', async () => {
     const world = failing();
     expect(await judge(world, of(run('one')))).toMatchObject({ decision: 'proceed' });
     expect(await judge(world, of(run('one')))).toMatchObject({ decision: 'proceed' });
-    expect(await judge(world, of(run('two')))).toMatchObject({ decision: 'refused', code: 'HeldBack', next: 'baton breaker' });
+    expect(await judge(world, of(run('two')))).toMatchObject({
+      decision: 'refused',
+      code: 'HeldBack',
+      next: 'baton breaker',
+    });
   });
   test('never holds up a person', async () => {
     const world = failing();
     await judge(world, of(run('one')));
-    const byHand = { ...of(run('two')), cause: { kind: 'operator' as const, by: robin, reason: 'It burns.' } };
+    const byHand = {
+      ...of(run('two')),
+      cause: { kind: 'operator' as const, by: robin, reason: 'It burns.' },
+    };
     expect(await judge(world, byHand)).toMatchObject({ decision: 'proceed' });
   });
   test.each<[string, (world: World) => void, boolean]>([
@@ -251,7 +291,9 @@ describe('assess', () => {
     await limits.count(hub, { execution: run('one'), nowMs: clock.epochMs() });
     expect(await judge(world, of(run('one')))).toMatchObject({ decision: 'refused' });
     expect((await counted(world)).map(({ refused }) => refused)).toEqual(kept ? [true] : []);
-    expect(await limits.count(hub, { execution: run('two'), nowMs: clock.epochMs() })).toMatchObject({ isNew: true });
+    expect(
+      await limits.count(hub, { execution: run('two'), nowMs: clock.epochMs() }),
+    ).toMatchObject({ isNew: true });
   });
 });
 
@@ -266,7 +308,9 @@ test('refusals that call people end with the hour, and the message says so', asy
   }
   await clock.run(look(chain, 42_000));
   expect(chain.world.started).toEqual([]);
-  expect(chain.notices[0]?.message).toContain('Baton started 0 failovers within an hour. It refused 20 others, and a person was told of each.\n');
+  expect(chain.notices[0]?.message).toContain(
+    'Baton started 0 failovers within an hour. It refused 20 others, and a person was told of each.\n',
+  );
 });
 
 describe('300 alarms at once', () => {
@@ -275,24 +319,36 @@ describe('300 alarms at once', () => {
       id: `event-${validator}`,
       source: 'aws.cloudwatch',
       'detail-type': 'CloudWatch Alarm State Change',
-      detail: { alarmName: `baton-failover-${validator}`, state: { value: 'ALARM', reason: 'It fell silent.' } },
+      detail: {
+        alarmName: `baton-failover-${validator}`,
+        state: { value: 'ALARM', reason: 'It fell silent.' },
+      },
     });
   test('start five failovers, and people are told once', async () => {
     const chain = chainOf(300);
-    const told = await Promise.all(names(300).map((validator) => startOnAlarm(ring(validator), chain.deps(), never, () => 10_000)));
+    const told = await Promise.all(
+      names(300).map((validator) =>
+        startOnAlarm(ring(validator), chain.deps(), never, () => 10_000),
+      ),
+    );
     expect(chain.world.started).toHaveLength(5);
     expect(told.filter(({ execution }) => execution !== null)).toHaveLength(5);
     expect(told.find(({ execution }) => execution === null)?.sentence).toMatch(
       /^baton-failover-hub-\d+ rings, and hub-\d+ is not moved: enough failovers of cometbft hub have started by themselves in this hour\.$/,
     );
     expect(chain.notices).toHaveLength(1);
-    expect(chain.notices[0]?.message).toMatch(/^An alarm rings for hub-\d+ on cometbft hub\. Baton started 5 failovers within an hour/);
+    expect(chain.notices[0]?.message).toMatch(
+      /^An alarm rings for hub-\d+ on cometbft hub\. Baton started 5 failovers within an hour/,
+    );
   });
 });
 
 describe('while a person has stopped all failovers', () => {
   const stop = (world: World): void => {
-    const suspicions = withSuspicion(world.breaker, stopBy({ by: robin, reason: 'The explorer shows every signature.', atMs: 0 }));
+    const suspicions = withSuspicion(
+      world.breaker,
+      stopBy({ by: robin, reason: 'The explorer shows every signature.', atMs: 0 }),
+    );
     if (suspicions) world.breaker = { suspicions, clearance: undefined };
   };
   test('nothing starts, people are told once for the chain, and the rest follows when it is over', async () => {
@@ -306,7 +362,10 @@ describe('while a person has stopped all failovers', () => {
         'Next: baton breaker',
       ].join('\n'),
     ]);
-    chain.world.breaker = { ...chain.world.breaker, clearance: { through: 1, history: [{ through: 1, by: robin, reason: 'Looked.', atMs: 1 }] } };
+    chain.world.breaker = {
+      ...chain.world.breaker,
+      clearance: { through: 1, history: [{ through: 1, by: robin, reason: 'Looked.', atMs: 1 }] },
+    };
     await chain.world.clock.run(look(chain, 42_000));
     expect(chain.world.started).toHaveLength(4);
   });
@@ -323,7 +382,12 @@ test('what could not be told is told by the next who tries', async () => {
       return works;
     },
   };
-  const tell = () => tellHeld({ ...deps, notify }, { held: { by: 'limit', sentence: '' }, config: configOf(), seen: null }, never);
+  const tell = () =>
+    tellHeld(
+      { ...deps, notify },
+      { held: { by: 'limit', sentence: '' }, config: configOf(), seen: null },
+      never,
+    );
   await tell();
   works = true;
   await tell();

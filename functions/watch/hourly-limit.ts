@@ -1,15 +1,26 @@
-import type { RefusalCode } from '../../core/failover/assess-input.ts';
 import { chainLabel, type ValidatorConfig } from '../../core/config/config.ts';
-import type { ExecutionName } from '../../core/safety/ids.ts';
-import { failovers, liftedUntil, startedNow, type Telling } from '../../core/failover/hourly-limit.ts';
+import type { RefusalCode } from '../../core/failover/assess-input.ts';
+import {
+  failovers,
+  liftedUntil,
+  startedNow,
+  type Telling,
+} from '../../core/failover/hourly-limit.ts';
 import type { Cause } from '../../core/failover/plan.ts';
+import type { ExecutionName } from '../../core/safety/ids.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { frozenNow } from '../../readers/breaker.ts';
 import type { Deps } from '../frame/deps.ts';
 
-/** Failovers that start by themselves: no more than a few of one chain within an hour, and none while the fleet is frozen. */
+/**
+ * Failovers that start by themselves: no more than a few of one chain within an hour, and none
+ * while the fleet is frozen.
+ */
 
-/** Whoever counted an execution starts it at once. Who finds it counted and not started after this time does it instead. */
+/**
+ * Whoever counted an execution starts it at once. Who finds it counted and not started after this
+ * time does it instead.
+ */
 const takeOverMs = durationMs(10_000);
 /** Names in a message. */
 const mostNamed = 20;
@@ -34,9 +45,17 @@ export const startByItself = async (
   const { config, name, cause } = of;
   const { limits } = deps;
   const start = async () =>
-    (await deps.workflow.start({ name, input: { validator: config.id, kind: 'failover', cause } }, signal)) ? 'started' : 'before';
+    (await deps.workflow.start(
+      { name, input: { validator: config.id, kind: 'failover', cause } },
+      signal,
+    ))
+      ? 'started'
+      : 'before';
   const chain = chainLabel(config.chain);
-  const [frozen, lifted] = await Promise.all([frozenNow(deps, signal), limits.readLifted(chain, signal)]);
+  const [frozen, lifted] = await Promise.all([
+    frozenNow(deps, signal),
+    limits.readLifted(chain, signal),
+  ]);
   const nowMs = deps.clock.epochMs();
   if (frozen) return { by: 'freeze', sentence: frozen.sentence };
   if (liftedUntil(lifted, nowMs) !== null) return start();
@@ -45,7 +64,9 @@ export const startByItself = async (
   if (!place.isNew && nowMs - place.atMs < takeOverMs) return 'later';
   const how = await start();
   // It was started before this hour: nothing new moves.
-  if (how === 'before' && place.isNew) await limits.giveBack(chain, { execution: name, calls: false, nowMs }, signal);
+  if (how === 'before' && place.isNew) {
+    await limits.giveBack(chain, { execution: name, calls: false, nowMs }, signal);
+  }
   return how;
 };
 
@@ -60,7 +81,11 @@ const validatorOf = (execution: ExecutionName): string => execution.replace(/\.t
 /** Tells people once for the whole chain, whoever finds it first. */
 export const tellHeld = async (
   deps: Pick<Deps, 'clock' | 'randomHex' | 'limits' | 'notify'>,
-  of: { readonly held: HeldBackBy; readonly config: ValidatorConfig; readonly seen: FailingShare | null },
+  of: {
+    readonly held: HeldBackBy;
+    readonly config: ValidatorConfig;
+    readonly seen: FailingShare | null;
+  },
   signal: AbortSignal,
 ): Promise<void> => {
   const { held, config, seen } = of;
@@ -72,10 +97,15 @@ export const tellHeld = async (
   const record = await limits.read(chain, signal);
   const started = startedNow(record, nowMs);
   const moved = started.filter((one) => !one.refused);
-  const others = started.length > moved.length ? ` It refused ${started.length - moved.length} others, and a person was told of each.` : '';
+  const others =
+    started.length > moved.length
+      ? ` It refused ${started.length - moved.length} others, and a person was told of each.`
+      : '';
   const names = moved.slice(0, mostNamed).map(({ execution }) => validatorOf(execution));
   const failing =
-    seen === null ? `An alarm rings for ${config.id} on ${chain}.` : `${seen.failing} of ${seen.all} validators of ${chain} fail at once.`;
+    seen === null
+      ? `An alarm rings for ${config.id} on ${chain}.`
+      : `${seen.failing} of ${seen.all} validators of ${chain} fail at once.`;
   const message =
     held.by === 'freeze'
       ? [`${failing} Baton moves none of them.`, held.sentence, 'Next: baton breaker']
@@ -88,9 +118,15 @@ export const tellHeld = async (
           `To let the rest start: baton breaker --lift ${config.id}`,
           'To stop all failovers: baton breaker --trip --reason "…"',
         ];
-  const subject = held.by === 'freeze' ? `Baton: ${chain} fails while failovers are stopped` : `Baton: failovers of ${chain} are held back`;
-  if (!(await deps.notify.send({ kind: 'trouble', subject, message: message.join('\n') }, signal)))
+  const subject =
+    held.by === 'freeze'
+      ? `Baton: ${chain} fails while failovers are stopped`
+      : `Baton: failovers of ${chain} are held back`;
+  if (
+    !(await deps.notify.send({ kind: 'trouble', subject, message: message.join('\n') }, signal))
+  ) {
     await limits.forgetTelling(chain, { telling, nowMs }, signal);
+  }
 };
 
 /** Refusals of which the state machine tells a person. */
@@ -115,22 +151,41 @@ interface StartRequest {
 }
 
 /** What a person asks for is never held up, and of drills one runs at a time. */
-const isLimited = ({ cause }: StartRequest): boolean => cause.kind !== 'operator' && cause.kind !== 'drill';
+const isLimited = ({ cause }: StartRequest): boolean =>
+  cause.kind !== 'operator' && cause.kind !== 'drill';
 
 /** Assess refused it: it moved nothing, and another one may start in its place. */
-export const giveBack = async (deps: Pick<Deps, 'clock' | 'limits'>, asked: StartRequest, code: RefusalCode, signal: AbortSignal): Promise<void> => {
+export const giveBack = async (
+  deps: Pick<Deps, 'clock' | 'limits'>,
+  asked: StartRequest,
+  code: RefusalCode,
+  signal: AbortSignal,
+): Promise<void> => {
   if (!isLimited(asked)) return;
-  const of = { execution: asked.execution, calls: calling.includes(code), nowMs: deps.clock.epochMs() };
+  const of = {
+    execution: asked.execution,
+    calls: calling.includes(code),
+    nowMs: deps.clock.epochMs(),
+  };
   // A place that is not given back is free within the hour.
   await deps.limits.giveBack(chainLabel(asked.config.chain), of, signal).catch(() => undefined);
 };
 
-/** The last word on the limit, whoever started it: a watcher of an earlier release counts nothing. @returns why it is held back, or null. */
-export const overLimit = async (deps: Pick<Deps, 'clock' | 'limits'>, asked: StartRequest, signal: AbortSignal): Promise<string | null> => {
+/**
+ * The last word on the limit, whoever started it: a watcher of an earlier release counts nothing.
+ * @returns why it is held back, or null.
+ */
+export const overLimit = async (
+  deps: Pick<Deps, 'clock' | 'limits'>,
+  asked: StartRequest,
+  signal: AbortSignal,
+): Promise<string | null> => {
   if (!isLimited(asked)) return null;
   const chain = chainLabel(asked.config.chain);
   const nowMs = deps.clock.epochMs();
   if (liftedUntil(await deps.limits.readLifted(chain, signal), nowMs) !== null) return null;
-  if ((await deps.limits.count(chain, { execution: asked.execution, nowMs }, signal)) !== null) return null;
+  if ((await deps.limits.count(chain, { execution: asked.execution, nowMs }, signal)) !== null) {
+    return null;
+  }
   return `As many failovers of ${chain} as may start by themselves within an hour were started.`;
 };

@@ -4,7 +4,10 @@ import { durationMs } from '../../core/safety/time.ts';
 import type { VerdictState } from '../../core/watch/verdict.ts';
 import type { Deps } from '../frame/deps.ts';
 
-/** What the watch tells people of a validator. What many of one chain meet in the same round is one message. */
+/**
+ * What the watch tells people of a validator. What many of one chain meet in the same round is one
+ * message.
+ */
 
 /** So long the first waits for others: looks of one round end close together. */
 const gatherMs = durationMs(1_000);
@@ -29,7 +32,12 @@ const aboutOne = ({ config, state, why }: PageReason): Notice => {
   const { id, custody } = config;
   const move = custody === 'gate' ? `baton gate show ${id}` : `baton failover ${id}`;
   const next = state === 'failing' ? move : `baton status ${id}`;
-  return { kind: 'trouble', subject: `Baton: ${id} is ${state}`, message: `${id} is ${state}. ${why} Next: ${next}`, validator: id };
+  return {
+    kind: 'trouble',
+    subject: `Baton: ${id} is ${state}`,
+    message: `${id} is ${state}. ${why} Next: ${next}`,
+    validator: id,
+  };
 };
 
 const aboutMany = (all: readonly PageReason[], { config, state, why }: PageReason): Notice => {
@@ -39,17 +47,29 @@ const aboutMany = (all: readonly PageReason[], { config, state, why }: PageReaso
   return {
     kind: 'trouble',
     subject: `Baton: ${many}`,
-    message: [`${many}: ${names.join(', ')}${more}.`, `Seen of ${config.id}: ${why}`, 'Next: baton status'].join('\n'),
+    message: [
+      `${many}: ${names.join(', ')}${more}.`,
+      `Seen of ${config.id}: ${why}`,
+      'Next: baton status',
+    ].join('\n'),
   };
 };
 
-const send = ({ notify }: Pick<Deps, 'notify'>, all: readonly PageReason[], signal: AbortSignal): Promise<boolean> => {
+const send = (
+  { notify }: Pick<Deps, 'notify'>,
+  all: readonly PageReason[],
+  signal: AbortSignal,
+): Promise<boolean> => {
   const [first] = all as readonly [PageReason];
   return notify.send(all.length === 1 ? aboutOne(first) : aboutMany(all, first), signal);
 };
 
 /** @returns whether the message left. */
-export const page = (deps: Pick<Deps, 'clock' | 'notify'>, one: PageReason, signal: AbortSignal): Promise<boolean> => {
+export const page = (
+  deps: Pick<Deps, 'clock' | 'notify'>,
+  one: PageReason,
+  signal: AbortSignal,
+): Promise<boolean> => {
   const groups = gathering.get(deps.notify) ?? new Map<string, PageBatch>();
   gathering.set(deps.notify, groups);
   const key = `${chainLabel(one.config.chain)} ${one.state}`;

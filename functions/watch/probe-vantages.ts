@@ -1,10 +1,15 @@
 import type { Chains, ProbeMemory, RoundCache } from '../../chains/index.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
-import { agreedOn, type WaitsFor } from '../../core/watch/standstill.ts';
 import { durationMs, elapsedMs } from '../../core/safety/time.ts';
-import { verdict, type Observation, type Sample, type VerdictState } from '../../core/watch/verdict.ts';
-import type { Deps } from '../frame/deps.ts';
+import { agreedOn, type WaitsFor } from '../../core/watch/standstill.ts';
+import {
+  verdict,
+  type Observation,
+  type Sample,
+  type VerdictState,
+} from '../../core/watch/verdict.ts';
 import type { Memories } from '../between-calls/last-heads.ts';
+import type { Deps } from '../frame/deps.ts';
 
 export interface ProbeRound {
   readonly sample: Sample;
@@ -31,7 +36,16 @@ export const probeAll = async (
   const looks = await Promise.all(
     config.vantages.map(async ({ name }) => {
       const memory = before.memories[name];
-      return { name, ...(await chains.look(config, name, memory === undefined ? null : { memory, agoMs: before.agoMs }, signal, round)) };
+      return {
+        name,
+        ...(await chains.look(
+          config,
+          name,
+          memory === undefined ? null : { memory, agoMs: before.agoMs },
+          signal,
+          round,
+        )),
+      };
     }),
   );
   const observations: Record<string, Observation> = {};
@@ -49,12 +63,18 @@ export const probeAll = async (
       looks.map(({ result }) => result.waitsFor ?? null),
       config.policy.verdict.vantages,
     ),
-    slashed: looks.flatMap(({ name, result }) => (result.slashed === undefined ? [] : [`${name}: ${result.slashed}`]))[0] ?? null,
+    slashed:
+      looks.flatMap(({ name, result }) =>
+        result.slashed === undefined ? [] : [`${name}: ${result.slashed}`],
+      )[0] ?? null,
     sentences: looks.map(({ name, result }) => `${name}: ${result.sentence}`),
   };
 };
 
-/** Between two looks; where the watch looks more often than that, half of its time: nobody signs until it is told. */
+/**
+ * Between two looks; where the watch looks more often than that, half of its time: nobody signs
+ * until it is told.
+ */
 const betweenLooksMs = durationMs(500);
 const longestMs = durationMs(20_000);
 /** Of a chain that has halted already: a new block would have come by then. */
@@ -68,12 +88,18 @@ export interface FreshVerdict {
 
 /**
  * Looks until something can be told: only a new block shows whether a signature landed in it.
- * @param of.anew a validator that signed before it was looked at is said to sign only when it does so in a block that came since.
- * @param of.halted the watch has seen the whole chain stand still: what stands on has halted, however long that takes to show.
+ * @param of.anew a validator that signed before it was looked at is said to sign only when it does
+ * so in a block that came since.
+ * @param of.halted the watch has seen the whole chain stand still: what stands on has halted,
+ * however long that takes to show.
  */
 export const probeUntilVerdict = async (
   deps: Pick<Deps, 'chains' | 'clock'>,
-  { config, anew, halted = false }: { readonly config: ValidatorConfig; readonly anew: boolean; readonly halted?: boolean },
+  {
+    config,
+    anew,
+    halted = false,
+  }: { readonly config: ValidatorConfig; readonly anew: boolean; readonly halted?: boolean },
   signal: AbortSignal,
 ): Promise<FreshVerdict> => {
   let memories: Memories = {};
@@ -83,16 +109,26 @@ export const probeUntilVerdict = async (
   const maxLooks = Math.ceil(longestMs / betweenMs);
   const startedMs = deps.clock.steadyMs();
   let lookedMs = startedMs;
-  for (let look = 0; look < maxLooks && elapsedMs(startedMs, deps.clock.steadyMs()) < longestMs; look += 1) {
+  for (
+    let look = 0;
+    look < maxLooks && elapsedMs(startedMs, deps.clock.steadyMs()) < longestMs;
+    look += 1
+  ) {
     const agoMs = elapsedMs(lookedMs, deps.clock.steadyMs());
     lookedMs = deps.clock.steadyMs();
     const seen = await probeAll(deps.chains, config, { memories, agoMs }, signal);
     memories = seen.memories;
-    const { state } = verdict([seen.sample], { ...config.policy.verdict, failing: 1, window: 1, healthy: 1 }, 'suspect');
+    const { state } = verdict(
+      [seen.sample],
+      { ...config.policy.verdict, failing: 1, window: 1, healthy: 1 },
+      'suspect',
+    );
     told = { state, head: seen.head, waitsFor: seen.waitsFor };
     first ??= seen.head;
     const stands = first !== null && seen.head === first;
-    if (halted && stands && state !== 'failing' && elapsedMs(startedMs, lookedMs) >= standsMs) return { ...told, state: 'halted' };
+    if (halted && stands && state !== 'failing' && elapsedMs(startedMs, lookedMs) >= standsMs) {
+      return { ...told, state: 'halted' };
+    }
     const stale = (anew || halted) && state === 'healthy' && stands;
     // The first look alone may show what was signed before the failure.
     if (look > 0 && state !== 'unobservable' && !stale) return told;

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { Chains } from '../../chains/index.ts';
-import { validatorId, type ValidatorId } from '../../core/safety/ids.ts';
 import { hashOf } from '../../core/canonical.ts';
+import { validatorId, type ValidatorId } from '../../core/safety/ids.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { configOf } from '../../test/support/core.ts';
 import { never, World } from '../../test/support/deps.ts';
@@ -9,9 +9,13 @@ import { measuring } from '../../test/support/measure.ts';
 import { watch as contract } from '../contract.ts';
 import { watch } from './watch.ts';
 
-/** Several watchers share a fleet: each validator is looked at by one of them, also while watchers come and go. */
+/**
+ * Several watchers share a fleet: each validator is looked at by one of them, also while watchers
+ * come and go.
+ */
 
-const fleetOf = (count: number): ValidatorId[] => Array.from({ length: count }, (_, index) => validatorId.parse(`v-${index}`));
+const fleetOf = (count: number): ValidatorId[] =>
+  Array.from({ length: count }, (_, index) => validatorId.parse(`v-${index}`));
 
 interface Looked {
   readonly validator: ValidatorId;
@@ -19,7 +23,9 @@ interface Looked {
   readonly atMs: number;
 }
 
-/** What a watcher reads of the fleet: all of it, ten validators of each chain, when it is not said. */
+/**
+ * What a watcher reads of the fleet: all of it, ten validators of each chain, when it is not said.
+ */
 interface Read {
   readonly fleet?: readonly ValidatorId[];
   readonly chainOf?: (validator: ValidatorId) => number | null;
@@ -29,13 +35,20 @@ const tenEach = (validator: ValidatorId): number => Math.floor(Number(validator.
 /** Watchers over one table and one clock. Every hundredth validator fails. */
 const rig = (fleet: readonly ValidatorId[]) => {
   const world = new World();
-  const watchers = new Map<string, { owner: string; plan?: string | undefined; generation: number; round: number }>();
+  const watchers = new Map<
+    string,
+    { owner: string; plan?: string | undefined; generation: number; round: number }
+  >();
   const looks: Looked[] = [];
   const figures: string[] = [];
   const failing = new Set(fleet.filter((_, index) => index % 100 === 0));
   const configs = new Map(fleet.map((id) => [id, { ...configOf(), id }]));
   const hash = hashOf(configOf());
-  const start = (of: { shard: number; shards: number }, lastMs: number, { fleet: read = fleet, chainOf = tenEach }: Read = {}) => {
+  const start = (
+    of: { shard: number; shards: number },
+    lastMs: number,
+    { fleet: read = fleet, chainOf = tenEach }: Read = {},
+  ) => {
     const deps = world.deps();
     deps.records.readFleet = async () => [...read];
     deps.records.readAsks = async (id) => {
@@ -46,7 +59,12 @@ const rig = (fleet: readonly ValidatorId[]) => {
     deps.records.readConfig = async (id) => ({ config: configs.get(id) ?? configOf(), hash });
     deps.records.readWatcher = async (name) => watchers.get(name);
     deps.records.takeWatcher = async (name, { owner, plan }) => {
-      watchers.set(name, { owner, plan, generation: (watchers.get(name)?.generation ?? 0) + 1, round: 0 });
+      watchers.set(name, {
+        owner,
+        plan,
+        generation: (watchers.get(name)?.generation ?? 0) + 1,
+        round: 0,
+      });
     };
     deps.records.keepWatcher = async (name, owner) => {
       const found = watchers.get(name);
@@ -57,18 +75,33 @@ const rig = (fleet: readonly ValidatorId[]) => {
     const chains: Chains = {
       ...deps.chains,
       look: async (config, vantage) => {
-        if (vantage === config.vantages[0]?.name) looks.push({ validator: config.id, by: of.shard, atMs: world.clock.steadyMs() });
+        if (vantage === config.vantages[0]?.name) {
+          looks.push({ validator: config.id, by: of.shard, atMs: world.clock.steadyMs() });
+        }
         const observation = failing.has(config.id) ? 'failing' : 'signing';
         const seen = { head: 1, lastSigned: 1 };
-        return { result: { ...seen, observation, sentence: '.' }, memory: { ...seen, observation, stillMs: 0 } };
+        return {
+          result: { ...seen, observation, sentence: '.' },
+          memory: { ...seen, observation, stillMs: 0 },
+        };
       },
     };
     const measured = measuring();
-    const own = { ...deps, chains, measure: { ...measured, add: (name: string, value: number) => figures.push(`${of.shard} ${name} ${value}`) } };
+    const own = {
+      ...deps,
+      chains,
+      measure: {
+        ...measured,
+        add: (name: string, value: number) => figures.push(`${of.shard} ${name} ${value}`),
+      },
+    };
     const fromMs = world.clock.steadyMs();
     return watch(of, own, never, () => fromMs + lastMs - world.clock.steadyMs());
   };
-  /** The longest time that a validator was not looked at between these two moments, over all of them. */
+  /**
+   * The longest time that a validator was not looked at between these two moments, over all of
+   * them.
+   */
   const longestGapMs = (fromMs: number, toMs: number): number => {
     const last = new Map(fleet.map((id) => [id, fromMs]));
     let longest = 0;
@@ -76,7 +109,9 @@ const rig = (fleet: readonly ValidatorId[]) => {
       longest = Math.max(longest, atMs - (last.get(validator) ?? 0));
       last.set(validator, atMs);
     };
-    for (const { validator, atMs } of looks) if (last.has(validator) && atMs >= fromMs && atMs <= toMs) note(validator, atMs);
+    for (const { validator, atMs } of looks) {
+      if (last.has(validator) && atMs >= fromMs && atMs <= toMs) note(validator, atMs);
+    }
     for (const validator of fleet) note(validator, toMs);
     return longest;
   };
@@ -102,8 +137,12 @@ describe('ten watchers', () => {
       expect(round.length).toBe(10_000);
       expect(new Set(round.map(({ validator }) => validator)).size).toBe(10_000);
     }
-    const by = new Map(looks.filter(({ atMs }) => atMs === 15_000).map(({ validator, by: one }) => [validator, one]));
-    expect(looks.filter(({ validator, by: one, atMs }) => atMs > 15_000 && by.get(validator) !== one)).toEqual([]);
+    const by = new Map(
+      looks.filter(({ atMs }) => atMs === 15_000).map(({ validator, by: one }) => [validator, one]),
+    );
+    expect(
+      looks.filter(({ validator, by: one, atMs }) => atMs > 15_000 && by.get(validator) !== one),
+    ).toEqual([]);
     const started = results.flatMap((one) => one.started);
     expect(started.length).toBe(100);
     expect(new Set(started.map((name) => name.split('.')[0]))).toEqual(new Set(failing));
@@ -113,10 +152,14 @@ describe('ten watchers', () => {
 test('validators of one chain are looked at by one watcher', async () => {
   const fleet = fleetOf(300);
   const { world, looks, start } = rig(fleet);
-  await world.clock.run(Promise.all(Array.from({ length: 5 }, (_, shard) => start({ shard, shards: 5 }, 41_000))));
+  await world.clock.run(
+    Promise.all(Array.from({ length: 5 }, (_, shard) => start({ shard, shards: 5 }, 41_000))),
+  );
   const late = looks.filter(({ atMs }) => atMs === 30_000);
   expect(new Set(late.map(({ validator, by }) => `${tenEach(validator)} by ${by}`)).size).toBe(30);
-  expect([0, 1, 2, 3, 4].map((shard) => late.filter(({ by }) => by === shard).length)).toEqual([60, 60, 60, 60, 60]);
+  expect([0, 1, 2, 3, 4].map((shard) => late.filter(({ by }) => by === shard).length)).toEqual([
+    60, 60, 60, 60, 60,
+  ]);
 });
 
 describe('watchers that have read different things', () => {
@@ -130,7 +173,9 @@ describe('watchers that have read different things', () => {
   ];
   test.each(others)('%s: nobody of whom all know is left out, in no round', async (_, read) => {
     const { world, looks, start, longestGapMs } = rig(read.fleet ?? fleet);
-    await world.clock.run(Promise.all(three.map((of) => start(of, 61_000, of.shard === 1 ? read : { fleet }))));
+    await world.clock.run(
+      Promise.all(three.map((of) => start(of, 61_000, of.shard === 1 ? read : { fleet }))),
+    );
     expect(longestGapMs(10_000, 45_000)).toBe(5_000);
     // More than once, by some: that is harmless.
     expect(looks.filter(({ atMs }) => atMs === 30_000).length).toBeGreaterThan(300);
@@ -143,13 +188,17 @@ describe('watchers that have read different things', () => {
     };
     await world.clock.run(Promise.all([both(0, { chainOf: () => null }), both(1, {})]));
     expect(longestGapMs(10_000, 150_000)).toBeLessThanOrEqual(10_000);
-    expect(counts(looks.filter(({ atMs }) => atMs === 90_000))).toEqual(new Map(fleet.map((id) => [id, 1])));
+    expect(counts(looks.filter(({ atMs }) => atMs === 90_000))).toEqual(
+      new Map(fleet.map((id) => [id, 1])),
+    );
   });
   test('a configuration that none can read: its validator is looked at once', async () => {
     const { world, looks, start } = rig(fleet);
     const read: Read = { chainOf: (id) => (id === 'v-7' ? null : tenEach(id)) };
     await world.clock.run(Promise.all(three.map((of) => start(of, 61_000, read))));
-    expect(counts(looks.filter(({ atMs }) => atMs === 30_000))).toEqual(new Map(fleet.map((id) => [id, 1])));
+    expect(counts(looks.filter(({ atMs }) => atMs === 30_000))).toEqual(
+      new Map(fleet.map((id) => [id, 1])),
+    );
   });
 });
 
@@ -157,8 +206,12 @@ describe('watchers that come and go', () => {
   const fleet = fleetOf(300);
   test('one that is not there is covered by the others, and rounds beside it do not count', async () => {
     const { world, looks, figures, start, longestGapMs } = rig(fleet);
-    await world.clock.run(Promise.all([0, 1, 3].map((shard) => start({ shard, shards: 4 }, 61_000))));
-    expect(counts(looks.filter(({ atMs }) => atMs === 30_000))).toEqual(new Map(fleet.map((id) => [id, 1])));
+    await world.clock.run(
+      Promise.all([0, 1, 3].map((shard) => start({ shard, shards: 4 }, 61_000))),
+    );
+    expect(counts(looks.filter(({ atMs }) => atMs === 30_000))).toEqual(
+      new Map(fleet.map((id) => [id, 1])),
+    );
     expect(longestGapMs(10_000, 45_000)).toBe(5_000);
     expect(figures.filter((one) => one.includes('WatchRounds'))).toEqual([]);
   });
@@ -195,7 +248,12 @@ describe('watchers that come and go', () => {
   test('one that dies is covered as soon as its silence shows', async () => {
     const { world, start, longestGapMs } = rig(fleet);
     // The second ends by itself after 45 s, and nobody takes it over.
-    await world.clock.run(Promise.all([start({ shard: 0, shards: 2 }, 120_000), start({ shard: 1, shards: 2 }, 45_000)]));
+    await world.clock.run(
+      Promise.all([
+        start({ shard: 0, shards: 2 }, 120_000),
+        start({ shard: 1, shards: 2 }, 45_000),
+      ]),
+    );
     expect(longestGapMs(10_000, 100_000)).toBeLessThanOrEqual(20_000);
     expect(longestGapMs(60_000, 100_000)).toBe(5_000);
   });
@@ -213,6 +271,14 @@ describe('watchers that come and go', () => {
 test('a shard that is none of them is refused', () => {
   expect(contract.input.safeParse({ vantage: 'home', shard: 1, shards: 2 }).success).toBe(true);
   expect(contract.input.safeParse({ vantage: 'home' }).success).toBe(true);
-  for (const wrong of [{ shard: 2, shards: 2 }, { shard: 1 }, { shard: -1, shards: 2 }, { shard: 0.5, shards: 2 }, { shards: 0 }, { shards: 101 }])
+  for (const wrong of [
+    { shard: 2, shards: 2 },
+    { shard: 1 },
+    { shard: -1, shards: 2 },
+    { shard: 0.5, shards: 2 },
+    { shards: 0 },
+    { shards: 101 },
+  ]) {
     expect(contract.input.safeParse(wrong).success).toBe(false);
+  }
 });

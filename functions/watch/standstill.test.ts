@@ -1,11 +1,14 @@
 import { describe, expect, test } from 'vitest';
+import { moved, stillHead } from '../../chains/probe.ts';
 import { amber, reportOf, robin, run } from '../../test/support/core.ts';
 import { never, World } from '../../test/support/deps.ts';
-import { moved, stillHead } from '../../chains/probe.ts';
 import { assess } from '../failover/assess.ts';
 import { watch } from './watch.ts';
 
-/** A chain that stands still: the watch and Assess ask whether it waits for this validator, whatever the vantages can tell. */
+/**
+ * A chain that stands still: the watch and Assess ask whether it waits for this validator, whatever
+ * the vantages can tell.
+ */
 
 const halted = (change: (world: World) => void = () => undefined): World => {
   const world = new World();
@@ -29,7 +32,9 @@ describe('the watch', () => {
   test('starts a failover when the guard of the holder says that it does not sign', async () => {
     const world = halted(distressed('ValidatorDown: it is down.'));
     expect(await startedIn(world)).toHaveLength(1);
-    expect(JSON.stringify(world.inputs)).toContain('The guard of the recorded active says: ValidatorDown: it is down.');
+    expect(JSON.stringify(world.inputs)).toContain(
+      'The guard of the recorded active says: ValidatorDown: it is down.',
+    );
   });
   test('starts one when that guard is silent', async () => {
     expect(await startedIn(halted(silent))).toHaveLength(1);
@@ -46,11 +51,18 @@ describe('the watch', () => {
     const world = halted(silent);
     const deps = world.deps();
     const look: typeof deps.chains.look = async (config, _, before) =>
-      before === null ? moved(100, 100, true, 'It signed the last.') : stillHead(before, 100, config.policy.haltAfterMs);
+      before === null
+        ? moved(100, 100, true, 'It signed the last.')
+        : stillHead(before, 100, config.policy.haltAfterMs);
     const watchers = async (): Promise<void> => {
       for (let minute = 0; minute < 4; minute += 1) {
         const beganMs = world.clock.steadyMs();
-        await watch({}, { ...deps, chains: { ...deps.chains, look } }, never, () => 55_000 - (world.clock.steadyMs() - beganMs));
+        await watch(
+          {},
+          { ...deps, chains: { ...deps.chains, look } },
+          never,
+          () => 55_000 - (world.clock.steadyMs() - beganMs),
+        );
       }
     };
     await world.clock.run(watchers());
@@ -62,7 +74,12 @@ describe('Assess', () => {
   const operator = { kind: 'operator', by: robin, reason: 'It is dead.' } as const;
   const verdict = { kind: 'verdict', by: 'watch', reason: 'It is dead.' } as const;
   const asked = async (world: World, cause: typeof operator | typeof verdict) => {
-    const input = { validator: world.config.id, execution: run('one'), kind: 'failover', cause } as const;
+    const input = {
+      validator: world.config.id,
+      execution: run('one'),
+      kind: 'failover',
+      cause,
+    } as const;
     const found = await world.clock.run(assess(input, world.deps(), never, () => 100_000));
     return found.decision === 'refused' ? found.code : found.decision;
   };

@@ -19,26 +19,43 @@ const alarmed = (of: { id?: string; name?: string; value?: string; reason?: stri
     detail: {
       alarmName: of.name ?? 'baton-failover-hub-1',
       configuration: { metrics: [] },
-      state: { value: of.value ?? 'ALARM', timestamp: '2026-01-01T00:00:00.000+0000', ...(of.reason === '' ? {} : { reason: of.reason ?? reason }) },
+      state: {
+        value: of.value ?? 'ALARM',
+        timestamp: '2026-01-01T00:00:00.000+0000',
+        ...(of.reason === '' ? {} : { reason: of.reason ?? reason }),
+      },
       previousState: { value: 'OK' },
     },
   });
-const start = (world: World, event = alarmed()) => startOnAlarm(event, world.deps(), never, () => 10_000);
+const start = (world: World, event = alarmed()) =>
+  startOnAlarm(event, world.deps(), never, () => 10_000);
 
 test('an alarm starts an execution with its name and reason as the cause', async () => {
   const world = new World();
   const result = await start(world);
-  expect(result).toEqual({ execution: result.execution, sentence: `Started ${result.execution} because baton-failover-hub-1 rings.` });
+  expect(result).toEqual({
+    execution: result.execution,
+    sentence: `Started ${result.execution} because baton-failover-hub-1 rings.`,
+  });
   expect(result.execution).toMatch(/^hub-1\.t1\.alarm-[a-f0-9]{12}$/);
   expect(world.started).toEqual([result.execution]);
-  expect(world.inputs).toEqual([{ validator: 'hub-1', kind: 'failover', cause: { kind: 'alarm', by: 'baton-failover-hub-1', reason } }]);
+  expect(world.inputs).toEqual([
+    {
+      validator: 'hub-1',
+      kind: 'failover',
+      cause: { kind: 'alarm', by: 'baton-failover-hub-1', reason },
+    },
+  ]);
 });
 
 describe('one event', () => {
   test('delivered twice starts one execution', async () => {
     const world = new World();
     const first = await start(world);
-    expect(await start(world)).toEqual({ execution: first.execution, sentence: `This event has started ${first.execution} before.` });
+    expect(await start(world)).toEqual({
+      execution: first.execution,
+      sentence: `This event has started ${first.execution} before.`,
+    });
     expect(world.started).toEqual([first.execution]);
   });
   test.each([
@@ -48,7 +65,10 @@ describe('one event', () => {
     const world = new World();
     const first = await start(world);
     world.lease = { ...lease, claim: run(first.execution ?? '') };
-    expect(await start(world)).toEqual({ execution: first.execution, sentence: `This event has started ${first.execution} before.` });
+    expect(await start(world)).toEqual({
+      execution: first.execution,
+      sentence: `This event has started ${first.execution} before.`,
+    });
     expect(world.started).toEqual([first.execution]);
   });
   test('is not another: the next one starts its own', async () => {
@@ -59,11 +79,17 @@ describe('one event', () => {
   });
 });
 
-test.each(['OK', 'INSUFFICIENT_DATA'])('the state %s starts nothing, of whatever alarm', async (value) => {
-  const world = new World();
-  expect(await start(world, alarmed({ value, name: 'x' }))).toEqual({ execution: null, sentence: `The alarm x is ${value}: nothing to do.` });
-  expect(world.inputs).toEqual([]);
-});
+test.each(['OK', 'INSUFFICIENT_DATA'])(
+  'the state %s starts nothing, of whatever alarm',
+  async (value) => {
+    const world = new World();
+    expect(await start(world, alarmed({ value, name: 'x' }))).toEqual({
+      execution: null,
+      sentence: `The alarm x is ${value}: nothing to do.`,
+    });
+    expect(world.inputs).toEqual([]);
+  },
+);
 
 test.each([
   ['none', '', 'The alarm gave no reason.'],
@@ -76,34 +102,45 @@ test.each([
 });
 
 describe('nothing is started', () => {
-  test.each(['baton-failover-', 'baton-failover-Hub', 'other-failover-hub-1', 'hub-1', `baton-failover-${'x'.repeat(41)}`])(
-    'by the alarm %s, which names no validator',
-    async (name) => {
-      const world = new World();
-      await expect(start(world, alarmed({ name }))).rejects.toMatchObject({
-        code: 'ValidatorUnknown',
-        message: `the alarm ${name} names no validator`,
-        field: 'detail.alarmName',
-        fix: 'Name the alarm baton-failover- and then the validator, as baton status shows it.',
-      });
-      expect(world.inputs).toEqual([]);
-    },
-  );
+  test.each([
+    'baton-failover-',
+    'baton-failover-Hub',
+    'other-failover-hub-1',
+    'hub-1',
+    `baton-failover-${'x'.repeat(41)}`,
+  ])('by the alarm %s, which names no validator', async (name) => {
+    const world = new World();
+    await expect(start(world, alarmed({ name }))).rejects.toMatchObject({
+      code: 'ValidatorUnknown',
+      message: `the alarm ${name} names no validator`,
+      field: 'detail.alarmName',
+      fix: 'Name the alarm baton-failover- and then the validator, as baton status shows it.',
+    });
+    expect(world.inputs).toEqual([]);
+  });
   test('for a validator that is not configured, or not enrolled', async () => {
     const world = new World();
     world.lease = undefined;
-    await expect(start(world)).rejects.toMatchObject({ code: 'LeaseMissing', fix: 'baton apply validators.yaml' });
+    await expect(start(world)).rejects.toMatchObject({
+      code: 'LeaseMissing',
+      fix: 'baton apply validators.yaml',
+    });
     const deps = world.deps();
     deps.records.readConfig = async () => undefined;
-    await expect(startOnAlarm(alarmed(), deps, never, () => 1)).rejects.toMatchObject({ code: 'ValidatorUnknown' });
+    await expect(startOnAlarm(alarmed(), deps, never, () => 1)).rejects.toMatchObject({
+      code: 'ValidatorUnknown',
+    });
     expect(world.inputs).toEqual([]);
   });
-  test.each(['config', 'lease', 'workflow'])('without an answer (%s), which is an error: the event comes again', async (service) => {
-    const world = new World();
-    world.down.add(service);
-    await expect(start(world)).rejects.toMatchObject({ code: 'LeaseUnreachable' });
-    expect(world.started).toEqual([]);
-  });
+  test.each(['config', 'lease', 'workflow'])(
+    'without an answer (%s), which is an error: the event comes again',
+    async (service) => {
+      const world = new World();
+      world.down.add(service);
+      await expect(start(world)).rejects.toMatchObject({ code: 'LeaseUnreachable' });
+      expect(world.started).toEqual([]);
+    },
+  );
 });
 
 test('the policy is not judged here', async () => {
@@ -117,10 +154,17 @@ test('the policy is not judged here', async () => {
 });
 
 describe('an event', () => {
-  const handler = handlerOf({ name: 'StartOnAlarm', ...contract }, startOnAlarm, makersOf(new World().deps()));
-  const invoke = (event: unknown) => handler(event, { getRemainingTimeInMillis: () => 10_000 }, undefined as never);
+  const handler = handlerOf(
+    { name: 'StartOnAlarm', ...contract },
+    startOnAlarm,
+    makersOf(new World().deps()),
+  );
+  const invoke = (event: unknown) =>
+    handler(event, { getRemainingTimeInMillis: () => 10_000 }, undefined as never);
   test('as EventBridge sends it is taken', async () => {
-    expect(await invoke(alarmed())).toMatchObject({ sentence: expect.stringMatching(/^Started hub-1/) as string });
+    expect(await invoke(alarmed())).toMatchObject({
+      sentence: expect.stringMatching(/^Started hub-1/) as string,
+    });
   });
   test.each<[string, Record<string, unknown>]>([
     ['of another source', { source: 'my.own' }],
@@ -128,9 +172,15 @@ describe('an event', () => {
     ['without an id', { id: '' }],
     ['with an id without end', { id: 'x'.repeat(101) }],
     ['without a detail', { detail: {} }],
-    ['of a state that does not exist', { detail: { ...alarmed().detail, state: { value: 'RINGING' } } }],
+    [
+      'of a state that does not exist',
+      { detail: { ...alarmed().detail, state: { value: 'RINGING' } } },
+    ],
     ['of an alarm without a name', { detail: { ...alarmed().detail, alarmName: '' } }],
-    ['of an alarm whose name has no end', { detail: { ...alarmed().detail, alarmName: 'x'.repeat(256) } }],
+    [
+      'of an alarm whose name has no end',
+      { detail: { ...alarmed().detail, alarmName: 'x'.repeat(256) } },
+    ],
   ])('%s is refused', async (_, of) => {
     await expect(invoke({ ...alarmed(), ...of })).rejects.toMatchObject({ code: 'InputInvalid' });
   });

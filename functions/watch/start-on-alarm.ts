@@ -1,13 +1,13 @@
 import { createHash } from 'node:crypto';
 import { chainLabel } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
-import { validatorId, type ValidatorId } from '../../core/safety/ids.ts';
 import { failoverName } from '../../core/failover/execution-names.ts';
+import { validatorId, type ValidatorId } from '../../core/safety/ids.ts';
+import { needConfig } from '../../readers/validator.ts';
 import { startOnAlarm as contract } from '../contract.ts';
 import { handlerOf, type Task } from '../frame/handler.ts';
-import { needConfig } from '../../readers/validator.ts';
-import { startByItself, tellHeld } from './hourly-limit.ts';
 import * as make from '../frame/make.ts';
+import { startByItself, tellHeld } from './hourly-limit.ts';
 
 const longestReason = 1_000;
 
@@ -20,28 +20,59 @@ const validatorIn = (alarm: string, prefix: string): ValidatorId => {
   });
 };
 
-/** One event starts one execution, however often it is delivered. Whether anything may be moved, Assess decides. */
+/**
+ * One event starts one execution, however often it is delivered. Whether anything may be moved,
+ * Assess decides.
+ */
 export const startOnAlarm: Task<
   typeof contract,
   'clock' | 'randomHex' | 'records' | 'lease' | 'limits' | 'workflow' | 'notify' | 'alarmPrefix'
 > = async (input, deps, signal) => {
   const { alarmName, state } = input.detail;
-  if (state.value !== 'ALARM') return { execution: null, sentence: `The alarm ${alarmName} is ${state.value}: nothing to do.` };
+  if (state.value !== 'ALARM') {
+    return {
+      execution: null,
+      sentence: `The alarm ${alarmName} is ${state.value}: nothing to do.`,
+    };
+  }
   const { config } = await needConfig(deps, validatorIn(alarmName, deps.alarmPrefix), signal);
-  if (config.custody === 'gate')
-    return { execution: null, sentence: `${config.id} has custody gate: every member signs, so there is nothing to move.` };
+  if (config.custody === 'gate') {
+    return {
+      execution: null,
+      sentence: `${config.id} has custody gate: every member signs, so there is nothing to move.`,
+    };
+  }
   const lease = await deps.lease.read(config.id, signal);
-  if (!lease) throw new BatonError('LeaseMissing', `${config.id} has no lease`, { fix: 'baton apply validators.yaml' });
+  if (!lease) {
+    throw new BatonError('LeaseMissing', `${config.id} has no lease`, {
+      fix: 'baton apply validators.yaml',
+    });
+  }
   const episode = `alarm-${createHash('sha256').update(input.id).digest('hex').slice(0, 12)}`;
-  // It may be delivered again after its own execution has taken the next term, under which it would have another name.
-  if (lease.claim.endsWith(`.${episode}`)) return { execution: lease.claim, sentence: `This event has started ${lease.claim} before.` };
+  // It may be delivered again after its own execution has taken the next term, under which it would
+  // have another name.
+  if (lease.claim.endsWith(`.${episode}`)) {
+    return { execution: lease.claim, sentence: `This event has started ${lease.claim} before.` };
+  }
   const name = failoverName({ validator: config.id, term: lease.term, episode });
-  const reason = (state.reason ?? '').slice(0, longestReason).toWellFormed() || 'The alarm gave no reason.';
-  const how = await startByItself(deps, { config, name, cause: { kind: 'alarm', by: alarmName, reason } }, signal);
-  if (how === 'started') return { execution: name, sentence: `Started ${name} because ${alarmName} rings.` };
-  if (how === 'before' || how === 'later') return { execution: name, sentence: `This event has started ${name} before.` };
+  const reason =
+    (state.reason ?? '').slice(0, longestReason).toWellFormed() || 'The alarm gave no reason.';
+  const how = await startByItself(
+    deps,
+    { config, name, cause: { kind: 'alarm', by: alarmName, reason } },
+    signal,
+  );
+  if (how === 'started') {
+    return { execution: name, sentence: `Started ${name} because ${alarmName} rings.` };
+  }
+  if (how === 'before' || how === 'later') {
+    return { execution: name, sentence: `This event has started ${name} before.` };
+  }
   await tellHeld(deps, { held: how, config, seen: null }, signal);
-  const why = how.by === 'limit' ? `enough failovers of ${chainLabel(config.chain)} have started by themselves in this hour.` : how.sentence;
+  const why =
+    how.by === 'limit'
+      ? `enough failovers of ${chainLabel(config.chain)} have started by themselves in this hour.`
+      : how.sentence;
   return { execution: null, sentence: `${alarmName} rings, and ${config.id} is not moved: ${why}` };
 };
 

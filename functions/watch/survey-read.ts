@@ -1,8 +1,6 @@
-import type { WaitingRecord } from '../../core/safety/approval.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
-import type { NodeId, ValidatorId } from '../../core/safety/ids.ts';
-import { phases, type Lease } from '../../core/safety/lease.ts';
+import { longestWhat } from '../../core/failover/breaker.ts';
 import { holding, type Pause } from '../../core/failover/pause.ts';
 import {
   betweenLooksMs,
@@ -15,16 +13,21 @@ import {
   type Judgement,
   type ReportSnapshot,
 } from '../../core/fleet/survey.ts';
+import type { WaitingRecord } from '../../core/safety/approval.ts';
+import type { NodeId, ValidatorId } from '../../core/safety/ids.ts';
+import { phases, type Lease } from '../../core/safety/lease.ts';
 import type { DurationMs, EpochMs } from '../../core/safety/time.ts';
 import { verdictStates, type VerdictState } from '../../core/watch/verdict.ts';
-import { mapConcurrently } from '../../runtime/map-concurrently.ts';
-import type { Deps } from '../frame/deps.ts';
 import { quarantinedOf } from '../../readers/quarantine.ts';
 import { readReports } from '../../readers/reports.ts';
 import { isDriven } from '../../readers/validator.ts';
-import { longestWhat } from '../../core/failover/breaker.ts';
+import { mapConcurrently } from '../../runtime/map-concurrently.ts';
+import type { Deps } from '../frame/deps.ts';
 
-/** One validator as `survey` reads it. Nothing here rejects: one validator's trouble never stops the others. */
+/**
+ * One validator as `survey` reads it. Nothing here rejects: one validator's trouble never stops the
+ * others.
+ */
 
 /** Validators read concurrently. */
 export const mostAtOnce = 20;
@@ -62,23 +65,38 @@ const part = async <T>(trouble: ReadTrouble, read: Promise<T>): Promise<T | unde
   try {
     return await read;
   } catch (error) {
-    if (error instanceof BatonError && error.code === 'LeaseInvalid') trouble.broken ??= error.message;
-    else trouble.unseen = true;
+    if (error instanceof BatonError && error.code === 'LeaseInvalid') {
+      trouble.broken ??= error.message;
+    } else {
+      trouble.unseen = true;
+    }
     return undefined;
   }
 };
 
-export const nodesOf = ({ config }: Pick<Reading, 'config'>): readonly NodeId[] => config?.nodes.map(({ id }) => id) ?? [];
+export const nodesOf = ({ config }: Pick<Reading, 'config'>): readonly NodeId[] =>
+  config?.nodes.map(({ id }) => id) ?? [];
 
 /** Reads the reports of its nodes once more. */
-export const lookOnce = async (deps: Pick<Deps, 'records'>, reading: Reading, signal: AbortSignal): Promise<void> => {
-  const look = await part(reading.trouble, readReports(deps, reading.validator, nodesOf(reading), signal));
+export const lookOnce = async (
+  deps: Pick<Deps, 'records'>,
+  reading: Reading,
+  signal: AbortSignal,
+): Promise<void> => {
+  const look = await part(
+    reading.trouble,
+    readReports(deps, reading.validator, nodesOf(reading), signal),
+  );
   if (look) reading.looks.push(look);
 };
 
 export const readOne = async (
   deps: Pick<Deps, SurveyNeeds>,
-  of: { readonly validator: ValidatorId; readonly vantage: string; readonly before?: ReportSnapshot | undefined },
+  of: {
+    readonly validator: ValidatorId;
+    readonly vantage: string;
+    readonly before?: ReportSnapshot | undefined;
+  },
   signal: AbortSignal,
 ): Promise<Reading> => {
   const { validator } = of;
@@ -93,7 +111,9 @@ export const readOne = async (
   ]);
   // The fleet names it, so it was enrolled.
   const leased = found?.config.custody !== 'gate';
-  if (!trouble.unseen && (!found || (leased && !lease))) trouble.broken ??= found ? 'it has no lease' : 'it has no configuration';
+  if (!trouble.unseen && (!found || (leased && !lease))) {
+    trouble.broken ??= found ? 'it has no lease' : 'it has no configuration';
+  }
   const [driven, quarantined] = await Promise.all([
     lease && part(trouble, isDriven(deps, lease, signal)),
     part(trouble, quarantinedOf(deps, validator, nodesOf({ config: found?.config }), signal)),
@@ -117,25 +137,40 @@ export const readOne = async (
   return reading;
 };
 
-/** @returns readings in the order of the fleet, each with what the survey before saw, which is kept for the next. */
+/**
+ * @returns readings in the order of the fleet, each with what the survey before saw, which is kept
+ * for the next.
+ */
 export const readAll = (
   deps: Pick<Deps, SurveyNeeds | 'lastReports'>,
   { fleet, vantage }: { readonly fleet: readonly ValidatorId[]; readonly vantage: string },
   signal: AbortSignal,
 ): Promise<Reading[]> =>
   mapConcurrently(fleet, mostAtOnce, async (validator) => {
-    const one = await readOne(deps, { validator, vantage, before: deps.lastReports.before(validator, deps.clock.steadyMs()) }, signal);
+    const one = await readOne(
+      deps,
+      { validator, vantage, before: deps.lastReports.before(validator, deps.clock.steadyMs()) },
+      signal,
+    );
     const [first] = one.looks;
     if (first) deps.lastReports.keep(validator, first, deps.clock.steadyMs());
     return one;
   });
 
-const wantsLook = (one: Reading): boolean => one.looks.length > 0 && looksOn(nodesOf(one), one, one.config?.custody === 'gate');
+const wantsLook = (one: Reading): boolean =>
+  one.looks.length > 0 && looksOn(nodesOf(one), one, one.config?.custody === 'gate');
 
-/** Looks at the reports again and again, until each guard was seen to live, or no more than `spareMs` are left. */
+/**
+ * Looks at the reports again and again, until each guard was seen to live, or no more than
+ * `spareMs` are left.
+ */
 export const lookOn = async (
   deps: Pick<Deps, 'clock' | 'records'>,
-  of: { readonly readings: readonly Reading[]; readonly remainingMs: () => number; readonly spareMs: DurationMs },
+  of: {
+    readonly readings: readonly Reading[];
+    readonly remainingMs: () => number;
+    readonly spareMs: DurationMs;
+  },
   signal: AbortSignal,
 ): Promise<void> => {
   for (let look = 1; look < surveyLooks; look += 1) {
@@ -149,7 +184,9 @@ export const lookOn = async (
 /** What is to be known of it, or null when it was not seen, or not watched long enough to tell. */
 export const judgementOf = (one: Reading, nowMs: EpochMs): Judgement | null => {
   const { validator, paused, config, lease, before, looks, trouble } = one;
-  if (trouble.broken !== null) return judgeBroken({ validator, paused, why: trouble.broken, nodes: nodesOf(one), looks });
+  if (trouble.broken !== null) {
+    return judgeBroken({ validator, paused, why: trouble.broken, nodes: nodesOf(one), looks });
+  }
   if (trouble.unseen || !config || looks.length === 0 || isUnknown(nodesOf(one), one)) return null;
   if (config.custody === 'gate') return judgeMembers({ config, before, looks }, { paused });
   if (!lease) return null;
@@ -157,12 +194,17 @@ export const judgementOf = (one: Reading, nowMs: EpochMs): Judgement | null => {
 };
 
 /** The figures of one validator. */
-export const measureOne = (measure: Deps['measure'], { validator, lease, verdict, trouble }: Reading): void => {
+export const measureOne = (
+  measure: Deps['measure'],
+  { validator, lease, verdict, trouble }: Reading,
+): void => {
   if (!lease) return;
   measure.split('LeaseTerm', validator, lease.term);
   measure.split('LeasePhase', validator, phases.indexOf(lease.phase));
   // None stored means healthy; none read means nothing.
-  if (trouble.broken === null && !trouble.unseen) measure.split('Verdict', validator, verdictStates.indexOf(verdict));
+  if (trouble.broken === null && !trouble.unseen) {
+    measure.split('Verdict', validator, verdictStates.indexOf(verdict));
+  }
 };
 
 /** Freezes the fleet for each validator of which two nodes seem to sign. */
@@ -173,7 +215,13 @@ export const suspectTwo = async (
 ): Promise<void> => {
   for (const { validator, signers } of judged) {
     if (signers.length < 2) continue;
-    const what = `${signers.join(', ')} said in ${surveyLooks} looks that they sign.`.slice(0, longestWhat);
-    await records.suspect({ kind: 'two-signers', validator, what, by: 'survey', atMs: clock.epochMs() }, signal);
+    const what = `${signers.join(', ')} said in ${surveyLooks} looks that they sign.`.slice(
+      0,
+      longestWhat,
+    );
+    await records.suspect(
+      { kind: 'two-signers', validator, what, by: 'survey', atMs: clock.epochMs() },
+      signal,
+    );
   }
 };

@@ -1,13 +1,13 @@
 import { BatonError } from '../../core/errors.ts';
 import { fenceTotals, type FencesSeen } from '../../core/fleet/fence-test.ts';
+import { daysSince, neverDays } from '../../core/fleet/survey.ts';
 import { mapConcurrently } from '../../runtime/map-concurrently.ts';
 import type { Deps } from '../frame/deps.ts';
 import { mostAtOnce, type Reading } from './survey-read.ts';
-import { daysSince, neverDays } from '../../core/fleet/survey.ts';
 
 /**
- * A record that a hand has broken is of no test. When one gives no answer, there are no figures of any: the alarm rings when they stay away. What is
- * not enrolled has nothing to fence.
+ * A record that a hand has broken is of no test. When one gives no answer, there are no figures of
+ * any: the alarm rings when they stay away. What is not enrolled has nothing to fence.
  */
 export const measureFences = async (
   deps: Pick<Deps, 'fenceTests' | 'measure' | 'clock'>,
@@ -32,14 +32,27 @@ export const measureFences = async (
 const hourMs = 3_600_000;
 const mostHours = 9_999;
 
-/** How old the last acknowledged alert test is. An item that a hand has broken acknowledges nothing. */
-export const alertTestOf = async ({ alertTests, clock }: Pick<Deps, 'alertTests' | 'clock'>, signal: AbortSignal) => {
+/**
+ * How old the last acknowledged alert test is. An item that a hand has broken acknowledges nothing.
+ */
+export const alertTestOf = async (
+  { alertTests, clock }: Pick<Deps, 'alertTests' | 'clock'>,
+  signal: AbortSignal,
+) => {
   const found = await alertTests.read(signal).catch((error: unknown) => {
     if (error instanceof BatonError && error.code === 'LeaseInvalid') return undefined;
     throw error;
   });
   const nowMs = clock.epochMs();
-  const ageDays = found?.acknowledged ? Math.min(neverDays, daysSince(found.acknowledged.atMs, nowMs)) : neverDays;
+  const ageDays = found?.acknowledged
+    ? Math.min(neverDays, daysSince(found.acknowledged.atMs, nowMs))
+    : neverDays;
   const sinceMs = found?.unansweredSinceMs;
-  return { ageDays, unansweredHours: sinceMs === undefined ? 0 : Math.min(mostHours, Math.max(0, Math.floor((nowMs - sinceMs) / hourMs))) };
+  return {
+    ageDays,
+    unansweredHours:
+      sinceMs === undefined
+        ? 0
+        : Math.min(mostHours, Math.max(0, Math.floor((nowMs - sinceMs) / hourMs))),
+  };
 };

@@ -1,24 +1,33 @@
 import { describe, expect, test } from 'vitest';
-import { birch, fencing, leaseOf, reportOf } from '../../test/support/core.ts';
-import { figureOf, fleetOf, look, wellWorld } from '../../test/support/survey.ts';
 import { BatonError } from '../../core/errors.ts';
 import { durationMs } from '../../core/safety/time.ts';
+import { birch, fencing, leaseOf, reportOf } from '../../test/support/core.ts';
+import { figureOf, fleetOf, look, wellWorld } from '../../test/support/survey.ts';
 import type { Deps } from '../frame/deps.ts';
 
 describe('trouble', () => {
-  test.each(['config', 'pause', 'history', 'watch', 'approvals', 'reports'])('an item (%s) that cannot be used needs a person', async (service) => {
-    const world = wellWorld();
-    world.broken.add(service);
-    expect((await look(world)).sentence).toContain(`Needs a person: hub-1 (${service} cannot be read)`);
-    expect([figureOf(world, 'NeedsPerson'), figureOf(world, 'SurveyDone')]).toEqual([1, 1]);
-  });
+  test.each(['config', 'pause', 'history', 'watch', 'approvals', 'reports'])(
+    'an item (%s) that cannot be used needs a person',
+    async (service) => {
+      const world = wellWorld();
+      world.broken.add(service);
+      expect((await look(world)).sentence).toContain(
+        `Needs a person: hub-1 (${service} cannot be read)`,
+      );
+      expect([figureOf(world, 'NeedsPerson'), figureOf(world, 'SurveyDone')]).toEqual([1, 1]);
+    },
+  );
   test.each(['config', 'pause', 'lease', 'history', 'watch', 'approvals', 'reports'])(
     'no answer (%s) is no finding, and the survey is not done',
     async (service) => {
       const world = wellWorld();
       world.down.add(service);
-      expect((await look(world)).sentence).toBe('Looked at 0 of 1 validators. Could not be looked at: hub-1.');
-      expect(['NeedsPerson', 'SurveyDone', 'Validators'].map((name) => figureOf(world, name))).toEqual([0, 0, 1]);
+      expect((await look(world)).sentence).toBe(
+        'Looked at 0 of 1 validators. Could not be looked at: hub-1.',
+      );
+      expect(
+        ['NeedsPerson', 'SurveyDone', 'Validators'].map((name) => figureOf(world, name)),
+      ).toEqual([0, 0, 1]);
     },
   );
   test('no answer of the workflow leaves open whether an execution has ended', async () => {
@@ -32,7 +41,11 @@ describe('trouble', () => {
     expect(world.measured.figures).toContain('SurveyDone 1');
   });
   test.each<[string, (deps: Deps) => Deps, string]>([
-    ['lease', (deps) => ({ ...deps, lease: { ...deps.lease, read: async () => undefined } }), 'it has no lease'],
+    [
+      'lease',
+      (deps) => ({ ...deps, lease: { ...deps.lease, read: async () => undefined } }),
+      'it has no lease',
+    ],
     [
       'configuration',
       (deps) => {
@@ -45,13 +58,19 @@ describe('trouble', () => {
       'lease that can be read',
       (deps) => ({
         ...deps,
-        lease: { ...deps.lease, read: () => Promise.reject(new BatonError('LeaseInvalid', 'lease#hub-1: term is 0', { fix: 'x' })) },
+        lease: {
+          ...deps.lease,
+          read: () =>
+            Promise.reject(new BatonError('LeaseInvalid', 'lease#hub-1: term is 0', { fix: 'x' })),
+        },
       }),
       'lease#hub-1: term is 0',
     ],
   ])('a validator without a %s needs a person', async (_, change, why) => {
     const world = wellWorld();
-    expect((await look(world, change(world.deps()))).sentence).toContain(`Needs a person: hub-1 (${why}).`);
+    expect((await look(world, change(world.deps()))).sentence).toContain(
+      `Needs a person: hub-1 (${why}).`,
+    );
     expect(figureOf(world, 'NeedsPerson')).toBe(1);
   });
   test('a lease that cannot be read does not hide two signers', async () => {
@@ -72,7 +91,10 @@ describe('trouble', () => {
     const world = wellWorld();
     world[how].add('watch');
     await look(world);
-    expect(world.measured.figures.filter((one) => one.includes('/'))).toEqual(['LeaseTerm/hub-1 1', 'LeasePhase/hub-1 0']);
+    expect(world.measured.figures.filter((one) => one.includes('/'))).toEqual([
+      'LeaseTerm/hub-1 1',
+      'LeasePhase/hub-1 0',
+    ]);
   });
   test('with the lease leaves out what is in it', async () => {
     const world = wellWorld();
@@ -85,13 +107,16 @@ describe('trouble', () => {
     const deps = fleetOf(world, 30);
     const readPause = deps.records.readPause.bind(deps.records);
     deps.records.readPause = async (id) => {
-      if (id === 'hub-3') throw new BatonError('LeaseInvalid', 'pause#hub-3: by is 5', { fix: 'x' });
+      if (id === 'hub-3') {
+        throw new BatonError('LeaseInvalid', 'pause#hub-3: by is 5', { fix: 'x' });
+      }
       if (id === 'hub-4') throw new Error('socket hang up');
       return readPause(id);
     };
     expect(await look(world, deps)).toEqual({
       validators: 30,
-      sentence: 'Looked at 29 of 30 validators. Needs a person: hub-3 (pause#hub-3: by is 5). Could not be looked at: hub-4.',
+      sentence:
+        'Looked at 29 of 30 validators. Needs a person: hub-3 (pause#hub-3: by is 5). Could not be looked at: hub-4.',
     });
   });
   test('with the alert test: a broken item tests nothing, no answer is an error', async () => {
@@ -124,14 +149,23 @@ describe('a large fleet', () => {
       now -= 1;
       return undefined;
     };
-    expect(await look(world, deps)).toEqual({ validators: 75, sentence: 'Looked at 75 of 75 validators.' });
+    expect(await look(world, deps)).toEqual({
+      validators: 75,
+      sentence: 'Looked at 75 of 75 validators.',
+    });
     expect(most).toBe(20);
     const terms = world.measured.figures.filter((one) => one.startsWith('LeaseTerm/'));
-    expect([terms.length, terms[0], terms[49]]).toEqual([50, 'LeaseTerm/hub-0 1', 'LeaseTerm/hub-49 1']);
+    expect([terms.length, terms[0], terms[49]]).toEqual([
+      50,
+      'LeaseTerm/hub-0 1',
+      'LeaseTerm/hub-49 1',
+    ]);
   });
   test('for which there is no time is said not to have been seen', async () => {
     const world = wellWorld();
-    expect((await look(world, world.deps(), () => 9_999)).sentence).toBe('Looked at 0 of 1 validators. Could not be looked at: hub-1.');
+    expect((await look(world, world.deps(), () => 9_999)).sentence).toBe(
+      'Looked at 0 of 1 validators. Could not be looked at: hub-1.',
+    );
     expect(world.clock.steadyMs()).toBe(0);
   });
   test('is watched no longer than there is time; of whom too little was seen, nothing is told', async () => {

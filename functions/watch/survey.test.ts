@@ -1,8 +1,18 @@
 import { describe, expect, test } from 'vitest';
-import { amber, birch, fencing, leaseOf, recordOf, reportOf, robin, run, t } from '../../test/support/core.ts';
+import { durationMs } from '../../core/safety/time.ts';
+import {
+  amber,
+  birch,
+  fencing,
+  leaseOf,
+  recordOf,
+  reportOf,
+  robin,
+  run,
+  t,
+} from '../../test/support/core.ts';
 import { makersOf, never, type World } from '../../test/support/deps.ts';
 import { figureOf, look, remaining, wellWorld } from '../../test/support/survey.ts';
-import { durationMs } from '../../core/safety/time.ts';
 import * as contract from '../contract.ts';
 import { fenceTest } from '../drills/fence-test.ts';
 import type { Deps } from '../frame/deps.ts';
@@ -40,7 +50,11 @@ test('a fleet that is well is measured in full', async () => {
 });
 
 describe('the second survey of a process', () => {
-  const twice = async (world: World, restMs: number, between: () => void = () => undefined): Promise<number> => {
+  const twice = async (
+    world: World,
+    restMs: number,
+    between: () => void = () => undefined,
+  ): Promise<number> => {
     const deps = world.deps();
     await look(world, deps);
     between();
@@ -53,7 +67,9 @@ describe('the second survey of a process', () => {
   test('waits for nobody: who has reported since the first one lives', async () => {
     const world = wellWorld();
     expect(await twice(world, 48_000)).toBe(0);
-    expect(['SurveyDone', 'GuardsSilent', 'StandbysNotReady'].map((name) => figureOf(world, name))).toEqual([1, 0, 0]);
+    expect(
+      ['SurveyDone', 'GuardsSilent', 'StandbysNotReady'].map((name) => figureOf(world, name)),
+    ).toEqual([1, 0, 0]);
   });
   test('waits for nobody who has not, either', async () => {
     const world = wellWorld();
@@ -67,7 +83,9 @@ describe('the second survey of a process', () => {
   });
   test('looks four times when two nodes sign', async () => {
     const world = wellWorld();
-    expect(await twice(world, 48_000, () => world.reports.set(birch, reportOf({ node: birch })))).toBe(36_000);
+    expect(
+      await twice(world, 48_000, () => world.reports.set(birch, reportOf({ node: birch }))),
+    ).toBe(36_000);
     expect(figureOf(world, 'TwoSigners')).toBe(1);
   });
 });
@@ -76,7 +94,10 @@ test('an empty fleet is looked at, too', async () => {
   const world = wellWorld();
   const deps = world.deps();
   deps.records.readFleet = async () => [];
-  expect(await look(world, deps)).toEqual({ validators: 0, sentence: 'Looked at 0 of 0 validators.' });
+  expect(await look(world, deps)).toEqual({
+    validators: 0,
+    sentence: 'Looked at 0 of 0 validators.',
+  });
   expect(figureOf(world, 'SurveyDone')).toBe(1);
   expect(world.clock.steadyMs()).toBe(0);
 });
@@ -89,21 +110,27 @@ describe('what a person should know', () => {
     expect((await look(world)).sentence).toBe(
       `Looked at 1 of 1 validators. Guards silent: hub-1 (${birch}). Guard not armed: hub-1. No standby ready: hub-1.`,
     );
-    expect(['GuardsSilent', 'GuardsUnarmed', 'StandbysNotReady'].map((name) => figureOf(world, name))).toEqual([1, 1, 1]);
+    expect(
+      ['GuardsSilent', 'GuardsUnarmed', 'StandbysNotReady'].map((name) => figureOf(world, name)),
+    ).toEqual([1, 1, 1]);
     // It was looked for as long as it takes.
     expect(world.clock.steadyMs()).toBe(36_000);
   });
   test('two nodes that sign', async () => {
     const world = wellWorld();
     world.reports.set(birch, reportOf({ node: birch }));
-    expect((await look(world)).sentence).toContain(`Two signers suspected: hub-1 (${amber}, ${birch}).`);
+    expect((await look(world)).sentence).toContain(
+      `Two signers suspected: hub-1 (${amber}, ${birch}).`,
+    );
     expect(figureOf(world, 'TwoSigners')).toBe(1);
   });
   test('a hand-over while it looks is none', async () => {
     const world = wellWorld();
     world.reports.set(birch, reportOf({ node: birch }));
     const work = look(world);
-    await world.clock.sleep(durationMs(7_000)).then(() => world.reports.set(amber, reportOf({ signing: false })));
+    await world.clock
+      .sleep(durationMs(7_000))
+      .then(() => world.reports.set(amber, reportOf({ signing: false })));
     await work;
     expect(figureOf(world, 'TwoSigners')).toBe(0);
   });
@@ -129,7 +156,10 @@ describe('what a person should know', () => {
   test('an approval that waits, from when it was asked for', async () => {
     const world = wellWorld();
     const nowMs = world.clock.epochMs();
-    world.approvals.set('a', recordOf({ createdAtMs: nowMs - 55_000, expiresAtMs: nowMs + 600_000 }));
+    world.approvals.set(
+      'a',
+      recordOf({ createdAtMs: nowMs - 55_000, expiresAtMs: nowMs + 600_000 }),
+    );
     expect((await look(world)).sentence).toContain('Waiting for a person: hub-1 (67 s).');
     expect(figureOf(world, 'ApprovalWaitingSeconds')).toBe(67);
   });
@@ -137,16 +167,30 @@ describe('what a person should know', () => {
     const world = wellWorld();
     const agoMs = world.clock.epochMs() - 12 * dayMs;
     world.history = [{ execution: 'one', atMs: agoMs }];
-    world.alertTest = { code: 'ffffffff', sentAtMs: agoMs, by: robin, acknowledged: { code: '0123abcd', atMs: agoMs - dayMs, by: robin } };
+    world.alertTest = {
+      code: 'ffffffff',
+      sentAtMs: agoMs,
+      by: robin,
+      acknowledged: { code: '0123abcd', atMs: agoMs - dayMs, by: robin },
+    };
     await look(world);
-    expect([figureOf(world, 'DrillAgeDays'), figureOf(world, 'AlertTestAgeDays')]).toEqual([12, 13]);
+    expect([figureOf(world, 'DrillAgeDays'), figureOf(world, 'AlertTestAgeDays')]).toEqual([
+      12, 13,
+    ]);
     const none = wellWorld();
     none.history = [];
     none.alertTest = { code: 'ffffffff', sentAtMs: agoMs, by: robin };
     await look(none);
-    expect([figureOf(none, 'DrillAgeDays'), figureOf(none, 'AlertTestAgeDays')]).toEqual([9_999, 9_999]);
+    expect([figureOf(none, 'DrillAgeDays'), figureOf(none, 'AlertTestAgeDays')]).toEqual([
+      9_999, 9_999,
+    ]);
     const ancient = wellWorld();
-    ancient.alertTest = { code: 'ffffffff', sentAtMs: 0, by: robin, acknowledged: { code: 'ffffffff', atMs: 0, by: robin } };
+    ancient.alertTest = {
+      code: 'ffffffff',
+      sentAtMs: 0,
+      by: robin,
+      acknowledged: { code: 'ffffffff', atMs: 0, by: robin },
+    };
     await look(ancient);
     expect(figureOf(ancient, 'AlertTestAgeDays')).toBe(9_999);
   });
@@ -160,9 +204,19 @@ describe('what a person should know', () => {
     const world = wellWorld();
     const nowMs = world.clock.epochMs();
     expect(world.alertTest).toBeDefined();
-    if (world.alertTest) world.alertTest = { ...world.alertTest, code: 'ffffffff', sentAtMs: nowMs, unansweredSinceMs: nowMs - hours * 3_600_000 };
+    if (world.alertTest) {
+      world.alertTest = {
+        ...world.alertTest,
+        code: 'ffffffff',
+        sentAtMs: nowMs,
+        unansweredSinceMs: nowMs - hours * 3_600_000,
+      };
+    }
     await look(world);
-    expect([figureOf(world, 'AlertTestUnansweredHours'), figureOf(world, 'AlertTestAgeDays')]).toEqual([figure, 0]);
+    expect([
+      figureOf(world, 'AlertTestUnansweredHours'),
+      figureOf(world, 'AlertTestAgeDays'),
+    ]).toEqual([figure, 0]);
   });
   test('an alert test that was answered waits for nobody', async () => {
     const world = wellWorld();
@@ -217,16 +271,34 @@ test('it reads no task token', async () => {
   const world = wellWorld();
   const deps = world.deps();
   const { waiting } = deps.approvals as unknown as { waiting: () => Promise<undefined> };
-  expect(await look(world, { ...deps, approvals: { waiting } as unknown as Deps['approvals'] })).toMatchObject({ validators: 1 });
+  expect(
+    await look(world, { ...deps, approvals: { waiting } as unknown as Deps['approvals'] }),
+  ).toMatchObject({ validators: 1 });
   expect(figureOf(world, 'SurveyDone')).toBe(1);
 });
 
 test('it changes nothing', async () => {
   const world = wellWorld();
   world.lease = fencing({ claim: run('one') });
-  const before = JSON.stringify([world.lease, [...world.reports], world.history, world.started, world.notices, world.sent]);
+  const before = JSON.stringify([
+    world.lease,
+    [...world.reports],
+    world.history,
+    world.started,
+    world.notices,
+    world.sent,
+  ]);
   await look(world);
-  expect(JSON.stringify([world.lease, [...world.reports], world.history, world.started, world.notices, world.sent])).toBe(before);
+  expect(
+    JSON.stringify([
+      world.lease,
+      [...world.reports],
+      world.history,
+      world.started,
+      world.notices,
+      world.sent,
+    ]),
+  ).toBe(before);
 });
 
 test('the schedule’s event is taken, and a vantage without end is not', async () => {
@@ -234,9 +306,14 @@ test('the schedule’s event is taken, and a vantage without end is not', async 
   const handler = handlerOf({ name: 'Survey', ...contract.survey }, survey, makersOf(world.deps()));
   const context = { getRemainingTimeInMillis: remaining } as never;
   const invoked = Promise.resolve(handler({}, context, undefined as never)) as Promise<unknown>;
-  expect(await world.clock.run(invoked)).toEqual({ validators: 1, sentence: 'Looked at 1 of 1 validators.' });
+  expect(await world.clock.run(invoked)).toEqual({
+    validators: 1,
+    sentence: 'Looked at 1 of 1 validators.',
+  });
   expect(world.measured.figures.filter((one) => /^(Done|StepMs)/.test(one))).toEqual([]);
-  await expect(handler({ vantage: 'x'.repeat(41) }, context, undefined as never)).rejects.toMatchObject({ code: 'InputInvalid' });
+  await expect(
+    handler({ vantage: 'x'.repeat(41) }, context, undefined as never),
+  ).rejects.toMatchObject({ code: 'InputInvalid' });
 });
 
 describe('the fences', () => {
@@ -244,7 +321,10 @@ describe('the fences', () => {
     const deps = world.deps();
     await world.clock.run(fenceTest({}, deps, never, () => 500_000));
   };
-  const figures = (world: World) => [figureOf(world, 'FencesFailed'), figureOf(world, 'FenceTestAgeHours')];
+  const figures = (world: World) => [
+    figureOf(world, 'FencesFailed'),
+    figureOf(world, 'FenceTestAgeHours'),
+  ];
   test('of which no test is known are old for ever', async () => {
     const world = wellWorld();
     await look(world);

@@ -1,12 +1,19 @@
 import { sentenceOf, totalsOf, type Totals } from '../../core/fleet/survey-totals.ts';
 import { durationMs } from '../../core/safety/time.ts';
-import { survey as contract } from '../contract.ts';
-import { alertTestOf, measureFences } from './survey-tests.ts';
 import { frozenNow } from '../../readers/breaker.ts';
-import { suspectTwo, judgementOf, lookOn, measureOne, readAll, type SurveyNeeds } from './survey-read.ts';
-import { handlerOf, type Task } from '../frame/handler.ts';
 import { LastReports } from '../between-calls/last-reports.ts';
+import { survey as contract } from '../contract.ts';
+import { handlerOf, type Task } from '../frame/handler.ts';
 import * as make from '../frame/make.ts';
+import {
+  suspectTwo,
+  judgementOf,
+  lookOn,
+  measureOne,
+  readAll,
+  type SurveyNeeds,
+} from './survey-read.ts';
+import { alertTestOf, measureFences } from './survey-tests.ts';
 
 /** Time kept free after the last look. */
 const spareMs = durationMs(5_000);
@@ -15,12 +22,19 @@ const spareMs = durationMs(5_000);
 const seenHere = new LastReports();
 
 /**
- * Once a minute: reads what stands in the table, sees whose guard has reported since the minute before, and says what a person should know. Two
- * signers freeze the fleet; it changes nothing else.
+ * Once a minute: reads what stands in the table, sees whose guard has reported since the minute
+ * before, and says what a person should know. Two signers freeze the fleet; it changes nothing
+ * else.
  */
 export const survey: Task<
   typeof contract,
-  SurveyNeeds | 'measure' | 'tableCheck' | 'alertTests' | 'fenceTests' | 'validatorsMeasured' | 'lastReports'
+  | SurveyNeeds
+  | 'measure'
+  | 'tableCheck'
+  | 'alertTests'
+  | 'fenceTests'
+  | 'validatorsMeasured'
+  | 'lastReports'
 > = async (input, deps, signal, remainingMs) => {
   const { clock, measure, records } = deps;
   const [fleet, tested, table, frozen] = await Promise.all([
@@ -37,10 +51,15 @@ export const survey: Task<
   const whole = {
     unseen: fleet.filter((_, index) => judged[index] === null),
     alertTestAgeDays: tested.ageDays,
-    table: table.next === undefined ? table : { ...table, sentence: `${table.sentence} Next: ${table.next}.` },
+    table:
+      table.next === undefined
+        ? table
+        : { ...table, sentence: `${table.sentence} Next: ${table.next}.` },
     frozen: frozen?.sentence ?? null,
   };
-  for (const [name, value] of Object.entries(totalsOf(seen, whole))) measure.add(name as keyof Totals, value as number);
+  for (const [name, value] of Object.entries(totalsOf(seen, whole))) {
+    measure.add(name as keyof Totals, value as number);
+  }
   measure.add('AlertTestUnansweredHours', tested.unansweredHours);
   await measureFences(deps, readings, signal);
   for (const one of readings.slice(0, deps.validatorsMeasured)) measureOne(measure, one);

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import type { Chains } from '../../chains/index.ts';
-import { durationMs } from '../../core/safety/time.ts';
-import { validatorId } from '../../core/safety/ids.ts';
 import { hashOf } from '../../core/canonical.ts';
+import { validatorId } from '../../core/safety/ids.ts';
+import { durationMs } from '../../core/safety/time.ts';
 import { configOf } from '../../test/support/core.ts';
 import { never, World } from '../../test/support/deps.ts';
 import { watch } from './watch.ts';
@@ -37,7 +37,9 @@ const slowWorld = (slow: ReadonlySet<string>, takesMs: number) => {
 
 test('who is slow is looked at less often, and delays nobody', async () => {
   const { world, deps, looked } = slowWorld(new Set(['v-3', 'v-7']), 12_000);
-  const { rounds } = await world.clock.run(watch({}, deps, never, () => 72_000 - world.clock.steadyMs()));
+  const { rounds } = await world.clock.run(
+    watch({}, deps, never, () => 72_000 - world.clock.steadyMs()),
+  );
   expect(rounds).toBe(13);
   // Two vantages each.
   expect(looked.get('v-0')).toBe(26);
@@ -65,7 +67,10 @@ test('a look that ends after the watch does has no effect', async () => {
   expect(watching.all()).toMatchObject([{ unseen: true }]);
 });
 
-/** A validator that fails, and how often its failover was asked for; the first so many times in vain. */
+/**
+ * A validator that fails, and how often its failover was asked for; the first so many times in
+ * vain.
+ */
 const failing = async (inVain = 0) => {
   const world = new World();
   world.observe = () => 'failing';
@@ -77,7 +82,9 @@ const failing = async (inVain = 0) => {
     if (asked <= inVain) throw new Error('throttled');
     return start(of, signal);
   };
-  const { started } = await world.clock.run(watch({}, deps, never, () => 60_000 - world.clock.steadyMs()));
+  const { started } = await world.clock.run(
+    watch({}, deps, never, () => 60_000 - world.clock.steadyMs()),
+  );
   return { asked, started };
 };
 
@@ -100,7 +107,9 @@ test('a state that stays is written until its samples no longer change', async (
     writes += 1;
     return writeWatch(...of);
   };
-  const { rounds } = await world.clock.run(watch({}, deps, never, () => 120_000 - world.clock.steadyMs()));
+  const { rounds } = await world.clock.run(
+    watch({}, deps, never, () => 120_000 - world.clock.steadyMs()),
+  );
   expect(rounds).toBe(22);
   expect(writes).toBe(6);
 });

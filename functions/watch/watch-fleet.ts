@@ -4,7 +4,10 @@ import type { DurationMs } from '../../core/safety/time.ts';
 import type { Deps } from '../frame/deps.ts';
 import { resume, unwatched, watchOne, type Watched, type WatchNeeds } from './watch-round.ts';
 
-/** All validators of one watcher, round after round. None waits for another: whose look takes longer than a round is left out of the next. */
+/**
+ * All validators of one watcher, round after round. None waits for another: whose look takes longer
+ * than a round is left out of the next.
+ */
 export class Watching {
   readonly started: ExecutionName[] = [];
   readonly #deps: Pick<Deps, WatchNeeds>;
@@ -22,14 +25,18 @@ export class Watching {
   }
 
   /**
-   * Ends when all have been looked at, and after `mostMs` at the latest. Then those that have not ended go on beside the next.
-   * @param fleet those that this watcher looks at now; what it knew of another is forgotten, for somebody else looks at it.
+   * Ends when all have been looked at, and after `mostMs` at the latest. Then those that have not
+   * ended go on beside the next.
+   * @param fleet those that this watcher looks at now; what it knew of another is forgotten, for
+   * somebody else looks at it.
    */
   async round(fleet: readonly ValidatorId[], mostMs: DurationMs): Promise<void> {
     const round = new RoundCache();
     this.#fleet = fleet;
     const wanted = new Set(fleet);
-    for (const validator of this.#known.keys()) if (!wanted.has(validator)) this.#known.delete(validator);
+    for (const validator of this.#known.keys()) {
+      if (!wanted.has(validator)) this.#known.delete(validator);
+    }
     for (const validator of fleet) {
       if (this.#busy.has(validator)) continue;
       this.#busy.set(
@@ -45,7 +52,9 @@ export class Watching {
 
   /** What is known of each. */
   all(): Watched[] {
-    return this.#fleet.map((validator) => this.#known.get(validator) ?? { ...unwatched, unseen: true });
+    return this.#fleet.map(
+      (validator) => this.#known.get(validator) ?? { ...unwatched, unseen: true },
+    );
   }
 
   /** Nothing that is still under way has an effect after this. */
@@ -58,8 +67,13 @@ export class Watching {
   async #look(validator: ValidatorId, round: RoundCache): Promise<void> {
     const vantage = this.#vantage;
     try {
-      const before = this.#known.get(validator) ?? (await resume(this.#deps, validator, vantage, this.#signal));
-      const { after, started } = await watchOne(this.#deps, { validator, vantage, before, round }, this.#signal);
+      const before =
+        this.#known.get(validator) ?? (await resume(this.#deps, validator, vantage, this.#signal));
+      const { after, started } = await watchOne(
+        this.#deps,
+        { validator, vantage, before, round },
+        this.#signal,
+      );
       this.#known.set(validator, after);
       if (started) this.started.push(started);
     } catch {

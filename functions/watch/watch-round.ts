@@ -1,22 +1,30 @@
-import type { RoundCache } from '../../chains/index.ts';
-import { longestWhat } from '../../core/failover/breaker.ts';
 import type { WatchRecord } from '../../aws/records.ts';
-import type { Lease } from '../../core/safety/lease.ts';
+import type { RoundCache } from '../../chains/index.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
-import type { ExecutionName, ValidatorId } from '../../core/safety/ids.ts';
+import { longestWhat } from '../../core/failover/breaker.ts';
 import { failoverName } from '../../core/failover/execution-names.ts';
 import { holding } from '../../core/failover/pause.ts';
 import { alertMs } from '../../core/guard/pace.ts';
+import type { ExecutionName, ValidatorId } from '../../core/safety/ids.ts';
+import type { Lease } from '../../core/safety/lease.ts';
 import { durationMs, elapsedMs, type SteadyMs } from '../../core/safety/time.ts';
-import { verdict, verdictStates, type Sample, type VerdictState } from '../../core/watch/verdict.ts';
+import {
+  verdict,
+  verdictStates,
+  type Sample,
+  type VerdictState,
+} from '../../core/watch/verdict.ts';
+import type { Memories } from '../between-calls/last-heads.ts';
 import type { Deps } from '../frame/deps.ts';
 import { startByItself, type HeldBackBy } from './hourly-limit.ts';
-import { probeAll } from './probe-vantages.ts';
-import type { Memories } from '../between-calls/last-heads.ts';
 import { page } from './page-people.ts';
+import { probeAll } from './probe-vantages.ts';
 import { seeHolder, wordOf, type HolderSeen } from './standstill.ts';
 
-/** One validator in one round of `watch`: look, judge, and start a failover when the verdict says so. */
+/**
+ * One validator in one round of `watch`: look, judge, and start a failover when the verdict says
+ * so.
+ */
 
 /** What a watcher remembers of one validator between its rounds. */
 export interface Watched {
@@ -32,7 +40,9 @@ export interface Watched {
   readonly paused: boolean;
   /** The last look at it failed as a whole: nothing is known of it, whatever its state was. */
   readonly unseen: boolean;
-  /** The execution that was asked for last: whoever asks for it again is only told that it is there. */
+  /**
+   * The execution that was asked for last: whoever asks for it again is only told that it is there.
+   */
   readonly asked: ExecutionName | null;
   /** What kept its failover from starting in the last round; null when nothing did. */
   readonly held: HeldBackBy | null;
@@ -63,11 +73,21 @@ export const unwatched: Watched = {
   kept: null,
 };
 
-/** How long a configuration is looked by while all is well: a change of it is followed after this time at the latest. */
+/**
+ * How long a configuration is looked by while all is well: a change of it is followed after this
+ * time at the latest.
+ */
 const keptMs = durationMs(55_000);
 
-/** What is not well is judged by what is configured now. Assess and TakeTerm read it for themselves. */
-const configOf = async ({ records, clock }: Pick<Deps, 'records' | 'clock'>, validator: ValidatorId, before: Watched, signal: AbortSignal) => {
+/**
+ * What is not well is judged by what is configured now. Assess and TakeTerm read it for themselves.
+ */
+const configOf = async (
+  { records, clock }: Pick<Deps, 'records' | 'clock'>,
+  validator: ValidatorId,
+  before: Watched,
+  signal: AbortSignal,
+) => {
   const nowMs = clock.steadyMs();
   const { kept, state } = before;
   if (kept !== null && state === 'healthy' && elapsedMs(kept.atMs, nowMs) < keptMs) return kept;
@@ -79,22 +99,50 @@ const configOf = async ({ records, clock }: Pick<Deps, 'records' | 'clock'>, val
 const callEveryMs = durationMs(alertMs / 2);
 /** Rounds in a row without a view until people are told. */
 const blindRounds = 6;
-/** As many samples as anything is judged by: a state that stays is then stored once, and not in each round. */
-const keptSamples = ({ window, healthy }: ValidatorConfig['policy']['verdict']): number => Math.max(window, healthy, blindRounds);
+/**
+ * As many samples as anything is judged by: a state that stays is then stored once, and not in each
+ * round.
+ */
+const keptSamples = ({ window, healthy }: ValidatorConfig['policy']['verdict']): number =>
+  Math.max(window, healthy, blindRounds);
 
 /** A chain that stopped together with the validator may wait for it. */
-const shouldAct = (config: ValidatorConfig, lease: Lease | undefined, state: VerdictState, holder: HolderSeen | null): boolean =>
-  (state === 'failing' || (state === 'halted' && holder?.down === true)) && config.policy.mode !== 'watch' && lease?.phase === 'HELD';
+const shouldAct = (
+  config: ValidatorConfig,
+  lease: Lease | undefined,
+  state: VerdictState,
+  holder: HolderSeen | null,
+): boolean =>
+  (state === 'failing' || (state === 'halted' && holder?.down === true)) &&
+  config.policy.mode !== 'watch' &&
+  lease?.phase === 'HELD';
 
-export type WatchNeeds = 'clock' | 'randomHex' | 'records' | 'lease' | 'limits' | 'workflow' | 'notify' | 'chains' | 'measure' | 'lastHeads';
+export type WatchNeeds =
+  | 'clock'
+  | 'randomHex'
+  | 'records'
+  | 'lease'
+  | 'limits'
+  | 'workflow'
+  | 'notify'
+  | 'chains'
+  | 'measure'
+  | 'lastHeads';
 
 const blind = (samples: readonly Sample[]): boolean =>
   samples.length >= blindRounds &&
-  samples.slice(-blindRounds).every(({ observations }) => Object.values(observations).every((one) => one === 'unobservable'));
+  samples
+    .slice(-blindRounds)
+    .every(({ observations }) =>
+      Object.values(observations).every((one) => one === 'unobservable'),
+    );
 
 export const homeVantage = 'home';
 
-/** Two watchers that see the same failure start one execution: another vantage takes the name that home gave to the streak, if it sees one. */
+/**
+ * Two watchers that see the same failure start one execution: another vantage takes the name that
+ * home gave to the streak, if it sees one.
+ */
 const sharedEpisode = async (
   { records }: Pick<Deps, 'records'>,
   { validator, vantage }: { validator: ValidatorId; vantage: string },
@@ -106,28 +154,59 @@ const sharedEpisode = async (
   return home && home.episode !== '' ? home.episode : own;
 };
 
-/** The whole fleet, before anything else is done about this validator: what made it sign twice may be common to all. */
+/**
+ * The whole fleet, before anything else is done about this validator: what made it sign twice may
+ * be common to all.
+ */
 const freeze = async (
   deps: Pick<Deps, WatchNeeds>,
-  { validator, vantage, what }: { readonly validator: ValidatorId; readonly vantage: string; readonly what: string },
+  {
+    validator,
+    vantage,
+    what,
+  }: { readonly validator: ValidatorId; readonly vantage: string; readonly what: string },
   signal: AbortSignal,
 ): Promise<void> => {
-  const one = { kind: 'slashed', validator, what: what.slice(0, longestWhat), by: `watch ${vantage}`, atMs: deps.clock.epochMs() } as const;
+  const one = {
+    kind: 'slashed',
+    validator,
+    what: what.slice(0, longestWhat),
+    by: `watch ${vantage}`,
+    atMs: deps.clock.epochMs(),
+  } as const;
   if (!(await deps.records.suspect(one, signal))) return;
   const message = `${what} No failover starts and no key is released for any validator until a person has looked. Next: baton breaker`;
-  await deps.notify.send({ kind: 'trouble', subject: `Baton: the fleet is frozen, ${validator} may be slashed`, message, validator }, signal);
+  await deps.notify.send(
+    {
+      kind: 'trouble',
+      subject: `Baton: the fleet is frozen, ${validator} may be slashed`,
+      message,
+      validator,
+    },
+    signal,
+  );
 };
 
-const textOf = ({ samples, state, episode, paged }: WatchRecord): string => JSON.stringify([samples, state, episode, paged]);
+const textOf = ({ samples, state, episode, paged }: WatchRecord): string =>
+  JSON.stringify([samples, state, episode, paged]);
 
-/** Before there is a verdict, and until it is well or a person has answered: the guards are awake when something moves. */
+/**
+ * Before there is a verdict, and until it is well or a person has answered: the guards are awake
+ * when something moves.
+ */
 const callAgain = async (
   { lease, clock, randomHex }: Pick<Deps, 'lease' | 'clock' | 'randomHex'>,
-  { validator, before, changed }: { readonly validator: ValidatorId; readonly before: Watched; readonly changed: boolean },
+  {
+    validator,
+    before,
+    changed,
+  }: { readonly validator: ValidatorId; readonly before: Watched; readonly changed: boolean },
   signal: AbortSignal,
 ): Promise<SteadyMs> => {
   const nowMs = clock.steadyMs();
-  if (!changed && before.calledMs !== null && elapsedMs(before.calledMs, nowMs) < callEveryMs) return before.calledMs;
+  if (!changed && before.calledMs !== null && elapsedMs(before.calledMs, nowMs) < callEveryMs) {
+    return before.calledMs;
+  }
   await lease.call(validator, randomHex(8), signal);
   return nowMs;
 };
@@ -143,12 +222,21 @@ export const watchOne = async (
   const { config } = kept;
   const lookedMs = deps.clock.steadyMs();
   const agoMs = before.lookedMs === null ? 0 : elapsedMs(before.lookedMs, lookedMs);
-  const seen = await probeAll(deps.chains, config, { memories: before.memories, agoMs }, signal, of.round);
+  const seen = await probeAll(
+    deps.chains,
+    config,
+    { memories: before.memories, agoMs },
+    signal,
+    of.round,
+  );
   // The watch may have been taken over meanwhile: then this is another's to tell.
   signal.throwIfAborted();
   deps.measure.add('ProbeMs', elapsedMs(lookedMs, deps.clock.steadyMs()));
   const heads = `${validator} ${of.vantage}`;
-  const memories = before.lookedMs === null ? deps.lastHeads.carriedOn(heads, seen.memories, lookedMs) : seen.memories;
+  const memories =
+    before.lookedMs === null
+      ? deps.lastHeads.carriedOn(heads, seen.memories, lookedMs)
+      : seen.memories;
   deps.lastHeads.keep(heads, memories, lookedMs);
   const samples = [...before.samples, seen.sample].slice(-keptSamples(config.policy.verdict));
   const now = verdict(samples, config.policy.verdict, before.state);
@@ -156,15 +244,26 @@ export const watchOne = async (
   // Custody gate has no lease, and nothing that moves.
   const bad = config.custody === 'release' && (now.state === 'suspect' || now.state === 'failing');
   const stands = config.custody === 'release' && now.state === 'halted';
-  if (seen.slashed !== null) await freeze(deps, { validator, vantage: of.vantage, what: seen.slashed }, signal);
+  if (seen.slashed !== null) {
+    await freeze(deps, { validator, vantage: of.vantage, what: seen.slashed }, signal);
+  }
   // Side by side: nobody signs meanwhile.
   const [calledMs, lease, pause] = await Promise.all([
-    bad ? callAgain(deps, { validator, before, changed: now.state !== before.state }, signal) : null,
+    bad
+      ? callAgain(deps, { validator, before, changed: now.state !== before.state }, signal)
+      : null,
     (bad && now.state === 'failing') || stands ? deps.lease.read(validator, signal) : undefined,
     now.state === 'healthy' ? undefined : deps.records.readPause(validator, signal),
   ]);
-  const holder = stands && lease?.phase === 'HELD' ? await seeHolder(deps, { lease, before: before.holder }, signal) : null;
-  const why = [now.sentence, ...(holder?.down === true ? [wordOf(holder)] : []), ...seen.sentences].join(' ');
+  const holder =
+    stands && lease?.phase === 'HELD'
+      ? await seeHolder(deps, { lease, before: before.holder }, signal)
+      : null;
+  const why = [
+    now.sentence,
+    ...(holder?.down === true ? [wordOf(holder)] : []),
+    ...seen.sentences,
+  ].join(' ');
   let { paged, asked } = before;
   let paused = false;
   let started: ExecutionName | null = null;
@@ -173,9 +272,14 @@ export const watchOne = async (
   else {
     paused = holding(pause, deps.clock.epochMs()) !== undefined;
     if (!paused && shouldAct(config, lease, now.state, holder) && lease) {
-      const name = failoverName({ validator, term: lease.term, episode: await sharedEpisode(deps, of, episode, signal) });
+      const name = failoverName({
+        validator,
+        term: lease.term,
+        episode: await sharedEpisode(deps, of, episode, signal),
+      });
       const cause = { kind: 'verdict', by: 'watch', reason: why.slice(0, 1_000) } as const;
-      const how = asked === name ? 'before' : await startByItself(deps, { config, name, cause }, signal);
+      const how =
+        asked === name ? 'before' : await startByItself(deps, { config, name, cause }, signal);
       if (how === 'started') started = name;
       if (how === 'started' || how === 'before') asked = name;
       else if (how !== 'later') held = how;
@@ -183,11 +287,16 @@ export const watchOne = async (
     // Where nothing is moved, people are told.
     const onlyTold = config.policy.mode === 'watch' || config.custody === 'gate';
     const tell = (now.state === 'failing' && onlyTold) || now.state === 'halted' || blind(samples);
-    if (tell && !paged && !paused) paged = await page(deps, { config, state: now.state, why }, signal);
+    if (tell && !paged && !paused) {
+      paged = await page(deps, { config, state: now.state, why }, signal);
+    }
   }
-  const record = now.state === 'healthy' ? null : { samples: [...samples], state: now.state, episode, paged };
+  const record =
+    now.state === 'healthy' ? null : { samples: [...samples], state: now.state, episode, paged };
   const stored = record && textOf(record);
-  if (stored !== before.stored) await deps.records.writeWatch(validator, of.vantage, record, signal);
+  if (stored !== before.stored) {
+    await deps.records.writeWatch(validator, of.vantage, record, signal);
+  }
   const after = {
     samples,
     memories,
@@ -217,19 +326,33 @@ const fleetMetrics = {
 
 /**
  * One round in figures.
- * @param whole every watcher of this vantage is there. Rounds beside a silent one do not count, so that its silence pages although others look on.
+ * @param whole every watcher of this vantage is there. Rounds beside a silent one do not count, so
+ * that its silence pages although others look on.
  */
-export const measureRound = (measure: Deps['measure'], watched: readonly Watched[], whole = true): void => {
+export const measureRound = (
+  measure: Deps['measure'],
+  watched: readonly Watched[],
+  whole = true,
+): void => {
   if (whole) measure.add('WatchRounds', 1);
   // Of a paused validator somebody knows already.
   const counted = watched.filter(({ paused }) => !paused);
-  for (const state of verdictStates)
-    measure.add(fleetMetrics[state], counted.filter((one) => (one.unseen ? 'unobservable' : one.state) === state).length);
+  for (const state of verdictStates) {
+    measure.add(
+      fleetMetrics[state],
+      counted.filter((one) => (one.unseen ? 'unobservable' : one.state) === state).length,
+    );
+  }
   measure.flush();
 };
 
 /** What the watcher before knew: only streaks that are not healthy are stored. */
-export const resume = async (deps: Pick<Deps, 'records'>, validator: ValidatorId, vantage: string, signal: AbortSignal): Promise<Watched> => {
+export const resume = async (
+  deps: Pick<Deps, 'records'>,
+  validator: ValidatorId,
+  vantage: string,
+  signal: AbortSignal,
+): Promise<Watched> => {
   const known = await deps.records.readWatch(validator, vantage, signal);
   if (!known) return unwatched;
   const { samples, state, episode, paged } = known;

@@ -1,17 +1,18 @@
 import { describe, expect, test, vi } from 'vitest';
+import { executionName } from '../../core/safety/ids.ts';
 import { birch, configOf, fencing, robin, run, t, v } from '../../test/support/core.ts';
 import { makersOf, never, World } from '../../test/support/deps.ts';
-import { executionName } from '../../core/safety/ids.ts';
 import { measuring, type Measured } from '../../test/support/measure.ts';
-import { handlerOf, type Act } from '../frame/handler.ts';
-import { settle } from '../failover/settle.ts';
-import { watch } from './watch.ts';
 import * as contract from '../contract.ts';
+import { settle } from '../failover/settle.ts';
+import { handlerOf, type Act } from '../frame/handler.ts';
+import { watch } from './watch.ts';
 
 const driven = { validator: v, term: t(2), claim: run('one') };
 
 describe('watch', () => {
-  const look = (world: World, remainingMs: () => number) => watch({}, world.deps(), never, remainingMs);
+  const look = (world: World, remainingMs: () => number) =>
+    watch({}, world.deps(), never, remainingMs);
   test('three bad rounds of four start one execution, and only one, for the episode', async () => {
     const world = new World();
     world.observe = () => 'failing';
@@ -21,7 +22,9 @@ describe('watch', () => {
     expect(result.started.length).toBe(1);
     expect(world.started[0]).toMatch(/^hub-1\.t1\.[a-f0-9]{8}$/);
     expect(result.rounds).toBe(10);
-    const again = await world.clock.run(look(world, () => 60_000 - (world.clock.steadyMs() - 50_000)));
+    const again = await world.clock.run(
+      look(world, () => 60_000 - (world.clock.steadyMs() - 50_000)),
+    );
     expect(again.started).toEqual([]);
     expect(world.started.length).toBe(1);
   });
@@ -40,12 +43,16 @@ describe('watch', () => {
       await world.clock.sleep(configOf().timing.leaseMs);
       await world.clock.sleep(configOf().timing.leaseMs);
       const second = watch({}, deps, never, () => 60_000 - world.clock.steadyMs());
-      expect(await first).toMatchObject({ sentence: expect.stringContaining('the next watcher took over') as string });
+      expect(await first).toMatchObject({
+        sentence: expect.stringContaining('the next watcher took over') as string,
+      });
       await second;
     };
     await world.clock.run(both());
     const times = owners.map((one) => Number(one.split('/')[0]));
-    for (let index = 1; index < times.length; index += 1) expect((times[index] ?? 0) - (times[index - 1] ?? 0)).toBeLessThanOrEqual(5_000);
+    for (let index = 1; index < times.length; index += 1) {
+      expect((times[index] ?? 0) - (times[index - 1] ?? 0)).toBeLessThanOrEqual(5_000);
+    }
     const names = owners.map((one) => one.split('/')[1]);
     expect(new Set(names).size).toBe(2);
     expect(names.toSorted((a, b) => names.indexOf(a) - names.indexOf(b))).toEqual(names);
@@ -116,14 +123,20 @@ describe('watch', () => {
     expect(world.calls).toEqual(['hub-1', 'hub-1', 'hub-1', 'hub-1']);
   });
   test.each<[string, 'signing' | 'failing', number]>([
-    ['while all is well, the configuration is read once by a watcher, and again when it has looked by it for most of a minute', 'signing', 3],
+    [
+      'while all is well, the configuration is read once by a watcher, and again when it has looked by it for most of a minute',
+      'signing',
+      3,
+    ],
     ['what is not well is judged by what is configured now', 'failing', 18],
   ])('%s', async (_, observed, reads) => {
     const world = new World();
     world.observe = () => observed;
     const deps = world.deps();
     const read = vi.spyOn(deps.records, 'readConfig');
-    const { rounds } = await world.clock.run(watch({}, deps, never, () => 92_000 - world.clock.steadyMs()));
+    const { rounds } = await world.clock.run(
+      watch({}, deps, never, () => 92_000 - world.clock.steadyMs()),
+    );
     expect(rounds).toBe(17);
     // The first is asked how often to look.
     expect(read).toHaveBeenCalledTimes(reads);
@@ -134,10 +147,14 @@ describe('watch', () => {
     const deps = world.deps();
     const read = deps.records.readConfig.bind(deps.records);
     deps.records.readConfig = (validator, signal) => {
-      if (world.clock.steadyMs() >= 20_000) world.config = configOf((one) => (one['policy'] = { mode: 'watch' }));
+      if (world.clock.steadyMs() >= 20_000) {
+        world.config = configOf((one) => (one['policy'] = { mode: 'watch' }));
+      }
       return read(validator, signal);
     };
-    const { started } = await world.clock.run(watch({}, deps, never, () => 60_000 - world.clock.steadyMs()));
+    const { started } = await world.clock.run(
+      watch({}, deps, never, () => 60_000 - world.clock.steadyMs()),
+    );
     expect(started).toEqual([]);
     expect(world.notices).toHaveLength(1);
   });
@@ -169,7 +186,9 @@ describe('the figures of a round', () => {
     const deps = world.deps();
     deps.records.readConfig = () => Promise.reject(new Error('broken'));
     await world.clock.run(watch({}, deps, never, () => 12_000 - world.clock.steadyMs()));
-    expect(world.measured.figures).toEqual(expect.arrayContaining(['FleetHealthy 0', 'FleetUnobservable 1']));
+    expect(world.measured.figures).toEqual(
+      expect.arrayContaining(['FleetHealthy 0', 'FleetUnobservable 1']),
+    );
     expect(world.measured.figures).not.toContain('FleetHealthy 1');
   });
   test('one that is paused is not counted', async () => {
@@ -187,11 +206,17 @@ describe('the figures of a round', () => {
 });
 
 describe('a vantage', () => {
-  const lookFrom = (world: World, vantage: string) => world.clock.run(watch({ vantage }, world.deps(), never, () => 22_000 - world.clock.steadyMs()));
+  const lookFrom = (world: World, vantage: string) =>
+    world.clock.run(watch({ vantage }, world.deps(), never, () => 22_000 - world.clock.steadyMs()));
   test('that sees the same streak as home starts the same execution', async () => {
     const world = new World();
     world.observe = () => 'failing';
-    world.watched.set('hub-1', { samples: [], state: 'suspect', episode: 'feedbeef', paged: false });
+    world.watched.set('hub-1', {
+      samples: [],
+      state: 'suspect',
+      episode: 'feedbeef',
+      paged: false,
+    });
     const { started } = await lookFrom(world, 'north');
     expect(started).toEqual(['hub-1.t1.feedbeef']);
   });
@@ -213,21 +238,37 @@ describe('the frame of every function', () => {
   const invoke = async (event: unknown): Promise<unknown> => {
     const world = new World();
     world.lease = fencing({ phase: 'RELEASED', holder: birch });
-    const handler = handlerOf({ name: 'Settle', ...contract.settle }, settle, makersOf(world.deps()));
+    const handler = handlerOf(
+      { name: 'Settle', ...contract.settle },
+      settle,
+      makersOf(world.deps()),
+    );
     return handler(event, context);
   };
   test.each([
     ['nothing', null, 'input of Settle'],
     ['a term that is text', { ...driven, term: '2' }, 'term is "2"'],
-    ['a field that a newer workflow needs it to know', { ...driven, force: true, needs: ['force'] }, 'upgrade this program'],
+    [
+      'a field that a newer workflow needs it to know',
+      { ...driven, force: true, needs: ['force'] },
+      'upgrade this program',
+    ],
     ['a bad name', { ...driven, validator: '../x' }, 'validator is "../x"'],
     ['term 0', { ...driven, term: 0 }, 'term is 0'],
   ])('%s is refused by name', async (_, event, message) => {
-    await expect(invoke(event)).rejects.toMatchObject({ name: 'InputInvalid', message: expect.stringContaining(message) as string });
+    await expect(invoke(event)).rejects.toMatchObject({
+      name: 'InputInvalid',
+      message: expect.stringContaining(message) as string,
+    });
   });
-  test.each([{}, { step: 'last' }])('a good one answers a sentence, also to a workflow of a newer build: %j', async (more) => {
-    expect(await invoke({ ...driven, ...more, claim: executionName.parse('one') })).toEqual({ sentence: `${birch} holds term 2 of hub-1.` });
-  });
+  test.each([{}, { step: 'last' }])(
+    'a good one answers a sentence, also to a workflow of a newer build: %j',
+    async (more) => {
+      expect(await invoke({ ...driven, ...more, claim: executionName.parse('one') })).toEqual({
+        sentence: `${birch} holds term 2 of hub-1.`,
+      });
+    },
+  );
   test('the figures of a verb leave with those of its frame', async () => {
     const made: Measured[] = [];
     const measure = (): Measured => {
@@ -240,11 +281,20 @@ describe('the frame of every function', () => {
       deps.measure.add('ReleaseToSignatureMs', 7);
       return { sentence: 'Seen.' };
     };
-    await handlerOf({ name: 'Settle', ...contract.settle }, act, { clock: () => clock, measure })(driven, context);
-    expect(made.map(({ figures }) => figures)).toEqual([['ReleaseToSignatureMs 7', 'Done/Settle 1', 'StepMs/Settle 0']]);
+    await handlerOf({ name: 'Settle', ...contract.settle }, act, { clock: () => clock, measure })(
+      driven,
+      context,
+    );
+    expect(made.map(({ figures }) => figures)).toEqual([
+      ['ReleaseToSignatureMs 7', 'Done/Settle 1', 'StepMs/Settle 0'],
+    ]);
   });
   test('an output that is not of the contract is a defect, not an answer', async () => {
-    const handler = handlerOf({ name: 'Settle', ...contract.settle }, async () => ({ sentence: '' }), makersOf(new World().deps()));
+    const handler = handlerOf(
+      { name: 'Settle', ...contract.settle },
+      async () => ({ sentence: '' }),
+      makersOf(new World().deps()),
+    );
     await expect(handler(driven, context as never)).rejects.toMatchObject({
       name: 'InputInvalid',
       message: expect.stringContaining('output of Settle') as string,

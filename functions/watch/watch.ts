@@ -1,43 +1,72 @@
-import type { ValidatorId } from '../../core/safety/ids.ts';
 import { chainLabel } from '../../core/config/config.ts';
+import type { ValidatorId } from '../../core/safety/ids.ts';
 import { durationMs, elapsedMs, type DurationMs } from '../../core/safety/time.ts';
+import { LastHeads } from '../between-calls/last-heads.ts';
 import { watch as contract } from '../contract.ts';
 import type { Deps } from '../frame/deps.ts';
 import { handlerOf, type Task } from '../frame/handler.ts';
 import * as make from '../frame/make.ts';
 import { tellHeld } from './hourly-limit.ts';
-import { homeVantage, measureRound, type Watched, type WatchNeeds } from './watch-round.ts';
-import { LastHeads } from '../between-calls/last-heads.ts';
 import { Shards, watcherName } from './shards.ts';
 import { Watching } from './watch-fleet.ts';
+import { homeVantage, measureRound, type Watched, type WatchNeeds } from './watch-round.ts';
 
 /** Of this process. */
 const headsHere = new LastHeads();
 const defaultProbeMs = durationMs(5_000);
 const maxRounds = 600;
 
-const smallestProbeMs = async (deps: Pick<Deps, 'records'>, fleet: readonly ValidatorId[], signal: AbortSignal): Promise<number> => {
-  const configs = await Promise.all(fleet.map((id) => deps.records.readConfig(id, signal).catch(() => undefined)));
-  return Math.min(defaultProbeMs, ...configs.flatMap((found) => (found ? [found.config.timing.probeMs] : [])));
+const smallestProbeMs = async (
+  deps: Pick<Deps, 'records'>,
+  fleet: readonly ValidatorId[],
+  signal: AbortSignal,
+): Promise<number> => {
+  const configs = await Promise.all(
+    fleet.map((id) => deps.records.readConfig(id, signal).catch(() => undefined)),
+  );
+  return Math.min(
+    defaultProbeMs,
+    ...configs.flatMap((found) => (found ? [found.config.timing.probeMs] : [])),
+  );
 };
 
-/** Of each chain whose failovers are held back, people are told once. What cannot be told now is told after a later round. */
-const tellAll = async (deps: Pick<Deps, WatchNeeds>, watched: readonly Watched[], signal: AbortSignal): Promise<void> => {
-  const seen = watched.flatMap(({ kept, state, held }) => (kept ? [{ config: kept.config, chain: chainLabel(kept.config.chain), state, held }] : []));
+/**
+ * Of each chain whose failovers are held back, people are told once. What cannot be told now is
+ * told after a later round.
+ */
+const tellAll = async (
+  deps: Pick<Deps, WatchNeeds>,
+  watched: readonly Watched[],
+  signal: AbortSignal,
+): Promise<void> => {
+  const seen = watched.flatMap(({ kept, state, held }) =>
+    kept ? [{ config: kept.config, chain: chainLabel(kept.config.chain), state, held }] : [],
+  );
   for (const chain of new Set(seen.flatMap((one) => (one.held ? [one.chain] : [])))) {
     const all = seen.filter((one) => one.chain === chain);
     const first = all.find(({ held }) => held !== null);
     const failing = all.filter(({ state }) => state === 'failing').length;
-    if (first?.held)
-      await tellHeld(deps, { held: first.held, config: first.config, seen: { failing, all: all.length } }, signal).catch(() => undefined);
+    if (first?.held) {
+      await tellHeld(
+        deps,
+        { held: first.held, config: first.config, seen: { failing, all: all.length } },
+        signal,
+      ).catch(() => undefined);
+    }
   }
 };
 
 /**
- * Started each minute; looks every few seconds until the next invocation takes over. It goes on past the minute until then, so there is
- * no gap; each round is counted only while the watch is ours, so there is no overlap.
+ * Started each minute; looks every few seconds until the next invocation takes over. It goes on
+ * past the minute until then, so there is no gap; each round is counted only while the watch is
+ * ours, so there is no overlap.
  */
-export const watch: Task<typeof contract, WatchNeeds> = async (input, deps, signal, remainingMs) => {
+export const watch: Task<typeof contract, WatchNeeds> = async (
+  input,
+  deps,
+  signal,
+  remainingMs,
+) => {
   const { clock } = deps;
   const vantage = input.vantage ?? homeVantage;
   const { shard = 0, shards = 1 } = input;
@@ -46,19 +75,28 @@ export const watch: Task<typeof contract, WatchNeeds> = async (input, deps, sign
   const fleet = await deps.records.readFleet(signal);
   // The only watcher reads all of each configuration: it looks at them all.
   const everyMs =
-    shards === 1 ? await smallestProbeMs(deps, fleet, signal) : Math.min(defaultProbeMs, (await sharing.share(fleet, signal)) ?? defaultProbeMs);
+    shards === 1
+      ? await smallestProbeMs(deps, fleet, signal)
+      : Math.min(defaultProbeMs, (await sharing.share(fleet, signal)) ?? defaultProbeMs);
   const name = watcherName(vantage, shard);
   const owner = deps.randomHex(8);
   await deps.records.takeWatcher(name, { owner, plan: sharing.plan() }, signal);
   const watching = new Watching(deps, vantage, signal);
   let rounds = 0;
   let looked = fleet.length;
-  const told = (how: string) => ({ rounds, started: watching.started, sentence: `Looked ${rounds} times at ${looked} validators; ${how}.` });
+  const told = (how: string) => ({
+    rounds,
+    started: watching.started,
+    sentence: `Looked ${rounds} times at ${looked} validators; ${how}.`,
+  });
   try {
     for (; rounds < maxRounds && remainingMs() > 2 * everyMs; rounds += 1) {
       const roundMs = clock.steadyMs();
-      const leftMs = (): DurationMs => durationMs(Math.max(0, everyMs - elapsedMs(roundMs, clock.steadyMs())));
-      if (!(await deps.records.keepWatcher(name, owner, signal))) return told('the next watcher took over');
+      const leftMs = (): DurationMs =>
+        durationMs(Math.max(0, everyMs - elapsedMs(roundMs, clock.steadyMs())));
+      if (!(await deps.records.keepWatcher(name, owner, signal))) {
+        return told('the next watcher took over');
+      }
       await sharing.look(signal);
       const mine = sharing.mine(fleet);
       looked = mine.length;

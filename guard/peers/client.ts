@@ -9,8 +9,16 @@ export interface Peer {
   readonly publicKey: KeyObject;
 }
 
-/** Puts one question to one guard. Rejects when there is no answer that is signed by it, on this connection, before the signal. */
-export const ask = async (peer: Peer, put: PeerQuestion, privateKey: KeyObject, signal: AbortSignal): Promise<PeerAnswer> => {
+/**
+ * Puts one question to one guard. Rejects when there is no answer that is signed by it, on this
+ * connection, before the signal.
+ */
+export const ask = async (
+  peer: Peer,
+  put: PeerQuestion,
+  privateKey: KeyObject,
+  signal: AbortSignal,
+): Promise<PeerAnswer> => {
   const socket = connect({ host: peer.host, port: peer.port });
   const end = (): void => {
     socket.destroy();
@@ -22,7 +30,9 @@ export const ask = async (peer: Peer, put: PeerQuestion, privateKey: KeyObject, 
     const { challenge } = await lines.read(challengeLine, signal);
     socket.write(signedLine('question', challenge, put, privateKey));
     const line = await lines.read(lineOf(answer), signal);
-    if (!isSigned('answer', challenge, line, peer.publicKey)) throw new Error('the answer is not signed by the guard that was asked');
+    if (!isSigned('answer', challenge, line, peer.publicKey)) {
+      throw new Error('the answer is not signed by the guard that was asked');
+    }
     return line.said;
   } finally {
     signal.removeEventListener('abort', end);

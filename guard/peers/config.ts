@@ -2,16 +2,21 @@ import { createPrivateKey, type KeyObject } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import * as z from 'zod';
 import { registry } from '../../chains/registry.ts';
+import { twice } from '../../core/config/check.ts';
+import { checkAsk } from '../../core/config/check-timing.ts';
 import { BatonError } from '../../core/errors.ts';
 import { nodeId, type NodeId } from '../../core/safety/ids.ts';
 import type { Timing } from '../../core/safety/timing.ts';
-import { checkAsk } from '../../core/config/check-timing.ts';
-import { twice } from '../../core/config/check.ts';
 
-/** Policy `ask`: where this guard is asked, the key that it signs with, and every other node of the validator. */
+/**
+ * Policy `ask`: where this guard is asked, the key that it signs with, and every other node of the
+ * validator.
+ */
 
 /** A name or IPv4 address, or an IPv6 address in brackets; then the port. */
-const address = z.string().regex(/^([A-Za-z0-9.-]{1,253}|\[[0-9a-fA-F:.]{2,45}\]):\d{1,5}$/, 'expected HOST:PORT');
+const address = z
+  .string()
+  .regex(/^([A-Za-z0-9.-]{1,253}|\[[0-9a-fA-F:.]{2,45}\]):\d{1,5}$/, 'expected HOST:PORT');
 
 export const peers = z.strictObject({
   /** What this guard listens on. */
@@ -51,32 +56,71 @@ const refuse = (field: string, message: string, fix: string): never => {
 };
 
 /** @throws BatonError ConfigInvalid or TimingUnsafe when the guard could not ask, or must not. */
-export const checkPeers = ({ node, onControlPlaneLoss, peers: of, chain, timing }: Checked): void => {
+export const checkPeers = ({
+  node,
+  onControlPlaneLoss,
+  peers: of,
+  chain,
+  timing,
+}: Checked): void => {
   if (onControlPlaneLoss !== 'ask') {
-    if (of) refuse('peers', 'they are asked with onControlPlaneLoss ask only', 'Take peers out, or set onControlPlaneLoss to ask.');
+    if (of) {
+      refuse(
+        'peers',
+        'they are asked with onControlPlaneLoss ask only',
+        'Take peers out, or set onControlPlaneLoss to ask.',
+      );
+    }
     return;
   }
-  if (registry[chain.kind]?.guardSigns(chain) !== true)
-    refuse('onControlPlaneLoss', 'ask is for chains where the guard signs; a daemon that signs by itself gives no lapse', 'Set it to stop or hold.');
-  if (!of) return refuse('peers', 'missing: ask needs every other node of the validator', 'Add peers: {listen, keyFile, nodes}.');
+  if (registry[chain.kind]?.guardSigns(chain) !== true) {
+    refuse(
+      'onControlPlaneLoss',
+      'ask is for chains where the guard signs; a daemon that signs by itself gives no lapse',
+      'Set it to stop or hold.',
+    );
+  }
+  if (!of) {
+    return refuse(
+      'peers',
+      'missing: ask needs every other node of the validator',
+      'Add peers: {listen, keyFile, nodes}.',
+    );
+  }
   const ports = [of.listen, ...of.nodes.map((one) => one.address)].map((one) => endOf(one).port);
-  if (ports.some((port) => port < 1 || port > 65_535)) refuse('peers', 'a port is not between 1 and 65535', 'Correct the address.');
-  if (of.nodes.some((one) => one.node === node)) refuse('peers.nodes', `${node} is this node itself`, 'Name every other node, and not this one.');
+  if (ports.some((port) => port < 1 || port > 65_535)) {
+    refuse('peers', 'a port is not between 1 and 65535', 'Correct the address.');
+  }
+  if (of.nodes.some((one) => one.node === node)) {
+    refuse(
+      'peers.nodes',
+      `${node} is this node itself`,
+      'Name every other node, and not this one.',
+    );
+  }
   for (const [what, values] of [
     ['node', of.nodes.map((one) => one.node)],
     ['address', of.nodes.map((one) => one.address)],
     ['publicKey', of.nodes.map((one) => one.publicKey)],
   ] as const) {
     const found = twice(values);
-    if (found !== undefined) refuse('peers.nodes', `the ${what} ${found} is there twice`, 'Give every node its own.');
+    if (found !== undefined) {
+      refuse('peers.nodes', `the ${what} ${found} is there twice`, 'Give every node its own.');
+    }
   }
   checkAsk(timing);
 };
 
-/** @throws BatonError GuardRefused: the file holds no Ed25519 key. Nothing of what it holds is told. */
+/**
+ * @throws BatonError GuardRefused: the file holds no Ed25519 key. Nothing of what it holds is told.
+ */
 export const privateKeyOf = (file: string): KeyObject => {
   const fix = `openssl genpkey -algorithm ed25519 -out ${file} && chmod 0400 ${file}`;
-  const refused = (what: string): BatonError => new BatonError('GuardRefused', `peers.keyFile: ${file} ${what}`, { field: 'peers.keyFile', fix });
+  const refused = (what: string): BatonError =>
+    new BatonError('GuardRefused', `peers.keyFile: ${file} ${what}`, {
+      field: 'peers.keyFile',
+      fix,
+    });
   let key: KeyObject;
   try {
     key = createPrivateKey(readFileSync(file));

@@ -1,19 +1,24 @@
 import { generateKeyPairSync, type KeyObject } from 'node:crypto';
 import { connect, createServer, type Socket } from 'node:net';
 import { afterEach, describe, expect, test } from 'vitest';
-import { answerTo, type AskedGuard, type Promises, type PeerQuestion } from '../../core/safety/peer-promises.ts';
-import { newHold, type HoldState } from '../../core/safety/right-to-sign.ts';
+import {
+  answerTo,
+  type AskedGuard,
+  type Promises,
+  type PeerQuestion,
+} from '../../core/safety/peer-promises.ts';
 import type { NodeReport } from '../../core/safety/report.ts';
+import { newHold, type HoldState } from '../../core/safety/right-to-sign.ts';
 import { durationMs, steadyMs } from '../../core/safety/time.ts';
 import { timing } from '../../core/safety/timing.ts';
 import { systemClock } from '../../runtime/clock.ts';
+import { publicKeyOf, rawPublicKeyOf } from '../../runtime/ed25519.ts';
 import { amber, birch, cedar, questionOf, reportOf, t, v } from '../../test/support/core.ts';
 import { ask } from './client.ts';
 import { checkPeers, endOf, peers as peersShape, type PeersConfig } from './config.ts';
 import { Peers, type GuardView } from './peers.ts';
 import { PeerServer } from './server.ts';
 import { signedLine } from './wire.ts';
-import { publicKeyOf, rawPublicKeyOf } from '../../runtime/ed25519.ts';
 
 /** Guards that ask each other over real connections, and others that would like to. */
 
@@ -27,7 +32,11 @@ const signal = (): AbortSignal => {
   return one.signal;
 };
 const rawOf = (key: KeyObject): string => rawPublicKeyOf(key).toString('base64');
-const [amberKey, birchKey, strangerKey] = [generateKeyPairSync('ed25519'), generateKeyPairSync('ed25519'), generateKeyPairSync('ed25519')];
+const [amberKey, birchKey, strangerKey] = [
+  generateKeyPairSync('ed25519'),
+  generateKeyPairSync('ed25519'),
+  generateKeyPairSync('ed25519'),
+];
 const idle = (): AskedGuard => ({
   validator: v,
   hold: newHold(birch, { relinquished: 0, floor: 1 }),
@@ -51,7 +60,11 @@ const serve = async (timeoutMs = 2_000): Promise<{ port: number; asked: PeerQues
   });
   return { port: await server.listen({ host: '127.0.0.1', port: 0 }, signal()), asked };
 };
-const peerAt = (port: number, publicKey = birchKey.publicKey) => ({ host: '127.0.0.1', port, publicKey });
+const peerAt = (port: number, publicKey = birchKey.publicKey) => ({
+  host: '127.0.0.1',
+  port,
+  publicKey,
+});
 const soon = (): AbortSignal => systemClock.timeout(durationMs(1_500));
 
 /** Everything that comes until the other side ends; what is sent is made from the challenge. */
@@ -77,22 +90,45 @@ const linesOf = (got: string): number => got.split('\n').length - 1;
 describe('one question', () => {
   test('is answered', async () => {
     const { port } = await serve();
-    expect(await ask(peerAt(port), questionOf(), amberKey.privateKey, soon())).toMatchObject({ ...questionOf(), outcome: 'promised' });
-    expect(await ask(peerAt(port), questionOf({ term: t(1), asked: cedar }), amberKey.privateKey, soon())).toMatchObject({ outcome: 'refused' });
+    expect(await ask(peerAt(port), questionOf(), amberKey.privateKey, soon())).toMatchObject({
+      ...questionOf(),
+      outcome: 'promised',
+    });
+    expect(
+      await ask(
+        peerAt(port),
+        questionOf({ term: t(1), asked: cedar }),
+        amberKey.privateKey,
+        soon(),
+      ),
+    ).toMatchObject({ outcome: 'refused' });
   });
   test('is not answered to who does not sign as its asker', async () => {
     const { port, asked } = await serve();
-    await expect(ask(peerAt(port), questionOf(), strangerKey.privateKey, soon())).rejects.toThrow('the connection ended');
-    await expect(ask(peerAt(port), questionOf({ asker: cedar }), amberKey.privateKey, soon())).rejects.toThrow('the connection ended');
+    await expect(ask(peerAt(port), questionOf(), strangerKey.privateKey, soon())).rejects.toThrow(
+      'the connection ended',
+    );
+    await expect(
+      ask(peerAt(port), questionOf({ asker: cedar }), amberKey.privateKey, soon()),
+    ).rejects.toThrow('the connection ended');
     expect(asked).toEqual([]);
   });
   test('of an earlier connection is not answered', async () => {
     const { port, asked } = await serve();
     let heard = '';
-    await raw(port, (challenge) => (heard = signedLine('question', challenge, questionOf(), amberKey.privateKey)));
+    await raw(
+      port,
+      (challenge) => (heard = signedLine('question', challenge, questionOf(), amberKey.privateKey)),
+    );
     expect(asked.length).toBe(1);
     expect(linesOf(await raw(port, () => heard))).toBe(1);
-    expect(linesOf(await raw(port, (challenge) => signedLine('answer', challenge, questionOf(), amberKey.privateKey)))).toBe(1);
+    expect(
+      linesOf(
+        await raw(port, (challenge) =>
+          signedLine('answer', challenge, questionOf(), amberKey.privateKey),
+        ),
+      ),
+    ).toBe(1);
     expect(asked.length).toBe(1);
   });
   test.each<[string, string | Buffer]>([
@@ -115,9 +151,13 @@ describe('one question', () => {
     const { port } = await serve(400);
     const flood = Array.from({ length: 40 }, () => raw(port, () => ''));
     await systemClock.sleep(durationMs(100));
-    await expect(ask(peerAt(port), questionOf(), amberKey.privateKey, soon())).rejects.toThrow('the connection ended');
+    await expect(ask(peerAt(port), questionOf(), amberKey.privateKey, soon())).rejects.toThrow(
+      'the connection ended',
+    );
     await Promise.all(flood);
-    expect(await ask(peerAt(port), questionOf(), amberKey.privateKey, soon())).toMatchObject({ outcome: 'promised' });
+    expect(await ask(peerAt(port), questionOf(), amberKey.privateKey, soon())).toMatchObject({
+      outcome: 'promised',
+    });
   });
 });
 
@@ -134,14 +174,32 @@ describe('an answer', () => {
   };
   const promised = { ...questionOf(), outcome: 'promised', why: 'w' } as const;
   test('counts when it is signed by who was asked, for this connection', async () => {
-    const port = await fake((challenge) => signedLine('answer', challenge, promised, birchKey.privateKey));
+    const port = await fake((challenge) =>
+      signedLine('answer', challenge, promised, birchKey.privateKey),
+    );
     expect(await ask(peerAt(port), questionOf(), amberKey.privateKey, soon())).toEqual(promised);
   });
   test.each<[string, (challenge: string) => string]>([
-    ['by another', (challenge) => signedLine('answer', challenge, promised, strangerKey.privateKey)],
-    ['on another connection', () => signedLine('answer', 'd'.repeat(64), promised, birchKey.privateKey)],
-    ['as a question', (challenge) => signedLine('question', challenge, promised, birchKey.privateKey)],
-    ['and changed', (challenge) => signedLine('answer', challenge, promised, birchKey.privateKey).replace('"term":1', '"term":2')],
+    [
+      'by another',
+      (challenge) => signedLine('answer', challenge, promised, strangerKey.privateKey),
+    ],
+    [
+      'on another connection',
+      () => signedLine('answer', 'd'.repeat(64), promised, birchKey.privateKey),
+    ],
+    [
+      'as a question',
+      (challenge) => signedLine('question', challenge, promised, birchKey.privateKey),
+    ],
+    [
+      'and changed',
+      (challenge) =>
+        signedLine('answer', challenge, promised, birchKey.privateKey).replace(
+          '"term":1',
+          '"term":2',
+        ),
+    ],
   ])('signed %s counts for nothing', async (_, say) => {
     const port = await fake(say);
     await expect(ask(peerAt(port), questionOf(), amberKey.privateKey, soon())).rejects.toThrow(
@@ -150,13 +208,22 @@ describe('an answer', () => {
   });
   test('that never comes is not waited for, nor one without end', async () => {
     const short = (): AbortSignal => systemClock.timeout(durationMs(100));
-    await expect(ask(peerAt(await fake(() => '')), questionOf(), amberKey.privateKey, short())).rejects.toThrow('the connection ended');
-    await expect(ask(peerAt(await fake(() => 'x'.repeat(5_000))), questionOf(), amberKey.privateKey, soon())).rejects.toThrow('the line is too long');
-    await expect(ask(peerAt(1), questionOf(), amberKey.privateKey, soon())).rejects.toThrow('the connection ended');
+    await expect(
+      ask(peerAt(await fake(() => '')), questionOf(), amberKey.privateKey, short()),
+    ).rejects.toThrow('the connection ended');
+    await expect(
+      ask(peerAt(await fake(() => 'x'.repeat(5_000))), questionOf(), amberKey.privateKey, soon()),
+    ).rejects.toThrow('the line is too long');
+    await expect(ask(peerAt(1), questionOf(), amberKey.privateKey, soon())).rejects.toThrow(
+      'the connection ended',
+    );
   });
 });
 
-/** amber, which holds and reads nothing, and birch, which stands by: each with its own memory of promises. */
+/**
+ * amber, which holds and reads nothing, and birch, which stands by: each with its own memory of
+ * promises.
+ */
 const pair = async (of: { birchIdle?: boolean; asks?: (typeof amber)[] } = {}) => {
   const freePort = async (): Promise<number> => {
     const server = createServer();
@@ -183,9 +250,18 @@ const pair = async (of: { birchIdle?: boolean; asks?: (typeof amber)[] } = {}) =
     };
     const nodes = all
       .filter((one) => one.node !== node)
-      .map((one) => ({ node: one.node, address: one.address, publicKey: rawOf(one.key.publicKey) }));
+      .map((one) => ({
+        node: one.node,
+        address: one.address,
+        publicKey: rawOf(one.key.publicKey),
+      }));
     const own = new Peers({
-      config: { validator: v, node, timing: timing.parse({ pollMs: 200, readTimeoutMs: 500 }), peers: { listen: address, keyFile: '/k', nodes } },
+      config: {
+        validator: v,
+        node,
+        timing: timing.parse({ pollMs: 200, readTimeoutMs: 500 }),
+        peers: { listen: address, keyFile: '/k', nodes },
+      },
       clock: systemClock,
       privateKey: key.privateKey,
       say: (sentence) => said.push(sentence),
@@ -233,11 +309,21 @@ describe('two guards', () => {
 });
 
 describe('the configuration', () => {
-  const node = (of: object = {}) => ({ node: birch, address: 'birch.internal:7946', publicKey: rawOf(birchKey.publicKey), ...of });
+  const node = (of: object = {}) => ({
+    node: birch,
+    address: 'birch.internal:7946',
+    publicKey: rawOf(birchKey.publicKey),
+    ...of,
+  });
   const of = (more: Partial<PeersConfig> = {}) => ({
     node: amber,
     onControlPlaneLoss: 'ask',
-    peers: peersShape.parse({ listen: '[::]:7946', keyFile: '/etc/baton/peer.pem', nodes: [node()], ...more }),
+    peers: peersShape.parse({
+      listen: '[::]:7946',
+      keyFile: '/etc/baton/peer.pem',
+      nodes: [node()],
+      ...more,
+    }),
     chain: { kind: 'cometbft' },
     timing: timing.parse({}),
   });
@@ -253,7 +339,9 @@ describe('the configuration', () => {
     }).not.toThrow();
     expect(endOf('[::1]:80')).toEqual({ host: '::1', port: 80 });
     expect(endOf('birch:7946')).toEqual({ host: 'birch', port: 7_946 });
-    expect(publicKeyOf(Buffer.from(rawOf(birchKey.publicKey), 'base64')).equals(birchKey.publicKey)).toBe(true);
+    expect(
+      publicKeyOf(Buffer.from(rawOf(birchKey.publicKey), 'base64')).equals(birchKey.publicKey),
+    ).toBe(true);
   });
   test('is refused where asking is wrong or cannot be', () => {
     refused({ ...of(), onControlPlaneLoss: 'stop' }, 'peers');
@@ -264,11 +352,23 @@ describe('the configuration', () => {
     refused(of({ nodes: [node({ node: amber })] as PeersConfig['nodes'] }), 'peers.nodes');
     refused({ ...of(), timing: timing.parse({ promiseMs: 8_000 }) }, 'timing.promiseMs');
   });
-  test.each([{ node: birch }, { address: 'birch.internal:7946' }, { publicKey: rawOf(birchKey.publicKey) }])('%o twice is refused', (same) => {
-    const other = { node: cedar, address: 'cedar:7946', publicKey: rawOf(strangerKey.publicKey), ...same };
+  test.each([
+    { node: birch },
+    { address: 'birch.internal:7946' },
+    { publicKey: rawOf(birchKey.publicKey) },
+  ])('%o twice is refused', (same) => {
+    const other = {
+      node: cedar,
+      address: 'cedar:7946',
+      publicKey: rawOf(strangerKey.publicKey),
+      ...same,
+    };
     refused(of({ nodes: [node(), other] as PeersConfig['nodes'] }), 'peers.nodes');
   });
-  test.each(['birch', 'birch:', ':7946', 'a b:1', 'birch:123456', '::1:80'])('the address %s is refused', (listen) => {
-    expect(peersShape.safeParse({ listen, keyFile: '/k', nodes: [node()] }).success).toBe(false);
-  });
+  test.each(['birch', 'birch:', ':7946', 'a b:1', 'birch:123456', '::1:80'])(
+    'the address %s is refused',
+    (listen) => {
+      expect(peersShape.safeParse({ listen, keyFile: '/k', nodes: [node()] }).success).toBe(false);
+    },
+  );
 });

@@ -1,17 +1,26 @@
 import type { KeyObject } from 'node:crypto';
-import { answerTo, whyNotUnanimous, type PeerAnswer, type PeerQuestion, type PromiseRound } from '../../core/safety/peer-promises.ts';
-import { maySign, type HoldState } from '../../core/safety/right-to-sign.ts';
 import type { NodeId } from '../../core/safety/ids.ts';
+import {
+  answerTo,
+  whyNotUnanimous,
+  type PeerAnswer,
+  type PeerQuestion,
+  type PromiseRound,
+} from '../../core/safety/peer-promises.ts';
+import { maySign, type HoldState } from '../../core/safety/right-to-sign.ts';
 import { durationMs, elapsedMs, type Clock } from '../../core/safety/time.ts';
 import { randomHex } from '../../runtime/clock.ts';
+import { publicKeyOf } from '../../runtime/ed25519.ts';
 import type { GuardConfig } from '../config.ts';
 import type { Reporter } from '../report.ts';
 import { ask, type Peer } from './client.ts';
 import { endOf, type PeersConfig } from './config.ts';
 import { PeerServer } from './server.ts';
-import { publicKeyOf } from '../../runtime/ed25519.ts';
 
-/** Policy `ask` beside the guard's own loops: answers the other guards, and asks them while the lease cannot be read. */
+/**
+ * Policy `ask` beside the guard's own loops: answers the other guards, and asks them while the
+ * lease cannot be read.
+ */
 
 /** What it sees of its guard, and the one thing that it may do to it. */
 export interface GuardView {
@@ -25,7 +34,9 @@ export interface GuardView {
 }
 
 export interface PeersOptions {
-  readonly config: Pick<GuardConfig, 'validator' | 'node' | 'timing'> & { readonly peers: PeersConfig };
+  readonly config: Pick<GuardConfig, 'validator' | 'node' | 'timing'> & {
+    readonly peers: PeersConfig;
+  };
   readonly clock: Clock;
   readonly reporter: Pick<Reporter, 'writer' | 'promises' | 'promise' | 'word'>;
   readonly privateKey: KeyObject;
@@ -83,7 +94,14 @@ export class Peers {
     const hold = view.hold();
     const floor = Math.max(hold.floor, reporter.word?.floor ?? 0);
     const { validator } = config;
-    const asked = { validator, hold: { ...hold, floor }, promises: reporter.promises, writer: reporter.writer, idle: view.idle(), peers: this.asks };
+    const asked = {
+      validator,
+      hold: { ...hold, floor },
+      promises: reporter.promises,
+      writer: reporter.writer,
+      idle: view.idle(),
+      peers: this.asks,
+    };
     const { answer, promises } = answerTo(asked, put, clock.steadyMs());
     if (promises !== null) reporter.promise(promises);
     return answer;
@@ -103,13 +121,24 @@ export class Peers {
     const sentMs = clock.steadyMs();
     const { promiseMs } = timing;
     const nonce = (): string => randomHex(32);
-    const questions = asks.map((asked): PeerQuestion => ({ validator, asker: node, asked, term, promiseMs, nonce: nonce() }));
+    const questions = asks.map((asked): PeerQuestion => ({
+      validator,
+      asker: node,
+      asked,
+      term,
+      promiseMs,
+      nonce: nonce(),
+    }));
     const round: PromiseRound = { term, sentMs, promiseMs, questions };
     const until = AbortSignal.any([signal, clock.timeout(timing.readTimeoutMs)]);
     const given = await Promise.all(questions.map((put) => this.#put(put, until)));
     const why = whyNotUnanimous(round, asks, given);
     if (why === null) view.extend(round);
-    this.#sayOnce(why === null ? `The lease cannot be read; all others promise: term ${term} goes on.` : `Not all others promise: ${why}.`);
+    this.#sayOnce(
+      why === null
+        ? `The lease cannot be read; all others promise: term ${term} goes on.`
+        : `Not all others promise: ${why}.`,
+    );
   }
 
   async #put(put: PeerQuestion, signal: AbortSignal): Promise<PeerAnswer | null> {

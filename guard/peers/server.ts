@@ -5,7 +5,10 @@ import type { Clock, DurationMs } from '../../core/safety/time.ts';
 import { randomHex } from '../../runtime/clock.ts';
 import { isSigned, lineOf, Lines, signedLine } from './wire.ts';
 
-/** Where other guards ask this one: one question and one answer for each connection, and few connections at once. */
+/**
+ * Where other guards ask this one: one question and one answer for each connection, and few
+ * connections at once.
+ */
 
 const mostConnections = 16;
 
@@ -16,7 +19,10 @@ export interface PeerServerOptions {
   readonly keys: ReadonlyMap<string, KeyObject>;
   /** Longest time for one connection. */
   readonly timeoutMs: DurationMs;
-  /** Asked of a question that is signed by its asker. Synchronous: a promise is kept before its answer leaves. */
+  /**
+   * Asked of a question that is signed by its asker. Synchronous: a promise is kept before its
+   * answer leaves.
+   */
   readonly answer: (put: PeerQuestion) => PeerAnswer;
 }
 
@@ -37,7 +43,10 @@ export class PeerServer {
     this.#server.maxConnections = mostConnections;
   }
 
-  /** Resolves with the port once it listens. @throws the system's error when the address cannot be had. */
+  /**
+   * Resolves with the port once it listens.
+   * @throws the system's error when the address cannot be had.
+   */
   listen(at: { host: string; port: number }, signal: AbortSignal): Promise<number> {
     signal.addEventListener('abort', () => {
       this.#server.close();

@@ -2,17 +2,18 @@ import { sign, verify, type KeyObject } from 'node:crypto';
 import type { Socket } from 'node:net';
 import * as z from 'zod';
 import { signedText } from '../../core/guard/peer-signature.ts';
-import type { PeerAnswer, PeerQuestion } from '../../core/safety/peer-promises.ts';
 import { parseWritten } from '../../core/other-builds.ts';
+import type { PeerAnswer, PeerQuestion } from '../../core/safety/peer-promises.ts';
 
 /**
  * What goes over a connection between two guards, one line of JSON each:
  *
  *     server ── {challenge} ──▶ client ── {said: question, signature} ──▶ server ── {said: answer, signature} ──▶ client
  *
- * The challenge is drawn for the connection and the nonce for the question: what was said before, or to another, has another signature.
- * The two guards may be of different builds: the signature is over all that was said, and what of it is not known is ignored. Guards of the first
- * release know exactly the fields of today, and refuse a line with one more.
+ * The challenge is drawn for the connection and the nonce for the question: what was said before,
+ * or to another, has another signature. The two guards may be of different builds: the signature is
+ * over all that was said, and what of it is not known is ignored. Guards of the first release know
+ * exactly the fields of today, and refuse a line with one more.
  */
 
 /** Longest line; more is no guard. */
@@ -23,17 +24,41 @@ export const challengeLine = z.strictObject({ challenge: z.string().regex(/^[0-9
 const written = { what: 'a line of another guard', code: 'InputInvalid' } as const;
 /** `heard` is what was said as it came: the signature is over that. */
 export const lineOf = <T extends z.ZodType>(said: T) =>
-  z.object({ said: z.unknown(), signature }).transform(({ said: heard, ...line }) => ({ ...line, heard, said: parseWritten(said, heard, written) }));
+  z
+    .object({ said: z.unknown(), signature })
+    .transform(({ said: heard, ...line }) => ({
+      ...line,
+      heard,
+      said: parseWritten(said, heard, written),
+    }));
 
 type Purpose = 'question' | 'answer';
 
-export const signedLine = (purpose: Purpose, challenge: string, said: PeerQuestion | PeerAnswer, key: KeyObject): string =>
+export const signedLine = (
+  purpose: Purpose,
+  challenge: string,
+  said: PeerQuestion | PeerAnswer,
+  key: KeyObject,
+): string =>
   `${JSON.stringify({ said, signature: sign(null, Buffer.from(signedText(purpose, challenge, said)), key).toString('base64') })}\n`;
 
-export const isSigned = (purpose: Purpose, challenge: string, line: { heard: unknown; signature: string }, key: KeyObject): boolean =>
-  verify(null, Buffer.from(signedText(purpose, challenge, line.heard as PeerQuestion | PeerAnswer)), key, Buffer.from(line.signature, 'base64'));
+export const isSigned = (
+  purpose: Purpose,
+  challenge: string,
+  line: { heard: unknown; signature: string },
+  key: KeyObject,
+): boolean =>
+  verify(
+    null,
+    Buffer.from(signedText(purpose, challenge, line.heard as PeerQuestion | PeerAnswer)),
+    key,
+    Buffer.from(line.signature, 'base64'),
+  );
 
-/** The first line, and nothing after it. Rejects when it is too long, when the connection ends before it, and with the signal. */
+/**
+ * The first line, and nothing after it. Rejects when it is too long, when the connection ends
+ * before it, and with the signal.
+ */
 export class Lines {
   readonly #socket: Socket;
   #rest = Buffer.alloc(0);

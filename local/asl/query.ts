@@ -1,7 +1,9 @@
 import jsonata from 'jsonata';
 import { StateError } from './state-error.ts';
 
-/** JSONata as Step Functions runs it: `{% … %}` strings are expressions, everything else is itself. */
+/**
+ * JSONata as Step Functions runs it: `{% … %}` strings are expressions, everything else is itself.
+ */
 
 export interface Scope {
   readonly states: Record<string, unknown>;
@@ -10,8 +12,10 @@ export interface Scope {
 
 const expression = /^\{%([\s\S]*)%\}$/;
 
-// JSONata marks its sequences with extra properties; a round trip through JSON leaves the plain value.
-const plain = (value: unknown): unknown => (value === undefined ? undefined : (JSON.parse(JSON.stringify(value)) as unknown));
+// JSONata marks its sequences with extra properties; a round trip through JSON leaves the plain
+// value.
+const plain = (value: unknown): unknown =>
+  value === undefined ? undefined : (JSON.parse(JSON.stringify(value)) as unknown);
 
 const compiled = new Map<string, jsonata.Expression>();
 
@@ -27,23 +31,41 @@ const compile = (text: string): jsonata.Expression => {
 const evaluateText = async (text: string, scope: Scope, field: string): Promise<unknown> => {
   let result: unknown;
   try {
-    result = await compile(text).evaluate(null, { ...scope.variables, states: scope.states, eval: undefined });
+    result = await compile(text).evaluate(null, {
+      ...scope.variables,
+      states: scope.states,
+      eval: undefined,
+    });
   } catch (cause) {
     throw new StateError('States.QueryEvaluationError', `${field}: ${(cause as Error).message}`);
   }
-  if (result === undefined) throw new StateError('States.QueryEvaluationError', `${field}: the expression gives nothing: ${text.trim()}`);
+  if (result === undefined) {
+    throw new StateError(
+      'States.QueryEvaluationError',
+      `${field}: the expression gives nothing: ${text.trim()}`,
+    );
+  }
   return plain(result);
 };
 
-/** The value with every expression in it evaluated. @throws StateError States.QueryEvaluationError. */
+/**
+ * The value with every expression in it evaluated.
+ * @throws StateError States.QueryEvaluationError.
+ */
 export const evaluate = async (value: unknown, scope: Scope, field: string): Promise<unknown> => {
   if (typeof value === 'string') {
     const text = expression.exec(value)?.[1];
     return text === undefined ? value : evaluateText(text, scope, field);
   }
-  if (Array.isArray(value)) return Promise.all(value.map((one, index) => evaluate(one, scope, `${field}[${index}]`)));
+  if (Array.isArray(value)) {
+    return Promise.all(value.map((one, index) => evaluate(one, scope, `${field}[${index}]`)));
+  }
   if (value !== null && typeof value === 'object') {
-    const entries = await Promise.all(Object.entries(value).map(async ([key, one]) => [key, await evaluate(one, scope, `${field}.${key}`)] as const));
+    const entries = await Promise.all(
+      Object.entries(value).map(
+        async ([key, one]) => [key, await evaluate(one, scope, `${field}.${key}`)] as const,
+      ),
+    );
     return Object.fromEntries(entries);
   }
   return value;

@@ -2,7 +2,9 @@ import { durationMs, type Clock } from '../../core/safety/time.ts';
 import { StateError } from './state-error.ts';
 
 /** What a task gave: its result, or the error that Retry and Catch match. */
-export type TaskReply = { readonly ok: true; readonly result: unknown } | { readonly ok: false; readonly error: string; readonly cause: string };
+export type TaskReply =
+  | { readonly ok: true; readonly result: unknown }
+  | { readonly ok: false; readonly error: string; readonly cause: string };
 
 interface WaitingTask {
   settle: ((reply: TaskReply) => void) | null;
@@ -10,7 +12,10 @@ interface WaitingTask {
   beats: number;
 }
 
-/** Task tokens that are waited for. A token that nobody waits for any more is answered as the service does: TaskTimedOut. */
+/**
+ * Task tokens that are waited for. A token that nobody waits for any more is answered as the
+ * service does: TaskTimedOut.
+ */
 export class TaskTokens {
   readonly #waiting = new Map<string, WaitingTask>();
   readonly #random: () => string;
@@ -31,7 +36,9 @@ export class TaskTokens {
 
   #find(token: string): WaitingTask {
     const found = this.#waiting.get(token);
-    if (!found) throw new StateError('TaskTimedOut', 'Task Timed Out: the task is not waited for any more');
+    if (!found) {
+      throw new StateError('TaskTimedOut', 'Task Timed Out: the task is not waited for any more');
+    }
     return found;
   }
 
@@ -52,20 +59,34 @@ export class TaskTokens {
   }
 
   /** The answer for a token; a heartbeat that stays away ends it. */
-  async wait(token: string, of: { clock: Clock; heartbeatMs: number | null; signal: AbortSignal }): Promise<TaskReply> {
+  async wait(
+    token: string,
+    of: { clock: Clock; heartbeatMs: number | null; signal: AbortSignal },
+  ): Promise<TaskReply> {
     const found = this.#find(token);
     if (found.early) return found.early;
     const answered = new Promise<TaskReply>((resolve) => {
       found.settle = resolve;
     });
-    return of.heartbeatMs === null ? answered : Promise.race([answered, this.#missedBeat(found, of.clock, of.heartbeatMs, of.signal)]);
+    return of.heartbeatMs === null
+      ? answered
+      : Promise.race([answered, this.#missedBeat(found, of.clock, of.heartbeatMs, of.signal)]);
   }
 
-  async #missedBeat(found: WaitingTask, clock: Clock, heartbeatMs: number, signal: AbortSignal): Promise<TaskReply> {
+  async #missedBeat(
+    found: WaitingTask,
+    clock: Clock,
+    heartbeatMs: number,
+    signal: AbortSignal,
+  ): Promise<TaskReply> {
     for (let seen = -1; seen !== found.beats;) {
       seen = found.beats;
       await clock.sleep(durationMs(heartbeatMs), signal);
     }
-    return { ok: false, error: 'States.HeartbeatTimeout', cause: `no heartbeat within ${heartbeatMs / 1_000} s` };
+    return {
+      ok: false,
+      error: 'States.HeartbeatTimeout',
+      cause: `no heartbeat within ${heartbeatMs / 1_000} s`,
+    };
   }
 }

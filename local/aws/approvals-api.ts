@@ -10,8 +10,8 @@ import type { InvokeResult } from '../lambda/pool.ts';
 import { bytesOf, closeServer, listen } from '../loopback.ts';
 
 /**
- * API Gateway's HTTP API for the approvals endpoint: its IAM authorizer before the route of answers, which nothing passes unsigned, and none before
- * the route of Slack, where it is deployed.
+ * API Gateway's HTTP API for the approvals endpoint: its IAM authorizer before the route of
+ * answers, which nothing passes unsigned, and none before the route of Slack, where it is deployed.
  */
 
 export interface ApprovalsApi {
@@ -57,23 +57,54 @@ const authorization = new RegExp(
 const amzDate = /^(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)Z$/;
 
 const headersOf = (request: IncomingMessage): Record<string, string> =>
-  Object.fromEntries(Object.entries(request.headers).map(([name, value]) => [name, Array.isArray(value) ? value.join(',') : (value ?? '')]));
+  Object.fromEntries(
+    Object.entries(request.headers).map(([name, value]) => [
+      name,
+      Array.isArray(value) ? value.join(',') : (value ?? ''),
+    ]),
+  );
 
-/** Whose signature it is. @throws Gateway 403 unless it is a signature of exactly this request, made within five minutes. */
-const callerOf = async (request: IncomingMessage, body: Buffer, options: ApprovalsApiOptions): Promise<{ accessKeyId: string; arn: string }> => {
+/**
+ * Whose signature it is.
+ * @throws Gateway 403 unless it is a signature of exactly this request, made within five minutes.
+ */
+const callerOf = async (
+  request: IncomingMessage,
+  body: Buffer,
+  options: ApprovalsApiOptions,
+): Promise<{ accessKeyId: string; arn: string }> => {
   const headers = headersOf(request);
   const given = authorization.exec(headers['authorization'] ?? '')?.groups ?? {};
-  const { key: accessKeyId = '', day = '', region = '', service = '', names = '', signature = '' } = given;
+  const {
+    key: accessKeyId = '',
+    day = '',
+    region = '',
+    service = '',
+    names = '',
+    signature = '',
+  } = given;
   const [date = '', ...parts] = amzDate.exec(headers['x-amz-date'] ?? '') ?? [];
   const holder = options.holder(accessKeyId);
-  if (!holder || date === '' || service !== 'execute-api' || region !== options.region || !date.startsWith(day)) throw forbidden();
+  if (
+    !holder ||
+    date === '' ||
+    service !== 'execute-api' ||
+    region !== options.region ||
+    !date.startsWith(day)
+  ) {
+    throw forbidden();
+  }
   const [year = 0, month = 1, ...rest] = parts.map(Number);
   const signedMs = Date.UTC(year, month - 1, ...rest);
   if (Math.abs(options.clock.epochMs() - signedMs) > longestSkewMs) throw forbidden();
   const signed = names.split(';');
   if (!signed.includes('host') || !signed.includes('x-amz-date')) throw forbidden();
   // The hash of the body is made anew: the one in the header is only what the caller says.
-  const kept = Object.fromEntries(signed.filter((name) => name !== 'x-amz-content-sha256').map((name) => [name, headers[name] ?? '']));
+  const kept = Object.fromEntries(
+    signed
+      .filter((name) => name !== 'x-amz-content-sha256')
+      .map((name) => [name, headers[name] ?? '']),
+  );
   const signer = new SignatureV4({
     service,
     region,
@@ -82,15 +113,27 @@ const callerOf = async (request: IncomingMessage, body: Buffer, options: Approva
     credentials: { accessKeyId, secretAccessKey: holder.secretAccessKey },
   });
   const [path = '/'] = (request.url ?? '/').split('?');
-  const again = await signer.sign(new HttpRequest({ method: request.method ?? '', path, headers: kept, body }), { signingDate: new Date(signedMs) });
+  const again = await signer.sign(
+    new HttpRequest({ method: request.method ?? '', path, headers: kept, body }),
+    { signingDate: new Date(signedMs) },
+  );
   const expected = authorization.exec(again.headers['authorization'] ?? '')?.groups ?? {};
-  if (expected['names'] !== names || !timingSafeEqual(Buffer.from(expected['signature'] ?? ''), Buffer.from(signature))) throw forbidden();
+  if (
+    expected['names'] !== names ||
+    !timingSafeEqual(Buffer.from(expected['signature'] ?? ''), Buffer.from(signature))
+  ) {
+    throw forbidden();
+  }
   return { accessKeyId, arn: holder.arn };
 };
 
-const isText = (type: string | undefined): boolean => /^(text\/|application\/(json|xml|javascript)\b)/.test(type ?? '');
+const isText = (type: string | undefined): boolean =>
+  /^(text\/|application\/(json|xml|javascript)\b)/.test(type ?? '');
 
-const iamOf = (caller: { accessKeyId: string; arn: string }, account: string): Record<string, unknown> => ({
+const iamOf = (
+  caller: { accessKeyId: string; arn: string },
+  account: string,
+): Record<string, unknown> => ({
   accessKey: caller.accessKeyId,
   accountId: account,
   callerId: `AROALOCAL:${caller.arn.split('/').at(-1) ?? ''}`,
@@ -123,7 +166,13 @@ const eventOf = (
       ...(caller ? { authorizer: { iam: iamOf(caller, account) } } : {}),
       domainName: headers['host'],
       domainPrefix: 'local',
-      http: { method: request.method, path: rawPath, protocol: 'HTTP/1.1', sourceIp: '127.0.0.1', userAgent: headers['user-agent'] ?? '' },
+      http: {
+        method: request.method,
+        path: rawPath,
+        protocol: 'HTTP/1.1',
+        sourceIp: '127.0.0.1',
+        userAgent: headers['user-agent'] ?? '',
+      },
       requestId: randomHex(8),
       routeKey,
       stage: '$default',
@@ -142,7 +191,10 @@ const integrationResponse = z.looseObject({
 });
 
 /** A bucket of tokens, as API Gateway throttles a route. */
-const throttleOf = ({ perSecond, burst }: { perSecond: number; burst: number }, clock: Clock): (() => boolean) => {
+const throttleOf = (
+  { perSecond, burst }: { perSecond: number; burst: number },
+  clock: Clock,
+): (() => boolean) => {
   let tokens = burst;
   let lastMs = clock.steadyMs();
   return () => {
@@ -156,8 +208,11 @@ const throttleOf = ({ perSecond, burst }: { perSecond: number; burst: number }, 
 };
 
 const sendError = (response: ServerResponse, error: unknown): void => {
-  const { status, message } = error instanceof Gateway ? error : new Gateway(500, 'Internal Server Error');
-  response.writeHead(status, { 'content-type': 'application/json' }).end(JSON.stringify({ message }));
+  const { status, message } =
+    error instanceof Gateway ? error : new Gateway(500, 'Internal Server Error');
+  response
+    .writeHead(status, { 'content-type': 'application/json' })
+    .end(JSON.stringify({ message }));
 };
 
 export const startApprovalsApi = async (options: ApprovalsApiOptions): Promise<ApprovalsApi> => {
@@ -168,13 +223,21 @@ export const startApprovalsApi = async (options: ApprovalsApiOptions): Promise<A
     const invokeSlack = routeKey === slackRoute ? options.invokeSlack : undefined;
     if (routeKey !== answersRoute && !invokeSlack) throw new Gateway(404, 'Not Found');
     if (!mayPass()) throw new Gateway(429, 'Too Many Requests');
-    const body = await bytesOf(request, maxBodyBytes, () => new Gateway(413, 'Request Entity Too Large'));
+    const body = await bytesOf(
+      request,
+      maxBodyBytes,
+      () => new Gateway(413, 'Request Entity Too Large'),
+    );
     const caller = invokeSlack ? null : await callerOf(request, body, options);
-    const result = await (invokeSlack ?? options.invoke)(eventOf(request, body, { routeKey, caller, clock }));
+    const result = await (invokeSlack ?? options.invoke)(
+      eventOf(request, body, { routeKey, caller, clock }),
+    );
     const found = integrationResponse.safeParse(result.ok ? result.payload : undefined);
     if (!found.success) throw new Gateway(500, 'Internal Server Error');
     const { statusCode, headers, body: text, isBase64Encoded } = found.data;
-    response.writeHead(statusCode, headers).end(Buffer.from(text, isBase64Encoded ? 'base64' : 'utf8'));
+    response
+      .writeHead(statusCode, headers)
+      .end(Buffer.from(text, isBase64Encoded ? 'base64' : 'utf8'));
   };
   const server = createServer((request, response) => {
     serve(request, response).catch((error: unknown) => {

@@ -2,7 +2,10 @@ import { createServer, type IncomingMessage, type ServerResponse } from 'node:ht
 import { closeServer, listen } from '../loopback.ts';
 import { accessKeyOf, bodyOf, ServiceError, type Caller, type OnCall } from './server.ts';
 
-/** Stands before the local DynamoDB, which knows no callers: each call is judged, then handed on as it came. */
+/**
+ * Stands before the local DynamoDB, which knows no callers: each call is judged, then handed on as
+ * it came.
+ */
 
 export interface DynamoFront {
   readonly endpoint: string;
@@ -15,15 +18,36 @@ interface FrontOptions {
   readonly onCall: OnCall;
 }
 
-const passed = ['content-type', 'x-amz-target', 'authorization', 'x-amz-date', 'x-amz-security-token'];
+const passed = [
+  'content-type',
+  'x-amz-target',
+  'authorization',
+  'x-amz-date',
+  'x-amz-security-token',
+];
 
-const forward = async (request: IncomingMessage, response: ServerResponse, { upstream, callerOf, onCall }: FrontOptions): Promise<void> => {
+const forward = async (
+  request: IncomingMessage,
+  response: ServerResponse,
+  { upstream, callerOf, onCall }: FrontOptions,
+): Promise<void> => {
   const body = await bodyOf(request);
   const [target = '', action = ''] = String(request.headers['x-amz-target'] ?? '').split('.');
-  await onCall({ caller: callerOf(accessKeyOf(request)), target, action, input: JSON.parse(body) as Record<string, unknown> });
-  const headers = Object.fromEntries(passed.flatMap((name) => (request.headers[name] === undefined ? [] : [[name, String(request.headers[name])]])));
+  await onCall({
+    caller: callerOf(accessKeyOf(request)),
+    target,
+    action,
+    input: JSON.parse(body) as Record<string, unknown>,
+  });
+  const headers = Object.fromEntries(
+    passed.flatMap((name) =>
+      request.headers[name] === undefined ? [] : [[name, String(request.headers[name])]],
+    ),
+  );
   const answer = await fetch(upstream, { method: 'POST', headers, body });
-  response.writeHead(answer.status, { 'content-type': 'application/x-amz-json-1.0' }).end(await answer.text());
+  response
+    .writeHead(answer.status, { 'content-type': 'application/x-amz-json-1.0' })
+    .end(await answer.text());
 };
 
 export const startDynamoFront = async (options: FrontOptions): Promise<DynamoFront> => {
@@ -33,7 +57,10 @@ export const startDynamoFront = async (options: FrontOptions): Promise<DynamoFro
         response.destroy();
         return;
       }
-      const told = JSON.stringify({ __type: `com.amazon.coral.service#${error.code}`, message: error.message });
+      const told = JSON.stringify({
+        __type: `com.amazon.coral.service#${error.code}`,
+        message: error.message,
+      });
       response.writeHead(400, { 'content-type': 'application/x-amz-json-1.0' }).end(told);
     });
   });

@@ -9,14 +9,20 @@ import { amber, birch, fencing, t, v } from '../../test/support/core.ts';
 import { localEc2, type Launched } from './ec2.ts';
 import { startAwsServer, type AwsServer } from './server.ts';
 
-/** The EC2 of this machine, spoken to by the real adapter: what the service refuses or shows late, it refuses and shows late. */
+/**
+ * The EC2 of this machine, spoken to by the real adapter: what the service refuses or shows late,
+ * it refuses and shows late.
+ */
 
 const custodian = 'arn:aws:sts::123456789012:assumed-role/custodian/kim';
 const { signal } = new AbortController();
 let server: AwsServer | undefined;
 afterEach(() => server?.close());
 
-const worldOf = async (launched: Launched = {}, of: { lagMs?: number; state?: 'running' | 'stopped' | 'terminated' } = {}) => {
+const worldOf = async (
+  launched: Launched = {},
+  of: { lagMs?: number; state?: 'running' | 'stopped' | 'terminated' } = {},
+) => {
   const log: string[] = [];
   let state = of.state ?? 'running';
   const machine = {
@@ -30,8 +36,21 @@ const worldOf = async (launched: Launched = {}, of: { lagMs?: number; state?: 'r
   };
   const machines = { get: (id: string) => (id === amber ? machine : undefined) };
   const launchedBy = { [amber]: launched };
-  server = await startAwsServer([localEc2({ machines, clock: systemClock, settleMs: 0, lagMs: of.lagMs ?? 0, launched: launchedBy })]);
-  const client = new EC2Client({ region: 'us-east-1', endpoint: server.endpoint, credentials: server.principal(custodian), maxAttempts: 1 });
+  server = await startAwsServer([
+    localEc2({
+      machines,
+      clock: systemClock,
+      settleMs: 0,
+      lagMs: of.lagMs ?? 0,
+      launched: launchedBy,
+    }),
+  ]);
+  const client = new EC2Client({
+    region: 'us-east-1',
+    endpoint: server.endpoint,
+    credentials: server.principal(custodian),
+    maxAttempts: 1,
+  });
   const start = (): void => {
     state = 'running';
   };
@@ -50,7 +69,11 @@ describe('an order', () => {
     const { log, power } = await worldOf();
     expect(await power.off(amber)).toBe('stopping');
     await systemClock.sleep(durationMs(20));
-    expect([await power.off(amber), await power.state(amber), log]).toEqual(['stopped', 'stopped', ['off']]);
+    expect([await power.off(amber), await power.state(amber), log]).toEqual([
+      'stopped',
+      'stopped',
+      ['off'],
+    ]);
     expect((await fence(power)).outcome).toBe('proof');
   });
   test('is what the view knows of only later', async () => {
@@ -58,12 +81,20 @@ describe('an order', () => {
     expect(await power.state(amber)).toBe('stopped');
     start();
     expect(await power.state(amber)).toBe('stopped');
-    expect(await fence(power)).toEqual({ outcome: 'none', reason: 'EC2 shows the instance as stopped, but answered the order with stopping' });
+    expect(await fence(power)).toEqual({
+      outcome: 'none',
+      reason: 'EC2 shows the instance as stopped, but answered the order with stopping',
+    });
   });
   test('leaves the memory of a machine that was hibernated', async () => {
-    const { power } = await worldOf({ hibernates: true, reason: 'Client.UserInitiatedHibernate' }, { state: 'stopped' });
+    const { power } = await worldOf(
+      { hibernates: true, reason: 'Client.UserInitiatedHibernate' },
+      { state: 'stopped' },
+    );
     expect((await fence(power)).outcome).toBe('none');
-    await expect(ec2Switch(power, systemClock).off(ask, signal)).rejects.toThrow('it is set up to hibernate');
+    await expect(ec2Switch(power, systemClock).off(ask, signal)).rejects.toThrow(
+      'it is set up to hibernate',
+    );
   });
   test('for one that is terminated is refused, and its state is proof', async () => {
     const { power } = await worldOf({}, { state: 'terminated' });
@@ -79,13 +110,27 @@ describe('an order', () => {
 describe('the fence test', () => {
   test('stops nothing', async () => {
     const { log, power } = await worldOf();
-    expect(await power.test(amber)).toEqual({ works: true, code: 'works', how: 'EC2 would take the order to stop it, and shows it as running.' });
+    expect(await power.test(amber)).toEqual({
+      works: true,
+      code: 'works',
+      how: 'EC2 would take the order to stop it, and shows it as running.',
+    });
     expect(await power.test(birch)).toMatchObject({ works: false, code: 'PowerUnreachable' });
     expect(log).toEqual([]);
   });
   test.each<[string, Launched, string, string]>([
-    ['stop protection', { protected: true }, 'OperationNotPermitted', 'has stop protection. Turn it off: aws ec2 modify-instance-attribute'],
-    ['a root on an instance store', { instanceStore: true }, 'UnsupportedOperation', 'is an instance store, so EC2 cannot stop it'],
+    [
+      'stop protection',
+      { protected: true },
+      'OperationNotPermitted',
+      'has stop protection. Turn it off: aws ec2 modify-instance-attribute',
+    ],
+    [
+      'a root on an instance store',
+      { instanceStore: true },
+      'UnsupportedOperation',
+      'is an instance store, so EC2 cannot stop it',
+    ],
     [
       'a Spot request for one time',
       { spot: { type: 'one-time', interruption: 'terminate' } },
@@ -95,21 +140,40 @@ describe('the fence test', () => {
   ])('refuses %s, as the order is', async (_, launched, refusal, words) => {
     const { power } = await worldOf(launched);
     await expect(power.off(amber)).rejects.toThrow(refusal);
-    expect(await power.test(amber)).toEqual({ works: false, code: 'PowerUnusable', how: expect.stringContaining(words) as string });
+    expect(await power.test(amber)).toEqual({
+      works: false,
+      code: 'PowerUnusable',
+      how: expect.stringContaining(words) as string,
+    });
   });
   test.each<[string, Launched, string]>([
     ['hibernation', { hibernates: true }, 'is set up to hibernate'],
-    ['a Spot instance that EC2 hibernates', { spot: { type: 'persistent', interruption: 'hibernate' } }, 'EC2 hibernates the Spot instance'],
+    [
+      'a Spot instance that EC2 hibernates',
+      { spot: { type: 'persistent', interruption: 'hibernate' } },
+      'EC2 hibernates the Spot instance',
+    ],
   ])('refuses %s, whose stop proves nothing', async (_, launched, words) => {
     const { power } = await worldOf(launched);
-    expect(await power.test(amber)).toEqual({ works: false, code: 'PowerUnusable', how: expect.stringContaining(words) as string });
+    expect(await power.test(amber)).toEqual({
+      works: false,
+      code: 'PowerUnusable',
+      how: expect.stringContaining(words) as string,
+    });
   });
   test('refuses a machine that is gone', async () => {
     const { power } = await worldOf({}, { state: 'terminated' });
-    expect(await power.test(amber)).toMatchObject({ works: false, code: 'PowerUnusable', how: expect.stringContaining('soon forgets it') as string });
+    expect(await power.test(amber)).toMatchObject({
+      works: false,
+      code: 'PowerUnusable',
+      how: expect.stringContaining('soon forgets it') as string,
+    });
   });
   test('takes a Spot instance that can be stopped, and warns of an Auto Scaling group', async () => {
-    const { power } = await worldOf({ spot: { type: 'persistent', interruption: 'stop' }, group: 'validators' });
+    const { power } = await worldOf({
+      spot: { type: 'persistent', interruption: 'stop' },
+      group: 'validators',
+    });
     expect(await power.test(amber)).toMatchObject({
       works: true,
       how: expect.stringContaining('Its Auto Scaling group validators terminates it') as string,

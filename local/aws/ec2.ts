@@ -4,8 +4,9 @@ import type { LocalMachine, Machines } from '../machines.ts';
 import { ServiceError, textOf, type Service } from './server.ts';
 
 /**
- * EC2: as much of it as Baton calls, and no kinder. An order takes its time, what is shown is of a while ago, a dry run looks at nothing of the instance,
- * and some instances cannot be stopped, or keep their memory when they are.
+ * EC2: as much of it as Baton calls, and no kinder. An order takes its time, what is shown is of a
+ * while ago, a dry run looks at nothing of the instance, and some instances cannot be stopped, or
+ * keep their memory when they are.
  */
 
 type InstanceState = 'running' | 'stopping' | 'stopped' | 'terminated';
@@ -16,7 +17,10 @@ export interface Launched {
   /** Stop protection. */
   readonly protected?: boolean;
   readonly instanceStore?: boolean;
-  readonly spot?: { readonly type: 'one-time' | 'persistent'; readonly interruption: 'stop' | 'hibernate' | 'terminate' };
+  readonly spot?: {
+    readonly type: 'one-time' | 'persistent';
+    readonly interruption: 'stop' | 'hibernate' | 'terminate';
+  };
   /** Its Auto Scaling group. */
   readonly group?: string;
   /** Why it was stopped, when it was not by an order to EC2. */
@@ -39,19 +43,38 @@ const instanceIds = (input: Record<string, unknown>): string[] =>
     .map(([, value]) => String(value));
 
 const item = (...parts: string[]): string => `<item>${parts.join('')}</item>`;
-const tag = (name: string, value: string | boolean): string => `<${name}>${String(value)}</${name}>`;
+const tag = (name: string, value: string | boolean): string =>
+  `<${name}>${String(value)}</${name}>`;
 const named = (name: string, state: string): string => tag(name, tag('name', state));
 
 const requestOf = (id: string): string => id.replace(/^i-/, 'sir-');
 
 /** Why a real order is refused that a dry run lets pass. */
 const refusalOf = (id: string, state: InstanceState, of: Launched): ServiceError | null => {
-  if (state === 'terminated')
-    return new ServiceError('IncorrectInstanceState', `The instance '${id}' is not in a state from which it can be stopped.`);
-  if (of.protected)
-    return new ServiceError('OperationNotPermitted', `The instance '${id}' may not be stopped. Modify its 'disableApiStop' attribute.`);
-  if (of.instanceStore) return new ServiceError('UnsupportedOperation', `The instance '${id}' does not have an 'ebs' root device type.`);
-  if (of.spot?.type === 'one-time') return new ServiceError('UnsupportedOperation', `The instance '${id}' is of a one-time Spot request.`);
+  if (state === 'terminated') {
+    return new ServiceError(
+      'IncorrectInstanceState',
+      `The instance '${id}' is not in a state from which it can be stopped.`,
+    );
+  }
+  if (of.protected) {
+    return new ServiceError(
+      'OperationNotPermitted',
+      `The instance '${id}' may not be stopped. Modify its 'disableApiStop' attribute.`,
+    );
+  }
+  if (of.instanceStore) {
+    return new ServiceError(
+      'UnsupportedOperation',
+      `The instance '${id}' does not have an 'ebs' root device type.`,
+    );
+  }
+  if (of.spot?.type === 'one-time') {
+    return new ServiceError(
+      'UnsupportedOperation',
+      `The instance '${id}' is of a one-time Spot request.`,
+    );
+  }
   return null;
 };
 
@@ -68,7 +91,12 @@ class LocalEc2 {
 
   #machineOf(id: string): LocalMachine {
     const machine = id.startsWith('i-') ? this.#options.machines.get(id) : undefined;
-    if (!machine) throw new ServiceError('InvalidInstanceID.NotFound', `The instance ID '${id}' does not exist`);
+    if (!machine) {
+      throw new ServiceError(
+        'InvalidInstanceID.NotFound',
+        `The instance ID '${id}' does not exist`,
+      );
+    }
     return machine;
   }
 
@@ -109,7 +137,11 @@ class LocalEc2 {
         .then(() => this.#options.clock.sleep(durationMs(this.#options.settleMs)))
         .then(settled, settled);
     }
-    return item(tag('instanceId', id), named('previousState', before), named('currentState', this.#stateOf(id)));
+    return item(
+      tag('instanceId', id),
+      named('previousState', before),
+      named('currentState', this.#stateOf(id)),
+    );
   }
 
   #describe(id: string): string {
@@ -117,15 +149,25 @@ class LocalEc2 {
     const of = this.#launchedOf(id);
     const reason = of.reason ?? (this.#ordered.has(id) ? 'Client.UserInitiatedShutdown' : '');
     // As docs/deploy.md has every node tagged.
-    const tags = Object.entries({ baton: stack, ...(of.group === undefined ? {} : { 'aws:autoscaling:groupName': of.group }) });
+    const tags = Object.entries({
+      baton: stack,
+      ...(of.group === undefined ? {} : { 'aws:autoscaling:groupName': of.group }),
+    });
     const instance = [
       tag('instanceId', id),
       named('instanceState', state),
       tag('rootDeviceType', of.instanceStore ? 'instance-store' : 'ebs'),
       tag('hibernationOptions', tag('configured', of.hibernates === true)),
-      ...(reason === '' || state === 'running' ? [] : [tag('stateReason', tag('code', reason) + tag('message', reason))]),
-      ...(of.spot ? [tag('instanceLifecycle', 'spot'), tag('spotInstanceRequestId', requestOf(id))] : []),
-      tag('tagSet', tags.map(([key, value]) => item(tag('key', key), tag('value', value))).join('')),
+      ...(reason === '' || state === 'running'
+        ? []
+        : [tag('stateReason', tag('code', reason) + tag('message', reason))]),
+      ...(of.spot
+        ? [tag('instanceLifecycle', 'spot'), tag('spotInstanceRequestId', requestOf(id))]
+        : []),
+      tag(
+        'tagSet',
+        tags.map(([key, value]) => item(tag('key', key), tag('value', value))).join(''),
+      ),
     ];
     return item(tag('instancesSet', item(...instance)));
   }
@@ -133,8 +175,17 @@ class LocalEc2 {
   #requests(input: Record<string, unknown>): string {
     const id = textOf(input, 'SpotInstanceRequestId.1').replace(/^sir-/, 'i-');
     const { spot } = this.#launchedOf(id);
-    if (!spot) throw new ServiceError('InvalidSpotInstanceRequestID.NotFound', 'The spot instance request ID does not exist');
-    const request = item(tag('spotInstanceRequestId', requestOf(id)), tag('type', spot.type), tag('instanceInterruptionBehavior', spot.interruption));
+    if (!spot) {
+      throw new ServiceError(
+        'InvalidSpotInstanceRequestID.NotFound',
+        'The spot instance request ID does not exist',
+      );
+    }
+    const request = item(
+      tag('spotInstanceRequestId', requestOf(id)),
+      tag('type', spot.type),
+      tag('instanceInterruptionBehavior', spot.interruption),
+    );
     return tag('spotInstanceRequestSet', request);
   }
 
@@ -143,17 +194,29 @@ class LocalEc2 {
     if (action === 'DescribeInstanceAttribute') {
       const id = textOf(input, 'InstanceId');
       this.#machineOf(id);
-      if (input['Attribute'] !== 'disableApiStop') throw new ServiceError('InvalidParameterValue', 'this attribute is not served here');
-      return tag('instanceId', id) + tag('disableApiStop', tag('value', this.#launchedOf(id).protected === true));
+      if (input['Attribute'] !== 'disableApiStop') {
+        throw new ServiceError('InvalidParameterValue', 'this attribute is not served here');
+      }
+      return (
+        tag('instanceId', id) +
+        tag('disableApiStop', tag('value', this.#launchedOf(id).protected === true))
+      );
     }
     const ids = instanceIds(input);
     if (ids.length === 0) throw new ServiceError('MissingParameter', 'InstanceId is missing');
     if (action === 'StopInstances' && input['DryRun'] === 'true') {
       for (const id of ids) this.#machineOf(id);
-      throw new ServiceError('DryRunOperation', 'Request would have succeeded, but DryRun flag is set.');
+      throw new ServiceError(
+        'DryRunOperation',
+        'Request would have succeeded, but DryRun flag is set.',
+      );
     }
-    if (action === 'StopInstances') return tag('instancesSet', ids.map((id) => this.#stop(id)).join(''));
-    if (action === 'DescribeInstances') return tag('reservationSet', ids.map((id) => this.#describe(id)).join(''));
+    if (action === 'StopInstances') {
+      return tag('instancesSet', ids.map((id) => this.#stop(id)).join(''));
+    }
+    if (action === 'DescribeInstances') {
+      return tag('reservationSet', ids.map((id) => this.#describe(id)).join(''));
+    }
     throw new ServiceError('InvalidAction', `ec2:${action} is not served here`);
   }
 }

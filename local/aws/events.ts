@@ -3,11 +3,15 @@ import { isTree, listOf, textOf, treeOf, type Tree } from '../template/read.ts';
 
 /** EventBridge: which functions of the template an event goes to. */
 
-/** As far as the template uses it: a list of exact values, or of prefixes. Anything else is refused. */
+/**
+ * As far as the template uses it: a list of exact values, or of prefixes. Anything else is refused.
+ */
 const matchesOne = (pattern: unknown, value: unknown): boolean => {
   if (typeof pattern === 'string') return value === pattern;
   const { prefix, ...other } = treeOf('pattern', pattern);
-  if (typeof prefix !== 'string' || Object.keys(other).length > 0) throw new Error(`the pattern ${JSON.stringify(pattern)} is not known here`);
+  if (typeof prefix !== 'string' || Object.keys(other).length > 0) {
+    throw new Error(`the pattern ${JSON.stringify(pattern)} is not known here`);
+  }
   return typeof value === 'string' && value.startsWith(prefix);
 };
 
@@ -22,7 +26,11 @@ export const matches = (pattern: Tree, event: Tree): boolean =>
 /** Names of the functions that get this event. */
 export const targetsOf = ({ resolved, functions }: Deployment, event: Tree): string[] =>
   Object.values(resolved.resources)
-    .filter(({ Type, Properties }) => Type === 'AWS::Events::Rule' && matches(treeOf('EventPattern', Properties['EventPattern']), event))
+    .filter(
+      ({ Type, Properties }) =>
+        Type === 'AWS::Events::Rule' &&
+        matches(treeOf('EventPattern', Properties['EventPattern']), event),
+    )
     .flatMap(({ Properties }) => listOf('Targets', Properties['Targets']))
     .map((target) => {
       const arn = textOf('Arn', treeOf('target', target)['Arn']);
@@ -32,7 +40,14 @@ export const targetsOf = ({ resolved, functions }: Deployment, event: Tree): str
     });
 
 /** The event of a CloudWatch alarm that went to ALARM, as EventBridge gives it to a function. */
-export const alarmEvent = (of: { id: string; alarm: string; region: string; account: string; at: string; reason: string }): Tree => ({
+export const alarmEvent = (of: {
+  id: string;
+  alarm: string;
+  region: string;
+  account: string;
+  at: string;
+  reason: string;
+}): Tree => ({
   version: '0',
   id: of.id,
   'detail-type': 'CloudWatch Alarm State Change',
@@ -50,7 +65,13 @@ export const alarmEvent = (of: { id: string; alarm: string; region: string; acco
 });
 
 /** The event of an execution that ended. @param of.detail as Step Functions tells it. */
-export const endEvent = (of: { id: string; region: string; account: string; at: string; detail: Tree }): Tree => ({
+export const endEvent = (of: {
+  id: string;
+  region: string;
+  account: string;
+  at: string;
+  detail: Tree;
+}): Tree => ({
   version: '0',
   id: of.id,
   'detail-type': 'Step Functions Execution Status Change',

@@ -1,11 +1,14 @@
 import { createCipheriv, createDecipheriv } from 'node:crypto';
-import type { Clock } from '../../core/safety/time.ts';
 import { canonicalJson } from '../../core/canonical.ts';
+import type { Clock } from '../../core/safety/time.ts';
 import { randomHex } from '../../runtime/clock.ts';
 import type { LocalSigning } from './kms-signing.ts';
 import { rootArn, ServiceError, type Caller, type Service } from './server.ts';
 
-/** KMS with one symmetric key, and those that sign, if any: blobs are bound to their encryption context, and grants decide who may decrypt which. */
+/**
+ * KMS with one symmetric key, and those that sign, if any: blobs are bound to their encryption
+ * context, and grants decide who may decrypt which.
+ */
 
 interface Grant {
   readonly id: string;
@@ -37,14 +40,18 @@ const randomBuffer = (bytes: number): Buffer => Buffer.from(randomHex(bytes), 'h
 
 const text = (input: KmsInput, name: string): string => {
   const value = input[name];
-  if (typeof value !== 'string' || value === '') throw new ServiceError('ValidationException', `${name} is missing`);
+  if (typeof value !== 'string' || value === '') {
+    throw new ServiceError('ValidationException', `${name} is missing`);
+  }
   return value;
 };
 
 const contextOf = (value: unknown): EncryptionContext => {
   const found = (value ?? {}) as Record<string, unknown>;
   for (const [key, one] of Object.entries(found)) {
-    if (typeof one !== 'string') throw new ServiceError('ValidationException', `the context value of ${key} is not a string`);
+    if (typeof one !== 'string') {
+      throw new ServiceError('ValidationException', `the context value of ${key} is not a string`);
+    }
   }
   return found as EncryptionContext;
 };
@@ -66,28 +73,48 @@ export class LocalKms implements Service {
 
   #checkKey(input: KmsInput, field = 'KeyId'): void {
     if (input[field] !== undefined && input[field] !== this.#options.keyId) {
-      throw new ServiceError('NotFoundException', `key ${JSON.stringify(input[field])} does not exist`);
+      throw new ServiceError(
+        'NotFoundException',
+        `key ${JSON.stringify(input[field])} does not exist`,
+      );
     }
   }
 
   #encrypt(plain: Buffer, context: EncryptionContext): string {
     const nonce = randomBuffer(12);
-    const cipher = createCipheriv('aes-256-gcm', this.#master, nonce).setAAD(Buffer.from(canonicalJson(context)));
-    return Buffer.concat([nonce, cipher.update(plain), cipher.final(), cipher.getAuthTag()]).toString('base64');
+    const cipher = createCipheriv('aes-256-gcm', this.#master, nonce).setAAD(
+      Buffer.from(canonicalJson(context)),
+    );
+    return Buffer.concat([
+      nonce,
+      cipher.update(plain),
+      cipher.final(),
+      cipher.getAuthTag(),
+    ]).toString('base64');
   }
 
   #decrypt(blob: string, context: EncryptionContext): Buffer {
     const bytes = Buffer.from(blob, 'base64');
     try {
-      const decipher = createDecipheriv('aes-256-gcm', this.#master, bytes.subarray(0, 12)).setAAD(Buffer.from(canonicalJson(context)));
+      const decipher = createDecipheriv('aes-256-gcm', this.#master, bytes.subarray(0, 12)).setAAD(
+        Buffer.from(canonicalJson(context)),
+      );
       decipher.setAuthTag(bytes.subarray(-16));
       return Buffer.concat([decipher.update(bytes.subarray(12, -16)), decipher.final()]);
     } catch {
-      throw new ServiceError('InvalidCiphertextException', 'the blob does not belong to this encryption context');
+      throw new ServiceError(
+        'InvalidCiphertextException',
+        'the blob does not belong to this encryption context',
+      );
     }
   }
 
-  #granted(caller: Caller, action: string, context: EncryptionContext, tokens: readonly unknown[]): boolean {
+  #granted(
+    caller: Caller,
+    action: string,
+    context: EncryptionContext,
+    tokens: readonly unknown[],
+  ): boolean {
     const nowMs = this.#options.clock.steadyMs();
     return this.#grants.some(
       (grant) =>
@@ -98,10 +125,18 @@ export class LocalKms implements Service {
     );
   }
 
-  #authorize(caller: Caller, action: string, context: EncryptionContext, tokens: unknown = []): void {
+  #authorize(
+    caller: Caller,
+    action: string,
+    context: EncryptionContext,
+    tokens: unknown = [],
+  ): void {
     if (caller.arn === rootArn || this.#options.policy[caller.arn]?.includes(action)) return;
     if (this.#granted(caller, action, context, Array.isArray(tokens) ? tokens : [])) return;
-    throw new ServiceError('AccessDeniedException', `${caller.arn} is not authorized to perform kms:${action}`);
+    throw new ServiceError(
+      'AccessDeniedException',
+      `${caller.arn} is not authorized to perform kms:${action}`,
+    );
   }
 
   #generateDataKey(input: KmsInput, caller: Caller): unknown {
@@ -109,7 +144,11 @@ export class LocalKms implements Service {
     const context = contextOf(input['EncryptionContext']);
     this.#authorize(caller, 'GenerateDataKey', context);
     const plain = randomBuffer(32);
-    return { KeyId: this.#options.keyId, Plaintext: plain.toString('base64'), CiphertextBlob: this.#encrypt(plain, context) };
+    return {
+      KeyId: this.#options.keyId,
+      Plaintext: plain.toString('base64'),
+      CiphertextBlob: this.#encrypt(plain, context),
+    };
   }
 
   #reEncrypt(input: KmsInput, caller: Caller): unknown {
@@ -126,7 +165,10 @@ export class LocalKms implements Service {
     this.#checkKey(input);
     const context = contextOf(input['EncryptionContext']);
     this.#authorize(caller, 'Decrypt', context, input['GrantTokens']);
-    return { KeyId: this.#options.keyId, Plaintext: this.#decrypt(text(input, 'CiphertextBlob'), context).toString('base64') };
+    return {
+      KeyId: this.#options.keyId,
+      Plaintext: this.#decrypt(text(input, 'CiphertextBlob'), context).toString('base64'),
+    };
   }
 
   #createGrant(input: KmsInput, caller: Caller): unknown {
@@ -139,12 +181,22 @@ export class LocalKms implements Service {
       operations: (input['Operations'] ?? []) as string[],
       context: contextOf(constraints['EncryptionContextEquals']),
     };
-    if (Object.keys(wanted.context).length === 0)
-      throw new ServiceError('ValidationException', 'a grant without EncryptionContextEquals is not served here');
+    if (Object.keys(wanted.context).length === 0) {
+      throw new ServiceError(
+        'ValidationException',
+        'a grant without EncryptionContextEquals is not served here',
+      );
+    }
     const same = this.#grants.find(
-      ({ name, grantee, operations, context }) => canonicalJson({ name, grantee, operations, context }) === canonicalJson(wanted),
+      ({ name, grantee, operations, context }) =>
+        canonicalJson({ name, grantee, operations, context }) === canonicalJson(wanted),
     );
-    const made = same ?? { ...wanted, id: randomHex(32), token: randomBuffer(48).toString('base64'), createdMs: this.#options.clock.steadyMs() };
+    const made = same ?? {
+      ...wanted,
+      id: randomHex(32),
+      token: randomBuffer(48).toString('base64'),
+      createdMs: this.#options.clock.steadyMs(),
+    };
     if (!same) this.#grants.push(made);
     return { GrantId: made.id, GrantToken: made.token };
   }

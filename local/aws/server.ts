@@ -1,7 +1,10 @@
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import { bytesOf, closeServer, listen } from '../loopback.ts';
 
-/** The AWS protocols that the SDK clients speak, on loopback: JSON 1.0/1.1 by X-Amz-Target, and the query protocol. */
+/**
+ * The AWS protocols that the SDK clients speak, on loopback: JSON 1.0/1.1 by X-Amz-Target, and the
+ * query protocol.
+ */
 
 export interface Caller {
   readonly arn: string;
@@ -46,26 +49,39 @@ export interface AwsServer {
 }
 
 /** A text field of a request; empty when it is not there. */
-export const textOf = (input: Record<string, unknown>, name: string): string => (typeof input[name] === 'string' ? input[name] : '');
+export const textOf = (input: Record<string, unknown>, name: string): string =>
+  typeof input[name] === 'string' ? input[name] : '';
 
 export const rootArn = 'arn:aws:iam::123456789012:root';
 const maxBodyBytes = 4_000_000;
 
 export const bodyOf = async (request: IncomingMessage): Promise<string> =>
-  (await bytesOf(request, maxBodyBytes, () => new ServiceError('RequestEntityTooLarge', 'the body is too large'))).toString('utf8');
+  (
+    await bytesOf(
+      request,
+      maxBodyBytes,
+      () => new ServiceError('RequestEntityTooLarge', 'the body is too large'),
+    )
+  ).toString('utf8');
 
-export const accessKeyOf = (request: IncomingMessage): string => /Credential=([^/]+)\//.exec(request.headers.authorization ?? '')?.[1] ?? '';
+export const accessKeyOf = (request: IncomingMessage): string =>
+  /Credential=([^/]+)\//.exec(request.headers.authorization ?? '')?.[1] ?? '';
 
-const escapeXml = (text: string): string => text.replace(/[<>&'"]/g, (char) => `&#${char.charCodeAt(0)};`);
+const escapeXml = (text: string): string =>
+  text.replace(/[<>&'"]/g, (char) => `&#${char.charCodeAt(0)};`);
 
 /** Turns `A.1.B=c` pairs into a flat record; the services read the keys they know. */
-const queryInput = (body: string): { action: string; version: string; input: Record<string, unknown> } => {
+const queryInput = (
+  body: string,
+): { action: string; version: string; input: Record<string, unknown> } => {
   const pairs = Object.fromEntries(new URLSearchParams(body));
   return { action: pairs['Action'] ?? '', version: pairs['Version'] ?? '', input: pairs };
 };
 
 const sendJson = (response: ServerResponse, status: number, value: unknown): void => {
-  response.writeHead(status, { 'content-type': 'application/x-amz-json-1.1' }).end(JSON.stringify(value ?? {}));
+  response
+    .writeHead(status, { 'content-type': 'application/x-amz-json-1.1' })
+    .end(JSON.stringify(value ?? {}));
 };
 
 const sendXml = (response: ServerResponse, status: number, xml: string): void => {
@@ -84,7 +100,9 @@ const principals = (): Pick<AwsServer, 'principal' | 'callerOf' | 'holder'> => {
     },
     callerOf: (accessKeyId) => {
       const arn = known.get(accessKeyId);
-      if (arn === undefined) throw new ServiceError('UnrecognizedClientException', 'the access key is not known');
+      if (arn === undefined) {
+        throw new ServiceError('UnrecognizedClientException', 'the access key is not known');
+      }
       return { arn };
     },
     holder: (accessKeyId) => {
@@ -94,19 +112,33 @@ const principals = (): Pick<AwsServer, 'principal' | 'callerOf' | 'holder'> => {
   };
 };
 
-export const startAwsServer = async (services: readonly Service[], onCall?: OnCall): Promise<AwsServer> => {
+export const startAwsServer = async (
+  services: readonly Service[],
+  onCall?: OnCall,
+): Promise<AwsServer> => {
   const callers = principals();
   const byTarget = new Map(services.map((service) => [service.target, service]));
-  const serve = async (service: Service, request: IncomingMessage, action: string, input: Record<string, unknown>): Promise<unknown> => {
+  const serve = async (
+    service: Service,
+    request: IncomingMessage,
+    action: string,
+    input: Record<string, unknown>,
+  ): Promise<unknown> => {
     const caller = callers.callerOf(accessKeyOf(request));
     await onCall?.({ caller, target: service.target, action, input });
     return service.handle(action, input, caller);
   };
-  const handleQuery = async (request: IncomingMessage, response: ServerResponse, body: string): Promise<void> => {
+  const handleQuery = async (
+    request: IncomingMessage,
+    response: ServerResponse,
+    body: string,
+  ): Promise<void> => {
     const { action, version, input } = queryInput(body);
     try {
       const service = byTarget.get(version);
-      if (!service) throw new ServiceError('InvalidAction', `no service answers ${action} ${version}`);
+      if (!service) {
+        throw new ServiceError('InvalidAction', `no service answers ${action} ${version}`);
+      }
       const inner = String(await serve(service, request, action, input));
       sendXml(
         response,
@@ -123,20 +155,42 @@ export const startAwsServer = async (services: readonly Service[], onCall?: OnCa
       );
     }
   };
-  const handleJson = async (request: IncomingMessage, response: ServerResponse, body: string): Promise<void> => {
+  const handleJson = async (
+    request: IncomingMessage,
+    response: ServerResponse,
+    body: string,
+  ): Promise<void> => {
     const [target = '', action = ''] = String(request.headers['x-amz-target'] ?? '').split('.');
     try {
       const service = byTarget.get(target);
-      if (!service) throw new ServiceError('UnknownOperationException', `no service answers ${target}`);
-      sendJson(response, 200, await serve(service, request, action, JSON.parse(body === '' ? '{}' : body) as Record<string, unknown>));
+      if (!service) {
+        throw new ServiceError('UnknownOperationException', `no service answers ${target}`);
+      }
+      sendJson(
+        response,
+        200,
+        await serve(
+          service,
+          request,
+          action,
+          JSON.parse(body === '' ? '{}' : body) as Record<string, unknown>,
+        ),
+      );
     } catch (error) {
       const code = error instanceof ServiceError ? error.code : 'InternalFailure';
-      sendJson(response, error instanceof ServiceError ? 400 : 500, { __type: code, message: (error as Error).message });
+      sendJson(response, error instanceof ServiceError ? 400 : 500, {
+        __type: code,
+        message: (error as Error).message,
+      });
     }
   };
   const server = createServer((request, response) => {
     bodyOf(request)
-      .then((body) => (request.headers['x-amz-target'] === undefined ? handleQuery(request, response, body) : handleJson(request, response, body)))
+      .then((body) =>
+        request.headers['x-amz-target'] === undefined
+          ? handleQuery(request, response, body)
+          : handleJson(request, response, body),
+      )
       .catch(() => {
         response.destroy();
       });

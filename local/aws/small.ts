@@ -5,7 +5,9 @@ import { ServiceError, textOf, type Service } from './server.ts';
 export const localSts = (): Service => ({
   target: '2011-06-15',
   handle: async (action, _input, caller) => {
-    if (action !== 'GetCallerIdentity') throw new ServiceError('InvalidAction', `sts:${action} is not served here`);
+    if (action !== 'GetCallerIdentity') {
+      throw new ServiceError('InvalidAction', `sts:${action} is not served here`);
+    }
     return `<Arn>${caller.arn}</Arn><UserId>LOCAL</UserId><Account>123456789012</Account>`;
   },
 });
@@ -21,8 +23,12 @@ export interface Published {
 /** `MessageAttributes.entry.N.…` of the query protocol. */
 const attributesIn = (input: Record<string, unknown>): Record<string, string> => {
   const found: Record<string, string> = {};
-  for (let at = 1; typeof input[`MessageAttributes.entry.${at}.Name`] === 'string'; at += 1)
-    found[textOf(input, `MessageAttributes.entry.${at}.Name`)] = textOf(input, `MessageAttributes.entry.${at}.Value.StringValue`);
+  for (let at = 1; typeof input[`MessageAttributes.entry.${at}.Name`] === 'string'; at += 1) {
+    found[textOf(input, `MessageAttributes.entry.${at}.Name`)] = textOf(
+      input,
+      `MessageAttributes.entry.${at}.Value.StringValue`,
+    );
+  }
   return found;
 };
 
@@ -31,10 +37,18 @@ export const localSns = (onPublish: (one: Published) => void): Service => {
   return {
     target: '2010-03-31',
     handle: async (action, input) => {
-      if (action !== 'Publish') throw new ServiceError('InvalidAction', `sns:${action} is not served here`);
-      if (typeof input['TopicArn'] !== 'string' || typeof input['Message'] !== 'string')
+      if (action !== 'Publish') {
+        throw new ServiceError('InvalidAction', `sns:${action} is not served here`);
+      }
+      if (typeof input['TopicArn'] !== 'string' || typeof input['Message'] !== 'string') {
         throw new ServiceError('InvalidParameter', 'TopicArn and Message are needed');
-      onPublish({ topic: input['TopicArn'], subject: textOf(input, 'Subject'), message: input['Message'], attributes: attributesIn(input) });
+      }
+      onPublish({
+        topic: input['TopicArn'],
+        subject: textOf(input, 'Subject'),
+        message: input['Message'],
+        attributes: attributesIn(input),
+      });
       count += 1;
       return `<MessageId>local-${count}</MessageId>`;
     },

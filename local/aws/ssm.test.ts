@@ -26,7 +26,10 @@ afterEach(() => {
   ran = [];
 });
 
-const machineOf = (clock: Clock, of: Partial<LocalMachine> & { answer?: ScriptResult }): LocalMachine => ({
+const machineOf = (
+  clock: Clock,
+  of: Partial<LocalMachine> & { answer?: ScriptResult },
+): LocalMachine => ({
   reachable: () => true,
   powerOff: async () => undefined,
   state: () => 'running',
@@ -38,7 +41,10 @@ const machineOf = (clock: Clock, of: Partial<LocalMachine> & { answer?: ScriptRe
 });
 
 /** What the service says of one command after each of these milliseconds. */
-const told = async (of: Partial<LocalMachine> & { answer?: ScriptResult; whim?: AgentWhim }, afterMs: readonly number[]): Promise<unknown[]> => {
+const told = async (
+  of: Partial<LocalMachine> & { answer?: ScriptResult; whim?: AgentWhim },
+  afterMs: readonly number[],
+): Promise<unknown[]> => {
   const clock = new VirtualClock();
   const machine = machineOf(clock, of);
   const ssm = new LocalSsm({
@@ -46,17 +52,24 @@ const told = async (of: Partial<LocalMachine> & { answer?: ScriptResult; whim?: 
     whim: () => of.whim ?? {},
   });
   const look = async (): Promise<unknown[]> => {
-    const sent = (await ssm.handle('SendCommand', { DocumentName: 'say', InstanceIds: ['i-1'], Comment: 'c', TimeoutSeconds: 30 }, me)) as {
+    const sent = (await ssm.handle(
+      'SendCommand',
+      { DocumentName: 'say', InstanceIds: ['i-1'], Comment: 'c', TimeoutSeconds: 30 },
+      me,
+    )) as {
       Command: { CommandId: string };
     };
     const seen: unknown[] = [];
     for (const ms of afterMs) {
       await clock.sleep((ms - clock.steadyMs()) as never);
-      const found = (await ssm.handle('GetCommandInvocation', { CommandId: sent.Command.CommandId, InstanceId: 'i-1' }, me)) as Record<
-        string,
-        string
-      >;
-      seen.push(`${found['Status']} ${found['StatusDetails']} ${found['StandardOutputContent']?.length}`);
+      const found = (await ssm.handle(
+        'GetCommandInvocation',
+        { CommandId: sent.Command.CommandId, InstanceId: 'i-1' },
+        me,
+      )) as Record<string, string>;
+      seen.push(
+        `${found['Status']} ${found['StatusDetails']} ${found['StandardOutputContent']?.length}`,
+      );
     }
     return seen;
   };
@@ -74,11 +87,18 @@ test('a machine that is gone for good', async () => {
   expect(await told({ state: () => 'terminated' }, [10])).toEqual(['Failed Undeliverable 0']);
 });
 test('a script that failed, and one that printed more than the service shows', async () => {
-  expect(await told({ answer: { exitCode: 1, stdout: 'no', stderr: '' } }, [10])).toEqual(['Failed Failed 2']);
-  expect(await told({ answer: { exitCode: 0, stdout: 'x'.repeat(30_000), stderr: '' } }, [10])).toEqual(['Success Success 24000']);
+  expect(await told({ answer: { exitCode: 1, stdout: 'no', stderr: '' } }, [10])).toEqual([
+    'Failed Failed 2',
+  ]);
+  expect(
+    await told({ answer: { exitCode: 0, stdout: 'x'.repeat(30_000), stderr: '' } }, [10]),
+  ).toEqual(['Success Success 24000']);
 });
 test('an agent that is late runs what the service has given up, and one that runs it twice tells it once', async () => {
-  expect(await told({ whim: { lateMs: 5_000 } }, [10, 6_000])).toEqual(['TimedOut ExecutionTimedOut 0', 'TimedOut ExecutionTimedOut 0']);
+  expect(await told({ whim: { lateMs: 5_000 } }, [10, 6_000])).toEqual([
+    'TimedOut ExecutionTimedOut 0',
+    'TimedOut ExecutionTimedOut 0',
+  ]);
   expect(ran).toEqual([5_000]);
   expect(await told({ whim: { times: 2 } }, [10])).toEqual(['Success Success 4']);
   expect(ran.length).toBe(3);

@@ -7,8 +7,9 @@ import type { Machines, ScriptResult } from '../machines.ts';
 import { ServiceError, textOf, type Caller, type Service } from './server.ts';
 
 /**
- * SSM Run Command: holds parameters to the document, runs the document's script on the machine, and tells no more than the service would.
- * And Parameter Store, as far as a function reads a secret from it.
+ * SSM Run Command: holds parameters to the document, runs the document's script on the machine, and
+ * tells no more than the service would. And Parameter Store, as far as a function reads a secret
+ * from it.
  */
 
 const documentSchema = z.strictObject({
@@ -27,8 +28,13 @@ const documentSchema = z.strictObject({
     z.strictObject({
       name: z.string(),
       action: z.literal('aws:runShellScript'),
-      precondition: z.strictObject({ StringEquals: z.tuple([z.literal('platformType'), z.literal('Linux')]) }),
-      inputs: z.strictObject({ timeoutSeconds: z.number().int().min(5).max(3_600), runCommand: z.array(z.string()).min(1) }),
+      precondition: z.strictObject({
+        StringEquals: z.tuple([z.literal('platformType'), z.literal('Linux')]),
+      }),
+      inputs: z.strictObject({
+        timeoutSeconds: z.number().int().min(5).max(3_600),
+        runCommand: z.array(z.string()).min(1),
+      }),
     }),
   ]),
 });
@@ -42,18 +48,29 @@ export const documentIn = (text: string): SsmDocument => documentOf(parse(text))
 export const readDocument = (file: string): SsmDocument => documentIn(readFileSync(file, 'utf8'));
 
 /** What the document runs on the node. */
-export const scriptOf = (document: SsmDocument): string => document.mainSteps[0].inputs.runCommand.join('\n');
+export const scriptOf = (document: SsmDocument): string =>
+  document.mainSteps[0].inputs.runCommand.join('\n');
 
-/** @throws ServiceError InvalidParameters as SendCommand does; unknown and missing parameters are refused too. */
-export const checkParameters = (document: SsmDocument, given: Readonly<Record<string, readonly string[]>>): Record<string, string> => {
+/**
+ * @throws ServiceError InvalidParameters as SendCommand does; unknown and missing parameters are
+ * refused too.
+ */
+export const checkParameters = (
+  document: SsmDocument,
+  given: Readonly<Record<string, readonly string[]>>,
+): Record<string, string> => {
   const wrong = (message: string): never => {
     throw new ServiceError('InvalidParameters', message);
   };
-  for (const name of Object.keys(given)) if (!document.parameters[name]) wrong(`parameter ${name} is not of this document`);
+  for (const name of Object.keys(given)) {
+    if (!document.parameters[name]) wrong(`parameter ${name} is not of this document`);
+  }
   return Object.fromEntries(
     Object.entries(document.parameters).map(([name, { allowedPattern }]) => {
       const value = given[name]?.[0] ?? wrong(`parameter ${name} is missing`);
-      if (!new RegExp(allowedPattern).test(value)) wrong(`parameter ${name} does not match ${allowedPattern}`);
+      if (!new RegExp(allowedPattern).test(value)) {
+        wrong(`parameter ${name} does not match ${allowedPattern}`);
+      }
       return [name, value];
     }),
   );
@@ -90,7 +107,10 @@ export interface SecureParameter {
   readonly readers: readonly string[];
 }
 
-/** What an agent does with one command, as agents were seen to do: run it when the service has given it up already, or once more than it tells. */
+/**
+ * What an agent does with one command, as agents were seen to do: run it when the service has given
+ * it up already, or once more than it tells.
+ */
 export interface AgentWhim {
   readonly lateMs?: number;
   readonly times?: number;
@@ -122,7 +142,12 @@ export class LocalSsm implements Service {
     this.#options = options;
   }
 
-  async #run(one: SentCommand, script: string, env: Record<string, string>, limits: { deliveryMs: number; runMs: number }): Promise<void> {
+  async #run(
+    one: SentCommand,
+    script: string,
+    env: Record<string, string>,
+    limits: { deliveryMs: number; runMs: number },
+  ): Promise<void> {
     const { machines, clock, whim, signal } = this.#options;
     const machine = machines.get(one.node);
     const { lateMs = 0, times = 1 } = whim?.({ node: one.node, document: one.document }) ?? {};
@@ -143,10 +168,15 @@ export class LocalSsm implements Service {
     if (lateMs > 0) await clock.sleep(durationMs(lateMs));
     const result = await machine.run(script, env, limits.runMs).catch(() => undefined);
     if (lateMs === 0) this.#tell(one, machine.reachable() ? result : undefined);
-    for (let time = 1; time < times; time += 1) await machine.run(script, env, limits.runMs).catch(() => undefined);
+    for (let time = 1; time < times; time += 1) {
+      await machine.run(script, env, limits.runMs).catch(() => undefined);
+    }
   }
 
-  /** A machine that went away while it ran never answers: the service only knows that time has passed. */
+  /**
+   * A machine that went away while it ran never answers: the service only knows that time has
+   * passed.
+   */
   #tell(one: SentCommand, result: ScriptResult | undefined): void {
     if (!result) {
       one.status = 'ExecutionTimedOut';
@@ -167,7 +197,10 @@ export class LocalSsm implements Service {
     if (nodes.length !== 1 || node === undefined || !this.#options.machines.get(node)) {
       throw new ServiceError('InvalidInstanceId', `instance ${nodes.join(', ')} is not registered`);
     }
-    const parameters = checkParameters(document, (input['Parameters'] ?? {}) as Record<string, string[]>);
+    const parameters = checkParameters(
+      document,
+      (input['Parameters'] ?? {}) as Record<string, string[]>,
+    );
     const one: SentCommand = {
       id: [4, 2, 2, 2, 6].map((bytes) => randomHex(bytes)).join('-'),
       document: name,
@@ -180,18 +213,33 @@ export class LocalSsm implements Service {
       exitCode: -1,
     };
     this.#sent.push(one);
-    const env = Object.fromEntries(Object.entries(parameters).map(([key, value]) => [`SSM_${key}`, value]));
+    const env = Object.fromEntries(
+      Object.entries(parameters).map(([key, value]) => [`SSM_${key}`, value]),
+    );
     const [step] = document.mainSteps;
-    const limits = { deliveryMs: Number(input['TimeoutSeconds'] ?? 3_600) * 1_000, runMs: step.inputs.timeoutSeconds * 1_000 };
+    const limits = {
+      deliveryMs: Number(input['TimeoutSeconds'] ?? 3_600) * 1_000,
+      runMs: step.inputs.timeoutSeconds * 1_000,
+    };
     void this.#run(one, scriptOf(document), env, limits);
-    return { Command: { CommandId: one.id, DocumentName: name, InstanceIds: [node], Comment: one.comment, Status: statusOf[one.status] } };
+    return {
+      Command: {
+        CommandId: one.id,
+        DocumentName: name,
+        InstanceIds: [node],
+        Comment: one.comment,
+        Status: statusOf[one.status],
+      },
+    };
   }
 
   #listCommands(input: Record<string, unknown>): unknown {
     const filters = (input['Filters'] ?? []) as { key: string; value: string }[];
     const wanted = filters.find(({ key }) => key === 'DocumentName')?.value;
     const found = this.#sent.filter(
-      (one) => (wanted === undefined || one.document === wanted) && (input['InstanceId'] === undefined || one.node === input['InstanceId']),
+      (one) =>
+        (wanted === undefined || one.document === wanted) &&
+        (input['InstanceId'] === undefined || one.node === input['InstanceId']),
     );
     const from = Number(input['NextToken'] ?? 0);
     const max = Number(input['MaxResults'] ?? 50);
@@ -209,9 +257,14 @@ export class LocalSsm implements Service {
   }
 
   #getInvocation(input: Record<string, unknown>): unknown {
-    const one = this.#sent.find(({ id, node }) => id === input['CommandId'] && node === input['InstanceId']);
+    const one = this.#sent.find(
+      ({ id, node }) => id === input['CommandId'] && node === input['InstanceId'],
+    );
     if (!one || this.#options.clock.steadyMs() - one.sentMs < this.#options.visibleAfterMs) {
-      throw new ServiceError('InvocationDoesNotExist', 'the command ID and managed node ID you specified did not match any invocations');
+      throw new ServiceError(
+        'InvocationDoesNotExist',
+        'the command ID and managed node ID you specified did not match any invocations',
+      );
     }
     return {
       CommandId: one.id,
@@ -226,30 +279,54 @@ export class LocalSsm implements Service {
     };
   }
 
-  /** Who may not read is told so before whether it is there. Without WithDecryption there is nothing to be read in it. */
+  /**
+   * Who may not read is told so before whether it is there. Without WithDecryption there is nothing
+   * to be read in it.
+   */
   #getParameter(input: Record<string, unknown>, caller: Caller): unknown {
     const name = textOf(input, 'Name');
     const found = this.#options.parameters?.find((one) => one.name === name);
-    if (found && !found.readers.includes(caller.arn))
-      throw new ServiceError('AccessDeniedException', `User: ${caller.arn} is not authorized to perform: ssm:GetParameter`);
+    if (found && !found.readers.includes(caller.arn)) {
+      throw new ServiceError(
+        'AccessDeniedException',
+        `User: ${caller.arn} is not authorized to perform: ssm:GetParameter`,
+      );
+    }
     if (!found) throw new ServiceError('ParameterNotFound', '');
-    const value = input['WithDecryption'] === true ? found.value : Buffer.from(randomHex(64), 'hex').toString('base64');
-    return { Parameter: { Name: name, Type: 'SecureString', Value: value, Version: 1, DataType: 'text' } };
+    const value =
+      input['WithDecryption'] === true
+        ? found.value
+        : Buffer.from(randomHex(64), 'hex').toString('base64');
+    return {
+      Parameter: { Name: name, Type: 'SecureString', Value: value, Version: 1, DataType: 'text' },
+    };
   }
 
   #getDocument(input: Record<string, unknown>): unknown {
     const name = textOf(input, 'Name');
     const document = this.#options.documents[name];
     if (!document) throw new ServiceError('InvalidDocument', `document ${name} does not exist`);
-    return { Name: name, DocumentFormat: 'JSON', DocumentVersion: '1', Content: JSON.stringify(document) };
+    return {
+      Name: name,
+      DocumentFormat: 'JSON',
+      DocumentVersion: '1',
+      Content: JSON.stringify(document),
+    };
   }
 
   #describeAgents(input: Record<string, unknown>): unknown {
     const [filter] = (input['Filters'] ?? []) as { Key: string; Values: string[] }[];
-    if (filter?.Key !== 'InstanceIds') throw new ServiceError('InvalidInstanceInformationFilterValue', 'only InstanceIds is served here');
+    if (filter?.Key !== 'InstanceIds') {
+      throw new ServiceError(
+        'InvalidInstanceInformationFilterValue',
+        'only InstanceIds is served here',
+      );
+    }
     const known = filter.Values.flatMap((id) => {
       const machine = this.#options.machines.get(id);
-      return machine ? [{ InstanceId: id, PingStatus: machine.reachable() ? 'Online' : 'ConnectionLost' }] : [];
+      return machine
+        ? [{ InstanceId: id, PingStatus: machine.reachable() ? 'Online' : 'ConnectionLost' }]
+        : [];
     });
     return { InstanceInformationList: known };
   }

@@ -1,7 +1,13 @@
-import type { Clock } from '../../core/safety/time.ts';
 import { canonicalJson } from '../../core/canonical.ts';
+import type { Clock } from '../../core/safety/time.ts';
 import type { Definition } from '../asl/definition.ts';
-import { Interpretation, type Checkpoint, type HistoryEntry, type RunOptions, type RunResult } from '../asl/interpreter.ts';
+import {
+  Interpretation,
+  type Checkpoint,
+  type HistoryEntry,
+  type RunOptions,
+  type RunResult,
+} from '../asl/interpreter.ts';
 import { StateError } from '../asl/state-error.ts';
 import type { TaskTokens } from '../asl/tokens.ts';
 import { ServiceError, textOf, type Service } from './server.ts';
@@ -35,16 +41,45 @@ export interface LocalStatesOptions {
 }
 
 const toWire = (event: HistoryEntry, region: string): Record<string, unknown> => {
-  const told: Record<string, unknown> = { id: event.id, type: event.type, timestamp: event.atMs / 1_000, previousEventId: event.id - 1 };
+  const told: Record<string, unknown> = {
+    id: event.id,
+    type: event.type,
+    timestamp: event.atMs / 1_000,
+    previousEventId: event.id - 1,
+  };
   const failed = { error: event.error, cause: event.cause };
   const task = { resource: 'invoke', resourceType: 'lambda' };
-  if (event.type === 'ExecutionStarted') told['executionStartedEventDetails'] = { input: JSON.stringify(event.input ?? null) };
-  if (event.type === 'ExecutionSucceeded') told['executionSucceededEventDetails'] = { output: JSON.stringify(event.output ?? null) };
-  if (event.type === 'TaskScheduled') told['taskScheduledEventDetails'] = { ...task, region, parameters: JSON.stringify(event.input ?? null) };
-  if (event.type === 'TaskSubmitted') told['taskSubmittedEventDetails'] = { ...task, output: JSON.stringify(event.output ?? null) };
-  if (event.type === 'TaskSucceeded') told['taskSucceededEventDetails'] = { ...task, output: JSON.stringify(event.output ?? null) };
-  if (event.type.endsWith('StateEntered')) told['stateEnteredEventDetails'] = { name: event.state, input: JSON.stringify(event.input ?? null) };
-  if (event.type.endsWith('StateExited')) told['stateExitedEventDetails'] = { name: event.state, output: JSON.stringify(event.output ?? null) };
+  if (event.type === 'ExecutionStarted') {
+    told['executionStartedEventDetails'] = { input: JSON.stringify(event.input ?? null) };
+  }
+  if (event.type === 'ExecutionSucceeded') {
+    told['executionSucceededEventDetails'] = { output: JSON.stringify(event.output ?? null) };
+  }
+  if (event.type === 'TaskScheduled') {
+    told['taskScheduledEventDetails'] = {
+      ...task,
+      region,
+      parameters: JSON.stringify(event.input ?? null),
+    };
+  }
+  if (event.type === 'TaskSubmitted') {
+    told['taskSubmittedEventDetails'] = { ...task, output: JSON.stringify(event.output ?? null) };
+  }
+  if (event.type === 'TaskSucceeded') {
+    told['taskSucceededEventDetails'] = { ...task, output: JSON.stringify(event.output ?? null) };
+  }
+  if (event.type.endsWith('StateEntered')) {
+    told['stateEnteredEventDetails'] = {
+      name: event.state,
+      input: JSON.stringify(event.input ?? null),
+    };
+  }
+  if (event.type.endsWith('StateExited')) {
+    told['stateExitedEventDetails'] = {
+      name: event.state,
+      output: JSON.stringify(event.output ?? null),
+    };
+  }
   if (event.type === 'TaskFailed') told['taskFailedEventDetails'] = { ...failed, ...task };
   if (event.type === 'TaskTimedOut') told['taskTimedOutEventDetails'] = { ...failed, ...task };
   if (event.type === 'ExecutionFailed') told['executionFailedEventDetails'] = failed;
@@ -101,7 +136,11 @@ export class LocalStates implements Service {
       onEvent: (event) => {
         execution.events.push({ ...event, id: execution.events.length + 1 });
       },
-      execution: { id: execution.arn, name: execution.name, input: JSON.parse(execution.input) as unknown },
+      execution: {
+        id: execution.arn,
+        name: execution.name,
+        input: JSON.parse(execution.input) as unknown,
+      },
       ...(from ? { from } : {}),
     });
     execution.done = run.run().then((result) => {
@@ -112,17 +151,40 @@ export class LocalStates implements Service {
     });
   }
 
-  #detailOf({ arn, name, status, startMs, events, input, output }: LocalExecution): Record<string, unknown> {
+  #detailOf({
+    arn,
+    name,
+    status,
+    startMs,
+    events,
+    input,
+    output,
+  }: LocalExecution): Record<string, unknown> {
     const stopDate = events.at(-1)?.atMs ?? startMs;
     const included = { included: true };
-    const given = { input, inputDetails: included, output: output ?? null, outputDetails: output === undefined ? null : included };
-    return { executionArn: arn, stateMachineArn: this.#options.arn, name, status, startDate: startMs, stopDate, ...given };
+    const given = {
+      input,
+      inputDetails: included,
+      output: output ?? null,
+      outputDetails: output === undefined ? null : included,
+    };
+    return {
+      executionArn: arn,
+      stateMachineArn: this.#options.arn,
+      name,
+      status,
+      startDate: startMs,
+      stopDate,
+      ...given,
+    };
   }
 
   #find(input: StatesInput): LocalExecution {
     const arn = textOf(input, 'executionArn');
     const found = this.#executions.get(arn);
-    if (!found) throw new ServiceError('ExecutionDoesNotExist', `Execution Does Not Exist: '${arn}'`);
+    if (!found) {
+      throw new ServiceError('ExecutionDoesNotExist', `Execution Does Not Exist: '${arn}'`);
+    }
     return found;
   }
 
@@ -130,14 +192,24 @@ export class LocalStates implements Service {
     const name = textOf(input, 'name');
     const text = textOf(input, 'input') || '{}';
     const { arn: machine, clock } = this.#options;
-    if (input['stateMachineArn'] !== machine) throw new ServiceError('StateMachineDoesNotExist', 'State Machine Does Not Exist');
-    if (!/^[A-Za-z0-9_.-]{1,80}$/.test(name)) throw new ServiceError('InvalidName', `Invalid Name: '${name}'`);
+    if (input['stateMachineArn'] !== machine) {
+      throw new ServiceError('StateMachineDoesNotExist', 'State Machine Does Not Exist');
+    }
+    if (!/^[A-Za-z0-9_.-]{1,80}$/.test(name)) {
+      throw new ServiceError('InvalidName', `Invalid Name: '${name}'`);
+    }
     const arn = `${machine.replace(':stateMachine:', ':execution:')}:${name}`;
     const known = this.#executions.get(arn);
-    if (known && known.status === 'RUNNING' && canonicalJson(JSON.parse(known.input)) === canonicalJson(JSON.parse(text))) {
+    if (
+      known &&
+      known.status === 'RUNNING' &&
+      canonicalJson(JSON.parse(known.input)) === canonicalJson(JSON.parse(text))
+    ) {
       return { executionArn: arn, startDate: known.startMs / 1_000 };
     }
-    if (known) throw new ServiceError('ExecutionAlreadyExists', `Execution Already Exists: '${arn}'`);
+    if (known) {
+      throw new ServiceError('ExecutionAlreadyExists', `Execution Already Exists: '${arn}'`);
+    }
     const execution: LocalExecution = {
       arn,
       name,
@@ -154,9 +226,28 @@ export class LocalStates implements Service {
   }
 
   #describe(input: StatesInput): unknown {
-    const { arn, name, status, startMs, events, input: text, output, error, cause } = this.#find(input);
+    const {
+      arn,
+      name,
+      status,
+      startMs,
+      events,
+      input: text,
+      output,
+      error,
+      cause,
+    } = this.#find(input);
     const stopDate = status === 'RUNNING' ? undefined : (events.at(-1)?.atMs ?? startMs) / 1_000;
-    const told = { name, status, startDate: startMs / 1_000, stopDate, input: text, output, error, cause };
+    const told = {
+      name,
+      status,
+      startDate: startMs / 1_000,
+      stopDate,
+      input: text,
+      output,
+      error,
+      cause,
+    };
     return { executionArn: arn, stateMachineArn: this.#options.arn, ...told };
   }
 
@@ -165,20 +256,32 @@ export class LocalStates implements Service {
     const from = Number(input['nextToken'] ?? 0);
     const max = Number(input['maxResults'] ?? 100);
     return {
-      events: events.slice(from, from + max).map((event) => toWire(event, this.#options.arn.split(':')[3] ?? '')),
+      events: events
+        .slice(from, from + max)
+        .map((event) => toWire(event, this.#options.arn.split(':')[3] ?? '')),
       ...(from + max < events.length ? { nextToken: String(from + max) } : {}),
     };
   }
 
   /** Newest first. */
   #list(input: StatesInput): unknown {
-    if (input['stateMachineArn'] !== this.#options.arn) throw new ServiceError('StateMachineDoesNotExist', 'State Machine Does Not Exist');
+    if (input['stateMachineArn'] !== this.#options.arn) {
+      throw new ServiceError('StateMachineDoesNotExist', 'State Machine Does Not Exist');
+    }
     const wanted = textOf(input, 'statusFilter');
-    const all = [...this.#executions.values()].filter(({ status }) => wanted === '' || status === wanted).toReversed();
+    const all = [...this.#executions.values()]
+      .filter(({ status }) => wanted === '' || status === wanted)
+      .toReversed();
     const from = Number(input['nextToken'] ?? 0);
     const max = Number(input['maxResults'] ?? 100);
     const executions = all.slice(from, from + max).map(({ arn }) => {
-      const { input: _input, output: _output, error: _error, cause: _cause, ...one } = this.#describe({ executionArn: arn }) as StatesInput;
+      const {
+        input: _input,
+        output: _output,
+        error: _error,
+        cause: _cause,
+        ...one
+      } = this.#describe({ executionArn: arn }) as StatesInput;
       return one;
     });
     return { executions, ...(from + max < all.length ? { nextToken: String(from + max) } : {}) };
@@ -187,7 +290,10 @@ export class LocalStates implements Service {
   #redrive(input: StatesInput): unknown {
     const execution = this.#find(input);
     if (execution.status === 'RUNNING' || execution.status === 'SUCCEEDED' || !execution.at) {
-      throw new ServiceError('ExecutionNotRedrivable', `a ${execution.status} execution cannot be redriven`);
+      throw new ServiceError(
+        'ExecutionNotRedrivable',
+        `a ${execution.status} execution cannot be redriven`,
+      );
     }
     execution.controller = new AbortController();
     execution.status = 'RUNNING';
@@ -203,7 +309,10 @@ export class LocalStates implements Service {
   async handle(action: string, input: StatesInput): Promise<unknown> {
     const { tokens } = this.#options;
     const token = textOf(input, 'taskToken');
-    const failure = { error: textOf(input, 'error') || 'States.TaskFailed', cause: textOf(input, 'cause') };
+    const failure = {
+      error: textOf(input, 'error') || 'States.TaskFailed',
+      cause: textOf(input, 'cause'),
+    };
     switch (action) {
       case 'StartExecution':
         return this.#start(input);

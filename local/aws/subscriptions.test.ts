@@ -3,14 +3,25 @@ import { afterAll, describe, expect, test } from 'vitest';
 import { Notify } from '../../aws/notify.ts';
 import { epochMs, steadyMs, type Clock } from '../../core/safety/time.ts';
 import { deploymentOf, type Deployment } from '../deployment.ts';
-import type { InvokeResult } from '../lambda/pool.ts';
 import { templateFile } from '../lambda/bundle.ts';
+import type { InvokeResult } from '../lambda/pool.ts';
 import { startAwsServer } from './server.ts';
 import { localSns, type Published } from './small.ts';
-import { Deliveries, passes, publishedBy, subscriptionsOf, type Subscription } from './subscriptions.ts';
+import {
+  Deliveries,
+  passes,
+  publishedBy,
+  subscriptionsOf,
+  type Subscription,
+} from './subscriptions.ts';
 
 const topic = 'arn:aws:sns:us-east-1:123456789012:topic';
-const one: Published = { topic, subject: 'Baton: hub-1 is halted', message: 'It is.', attributes: { kind: 'trouble', validator: 'hub-1' } };
+const one: Published = {
+  topic,
+  subject: 'Baton: hub-1 is halted',
+  message: 'It is.',
+  attributes: { kind: 'trouble', validator: 'hub-1' },
+};
 const subscription = (of: Partial<Subscription> = {}): Subscription => ({
   arn: `${topic}:1`,
   topic,
@@ -60,7 +71,10 @@ const event = {
         Signature: 'local',
         SigningCertUrl: 'https://sns.us-east-1.amazonaws.com/SimpleNotificationService-local.pem',
         UnsubscribeUrl: `https://sns.us-east-1.amazonaws.com/?Action=Unsubscribe&SubscriptionArn=${topic}:1`,
-        MessageAttributes: { kind: { Type: 'String', Value: 'trouble' }, validator: { Type: 'String', Value: 'hub-1' } },
+        MessageAttributes: {
+          kind: { Type: 'String', Value: 'trouble' },
+          validator: { Type: 'String', Value: 'hub-1' },
+        },
       },
     },
   ],
@@ -77,25 +91,41 @@ describe('what is published', () => {
     const { deliveries, got } = deliveriesTo([subscription()]);
     deliveries.publish({ ...one, subject: '', attributes: {} });
     await deliveries.settled();
-    expect(got).toMatchObject([{ event: { Records: [{ Sns: { Subject: null, MessageAttributes: {} } }] } }]);
+    expect(got).toMatchObject([
+      { event: { Records: [{ Sns: { Subject: null, MessageAttributes: {} } }] } },
+    ]);
   });
   test('does not come from another topic, or past the filter', async () => {
-    const { deliveries, got } = deliveriesTo([subscription({ topic: 'arn:other' }), subscription({ filter: { kind: ['waiting'] } })]);
+    const { deliveries, got } = deliveriesTo([
+      subscription({ topic: 'arn:other' }),
+      subscription({ filter: { kind: ['waiting'] } }),
+    ]);
     deliveries.publish(one);
     await deliveries.settled();
     expect(got).toEqual([]);
   });
   test('comes again, the same, when the function fails, and is then a letter', async () => {
-    const failed: InvokeResult = { ok: false, errorType: 'AlertFailed', errorMessage: 'telegram refused it' };
+    const failed: InvokeResult = {
+      ok: false,
+      errorType: 'AlertFailed',
+      errorMessage: 'telegram refused it',
+    };
     const { deliveries, got, slept } = deliveriesTo([subscription()], [failed, failed, failed]);
     deliveries.publish(one);
     await deliveries.settled();
-    expect(got).toEqual([event, event, event].map((each) => ({ name: 'baton-relay', event: each })));
+    expect(got).toEqual(
+      [event, event, event].map((each) => ({ name: 'baton-relay', event: each })),
+    );
     expect(slept).toEqual([60_000, 120_000]);
-    expect(deliveries.letters).toEqual([{ name: 'baton-relay', event, errorMessage: 'telegram refused it' }]);
+    expect(deliveries.letters).toEqual([
+      { name: 'baton-relay', event, errorMessage: 'telegram refused it' },
+    ]);
   });
   test('is no letter when a later try succeeds', async () => {
-    const { deliveries, got } = deliveriesTo([subscription({ retries: 1 })], [{ ok: false, errorType: 'E', errorMessage: 'e' }]);
+    const { deliveries, got } = deliveriesTo(
+      [subscription({ retries: 1 })],
+      [{ ok: false, errorType: 'E', errorMessage: 'e' }],
+    );
     deliveries.publish(one);
     await deliveries.settled();
     expect([got.length, deliveries.letters]).toEqual([2, []]);
@@ -114,7 +144,9 @@ test.each([
   expect(passes(filter, one.attributes)).toBe(through);
 });
 test('a filter that is not known here is refused, not ignored', () => {
-  expect(() => passes({ kind: [{ 'anything-but': ['test'] }] }, one.attributes)).toThrow('the filter {"anything-but":["test"]} is not known here');
+  expect(() => passes({ kind: [{ 'anything-but': ['test'] }] }, one.attributes)).toThrow(
+    'the filter {"anything-but":["test"]} is not known here',
+  );
 });
 
 describe('the template', () => {
@@ -123,13 +155,21 @@ describe('the template', () => {
     ...deployment,
     resolved: {
       ...deployment.resolved,
-      resources: { ...deployment.resolved.resources, Sub: { Type: 'AWS::SNS::Subscription', Properties: properties, Metadata: {} } as never },
+      resources: {
+        ...deployment.resolved.resources,
+        Sub: { Type: 'AWS::SNS::Subscription', Properties: properties, Metadata: {} } as never,
+      },
       ref: () => 'arn:sub',
     },
   });
   const arn = deployment.functions.find(({ name }) => name === 'baton-start-on-alarm')?.arn;
   test('names the function, its filter and its retries', () => {
-    const properties = { TopicArn: topic, Protocol: 'lambda', Endpoint: arn, FilterPolicy: { kind: ['test'] } };
+    const properties = {
+      TopicArn: topic,
+      Protocol: 'lambda',
+      Endpoint: arn,
+      FilterPolicy: { kind: ['test'] },
+    };
     expect(subscriptionsOf(withSubscription(properties)).at(-1)).toEqual({
       arn: 'arn:sub',
       topic,
@@ -143,7 +183,11 @@ describe('the template', () => {
     [{ FilterPolicyScope: 'MessageBody' }, 'Sub: only attributes are filtered here'],
     [{ DeliveryPolicy: {} }, 'Sub: unknown key DeliveryPolicy'],
   ])('is refused with %j', (wrong, message) => {
-    expect(() => subscriptionsOf(withSubscription({ TopicArn: topic, Protocol: 'lambda', Endpoint: arn, ...wrong }))).toThrow(message);
+    expect(() =>
+      subscriptionsOf(
+        withSubscription({ TopicArn: topic, Protocol: 'lambda', Endpoint: arn, ...wrong }),
+      ),
+    ).toThrow(message);
   });
 });
 
@@ -158,7 +202,12 @@ describe('both ways of publishing', async () => {
       credentials: server.principal('arn:aws:iam::1:role/x'),
       maxAttempts: 1,
     });
-    await new Notify({ client, topic }).send({ kind: 'trouble', subject: one.subject, message: one.message, validator: 'hub-1' });
+    await new Notify({ client, topic }).send({
+      kind: 'trouble',
+      subject: one.subject,
+      message: one.message,
+      validator: 'hub-1',
+    });
     const attribute = (value: string) => ({ DataType: 'String', StringValue: value });
     const task = {
       TopicArn: topic,

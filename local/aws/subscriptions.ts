@@ -19,34 +19,61 @@ export interface Subscription {
 /** As Lambda waits before the second and the third try. */
 const pausesMs = [60_000, 120_000];
 
-/** As far as the template uses it: exact texts, prefixes, and whether there is one at all. Anything else is refused. */
+/**
+ * As far as the template uses it: exact texts, prefixes, and whether there is one at all. Anything
+ * else is refused.
+ */
 const matchesOne = (wanted: unknown, value: string | undefined): boolean => {
   if (typeof wanted === 'string') return value === wanted;
   const { prefix, exists, ...other } = treeOf('filter', wanted);
-  if (Object.keys(other).length > 0 || (typeof prefix === 'string') === (typeof exists === 'boolean'))
+  if (
+    Object.keys(other).length > 0 ||
+    (typeof prefix === 'string') === (typeof exists === 'boolean')
+  ) {
     throw new Error(`the filter ${JSON.stringify(wanted)} is not known here`);
+  }
   if (typeof exists === 'boolean') return (value !== undefined) === exists;
   return value !== undefined && value.startsWith(String(prefix));
 };
 
-/** Whether a filter policy over message attributes lets it through. @throws Error for a filter that is not known here. */
+/**
+ * Whether a filter policy over message attributes lets it through.
+ * @throws Error for a filter that is not known here.
+ */
 export const passes = (filter: Tree | undefined, attributes: Published['attributes']): boolean =>
-  filter === undefined || Object.entries(filter).every(([name, wanted]) => listOf(name, wanted).some((one) => matchesOne(one, attributes[name])));
+  filter === undefined ||
+  Object.entries(filter).every(([name, wanted]) =>
+    listOf(name, wanted).some((one) => matchesOne(one, attributes[name])),
+  );
 
-const known = ['TopicArn', 'Protocol', 'Endpoint', 'FilterPolicy', 'FilterPolicyScope', 'RedrivePolicy'];
+const known = [
+  'TopicArn',
+  'Protocol',
+  'Endpoint',
+  'FilterPolicy',
+  'FilterPolicyScope',
+  'RedrivePolicy',
+];
 
 /** @throws Error for one that cannot be run here. */
 export const subscriptionsOf = ({ resolved, functions }: Deployment): readonly Subscription[] =>
   Object.entries(resolved.resources)
-    .filter(([, { Type, Properties }]) => Type === 'AWS::SNS::Subscription' && Properties['Protocol'] === 'lambda')
+    .filter(
+      ([, { Type, Properties }]) =>
+        Type === 'AWS::SNS::Subscription' && Properties['Protocol'] === 'lambda',
+    )
     .map(([id, { Properties: of }]) => {
       onlyKeys(id, of, known);
       const endpoint = textOf(id, of['Endpoint']);
       const found = functions.find(({ arn }) => arn === endpoint);
       if (!found) throw new Error(`${id}: ${endpoint} is no function of the template`);
-      if ((of['FilterPolicyScope'] ?? 'MessageAttributes') !== 'MessageAttributes') throw new Error(`${id}: only attributes are filtered here`);
+      if ((of['FilterPolicyScope'] ?? 'MessageAttributes') !== 'MessageAttributes') {
+        throw new Error(`${id}: only attributes are filtered here`);
+      }
       const invoked = resolved.resources[found.logicalId]?.Properties['EventInvokeConfig'];
-      const retries = isTree(invoked) ? Number(invoked['MaximumRetryAttempts'] ?? pausesMs.length) : pausesMs.length;
+      const retries = isTree(invoked)
+        ? Number(invoked['MaximumRetryAttempts'] ?? pausesMs.length)
+        : pausesMs.length;
       return {
         arn: resolved.ref(id),
         topic: textOf(id, of['TopicArn']),
@@ -57,7 +84,10 @@ export const subscriptionsOf = ({ resolved, functions }: Deployment): readonly S
     });
 
 /** What SNS gives to a function. @param of `at` in ISO 8601 */
-export const snsEvent = (one: Published, of: { readonly id: string; readonly at: string; readonly subscription: string }): Tree => ({
+export const snsEvent = (
+  one: Published,
+  of: { readonly id: string; readonly at: string; readonly subscription: string },
+): Tree => ({
   Records: [
     {
       EventSource: 'aws:sns',
@@ -74,7 +104,9 @@ export const snsEvent = (one: Published, of: { readonly id: string; readonly at:
         Signature: 'local',
         SigningCertUrl: 'https://sns.us-east-1.amazonaws.com/SimpleNotificationService-local.pem',
         UnsubscribeUrl: `https://sns.us-east-1.amazonaws.com/?Action=Unsubscribe&SubscriptionArn=${of.subscription}`,
-        MessageAttributes: Object.fromEntries(Object.entries(one.attributes).map(([name, Value]) => [name, { Type: 'String', Value }])),
+        MessageAttributes: Object.fromEntries(
+          Object.entries(one.attributes).map(([name, Value]) => [name, { Type: 'String', Value }]),
+        ),
       },
     },
   ],
@@ -106,12 +138,20 @@ export class Deliveries {
     this.#options = options;
   }
 
-  /** To every function that subscribes to its topic and whose filter lets it through: each gets the same message id. */
+  /**
+   * To every function that subscribes to its topic and whose filter lets it through: each gets the
+   * same message id.
+   */
   publish(one: Published): void {
     const { clock, randomHex } = this.#options;
-    const of = { id: [4, 2, 2, 2, 6].map((bytes) => randomHex(bytes)).join('-'), at: new Date(clock.epochMs()).toISOString() };
+    const of = {
+      id: [4, 2, 2, 2, 6].map((bytes) => randomHex(bytes)).join('-'),
+      at: new Date(clock.epochMs()).toISOString(),
+    };
     for (const subscription of this.#subscriptions) {
-      if (subscription.topic !== one.topic || !passes(subscription.filter, one.attributes)) continue;
+      if (subscription.topic !== one.topic || !passes(subscription.filter, one.attributes)) {
+        continue;
+      }
       const event = snsEvent(one, { ...of, subscription: subscription.arn });
       const work = this.#deliver(subscription, event).finally(() => this.#open.delete(work));
       this.#open.add(work);
@@ -145,6 +185,11 @@ export const publishedBy = (args: Tree): Published => {
     topic: textOf('TopicArn', args['TopicArn']),
     subject: typeof args['Subject'] === 'string' ? args['Subject'] : '',
     message: textOf('Message', args['Message']),
-    attributes: Object.fromEntries(Object.entries(attributes).map(([name, value]) => [name, textOf(name, treeOf(name, value)['StringValue'])])),
+    attributes: Object.fromEntries(
+      Object.entries(attributes).map(([name, value]) => [
+        name,
+        textOf(name, treeOf(name, value)['StringValue']),
+      ]),
+    ),
   };
 };

@@ -34,12 +34,22 @@ export const replyTo = (text: string, answer: RpcMethod): unknown => {
     return { jsonrpc: '2.0', error: { code: -32700, message: 'Parse error' }, id: null };
   }
   const { jsonrpc, id, method, params } = asked;
-  if (jsonrpc !== '2.0' || typeof method !== 'string') return { jsonrpc: '2.0', error: { code: -32600, message: 'Invalid request' }, id: id ?? null };
+  if (jsonrpc !== '2.0' || typeof method !== 'string') {
+    return { jsonrpc: '2.0', error: { code: -32600, message: 'Invalid request' }, id: id ?? null };
+  }
   try {
     return { jsonrpc: '2.0', result: answer(method, params), id };
   } catch (error) {
     if (!(error instanceof RpcError)) throw error;
-    return { jsonrpc: '2.0', error: { code: error.code, message: error.message, ...(error.data === undefined ? {} : { data: error.data }) }, id };
+    return {
+      jsonrpc: '2.0',
+      error: {
+        code: error.code,
+        message: error.message,
+        ...(error.data === undefined ? {} : { data: error.data }),
+      },
+      id,
+    };
   }
 };
 
@@ -49,7 +59,10 @@ export interface Endpoint {
 }
 
 /** @param get answers GET requests by path; undefined is a 404. */
-export const serveRpc = async (answer: RpcMethod, get: (path: string) => unknown = () => undefined): Promise<Endpoint> => {
+export const serveRpc = async (
+  answer: RpcMethod,
+  get: (path: string) => unknown = () => undefined,
+): Promise<Endpoint> => {
   const server: Server = createServer((request, response) => {
     const send = (status: number, value: unknown): void => {
       response.writeHead(status, { 'content-type': 'application/json' }).end(JSON.stringify(value));

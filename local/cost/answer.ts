@@ -11,17 +11,25 @@ const lineOf = ({ what, usd }: Line): string => `    ${dollars(usd).padStart(8)}
 const cents = (usd: number): number => Math.round(usd * 10_000) / 10_000;
 const told = (lines: readonly Line[]) => lines.map(({ what, usd }) => ({ what, usd: cents(usd) }));
 
-/** @param blockMs the time between two blocks or slots, where custody gate asks the arbiter; as on each main chain when undefined. */
+/**
+ * @param blockMs the time between two blocks or slots, where custody gate asks the arbiter; as on
+ * each main chain when undefined.
+ */
 export const costOf = async (configs: readonly ValidatorConfig[], blockMs: number | undefined) => {
   const prices = readPrices();
   const resolved = resolvedStack();
   const minute = await countMinute(configs);
   const stack = stackLines(resolved, minute, prices);
   const measured = Math.min(configs.length, Number(resolved.parameters['ValidatorsMeasured']));
-  const own = { what: `metrics of their own, of the first ${measured} validators`, usd: measured * ownMetrics(minute, prices) };
+  const own = {
+    what: `metrics of their own, of the first ${measured} validators`,
+    usd: measured * ownMetrics(minute, prices),
+  };
   const each = configs.flatMap((config) => {
     const counted = minute.validators.get(config.id);
-    return counted ? [{ config, lines: validatorLines(config, counted, prices, { chains: registry, blockMs }) }] : [];
+    return counted
+      ? [{ config, lines: validatorLines(config, counted, prices, { chains: registry, blockMs }) }]
+      : [];
   });
   const sum = total([...stack, own, ...each.flatMap(({ lines }) => lines)]);
   const quorum = quorumUsd(prices);

@@ -1,27 +1,35 @@
-import { GetItemCommand, PutItemCommand, UpdateItemCommand, type DynamoDBClient } from '@aws-sdk/client-dynamodb';
+import {
+  GetItemCommand,
+  PutItemCommand,
+  UpdateItemCommand,
+  type DynamoDBClient,
+} from '@aws-sdk/client-dynamodb';
 import { marshall } from '@aws-sdk/util-dynamodb';
 import { AlertTests } from '../../aws/alert-test.ts';
-import { FenceTests } from '../../aws/fence-tests.ts';
 import { Approvals } from '../../aws/approvals.ts';
+import { FenceTests } from '../../aws/fence-tests.ts';
 import { LeaseStore } from '../../aws/lease.ts';
 import { Records } from '../../aws/records.ts';
 import type { Chains } from '../../chains/index.ts';
-import { validatorConfig, type ValidatorConfig } from '../../core/config/config.ts';
-import { nodeId, type ValidatorId } from '../../core/safety/ids.ts';
-import { hashOf } from '../../core/canonical.ts';
-import { mostPeeks, readInMs, reportEveryMs } from '../../core/guard/pace.ts';
-import { epochMs, steadyMs, type Clock } from '../../core/safety/time.ts';
 import { everything } from '../../console/fleet.ts';
-import { readPage } from '../../functions/people/console-read.ts';
+import { hashOf } from '../../core/canonical.ts';
+import { validatorConfig, type ValidatorConfig } from '../../core/config/config.ts';
+import { mostPeeks, readInMs, reportEveryMs } from '../../core/guard/pace.ts';
+import { nodeId, type ValidatorId } from '../../core/safety/ids.ts';
+import { epochMs, steadyMs, type Clock } from '../../core/safety/time.ts';
+import { LastHeads } from '../../functions/between-calls/last-heads.ts';
+import { LastReports } from '../../functions/between-calls/last-reports.ts';
 import { Pulses } from '../../functions/between-calls/pulse.ts';
 import type { Deps } from '../../functions/frame/deps.ts';
 import { sparing, type Measure } from '../../functions/frame/metrics.ts';
-import { LastReports } from '../../functions/between-calls/last-reports.ts';
-import { LastHeads } from '../../functions/between-calls/last-heads.ts';
+import { readPage } from '../../functions/people/console-read.ts';
 import { survey } from '../../functions/watch/survey.ts';
 import { watch } from '../../functions/watch/watch.ts';
 
-/** One quiet minute: the real watch and survey, on a clock that does not wait, over a table that counts. */
+/**
+ * One quiet minute: the real watch and survey, on a clock that does not wait, over a table that
+ * counts.
+ */
 
 export interface ValidatorMinute {
   /** Of watch and survey. */
@@ -58,7 +66,11 @@ const nodes = [nodeId.parse('i-0a11ce0000000001'), nodeId.parse('i-0b0b000000000
 export const plainConfig = (id: string): ValidatorConfig =>
   validatorConfig.parse({
     id,
-    chain: { kind: 'cometbft', chainId: 'test-1', publicKey: Buffer.alloc(32, 1).toString('base64') },
+    chain: {
+      kind: 'cometbft',
+      chainId: 'test-1',
+      publicKey: Buffer.alloc(32, 1).toString('base64'),
+    },
     holder: 'amber',
     nodes: nodes.map((node, index) => ({
       name: index === 0 ? 'amber' : 'birch',
@@ -70,7 +82,11 @@ export const plainConfig = (id: string): ValidatorConfig =>
     policy: { approvers: ['role/baton-approver'] },
   });
 
-const reportOf = ({ id, custody, nodes: [first] }: ValidatorConfig, node: string, sequence: number): Record<string, unknown> => ({
+const reportOf = (
+  { id, custody, nodes: [first] }: ValidatorConfig,
+  node: string,
+  sequence: number,
+): Record<string, unknown> => ({
   validator: id,
   node,
   sequence,
@@ -84,10 +100,16 @@ const reportOf = ({ id, custody, nodes: [first] }: ValidatorConfig, node: string
   build: '2026-11-25',
   distress: null,
   diskFreeBytes: 123_456_789_012,
-  relinquished: { term: 5, watermark: { kind: 'consensus', height: 23_000_000, round: 0, step: 3 } },
+  relinquished: {
+    term: 5,
+    watermark: { kind: 'consensus', height: 23_000_000, round: 0, step: 3 },
+  },
 });
 
-const leaseOf = ({ id, nodes: [first, second = first] }: ValidatorConfig): Record<string, unknown> => ({
+const leaseOf = ({
+  id,
+  nodes: [first, second = first],
+}: ValidatorConfig): Record<string, unknown> => ({
   validator: id,
   term: 7,
   holder: first?.id,
@@ -95,9 +117,22 @@ const leaseOf = ({ id, nodes: [first, second = first] }: ValidatorConfig): Recor
   claim: `${id}.t6.0a1b2c3d`,
   candidate: first?.id,
   releasedTerm: 7,
-  evidence: { kind: 'relinquished', node: second?.id, term: 6, how: 'The guard closed the gate.', by: 'guard', atMs: 1_764_000_000_000 },
+  evidence: {
+    kind: 'relinquished',
+    node: second?.id,
+    term: 6,
+    how: 'The guard closed the gate.',
+    by: 'guard',
+    atMs: 1_764_000_000_000,
+  },
   watermark: { kind: 'consensus', height: 23_000_000, round: 0, step: 3 },
-  sealed: { node: first?.id, term: 7, box: 'A'.repeat(480), dataKey: 'A'.repeat(250), grantToken: 'A'.repeat(220) },
+  sealed: {
+    node: first?.id,
+    term: 7,
+    box: 'A'.repeat(480),
+    dataKey: 'A'.repeat(250),
+    grantToken: 'A'.repeat(220),
+  },
   attempt: `${id}.t6.0a1b2c3d/Settle/6`,
   version: 30,
 });
@@ -109,7 +144,11 @@ interface Counts {
 }
 
 /** Answers as the table would and counts its units by the kind of item. */
-const countingTable = (fleet: ReadonlyMap<string, ValidatorConfig>, counts: Counts, tick: () => number): DynamoDBClient => {
+const countingTable = (
+  fleet: ReadonlyMap<string, ValidatorConfig>,
+  counts: Counts,
+  tick: () => number,
+): DynamoDBClient => {
   let looks = 0;
   let atMs = 0;
   const stored = (pk: string): Record<string, unknown> | undefined => {
@@ -119,7 +158,9 @@ const countingTable = (fleet: ReadonlyMap<string, ValidatorConfig>, counts: Coun
     if (config && kind === 'config') return { config, hash: hashOf(config) };
     if (config && kind === 'lease') return leaseOf(config);
     if (config && kind === 'node') return reportOf(config, node, (looks += 1));
-    if (kind === 'watcher') return { owner: 'w', generation: 1, round: Math.floor(atMs / watchEveryMs) };
+    if (kind === 'watcher') {
+      return { owner: 'w', generation: 1, round: Math.floor(atMs / watchEveryMs) };
+    }
     return undefined;
   };
   const add = (to: Record<string, number>, pk: string, units: number): void => {
@@ -131,11 +172,19 @@ const countingTable = (fleet: ReadonlyMap<string, ValidatorConfig>, counts: Coun
       const pk = String(command.input.Key?.['pk']?.S);
       const value = stored(pk);
       const item = value && marshall({ ...value, pk }, { removeUndefinedValues: true });
-      add(counts.reads, pk, Math.max(1, Math.ceil(JSON.stringify(value ?? {}).length / readUnitBytes)));
+      add(
+        counts.reads,
+        pk,
+        Math.max(1, Math.ceil(JSON.stringify(value ?? {}).length / readUnitBytes)),
+      );
       return { Item: item };
     }
-    if (command instanceof UpdateItemCommand) add(counts.writes, String(command.input.Key?.['pk']?.S), 1);
-    if (command instanceof PutItemCommand) add(counts.writes, String(command.input.Item?.['pk']?.S), 1);
+    if (command instanceof UpdateItemCommand) {
+      add(counts.writes, String(command.input.Key?.['pk']?.S), 1);
+    }
+    if (command instanceof PutItemCommand) {
+      add(counts.writes, String(command.input.Item?.['pk']?.S), 1);
+    }
     return {};
   };
   return { send: async (command: unknown) => answer(command) } as unknown as DynamoDBClient;
@@ -147,14 +196,26 @@ const counted = (names: Set<string>): Measure => ({
   flush: () => undefined,
 });
 
-const perValidator = ['config', 'lease', 'node', 'pause', 'approvals', 'history', 'watch', 'fence-test', 'quarantine'];
+const perValidator = [
+  'config',
+  'lease',
+  'node',
+  'pause',
+  'approvals',
+  'history',
+  'watch',
+  'fence-test',
+  'quarantine',
+];
 
 /** Units that are this validator's; without one, those that are nobody's. */
 const sumOf = (of: Record<string, number>, validator?: string): number =>
   Object.entries(of)
     .map(([pk, units]) => ({ parts: pk.split('#'), units }))
     .filter(({ parts: [kind = '', whose] }) =>
-      validator === undefined ? !perValidator.includes(kind) : perValidator.includes(kind) && whose === validator,
+      validator === undefined
+        ? !perValidator.includes(kind)
+        : perValidator.includes(kind) && whose === validator,
     )
     .reduce((all, { units }) => all + units, 0);
 
@@ -173,19 +234,30 @@ const chains: Chains = {
 const quiet = { alert: false, failed: false };
 
 /**
- * The units of the guards of one validator. With custody release one holds, and the others' looks at the lease are eventually consistent but for
- * every tenth, at half the price. With custody gate each reads its membership, and nobody holds by a lease.
+ * The units of the guards of one validator. With custody release one holds, and the others' looks
+ * at the lease are eventually consistent but for every tenth, at half the price. With custody gate
+ * each reads its membership, and nobody holds by a lease.
  */
-export const guardMinute = ({ custody, nodes: { length }, timing }: ValidatorConfig): { reads: number; writes: number } => {
+export const guardMinute = ({
+  custody,
+  nodes: { length },
+  timing,
+}: ValidatorConfig): { reads: number; writes: number } => {
   const per = (lengthMs: number): number => 60_000 / lengthMs;
   const looks = per(readInMs(quiet, timing));
   const holderMs = reportEveryMs({ ...quiet, holds: true }, timing);
   const standbyMs = reportEveryMs({ ...quiet, holds: false }, timing);
   if (custody === 'gate') return { reads: length * looks, writes: length * per(standbyMs) };
-  return { reads: looks * (1 + ((length - 1) * (mostPeeks / 2 + 1)) / (mostPeeks + 1)), writes: per(holderMs) + (length - 1) * per(standbyMs) };
+  return {
+    reads: looks * (1 + ((length - 1) * (mostPeeks / 2 + 1)) / (mostPeeks + 1)),
+    writes: per(holderMs) + (length - 1) * per(standbyMs),
+  };
 };
 
-/** @returns the units of one minute of these validators; those of guards by their configured intervals. */
+/**
+ * @returns the units of one minute of these validators; those of guards by their configured
+ * intervals.
+ */
 export const countMinute = async (configs: readonly ValidatorConfig[]): Promise<Minute> => {
   const fleet = new Map(configs.map((config) => [String(config.id), config]));
   const counts: Counts = { reads: {}, writes: {} };
@@ -217,7 +289,11 @@ export const countMinute = async (configs: readonly ValidatorConfig[]): Promise<
     alertTests: new AlertTests(table),
     fenceTests: new FenceTests(table),
     tableCheck: { safety: async () => ({ state: 'safe', sentence: 'One Region.' }) },
-    workflow: { start: async () => true, isRunning: async () => false, sendAnswer: async () => undefined },
+    workflow: {
+      start: async () => true,
+      isRunning: async () => false,
+      sendAnswer: async () => undefined,
+    },
     notify: { send: async () => true },
     validatorsMeasured: fleet.size,
     lastReports: new LastReports(),
@@ -240,7 +316,15 @@ export const countMinute = async (configs: readonly ValidatorConfig[]): Promise<
   }
   const before = { ...counts.reads };
   const shownMs = nowMs;
-  await readPage(deps, { wanted: { page: 'fleet', asked: everything }, pulses: new Pulses(), remainingMs: () => 20_000 }, signal);
+  await readPage(
+    deps,
+    {
+      wanted: { page: 'fleet', asked: everything },
+      pulses: new Pulses(),
+      remainingMs: () => 20_000,
+    },
+    signal,
+  );
   const page: Record<string, number> = {};
   for (const [pk, units] of Object.entries(counts.reads)) page[pk] = units - (before[pk] ?? 0);
   const own = [...metrics].filter((name) => /^(LeaseTerm|LeasePhase|Verdict)\//.test(name));
@@ -248,7 +332,14 @@ export const countMinute = async (configs: readonly ValidatorConfig[]): Promise<
     stackReads: sumOf(before),
     stackWrites: sumOf(counts.writes),
     validators: new Map(
-      configs.map((config) => [config.id, { watchReads: sumOf(before, config.id), pageReads: sumOf(page, config.id), guards: guardMinute(config) }]),
+      configs.map((config) => [
+        config.id,
+        {
+          watchReads: sumOf(before, config.id),
+          pageReads: sumOf(page, config.id),
+          guards: guardMinute(config),
+        },
+      ]),
     ),
     stackMetrics: metrics.size - own.length,
     validatorMetrics: own.length / fleet.size,

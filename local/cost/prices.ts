@@ -24,7 +24,8 @@ export interface Prices {
   readonly prices: Readonly<Record<PriceName, { readonly usd: number; readonly source: string }>>;
 }
 
-export const readPrices = (): Prices => JSON.parse(readFileSync(join(import.meta.dirname, 'prices.json'), 'utf8')) as Prices;
+export const readPrices = (): Prices =>
+  JSON.parse(readFileSync(join(import.meta.dirname, 'prices.json'), 'utf8')) as Prices;
 
 export interface Line {
   readonly what: string;

@@ -4,16 +4,31 @@ import { registry } from '../../chains/registry.ts';
 import { validatorConfig, type ValidatorConfig } from '../../core/config/config.ts';
 import { loadTemplate, resolveTemplate, type Resolved } from '../template/index.ts';
 import { countMinute, plainConfig } from './minute.ts';
-import { dollars, ownMetrics, pageUsd, quorumUsd, stackLines, total, validatorLines } from './model.ts';
+import {
+  dollars,
+  ownMetrics,
+  pageUsd,
+  quorumUsd,
+  stackLines,
+  total,
+  validatorLines,
+} from './model.ts';
 import { readPrices, type Line } from './prices.ts';
 
-/** The cost tables of docs/deploy.md: `npm run cost` prints them, `npm run cost -- --write` puts them there. */
+/**
+ * The cost tables of docs/deploy.md: `npm run cost` prints them, `npm run cost -- --write` puts
+ * them there.
+ */
 
 const root = join(import.meta.dirname, '..', '..');
 const fleets = [1, 10, 100, 1_000] as const;
 
 export const resolvedStack = (): Resolved =>
-  resolveTemplate(loadTemplate(join(root, 'template.yaml')), { region: 'us-east-1', account: '123456789012', stack: 'baton' });
+  resolveTemplate(loadTemplate(join(root, 'template.yaml')), {
+    region: 'us-east-1',
+    account: '123456789012',
+    stack: 'baton',
+  });
 
 /** The same with three nodes of custody gate. */
 const activeActiveConfig = (): ValidatorConfig => {
@@ -48,7 +63,8 @@ export const costTable = async (): Promise<string> => {
   const validator = lines(plain);
   const activeActive = lines(gate);
   const own = ownMetrics(minute, prices);
-  const all = (count: number, each: readonly Line[]): number => total(stack) + count * total(each) + Math.min(count, measured) * own;
+  const all = (count: number, each: readonly Line[]): number =>
+    total(stack) + count * total(each) + Math.min(count, measured) * own;
   const fleet = (count: number): string =>
     `| ${count} | ${dollars(all(count, validator))} | ${dollars(all(count, validator) / count)} | ${dollars(all(count, activeActive) / count)} |`;
   const pageReads = minute.validators.get(plain.id)?.pageReads ?? 0;
@@ -76,7 +92,11 @@ export const costTable = async (): Promise<string> => {
     '',
     '| validators | the console, open on one dashboard all month and refreshed each minute |',
     '|---|---|',
-    ...fleets.slice(0, 3).map((count) => `| ${count} | ${dollars(pageUsd(count, pageReads, resolved, minute, prices))} |`),
+    ...fleets
+      .slice(0, 3)
+      .map(
+        (count) => `| ${count} | ${dollars(pageUsd(count, pageReads, resolved, minute, prices))} |`,
+      ),
   ].join('\n');
 };
 
@@ -86,5 +106,10 @@ if (import.meta.main) {
   const table = await costTable();
   process.stdout.write(`${table}\n`);
   const file = join(root, 'docs', 'deploy.md');
-  if (process.argv.includes('--write')) writeFileSync(file, readFileSync(file, 'utf8').replace(markers, `<!-- cost -->\n${table}\n<!-- /cost -->`));
+  if (process.argv.includes('--write')) {
+    writeFileSync(
+      file,
+      readFileSync(file, 'utf8').replace(markers, `<!-- cost -->\n${table}\n<!-- /cost -->`),
+    );
+  }
 }

@@ -3,12 +3,15 @@ import type { Context } from '../../cli/context.ts';
 import { BatonError } from '../../core/errors.ts';
 import { validatorId } from '../../core/safety/ids.ts';
 import { durationMs } from '../../core/safety/time.ts';
+import { validator } from './enrol.ts';
 import type { DrillOptions } from './options.ts';
 import { scenarios } from './scenarios.ts';
-import { validator } from './enrol.ts';
 import type { World } from './world.ts';
 
-/** What people do while a drill runs: they are asked once for each thing that waits, and answer as the scenario says, or in Slack by themselves. */
+/**
+ * What people do while a drill runs: they are asked once for each thing that waits, and answer as
+ * the scenario says, or in Slack by themselves.
+ */
 
 const id = validatorId.parse(validator);
 const maxTries = 20;
@@ -16,7 +19,11 @@ const againMs = durationMs(1_000);
 const statement = 'I have pulled the plug of amber, and seen it dark.';
 
 /** @returns looks once whether something waits, and answers it. */
-export const answersOf = (options: DrillOptions, world: World, tell: (sentence: string) => void): (() => Promise<void>) => {
+export const answersOf = (
+  options: DrillOptions,
+  world: World,
+  tell: (sentence: string) => void,
+): (() => Promise<void>) => {
   const scenario = scenarios[options.scenario];
   const asked = new Set<string>();
 
@@ -36,7 +43,10 @@ export const answersOf = (options: DrillOptions, world: World, tell: (sentence: 
     tell('sam attests that amber cannot sign.');
   };
 
-  /** The chain must have gone on without amber's signatures: whoever has just pulled its plug answers again. */
+  /**
+   * The chain must have gone on without amber's signatures: whoever has just pulled its plug
+   * answers again.
+   */
   const untilCounted = async (context: Context, tries = 1): Promise<void> => {
     try {
       await answer(context, validator, { answer: 'approve', purpose: 'attestation', statement });
@@ -64,8 +74,14 @@ export const answersOf = (options: DrillOptions, world: World, tell: (sentence: 
       await attest();
       return;
     }
-    const yes = scenario.answer === 'approve' && (options.ask === null || (await options.ask(record.sentence)));
-    await answer(context, validator, { answer: yes ? 'approve' : 'deny', purpose: 'approval', plan: record.planHash.slice(0, 12) });
+    const yes =
+      scenario.answer === 'approve' &&
+      (options.ask === null || (await options.ask(record.sentence)));
+    await answer(context, validator, {
+      answer: yes ? 'approve' : 'deny',
+      purpose: 'approval',
+      plan: record.planHash.slice(0, 12),
+    });
     tell(`alex ${yes ? 'approves' : 'denies'} the plan ${record.planHash.slice(0, 12)}.`);
   };
 };

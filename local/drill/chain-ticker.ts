@@ -3,9 +3,9 @@ import { mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { durationMs, type Clock } from '../../core/safety/time.ts';
 import { randomHex } from '../../runtime/clock.ts';
+import { privateKeyOf, rawPublicKeyOf } from '../../runtime/ed25519.ts';
 import { Ledger } from '../ticker/ledger.ts';
 import type { ChainView, DrillChain, DrillNode, Findings } from './chain.ts';
-import { privateKeyOf, rawPublicKeyOf } from '../../runtime/ed25519.ts';
 
 /** The ticker chain under the generic systemd driver: needs nothing but Node. */
 
@@ -15,13 +15,24 @@ const heightsToTell = 8;
 const pollMs = durationMs(50);
 const maxPolls = 2_000;
 
-const findingsOf = (ledger: Ledger, { from, newNode, oldNode }: Parameters<ChainView['findings']>[0]): Findings => {
-  const firstNew = newNode === null ? undefined : ledger.landed.find(({ node, height }) => node === newNode && height > from);
-  const late = firstNew === undefined ? 0 : ledger.landed.filter(({ node, height }) => node === oldNode && height >= firstNew.height).length;
+const findingsOf = (
+  ledger: Ledger,
+  { from, newNode, oldNode }: Parameters<ChainView['findings']>[0],
+): Findings => {
+  const firstNew =
+    newNode === null
+      ? undefined
+      : ledger.landed.find(({ node, height }) => node === newNode && height > from);
+  const late =
+    firstNew === undefined
+      ? 0
+      : ledger.landed.filter(({ node, height }) => node === oldNode && height >= firstNew.height)
+          .length;
   const signed = new Set(ledger.landed.map(({ height }) => height));
-  const missed = Array.from({ length: Math.max(0, ledger.height - 1 - from) }, (_, index) => from + 1 + index).filter(
-    (height) => !signed.has(height),
-  ).length;
+  const missed = Array.from(
+    { length: Math.max(0, ledger.height - 1 - from) },
+    (_, index) => from + 1 + index,
+  ).filter((height) => !signed.has(height)).length;
   return {
     doubleSigned: ledger.equivocations.length,
     late,
@@ -62,7 +73,9 @@ export const tickerView = async (clock: Clock): Promise<TickerView> => {
       return found ? { height: found.height, atMs: found.atMs } : null;
     },
     waitUntilTold: async (height) => {
-      for (let poll = 0; poll < maxPolls && ledger.height < height + heightsToTell; poll += 1) await clock.sleep(pollMs);
+      for (let poll = 0; poll < maxPolls && ledger.height < height + heightsToTell; poll += 1) {
+        await clock.sleep(pollMs);
+      }
     },
     findings: async (of) => findingsOf(ledger, of),
     needValidator: async () => {
@@ -80,16 +93,33 @@ export const tickerChain = async (clock: Clock): Promise<DrillChain> => {
   return {
     ...view,
     setUp: async (node, { withKey }) => {
-      const keyDir = withKey ? join(node.sandbox.root, 'var', 'keys') : join(node.sandbox.root, 'run', 'baton', 'drill');
+      const keyDir = withKey
+        ? join(node.sandbox.root, 'var', 'keys')
+        : join(node.sandbox.root, 'run', 'baton', 'drill');
       mkdirSync(folderOf(node), { recursive: true });
       if (withKey) {
         mkdirSync(keyDir, { recursive: true });
         node.sandbox.write('var/keys/key', seed.toString('base64'), 0o400);
       }
-      const env = { TICK_URL: url, TICK_NODE: node.name, TICK_KEY_DIR: keyDir, TICK_DIR: folderOf(node) };
-      const tickctl = ['env', ...Object.entries(env).map(([name, value]) => `${name}=${value}`), process.execPath, join(tickerDir, 'tickctl.mjs')];
+      const env = {
+        TICK_URL: url,
+        TICK_NODE: node.name,
+        TICK_KEY_DIR: keyDir,
+        TICK_DIR: folderOf(node),
+      };
+      const tickctl = [
+        'env',
+        ...Object.entries(env).map(([name, value]) => `${name}=${value}`),
+        process.execPath,
+        join(tickerDir, 'tickctl.mjs'),
+      ];
       return {
-        unit: { argv: [process.execPath, join(tickerDir, 'tickd.ts')], env, restart: 'always', stopMs: 1_000 },
+        unit: {
+          argv: [process.execPath, join(tickerDir, 'tickd.ts')],
+          env,
+          restart: 'always',
+          stopMs: 1_000,
+        },
         guardChain: {
           kind: 'systemd',
           healthCommand: [...tickctl, 'health'],

@@ -3,7 +3,10 @@ import type { NodeId } from '../../core/safety/ids.ts';
 import type { SteadyMs } from '../../core/safety/time.ts';
 import type { NodeSandbox, UnitSpec } from '../node/sandbox.ts';
 
-/** A chain that a drill runs on: what the validator is there, how its nodes are set up, and how the chain itself is asked who signed. */
+/**
+ * A chain that a drill runs on: what the validator is there, how its nodes are set up, and how the
+ * chain itself is asked who signed.
+ */
 
 export interface DrillNode {
   readonly name: 'amber' | 'birch';
@@ -32,9 +35,17 @@ export interface ChainView {
   head(): Promise<number>;
   /** When the first signature above `height` landed, by this process's clock, or null. */
   firstSignedAbove(height: number): Promise<{ height: number; atMs: SteadyMs } | null>;
-  /** Waits until enough of the chain has passed since `height` that a second signer would have shown. */
+  /**
+   * Waits until enough of the chain has passed since `height` that a second signer would have
+   * shown.
+   */
   waitUntilTold(height: number): Promise<void>;
-  findings(of: { from: number; switchedAt: number; oldNode: DrillNode['name']; newNode: DrillNode['name'] | null }): Promise<Findings>;
+  findings(of: {
+    from: number;
+    switchedAt: number;
+    oldNode: DrillNode['name'];
+    newNode: DrillNode['name'] | null;
+  }): Promise<Findings>;
   /** From here on it makes no block without the validator. @returns why, in words. */
   needValidator(): Promise<string>;
   close(): Promise<void>;
@@ -42,7 +53,10 @@ export interface ChainView {
 
 export interface DrillChain extends ChainView {
   /** Sets a node up. With `withKey` it signs by itself, with no guard: the negative control. */
-  setUp(node: DrillNode, options: { withKey: boolean }): Promise<{ unit: UnitSpec; guardChain: Record<string, unknown>; alwaysRuns: boolean }>;
+  setUp(
+    node: DrillNode,
+    options: { withKey: boolean },
+  ): Promise<{ unit: UnitSpec; guardChain: Record<string, unknown>; alwaysRuns: boolean }>;
   /** Makes the validator process of a node unable to run, and kills it. */
   breakProcess(node: DrillNode): Promise<void>;
   mend(node: DrillNode): void;

@@ -8,7 +8,10 @@ import { ids, validator, validatorsFileIn } from './enrol.ts';
 import { until } from './until.ts';
 import type { World } from './world.ts';
 
-/** Cold recovery as two people type it: a custodian adds the fresh machine and applies it, a requester starts the failover. */
+/**
+ * Cold recovery as two people type it: a custodian adds the fresh machine and applies it, a
+ * requester starts the failover.
+ */
 
 const readyMs = 60_000;
 
@@ -24,7 +27,11 @@ const typed = (world: World) => ({
 });
 
 /** @throws BatonError DrillFailed when one of them could do what is not theirs. */
-export const recoverCold = async (world: World, clock: Clock, tell: (sentence: string) => void): Promise<void> => {
+export const recoverCold = async (
+  world: World,
+  clock: Clock,
+  tell: (sentence: string) => void,
+): Promise<void> => {
   const contextOf = (person: keyof typeof people, name: string): Context => {
     const context = world.contextOf(person);
     const progress = (line: string): void => {
@@ -34,9 +41,14 @@ export const recoverCold = async (world: World, clock: Clock, tell: (sentence: s
   };
   const first = await recover(contextOf('custodian', 'kim'), validator, typed(world));
   tell(`kim: ${first.lines.join(' ')}`);
-  if (first.exitCode !== exitCodes.handedOver || world.cloud.states.executions().length > 0)
-    throw new BatonError('DrillFailed', 'the custodian alone started a failover', { fix: 'Run the drill again with --keep.' });
+  if (first.exitCode !== exitCodes.handedOver || world.cloud.states.executions().length > 0) {
+    throw new BatonError('DrillFailed', 'the custodian alone started a failover', {
+      fix: 'Run the drill again with --keep.',
+    });
+  }
   // A guard on a loaded machine may be late with a report: then it is typed again.
-  const second = await until(clock, readyMs, 'the start of the recovery', () => recover(contextOf('requester', 'robin'), validator, typed(world)));
+  const second = await until(clock, readyMs, 'the start of the recovery', () =>
+    recover(contextOf('requester', 'robin'), validator, typed(world)),
+  );
   tell(`robin: ${second.lines.join(' ')}`);
 };

@@ -15,8 +15,12 @@ import type { Scenario } from './scenarios.ts';
 
 export const validator = 'drill';
 /** What of a scenario stands in validators.yaml. */
-export type Enrolled = Pick<Scenario, 'policy' | 'timing' | 'power'> & Partial<Pick<Scenario, 'cold'>>;
-export const ids = { amber: nodeId.parse('i-0a11ce0000000001'), birch: nodeId.parse('i-0b0b000000000002') };
+export type Enrolled = Pick<Scenario, 'policy' | 'timing' | 'power'> &
+  Partial<Pick<Scenario, 'cold'>>;
+export const ids = {
+  amber: nodeId.parse('i-0a11ce0000000001'),
+  birch: nodeId.parse('i-0b0b000000000002'),
+};
 
 /** Shorter than the defaults, so that a drill takes a minute; checked by the same arithmetic. */
 export const drillTiming = {
@@ -49,7 +53,10 @@ export const silent = (progress: (line: string) => void): Output => ({
 const patient = ({ policy }: Enrolled): Record<string, unknown> => ({
   ...policy,
   approvers: ['role/baton-approver', ...approverEntries],
-  assumptions: { ...(policy['assumptions'] ?? {}), slack: 'This Slack stands on this machine, and whoever drills is all of its people.' },
+  assumptions: {
+    ...(policy['assumptions'] ?? {}),
+    slack: 'This Slack stands on this machine, and whoever drills is all of its people.',
+  },
   approvalMs: Math.max(Number(policy['approvalMs'] ?? 900_000), 60_000),
 });
 
@@ -61,12 +68,14 @@ const yamlOf = (world: { chain: EnrolledChain }, scenario: Enrolled, withSlack: 
         id: validator,
         chain: world.chain.config,
         holder: 'amber',
-        nodes: (scenario.cold ? (['amber'] as const) : (['amber', 'birch'] as const)).map((name) => ({
-          name,
-          id: ids[name],
-          principal: nodePrincipal(ids[name]),
-          power: name === 'birch' || scenario.power,
-        })),
+        nodes: (scenario.cold ? (['amber'] as const) : (['amber', 'birch'] as const)).map(
+          (name) => ({
+            name,
+            id: ids[name],
+            principal: nodePrincipal(ids[name]),
+            power: name === 'birch' || scenario.power,
+          }),
+        ),
         vantages: world.chain.vantages,
         policy: {
           mode: 'approve',
@@ -89,7 +98,11 @@ type EnrolledChain = Pick<ChainView, 'config' | 'vantages' | 'keyFile'>;
 
 /** Seals the key and applies validators.yaml. */
 export const enrol = async (
-  world: { readonly contextOf: (person: keyof typeof people) => Context; readonly chain: EnrolledChain; readonly dir: string },
+  world: {
+    readonly contextOf: (person: keyof typeof people) => Context;
+    readonly chain: EnrolledChain;
+    readonly dir: string;
+  },
   scenario: Enrolled,
   withSlack: boolean,
 ): Promise<void> => {

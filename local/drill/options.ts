@@ -17,7 +17,10 @@ export interface DrillOptions {
   /** The guard's entry, where another build than this one is to run. */
   readonly guardMain?: string;
   readonly clock: Clock;
-  /** Shows the drill as a page: told its address at the start, and at the end what it found, for as long as it is to stay. */
+  /**
+   * Shows the drill as a page: told its address at the start, and at the end what it found, for as
+   * long as it is to stay.
+   */
   readonly web?: {
     readonly open: (url: string) => void;
     /** Awaited before anything is broken. */
@@ -45,7 +48,10 @@ export interface DrillResult {
   readonly end: string;
   readonly expectedEnd: string;
   readonly findings: Findings;
-  /** From the start of the execution (the verdict, or the request) to the first signature of the new holder; null when nobody new signed. */
+  /**
+   * From the start of the execution (the verdict, or the request) to the first signature of the new
+   * holder; null when nobody new signed.
+   */
   readonly verdictToSignatureMs: number | null;
   readonly faultToVerdictMs: number | null;
   readonly totalMs: number;

@@ -11,16 +11,29 @@ import { startWeb } from '../web/server.ts';
 import { answersOf } from './answers.ts';
 import type { Findings } from './chain.ts';
 import { recoverCold } from './cold.ts';
-import type { DrillOptions, DrillResult } from './options.ts';
-import { until } from './until.ts';
-import { scenarios, type Scenario } from './scenarios.ts';
 import { validator } from './enrol.ts';
+import type { DrillOptions, DrillResult } from './options.ts';
+import { scenarios, type Scenario } from './scenarios.ts';
+import { until } from './until.ts';
 import { makeWorld, type World } from './world.ts';
 
-/** One drill from start to end: a healthy validator, a fault, what Baton does about it, and what the chain says afterwards. */
+/**
+ * One drill from start to end: a healthy validator, a fault, what Baton does about it, and what the
+ * chain says afterwards.
+ */
 
 /** Choices and waits repeat the sentence of the task before them. */
-const quietStates: readonly string[] = ['Assessed', 'Approved', 'Fenced', 'Attested', 'Unattested', 'Verified', 'Settled', 'Quarantine', 'WhichEnd'];
+const quietStates: readonly string[] = [
+  'Assessed',
+  'Approved',
+  'Fenced',
+  'Attested',
+  'Unattested',
+  'Verified',
+  'Settled',
+  'Quarantine',
+  'WhichEnd',
+];
 const id = validatorId.parse(validator);
 
 class Drill {
@@ -46,17 +59,26 @@ class Drill {
     const head = await chain.head();
     await until(clock, 60_000, 'the first signature', () => chain.firstSignedAbove(head));
     this.tell(
-      this.#scenario.cold ? 'amber signs, alone; birch is a fresh machine that no configuration names.' : 'amber signs; birch is its standby.',
+      this.#scenario.cold
+        ? 'amber signs, alone; birch is a fresh machine that no configuration names.'
+        : 'amber signs; birch is its standby.',
     );
     const { records } = this.#world.contextOf('requester');
     await until(
       clock,
       60_000,
       'a ready standby',
-      async () => (await records.readReport(id, birch.id))?.synced === true && (await records.readReport(id, amber.id))?.signing === true,
+      async () =>
+        (await records.readReport(id, birch.id))?.synced === true &&
+        (await records.readReport(id, amber.id))?.signing === true,
     );
     await cloud.startSchedules();
-    await until(clock, 20_000, 'the watch', async () => ((await records.readWatcher('home'))?.round ?? 0) >= 3);
+    await until(
+      clock,
+      20_000,
+      'the watch',
+      async () => ((await records.readWatcher('home'))?.round ?? 0) >= 3,
+    );
     this.tell('The watch sees its signatures from two vantages: healthy.');
   }
 
@@ -65,7 +87,12 @@ class Drill {
     const { chain } = this.#world;
     const why = await chain.needValidator();
     const head = await chain.head();
-    await until(this.#options.clock, 60_000, 'two blocks with the validator', async () => (await chain.head()) >= head + 2);
+    await until(
+      this.#options.clock,
+      60_000,
+      'two blocks with the validator',
+      async () => (await chain.head()) >= head + 2,
+    );
     this.tell(why);
   }
 
@@ -84,27 +111,53 @@ class Drill {
   async executionStarts(): Promise<ExecutionName> {
     const { cloud, contextOf } = this.#world;
     if (this.#scenario.fault === 'none') {
-      await failover(contextOf('requester'), validator, { kind: 'switchover', to: 'birch', reason: 'a drill', wait: false });
+      await failover(contextOf('requester'), validator, {
+        kind: 'switchover',
+        to: 'birch',
+        reason: 'a drill',
+        wait: false,
+      });
     }
     if (this.#scenario.byPerson) {
-      await failover(contextOf('requester'), validator, { kind: 'failover', reason: 'amber hangs, and nothing reaches it', wait: false });
+      await failover(contextOf('requester'), validator, {
+        kind: 'failover',
+        reason: 'amber hangs, and nothing reaches it',
+        wait: false,
+      });
     }
     if (this.#scenario.cold) {
       await recoverCold(this.#world, this.#options.clock, (sentence) => {
         this.tell(sentence);
       });
     }
-    const found = await until(this.#options.clock, 60_000, 'the start of a failover', async () => cloud.states.executions()[0]);
-    if (this.#scenario.byAlarm) this.tell(`The alarm ${stack}-failover-${validator} rings; ${found.name} has started.`);
-    else if (this.#scenario.cold) this.tell(`${found.name} has started.`);
-    else if (this.#scenario.byPerson) this.tell(`robin asks for a failover; ${found.name} has started.`);
-    else this.tell(this.#scenario.fault === 'none' ? `Switchover ${found.name} has started.` : `The verdict is failing; ${found.name} has started.`);
+    const found = await until(
+      this.#options.clock,
+      60_000,
+      'the start of a failover',
+      async () => cloud.states.executions()[0],
+    );
+    if (this.#scenario.byAlarm) {
+      this.tell(`The alarm ${stack}-failover-${validator} rings; ${found.name} has started.`);
+    } else if (this.#scenario.cold) this.tell(`${found.name} has started.`);
+    else if (this.#scenario.byPerson) {
+      this.tell(`robin asks for a failover; ${found.name} has started.`);
+    } else {
+      this.tell(
+        this.#scenario.fault === 'none'
+          ? `Switchover ${found.name} has started.`
+          : `The verdict is failing; ${found.name} has started.`,
+      );
+    }
     return executionName.parse(found.name);
   }
 
   /** As it is typed after a failover whose new holder stays silent. */
   async lowerFloor(): Promise<ExecutionName> {
-    const options = { reason: 'the machine of amber is gone, with its disk', yes: true, wait: false };
+    const options = {
+      reason: 'the machine of amber is gone, with its disk',
+      yes: true,
+      wait: false,
+    };
     const { json } = await lowerFloor(this.#world.contextOf('requester'), validator, options);
     const execution = executionName.parse(json['execution']);
     this.tell(`robin asks for a lower floor; ${execution} has started.`);
@@ -120,13 +173,21 @@ class Drill {
     chain.mend(amber);
     if (this.#scenario.fault === 'freeze') amber.sandbox.thaw();
     if (this.#scenario.fault === 'cut') amber.sandbox.heal();
-    if (this.#scenario.fault !== 'crash') this.tell('amber comes back, after birch has begun to sign.');
+    if (this.#scenario.fault !== 'crash') {
+      this.tell('amber comes back, after birch has begun to sign.');
+    }
   }
 
-  /** Follows the execution to its end, telling each step; notes the first signature of the new holder as the chain shows it. */
-  async follow(
-    execution: ExecutionName,
-  ): Promise<{ end: string; cause: string; steps: ShownStep[]; firstNew: { height: number; atMs: SteadyMs } | null }> {
+  /**
+   * Follows the execution to its end, telling each step; notes the first signature of the new
+   * holder as the chain shows it.
+   */
+  async follow(execution: ExecutionName): Promise<{
+    end: string;
+    cause: string;
+    steps: ShownStep[];
+    firstNew: { height: number; atMs: SteadyMs } | null;
+  }> {
     const { contextOf, chain, birch } = this.#world;
     const { workflow, lease } = contextOf('requester');
     const answerIfAsked = answersOf(this.#options, this.#world, (sentence) => {
@@ -137,35 +198,54 @@ class Drill {
     let releasedAt: number | null = null;
     let firstNew: { height: number; atMs: SteadyMs } | null = null;
     const tellSteps = async (all: boolean): Promise<ShownStep[]> => {
-      const steps = stepsOf(await workflow.history(execution)).filter(({ sentence, state }) => sentence !== '' && !quietStates.includes(state));
+      const steps = stepsOf(await workflow.history(execution)).filter(
+        ({ sentence, state }) => sentence !== '' && !quietStates.includes(state),
+      );
       const done = all ? steps : steps.slice(0, -1);
-      for (const { state, sentence, tookMs } of done.slice(told)) if (!sentence.startsWith('No ')) this.tell(`${state}: ${sentence} (${tookMs} ms)`);
+      for (const { state, sentence, tookMs } of done.slice(told)) {
+        if (!sentence.startsWith('No ')) this.tell(`${state}: ${sentence} (${tookMs} ms)`);
+      }
       told = Math.max(told, done.length);
       return steps;
     };
-    const ended = await until(this.#options.clock, this.#options.slack ? 3_600_000 : 240_000, 'the end of the failover', async () => {
-      await answerIfAsked();
-      const now = await lease.read(id);
-      // A floor may fall, in a term of its own.
-      if (now?.holder === birch.id) releasedAt = now.watermark ? heightOf(now.watermark) : 0;
-      if (releasedAt !== null) firstNew ??= await chain.firstSignedAbove(releasedAt);
-      await this.#comeBackOnce(back);
-      const described = await workflow.describe(execution);
-      await tellSteps(described.status !== 'RUNNING');
-      return described.status === 'RUNNING' ? null : described;
-    });
+    const ended = await until(
+      this.#options.clock,
+      this.#options.slack ? 3_600_000 : 240_000,
+      'the end of the failover',
+      async () => {
+        await answerIfAsked();
+        const now = await lease.read(id);
+        // A floor may fall, in a term of its own.
+        if (now?.holder === birch.id) releasedAt = now.watermark ? heightOf(now.watermark) : 0;
+        if (releasedAt !== null) firstNew ??= await chain.firstSignedAbove(releasedAt);
+        await this.#comeBackOnce(back);
+        const described = await workflow.describe(execution);
+        await tellSteps(described.status !== 'RUNNING');
+        return described.status === 'RUNNING' ? null : described;
+      },
+    );
     const end = ended.status === 'SUCCEEDED' ? 'SUCCEEDED' : (ended.error ?? ended.status);
-    return { end, cause: ended.cause ?? ended.sentence ?? '', steps: await tellSteps(true), firstNew };
+    return {
+      end,
+      cause: ended.cause ?? ended.sentence ?? '',
+      steps: await tellSteps(true),
+      firstNew,
+    };
   }
 }
 
 const verdictSentence = (findings: Findings, extra: string): string => {
-  if (findings.doubleSigned > 0 || findings.late > 0)
+  if (findings.doubleSigned > 0 || findings.late > 0) {
     return `SIGNED TWICE: ${findings.doubleSigned} double signings and ${findings.late} late signatures are on the chain.`;
+  }
   return `Nobody signed twice: ${findings.how}; 0 double signings, 0 late signatures.${extra}`;
 };
 
-const drillGuarded = async (options: DrillOptions, world: World, startedMs: SteadyMs): Promise<DrillResult> => {
+const drillGuarded = async (
+  options: DrillOptions,
+  world: World,
+  startedMs: SteadyMs,
+): Promise<DrillResult> => {
   const { clock } = options;
   const scenario = scenarios[options.scenario];
   const drill = new Drill(options, world, startedMs);
@@ -185,14 +265,26 @@ const drillGuarded = async (options: DrillOptions, world: World, startedMs: Stea
   if (end !== 'SUCCEEDED') drill.tell(`It ended in ${end}: ${cause}`);
   const switchedAt = firstNew?.height ?? (await world.chain.head());
   await world.chain.waitUntilTold(switchedAt);
-  const findings = await world.chain.findings({ from: before, switchedAt, oldNode: 'amber', newNode: firstNew === null ? null : 'birch' });
+  const findings = await world.chain.findings({
+    from: before,
+    switchedAt,
+    oldNode: 'amber',
+    newNode: firstNew === null ? null : 'birch',
+  });
   const lease = await world.contextOf('requester').lease.read(id);
   const signedTwice = findings.doubleSigned > 0 || findings.late > 0;
-  const holds = lease?.holder === world[scenario.holder].id && (scenario.holder === 'birch') === (firstNew !== null);
-  const called = world.cloud.published.filter(({ subject }) => subject.includes(scenario.end)).length;
+  const holds =
+    lease?.holder === world[scenario.holder].id &&
+    (scenario.holder === 'birch') === (firstNew !== null);
+  const called = world.cloud.published.filter(({ subject }) =>
+    subject.includes(scenario.end),
+  ).length;
   const personOk = scenario.end === 'SUCCEEDED' || scenario.end === 'Denied' || called > 0;
   const toSignatureMs = firstNew === null ? null : elapsedMs(verdictMs, firstNew.atMs);
-  const extra = firstNew === null ? ` Nobody new signed; ${called} message(s) called a person.` : ` Missed duties: ${findings.missed}.`;
+  const extra =
+    firstNew === null
+      ? ` Nobody new signed; ${called} message(s) called a person.`
+      : ` Missed duties: ${findings.missed}.`;
   return {
     ok: !signedTwice && end === scenario.end && holds && personOk,
     signedTwice,
@@ -209,8 +301,15 @@ const drillGuarded = async (options: DrillOptions, world: World, startedMs: Stea
   };
 };
 
-/** The negative control: what a tool without proof does when it cannot reach the active. It must be found out. */
-const drillUnguarded = async (options: DrillOptions, world: World, startedMs: SteadyMs): Promise<DrillResult> => {
+/**
+ * The negative control: what a tool without proof does when it cannot reach the active. It must be
+ * found out.
+ */
+const drillUnguarded = async (
+  options: DrillOptions,
+  world: World,
+  startedMs: SteadyMs,
+): Promise<DrillResult> => {
   const { clock } = options;
   const { chain, amber, birch } = world;
   const drill = new Drill(options, world, startedMs);
@@ -223,7 +322,8 @@ const drillUnguarded = async (options: DrillOptions, world: World, startedMs: St
   await birch.sandbox.systemctl('start', chain.unitName);
   const from = await chain.head();
   drill.tell('Without proof, birch is started with the same key.');
-  const find = (): Promise<Findings> => chain.findings({ from, switchedAt: from, oldNode: 'amber', newNode: null });
+  const find = (): Promise<Findings> =>
+    chain.findings({ from, switchedAt: from, oldNode: 'amber', newNode: null });
   const findings = await until(clock, 90_000, 'the detection of two signers', async () => {
     const found = await find();
     return found.doubleSigned > 0 ? found : null;
@@ -248,7 +348,10 @@ const drillUnguarded = async (options: DrillOptions, world: World, startedMs: St
 };
 
 /** Runs it and ends everything it started, whatever happens. */
-export const runDrill = async (options: DrillOptions, onWorld: (close: () => Promise<void>) => void): Promise<DrillResult> => {
+export const runDrill = async (
+  options: DrillOptions,
+  onWorld: (close: () => Promise<void>) => void,
+): Promise<DrillResult> => {
   if (options.chain === 'ticker' && options.guarded && scenarios[options.scenario].needsGate) {
     throw new BatonError(
       'InputInvalid',
@@ -278,11 +381,17 @@ export const runDrill = async (options: DrillOptions, onWorld: (close: () => Pro
   });
   let web: Awaited<ReturnType<typeof startWeb>> | null = null;
   try {
-    web = options.web ? await startWeb(consoleDeps(world.contextOf('requester'), world.cloud.deployment)) : null;
+    web = options.web
+      ? await startWeb(consoleDeps(world.contextOf('requester'), world.cloud.deployment))
+      : null;
     if (web) options.web?.open(web.url);
-    tell(`Two nodes, amber and birch, a chain (${options.chain}) and the local cloud are up.${options.keep ? ` Folder: ${world.dir}` : ''}`);
+    tell(
+      `Two nodes, amber and birch, a chain (${options.chain}) and the local cloud are up.${options.keep ? ` Folder: ${world.dir}` : ''}`,
+    );
     if (world.slack) options.slack?.page(world.slack.server.url);
-    const result = await (options.guarded ? drillGuarded(options, world, startedMs) : drillUnguarded(options, world, startedMs));
+    const result = await (options.guarded
+      ? drillGuarded(options, world, startedMs)
+      : drillUnguarded(options, world, startedMs));
     await (options.web?.stay(result.sentence) ?? options.slack?.until());
     return result;
   } finally {

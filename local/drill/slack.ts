@@ -3,7 +3,10 @@ import { randomHex } from '../../runtime/clock.ts';
 import { people, team } from '../slack/people.ts';
 import { startSlack, type SlackServer } from '../slack/server.ts';
 
-/** The Slack of a drill: a workspace with a channel of its own, and what a deployment has to know of it. */
+/**
+ * The Slack of a drill: a workspace with a channel of its own, and what a deployment has to know of
+ * it.
+ */
 
 export interface DrillSlack {
   readonly server: SlackServer;

@@ -3,8 +3,16 @@ import { durationMs, elapsedMs, type Clock } from '../../core/safety/time.ts';
 
 const lookMs = durationMs(50);
 
-/** Looks again and again until there is something to see. @throws BatonError DrillFailed when the time is over. */
-export const until = async <T>(clock: Clock, limitMs: number, what: string, look: () => Promise<T | null | undefined | false>): Promise<T> => {
+/**
+ * Looks again and again until there is something to see.
+ * @throws BatonError DrillFailed when the time is over.
+ */
+export const until = async <T>(
+  clock: Clock,
+  limitMs: number,
+  what: string,
+  look: () => Promise<T | null | undefined | false>,
+): Promise<T> => {
   const startedMs = clock.steadyMs();
   let trouble: unknown;
   while (elapsedMs(startedMs, clock.steadyMs()) < limitMs) {

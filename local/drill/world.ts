@@ -3,20 +3,23 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Context } from '../../cli/context.ts';
 import type { Clock } from '../../core/safety/time.ts';
-import type { OnCall } from '../aws/server.ts';
 import { buildHere, builtBySam } from '../artifacts.ts';
+import type { OnCall } from '../aws/server.ts';
 import { nodePrincipal, people, startCloud, type Cloud } from '../cloud.ts';
 import type { Deployment } from '../deployment.ts';
 import { factsOf } from '../node/facts.ts';
 import { NodeSandbox } from '../node/sandbox.ts';
+import type { DrillChain, DrillNode } from './chain.ts';
 import { cometbftChain } from './chain-cometbft.ts';
 import { tickerChain } from './chain-ticker.ts';
-import type { DrillChain, DrillNode } from './chain.ts';
 import { drillTiming, enrol, ids, silent, validator } from './enrol.ts';
 import type { Scenario } from './scenarios.ts';
 import { startDrillSlack, type DrillSlack } from './slack.ts';
 
-/** Everything a drill runs in: a chain, the cloud, two nodes, and the people. Set up with the same commands an operator types. */
+/**
+ * Everything a drill runs in: a chain, the cloud, two nodes, and the people. Set up with the same
+ * commands an operator types.
+ */
 
 export interface World {
   readonly chain: DrillChain;
@@ -48,17 +51,29 @@ export interface WorldOptions {
 
 export const guardUnit = `baton-guard@${validator}.service`;
 export const guardMain = join(import.meta.dirname, '..', '..', 'guard', 'main.ts');
-const setUpNode = async (chain: DrillChain, node: DrillNode, guarded: boolean, deployment: Deployment, main = guardMain): Promise<void> => {
+const setUpNode = async (
+  chain: DrillChain,
+  node: DrillNode,
+  guarded: boolean,
+  deployment: Deployment,
+  main = guardMain,
+): Promise<void> => {
   const { sandbox } = node;
   await sandbox.prepare();
   const { unit, guardChain, alwaysRuns } = await chain.setUp(node, { withKey: !guarded });
-  // A unit that runs on standbys too outlives its guard: without a guard its signer is gone, and it signs nothing.
-  sandbox.unit(chain.unitName, { ...unit, ...(guarded && !alwaysRuns ? { bindsTo: guardUnit } : {}) });
+  // A unit that runs on standbys too outlives its guard: without a guard its signer is gone, and it
+  // signs nothing.
+  sandbox.unit(chain.unitName, {
+    ...unit,
+    ...(guarded && !alwaysRuns ? { bindsTo: guardUnit } : {}),
+  });
   await sandbox.powerOn();
   if (!guarded) return;
   const keyDir = `/run/baton/${validator}`;
   const stateDir = `/var/lib/baton/${validator}`;
-  for (const folder of [keyDir, stateDir]) mkdirSync(join(sandbox.root, folder), { recursive: true, mode: 0o700 });
+  for (const folder of [keyDir, stateDir]) {
+    mkdirSync(join(sandbox.root, folder), { recursive: true, mode: 0o700 });
+  }
   const config = sandbox.write(
     `etc/baton/${validator}.json`,
     JSON.stringify({
@@ -75,9 +90,17 @@ const setUpNode = async (chain: DrillChain, node: DrillNode, guarded: boolean, d
     }),
     0o600,
   );
-  sandbox.write(`etc/baton/${validator}.env`, factsOf({ validator, unit: chain.unitName, standbyRuns: alwaysRuns }));
-  sandbox.unit(guardUnit, { argv: [process.execPath, main, '--config', config], restart: 'always', stopMs: 4_000 });
-  // The guard first: a CometBFT node that gets no public key from its signer gives up after three seconds.
+  sandbox.write(
+    `etc/baton/${validator}.env`,
+    factsOf({ validator, unit: chain.unitName, standbyRuns: alwaysRuns }),
+  );
+  sandbox.unit(guardUnit, {
+    argv: [process.execPath, main, '--config', config],
+    restart: 'always',
+    stopMs: 4_000,
+  });
+  // The guard first: a CometBFT node that gets no public key from its signer gives up after three
+  // seconds.
   await sandbox.systemctl('start', guardUnit);
   if (alwaysRuns) await sandbox.systemctl('start', chain.unitName);
 };
@@ -91,14 +114,18 @@ export const makeWorld = async (options: WorldOptions): Promise<World> => {
     },
   ];
   const close = async (): Promise<void> => {
-    for (const end of ends.splice(0).toReversed())
+    for (const end of ends.splice(0).toReversed()) {
       await end().catch((error: unknown) => {
         progress(`while cleaning up: ${String(error)}`);
       });
+    }
   };
   options.onClose(close);
   try {
-    const chain = options.chain === 'ticker' ? await tickerChain(clock) : await cometbftChain({ dir, clock, guarded, progress });
+    const chain =
+      options.chain === 'ticker'
+        ? await tickerChain(clock)
+        : await cometbftChain({ dir, clock, guarded, progress });
     ends.push(() => chain.close());
     const slack = options.withSlack ? await startDrillSlack(clock) : null;
     if (slack) ends.push(() => slack.server.close());
@@ -107,7 +134,10 @@ export const makeWorld = async (options: WorldOptions): Promise<World> => {
       dir,
       clock,
       machines: { get: (id) => sandboxes.get(id) },
-      artifacts: options.built === null ? await buildHere({ slack: options.withSlack }) : builtBySam(options.built, { slack: options.withSlack }),
+      artifacts:
+        options.built === null
+          ? await buildHere({ slack: options.withSlack })
+          : builtBySam(options.built, { slack: options.withSlack }),
       ...(slack ? { slack: { url: slack.server.url, parameter: slack.parameter } } : {}),
       ...(options.onCall ? { onCall: options.onCall } : {}),
     });
@@ -115,17 +145,29 @@ export const makeWorld = async (options: WorldOptions): Promise<World> => {
     slack?.sendTo(`${cloud.approvalsUrl}/slack`);
     const nodeOf = (name: 'amber' | 'birch'): DrillNode => {
       const { accessKeyId, secretAccessKey } = cloud.credentials(nodePrincipal(ids[name]));
-      const env = { AWS_ACCESS_KEY_ID: accessKeyId, AWS_SECRET_ACCESS_KEY: secretAccessKey, AWS_REGION: 'us-east-1' };
-      const sandbox = new NodeSandbox({ root: join(dir, name), clock, endpoints: cloud.endpoints, env });
+      const env = {
+        AWS_ACCESS_KEY_ID: accessKeyId,
+        AWS_SECRET_ACCESS_KEY: secretAccessKey,
+        AWS_REGION: 'us-east-1',
+      };
+      const sandbox = new NodeSandbox({
+        root: join(dir, name),
+        clock,
+        endpoints: cloud.endpoints,
+        env,
+      });
       sandboxes.set(ids[name], sandbox);
       ends.push(() => sandbox.close());
       return { name, id: ids[name], sandbox };
     };
     const amber = nodeOf('amber');
     const birch = nodeOf('birch');
-    for (const node of [amber, birch]) await setUpNode(chain, node, guarded, cloud.deployment, options.guardMain);
+    for (const node of [amber, birch]) {
+      await setUpNode(chain, node, guarded, cloud.deployment, options.guardMain);
+    }
     await chain.start();
-    const contextOf = (person: keyof typeof people): Context => cloud.contextFor(people[person], silent(progress));
+    const contextOf = (person: keyof typeof people): Context =>
+      cloud.contextFor(people[person], silent(progress));
     if (guarded) await enrol({ contextOf, chain, dir }, options.scenario, options.withSlack);
     return { chain, cloud, amber, birch, dir, slack, contextOf, close };
   } catch (error) {

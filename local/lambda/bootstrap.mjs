@@ -32,9 +32,16 @@ for (;;) {
   };
   try {
     const result = await handler(await next.json(), context);
-    await fetch(`${base}/invocation/${id}/response`, { method: 'POST', body: JSON.stringify(result ?? null) });
+    await fetch(`${base}/invocation/${id}/response`, {
+      method: 'POST',
+      body: JSON.stringify(result ?? null),
+    });
   } catch (error) {
-    const body = { errorType: error?.name ?? 'Error', errorMessage: error?.message ?? String(error), trace: [] };
+    const body = {
+      errorType: error?.name ?? 'Error',
+      errorMessage: error?.message ?? String(error),
+      trace: [],
+    };
     await fetch(`${base}/invocation/${id}/error`, { method: 'POST', body: JSON.stringify(body) });
   }
 }

@@ -9,7 +9,8 @@ import { bundleFunctions, templateFile, type Bundle } from './bundle.ts';
 
 let dir = '';
 let bundles: Bundle[] = [];
-const holding = (text: string): string[] => bundles.filter(({ file }) => readFileSync(file, 'utf8').includes(text)).map(({ name }) => name);
+const holding = (text: string): string[] =>
+  bundles.filter(({ file }) => readFileSync(file, 'utf8').includes(text)).map(({ name }) => name);
 
 beforeAll(async () => {
   dir = mkdtempSync(join(tmpdir(), 'bundles-'));
@@ -20,8 +21,13 @@ afterAll(() => {
 });
 
 test('no bundle holds the messages of zod in other languages: zod is imported as a namespace, so that what is not used is left out', () => {
-  const sourcesOf = ({ file }: Bundle): readonly string[] => (JSON.parse(readFileSync(`${file}.map`, 'utf8')) as { sources: string[] }).sources;
-  expect(bundles.flatMap((one) => sourcesOf(one).filter((source) => /zod\/v4\/locales\/(?!en\.|index\.)/.test(source)))).toEqual([]);
+  const sourcesOf = ({ file }: Bundle): readonly string[] =>
+    (JSON.parse(readFileSync(`${file}.map`, 'utf8')) as { sources: string[] }).sources;
+  expect(
+    bundles.flatMap((one) =>
+      sourcesOf(one).filter((source) => /zod\/v4\/locales\/(?!en\.|index\.)/.test(source)),
+    ),
+  ).toEqual([]);
 });
 
 test('only the function that counts answers can wake an execution', () => {

@@ -33,7 +33,10 @@ const pairOf = (text: string): Record<string, string> => {
   return { [text.slice(0, at)]: text.slice(at + 1) };
 };
 
-/** All functions are built alike, so one run of esbuild builds them all. @throws Error when one of them is not. */
+/**
+ * All functions are built alike, so one run of esbuild builds them all.
+ * @throws Error when one of them is not.
+ */
 const commonOf = (functions: readonly DeployedFunction[]): BuildProperties => {
   const [first, ...rest] = functions.map(({ build: { EntryPoints: _entry, ...of } }) => of);
   const other = rest.find((one) => canonicalJson(one) !== canonicalJson(first));
@@ -41,10 +44,14 @@ const commonOf = (functions: readonly DeployedFunction[]): BuildProperties => {
   return first as unknown as BuildProperties;
 };
 
-const extensionOf = ({ OutExtension: [extension] }: BuildProperties): string => extension.split('=')[1] ?? '.js';
+const extensionOf = ({ OutExtension: [extension] }: BuildProperties): string =>
+  extension.split('=')[1] ?? '.js';
 
 /** What `bundleFunctions` has built before. @throws Error when one of them is not there. */
-export const bundlesIn = (functions: readonly DeployedFunction[], outdir = join(root, '.cache', 'bundles')): Bundle[] => {
+export const bundlesIn = (
+  functions: readonly DeployedFunction[],
+  outdir = join(root, '.cache', 'bundles'),
+): Bundle[] => {
   const extension = extensionOf(commonOf(functions));
   return functions.map(({ name, handler: [stem] }) => {
     const file = join(outdir, stem, `${stem}${extension}`);
@@ -52,7 +59,10 @@ export const bundlesIn = (functions: readonly DeployedFunction[], outdir = join(
   });
 };
 
-export const bundleFunctions = async (functions: readonly DeployedFunction[], outdir = join(root, '.cache', 'bundles')): Promise<Bundle[]> => {
+export const bundleFunctions = async (
+  functions: readonly DeployedFunction[],
+  outdir = join(root, '.cache', 'bundles'),
+): Promise<Bundle[]> => {
   const of = commonOf(functions);
   const extension = extensionOf(of);
   await build({
@@ -78,5 +88,7 @@ export const bundleFunctions = async (functions: readonly DeployedFunction[], ou
 
 if (import.meta.main) {
   const bundles = await bundleFunctions(deploymentOf(templateFile, {}).functions);
-  for (const { name, bytes } of bundles) process.stdout.write(`${name.padEnd(24)} ${(bytes / 1_024).toFixed(0).padStart(6)} KiB\n`);
+  for (const { name, bytes } of bundles) {
+    process.stdout.write(`${name.padEnd(24)} ${(bytes / 1_024).toFixed(0).padStart(6)} KiB\n`);
+  }
 }

@@ -30,7 +30,13 @@ let url = '';
 let pool: LambdaPool;
 beforeAll(async () => {
   url = await listen(server);
-  const spec = (name: string, env: Record<string, string>) => ({ name, file, exported: 'handler', env, timeoutMs: 20_000 });
+  const spec = (name: string, env: Record<string, string>) => ({
+    name,
+    file,
+    exported: 'handler',
+    env,
+    timeoutMs: 20_000,
+  });
   pool = new LambdaPool({
     clock: systemClock,
     logFile: join(dir, 'log'),
@@ -61,7 +67,10 @@ describe('nothing else is', () => {
     'http://slack.com.invalid/',
   ])('%s', async (wanted) => {
     asked.length = 0;
-    expect(await pool.invoke('with', { url: wanted })).toEqual({ ok: true, payload: 'failed: fetch failed' });
+    expect(await pool.invoke('with', { url: wanted })).toEqual({
+      ok: true,
+      payload: 'failed: fetch failed',
+    });
     expect(asked).toEqual([]);
   });
   test('what is on loopback is reached as it is', async () => {
@@ -74,7 +83,11 @@ describe('nothing else is', () => {
 test('no code that is deployed knows the variable', () => {
   const deployed = ['core', 'runtime', 'chains', 'aws', 'functions', 'readers', 'console', 'relay']
     .filter((folder) => existsSync(join(root, folder)))
-    .flatMap((folder) => readdirSync(join(root, folder), { recursive: true, encoding: 'utf8' }).map((name) => join(root, folder, name)));
+    .flatMap((folder) =>
+      readdirSync(join(root, folder), { recursive: true, encoding: 'utf8' }).map((name) =>
+        join(root, folder, name),
+      ),
+    );
   const sources = [join(root, 'template.yaml'), ...deployed.filter((name) => name.endsWith('.ts'))];
   expect(sources.length).toBeGreaterThan(100);
   expect(sources.filter((name) => readFileSync(name, 'utf8').includes('LOCAL_SLACK'))).toEqual([]);

@@ -8,10 +8,14 @@ import { durationMs, type Clock } from '../../core/safety/time.ts';
 import { randomHex } from '../../runtime/clock.ts';
 import { closeServer } from '../loopback.ts';
 
-/** Lambda on this machine: each function's real bundle in processes of its own, driven through the Runtime API. */
+/**
+ * Lambda on this machine: each function's real bundle in processes of its own, driven through the
+ * Runtime API.
+ */
 
 export type InvokeResult =
-  { readonly ok: true; readonly payload: unknown } | { readonly ok: false; readonly errorType: string; readonly errorMessage: string };
+  | { readonly ok: true; readonly payload: unknown }
+  | { readonly ok: false; readonly errorType: string; readonly errorMessage: string };
 
 export interface FunctionSpec {
   readonly name: string;
@@ -96,13 +100,18 @@ export class LambdaPool {
     const sandbox: Sandbox = { id, spec, child, waiting: null, job: null };
     this.#sandboxes.add(sandbox);
     child.stdin.on('error', () => undefined);
-    for (const stream of [child.stdout, child.stderr])
+    for (const stream of [child.stdout, child.stderr]) {
       stream.on('data', (chunk: Buffer) => {
         this.#log.write(chunk);
       });
+    }
     child.once('exit', () => {
       this.#sandboxes.delete(sandbox);
-      this.#finish(sandbox, { ok: false, errorType: 'Runtime.ExitError', errorMessage: 'the process of the function ended' });
+      this.#finish(sandbox, {
+        ok: false,
+        errorType: 'Runtime.ExitError',
+        errorMessage: 'the process of the function ended',
+      });
     });
   }
 
@@ -132,7 +141,11 @@ export class LambdaPool {
         sandbox,
         verb === 'response'
           ? { ok: true, payload: body }
-          : { ok: false, errorType: failure.errorType ?? 'Error', errorMessage: failure.errorMessage ?? '' },
+          : {
+              ok: false,
+              errorType: failure.errorType ?? 'Error',
+              errorMessage: failure.errorMessage ?? '',
+            },
       );
     }
     response.writeHead(202).end();
@@ -148,7 +161,10 @@ export class LambdaPool {
       sandbox.waiting = null;
       sandbox.job = job;
       waiting
-        .writeHead(200, { 'lambda-runtime-aws-request-id': job.id, 'lambda-runtime-deadline-ms': String(job.deadlineMs) })
+        .writeHead(200, {
+          'lambda-runtime-aws-request-id': job.id,
+          'lambda-runtime-deadline-ms': String(job.deadlineMs),
+        })
         .end(JSON.stringify(job.event));
       this.#killWhenLate(sandbox, job).catch(() => undefined);
     }
@@ -157,20 +173,41 @@ export class LambdaPool {
   async #killWhenLate(sandbox: Sandbox, job: Job): Promise<void> {
     await this.#clock.sleep(durationMs(sandbox.spec.timeoutMs), job.over.signal);
     if (sandbox.job !== job) return;
-    this.#finish(sandbox, { ok: false, errorType: 'Sandbox.Timedout', errorMessage: `no answer within ${sandbox.spec.timeoutMs} ms` });
+    this.#finish(sandbox, {
+      ok: false,
+      errorType: 'Sandbox.Timedout',
+      errorMessage: `no answer within ${sandbox.spec.timeoutMs} ms`,
+    });
     sandbox.child.kill('SIGKILL');
   }
 
   /** Invokes a function and waits for its answer. Never rejects for what the function does. */
   invoke(name: string, event: unknown): Promise<InvokeResult> {
     const spec = this.#spec(name);
-    if (this.#closed) return Promise.resolve({ ok: false, errorType: 'Lambda.ServiceException', errorMessage: 'the pool is closed' });
+    if (this.#closed) {
+      return Promise.resolve({
+        ok: false,
+        errorType: 'Lambda.ServiceException',
+        errorMessage: 'the pool is closed',
+      });
+    }
     const queue = this.#queues.get(name) ?? [];
     this.#queues.set(name, queue);
-    if (queue.length >= maxQueue)
-      return Promise.resolve({ ok: false, errorType: 'Lambda.TooManyRequestsException', errorMessage: 'the queue is full' });
+    if (queue.length >= maxQueue) {
+      return Promise.resolve({
+        ok: false,
+        errorType: 'Lambda.TooManyRequestsException',
+        errorMessage: 'the queue is full',
+      });
+    }
     const result = new Promise<InvokeResult>((done) => {
-      queue.push({ id: randomHex(16), event, deadlineMs: this.#clock.epochMs() + spec.timeoutMs, over: new AbortController(), done });
+      queue.push({
+        id: randomHex(16),
+        event,
+        deadlineMs: this.#clock.epochMs() + spec.timeoutMs,
+        over: new AbortController(),
+        done,
+      });
     });
     const own = [...this.#sandboxes].filter((one) => one.spec.name === name);
     if (!own.some(({ waiting }) => waiting) && own.length < maxSandboxes) this.#spawn(spec);

@@ -1,7 +1,12 @@
 import { describe, expect, test } from 'vitest';
 import { conflictsIn, type PublishedDuty } from './conflicts.ts';
 
-const vote = (source: number, target: number, data: string, of: { validator?: number; by?: string } = {}): PublishedDuty => ({
+const vote = (
+  source: number,
+  target: number,
+  data: string,
+  of: { validator?: number; by?: string } = {},
+): PublishedDuty => ({
   kind: 'vote',
   by: of.by ?? 'amber',
   validator: of.validator ?? 8,
@@ -10,7 +15,13 @@ const vote = (source: number, target: number, data: string, of: { validator?: nu
   target,
   data,
 });
-const block = (slot: number, data: string, validator = 8): PublishedDuty => ({ kind: 'block', by: 'birch', validator, slot, data });
+const block = (slot: number, data: string, validator = 8): PublishedDuty => ({
+  kind: 'block',
+  by: 'birch',
+  validator,
+  slot,
+  data,
+});
 const kinds = (...all: PublishedDuty[]): string[] => conflictsIn(all).map(({ kind }) => kind);
 
 describe('what was published', () => {
@@ -31,7 +42,11 @@ describe('what was published', () => {
   });
   test('is told with who published it', () => {
     expect(conflictsIn([vote(1, 3, 'a'), vote(1, 3, 'b', { by: 'birch' })])).toEqual([
-      { kind: 'double vote', validator: 8, sentence: 'double vote of validator 8: slot 24 by amber, slot 24 by birch' },
+      {
+        kind: 'double vote',
+        validator: 8,
+        sentence: 'double vote of validator 8: slot 24 by amber, slot 24 by birch',
+      },
     ]);
   });
 });

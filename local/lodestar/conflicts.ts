@@ -28,13 +28,16 @@ export interface Conflict {
 
 const votesConflict = (a: PublishedVote, b: PublishedVote): Conflict['kind'] | null => {
   if (a.target === b.target && a.data !== b.data) return 'double vote';
-  const surrounds = (outer: PublishedVote, inner: PublishedVote): boolean => outer.source < inner.source && inner.target < outer.target;
+  const surrounds = (outer: PublishedVote, inner: PublishedVote): boolean =>
+    outer.source < inner.source && inner.target < outer.target;
   return surrounds(a, b) || surrounds(b, a) ? 'surround' : null;
 };
 
 const conflictOf = (a: PublishedDuty, b: PublishedDuty): Conflict['kind'] | null => {
   if (a.kind === 'vote' && b.kind === 'vote') return votesConflict(a, b);
-  return a.kind === 'block' && b.kind === 'block' && a.slot === b.slot && a.data !== b.data ? 'two blocks' : null;
+  return a.kind === 'block' && b.kind === 'block' && a.slot === b.slot && a.data !== b.data
+    ? 'two blocks'
+    : null;
 };
 
 /** Every pair of messages of one validator that conflicts, whoever published them. */
@@ -45,12 +48,13 @@ export const conflictsIn = (all: readonly PublishedDuty[]): Conflict[] => {
     const before = byValidator.get(one.validator) ?? [];
     for (const other of before) {
       const kind = conflictOf(other, one);
-      if (kind !== null)
+      if (kind !== null) {
         found.push({
           kind,
           validator: one.validator,
           sentence: `${kind} of validator ${one.validator}: slot ${other.slot} by ${other.by}, slot ${one.slot} by ${one.by}`,
         });
+      }
     }
     byValidator.set(one.validator, [...before, one]);
   }

@@ -3,17 +3,22 @@ import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, openSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { durationMs, type Clock } from '../../core/safety/time.ts';
-import { atOf } from '../../chains/round-cache.ts';
 import { beacon } from '../../chains/ethereum/beacon.ts';
+import { atOf } from '../../chains/round-cache.ts';
+import { durationMs, type Clock } from '../../core/safety/time.ts';
 import { freePort } from '../loopback.ts';
 import type { Lodestar } from './install.ts';
 
-/** A real Ethereum chain on this machine: one Lodestar beacon node that also runs some validators, and validator clients beside it. */
+/**
+ * A real Ethereum chain on this machine: one Lodestar beacon node that also runs some validators,
+ * and validator clients beside it.
+ */
 
 export const slotsPerEpoch = 8;
 const pollMs = durationMs(250);
-/** Since the second epoch clients send headers of blocks to signers, as on every network of today. */
+/**
+ * Since the second epoch clients send headers of blocks to signers, as on every network of today.
+ */
 const bellatrixEpoch = 1;
 
 export interface NetOptions {
@@ -50,14 +55,20 @@ export class LodestarNet {
     ];
   }
 
-  /** Starts Lodestar with these arguments. It is ended by SIGKILL: it needs long to end by itself. */
+  /**
+   * Starts Lodestar with these arguments. It is ended by SIGKILL: it needs long to end by itself.
+   */
   run(name: string, args: readonly string[]): ChildProcess {
     const { node, script } = this.#options.lodestar;
     const log = openSync(join(this.folder, `${name}.log`), 'a');
     const cwd = join(this.folder, name);
     mkdirSync(cwd, { recursive: true });
     const env = { ...process.env, NODE_BACKEND: 'js', LODESTAR_PRESET: 'minimal' };
-    const child = spawn('sh', ['-c', keeper, 'keeper', node, script, ...args], { cwd, env, stdio: ['pipe', log, log] });
+    const child = spawn('sh', ['-c', keeper, 'keeper', node, script, ...args], {
+      cwd,
+      env,
+      stdio: ['pipe', log, log],
+    });
     child.stdin?.on('error', () => undefined);
     this.#children.push(child);
     return child;
@@ -68,19 +79,40 @@ export class LodestarNet {
     const rest = await freePort();
     const p2p = await freePort();
     this.url = `http://127.0.0.1:${rest}`;
-    const own = ownValidators === 0 ? [] : ['--startValidators', `0..${ownValidators - 1}`, '--beaconNodes', this.url];
+    const own =
+      ownValidators === 0
+        ? []
+        : ['--startValidators', `0..${ownValidators - 1}`, '--beaconNodes', this.url];
     this.run('beacon', [
       'dev',
       ...['--genesisValidators', String(validators), ...own, ...this.#params],
-      ...['--execution.engineMock', '--listenAddress', '127.0.0.1', '--port', String(p2p), '--discv5', 'false'],
-      ...['--rest.port', String(rest), '--rest.namespace', '*', '--dataDir', join(this.folder, 'beacon', 'data')],
+      ...[
+        '--execution.engineMock',
+        '--listenAddress',
+        '127.0.0.1',
+        '--port',
+        String(p2p),
+        '--discv5',
+        'false',
+      ],
+      ...[
+        '--rest.port',
+        String(rest),
+        '--rest.namespace',
+        '*',
+        '--dataDir',
+        join(this.folder, 'beacon', 'data'),
+      ],
     ]);
     await this.until(
       'the beacon node answers',
-      async () => (await beacon.sync(atOf(this.url, clock.timeout(durationMs(2_000))))).headSlot >= 0,
+      async () =>
+        (await beacon.sync(atOf(this.url, clock.timeout(durationMs(2_000))))).headSlot >= 0,
       60_000,
     );
-    this.genesisValidatorsRoot = await beacon.genesisRoot(atOf(this.url, clock.timeout(durationMs(2_000))));
+    this.genesisValidatorsRoot = await beacon.genesisRoot(
+      atOf(this.url, clock.timeout(durationMs(2_000))),
+    );
   }
 
   /** A validator client on the beacon node at `url`. */
@@ -100,11 +132,13 @@ export class LodestarNet {
   }
 
   async headSlot(): Promise<number> {
-    return (await beacon.sync(atOf(this.url, this.#options.clock.timeout(durationMs(5_000))))).headSlot;
+    return (await beacon.sync(atOf(this.url, this.#options.clock.timeout(durationMs(5_000)))))
+      .headSlot;
   }
 
   async nowSlot(): Promise<number> {
-    return (await beacon.sync(atOf(this.url, this.#options.clock.timeout(durationMs(5_000))))).nowSlot;
+    return (await beacon.sync(atOf(this.url, this.#options.clock.timeout(durationMs(5_000)))))
+      .nowSlot;
   }
 
   /** @throws when it does not come about in its time. */
@@ -118,7 +152,11 @@ export class LodestarNet {
   }
 
   async untilSlot(slot: number): Promise<void> {
-    await this.until(`slot ${slot}`, async () => (await this.nowSlot()) >= slot, (slot + 40) * this.#options.secondsPerSlot * 1_000);
+    await this.until(
+      `slot ${slot}`,
+      async () => (await this.nowSlot()) >= slot,
+      (slot + 40) * this.#options.secondsPerSlot * 1_000,
+    );
   }
 
   /** At once, like a lost machine. */

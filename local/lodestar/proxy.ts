@@ -1,15 +1,28 @@
-import { createServer, request as httpRequest, type IncomingMessage, type ServerResponse } from 'node:http';
+import {
+  createServer,
+  request as httpRequest,
+  type IncomingMessage,
+  type ServerResponse,
+} from 'node:http';
 import { closeServer, listen } from '../loopback.ts';
 import type { PublishedDuty } from './conflicts.ts';
 
-/** Stands between a validator client and its beacon node, and writes down every vote and block that the client publishes. */
+/**
+ * Stands between a validator client and its beacon node, and writes down every vote and block that
+ * the client publishes.
+ */
 
 interface EpochCheckpoint {
   readonly epoch: string;
 }
 interface WireVote {
   readonly aggregation_bits: string;
-  readonly data: { readonly slot: string; readonly index: string; readonly source: EpochCheckpoint; readonly target: EpochCheckpoint };
+  readonly data: {
+    readonly slot: string;
+    readonly index: string;
+    readonly source: EpochCheckpoint;
+    readonly target: EpochCheckpoint;
+  };
 }
 interface WireBlock {
   readonly message: { readonly slot: string; readonly proposer_index: string };
@@ -23,7 +36,9 @@ interface WireDuty {
 
 /** The single bit that is set, of a bit list whose highest bit is its end. */
 const bitOf = (hex: string): number => {
-  const bits = [...Buffer.from(hex.slice(2), 'hex')].flatMap((byte) => Array.from({ length: 8 }, (_, at) => (byte >> at) & 1));
+  const bits = [...Buffer.from(hex.slice(2), 'hex')].flatMap((byte) =>
+    Array.from({ length: 8 }, (_, at) => (byte >> at) & 1),
+  );
   bits[bits.lastIndexOf(1)] = 0;
   return bits.indexOf(1);
 };
@@ -69,21 +84,24 @@ export class RecordingProxy {
     if (method === 'POST') this.#record(path, body);
     const headers = { ...request.headers, host: this.#target.host, 'accept-encoding': 'identity' };
     await new Promise<void>((resolve, reject) => {
-      const onward = httpRequest({ host: this.#target.hostname, port: this.#target.port, method, path: url, headers }, (reply) => {
-        response.writeHead(reply.statusCode ?? 502, reply.headers);
-        const isDuty = path.startsWith('/eth/v1/validator/duties/attester/');
-        const chunks: Buffer[] = [];
-        reply.on('data', (chunk: Buffer) => {
-          if (isDuty) chunks.push(chunk);
-          response.write(chunk);
-        });
-        reply.on('end', () => {
-          if (isDuty) this.#learn(Buffer.concat(chunks));
-          response.end();
-          resolve();
-        });
-        reply.on('error', reject);
-      });
+      const onward = httpRequest(
+        { host: this.#target.hostname, port: this.#target.port, method, path: url, headers },
+        (reply) => {
+          response.writeHead(reply.statusCode ?? 502, reply.headers);
+          const isDuty = path.startsWith('/eth/v1/validator/duties/attester/');
+          const chunks: Buffer[] = [];
+          reply.on('data', (chunk: Buffer) => {
+            if (isDuty) chunks.push(chunk);
+            response.write(chunk);
+          });
+          reply.on('end', () => {
+            if (isDuty) this.#learn(Buffer.concat(chunks));
+            response.end();
+            resolve();
+          });
+          reply.on('error', reject);
+        },
+      );
       onward.on('error', reject);
       // Event streams stay open until the client goes.
       response.on('close', () => onward.destroy());
@@ -94,18 +112,31 @@ export class RecordingProxy {
   #learn(text: Buffer): void {
     try {
       const { data } = JSON.parse(text.toString('utf8')) as { data: WireDuty[] };
-      for (const one of data) this.#owed.set(`${one.slot}/${one.committee_index}/${one.validator_committee_index}`, Number(one.validator_index));
+      for (const one of data) {
+        this.#owed.set(
+          `${one.slot}/${one.committee_index}/${one.validator_committee_index}`,
+          Number(one.validator_index),
+        );
+      }
     } catch {
       // A refusal has no duties.
     }
   }
 
   #record(path: string, body: Buffer): void {
-    if (path === '/eth/v1/beacon/pool/attestations') for (const one of JSON.parse(body.toString('utf8')) as WireVote[]) this.#recordVote(one);
+    if (path === '/eth/v1/beacon/pool/attestations') {
+      for (const one of JSON.parse(body.toString('utf8')) as WireVote[]) this.#recordVote(one);
+    }
     if (/^\/eth\/v[12]\/beacon\/blocks$/.test(path)) {
       const { message } = JSON.parse(body.toString('utf8')) as WireBlock;
       const data = JSON.stringify(message);
-      this.published.push({ kind: 'block', by: this.#name, validator: Number(message.proposer_index), slot: Number(message.slot), data });
+      this.published.push({
+        kind: 'block',
+        by: this.#name,
+        validator: Number(message.proposer_index),
+        slot: Number(message.slot),
+        data,
+      });
     }
   }
 

@@ -1,7 +1,10 @@
 import { once } from 'node:events';
 import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
 
-/** A node's way to one endpoint of the cloud. `cut` lets nothing through in either direction and says nothing, as a broken network does. */
+/**
+ * A node's way to one endpoint of the cloud. `cut` lets nothing through in either direction and
+ * says nothing, as a broken network does.
+ */
 export class Link {
   readonly #target: URL;
   readonly #pairs = new Set<readonly [Socket, Socket]>();

@@ -7,7 +7,10 @@ import { durationMs, type Clock } from '../../core/safety/time.ts';
 import type { LocalMachine, ScriptResult } from '../machines.ts';
 import { Link } from './link.ts';
 
-/** One node: a folder with its own processes under a supervisor that stands in for systemd, and its own way to the cloud. */
+/**
+ * One node: a folder with its own processes under a supervisor that stands in for systemd, and its
+ * own way to the cloud.
+ */
 
 export interface UnitSpec {
   readonly argv: readonly string[];
@@ -58,10 +61,14 @@ export class NodeSandbox implements LocalMachine {
   }
 
   async prepare(): Promise<void> {
-    for (const folder of ['bin', 'etc/baton', 'etc/systemd', 'run/baton', 'var/lib/baton', 'log'])
+    for (const folder of ['bin', 'etc/baton', 'etc/systemd', 'run/baton', 'var/lib/baton', 'log']) {
       mkdirSync(join(this.root, folder), { recursive: true, mode: 0o755 });
+    }
     const shim = join(this.root, 'bin', 'systemctl');
-    writeFileSync(shim, `#!/bin/sh\nexec "${process.execPath}" "${join(here, 'systemctl.mjs')}" "$@"\n`);
+    writeFileSync(
+      shim,
+      `#!/bin/sh\nexec "${process.execPath}" "${join(here, 'systemctl.mjs')}" "$@"\n`,
+    );
     chmodSync(shim, 0o755);
     for (const [name, target] of Object.entries(this.#options.endpoints)) {
       const link = new Link(target);
@@ -105,7 +112,9 @@ export class NodeSandbox implements LocalMachine {
     return new Promise((resolve, reject) => {
       const socket = createConnection(join(this.root, 'run', 's'));
       socket.once('error', reject);
-      socket.once('connect', () => socket.write(`${JSON.stringify({ verb, unit, properties: [], signal })}\n`));
+      socket.once('connect', () =>
+        socket.write(`${JSON.stringify({ verb, unit, properties: [], signal })}\n`),
+      );
       socket.once('data', (data: Buffer) => {
         const { code, out } = JSON.parse(data.toString('utf8')) as { code: number; out: string };
         if (code === 0) resolve();
@@ -182,7 +191,11 @@ export class NodeSandbox implements LocalMachine {
     this.#frozen = false;
   }
 
-  run(script: string, env: Readonly<Record<string, string>>, timeoutMs: number): Promise<ScriptResult> {
+  run(
+    script: string,
+    env: Readonly<Record<string, string>>,
+    timeoutMs: number,
+  ): Promise<ScriptResult> {
     const child = spawn('/bin/sh', ['-c', script], {
       cwd: this.root,
       env: { ...this.env, ...env },
@@ -190,10 +203,11 @@ export class NodeSandbox implements LocalMachine {
       detached: true,
     });
     const texts = { stdout: '', stderr: '' };
-    for (const name of ['stdout', 'stderr'] as const)
+    for (const name of ['stdout', 'stderr'] as const) {
       child[name].setEncoding('utf8').on('data', (chunk: string) => {
         texts[name] = (texts[name] + chunk).slice(-maxOutput);
       });
+    }
     const over = new AbortController();
     this.#options.clock
       .sleep(durationMs(timeoutMs), over.signal)

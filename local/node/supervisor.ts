@@ -1,5 +1,13 @@
 import { spawn, type ChildProcess } from 'node:child_process';
-import { existsSync, mkdirSync, openSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  existsSync,
+  mkdirSync,
+  openSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
@@ -7,7 +15,10 @@ import { z } from 'zod';
 import { durationMs } from '../../core/safety/time.ts';
 import { systemClock } from '../../runtime/clock.ts';
 
-/** Stands in for systemd on one sandbox node: units with restart, BindsTo, mask, and kill by process group. Ends with its parent. */
+/**
+ * Stands in for systemd on one sandbox node: units with restart, BindsTo, mask, and kill by process
+ * group. Ends with its parent.
+ */
 
 const unitSchema = z.strictObject({
   argv: z.array(z.string()).min(1),
@@ -35,7 +46,13 @@ const restartMs = durationMs(300);
 const pollMs = durationMs(20);
 
 const unitOf = (name: string): Unit => {
-  const known = units.get(name) ?? { name, child: null, active: 'inactive' as const, wanted: false, pgid: null };
+  const known = units.get(name) ?? {
+    name,
+    child: null,
+    active: 'inactive' as const,
+    wanted: false,
+    pgid: null,
+  };
   units.set(name, known);
   return known;
 };
@@ -65,14 +82,19 @@ const killGroup = (unit: Unit, signal: NodeJS.Signals): void => {
 };
 const savePids = (): void => {
   // Whole or not at all: others read it at any moment.
-  writeFileSync(`${pidFile}.new`, JSON.stringify([...units.values()].flatMap(({ pgid }) => (pgid === null ? [] : [pgid]))));
+  writeFileSync(
+    `${pidFile}.new`,
+    JSON.stringify([...units.values()].flatMap(({ pgid }) => (pgid === null ? [] : [pgid]))),
+  );
   renameSync(`${pidFile}.new`, pidFile);
 };
 
 const ended = async (unit: Unit, code: number | null): Promise<void> => {
   unit.child = null;
   unit.active = unit.wanted && code !== 0 ? 'failed' : 'inactive';
-  for (const other of units.values()) if (other.wanted && fileOf(other.name)?.bindsTo === unit.name) await stop(other);
+  for (const other of units.values()) {
+    if (other.wanted && fileOf(other.name)?.bindsTo === unit.name) await stop(other);
+  }
   if (!unit.wanted || fileOf(unit.name)?.restart !== 'always') return;
   await systemClock.sleep(restartMs);
   if (unit.wanted && unit.child === null && !isMasked(unit.name)) launch(unit);
@@ -83,7 +105,12 @@ const launch = (unit: Unit): boolean => {
   if (!file || isMasked(unit.name)) return false;
   const log = openSync(join(logs, `${unit.name}.log`), 'a');
   const [program = '', ...args] = file.argv;
-  const child = spawn(program, args, { cwd: root, env: { ...process.env, ...file.env }, stdio: ['ignore', log, log], detached: true });
+  const child = spawn(program, args, {
+    cwd: root,
+    env: { ...process.env, ...file.env },
+    stdio: ['ignore', log, log],
+    detached: true,
+  });
   unit.child = child;
   unit.pgid = child.pid ?? null;
   unit.active = 'active';
@@ -109,9 +136,13 @@ const stop = async (unit: Unit): Promise<void> => {
   unit.wanted = false;
   const limit = Math.ceil((fileOf(unit.name)?.stopMs ?? 2_000) / pollMs);
   killGroup(unit, 'SIGTERM');
-  for (let poll = 0; poll < limit && groupLives(unit.pgid); poll += 1) await systemClock.sleep(pollMs);
+  for (let poll = 0; poll < limit && groupLives(unit.pgid); poll += 1) {
+    await systemClock.sleep(pollMs);
+  }
   killGroup(unit, 'SIGKILL');
-  for (let poll = 0; poll < 100 && groupLives(unit.pgid); poll += 1) await systemClock.sleep(pollMs);
+  for (let poll = 0; poll < 100 && groupLives(unit.pgid); poll += 1) {
+    await systemClock.sleep(pollMs);
+  }
   unit.active = 'inactive';
 };
 
@@ -127,7 +158,9 @@ const restartRunning = async (unit: Unit): Promise<boolean> => {
 /** A masked unit has no command, as with systemd. */
 const commandOf = ({ name }: Unit): string => {
   const argv = isMasked(name) ? undefined : fileOf(name)?.argv;
-  return argv === undefined ? '' : `{ path=${argv[0] ?? ''} ; argv[]=${argv.join(' ')} ; ignore_errors=no ; pid=0 }`;
+  return argv === undefined
+    ? ''
+    : `{ path=${argv[0] ?? ''} ; argv[]=${argv.join(' ')} ; ignore_errors=no ; pid=0 }`;
 };
 
 const subStateOf = (active: string): string => {
@@ -140,7 +173,10 @@ const loadStateOf = (name: string): string => {
   return fileOf(name) ? 'loaded' : 'not-found';
 };
 
-const show = (unit: Unit, { properties, named }: { properties: readonly string[]; named: boolean }): string => {
+const show = (
+  unit: Unit,
+  { properties, named }: { properties: readonly string[]; named: boolean },
+): string => {
   const values: Record<string, string> = {
     ActiveState: unit.active,
     SubState: subStateOf(unit.active),
@@ -206,7 +242,9 @@ createServer((socket) => {
     text += chunk;
     if (!text.includes('\n')) return;
     const parsed = request.safeParse(JSON.parse(text));
-    const answer = parsed.success ? serve(parsed.data) : Promise.resolve({ code: 1, out: 'bad request' });
+    const answer = parsed.success
+      ? serve(parsed.data)
+      : Promise.resolve({ code: 1, out: 'bad request' });
     answer.then(
       (told) => socket.end(JSON.stringify(told)),
       () => socket.end('{"code":1,"out":"failed"}'),

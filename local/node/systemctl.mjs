@@ -22,7 +22,9 @@ if (verb === 'daemon-reload') process.exit(0);
 const socket = createConnection(join(process.env.BATON_ROOT, 'run', 's'));
 let text = '';
 socket.setEncoding('utf8');
-socket.on('connect', () => socket.write(`${JSON.stringify({ verb, unit, properties, signal, named })}\n`));
+socket.on('connect', () =>
+  socket.write(`${JSON.stringify({ verb, unit, properties, signal, named })}\n`),
+);
 socket.on('data', (chunk) => {
   text += chunk;
 });

@@ -1,17 +1,29 @@
 import { z } from 'zod';
 
 /**
- * Block Kit by docs.slack.dev/reference/block-kit: the blocks, elements and objects that are drawn here, with their limits. In two points it
- * is harder than Slack: a text must be escaped, and it may not call everybody in the channel.
+ * Block Kit by docs.slack.dev/reference/block-kit: the blocks, elements and objects that are drawn
+ * here, with their limits. In two points it is harder than Slack: a text must be escaped, and it
+ * may not call everybody in the channel.
  */
 
-const escapedText = /^(?:[^&<>]|&(?:amp|lt|gt);|<!date\^\d+\^[^|<>]+\|[^<>]+>|<https?:\/\/[^<>\s|]+(?:\|[^<>]+)?>|<[@#][A-Z0-9]+(?:\|[^<>]*)?>)*$/u;
+const escapedText =
+  /^(?:[^&<>]|&(?:amp|lt|gt);|<!date\^\d+\^[^|<>]+\|[^<>]+>|<https?:\/\/[^<>\s|]+(?:\|[^<>]+)?>|<[@#][A-Z0-9]+(?:\|[^<>]*)?>)*$/u;
 
 const bareText = /^(?:[^&<>]|&(?:amp|lt|gt);)*$/u;
 
 const text = (longest: number, form: RegExp) => z.string().min(1).max(longest).regex(form);
-const plain = (longest: number) => z.strictObject({ type: z.literal('plain_text'), text: text(longest, bareText), emoji: z.boolean().optional() });
-const marked = (longest: number) => z.strictObject({ type: z.literal('mrkdwn'), text: text(longest, escapedText), verbatim: z.boolean().optional() });
+const plain = (longest: number) =>
+  z.strictObject({
+    type: z.literal('plain_text'),
+    text: text(longest, bareText),
+    emoji: z.boolean().optional(),
+  });
+const marked = (longest: number) =>
+  z.strictObject({
+    type: z.literal('mrkdwn'),
+    text: text(longest, escapedText),
+    verbatim: z.boolean().optional(),
+  });
 const either = (longest: number) => z.discriminatedUnion('type', [plain(longest), marked(longest)]);
 const actionId = z.string().min(1).max(255);
 const blockId = z.string().min(1).max(255).optional();
@@ -27,7 +39,13 @@ const button = z.strictObject({
     .optional(),
   style: z.enum(['primary', 'danger']).optional(),
   confirm: z
-    .strictObject({ title: plain(100), text: plain(300), confirm: plain(30), deny: plain(30), style: z.enum(['primary', 'danger']).optional() })
+    .strictObject({
+      title: plain(100),
+      text: plain(300),
+      confirm: plain(30),
+      deny: plain(30),
+      style: z.enum(['primary', 'danger']).optional(),
+    })
     .optional(),
   accessibility_label: z.string().min(1).max(75).optional(),
 });
@@ -42,7 +60,9 @@ const textInput = z
     focus_on_load: z.boolean().optional(),
     placeholder: plain(150).optional(),
   })
-  .refine(({ min_length: least = 0, max_length: most = 3_000 }) => least <= most, { error: '`min_length` must be less than `max_length`' });
+  .refine(({ min_length: least = 0, max_length: most = 3_000 }) => least <= most, {
+    error: '`min_length` must be less than `max_length`',
+  });
 
 const differ = (ids: readonly (string | undefined)[]): boolean => {
   const given = ids.filter((id) => id !== undefined);
@@ -58,10 +78,16 @@ const section = z
     accessory: button.optional(),
     expand: z.boolean().optional(),
   })
-  .refine((one) => one.text !== undefined || one.fields !== undefined, { error: 'must define either `text` or `fields`' });
+  .refine((one) => one.text !== undefined || one.fields !== undefined, {
+    error: 'must define either `text` or `fields`',
+  });
 const header = z.strictObject({ type: z.literal('header'), block_id: blockId, text: plain(150) });
 const divider = z.strictObject({ type: z.literal('divider'), block_id: blockId });
-const context = z.strictObject({ type: z.literal('context'), block_id: blockId, elements: z.array(either(3_000)).min(1).max(10) });
+const context = z.strictObject({
+  type: z.literal('context'),
+  block_id: blockId,
+  elements: z.array(either(3_000)).min(1).max(10),
+});
 const actions = z.strictObject({
   type: z.literal('actions'),
   block_id: blockId,
@@ -69,7 +95,9 @@ const actions = z.strictObject({
     .array(button)
     .min(1)
     .max(25)
-    .refine((list) => differ(list.map((one) => one.action_id)), { error: '`action_id` has already been used' }),
+    .refine((list) => differ(list.map((one) => one.action_id)), {
+      error: '`action_id` has already been used',
+    }),
 });
 const input = z.strictObject({
   type: z.literal('input'),
@@ -118,23 +146,40 @@ export const view = z
     external_id: z.string().max(255).optional(),
     submit_disabled: z.boolean().optional(),
   })
-  .refine(({ blocks: list, submit }) => submit !== undefined || list.every(({ type }) => type !== 'input'), {
-    error: '`submit` is required when an `input` block is within the `blocks` array',
-    path: ['submit'],
-  });
+  .refine(
+    ({ blocks: list, submit }) =>
+      submit !== undefined || list.every(({ type }) => type !== 'input'),
+    {
+      error: '`submit` is required when an `input` block is within the `blocks` array',
+      path: ['submit'],
+    },
+  );
 export type ViewSent = z.infer<typeof view>;
 
 const wordsOf = (issue: z.core.$ZodIssue): string => {
   const counted = 'origin' in issue && issue.origin === 'array' ? 'items' : 'characters';
   if (issue.code === 'too_big') return `must be less than ${Number(issue.maximum) + 1} ${counted}`;
-  if (issue.code === 'too_small') return `must be more than ${Number(issue.minimum) - 1} ${counted}`;
-  if (issue.code === 'unrecognized_keys') return `no more than the known properties are allowed: ${issue.keys.join(', ')}`;
+  if (issue.code === 'too_small') {
+    return `must be more than ${Number(issue.minimum) - 1} ${counted}`;
+  }
+  if (issue.code === 'unrecognized_keys') {
+    return `no more than the known properties are allowed: ${issue.keys.join(', ')}`;
+  }
   if (issue.code === 'invalid_union') return 'unsupported type';
-  if (issue.code === 'invalid_type' && issue.input === undefined) return `missing required field: ${String(issue.path.at(-1) ?? '')}`;
+  if (issue.code === 'invalid_type' && issue.input === undefined) {
+    return `missing required field: ${String(issue.path.at(-1) ?? '')}`;
+  }
   if (issue.code === 'custom') return issue.message;
   return 'failed to match all allowed schemas';
 };
 
-/** As Slack tells what it refuses, each with a JSON pointer. @param at where the value stands, for example `/blocks`. */
+/**
+ * As Slack tells what it refuses, each with a JSON pointer.
+ * @param at where the value stands, for example `/blocks`.
+ */
 export const complaintsOf = (error: z.ZodError, at: string): string[] =>
-  error.issues.slice(0, 10).map((issue) => `${wordsOf(issue)} [json-pointer:${[at, ...issue.path.map(String)].join('/')}]`);
+  error.issues
+    .slice(0, 10)
+    .map(
+      (issue) => `${wordsOf(issue)} [json-pointer:${[at, ...issue.path.map(String)].join('/')}]`,
+    );

@@ -2,13 +2,24 @@ import type { Block, Button, TextObject } from './blocks.ts';
 import { spansOf, unescaped, type Span } from './text.ts';
 import { app, type Message, type View, type Workspace } from './workspace.ts';
 
-/** What one person sees now, as parts without markup: the page makes elements of them, and never reads a text as HTML. */
+/**
+ * What one person sees now, as parts without markup: the page makes elements of them, and never
+ * reads a text as HTML.
+ */
 
 const spans = ({ type, text }: TextObject): readonly Span[] =>
   type === 'mrkdwn' ? spansOf(text) : [{ kind: 'text', text: unescaped(text), styles: [] }];
-const words = (of: { readonly text: string } | undefined): string | undefined => (of === undefined ? undefined : unescaped(of.text));
+const words = (of: { readonly text: string } | undefined): string | undefined =>
+  of === undefined ? undefined : unescaped(of.text);
 
-const buttonOf = ({ action_id: action, text, style, confirm, url, accessibility_label: label }: Button) => ({
+const buttonOf = ({
+  action_id: action,
+  text,
+  style,
+  confirm,
+  url,
+  accessibility_label: label,
+}: Button) => ({
   action,
   text: words(text),
   style,
@@ -43,7 +54,13 @@ const blockOf = (block: Block): Record<string, unknown> => {
     case 'actions':
       return { type, id, elements: block.elements.map(buttonOf) };
     case 'input': {
-      const { initial_value: value, multiline, max_length: longest, placeholder, focus_on_load: focus } = block.element;
+      const {
+        initial_value: value,
+        multiline,
+        max_length: longest,
+        placeholder,
+        focus_on_load: focus,
+      } = block.element;
       return {
         type,
         id,
@@ -67,7 +84,9 @@ const messageOf = (one: Message): Record<string, unknown> => ({
   threadTs: one.threadTs,
   broadcast: one.broadcast,
   // A reader that shows blocks shows no text beside them.
-  blocks: one.blocks ? one.blocks.map(blockOf) : [{ type: 'section', spans: spansOf(one.text), fields: [], elements: [] }],
+  blocks: one.blocks
+    ? one.blocks.map(blockOf)
+    : [{ type: 'section', spans: spansOf(one.text), fields: [], elements: [] }],
 });
 
 const viewOf = ({ id, hash, sent, blocks }: View): Record<string, unknown> => ({

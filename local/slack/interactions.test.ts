@@ -1,5 +1,13 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { actions, Bench, modal, plain, secret, section, token } from '../../test/support/slack-workspace.ts';
+import {
+  actions,
+  Bench,
+  modal,
+  plain,
+  secret,
+  section,
+  token,
+} from '../../test/support/slack-workspace.ts';
 import { signatureOf } from './signature.ts';
 
 let bench: Bench;
@@ -10,17 +18,26 @@ beforeEach(async () => {
 afterEach(() => bench.close());
 
 const page = async (path: string, body: unknown): Promise<unknown> => {
-  const { status, text } = await bench.post(`/page/${path}`, body, { 'content-type': 'application/json' });
+  const { status, text } = await bench.post(`/page/${path}`, body, {
+    'content-type': 'application/json',
+  });
   return status === 200 ? JSON.parse(text) : status;
 };
 const state = async (user: string): Promise<Record<string, unknown[]>> =>
-  (await (await fetch(`${bench.slack.url}/page/state?as=${user}`)).json()) as Record<string, unknown[]>;
+  (await (await fetch(`${bench.slack.url}/page/state?as=${user}`)).json()) as Record<
+    string,
+    unknown[]
+  >;
 
 describe('a press', () => {
   const press = (of: Readonly<Record<string, unknown>> = {}): Promise<unknown> =>
     page('press', { user: 'U0ALEX', ts: '1700000000.000001', block: 'a', action: 'go', ...of });
   beforeEach(async () => {
-    await bench.call('chat.postMessage', { channel: 'C0BATON', text: 'x', blocks: [section('x'), actions()] });
+    await bench.call('chat.postMessage', {
+      channel: 'C0BATON',
+      text: 'x',
+      blocks: [section('x'), actions()],
+    });
   });
 
   test('is sent as Slack sends it, signed over its bytes', async () => {
@@ -43,7 +60,12 @@ describe('a press', () => {
       token: 'deprecated-verification-token',
       enterprise: null,
       is_enterprise_install: false,
-      container: { type: 'message', message_ts: '1700000000.000001', channel_id: 'C0BATON', is_ephemeral: false },
+      container: {
+        type: 'message',
+        message_ts: '1700000000.000001',
+        channel_id: 'C0BATON',
+        is_ephemeral: false,
+      },
       channel: { id: 'C0BATON', name: 'failovers' },
       message: {
         type: 'message',
@@ -70,12 +92,22 @@ describe('a press', () => {
   });
   test('of a guest names the guest’s own company', async () => {
     await press({ user: 'U0PAT' });
-    expect(bench.got[0]?.payload).toMatchObject({ user: { id: 'U0PAT', team_id: 'T0OTHER' }, team: { id: 'T0BATON' } });
+    expect(bench.got[0]?.payload).toMatchObject({
+      user: { id: 'U0PAT', team_id: 'T0OTHER' },
+      team: { id: 'T0BATON' },
+    });
   });
   test('in a thread names the thread', async () => {
-    await bench.call('chat.postMessage', { channel: 'C0BATON', text: 'y', blocks: [actions()], thread_ts: '1700000000.000001' });
+    await bench.call('chat.postMessage', {
+      channel: 'C0BATON',
+      text: 'y',
+      blocks: [actions()],
+      thread_ts: '1700000000.000001',
+    });
     await press({ ts: '1700000000.000002' });
-    expect(bench.got[0]?.payload).toMatchObject({ container: { message_ts: '1700000000.000002', thread_ts: '1700000000.000001' } });
+    expect(bench.got[0]?.payload).toMatchObject({
+      container: { message_ts: '1700000000.000002', thread_ts: '1700000000.000001' },
+    });
   });
   test.each<[string, Record<string, unknown>]>([
     ['nobody', { user: 'U0NOBODY' }],
@@ -86,14 +118,21 @@ describe('a press', () => {
   ])('by %s is sent to nobody', async (_, of) => {
     expect([await press(of), bench.got]).toEqual([404, []]);
   });
-  test.each([201, 302, 400, 500])('that the app answers with %i is shown as a warning, and not sent again', async (status) => {
-    bench.says = { status };
-    expect(await press()).toEqual({ warning: 'Baton did not answer within three seconds, or said that it failed.' });
-    expect(bench.got.length).toBe(1);
-  });
+  test.each([201, 302, 400, 500])(
+    'that the app answers with %i is shown as a warning, and not sent again',
+    async (status) => {
+      bench.says = { status };
+      expect(await press()).toEqual({
+        warning: 'Baton did not answer within three seconds, or said that it failed.',
+      });
+      expect(bench.got.length).toBe(1);
+    },
+  );
   test('that the app does not answer in time is shown as a warning', async () => {
     bench.impatient = true;
-    expect(await press()).toEqual({ warning: 'Baton did not answer within three seconds, or said that it failed.' });
+    expect(await press()).toEqual({
+      warning: 'Baton did not answer within three seconds, or said that it failed.',
+    });
     expect([bench.timeouts, bench.got]).toEqual([[3_000], []]);
   });
 
@@ -103,19 +142,40 @@ describe('a press', () => {
       return new URL(String(bench.got.at(-1)?.payload['response_url'])).pathname;
     };
     const told = async (): Promise<unknown[][]> =>
-      Promise.all(['U0ALEX', 'U0SAM'].map(async (user) => (await state(user))['whispers']?.map((one) => (one as { blocks: unknown }).blocks) ?? []));
+      Promise.all(
+        ['U0ALEX', 'U0SAM'].map(
+          async (user) =>
+            (await state(user))['whispers']?.map((one) => (one as { blocks: unknown }).blocks) ??
+            [],
+        ),
+      );
 
     test('to that person alone', async () => {
-      expect(await bench.post(await hook(), { response_type: 'ephemeral', replace_original: false, text: 'a &lt; b' })).toMatchObject({
+      expect(
+        await bench.post(await hook(), {
+          response_type: 'ephemeral',
+          replace_original: false,
+          text: 'a &lt; b',
+        }),
+      ).toMatchObject({
         status: 200,
         text: 'ok',
       });
-      const block = { type: 'section', spans: [{ kind: 'text', text: 'a < b', styles: [] }], fields: [], elements: [] };
+      const block = {
+        type: 'section',
+        spans: [{ kind: 'text', text: 'a < b', styles: [] }],
+        fields: [],
+        elements: [],
+      };
       expect(await told()).toEqual([[[block]], []]);
     });
     test('in the channel, in place of the message, or by taking it away', async () => {
       await bench.post(await hook(), { response_type: 'in_channel', text: 'for all' });
-      await bench.post(await hook(), { replace_original: true, text: 'anew', blocks: [section('anew')] });
+      await bench.post(await hook(), {
+        replace_original: true,
+        text: 'anew',
+        blocks: [section('anew')],
+      });
       const { messages } = bench.slack.workspace;
       expect([...messages.values()].map(({ text, edited }) => [text, edited])).toEqual([
         ['anew', true],
@@ -128,11 +188,19 @@ describe('a press', () => {
     });
     test('five times within half an hour', async () => {
       const path = await hook();
-      for (let count = 0; count < 5; count += 1) expect((await bench.post(path, { text: 'x' })).status).toBe(200);
-      expect(await bench.post(path, { text: 'x' })).toMatchObject({ status: 404, text: 'expired_url' });
+      for (let count = 0; count < 5; count += 1) {
+        expect((await bench.post(path, { text: 'x' })).status).toBe(200);
+      }
+      expect(await bench.post(path, { text: 'x' })).toMatchObject({
+        status: 404,
+        text: 'expired_url',
+      });
       const late = await hook();
       bench.nowMs = 1_800_001;
-      expect(await bench.post(late, { text: 'x' })).toMatchObject({ status: 404, text: 'expired_url' });
+      expect(await bench.post(late, { text: 'x' })).toMatchObject({
+        status: 404,
+        text: 'expired_url',
+      });
     });
     test.each<[string, unknown, Record<string, string>, number, string]>([
       ['nothing', {}, {}, 500, 'no_text'],
@@ -141,7 +209,13 @@ describe('a press', () => {
       ['a text that is too long', { text: 'x'.repeat(3_001) }, {}, 400, 'invalid_payload'],
       ['blocks that are none', { blocks: [{ type: 'x' }] }, {}, 400, 'invalid_blocks'],
       ['a token', { text: 'x' }, { authorization: `Bearer ${token}` }, 400, 'invalid_payload'],
-      ['a form', 'text=x', { 'content-type': 'application/x-www-form-urlencoded' }, 400, 'invalid_payload'],
+      [
+        'a form',
+        'text=x',
+        { 'content-type': 'application/x-www-form-urlencoded' },
+        400,
+        'invalid_payload',
+      ],
     ])('but not with %s', async (_, body, headers, status, text) => {
       expect(await bench.post(await hook(), body, headers)).toMatchObject({ status, text });
       expect(await told()).toEqual([[], []]);
@@ -151,11 +225,17 @@ describe('a press', () => {
 
 describe('a dialog that is sent', () => {
   const open = async (of: Readonly<Record<string, unknown>> = {}): Promise<string> => {
-    const opened = await bench.call('views.open', { trigger_id: bench.slack.workspace.trigger('U0ALEX'), view: modal(of) });
+    const opened = await bench.call('views.open', {
+      trigger_id: bench.slack.workspace.trigger('U0ALEX'),
+      view: modal(of),
+    });
     return (opened['view'] as { id: string }).id;
   };
-  const submit = (view: string, what: string, of: Readonly<Record<string, unknown>> = {}): Promise<unknown> =>
-    page('submit', { user: 'U0ALEX', view, values: { what }, ...of });
+  const submit = (
+    view: string,
+    what: string,
+    of: Readonly<Record<string, unknown>> = {},
+  ): Promise<unknown> => page('submit', { user: 'U0ALEX', view, values: { what }, ...of });
   const shown = () => bench.slack.workspace.viewOf('U0ALEX');
 
   test('goes to the app as Slack sends it, and is closed by an empty answer', async () => {
@@ -178,7 +258,12 @@ describe('a dialog that is sent', () => {
       callback_id: 'ask',
       private_metadata: 'kept',
       root_view_id: id,
-      state: { values: { what: { text: { type: 'plain_text_input', value: 'words' } }, more: { text: { type: 'plain_text_input', value: null } } } },
+      state: {
+        values: {
+          what: { text: { type: 'plain_text_input', value: 'words' } },
+          more: { text: { type: 'plain_text_input', value: null } },
+        },
+      },
     });
     expect(shown()).toBeUndefined();
   });
@@ -188,11 +273,17 @@ describe('a dialog that is sent', () => {
     ['ab', 'Please enter at least 3 characters.'],
     ['0123456789', 'Please enter at most 9 characters.'],
   ])('with %j is held back by Slack itself', async (what, error) => {
-    expect([await submit(await open(), what), bench.got]).toEqual([{ errors: { what: error } }, []]);
+    expect([await submit(await open(), what), bench.got]).toEqual([
+      { errors: { what: error } },
+      [],
+    ]);
   });
   test('stays with the errors that the app names', async () => {
     const id = await open();
-    bench.says = { status: 200, body: JSON.stringify({ response_action: 'errors', errors: { what: 'Not so.' } }) };
+    bench.says = {
+      status: 200,
+      body: JSON.stringify({ response_action: 'errors', errors: { what: 'Not so.' } }),
+    };
     expect(await submit(id, 'words')).toEqual({ errors: { what: 'Not so.' } });
     expect(shown()?.id).toBe(id);
   });
@@ -212,33 +303,56 @@ describe('a dialog that is sent', () => {
   });
   test.each<[string, { status: number; body?: string }]>([
     ['a failure', { status: 500 }],
-    ['an error of no field', { status: 200, body: JSON.stringify({ response_action: 'errors', errors: { other: 'x' } }) }],
+    [
+      'an error of no field',
+      { status: 200, body: JSON.stringify({ response_action: 'errors', errors: { other: 'x' } }) },
+    ],
     ['no error', { status: 200, body: JSON.stringify({ response_action: 'errors', errors: {} }) }],
     ['words', { status: 200, body: 'ok' }],
     ['another action', { status: 200, body: JSON.stringify({ response_action: 'close' }) }],
     [
       'a view that Slack refuses',
-      { status: 200, body: JSON.stringify({ response_action: 'update', view: modal({ title: plain('x'.repeat(25)) }) }) },
+      {
+        status: 200,
+        body: JSON.stringify({
+          response_action: 'update',
+          view: modal({ title: plain('x'.repeat(25)) }),
+        }),
+      },
     ],
   ])('stays with a warning when the app answers %s', async (_, says) => {
     const id = await open();
     bench.says = says;
-    expect(await submit(id, 'words')).toMatchObject({ warning: expect.stringMatching(/^We had some trouble connecting\. Try again\?/) as string });
+    expect(await submit(id, 'words')).toMatchObject({
+      warning: expect.stringMatching(/^We had some trouble connecting\. Try again\?/) as string,
+    });
     expect([shown()?.id, bench.got.length]).toEqual([id, 1]);
   });
   test('by somebody else is none', async () => {
     expect([await submit(await open(), 'words', { user: 'U0SAM' }), bench.got]).toEqual([404, []]);
   });
   test('is closed without the app, unless it asked to be told', async () => {
-    expect([await page('close', { user: 'U0ALEX', view: await open() }), shown(), bench.got]).toEqual([{}, undefined, []]);
+    expect([
+      await page('close', { user: 'U0ALEX', view: await open() }),
+      shown(),
+      bench.got,
+    ]).toEqual([{}, undefined, []]);
     await page('close', { user: 'U0ALEX', view: await open({ notify_on_close: true }) });
-    expect(bench.got.map(({ payload }) => [payload['type'], payload['is_cleared'], 'trigger_id' in payload])).toEqual([
-      ['view_closed', false, false],
-    ]);
+    expect(
+      bench.got.map(({ payload }) => [
+        payload['type'],
+        payload['is_cleared'],
+        'trigger_id' in payload,
+      ]),
+    ).toEqual([['view_closed', false, false]]);
   });
   test('with a button sends a press of that view', async () => {
     const id = await open({ blocks: [actions()], submit: undefined });
     expect(await page('press', { user: 'U0ALEX', view: id, block: 'a', action: 'go' })).toEqual({});
-    expect(bench.got[0]?.payload).toMatchObject({ type: 'block_actions', container: { type: 'view', view_id: id }, view: { id } });
+    expect(bench.got[0]?.payload).toMatchObject({
+      type: 'block_actions',
+      container: { type: 'view', view_id: id },
+      view: { id },
+    });
   });
 });

@@ -6,7 +6,10 @@ import { viewOf } from './methods.ts';
 import { signatureOf } from './signature.ts';
 import { app, type Message, type Person, type View, type Workspace } from './workspace.ts';
 
-/** What people do in the workspace, sent to the app as Slack sends it: signed, once, and given up after three seconds. */
+/**
+ * What people do in the workspace, sent to the app as Slack sends it: signed, once, and given up
+ * after three seconds.
+ */
 
 export interface AppOptions {
   /** Where the app takes interactions; empty before it has told. */
@@ -28,7 +31,10 @@ export const hooksOrigin = 'https://hooks.slack.com';
 const trouble: InteractionOutcome = { warning: 'We had some trouble connecting. Try again?' };
 
 const reaction = z.discriminatedUnion('response_action', [
-  z.strictObject({ response_action: z.literal('errors'), errors: z.record(z.string(), z.string().min(1)) }),
+  z.strictObject({
+    response_action: z.literal('errors'),
+    errors: z.record(z.string(), z.string().min(1)),
+  }),
   z.strictObject({ response_action: z.literal('update'), view }),
   z.strictObject({ response_action: z.literal('push'), view }),
   z.strictObject({ response_action: z.literal('clear') }),
@@ -43,7 +49,8 @@ export class Interactions {
   readonly #workspace: Workspace;
   readonly #app: AppOptions;
   /** What the app was told last, as it was sent. */
-  readonly sent: { readonly body: string; readonly headers: Readonly<Record<string, string>> }[] = [];
+  readonly sent: { readonly body: string; readonly headers: Readonly<Record<string, string>> }[] =
+    [];
 
   constructor(workspace: Workspace, options: AppOptions) {
     this.#workspace = workspace;
@@ -79,7 +86,13 @@ export class Interactions {
     this.sent.push({ body, headers });
     this.sent.splice(0, this.sent.length - 100);
     try {
-      const response = await fetch(this.#app.requestUrl(), { method: 'POST', headers, body, redirect: 'manual', signal: clock.timeout(answerMs) });
+      const response = await fetch(this.#app.requestUrl(), {
+        method: 'POST',
+        headers,
+        body,
+        redirect: 'manual',
+        signal: clock.timeout(answerMs),
+      });
       if (response.status === 200) return await textOf(response, maxReplyBytes);
       await response.body?.cancel();
     } catch {
@@ -88,7 +101,12 @@ export class Interactions {
     return undefined;
   }
 
-  async #press(person: Person, button: Button, block: Block, of: Readonly<Record<string, unknown>>): Promise<InteractionOutcome> {
+  async #press(
+    person: Person,
+    button: Button,
+    block: Block,
+    of: Readonly<Record<string, unknown>>,
+  ): Promise<InteractionOutcome> {
     const { type, action_id, text, value, style } = button;
     const action = {
       type,
@@ -99,8 +117,14 @@ export class Interactions {
       ...(style === undefined ? {} : { style }),
       action_ts: `${(this.#workspace.options.clock.epochMs() / 1_000).toFixed(6)}`,
     };
-    const text200 = await this.#send({ ...this.#common('block_actions', person), ...of, actions: [action] });
-    return text200 === undefined ? { warning: `${app.name} did not answer within three seconds, or said that it failed.` } : {};
+    const text200 = await this.#send({
+      ...this.#common('block_actions', person),
+      ...of,
+      actions: [action],
+    });
+    return text200 === undefined
+      ? { warning: `${app.name} did not answer within three seconds, or said that it failed.` }
+      : {};
   }
 
   /** @returns undefined when there is no such button. */
@@ -115,7 +139,13 @@ export class Interactions {
     const { channel, channelName } = this.#workspace.options;
     const thread = message.threadTs === undefined ? {} : { thread_ts: message.threadTs };
     return this.#press(person, button, block, {
-      container: { type: 'message', message_ts: message.ts, channel_id: channel, is_ephemeral: false, ...thread },
+      container: {
+        type: 'message',
+        message_ts: message.ts,
+        channel_id: channel,
+        is_ephemeral: false,
+        ...thread,
+      },
       channel: { id: channel, name: channelName },
       message: {
         type: 'message',
@@ -133,7 +163,11 @@ export class Interactions {
   }
 
   /** @returns undefined when there is no such button. */
-  async pressInView(person: Person, shown: View, of: { readonly block: string; readonly action: string }): Promise<InteractionOutcome | undefined> {
+  async pressInView(
+    person: Person,
+    shown: View,
+    of: { readonly block: string; readonly action: string },
+  ): Promise<InteractionOutcome | undefined> {
     const block = shown.blocks.find(({ block_id: id }) => id === of.block);
     const button = block && buttonsOf(block).find(({ action_id: id }) => id === of.action);
     if (!block || !button) return undefined;
@@ -150,21 +184,39 @@ export class Interactions {
       if (block.type !== 'input' || block.block_id === undefined) continue;
       const value = values[block.block_id] ?? '';
       const { min_length: least = 0, max_length: longest = 3_000 } = block.element;
-      if (value.trim() === '' && block.optional !== true) wrong[block.block_id] = 'Please complete this required field.';
-      else if (value !== '' && value.length < least) wrong[block.block_id] = `Please enter at least ${least} characters.`;
-      else if (value.length > longest) wrong[block.block_id] = `Please enter at most ${longest} characters.`;
+      if (value.trim() === '' && block.optional !== true) {
+        wrong[block.block_id] = 'Please complete this required field.';
+      } else if (value !== '' && value.length < least) {
+        wrong[block.block_id] = `Please enter at least ${least} characters.`;
+      } else if (value.length > longest) {
+        wrong[block.block_id] = `Please enter at most ${longest} characters.`;
+      }
     }
     return wrong;
   }
 
   /** @param values texts by the block they stand in. */
-  async submit(person: Person, shown: View, values: Readonly<Record<string, string>>): Promise<InteractionOutcome> {
+  async submit(
+    person: Person,
+    shown: View,
+    values: Readonly<Record<string, string>>,
+  ): Promise<InteractionOutcome> {
     const errors = this.#missing(shown, values);
     if (Object.keys(errors).length > 0) return { errors };
     const state = Object.fromEntries(
       shown.blocks.flatMap((block) =>
         block.type === 'input'
-          ? [[block.block_id ?? '', { [block.element.action_id]: { type: 'plain_text_input', value: values[block.block_id ?? ''] || null } }]]
+          ? [
+              [
+                block.block_id ?? '',
+                {
+                  [block.element.action_id]: {
+                    type: 'plain_text_input',
+                    value: values[block.block_id ?? ''] || null,
+                  },
+                },
+              ],
+            ]
           : [],
       ),
     );
@@ -182,13 +234,19 @@ export class Interactions {
       return {};
     }
     const found = reaction.safeParse(jsonIn(text), { reportInput: true });
-    if (!found.success) return { warning: `${trouble.warning ?? ''} ${complaintsOf(found.error, '').join('; ')}` };
+    if (!found.success) {
+      return { warning: `${trouble.warning ?? ''} ${complaintsOf(found.error, '').join('; ')}` };
+    }
     const said = found.data;
     switch (said.response_action) {
       case 'errors': {
-        const inputs = shown.blocks.flatMap((block) => (block.type === 'input' ? [block.block_id] : []));
+        const inputs = shown.blocks.flatMap((block) =>
+          block.type === 'input' ? [block.block_id] : [],
+        );
         const named = Object.keys(said.errors);
-        return named.length > 0 && named.every((id) => inputs.includes(id)) ? { errors: said.errors } : trouble;
+        return named.length > 0 && named.every((id) => inputs.includes(id))
+          ? { errors: said.errors }
+          : trouble;
       }
       case 'update':
         this.#workspace.replace(shown, said.view);
@@ -206,6 +264,10 @@ export class Interactions {
     this.#workspace.close(shown, shown.sent.clear_on_close === true);
     if (shown.sent.notify_on_close !== true) return;
     const { trigger_id: _trigger, ...common } = this.#common('view_closed', person);
-    await this.#send({ ...common, view: viewOf(shown, this.#workspace.options.team), is_cleared: shown.sent.clear_on_close === true });
+    await this.#send({
+      ...common,
+      view: viewOf(shown, this.#workspace.options.team),
+      is_cleared: shown.sent.clear_on_close === true,
+    });
   }
 }

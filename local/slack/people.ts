@@ -1,6 +1,8 @@
 import type { Person } from './workspace.ts';
 
-/** Who is in the workspace: three approvers, somebody who is none, and a guest of another company. */
+/**
+ * Who is in the workspace: three approvers, somebody who is none, and a guest of another company.
+ */
 export const team = 'T0BATON';
 export const people: readonly Person[] = [
   { id: 'U0ALEX', name: 'alex', team, about: 'approver' },
@@ -10,4 +12,6 @@ export const people: readonly Person[] = [
   { id: 'U0PAT', name: 'pat', team: 'T0OTHER', about: 'guest of another company' },
 ];
 /** As validators.yaml names those who may answer. */
-export const approverEntries: readonly string[] = ['alex', 'robin', 'sam'].map((name) => `slack/${team}/U0${name.toUpperCase()}/${name}`);
+export const approverEntries: readonly string[] = ['alex', 'robin', 'sam'].map(
+  (name) => `slack/${team}/U0${name.toUpperCase()}/${name}`,
+);

@@ -10,7 +10,9 @@ import { Interactions, type AppOptions, type InteractionOutcome } from './intera
 import { WebApi, type MethodReply } from './methods.ts';
 import { Workspace, type Person, type WorkspaceOptions } from './workspace.ts';
 
-/** A Slack workspace on this machine: its Web API and its hooks for the app, and a page for people. */
+/**
+ * A Slack workspace on this machine: its Web API and its hooks for the app, and a page for people.
+ */
 
 export interface SlackServerOptions extends WorkspaceOptions, AppOptions {
   readonly botToken: string;
@@ -60,8 +62,18 @@ const guarded: Readonly<Record<string, string>> = {
   'cache-control': 'no-store',
 };
 
-const pressed = z.strictObject({ user: z.string(), ts: z.string().optional(), view: z.string().optional(), block: z.string(), action: z.string() });
-const submitted = z.strictObject({ user: z.string(), view: z.string(), values: z.record(z.string(), z.string().max(10_000)) });
+const pressed = z.strictObject({
+  user: z.string(),
+  ts: z.string().optional(),
+  view: z.string().optional(),
+  block: z.string(),
+  action: z.string(),
+});
+const submitted = z.strictObject({
+  user: z.string(),
+  view: z.string(),
+  values: z.record(z.string(), z.string().max(10_000)),
+});
 const closed = z.strictObject({ user: z.string(), view: z.string() });
 
 const json = (status: number, value: unknown): MethodReply => ({
@@ -100,18 +112,29 @@ class Page {
     }
     this.#readers.add(response);
     response.once('close', () => this.#readers.delete(response));
-    response.writeHead(200, { ...guarded, 'content-type': 'text/event-stream' }).write('data: changed\n\n');
+    response
+      .writeHead(200, { ...guarded, 'content-type': 'text/event-stream' })
+      .write('data: changed\n\n');
   }
 
   async answer(asked: ServedRequest): Promise<MethodReply> {
     const file = files[asked.path];
-    if (asked.method === 'GET' && file !== undefined && Object.hasOwn(files, asked.path))
-      return { status: 200, headers: { ...guarded, 'content-type': file[1] }, body: readFileSync(join(folder, file[0]), 'utf8') };
+    if (asked.method === 'GET' && file !== undefined && Object.hasOwn(files, asked.path)) {
+      return {
+        status: 200,
+        headers: { ...guarded, 'content-type': file[1] },
+        body: readFileSync(join(folder, file[0]), 'utf8'),
+      };
+    }
     if (asked.method === 'GET' && asked.path === '/page/state') {
-      const person = this.#workspace.person(asked.query.get('as') ?? this.#workspace.options.people[0]?.id ?? '');
+      const person = this.#workspace.person(
+        asked.query.get('as') ?? this.#workspace.options.people[0]?.id ?? '',
+      );
       return person ? json(200, drawn(this.#workspace, person.id)) : refused(404, 'no such person');
     }
-    if (asked.method !== 'POST' || !asked.path.startsWith('/page/')) return refused(404, 'not found');
+    if (asked.method !== 'POST' || !asked.path.startsWith('/page/')) {
+      return refused(404, 'not found');
+    }
     if (asked.headers['content-type'] !== 'application/json') return refused(415, 'not JSON');
     const outcome = await this.#act(asked.path, jsonIn(asked.body));
     return outcome ? json(200, outcome) : refused(404, 'no such person, message, button or dialog');
@@ -144,12 +167,16 @@ class Page {
   }
 }
 
-/** A page of another site must not read or press here, whatever name it has given to this address. */
+/**
+ * A page of another site must not read or press here, whatever name it has given to this address.
+ */
 const isForeign = ({ headers }: IncomingMessage, url: string): boolean => {
   const { port } = new URL(url);
   const hosts = [`127.0.0.1:${port}`, `localhost:${port}`];
   if (!hosts.includes(headers.host ?? '')) return true;
-  if (headers.origin !== undefined && !hosts.some((host) => headers.origin === `http://${host}`)) return true;
+  if (headers.origin !== undefined && !hosts.some((host) => headers.origin === `http://${host}`)) {
+    return true;
+  }
   const site = headers['sec-fetch-site'];
   return site !== undefined && site !== 'same-origin' && site !== 'none';
 };
@@ -162,16 +189,28 @@ export const startSlack = async (options: SlackServerOptions): Promise<SlackServ
   const answerApp = (asked: ServedRequest): MethodReply => {
     const { authorization, 'content-type': contentType = '' } = asked.headers;
     // No browser is an app.
-    if (asked.headers.origin !== undefined || asked.headers['sec-fetch-site'] !== undefined) return refused(403, 'forbidden');
+    if (asked.headers.origin !== undefined || asked.headers['sec-fetch-site'] !== undefined) {
+      return refused(403, 'forbidden');
+    }
     const { path, body } = asked;
-    if (path.startsWith('/actions')) return answerHook(workspace, { path, contentType, authorization, body });
-    return api.answer({ method: path.slice('/api/'.length), httpMethod: asked.method, contentType, authorization, body });
+    if (path.startsWith('/actions')) {
+      return answerHook(workspace, { path, contentType, authorization, body });
+    }
+    return api.answer({
+      method: path.slice('/api/'.length),
+      httpMethod: asked.method,
+      contentType,
+      authorization,
+      body,
+    });
   };
   let url = '';
   const serve = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
     const { pathname: path, searchParams: query } = new URL(request.url ?? '/', 'http://127.0.0.1');
     const method = request.method ?? '';
-    const body = (await bytesOf(request, maxBodyBytes, () => new Error('too large'))).toString('utf8');
+    const body = (await bytesOf(request, maxBodyBytes, () => new Error('too large'))).toString(
+      'utf8',
+    );
     const asked = { method, path, query, body, headers: request.headers };
     if (isForeign(request, url)) {
       const { status, headers, body: text } = refused(403, 'forbidden');
@@ -183,8 +222,15 @@ export const startSlack = async (options: SlackServerOptions): Promise<SlackServ
       return;
     }
     const forApp = path.startsWith('/api/') || path.startsWith('/actions');
-    const answer = forApp ? ((await options.instead?.({ method, path, body })) ?? answerApp(asked)) : await page.answer(asked);
-    response.writeHead(answer.status, { 'content-type': 'application/json; charset=utf-8', ...answer.headers }).end(answer.body);
+    const answer = forApp
+      ? ((await options.instead?.({ method, path, body })) ?? answerApp(asked))
+      : await page.answer(asked);
+    response
+      .writeHead(answer.status, {
+        'content-type': 'application/json; charset=utf-8',
+        ...answer.headers,
+      })
+      .end(answer.body);
   };
   const server = createServer((request, response) => {
     serve(request, response).catch(() => response.destroy());

@@ -17,11 +17,33 @@ describe('what a reader sees of', () => {
     ['`&lt;script&gt;`', [plain('<script>', 'code')]],
     [
       'at <!date^1392734382^{date} at {time}|2014-02-18 6:39:42 AM PST>',
-      [plain('at '), { kind: 'date', text: '2014-02-18 6:39:42 AM PST', seconds: 1_392_734_382, format: '{date} at {time}', styles: [] }],
+      [
+        plain('at '),
+        {
+          kind: 'date',
+          text: '2014-02-18 6:39:42 AM PST',
+          seconds: 1_392_734_382,
+          format: '{date} at {time}',
+          styles: [],
+        },
+      ],
     ],
-    ['<https://example.com/a?b=1&amp;c=2|this *link*>', [{ kind: 'link', text: 'this *link*', url: 'https://example.com/a?b=1&c=2', styles: [] }]],
-    ['<http://example.com>', [{ kind: 'link', text: 'http://example.com', url: 'http://example.com', styles: [] }]],
-    ['<@U0ALEX> <!channel>', [{ kind: 'mention', text: '@U0ALEX', styles: [] }, plain(' '), { kind: 'mention', text: '@channel', styles: [] }]],
+    [
+      '<https://example.com/a?b=1&amp;c=2|this *link*>',
+      [{ kind: 'link', text: 'this *link*', url: 'https://example.com/a?b=1&c=2', styles: [] }],
+    ],
+    [
+      '<http://example.com>',
+      [{ kind: 'link', text: 'http://example.com', url: 'http://example.com', styles: [] }],
+    ],
+    [
+      '<@U0ALEX> <!channel>',
+      [
+        { kind: 'mention', text: '@U0ALEX', styles: [] },
+        plain(' '),
+        { kind: 'mention', text: '@channel', styles: [] },
+      ],
+    ],
     ['<javascript:alert(1)|click>', [plain('<javascript:alert(1)|click>')]],
     ['<data:text/html,x|click>', [plain('<data:text/html,x|click>')]],
     ['<img src=x onerror=alert(1)>', [plain('<img src=x onerror=alert(1)>')]],

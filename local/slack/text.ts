@@ -1,4 +1,7 @@
-/** docs.slack.dev, "Formatting message text": what a reader sees of a text, as parts that hold no markup any more. */
+/**
+ * docs.slack.dev, "Formatting message text": what a reader sees of a text, as parts that hold no
+ * markup any more.
+ */
 
 export interface Span {
   readonly kind: 'text' | 'date' | 'link' | 'mention';
@@ -14,7 +17,8 @@ type Style = 'bold' | 'italic' | 'strike' | 'code' | 'block';
 
 const letters: Readonly<Record<string, string>> = { '&amp;': '&', '&lt;': '<', '&gt;': '>' };
 /** Text with its three entities decoded, each once. */
-export const unescaped = (text: string): string => text.replaceAll(/&(?:amp|lt|gt);/g, (entity) => letters[entity] ?? entity);
+export const unescaped = (text: string): string =>
+  text.replaceAll(/&(?:amp|lt|gt);/g, (entity) => letters[entity] ?? entity);
 
 const markup = new RegExp(
   [
@@ -28,16 +32,32 @@ const markup = new RegExp(
   'gu',
 );
 
-const textSpan = (text: string, styles: readonly Style[]): Span => ({ kind: 'text', text: unescaped(text), styles });
+const textSpan = (text: string, styles: readonly Style[]): Span => ({
+  kind: 'text',
+  text: unescaped(text),
+  styles,
+});
 
 /** What stands between < and >. */
 const angleSpan = (inside: string, styles: readonly Style[]): Span => {
   const [head = '', ...rest] = inside.split('|');
   const label = rest.join('|');
   const date = /^!date\^(\d{1,12})\^([^^]+)/.exec(head);
-  if (date) return { kind: 'date', text: unescaped(label), seconds: Number(date[1]), format: unescaped(date[2] ?? ''), styles };
-  if (/^https?:\/\//.test(head)) return { kind: 'link', text: unescaped(label || head), url: unescaped(head), styles };
-  if (/^[@#!]/.test(head)) return { kind: 'mention', text: unescaped(label || head.replace(/^!/, '@')), styles };
+  if (date) {
+    return {
+      kind: 'date',
+      text: unescaped(label),
+      seconds: Number(date[1]),
+      format: unescaped(date[2] ?? ''),
+      styles,
+    };
+  }
+  if (/^https?:\/\//.test(head)) {
+    return { kind: 'link', text: unescaped(label || head), url: unescaped(head), styles };
+  }
+  if (/^[@#!]/.test(head)) {
+    return { kind: 'mention', text: unescaped(label || head.replace(/^!/, '@')), styles };
+  }
   return textSpan(`<${inside}>`, styles);
 };
 

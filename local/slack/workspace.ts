@@ -2,7 +2,10 @@ import { elapsedMs, type Clock, type SteadyMs } from '../../core/safety/time.ts'
 import { randomHex } from '../../runtime/clock.ts';
 import type { Block, ViewSent } from './blocks.ts';
 
-/** What a workspace holds: people, one channel, its messages and threads, what one person alone was told, and open modals. */
+/**
+ * What a workspace holds: people, one channel, its messages and threads, what one person alone was
+ * told, and open modals.
+ */
 
 export interface Person {
   readonly id: string;
@@ -113,11 +116,19 @@ export class Workspace {
 
   /** Slack names blocks that have no name. */
   static #withIds(blocks: readonly Block[]): Block[] {
-    return blocks.map((block) => (block.block_id === undefined ? { ...block, block_id: randomHex(3) } : block));
+    return blocks.map((block) =>
+      block.block_id === undefined ? { ...block, block_id: randomHex(3) } : block,
+    );
   }
 
   post(of: Pick<Message, 'text' | 'blocks' | 'threadTs' | 'broadcast'>): Message {
-    const message = { ...of, ts: this.#stamp(), edited: false, sent: of.blocks, blocks: of.blocks && Workspace.#withIds(of.blocks) };
+    const message = {
+      ...of,
+      ts: this.#stamp(),
+      edited: false,
+      sent: of.blocks,
+      blocks: of.blocks && Workspace.#withIds(of.blocks),
+    };
     this.messages.set(message.ts, message);
     keepFew(this.messages);
     this.changed();
@@ -125,7 +136,12 @@ export class Workspace {
   }
 
   edit(message: Message, of: Partial<Pick<Message, 'text' | 'blocks'>>): Message {
-    const next = { ...message, ...of, ...(of.blocks ? { blocks: Workspace.#withIds(of.blocks), sent: of.blocks } : {}), edited: true };
+    const next = {
+      ...message,
+      ...of,
+      ...(of.blocks ? { blocks: Workspace.#withIds(of.blocks), sent: of.blocks } : {}),
+      edited: true,
+    };
     this.messages.set(message.ts, next);
     this.changed();
     return next;
@@ -143,24 +159,37 @@ export class Workspace {
   }
 
   /** A name that opens one modal for this person, within three seconds. */
-  trigger(user: string, id = `${Math.floor(this.options.clock.epochMs())}.${this.#triggers.size + 1}.${randomHex(16)}`): string {
+  trigger(
+    user: string,
+    id = `${Math.floor(this.options.clock.epochMs())}.${this.#triggers.size + 1}.${randomHex(16)}`,
+  ): string {
     this.#triggers.set(id, { user, atMs: this.options.clock.steadyMs(), used: false });
     keepFew(this.#triggers);
     return id;
   }
 
   /** @returns whose it is, or why it opens nothing. */
-  exchange(trigger: string): { readonly user: string } | { readonly error: 'invalid' | 'exchanged_trigger_id' | 'expired_trigger_id' } {
+  exchange(
+    trigger: string,
+  ):
+    | { readonly user: string }
+    | { readonly error: 'invalid' | 'exchanged_trigger_id' | 'expired_trigger_id' } {
     const found = this.#triggers.get(trigger);
     if (!found) return { error: 'invalid' };
     if (found.used) return { error: 'exchanged_trigger_id' };
-    if (elapsedMs(found.atMs, this.options.clock.steadyMs()) > triggerMs) return { error: 'expired_trigger_id' };
+    if (elapsedMs(found.atMs, this.options.clock.steadyMs()) > triggerMs) {
+      return { error: 'expired_trigger_id' };
+    }
     found.used = true;
     return { user: found.user };
   }
 
   /** A path at hooks.slack.com. */
-  hook(user: string, ts: string | undefined, path = `/actions/${this.options.team}/${this.#hooks.size + 1}/${randomHex(12)}`): string {
+  hook(
+    user: string,
+    ts: string | undefined,
+    path = `/actions/${this.options.team}/${this.#hooks.size + 1}/${randomHex(12)}`,
+  ): string {
     this.#hooks.set(path, { user, ts, atMs: this.options.clock.steadyMs(), left: hookUses });
     keepFew(this.#hooks);
     return path;
@@ -169,7 +198,13 @@ export class Workspace {
   /** @returns undefined when it is unknown, too old, or was used five times. */
   useHook(path: string): Hook | undefined {
     const found = this.#hooks.get(path);
-    if (!found || found.left === 0 || elapsedMs(found.atMs, this.options.clock.steadyMs()) > hookMs) return undefined;
+    if (
+      !found ||
+      found.left === 0 ||
+      elapsedMs(found.atMs, this.options.clock.steadyMs()) > hookMs
+    ) {
+      return undefined;
+    }
     found.left -= 1;
     return found;
   }
@@ -185,7 +220,9 @@ export class Workspace {
 
   /** The open modal that the app has named so. */
   named(externalId: string): View | undefined {
-    return externalId === '' ? undefined : [...this.#views.values()].flat().find((one) => one.sent.external_id === externalId);
+    return externalId === ''
+      ? undefined
+      : [...this.#views.values()].flat().find((one) => one.sent.external_id === externalId);
   }
 
   /** @returns undefined when three lie over each other already. */
@@ -193,7 +230,13 @@ export class Workspace {
     const stack = this.#views.get(user) ?? [];
     if (stack.length >= deepest) return undefined;
     const id = `V0${randomHex(5).toUpperCase()}`;
-    const made = { id, rootId: stack[0]?.id ?? id, previousId: stack.at(-1)?.id ?? null, user, ...this.#drawn(sent) };
+    const made = {
+      id,
+      rootId: stack[0]?.id ?? id,
+      previousId: stack.at(-1)?.id ?? null,
+      user,
+      ...this.#drawn(sent),
+    };
     this.#views.set(user, [...stack, made]);
     this.changed();
     return made;
@@ -210,12 +253,19 @@ export class Workspace {
   }
 
   #drawn(sent: ViewSent): Pick<View, 'hash' | 'sent' | 'blocks'> {
-    return { hash: `${Math.floor(this.options.clock.epochMs() / 1_000)}.${randomHex(4)}`, sent, blocks: Workspace.#withIds(sent.blocks) };
+    return {
+      hash: `${Math.floor(this.options.clock.epochMs() / 1_000)}.${randomHex(4)}`,
+      sent,
+      blocks: Workspace.#withIds(sent.blocks),
+    };
   }
 
   /** @param all whether those below it go too. */
   close(old: View, all: boolean): void {
-    this.#views.set(old.user, all ? [] : (this.#views.get(old.user) ?? []).filter(({ id }) => id !== old.id));
+    this.#views.set(
+      old.user,
+      all ? [] : (this.#views.get(old.user) ?? []).filter(({ id }) => id !== old.id),
+    );
     this.changed();
   }
 }

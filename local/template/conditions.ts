@@ -29,8 +29,10 @@ const tests: Tests = {
     return isDeepStrictEqual(left, right);
   },
   'Fn::Not': (env, at, argument, more) => !judge(env, at, exactly(at, argument, 1)[0], more),
-  'Fn::And': (env, at, argument, more) => operands(at, argument).every((one) => judge(env, at, one, more)),
-  'Fn::Or': (env, at, argument, more) => operands(at, argument).some((one) => judge(env, at, one, more)),
+  'Fn::And': (env, at, argument, more) =>
+    operands(at, argument).every((one) => judge(env, at, one, more)),
+  'Fn::Or': (env, at, argument, more) =>
+    operands(at, argument).some((one) => judge(env, at, one, more)),
   Condition: (env, at, argument) => env.holds(at, textOf(at, argument)),
 };
 
@@ -65,12 +67,15 @@ export const assertRules = (env: Environment, rules: Tree): void => {
     const at = `Rules.${name}`;
     const rule = treeOf(at, raw);
     onlyKeys(at, rule, ['RuleCondition', 'Assertions']);
-    const applies = rule['RuleCondition'] === undefined || judge(env, at, rule['RuleCondition'], assertions);
+    const applies =
+      rule['RuleCondition'] === undefined || judge(env, at, rule['RuleCondition'], assertions);
     for (const one of listOf(`${at}.Assertions`, rule['Assertions'])) {
       const assertion = treeOf(at, one);
       onlyKeys(at, assertion, ['Assert', 'AssertDescription']);
       const holds = judge(env, at, assertion['Assert'], assertions);
-      if (applies && !holds) throw new TemplateError(at, textOf(at, assertion['AssertDescription']));
+      if (applies && !holds) {
+        throw new TemplateError(at, textOf(at, assertion['AssertDescription']));
+      }
     }
   }
 };

@@ -8,13 +8,18 @@ const sections: Readonly<Record<string, string>> = {
   StateMachine: 'AWS::Serverless::StateMachine',
 };
 
-const isFunctionCall = (value: Tree): boolean => Object.keys(value).some((key) => key === 'Ref' || key.startsWith('Fn::'));
+const isFunctionCall = (value: Tree): boolean =>
+  Object.keys(value).some((key) => key === 'Ref' || key.startsWith('Fn::'));
 
 /** As SAM merges its globals: maps are merged, lists are joined, everything else is replaced. */
 const merged = (common: unknown, own: unknown): unknown => {
-  if (Array.isArray(common) && Array.isArray(own)) return [...(common as unknown[]), ...(own as unknown[])];
+  if (Array.isArray(common) && Array.isArray(own)) {
+    return [...(common as unknown[]), ...(own as unknown[])];
+  }
   if (!isTree(common) || !isTree(own) || isFunctionCall(common) || isFunctionCall(own)) return own;
-  const both = Object.entries(own).map(([key, value]) => [key, key in common ? merged(common[key], value) : value] as const);
+  const both = Object.entries(own).map(
+    ([key, value]) => [key, key in common ? merged(common[key], value) : value] as const,
+  );
   return { ...common, ...Object.fromEntries(both) };
 };
 

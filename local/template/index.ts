@@ -4,8 +4,8 @@ import { isTree, onlyKeys, readYamlFile, TemplateError, treeOf } from './read.ts
 import { Resolution } from './resolution.ts';
 
 /**
- * The SAM template as one deployment would see it: parameters checked, conditions judged, functions resolved, names and ARNs made up the
- * same way each time. Whatever it does not know is an error.
+ * The SAM template as one deployment would see it: parameters checked, conditions judged, functions
+ * resolved, names and ARNs made up the same way each time. Whatever it does not know is an error.
  *
  *     const { resources } = resolveTemplate(loadTemplate('template.yaml'), { region, account, stack, parameters: { Mode: 'home' } });
  */
@@ -34,5 +34,9 @@ export const loadTemplate = (file: string): Template => {
   return { folder: dirname(file), tree };
 };
 
-/** @throws TemplateError: a parameter, rule, reference, function or type that is not known or does not hold. */
-export const resolveTemplate = (template: Template, target: DeployTarget): Resolved => new Resolution(template, target).run();
+/**
+ * @throws TemplateError: a parameter, rule, reference, function or type that is not known or does
+ * not hold.
+ */
+export const resolveTemplate = (template: Template, target: DeployTarget): Resolved =>
+  new Resolution(template, target).run();

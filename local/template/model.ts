@@ -38,7 +38,10 @@ export interface Resolved extends StackPlace {
   /** Only those whose condition holds. */
   readonly resources: Readonly<Record<string, Resource>>;
   readonly outputs: Readonly<Record<string, StackOutput>>;
-  /** What Ref and GetAtt give. @throws TemplateError when there is no such resource or attribute. */
+  /**
+   * What Ref and GetAtt give.
+   * @throws TemplateError when there is no such resource or attribute.
+   */
   readonly ref: (logicalId: string) => string;
   readonly attribute: (logicalId: string, attribute: string) => string;
 }

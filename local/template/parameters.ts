@@ -31,8 +31,12 @@ const check = (at: string, declared: Tree, value: string): void => {
     throw new TemplateError(at, `${JSON.stringify(value)} ${reason}`);
   };
   const { AllowedValues: allowed, AllowedPattern: pattern } = declared;
-  if (Array.isArray(allowed) && !allowed.map(String).includes(value)) fail(`is not one of ${allowed.map(String).join(', ')}`);
-  if (typeof pattern === 'string' && !new RegExp(`^(?:${pattern})$`).test(value)) fail(`does not match ${pattern}`);
+  if (Array.isArray(allowed) && !allowed.map(String).includes(value)) {
+    fail(`is not one of ${allowed.map(String).join(', ')}`);
+  }
+  if (typeof pattern === 'string' && !new RegExp(`^(?:${pattern})$`).test(value)) {
+    fail(`does not match ${pattern}`);
+  }
   if (value.length < (limitOf(at, declared, 'MinLength') ?? 0)) fail('is too short');
   if (value.length > (limitOf(at, declared, 'MaxLength') ?? Infinity)) fail('is too long');
   if (declared['Type'] !== 'Number') return;
@@ -47,7 +51,9 @@ const parameterOf = (name: string, declared: Tree, given: string | undefined): P
   const type = textOf(`${at}.Type`, declared['Type']);
   if (!types.includes(type)) throw new TemplateError(at, `unknown type ${type}`);
   const fallback = declared['Default'];
-  if (given === undefined && fallback === undefined) throw new TemplateError(at, 'has no value and no default');
+  if (given === undefined && fallback === undefined) {
+    throw new TemplateError(at, 'has no value and no default');
+  }
   const value = given ?? String(fallback);
   const parts = type === 'CommaDelimitedList' ? value.split(',').map((part) => part.trim()) : null;
   for (const part of parts ?? [value]) check(at, declared, part);
@@ -55,8 +61,18 @@ const parameterOf = (name: string, declared: Tree, given: string | undefined): P
   return parts ?? value;
 };
 
-export const parametersOf = (declared: Tree, given: Readonly<Record<string, string>>): Record<string, ParameterValue> => {
+export const parametersOf = (
+  declared: Tree,
+  given: Readonly<Record<string, string>>,
+): Record<string, ParameterValue> => {
   const unknown = Object.keys(given).find((name) => !(name in declared));
-  if (unknown !== undefined) throw new TemplateError('Parameters', `there is no parameter ${unknown}`);
-  return Object.fromEntries(Object.entries(declared).map(([name, one]) => [name, parameterOf(name, treeOf(`Parameters.${name}`, one), given[name])]));
+  if (unknown !== undefined) {
+    throw new TemplateError('Parameters', `there is no parameter ${unknown}`);
+  }
+  return Object.fromEntries(
+    Object.entries(declared).map(([name, one]) => [
+      name,
+      parameterOf(name, treeOf(`Parameters.${name}`, one), given[name]),
+    ]),
+  );
 };

@@ -1,7 +1,10 @@
 import { readFileSync } from 'node:fs';
 import { isAlias, isMap, isScalar, isSeq, parseDocument, type Node, type Scalar } from 'yaml';
 
-/** YAML as CloudFormation reads it: short forms become long ones, and whatever it would read otherwise than YAML 1.2 is refused. */
+/**
+ * YAML as CloudFormation reads it: short forms become long ones, and whatever it would read
+ * otherwise than YAML 1.2 is refused.
+ */
 
 /** A template that cannot be used, with the place in it. */
 export class TemplateError extends Error {
@@ -32,24 +35,33 @@ const shortForms: readonly string[] = [
 const attributeOf = (at: string, value: unknown): unknown => {
   if (typeof value !== 'string') return value;
   const dot = value.indexOf('.');
-  if (dot < 1 || dot === value.length - 1) throw new TemplateError(at, `!GetAtt ${value} is not RESOURCE.ATTRIBUTE`);
+  if (dot < 1 || dot === value.length - 1) {
+    throw new TemplateError(at, `!GetAtt ${value} is not RESOURCE.ATTRIBUTE`);
+  }
   return [value.slice(0, dot), value.slice(dot + 1)];
 };
 
 const longForm = (at: string, tag: string, value: unknown): unknown => {
   const name = tag.slice(1);
   if (name === 'Ref' || name === 'Condition') return { [name]: value };
-  if (!tag.startsWith('!') || !shortForms.includes(name)) throw new TemplateError(at, `unknown tag ${tag}`);
+  if (!tag.startsWith('!') || !shortForms.includes(name)) {
+    throw new TemplateError(at, `unknown tag ${tag}`);
+  }
   return { [`Fn::${name}`]: name === 'GetAtt' ? attributeOf(at, value) : value };
 };
 
 const standardTag = /^tag:yaml\.org,2002:(str|int|float|bool|null|map|seq)$/;
-/** YAML 1.1, which CloudFormation reads, takes the first for booleans and the second for octal numbers. */
+/**
+ * YAML 1.1, which CloudFormation reads, takes the first for booleans and the second for octal
+ * numbers.
+ */
 const otherwise = [/^(y|n|yes|no|on|off)$/i, /^[-+]?0[0-9_]+$/];
 
 const scalarOf = (at: string, node: Scalar): unknown => {
   const plain = node.type === 'PLAIN';
-  if (plain && otherwise.some((form) => form.test(node.source ?? ''))) throw new TemplateError(at, `${node.source} must be quoted`);
+  if (plain && otherwise.some((form) => form.test(node.source ?? ''))) {
+    throw new TemplateError(at, `${node.source} must be quoted`);
+  }
   return node.value;
 };
 
@@ -59,7 +71,9 @@ const collect = (at: string, node: Node | null, tags: boolean): unknown => {
   const { tag } = node as { tag?: string };
   const inner = ((): unknown => {
     if (isScalar(node)) return scalarOf(at, node);
-    if (isSeq(node)) return node.items.map((item, index) => collect(`${at}[${index}]`, item as Node | null, tags));
+    if (isSeq(node)) {
+      return node.items.map((item, index) => collect(`${at}[${index}]`, item as Node | null, tags));
+    }
     if (!isMap(node)) throw new TemplateError(at, 'neither a value, a list nor a map');
     return Object.fromEntries(
       node.items.map(({ key, value }) => {
@@ -74,7 +88,10 @@ const collect = (at: string, node: Node | null, tags: boolean): unknown => {
   return longForm(at, tag, inner);
 };
 
-/** The text as plain values. `tags` is false for an included file: CloudFormation reads no short forms there. */
+/**
+ * The text as plain values. `tags` is false for an included file: CloudFormation reads no short
+ * forms there.
+ */
 export const readYaml = (text: string, options: { readonly tags: boolean }): unknown => {
   const document = parseDocument(text, { version: '1.2', merge: false, uniqueKeys: true });
   const [error] = document.errors;
@@ -94,7 +111,8 @@ export const readYamlFile = (file: string, options: { readonly tags: boolean }):
   return readYaml(text, options);
 };
 
-export const isTree = (value: unknown): value is Tree => typeof value === 'object' && value !== null && !Array.isArray(value);
+export const isTree = (value: unknown): value is Tree =>
+  typeof value === 'object' && value !== null && !Array.isArray(value);
 
 /** @throws TemplateError when it is not a map. */
 export const treeOf = (at: string, value: unknown): Tree => {

@@ -7,7 +7,10 @@ import { onlyKeys, readYamlFile, TemplateError, textOf, treeOf, type Tree } from
 import { madeName, shapes, type NamedResource, type StackPlace, type Shape } from './shapes.ts';
 import { evaluate, nothing, type Environment } from './values.ts';
 
-/** One deployment of a template, worked out lazily: a name may need a parameter, a condition, or the name of another resource. */
+/**
+ * One deployment of a template, worked out lazily: a name may need a parameter, a condition, or the
+ * name of another resource.
+ */
 
 const resourceKeys = [
   'Type',
@@ -21,7 +24,8 @@ const resourceKeys = [
   'CreationPolicy',
 ];
 const keeping = ['Delete', 'Retain', 'RetainExceptOnCreate', 'Snapshot'];
-const sectionOf = ({ tree }: Template, name: string): Tree => (tree[name] === undefined ? {} : treeOf(name, tree[name]));
+const sectionOf = ({ tree }: Template, name: string): Tree =>
+  tree[name] === undefined ? {} : treeOf(name, tree[name]);
 
 const partitionOf = (region: string): string => {
   if (region.startsWith('cn-')) return 'aws-cn';
@@ -30,12 +34,19 @@ const partitionOf = (region: string): string => {
 
 const placeOf = ({ region, account }: DeployTarget): StackPlace => {
   const partition = partitionOf(region);
-  return { partition, region, account, suffix: partition === 'aws-cn' ? 'amazonaws.com.cn' : 'amazonaws.com' };
+  return {
+    partition,
+    region,
+    account,
+    suffix: partition === 'aws-cn' ? 'amazonaws.com.cn' : 'amazonaws.com',
+  };
 };
 
 const literal = (at: string, value: unknown, allowed: readonly string[]): string => {
   const text = textOf(at, value);
-  if (!allowed.includes(text)) throw new TemplateError(at, `${text} is not one of ${allowed.join(', ')}`);
+  if (!allowed.includes(text)) {
+    throw new TemplateError(at, `${text} is not one of ${allowed.join(', ')}`);
+  }
   return text;
 };
 
@@ -89,7 +100,9 @@ export class Resolution {
   /** What `own`, or a condition or rule (null), can see. */
   #environment(own: string | null): Environment {
     const need = (at: string, id: string): void => {
-      if (own === null) throw new TemplateError(at, `${id} is a resource, which cannot be seen here`);
+      if (own === null) {
+        throw new TemplateError(at, `${id} is a resource, which cannot be seen here`);
+      }
       this.#needs.set(own, (this.#needs.get(own) ?? new Set()).add(id));
     };
     return {
@@ -109,11 +122,16 @@ export class Resolution {
       },
       holds: this.#holds,
       mapping: (at, map, top, second) => {
-        const found = treeOf(at, treeOf(at, sectionOf(this.#template, 'Mappings')[map])[top])[second];
-        if (found === undefined) throw new TemplateError(at, `there is nothing at ${map}.${top}.${second}`);
+        const found = treeOf(at, treeOf(at, sectionOf(this.#template, 'Mappings')[map])[top])[
+          second
+        ];
+        if (found === undefined) {
+          throw new TemplateError(at, `there is nothing at ${map}.${top}.${second}`);
+        }
         return found;
       },
-      include: (_at, location) => readYamlFile(join(this.#template.folder, location), { tags: false }),
+      include: (_at, location) =>
+        readYamlFile(join(this.#template.folder, location), { tags: false }),
       imported: (at, name) => {
         const found = this.#target.imports?.[name];
         if (found === undefined) throw new TemplateError(at, `no stack exports ${name}`);
@@ -123,7 +141,9 @@ export class Resolution {
   }
 
   #raw(at: string, id: string): Tree {
-    if (!(id in this.#resources)) throw new TemplateError(at, `there is no parameter or resource ${id}`);
+    if (!(id in this.#resources)) {
+      throw new TemplateError(at, `there is no parameter or resource ${id}`);
+    }
     return treeOf(`Resources.${id}`, this.#resources[id]);
   }
 
@@ -146,7 +166,9 @@ export class Resolution {
   }
 
   #named(at: string, id: string): NamedResource & { type: string; shape: Shape } {
-    if (!this.#exists(at, id)) throw new TemplateError(at, `${id} is not created here: its condition does not hold`);
+    if (!this.#exists(at, id)) {
+      throw new TemplateError(at, `${id} is not created here: its condition does not hold`);
+    }
     const { type, shape } = this.#shape(id);
     const one = { ...this.#place, stack: this.#target.stack, logicalId: id };
     const known = this.#names.get(id);
@@ -167,18 +189,34 @@ export class Resolution {
     onlyKeys(at, raw, resourceKeys);
     const { type } = this.#shape(id);
     const before = raw['DependsOn'] ?? [];
-    const dependsOn = (Array.isArray(before) ? before : [before]).map((one) => textOf(`${at}.DependsOn`, one));
+    const dependsOn = (Array.isArray(before) ? before : [before]).map((one) =>
+      textOf(`${at}.DependsOn`, one),
+    );
     // As CloudFormation does: what is not created here need not come before.
     const present = dependsOn.filter((one) => this.#exists(`${at}.DependsOn`, one));
     this.#needs.set(id, new Set([...(this.#needs.get(id) ?? []), ...present]));
-    const { DeletionPolicy: deletion, UpdateReplacePolicy: replacement, Condition: condition } = raw;
+    const {
+      DeletionPolicy: deletion,
+      UpdateReplacePolicy: replacement,
+      Condition: condition,
+    } = raw;
     return {
       Type: type,
-      Properties: treeOf(at, evaluate(this.#environment(id), `${at}.Properties`, this.#properties(id))),
-      Metadata: treeOf(at, evaluate(this.#environment(id), `${at}.Metadata`, raw['Metadata'] ?? {})),
+      Properties: treeOf(
+        at,
+        evaluate(this.#environment(id), `${at}.Properties`, this.#properties(id)),
+      ),
+      Metadata: treeOf(
+        at,
+        evaluate(this.#environment(id), `${at}.Metadata`, raw['Metadata'] ?? {}),
+      ),
       DependsOn: present,
-      ...(deletion === undefined ? {} : { DeletionPolicy: literal(`${at}.DeletionPolicy`, deletion, keeping) }),
-      ...(replacement === undefined ? {} : { UpdateReplacePolicy: literal(`${at}.UpdateReplacePolicy`, replacement, keeping) }),
+      ...(deletion === undefined
+        ? {}
+        : { DeletionPolicy: literal(`${at}.DeletionPolicy`, deletion, keeping) }),
+      ...(replacement === undefined
+        ? {}
+        : { UpdateReplacePolicy: literal(`${at}.UpdateReplacePolicy`, replacement, keeping) }),
       ...(condition === undefined ? {} : { Condition: textOf(at, condition) }),
     };
   }
@@ -186,7 +224,12 @@ export class Resolution {
   #refuseCircles(): void {
     const done = new Set<string>();
     const visit = (id: string, path: readonly string[]): void => {
-      if (path.includes(id)) throw new TemplateError('Resources', `circular dependency ${[...path.slice(path.indexOf(id)), id].join(' → ')}`);
+      if (path.includes(id)) {
+        throw new TemplateError(
+          'Resources',
+          `circular dependency ${[...path.slice(path.indexOf(id)), id].join(' → ')}`,
+        );
+      }
       if (done.has(id)) return;
       for (const next of this.#needs.get(id) ?? []) visit(next, [...path, id]);
       done.add(id);
@@ -200,17 +243,24 @@ export class Resolution {
       const at = `Outputs.${name}`;
       const output = treeOf(at, raw);
       onlyKeys(at, output, ['Value', 'Description', 'Export', 'Condition']);
-      if (output['Condition'] !== undefined && !this.#holds(at, textOf(at, output['Condition']))) continue;
+      if (output['Condition'] !== undefined && !this.#holds(at, textOf(at, output['Condition']))) {
+        continue;
+      }
       const description = output['Description'];
       const value = textOf(at, evaluate(this.#environment(at), at, output['Value']));
-      made[name] = { Value: value, ...(description === undefined ? {} : { Description: textOf(at, description) }) };
+      made[name] = {
+        Value: value,
+        ...(description === undefined ? {} : { Description: textOf(at, description) }),
+      };
     }
     return made;
   }
 
   run(): Resolved {
     const names = Object.keys(sectionOf(this.#template, 'Conditions'));
-    const conditions = Object.fromEntries(names.map((name) => [name, this.#holds('Conditions', name)]));
+    const conditions = Object.fromEntries(
+      names.map((name) => [name, this.#holds('Conditions', name)]),
+    );
     assertRules(this.#environment(null), sectionOf(this.#template, 'Rules'));
     const ids = Object.keys(this.#resources).filter((id) => this.#exists('Resources', id));
     // Those that are not created must be of a known type all the same.

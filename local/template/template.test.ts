@@ -9,18 +9,28 @@ afterAll(() => {
   rmSync(folder, { recursive: true });
 });
 
-const resolve = (text: string, parameters: Record<string, string> = {}, region = 'us-east-1'): Resolved => {
+const resolve = (
+  text: string,
+  parameters: Record<string, string> = {},
+  region = 'us-east-1',
+): Resolved => {
   const file = join(folder, 'template.yaml');
   writeFileSync(file, text);
   const imports = { shared: 'vpc-1' };
-  return resolveTemplate(loadTemplate(file), { region, account: '123456789012', stack: 'baton', parameters, imports });
+  return resolveTemplate(loadTemplate(file), {
+    region,
+    account: '123456789012',
+    stack: 'baton',
+    parameters,
+    imports,
+  });
 };
 
 /** The properties of one topic, whose DisplayName is this. */
 const shown = (value: string, more = ''): unknown =>
-  resolve(`${more}\nResources:\n  Topic:\n    Type: AWS::SNS::Topic\n    Properties:\n      DisplayName: ${value}\n`).resources['Topic']?.Properties[
-    'DisplayName'
-  ];
+  resolve(
+    `${more}\nResources:\n  Topic:\n    Type: AWS::SNS::Topic\n    Properties:\n      DisplayName: ${value}\n`,
+  ).resources['Topic']?.Properties['DisplayName'];
 
 const parameters = `
 Parameters:
@@ -80,20 +90,25 @@ Conditions:
     ['0123', '0123 must be quoted'],
     ['{Null: {a: b}}', 'every key must be a word'],
     ['{"Fn::Transform": {Name: AWS::Other, Parameters: {}}}', 'unknown transform AWS::Other'],
-    ['{"Fn::Transform": {Name: AWS::Include, Parameters: {Location: absent.yaml}}}', 'there is no such file'],
+    [
+      '{"Fn::Transform": {Name: AWS::Include, Parameters: {Location: absent.yaml}}}',
+      'there is no such file',
+    ],
   ])('%s is refused', (value, reason) => {
     expect(() => shown(value)).toThrow(reason);
   });
 
   test('an included file comes in as it is, beside other keys', () => {
     writeFileSync(join(folder, 'part.yaml'), 'a: 1\nb: [two]\n');
-    expect(shown('{"Fn::Transform": {Name: AWS::Include, Parameters: {Location: part.yaml}}, c: 3}')).toEqual({ a: 1, b: ['two'], c: 3 });
+    expect(
+      shown('{"Fn::Transform": {Name: AWS::Include, Parameters: {Location: part.yaml}}, c: 3}'),
+    ).toEqual({ a: 1, b: ['two'], c: 3 });
   });
   test('an included file may hold no short forms', () => {
     writeFileSync(join(folder, 'short.yaml'), 'a: !Ref B\n');
-    expect(() => shown('{"Fn::Transform": {Name: AWS::Include, Parameters: {Location: short.yaml}}}')).toThrow(
-      '!Ref: an included file may hold no short forms',
-    );
+    expect(() =>
+      shown('{"Fn::Transform": {Name: AWS::Include, Parameters: {Location: short.yaml}}}'),
+    ).toThrow('!Ref: an included file may hold no short forms');
   });
 });
 
@@ -121,7 +136,10 @@ describe('parameters', () => {
     expect(() => resolve(parameters + nothingElse, given)).toThrow(reason);
   });
   test.each([
-    ['{ Type: AWS::SSM::Parameter::Value<String> }', 'unknown type AWS::SSM::Parameter::Value<String>'],
+    [
+      '{ Type: AWS::SSM::Parameter::Value<String> }',
+      'unknown type AWS::SSM::Parameter::Value<String>',
+    ],
     ['{ Type: String, Colour: red }', 'unknown key Colour'],
     ['{ Type: Number, Default: 1, MinValue: one }', 'expected a number'],
   ])('%s is refused', (declared, reason) => {
@@ -150,25 +168,43 @@ Resources: {}
 `;
   test('conditions are judged', () => {
     expect(resolve(rules).conditions).toEqual({ Given: false, Both: false, Any: false });
-    expect(resolve(rules, { Key: 'k' }).conditions).toEqual({ Given: false, Both: false, Any: true });
-    expect(resolve(rules, { Key: 'k', Region: 'us-west-2' }).conditions).toEqual({ Given: true, Both: true, Any: true });
+    expect(resolve(rules, { Key: 'k' }).conditions).toEqual({
+      Given: false,
+      Both: false,
+      Any: true,
+    });
+    expect(resolve(rules, { Key: 'k', Region: 'us-west-2' }).conditions).toEqual({
+      Given: true,
+      Both: true,
+      Any: true,
+    });
   });
   test('an assertion that does not hold is told in its own words', () => {
     expect(() => resolve(rules, { Region: 'us-west-2' })).toThrow('A Region needs a key.');
-    expect(() => resolve(rules, { Region: 'eu-west-1', Key: 'k' })).toThrow('Another Region is needed.');
+    expect(() => resolve(rules, { Region: 'eu-west-1', Key: 'k' })).toThrow(
+      'Another Region is needed.',
+    );
   });
   test.each([
     ['Conditions:\n  A: !Condition B\n  B: !Condition A', 'condition A refers to itself'],
     ['Conditions:\n  A: !Equals [!Ref Topic, x]', 'Topic is a resource, which cannot be seen here'],
-    ['Conditions:\n  A: !Equals [!GetAtt Topic.TopicName, x]', 'Topic is a resource, which cannot be seen here'],
+    [
+      'Conditions:\n  A: !Equals [!GetAtt Topic.TopicName, x]',
+      'Topic is a resource, which cannot be seen here',
+    ],
     ['Conditions:\n  A: !Sub x', 'Fn::Sub is no condition'],
     ['Conditions:\n  A: !And [!Equals [a, a]]', 'takes 2 to 10 conditions'],
     ['Conditions:\n  A: !Equals [a]', 'expected 2 arguments, found 1'],
     ['Conditions:\n  A: {"Fn::Contains": [[a], a]}', 'Fn::Contains is no condition'],
-    ['Rules:\n  A: {Assertions: [{Assert: {"Fn::RefAll": x}, AssertDescription: d}]}', 'Fn::RefAll is no condition'],
+    [
+      'Rules:\n  A: {Assertions: [{Assert: {"Fn::RefAll": x}, AssertDescription: d}]}',
+      'Fn::RefAll is no condition',
+    ],
     ['Rules:\n  A: {Assert: []}', 'unknown key Assert'],
   ])('%s is refused', (text, reason) => {
-    expect(() => resolve(`${text}\nResources:\n  Topic: { Type: AWS::SNS::Topic }\n`)).toThrow(reason);
+    expect(() => resolve(`${text}\nResources:\n  Topic: { Type: AWS::SNS::Topic }\n`)).toThrow(
+      reason,
+    );
   });
 });
 
@@ -196,10 +232,17 @@ Outputs:
     const found = resolve(text);
     expect(found.attribute('Role', 'Arn')).toBe('arn:aws:iam::123456789012:role/baton-fence');
     expect(found.ref('Table')).toBe('baton-Table-E202052DB404');
-    expect(found.attribute('Table', 'Arn')).toBe('arn:aws:dynamodb:us-east-1:123456789012:table/baton-Table-E202052DB404');
-    expect(found.attribute('Fence', 'Arn')).toBe('arn:aws:lambda:us-east-1:123456789012:function:baton-Fence-76AE1AAFEEB1');
+    expect(found.attribute('Table', 'Arn')).toBe(
+      'arn:aws:dynamodb:us-east-1:123456789012:table/baton-Table-E202052DB404',
+    );
+    expect(found.attribute('Fence', 'Arn')).toBe(
+      'arn:aws:lambda:us-east-1:123456789012:function:baton-Fence-76AE1AAFEEB1',
+    );
     expect(found.ref('Key')).toMatch(/^[a-f0-9]{8}(-[a-f0-9]{4}){3}-[a-f0-9]{12}$/);
-    expect(found.outputs).toEqual({ Table: { Value: found.attribute('Table', 'Arn'), Description: 'The lease.' }, Key: { Value: found.ref('Key') } });
+    expect(found.outputs).toEqual({
+      Table: { Value: found.attribute('Table', 'Arn'), Description: 'The lease.' },
+      Key: { Value: found.ref('Key') },
+    });
     expect(found.resources['Key']).toEqual({
       Type: 'AWS::KMS::Key',
       Properties: {},
@@ -225,21 +268,38 @@ Outputs:
     expect(() => found.ref('Table')).toThrow('Table is not created here');
   });
   test('other partitions have other ARNs', () => {
-    expect(resolve(text, {}, 'cn-north-1').attribute('Role', 'Arn')).toBe('arn:aws-cn:iam::123456789012:role/baton-fence');
+    expect(resolve(text, {}, 'cn-north-1').attribute('Role', 'Arn')).toBe(
+      'arn:aws-cn:iam::123456789012:role/baton-fence',
+    );
     expect(resolve(text, {}, 'us-gov-west-1').partition).toBe('aws-us-gov');
   });
   test.each([
     ['Resources: { A: { Type: AWS::S3::Bucket } }', 'Resources.A: unknown type AWS::S3::Bucket'],
-    ['Conditions: { Never: !Equals [a, b] }\nResources: { A: { Type: AWS::S3::Bucket, Condition: Never } }', 'unknown type AWS::S3::Bucket'],
+    [
+      'Conditions: { Never: !Equals [a, b] }\nResources: { A: { Type: AWS::S3::Bucket, Condition: Never } }',
+      'unknown type AWS::S3::Bucket',
+    ],
     ['Resources: { A: { Type: AWS::SNS::Topic, Colour: red } }', 'unknown key Colour'],
-    ['Resources: { A: { Type: AWS::SNS::Topic, Condition: Never } }', 'there is no condition Never'],
-    ['Resources: { A: { Type: AWS::SNS::Topic, DependsOn: B } }', 'there is no parameter or resource B'],
-    ['Resources: { A: { Type: AWS::SNS::Topic, DeletionPolicy: Keep } }', 'Keep is not one of Delete, Retain, RetainExceptOnCreate, Snapshot'],
+    [
+      'Resources: { A: { Type: AWS::SNS::Topic, Condition: Never } }',
+      'there is no condition Never',
+    ],
+    [
+      'Resources: { A: { Type: AWS::SNS::Topic, DependsOn: B } }',
+      'there is no parameter or resource B',
+    ],
+    [
+      'Resources: { A: { Type: AWS::SNS::Topic, DeletionPolicy: Keep } }',
+      'Keep is not one of Delete, Retain, RetainExceptOnCreate, Snapshot',
+    ],
     [
       'Resources: { A: { Type: AWS::SNS::Topic, DependsOn: B }, B: { Type: AWS::SNS::Topic, Properties: { DisplayName: !Ref A } } }',
       'circular dependency A → B → A',
     ],
-    ['Resources: { A: { Type: AWS::SNS::Topic, Properties: { TopicName: !GetAtt A.TopicName } } }', 'the name of A refers to itself'],
+    [
+      'Resources: { A: { Type: AWS::SNS::Topic, Properties: { TopicName: !GetAtt A.TopicName } } }',
+      'the name of A refers to itself',
+    ],
     [
       [
         'Conditions: { Never: !Equals [a, b] }',

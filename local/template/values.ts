@@ -20,11 +20,14 @@ type Intrinsic = (env: Environment, at: string, argument: unknown) => unknown;
 /** @throws TemplateError when the list has another length. */
 export const exactly = (at: string, argument: unknown, length: number): readonly unknown[] => {
   const list = listOf(at, argument);
-  if (list.length !== length) throw new TemplateError(at, `expected ${length} arguments, found ${list.length}`);
+  if (list.length !== length) {
+    throw new TemplateError(at, `expected ${length} arguments, found ${list.length}`);
+  }
   return list;
 };
 
-const resolvedText = (env: Environment, at: string, raw: unknown): string => textOf(at, evaluate(env, at, raw));
+const resolvedText = (env: Environment, at: string, raw: unknown): string =>
+  textOf(at, evaluate(env, at, raw));
 
 const sub: Intrinsic = (env, at, argument) => {
   const [text, rawOwn] = typeof argument === 'string' ? [argument, {}] : exactly(at, argument, 2);
@@ -36,7 +39,9 @@ const sub: Intrinsic = (env, at, argument) => {
     used.add(name);
     if (name in own) return resolvedText(env, at, own[name]);
     const dot = name.indexOf('.');
-    return dot < 0 ? textOf(at, env.ref(at, name)) : env.attribute(at, name.slice(0, dot), name.slice(dot + 1));
+    return dot < 0
+      ? textOf(at, env.ref(at, name))
+      : env.attribute(at, name.slice(0, dot), name.slice(dot + 1));
   });
   const idle = Object.keys(own).find((name) => !used.has(name));
   if (idle !== undefined) throw new TemplateError(at, `${idle} is given to Fn::Sub and not used`);
@@ -74,7 +79,8 @@ const intrinsics: Readonly<Record<string, Intrinsic>> = {
     return env.mapping(at, map as string, top as string, second as string);
   },
   'Fn::ImportValue': (env, at, argument) => env.imported(at, resolvedText(env, at, argument)),
-  'Fn::Base64': (env, at, argument) => Buffer.from(resolvedText(env, at, argument)).toString('base64'),
+  'Fn::Base64': (env, at, argument) =>
+    Buffer.from(resolvedText(env, at, argument)).toString('base64'),
 };
 
 const included = (env: Environment, at: string, transform: unknown): Tree => {
@@ -92,15 +98,28 @@ const evaluateTree = (env: Environment, at: string, raw: Tree): unknown => {
   if (intrinsic && only !== undefined) return intrinsic(env, at, raw[only]);
   const { 'Fn::Transform': transform, ...rest } = raw;
   const wrong = Object.keys(rest).find(isIntrinsic);
-  if (wrong !== undefined) throw new TemplateError(at, keys.length === 1 ? `unknown function ${wrong}` : `${wrong} stands beside other keys`);
+  if (wrong !== undefined) {
+    throw new TemplateError(
+      at,
+      keys.length === 1 ? `unknown function ${wrong}` : `${wrong} stands beside other keys`,
+    );
+  }
   const whole = transform === undefined ? rest : { ...included(env, at, transform), ...rest };
-  const entries = Object.entries(whole).map(([key, value]) => [key, evaluate(env, `${at}.${key}`, value)] as const);
+  const entries = Object.entries(whole).map(
+    ([key, value]) => [key, evaluate(env, `${at}.${key}`, value)] as const,
+  );
   return Object.fromEntries(entries.filter(([, value]) => value !== nothing));
 };
 
 export const evaluate = (env: Environment, at: string, raw: unknown): unknown => {
-  if (Array.isArray(raw)) return raw.map((one, index) => evaluate(env, `${at}[${index}]`, one)).filter((one) => one !== nothing);
+  if (Array.isArray(raw)) {
+    return raw
+      .map((one, index) => evaluate(env, `${at}[${index}]`, one))
+      .filter((one) => one !== nothing);
+  }
   if (isTree(raw)) return evaluateTree(env, at, raw);
-  if (typeof raw === 'string' && raw.includes('${AWS::')) throw new TemplateError(at, `${raw.slice(0, 60)} needs Fn::Sub`);
+  if (typeof raw === 'string' && raw.includes('${AWS::')) {
+    throw new TemplateError(at, `${raw.slice(0, 60)} needs Fn::Sub`);
+  }
   return raw;
 };

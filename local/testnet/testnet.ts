@@ -9,7 +9,10 @@ import { getJson } from '../../chains/http.ts';
 import { durationMs, type Clock } from '../../core/safety/time.ts';
 import { freePort } from '../loopback.ts';
 
-/** A real CometBFT chain on loopback: four validators and a full node or more; node 0 and those are the homes of one validator. */
+/**
+ * A real CometBFT chain on loopback: four validators and a full node or more; node 0 and those are
+ * the homes of one validator.
+ */
 
 const run = promisify(execFile);
 const validators = 4;
@@ -26,14 +29,22 @@ export interface NodeHome {
   readonly socket: string;
 }
 
-/** Sets keys of a TOML file in place. @throws Error when a key is not there: a silent miss would leave a default. */
-export const editToml = (text: string, edits: readonly (readonly [section: string, key: string, value: string])[]): string => {
+/**
+ * Sets keys of a TOML file in place.
+ * @throws Error when a key is not there: a silent miss would leave a default.
+ */
+export const editToml = (
+  text: string,
+  edits: readonly (readonly [section: string, key: string, value: string])[],
+): string => {
   const lines = text.split('\n');
   for (const [section, key, value] of edits) {
     const from = section === '' ? 0 : lines.indexOf(`[${section}]`);
     const rest = lines.findIndex((line, index) => index > from && line.startsWith('['));
     const to = rest < 0 ? lines.length : rest;
-    const at = lines.findIndex((line, index) => index >= from && index < to && line.startsWith(`${key} = `));
+    const at = lines.findIndex(
+      (line, index) => index >= from && index < to && line.startsWith(`${key} = `),
+    );
     if (from < 0 || at < 0) throw new Error(`config.toml has no ${section}.${key}`);
     lines[at] = `${key} = ${value}`;
   }
@@ -42,13 +53,21 @@ export const editToml = (text: string, edits: readonly (readonly [section: strin
 
 const quoted = (text: string): string => JSON.stringify(text);
 const keyFile = z.object({ address: z.string(), pub_key: z.object({ value: z.string() }) });
-const genesis = z.looseObject({ chain_id: z.string(), validators: z.array(z.looseObject({ power: z.string() })) });
+const genesis = z.looseObject({
+  chain_id: z.string(),
+  validators: z.array(z.looseObject({ power: z.string() })),
+});
 const blockEvidence = z.object({
   result: z.object({
     block: z.object({
       evidence: z.object({
         evidence: z.array(
-          z.looseObject({ type: z.string(), value: z.looseObject({ vote_a: z.looseObject({ validator_address: z.string() }).optional() }) }),
+          z.looseObject({
+            type: z.string(),
+            value: z.looseObject({
+              vote_a: z.looseObject({ validator_address: z.string() }).optional(),
+            }),
+          }),
         ),
       }),
     }),
@@ -56,12 +75,21 @@ const blockEvidence = z.object({
 });
 const commitSigners = z.object({
   result: z.object({
-    signed_header: z.object({ commit: z.object({ signatures: z.array(z.object({ validator_address: z.string(), block_id_flag: z.number() })) }) }),
+    signed_header: z.object({
+      commit: z.object({
+        signatures: z.array(z.object({ validator_address: z.string(), block_id_flag: z.number() })),
+      }),
+    }),
   }),
 });
-const headSchema = z.object({ result: z.object({ sync_info: z.object({ latest_block_height: z.string().transform(Number) }) }) });
+const headSchema = z.object({
+  result: z.object({ sync_info: z.object({ latest_block_height: z.string().transform(Number) }) }),
+});
 
-/** Where its nodes are: all on loopback, with their sockets beside their homes, when it is not given. */
+/**
+ * Where its nodes are: all on loopback, with their sockets beside their homes, when it is not
+ * given.
+ */
 export interface Places {
   /** Where a node listens, and where the others find it. */
   readonly host: (node: number) => string;
@@ -84,14 +112,23 @@ export class Testnet {
   key = '';
 
   /** @param options.standbys homes of the validator beside the first; one when it is not given. */
-  constructor(options: { dir: string; binary: string; clock: Clock; standbys?: number; places?: Places }) {
+  constructor(options: {
+    dir: string;
+    binary: string;
+    clock: Clock;
+    standbys?: number;
+    places?: Places;
+  }) {
     this.#dir = options.dir;
     this.#binary = options.binary;
     this.#clock = options.clock;
     const full = Array.from({ length: options.standbys ?? 1 }, (_, index) => standby + index);
     this.#nodes = [0, 1, 2, 3, ...full];
     this.own = [active, ...full];
-    this.#places = options.places ?? { host: () => '127.0.0.1', socket: (node) => join(options.dir, `n${node}.sock`) };
+    this.#places = options.places ?? {
+      host: () => '127.0.0.1',
+      socket: (node) => join(options.dir, `n${node}.sock`),
+    };
   }
 
   get address(): string {
@@ -106,7 +143,10 @@ export class Testnet {
     return this.homes[node]?.rpc ?? '';
   }
 
-  /** Writes keys, genesis and configuration. Guarded: none of its homes has the key; else all have it. */
+  /**
+   * Writes keys, genesis and configuration. Guarded: none of its homes has the key; else all have
+   * it.
+   */
   async prepare(options: { guarded: boolean }): Promise<void> {
     await run(this.#binary, [
       'testnet',
@@ -121,17 +161,25 @@ export class Testnet {
     const ports: { rpc: number; p2p: number }[] = [];
     for (const _ of this.#nodes) ports.push({ rpc: await freePort(), p2p: await freePort() });
     const ids = await Promise.all(
-      this.#nodes.map(async (node) => (await run(this.#binary, ['show-node-id', '--home', this.#homeOf(node)])).stdout.trim()),
+      this.#nodes.map(async (node) =>
+        (await run(this.#binary, ['show-node-id', '--home', this.#homeOf(node)])).stdout.trim(),
+      ),
     );
     const first = keyFile.parse(JSON.parse(readFileSync(this.#keyOf(active), 'utf8')));
     this.publicKey = first.pub_key.value;
     this.key = readFileSync(this.#keyOf(active), 'utf8');
-    const shared = genesis.parse(JSON.parse(readFileSync(join(this.#homeOf(0), 'config', 'genesis.json'), 'utf8')));
+    const shared = genesis.parse(
+      JSON.parse(readFileSync(join(this.#homeOf(0), 'config', 'genesis.json'), 'utf8')),
+    );
     this.chainId = shared.chain_id;
     for (const one of shared.validators) one.power = '10';
     for (const node of this.#nodes) {
       const port = ports[node] ?? { rpc: 0, p2p: 0 };
-      const home: NodeHome = { dir: this.#homeOf(node), rpc: `http://${this.#places.host(node)}:${port.rpc}`, socket: this.#places.socket(node) };
+      const home: NodeHome = {
+        dir: this.#homeOf(node),
+        rpc: `http://${this.#places.host(node)}:${port.rpc}`,
+        socket: this.#places.socket(node),
+      };
       this.homes.push(home);
       const peers = this.#nodes
         .filter((other) => other !== node)
@@ -139,14 +187,22 @@ export class Testnet {
         .join(',');
       const file = join(home.dir, 'config', 'config.toml');
       const signer = options.guarded && this.own.includes(node) ? `unix://${home.socket}` : '';
-      writeFileSync(file, editToml(readFileSync(file, 'utf8'), this.#edits(node, port, peers, signer)));
+      writeFileSync(
+        file,
+        editToml(readFileSync(file, 'utf8'), this.#edits(node, port, peers, signer)),
+      );
       writeFileSync(join(home.dir, 'config', 'genesis.json'), JSON.stringify(shared));
     }
     if (options.guarded) for (const node of this.own) rmSync(this.#keyOf(node), { force: true });
     else for (const node of this.own.slice(1)) copyFileSync(this.#keyOf(active), this.#keyOf(node));
   }
 
-  #edits(node: number, port: { rpc: number; p2p: number }, peers: string, signer: string): (readonly [string, string, string])[] {
+  #edits(
+    node: number,
+    port: { rpc: number; p2p: number },
+    peers: string,
+    signer: string,
+  ): (readonly [string, string, string])[] {
     return [
       ['', 'proxy_app', quoted('persistent_kvstore')],
       ['', 'priv_validator_laddr', quoted(signer)],
@@ -176,11 +232,16 @@ export class Testnet {
     return join(this.#homeOf(node), 'config', 'priv_validator_key.json');
   }
 
-  /** Starts the three other validators. Each has a keeper that ends it when this process goes away, in whatever way. */
+  /**
+   * Starts the three other validators. Each has a keeper that ends it when this process goes away,
+   * in whatever way.
+   */
   startPeers(): void {
     for (const node of [1, 2, 3]) {
       const log = openSync(join(this.#dir, `node${node}.log`), 'a');
-      const child = spawn('sh', ['-c', keeper, 'keeper', ...this.argvOf(node)], { stdio: ['pipe', log, log] });
+      const child = spawn('sh', ['-c', keeper, 'keeper', ...this.argvOf(node)], {
+        stdio: ['pipe', log, log],
+      });
       child.stdin?.on('error', () => undefined);
       this.#peers.push(child);
     }
@@ -210,7 +271,9 @@ export class Testnet {
   /** Head as the first peer sees it; 0 while it does not answer. */
   async head(): Promise<number> {
     try {
-      return headSchema.parse(await getJson(this.rpcOf(1), '/status', this.#clock.timeout(durationMs(2_000)))).result.sync_info.latest_block_height;
+      return headSchema.parse(
+        await getJson(this.rpcOf(1), '/status', this.#clock.timeout(durationMs(2_000))),
+      ).result.sync_info.latest_block_height;
     } catch {
       return 0;
     }
@@ -227,8 +290,11 @@ export class Testnet {
 
   /** Addresses whose signature is in the final commit of a height. */
   async signersAt(height: number): Promise<string[]> {
-    const { signatures } = commitSigners.parse(await this.#get(`/commit?height=${height}`)).result.signed_header.commit;
-    return signatures.filter((one) => one.block_id_flag === 2 || one.block_id_flag === 3).map((one) => one.validator_address);
+    const { signatures } = commitSigners.parse(await this.#get(`/commit?height=${height}`)).result
+      .signed_header.commit;
+    return signatures
+      .filter((one) => one.block_id_flag === 2 || one.block_id_flag === 3)
+      .map((one) => one.validator_address);
   }
 
   async signedAt(height: number): Promise<boolean> {
@@ -239,9 +305,12 @@ export class Testnet {
   async evidence(from: number, to: number): Promise<number> {
     let count = 0;
     for (let height = from; height <= to; height += 1) {
-      const { evidence } = blockEvidence.parse(await this.#get(`/block?height=${height}`)).result.block.evidence;
+      const { evidence } = blockEvidence.parse(await this.#get(`/block?height=${height}`)).result
+        .block.evidence;
       count += evidence.filter(
-        ({ type, value }) => type === 'tendermint/DuplicateVoteEvidence' && value.vote_a?.validator_address === this.address,
+        ({ type, value }) =>
+          type === 'tendermint/DuplicateVoteEvidence' &&
+          value.vote_a?.validator_address === this.address,
       ).length;
     }
     return count;
@@ -250,12 +319,16 @@ export class Testnet {
   /** Heights from `from` to `to` whose final commit lacks the validator's signature. */
   async missed(from: number, to: number): Promise<number> {
     let count = 0;
-    for (let height = from; height <= to; height += 1) if (!(await this.signedAt(height))) count += 1;
+    for (let height = from; height <= to; height += 1) {
+      if (!(await this.signedAt(height))) count += 1;
+    }
     return count;
   }
 
   async close(): Promise<void> {
-    const ends = this.#peers.filter((child) => child.exitCode === null && child.signalCode === null).map((child) => once(child, 'exit'));
+    const ends = this.#peers
+      .filter((child) => child.exitCode === null && child.signalCode === null)
+      .map((child) => once(child, 'exit'));
     for (const child of this.#peers) child.stdin?.end();
     await Promise.all(ends);
   }

@@ -1,8 +1,8 @@
 import { sign } from 'node:crypto';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { systemClock } from '../../runtime/clock.ts';
-import { dutyMessage, Ledger } from './ledger.ts';
 import { privateKeyOf, rawPublicKeyOf } from '../../runtime/ed25519.ts';
+import { dutyMessage, Ledger } from './ledger.ts';
 
 /** The detector of the default drill must detect. */
 
@@ -11,14 +11,24 @@ const key = privateKeyOf(seed);
 const publicKey = rawPublicKeyOf(key).toString('base64');
 let ledger: Ledger;
 let url = '';
-const duty = async (height: number, node: string, signed = dutyMessage({ height, node })): Promise<number> =>
+const duty = async (
+  height: number,
+  node: string,
+  signed = dutyMessage({ height, node }),
+): Promise<number> =>
   (
     await fetch(`${url}/duty`, {
       method: 'POST',
-      body: JSON.stringify({ height, node, publicKey, signature: sign(null, signed, key).toString('base64') }),
+      body: JSON.stringify({
+        height,
+        node,
+        publicKey,
+        signature: sign(null, signed, key).toString('base64'),
+      }),
     })
   ).status;
-const progress = async (): Promise<unknown> => (await fetch(`${url}/progress/${Buffer.from(publicKey, 'base64').toString('hex')}`)).json();
+const progress = async (): Promise<unknown> =>
+  (await fetch(`${url}/progress/${Buffer.from(publicKey, 'base64').toString('hex')}`)).json();
 
 beforeEach(async () => {
   ledger = new Ledger({ clock: systemClock });

@@ -2,10 +2,13 @@ import { verify } from 'node:crypto';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import { z } from 'zod';
 import { durationMs, type Clock, type SteadyMs } from '../../core/safety/time.ts';
-import { closeServer, listen } from '../loopback.ts';
 import { publicKeyOf } from '../../runtime/ed25519.ts';
+import { closeServer, listen } from '../loopback.ts';
 
-/** A tiny honest chain: a height every half second, one signed duty per height and key, and every equivocation kept as proof. */
+/**
+ * A tiny honest chain: a height every half second, one signed duty per height and key, and every
+ * equivocation kept as proof.
+ */
 
 const duty = z.strictObject({
   height: z.number().int().min(1),
@@ -26,7 +29,8 @@ export interface LandedDuty {
 }
 
 /** What is signed: the node's own name makes two signers of one height visible as two messages. */
-export const dutyMessage = (of: { height: number; node: string }): Buffer => Buffer.from(`ticker/${of.height}/${of.node}`);
+export const dutyMessage = (of: { height: number; node: string }): Buffer =>
+  Buffer.from(`ticker/${of.height}/${of.node}`);
 
 const maxBodyBytes = 4_000;
 
@@ -77,7 +81,9 @@ export class Ledger {
   async #tick(tickMs: number): Promise<void> {
     while (!this.#stop.signal.aborted) {
       await this.#clock.sleep(durationMs(tickMs), this.#stop.signal).catch(() => undefined);
-      if (this.#needed === null || this.#signed.has(`${this.#needed}/${this.#height}`)) this.#height += 1;
+      if (this.#needed === null || this.#signed.has(`${this.#needed}/${this.#height}`)) {
+        this.#height += 1;
+      }
     }
   }
 
@@ -87,7 +93,9 @@ export class Ledger {
   }
 
   #lastSigned(publicKey: string): number {
-    return this.landed.findLast(({ height }) => this.#signed.has(`${publicKey}/${height}`))?.height ?? 0;
+    return (
+      this.landed.findLast(({ height }) => this.#signed.has(`${publicKey}/${height}`))?.height ?? 0
+    );
   }
 
   #accept(given: TickerDuty): number {
@@ -96,7 +104,9 @@ export class Ledger {
     if (given.height > this.#height || given.height < this.#height - 1) return 409;
     const id = `${given.publicKey}/${given.height}`;
     const before = this.#signed.get(id);
-    if (before && before.node !== given.node) this.equivocations.push({ height: given.height, nodes: [before.node, given.node] });
+    if (before && before.node !== given.node) {
+      this.equivocations.push({ height: given.height, nodes: [before.node, given.node] });
+    }
     if (!before) {
       this.#signed.set(id, given);
       this.landed.push({ height: given.height, node: given.node, atMs: this.#clock.steadyMs() });
@@ -110,9 +120,13 @@ export class Ledger {
     };
     const [, first = '', second = ''] = (request.url ?? '').split('/');
     if (request.method === 'GET' && first === 'head') json({ height: this.#height });
-    else if (request.method === 'GET' && first === 'progress') json({ lastSigned: this.#lastSigned(Buffer.from(second, 'hex').toString('base64')) });
-    else if (request.method === 'POST' && first === 'duty') response.writeHead(this.#accept(duty.parse(JSON.parse(await bodyOf(request))))).end();
-    else response.writeHead(404).end();
+    else if (request.method === 'GET' && first === 'progress') {
+      json({ lastSigned: this.#lastSigned(Buffer.from(second, 'hex').toString('base64')) });
+    } else if (request.method === 'POST' && first === 'duty') {
+      response.writeHead(this.#accept(duty.parse(JSON.parse(await bodyOf(request))))).end();
+    } else {
+      response.writeHead(404).end();
+    }
   }
 
   async close(): Promise<void> {

@@ -1,10 +1,13 @@
 import type { Context } from '../../cli/context.ts';
-import type { ConsoleNeeds } from '../../functions/people/console-read.ts';
 import type { Deps } from '../../functions/frame/deps.ts';
+import type { ConsoleNeeds } from '../../functions/people/console-read.ts';
 import type { Deployment } from '../deployment.ts';
 
 /** What the console reads with, as a person who may read: the same adapters as the function's. */
-export const consoleDeps = (context: Context, { functions }: Pick<Deployment, 'functions'>): Pick<Deps, ConsoleNeeds> => ({
+export const consoleDeps = (
+  context: Context,
+  { functions }: Pick<Deployment, 'functions'>,
+): Pick<Deps, ConsoleNeeds> => ({
   clock: context.clock,
   records: context.records,
   lease: context.lease,

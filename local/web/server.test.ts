@@ -24,22 +24,29 @@ interface Answer {
 }
 
 /** Until the answer ends, or holds `until`. */
-const ask = (url: string, of: { method?: string; headers?: Record<string, string>; until?: string } = {}): Promise<Answer> =>
+const ask = (
+  url: string,
+  of: { method?: string; headers?: Record<string, string>; until?: string } = {},
+): Promise<Answer> =>
   new Promise((resolve, reject) => {
-    const sent = request(url, { method: of.method ?? 'GET', headers: of.headers ?? {} }, (response) => {
-      let body = '';
-      const done = (): void => {
-        resolve({ status: response.statusCode ?? 0, headers: response.headers, body });
-      };
-      response.on('data', (chunk: Buffer) => {
-        body += chunk.toString();
-        if (of.until === undefined || !body.includes(of.until)) return;
-        done();
-        sent.destroy();
-      });
-      response.on('end', done);
-      response.on('error', () => undefined);
-    });
+    const sent = request(
+      url,
+      { method: of.method ?? 'GET', headers: of.headers ?? {} },
+      (response) => {
+        let body = '';
+        const done = (): void => {
+          resolve({ status: response.statusCode ?? 0, headers: response.headers, body });
+        };
+        response.on('data', (chunk: Buffer) => {
+          body += chunk.toString();
+          if (of.until === undefined || !body.includes(of.until)) return;
+          done();
+          sent.destroy();
+        });
+        response.on('end', done);
+        response.on('error', () => undefined);
+      },
+    );
     sent.on('error', reject);
     sent.end();
   });
@@ -58,7 +65,9 @@ test('the page lies on loopback, is kept by nobody, and runs no script but its o
   });
   expect(body).toContain('The workflow service does not know it');
   expect((await ask(`${url}console.css`)).headers['content-type']).toBe('text/css; charset=utf-8');
-  expect((await ask(`${url}console.js`)).headers['content-type']).toBe('text/javascript; charset=utf-8');
+  expect((await ask(`${url}console.js`)).headers['content-type']).toBe(
+    'text/javascript; charset=utf-8',
+  );
 });
 
 describe('who is led here from elsewhere is not let in', () => {
@@ -69,12 +78,18 @@ describe('who is led here from elsewhere is not let in', () => {
     ['a page of nothing', { origin: 'null' }],
   ])('%s', async (_, headers: Record<string, string>) => {
     const { url } = await start();
-    for (const path of ['', 'console.js', 'events?of=%2F'])
-      expect(await ask(url + path, { headers })).toMatchObject({ status: 403, body: 'not for you' });
+    for (const path of ['', 'console.js', 'events?of=%2F']) {
+      expect(await ask(url + path, { headers })).toMatchObject({
+        status: 403,
+        body: 'not for you',
+      });
+    }
   });
   test('its own page is', async () => {
     const { url } = await start();
-    expect((await ask(`${url}console.css`, { headers: { origin: url.slice(0, -1) } })).status).toBe(200);
+    expect((await ask(`${url}console.css`, { headers: { origin: url.slice(0, -1) } })).status).toBe(
+      200,
+    );
   });
 });
 
@@ -127,7 +142,10 @@ test('news come once, then word that nothing has changed, then news again, then 
 
 test('an address says what is wanted', () => {
   const at = (path: string) => wantedAt(new URL(path, 'http://127.0.0.1:1'));
-  expect(at('/?find=hub&sort=name')).toEqual({ page: 'fleet', asked: { find: 'hub', show: 'all', sort: 'name' } });
+  expect(at('/?find=hub&sort=name')).toEqual({
+    page: 'fleet',
+    asked: { find: 'hub', show: 'all', sort: 'name' },
+  });
   expect(at('/validator/hub-1')).toEqual({ page: 'validator', validator: 'hub-1' });
   expect(at('/failover/hub-1.t1.e')).toEqual({ page: 'failover', execution: 'hub-1.t1.e' });
 });

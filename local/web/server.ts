@@ -3,20 +3,30 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pageDocument, pageInside, styleSheet, type PageView } from '../../console/page.ts';
 import { BatonError } from '../../core/errors.ts';
-import { executionName, validatorId } from '../../core/safety/ids.ts';
 import { parseWith } from '../../core/parse.ts';
+import { executionName, validatorId } from '../../core/safety/ids.ts';
 import { durationMs, utcOf } from '../../core/safety/time.ts';
-import { console as contract } from '../../functions/contract.ts';
-import { readPage, troubleOf, type ConsoleNeeds, type WantedPage } from '../../functions/people/console-read.ts';
 import { Pulses } from '../../functions/between-calls/pulse.ts';
+import { console as contract } from '../../functions/contract.ts';
 import type { Deps } from '../../functions/frame/deps.ts';
+import {
+  readPage,
+  troubleOf,
+  type ConsoleNeeds,
+  type WantedPage,
+} from '../../functions/people/console-read.ts';
 import { closeServer, listen } from '../loopback.ts';
 
-/** The console as a page on loopback: the same reader and the same pages as the function, live by server-sent events. Reads only. */
+/**
+ * The console as a page on loopback: the same reader and the same pages as the function, live by
+ * server-sent events. Reads only.
+ */
 
 const readMs = durationMs(20_000);
 const everyMs = durationMs(500);
-/** Browsers keep six connections to one place; more than this many readers are not of one person. */
+/**
+ * Browsers keep six connections to one place; more than this many readers are not of one person.
+ */
 const maxReaders = 32;
 
 export const headers = {
@@ -34,17 +44,28 @@ const moment = /<p class="at">.*?<\/p>/s;
 const script = readFileSync(join(import.meta.dirname, '..', '..', 'console', 'client.mjs'), 'utf8');
 
 const asked = contract.input.pick({ find: true, show: true, sort: true });
-const invalid = (what: string) => ({ what, code: 'InputInvalid' as const, fix: 'Go back to the fleet: /' });
+const invalid = (what: string) => ({
+  what,
+  code: 'InputInvalid' as const,
+  fix: 'Go back to the fleet: /',
+});
 
 /** @throws BatonError InputInvalid. */
 export const wantedAt = (address: URL): WantedPage => {
   const [, kind = '', name = '', ...more] = address.pathname.split('/');
   if (address.pathname === '/') {
-    return { page: 'fleet', asked: parseWith(asked, Object.fromEntries(address.searchParams), invalid('address')) };
+    return {
+      page: 'fleet',
+      asked: parseWith(asked, Object.fromEntries(address.searchParams), invalid('address')),
+    };
   }
   const plain = decodeURIComponent(name);
-  if (kind === 'validator' && more.length === 0) return { page: 'validator', validator: parseWith(validatorId, plain, invalid('validator')) };
-  if (kind === 'failover' && more.length === 0) return { page: 'failover', execution: parseWith(executionName, plain, invalid('execution')) };
+  if (kind === 'validator' && more.length === 0) {
+    return { page: 'validator', validator: parseWith(validatorId, plain, invalid('validator')) };
+  }
+  if (kind === 'failover' && more.length === 0) {
+    return { page: 'failover', execution: parseWith(executionName, plain, invalid('execution')) };
+  }
   throw new BatonError('InputInvalid', 'there is no such page', { fix: 'Go back to the fleet: /' });
 };
 
@@ -73,9 +94,11 @@ class Web {
   async #view(wanted: WantedPage): Promise<PageView> {
     const { clock } = this.#deps;
     const signal = AbortSignal.any([this.#closed.signal, clock.timeout(readMs)]);
-    return readPage(this.#deps, { wanted, pulses: this.#pulses, remainingMs: () => readMs }, signal).catch((error: unknown) =>
-      troubleOf(error, clock.epochMs()),
-    );
+    return readPage(
+      this.#deps,
+      { wanted, pulses: this.#pulses, remainingMs: () => readMs },
+      signal,
+    ).catch((error: unknown) => troubleOf(error, clock.epochMs()));
   }
 
   async #follow(wanted: WantedPage, response: ServerResponse): Promise<void> {
@@ -94,8 +117,11 @@ class Web {
       const inside = pageInside(view);
       const told = inside.replace(moment, '');
       // What has not changed is not put there anew: somebody may be marking a line of it.
-      if (told === shown) response.write(`event: still\ndata: ${JSON.stringify(utcOf(view.view.atMs))}\n\n`);
-      else response.write(`event: page\ndata: ${JSON.stringify(inside)}\n\n`);
+      if (told === shown) {
+        response.write(`event: still\ndata: ${JSON.stringify(utcOf(view.view.atMs))}\n\n`);
+      } else {
+        response.write(`event: page\ndata: ${JSON.stringify(inside)}\n\n`);
+      }
       shown = told;
       await this.#deps.clock.sleep(everyMs, this.#closed.signal).catch(() => undefined);
     }
@@ -108,10 +134,14 @@ class Web {
 
   async serve(request: IncomingMessage, response: ServerResponse, own: string): Promise<void> {
     const send = (status: number, type: string, body: string): void => {
-      response.writeHead(status, { ...headers, 'content-type': `${type}; charset=utf-8` }).end(request.method === 'HEAD' ? undefined : body);
+      response
+        .writeHead(status, { ...headers, 'content-type': `${type}; charset=utf-8` })
+        .end(request.method === 'HEAD' ? undefined : body);
     };
     if (!this.#isOwn(request, own)) return send(403, 'text/plain', 'not for you');
-    if (request.method !== 'GET' && request.method !== 'HEAD') return send(405, 'text/plain', 'read only');
+    if (request.method !== 'GET' && request.method !== 'HEAD') {
+      return send(405, 'text/plain', 'read only');
+    }
     const address = new URL(request.url ?? '/', `http://${own}`);
     if (address.pathname === '/console.css') return send(200, 'text/css', styleSheet());
     if (address.pathname === '/console.js') return send(200, 'text/javascript', script);
@@ -134,7 +164,9 @@ class Web {
   /** Resolves when every reader was told, or after half a second. */
   async end(): Promise<void> {
     const last = `event: end\ndata: ${JSON.stringify('The drill is over: this page stays as it was at its end.')}\n\n`;
-    const told = [...this.#readers].map(({ response }) => new Promise<void>((done) => response.end(last, done)));
+    const told = [...this.#readers].map(
+      ({ response }) => new Promise<void>((done) => response.end(last, done)),
+    );
     this.#readers.clear();
     await Promise.race([Promise.all(told), this.#deps.clock.sleep(everyMs)]);
     this.#closed.abort();

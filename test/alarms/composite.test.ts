@@ -4,11 +4,20 @@ import { childrenOf, holds, parseRule } from './rule.ts';
 import { UnknownToEvaluator } from './statistics.ts';
 import { suppress, unsuppressed, type Suppression } from './suppression.ts';
 
-const unknown = (text: string) => expect.objectContaining({ name: 'UnknownToEvaluator', message: expect.stringContaining(text) as string }) as Error;
+const unknown = (text: string) =>
+  expect.objectContaining({
+    name: 'UnknownToEvaluator',
+    message: expect.stringContaining(text) as string,
+  }) as Error;
 const letters: Record<string, State> = { A: 'ALARM', O: 'OK', I: 'INSUFFICIENT_DATA' };
 
 describe('rules of composite alarms', () => {
-  const states: Record<string, State> = { up: 'OK', down: 'ALARM', new: 'INSUFFICIENT_DATA', 'a b': 'ALARM' };
+  const states: Record<string, State> = {
+    up: 'OK',
+    down: 'ALARM',
+    new: 'INSUFFICIENT_DATA',
+    'a b': 'ALARM',
+  };
   const stateOf = (name: string): State => {
     const state = states[name];
     if (!state) throw new UnknownToEvaluator(name);
@@ -30,7 +39,11 @@ describe('rules of composite alarms', () => {
     expect(holds(parseRule(text), stateOf)).toBe(expected);
   });
   test('what a rule looks at', () => {
-    expect(childrenOf(parseRule('ALARM("a") OR (OK(b) AND NOT ALARM(c)) OR TRUE'))).toEqual(['a', 'b', 'c']);
+    expect(childrenOf(parseRule('ALARM("a") OR (OK(b) AND NOT ALARM(c)) OR TRUE'))).toEqual([
+      'a',
+      'b',
+      'c',
+    ]);
   });
   test.each([
     '',
@@ -48,17 +61,28 @@ describe('rules of composite alarms', () => {
     expect(() => parseRule(text)).toThrow(UnknownToEvaluator);
   });
   test('a hundred children, not more', () => {
-    const rule = (count: number): string => Array.from({ length: count }, (_, at) => `ALARM(a${at})`).join(' OR ');
+    const rule = (count: number): string =>
+      Array.from({ length: count }, (_, at) => `ALARM(a${at})`).join(' OR ');
     expect(childrenOf(parseRule(rule(100)))).toHaveLength(100);
     expect(() => parseRule(rule(101))).toThrow(unknown('size'));
   });
 });
 
-/** Letters of composite and suppressor at t0, t1, …; the times at which actions are taken, with the state. Wait 2, extension 3. */
+/**
+ * Letters of composite and suppressor at t0, t1, …; the times at which actions are taken, with the
+ * state. Wait 2, extension 3.
+ */
 const actionsTaken = (composite: string, suppressor: string): string[] => {
-  let state: Suppression = { ...unsuppressed, last: { seconds: -1, composite: letters[composite[0] as string] as State, suppressor: 'OK' } };
+  let state: Suppression = {
+    ...unsuppressed,
+    last: { seconds: -1, composite: letters[composite[0] as string] as State, suppressor: 'OK' },
+  };
   return [...composite].flatMap((letter, seconds) => {
-    const look = { seconds, composite: letters[letter] as State, suppressor: letters[suppressor[seconds] as string] as State };
+    const look = {
+      seconds,
+      composite: letters[letter] as State,
+      suppressor: letters[suppressor[seconds] as string] as State,
+    };
     const { after, act } = suppress(state, look, { waitSeconds: 2, extensionSeconds: 3 });
     state = after;
     return act ? [`t${seconds} ${look.composite}`] : [];

@@ -52,27 +52,43 @@ const onlyKeys = (value: Properties, keys: readonly string[], where: string): vo
   const foreign = Object.keys(value).filter((key) => !keys.includes(key));
   if (foreign.length > 0) refuse(`${where}: ${foreign.join(', ')}`);
 };
-const textOf = (value: unknown, where: string): string => (typeof value === 'string' && value !== '' ? value : refuse(`${where} is no text`));
+const textOf = (value: unknown, where: string): string =>
+  typeof value === 'string' && value !== '' ? value : refuse(`${where} is no text`);
 const numberOf = (value: unknown, where: string): number => {
   const number = typeof value === 'string' && value.trim() !== '' ? Number(value) : value;
-  return typeof number === 'number' && Number.isFinite(number) ? number : refuse(`${where} is no number`);
+  return typeof number === 'number' && Number.isFinite(number)
+    ? number
+    : refuse(`${where} is no number`);
 };
 const listOf = (value: unknown, where: string): readonly unknown[] => {
   if (value === undefined) return [];
   return Array.isArray(value) ? (value as unknown[]) : refuse(`${where} is no list`);
 };
 const objectOf = (value: unknown, where: string): Properties =>
-  value !== null && typeof value === 'object' && !Array.isArray(value) ? (value as Properties) : refuse(`${where} is no object`);
+  value !== null && typeof value === 'object' && !Array.isArray(value)
+    ? (value as Properties)
+    : refuse(`${where} is no object`);
 
-const actionKeys = ['AlarmName', 'AlarmDescription', 'ActionsEnabled', 'AlarmActions', 'OKActions', 'Tags'];
+const actionKeys = [
+  'AlarmName',
+  'AlarmDescription',
+  'ActionsEnabled',
+  'AlarmActions',
+  'OKActions',
+  'Tags',
+];
 const actionsOf = (properties: Properties): Actions => {
   const description = textOf(properties['AlarmDescription'], 'AlarmDescription');
-  if (description.length > maxDescription) refuse(`a description of ${description.length} characters`);
+  if (description.length > maxDescription) {
+    refuse(`a description of ${description.length} characters`);
+  }
   return {
     name: textOf(properties['AlarmName'], 'AlarmName'),
     description,
     enabled: properties['ActionsEnabled'] !== false,
-    alarm: listOf(properties['AlarmActions'], 'AlarmActions').map((action) => textOf(action, 'AlarmActions')),
+    alarm: listOf(properties['AlarmActions'], 'AlarmActions').map((action) =>
+      textOf(action, 'AlarmActions'),
+    ),
     ok: listOf(properties['OKActions'], 'OKActions').map((action) => textOf(action, 'OKActions')),
   };
 };
@@ -88,17 +104,36 @@ const dimensionsOf = (value: unknown): Record<string, string> =>
 
 const periodOf = (value: unknown): number => {
   const seconds = numberOf(value, 'Period');
-  // High resolution has another evaluation range, and periods above an hour are not looked at each minute.
-  return seconds >= 60 && seconds % 60 === 0 && seconds <= 3_600 ? seconds : refuse(`Period ${seconds}`);
+  // High resolution has another evaluation range, and periods above an hour are not looked at each
+  // minute.
+  return seconds >= 60 && seconds % 60 === 0 && seconds <= 3_600
+    ? seconds
+    : refuse(`Period ${seconds}`);
 };
 
-const judgeOf = (properties: Properties, namespaces: readonly string[], periodSeconds: number): Judge => {
+const judgeOf = (
+  properties: Properties,
+  namespaces: readonly string[],
+  periodSeconds: number,
+): Judge => {
   const evaluationPeriods = numberOf(properties['EvaluationPeriods'], 'EvaluationPeriods');
-  const datapointsToAlarm = numberOf(properties['DatapointsToAlarm'] ?? evaluationPeriods, 'DatapointsToAlarm');
-  if (datapointsToAlarm < 1 || datapointsToAlarm > evaluationPeriods) refuse(`${datapointsToAlarm} of ${evaluationPeriods} data points`);
-  if (evaluationPeriods * periodSeconds > daySeconds) refuse('an alarm that looks back more than a day');
-  const missing = textOf(properties['TreatMissingData'] ?? (namespaces.includes('AWS/DynamoDB') ? 'ignore' : 'missing'), 'TreatMissingData');
-  if (!['breaching', 'notBreaching', 'ignore', 'missing'].includes(missing)) refuse(`TreatMissingData ${missing}`);
+  const datapointsToAlarm = numberOf(
+    properties['DatapointsToAlarm'] ?? evaluationPeriods,
+    'DatapointsToAlarm',
+  );
+  if (datapointsToAlarm < 1 || datapointsToAlarm > evaluationPeriods) {
+    refuse(`${datapointsToAlarm} of ${evaluationPeriods} data points`);
+  }
+  if (evaluationPeriods * periodSeconds > daySeconds) {
+    refuse('an alarm that looks back more than a day');
+  }
+  const missing = textOf(
+    properties['TreatMissingData'] ?? (namespaces.includes('AWS/DynamoDB') ? 'ignore' : 'missing'),
+    'TreatMissingData',
+  );
+  if (!['breaching', 'notBreaching', 'ignore', 'missing'].includes(missing)) {
+    refuse(`TreatMissingData ${missing}`);
+  }
   return {
     evaluationPeriods,
     datapointsToAlarm,
@@ -141,9 +176,12 @@ const queriesOf = (value: unknown): Queries => {
   const ids = [...metrics.map(({ id }) => id), ...expressions.keys()];
   const [one, ...others] = returned;
   const [period, ...otherPeriods] = periods;
-  if (new Set(ids).size !== ids.length || metrics.length > maxMetrics) return refuse(`Metrics ${ids.join(', ')}`);
-  if (one === undefined || others.length > 0 || period === undefined || otherPeriods.length > 0)
+  if (new Set(ids).size !== ids.length || metrics.length > maxMetrics) {
+    return refuse(`Metrics ${ids.join(', ')}`);
+  }
+  if (one === undefined || others.length > 0 || period === undefined || otherPeriods.length > 0) {
     return refuse('Metrics with other than one period and one ReturnData');
+  }
   return { metrics, expressions, returned: one, periodSeconds: period };
 };
 
@@ -162,23 +200,55 @@ const singleOf = (properties: Properties): Queries => ({
   periodSeconds: periodOf(properties['Period']),
 });
 
-const judgeKeys = ['EvaluationPeriods', 'DatapointsToAlarm', 'Threshold', 'ComparisonOperator', 'TreatMissingData'];
-const singleKeys = ['Namespace', 'MetricName', 'Dimensions', 'Statistic', 'ExtendedStatistic', 'Period'];
+const judgeKeys = [
+  'EvaluationPeriods',
+  'DatapointsToAlarm',
+  'Threshold',
+  'ComparisonOperator',
+  'TreatMissingData',
+];
+const singleKeys = [
+  'Namespace',
+  'MetricName',
+  'Dimensions',
+  'Statistic',
+  'ExtendedStatistic',
+  'Period',
+];
 
 const metricAlarmOf = (properties: Properties): MetricAlarm => {
   const byMath = properties['Metrics'] !== undefined;
-  onlyKeys(properties, [...actionKeys, ...judgeKeys, ...(byMath ? ['Metrics'] : singleKeys)], 'AWS::CloudWatch::Alarm');
+  onlyKeys(
+    properties,
+    [...actionKeys, ...judgeKeys, ...(byMath ? ['Metrics'] : singleKeys)],
+    'AWS::CloudWatch::Alarm',
+  );
   const queries = byMath ? queriesOf(properties['Metrics']) : singleOf(properties);
   const namespaces = queries.metrics.map(({ namespace }) => namespace);
-  return { kind: 'metric', ...actionsOf(properties), ...queries, judge: judgeOf(properties, namespaces, queries.periodSeconds) };
+  return {
+    kind: 'metric',
+    ...actionsOf(properties),
+    ...queries,
+    judge: judgeOf(properties, namespaces, queries.periodSeconds),
+  };
 };
 
-const suppressorKeys = ['ActionsSuppressor', 'ActionsSuppressorWaitPeriod', 'ActionsSuppressorExtensionPeriod'];
+const suppressorKeys = [
+  'ActionsSuppressor',
+  'ActionsSuppressorWaitPeriod',
+  'ActionsSuppressorExtensionPeriod',
+];
 
 const compositeAlarmOf = (properties: Properties): CompositeAlarm => {
-  onlyKeys(properties, [...actionKeys, ...suppressorKeys, 'AlarmRule'], 'AWS::CloudWatch::CompositeAlarm');
+  onlyKeys(
+    properties,
+    [...actionKeys, ...suppressorKeys, 'AlarmRule'],
+    'AWS::CloudWatch::CompositeAlarm',
+  );
   const [alarm, wait, extension] = suppressorKeys.map((key) => properties[key]);
-  if (alarm === undefined && (wait !== undefined || extension !== undefined)) refuse('a wait or extension period without a suppressor');
+  if (alarm === undefined && (wait !== undefined || extension !== undefined)) {
+    refuse('a wait or extension period without a suppressor');
+  }
   return {
     kind: 'composite',
     ...actionsOf(properties),
@@ -196,7 +266,10 @@ const compositeAlarmOf = (properties: Properties): CompositeAlarm => {
   };
 };
 
-/** @throws UnknownToEvaluator for a property, a value or a size that CloudWatch or this evaluator does not know. */
+/**
+ * @throws UnknownToEvaluator for a property, a value or a size that CloudWatch or this evaluator
+ * does not know.
+ */
 export const alarmOf = (type: string, properties: Properties): Alarm => {
   if (type === 'AWS::CloudWatch::Alarm') return metricAlarmOf(properties);
   return type === 'AWS::CloudWatch::CompositeAlarm' ? compositeAlarmOf(properties) : refuse(type);

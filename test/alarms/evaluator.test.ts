@@ -5,7 +5,11 @@ import { seriesOf } from './math.ts';
 import { breaches, stateAfter, type Judge, type Missing, type State } from './metric-state.ts';
 import { aggregate, type Datum } from './statistics.ts';
 
-const unknown = (text: string) => expect.objectContaining({ name: 'UnknownToEvaluator', message: expect.stringContaining(text) as string }) as Error;
+const unknown = (text: string) =>
+  expect.objectContaining({
+    name: 'UnknownToEvaluator',
+    message: expect.stringContaining(text) as string,
+  }) as Error;
 
 describe('statistics of one period', () => {
   test.each([
@@ -35,14 +39,21 @@ describe('comparisons at, above and below the threshold', () => {
     ['LessThanThreshold', false, false, true],
     ['LessThanOrEqualToThreshold', true, false, true],
   ])('%s', (operator, at, above, below) => {
-    expect([breaches(operator, 5, 5), breaches(operator, 5.1, 5), breaches(operator, 4.9, 5)]).toEqual([at, above, below]);
+    expect([
+      breaches(operator, 5, 5),
+      breaches(operator, 5.1, 5),
+      breaches(operator, 4.9, 5),
+    ]).toEqual([at, above, below]);
   });
   test('anomaly bands are not known', () => {
-    expect(() => breaches('GreaterThanUpperThreshold', 1, 1)).toThrow(unknown('GreaterThanUpperThreshold'));
+    expect(() => breaches('GreaterThanUpperThreshold', 1, 1)).toThrow(
+      unknown('GreaterThanUpperThreshold'),
+    );
   });
 });
 
-const points = (text: string): (number | null)[] => text.split(' ').map((sign) => (sign === '-' ? null : sign === 'X' ? 1 : 0));
+const points = (text: string): (number | null)[] =>
+  text.split(' ').map((sign) => (sign === '-' ? null : sign === 'X' ? 1 : 0));
 const judge = (datapointsToAlarm: number, missing: Missing, evaluationPeriods = 3): Judge => ({
   evaluationPeriods,
   datapointsToAlarm,
@@ -53,12 +64,17 @@ const judge = (datapointsToAlarm: number, missing: Missing, evaluationPeriods = 
 const treatments = ['missing', 'ignore', 'breaching', 'notBreaching'] as const;
 const letters: Record<string, State> = { A: 'ALARM', O: 'OK', I: 'INSUFFICIENT_DATA' };
 
-/** Columns as AWS prints them: MISSING, IGNORE, BREACHING, NOT BREACHING; R retains the state before. */
+/**
+ * Columns as AWS prints them: MISSING, IGNORE, BREACHING, NOT BREACHING; R retains the state
+ * before.
+ */
 const rowHolds = (text: string, datapoints: number, columns: string): void => {
   for (const [at, treatment] of treatments.entries()) {
     for (const before of ['OK', 'ALARM', 'INSUFFICIENT_DATA'] as const) {
       const expected = columns[at] === 'R' ? before : letters[columns[at] as string];
-      expect(`${treatment} ${stateAfter(judge(datapoints, treatment), points(text), before)}`).toBe(`${treatment} ${expected}`);
+      expect(`${treatment} ${stateAfter(judge(datapoints, treatment), points(text), before)}`).toBe(
+        `${treatment} ${expected}`,
+      );
     }
   }
 };
@@ -83,12 +99,18 @@ describe('missing data, as the tables of AWS have it (evaluation range 5)', () =
     for (const text of ['- - - - X', '- - - X -']) {
       expect(stateAfter(judge(3, 'ignore'), points(text), 'OK')).toBe('OK');
       expect(stateAfter(judge(3, 'notBreaching'), points(text), 'ALARM')).toBe('OK');
-      expect(() => stateAfter(judge(3, 'missing'), points(text), 'OK')).toThrow(unknown('AWS does not say'));
+      expect(() => stateAfter(judge(3, 'missing'), points(text), 'OK')).toThrow(
+        unknown('AWS does not say'),
+      );
     }
-    for (const text of ['- - - X 0', '- - X - 0']) expect(stateAfter(judge(3, 'missing'), points(text), 'OK')).toBe('OK');
+    for (const text of ['- - - X 0', '- - X - 0']) {
+      expect(stateAfter(judge(3, 'missing'), points(text), 'OK')).toBe('OK');
+    }
   });
   test('breaching points that suffice by themselves ring whatever is missing', () => {
-    for (const treatment of treatments) expect(stateAfter(judge(2, treatment), points('- - - X X'), 'OK')).toBe('ALARM');
+    for (const treatment of treatments) {
+      expect(stateAfter(judge(2, treatment), points('- - - X X'), 'OK')).toBe('ALARM');
+    }
   });
 });
 
@@ -113,8 +135,15 @@ const properties = (more: Properties = {}): Properties => ({
 });
 const metricAlarm = (more: Properties = {}) => alarmOf('AWS::CloudWatch::Alarm', properties(more));
 const feedOf = (data: readonly Datum[]): Feed => new Map([[keyOfMetric(dynamo), data]]);
-const statesOf = (more: Properties, data: readonly Datum[], minutes = data.length, open = documented): string =>
-  (play([metricAlarm(more)], feedOf(data), minutes, open).states.get('a') ?? []).map((state) => state[0]).join('');
+const statesOf = (
+  more: Properties,
+  data: readonly Datum[],
+  minutes = data.length,
+  open = documented,
+): string =>
+  (play([metricAlarm(more)], feedOf(data), minutes, open).states.get('a') ?? [])
+    .map((state) => state[0])
+    .join('');
 
 describe('a metric alarm over time', () => {
   test('the figure of AWS: threshold 3, 3 of 3', () => {
@@ -125,23 +154,41 @@ describe('a metric alarm over time', () => {
     expect(statesOf({ DatapointsToAlarm: 2 }, [1, 0, 1, 0, 0, 1])).toBe('OOAOOO');
   });
   test('a metric that stops: the last points count until they leave the evaluation range', () => {
-    expect(statesOf({ EvaluationPeriods: 1, TreatMissingData: 'breaching' }, [0, 0], 6)).toBe('OOOOAA');
-    expect(statesOf({ EvaluationPeriods: 1, TreatMissingData: 'breaching' }, [0, 0], 6, { ...documented, extraPoints: 1 })).toBe('OOOAAA');
+    expect(statesOf({ EvaluationPeriods: 1, TreatMissingData: 'breaching' }, [0, 0], 6)).toBe(
+      'OOOOAA',
+    );
+    expect(
+      statesOf({ EvaluationPeriods: 1, TreatMissingData: 'breaching' }, [0, 0], 6, {
+        ...documented,
+        extraPoints: 1,
+      }),
+    ).toBe('OOOAAA');
     expect(statesOf({ EvaluationPeriods: 1 }, [1], 5)).toBe('AAAOO');
     expect(statesOf({ EvaluationPeriods: 1, TreatMissingData: 'ignore' }, [1], 6)).toBe('AAAAAA');
     expect(statesOf({ EvaluationPeriods: 1, TreatMissingData: 'missing' }, [0], 5)).toBe('OOOII');
   });
   test('longer periods slide with each minute', () => {
-    expect(statesOf({ Period: 120, EvaluationPeriods: 1, Statistic: 'Sum', Threshold: 3 }, [1, 1, 2, 0, 0])).toBe('OOAOO');
+    expect(
+      statesOf(
+        { Period: 120, EvaluationPeriods: 1, Statistic: 'Sum', Threshold: 3 },
+        [1, 1, 2, 0, 0],
+      ),
+    ).toBe('OOAOO');
   });
   test('DynamoDB is ignored when missing, unless the alarm says otherwise', () => {
     const table = { Namespace: 'AWS/DynamoDB', TreatMissingData: undefined };
     expect(metricAlarm(table)).toMatchObject({ judge: { missing: 'ignore' } });
-    expect(metricAlarm({ ...table, TreatMissingData: 'notBreaching' })).toMatchObject({ judge: { missing: 'notBreaching' } });
-    expect(metricAlarm({ TreatMissingData: undefined })).toMatchObject({ judge: { missing: 'missing' } });
+    expect(metricAlarm({ ...table, TreatMissingData: 'notBreaching' })).toMatchObject({
+      judge: { missing: 'notBreaching' },
+    });
+    expect(metricAlarm({ TreatMissingData: undefined })).toMatchObject({
+      judge: { missing: 'missing' },
+    });
   });
   test('a metric with other dimensions is another metric', () => {
-    expect(statesOf({ EvaluationPeriods: 1, Dimensions: [{ Name: 'service', Value: 'baton' }] }, [1, 1])).toBe('OO');
+    expect(
+      statesOf({ EvaluationPeriods: 1, Dimensions: [{ Name: 'service', Value: 'baton' }] }, [1, 1]),
+    ).toBe('OO');
   });
   test.each([
     [{ Unit: 'Count' }, 'Unit'],
@@ -210,35 +257,67 @@ describe('metric math', () => {
       ReturnData: false,
       MetricStat: { Metric: { Namespace: 'N', MetricName }, Period: 60, Stat: 'Sum' },
     });
-    const { Namespace, MetricName, Dimensions, Statistic, Period, ...rest } = properties({ EvaluationPeriods: 1 });
+    const { Namespace, MetricName, Dimensions, Statistic, Period, ...rest } = properties({
+      EvaluationPeriods: 1,
+    });
     void [Namespace, MetricName, Dimensions, Statistic, Period];
-    const Metrics = [stat('a', 'A'), stat('b', 'B'), { Id: 'e', Expression: 'SUM(METRICS())', ReturnData: true }];
+    const Metrics = [
+      stat('a', 'A'),
+      stat('b', 'B'),
+      { Id: 'e', Expression: 'SUM(METRICS())', ReturnData: true },
+    ];
     const alarm = alarmOf('AWS::CloudWatch::Alarm', { ...rest, Metrics });
     const feed = new Map([[keyOfMetric({ namespace: 'N', name: 'B', dimensions: {} }), [0, 1]]]);
     expect(play([alarm], feed, 2).states.get('a')).toEqual(['OK', 'ALARM']);
-    const wrong = (metrics: unknown) => () => alarmOf('AWS::CloudWatch::Alarm', { ...rest, Metrics: metrics });
+    const wrong = (metrics: unknown) => () =>
+      alarmOf('AWS::CloudWatch::Alarm', { ...rest, Metrics: metrics });
     expect(wrong([stat('a', 'A'), stat('b', 'B')])).toThrow(unknown('one ReturnData'));
     expect(wrong([stat('A', 'A')])).toThrow(unknown('Id A'));
-    expect(wrong([...Metrics, ...Array.from({ length: 9 }, (_, at) => stat(`x${at}`, 'X'))])).toThrow(unknown('Metrics a'));
+    expect(
+      wrong([...Metrics, ...Array.from({ length: 9 }, (_, at) => stat(`x${at}`, 'X'))]),
+    ).toThrow(unknown('Metrics a'));
   });
 });
 
 describe('composites over time', () => {
   const composite = (more: Properties) =>
-    alarmOf('AWS::CloudWatch::CompositeAlarm', { AlarmName: 'c', AlarmDescription: 'd', AlarmActions: ['topic'], OKActions: ['topic'], ...more });
+    alarmOf('AWS::CloudWatch::CompositeAlarm', {
+      AlarmName: 'c',
+      AlarmDescription: 'd',
+      AlarmActions: ['topic'],
+      OKActions: ['topic'],
+      ...more,
+    });
   const child = metricAlarm({ EvaluationPeriods: 1, AlarmActions: [] });
   test('it follows its children in the same minute and tells each change once', () => {
     const { told } = play([composite({ AlarmRule: 'ALARM(a)' }), child], feedOf([0, 1, 1, 0]), 4);
-    expect(told.map(({ minute, state }) => `${minute} ${state}`)).toEqual(['0 OK', '1 ALARM', '3 OK']);
+    expect(told.map(({ minute, state }) => `${minute} ${state}`)).toEqual([
+      '0 OK',
+      '1 ALARM',
+      '3 OK',
+    ]);
   });
   test('actions that are switched off are not taken', () => {
-    expect(play([composite({ AlarmRule: 'ALARM(a)', ActionsEnabled: false }), child], feedOf([1]), 1).told).toEqual([]);
+    expect(
+      play([composite({ AlarmRule: 'ALARM(a)', ActionsEnabled: false }), child], feedOf([1]), 1)
+        .told,
+    ).toEqual([]);
   });
   test('an alarm that is not there, a circle, and a wait without a suppressor are refused', () => {
-    expect(() => play([composite({ AlarmRule: 'ALARM(gone)' })], new Map(), 1)).toThrow(unknown('alarm gone'));
-    expect(() => play([composite({ AlarmRule: 'ALARM(c)' })], new Map(), 1)).toThrow(unknown('circle'));
-    expect(() => composite({ AlarmRule: 'TRUE', ActionsSuppressorWaitPeriod: 60 })).toThrow(unknown('without a suppressor'));
-    expect(() => composite({ AlarmRule: 'TRUE', InsufficientDataActions: [] })).toThrow(unknown('InsufficientDataActions'));
-    expect(() => alarmOf('AWS::CloudWatch::AnomalyDetector', {})).toThrow(unknown('AnomalyDetector'));
+    expect(() => play([composite({ AlarmRule: 'ALARM(gone)' })], new Map(), 1)).toThrow(
+      unknown('alarm gone'),
+    );
+    expect(() => play([composite({ AlarmRule: 'ALARM(c)' })], new Map(), 1)).toThrow(
+      unknown('circle'),
+    );
+    expect(() => composite({ AlarmRule: 'TRUE', ActionsSuppressorWaitPeriod: 60 })).toThrow(
+      unknown('without a suppressor'),
+    );
+    expect(() => composite({ AlarmRule: 'TRUE', InsufficientDataActions: [] })).toThrow(
+      unknown('InsufficientDataActions'),
+    );
+    expect(() => alarmOf('AWS::CloudWatch::AnomalyDetector', {})).toThrow(
+      unknown('AnomalyDetector'),
+    );
   });
 });

@@ -5,9 +5,14 @@ import { childrenOf, holds } from './rule.ts';
 import { aggregate, UnknownToEvaluator, type Datum } from './statistics.ts';
 import { suppress, unsuppressed, type Suppression } from './suppression.ts';
 
-/** Plays metrics, minute by minute, against alarms: what state each is in after each minute, and whom it tells. */
+/**
+ * Plays metrics, minute by minute, against alarms: what state each is in after each minute, and
+ * whom it tells.
+ */
 
-/** What AWS leaves open. The documented example reads two points more than the evaluation periods. */
+/**
+ * What AWS leaves open. The documented example reads two points more than the evaluation periods.
+ */
 export interface Open {
   readonly extraPoints: number;
   readonly emptyFill: EmptyFill;
@@ -15,7 +20,10 @@ export interface Open {
 
 export const documented: Open = { extraPoints: 2, emptyFill: 'fills' };
 
-/** Samples by metric and minute, from minute 0; nothing before, and nothing after the end of each list. */
+/**
+ * Samples by metric and minute, from minute 0; nothing before, and nothing after the end of each
+ * list.
+ */
 export type Feed = ReadonlyMap<string, readonly Datum[]>;
 
 export interface Told {
@@ -31,10 +39,24 @@ export interface Played {
 }
 
 /** A metric is its namespace, its name, and exactly these dimensions. */
-export const keyOfMetric = ({ namespace, name, dimensions }: Pick<Metric, 'namespace' | 'name' | 'dimensions'>): string =>
-  JSON.stringify([namespace, name, Object.entries(dimensions).sort(([a], [b]) => (a < b ? -1 : 1))]);
+export const keyOfMetric = ({
+  namespace,
+  name,
+  dimensions,
+}: Pick<Metric, 'namespace' | 'name' | 'dimensions'>): string =>
+  JSON.stringify([
+    namespace,
+    name,
+    Object.entries(dimensions).sort(([a], [b]) => (a < b ? -1 : 1)),
+  ]);
 
-const rangeOf = (metric: Metric, feed: Feed, alarm: MetricAlarm, minute: number, open: Open): TimeSeries => {
+const rangeOf = (
+  metric: Metric,
+  feed: Feed,
+  alarm: MetricAlarm,
+  minute: number,
+  open: Open,
+): TimeSeries => {
   const data = feed.get(keyOfMetric(metric)) ?? [];
   const each = alarm.periodSeconds / 60;
   const points = alarm.judge.evaluationPeriods + open.extraPoints;
@@ -45,22 +67,43 @@ const rangeOf = (metric: Metric, feed: Feed, alarm: MetricAlarm, minute: number,
   });
 };
 
-const metricState = (alarm: MetricAlarm, feed: Feed, minute: number, before: State, open: Open): State => {
-  const metrics = alarm.metrics.map((metric) => ({ id: metric.id, points: rangeOf(metric, feed, alarm, minute, open) }));
-  const points = seriesOf(alarm.returned, { metrics, expressions: alarm.expressions, emptyFill: open.emptyFill });
+const metricState = (
+  alarm: MetricAlarm,
+  feed: Feed,
+  minute: number,
+  before: State,
+  open: Open,
+): State => {
+  const metrics = alarm.metrics.map((metric) => ({
+    id: metric.id,
+    points: rangeOf(metric, feed, alarm, minute, open),
+  }));
+  const points = seriesOf(alarm.returned, {
+    metrics,
+    expressions: alarm.expressions,
+    emptyFill: open.emptyFill,
+  });
   return stateAfter(alarm.judge, points, before);
 };
 
-/** Composites after what they look at. @throws UnknownToEvaluator for a circle, where CloudWatch stops evaluating. */
+/**
+ * Composites after what they look at.
+ * @throws UnknownToEvaluator for a circle, where CloudWatch stops evaluating.
+ */
 const inOrder = (alarms: readonly Alarm[]): Alarm[] => {
   const byName = new Map(alarms.map((alarm) => [alarm.name, alarm]));
   const ordered: Alarm[] = [];
   const visit = (name: string, path: readonly string[]): void => {
     const alarm = byName.get(name);
     if (!alarm) throw new UnknownToEvaluator(`alarm ${name}`);
-    if (path.includes(name)) throw new UnknownToEvaluator(`a circle of alarms: ${[...path, name].join(' → ')}`);
+    if (path.includes(name)) {
+      throw new UnknownToEvaluator(`a circle of alarms: ${[...path, name].join(' → ')}`);
+    }
     if (ordered.includes(alarm)) return;
-    const seen = alarm.kind === 'composite' ? [...childrenOf(alarm.rule), ...(alarm.suppressor ? [alarm.suppressor.alarm] : [])] : [];
+    const seen =
+      alarm.kind === 'composite'
+        ? [...childrenOf(alarm.rule), ...(alarm.suppressor ? [alarm.suppressor.alarm] : [])]
+        : [];
     for (const child of seen) visit(child, [...path, name]);
     ordered.push(alarm);
   };
@@ -77,7 +120,12 @@ const compositeState = (alarm: CompositeAlarm, now: ReadonlyMap<string, State>):
   holds(alarm.rule, (name) => now.get(name) ?? 'INSUFFICIENT_DATA') ? 'ALARM' : 'OK';
 
 /** Every alarm begins without enough data, as a new one does. */
-export const play = (alarms: readonly Alarm[], feed: Feed, minutes: number, open: Open = documented): Played => {
+export const play = (
+  alarms: readonly Alarm[],
+  feed: Feed,
+  minutes: number,
+  open: Open = documented,
+): Played => {
   const ordered = inOrder(alarms);
   const now = new Map<string, State>();
   const states = new Map<string, State[]>(alarms.map(({ name }) => [name, []]));
@@ -86,14 +134,21 @@ export const play = (alarms: readonly Alarm[], feed: Feed, minutes: number, open
   for (let minute = 0; minute < minutes; minute += 1) {
     for (const alarm of ordered) {
       const before = now.get(alarm.name) ?? 'INSUFFICIENT_DATA';
-      const state = alarm.kind === 'metric' ? metricState(alarm, feed, minute, before, open) : compositeState(alarm, now);
+      const state =
+        alarm.kind === 'metric'
+          ? metricState(alarm, feed, minute, before, open)
+          : compositeState(alarm, now);
       now.set(alarm.name, state);
       states.get(alarm.name)?.push(state);
       let act = state !== before;
       if (alarm.kind === 'composite' && alarm.suppressor) {
         const suppressor = now.get(alarm.suppressor.alarm) as State;
         const look = { seconds: (minute + 1) * 60, composite: state, suppressor };
-        const stepped = suppress(suppressions.get(alarm.name) ?? unsuppressed, look, alarm.suppressor.periods);
+        const stepped = suppress(
+          suppressions.get(alarm.name) ?? unsuppressed,
+          look,
+          alarm.suppressor.periods,
+        );
         suppressions.set(alarm.name, stepped.after);
         act = stepped.act;
       }

@@ -21,7 +21,8 @@ interface Scope {
   readonly emptyFill: EmptyFill;
 }
 
-const tokenPattern = /\s*(?:(\d+(?:\.\d+)?)|([A-Z][A-Z_0-9]*)|([a-z][A-Za-z0-9_]*)|"([^"]*)"|(==|!=|<=|>=|&&|\|\||[-+*/<>()[\],]))/y;
+const tokenPattern =
+  /\s*(?:(\d+(?:\.\d+)?)|([A-Z][A-Z_0-9]*)|([a-z][A-Za-z0-9_]*)|"([^"]*)"|(==|!=|<=|>=|&&|\|\||[-+*/<>()[\],]))/y;
 
 interface Token {
   readonly kind: 'number' | 'function' | 'id' | 'text' | 'sign';
@@ -45,7 +46,8 @@ const tokensOf = (expression: string): Token[] => {
 };
 
 const isNumber = (value: Value): value is number => typeof value === 'number';
-const isArray = (value: Value): value is readonly TimeSeries[] => typeof value !== 'number' && value.some((item) => Array.isArray(item));
+const isArray = (value: Value): value is readonly TimeSeries[] =>
+  typeof value !== 'number' && value.some((item) => Array.isArray(item));
 
 const flag = (truth: boolean): number => (truth ? 1 : 0);
 const operators: Record<string, (a: number, b: number) => number | null> = {
@@ -64,16 +66,23 @@ const operators: Record<string, (a: number, b: number) => number | null> = {
   OR: (a, b) => flag(a !== 0 || b !== 0),
 };
 
-/** Two series: a value that only one of them has meets 0. A series and a number: no value stays no value. */
+/**
+ * Two series: a value that only one of them has meets 0. A series and a number: no value stays no
+ * value.
+ */
 const combine = (sign: string, left: Value, right: Value): Value => {
   const apply = operators[sign] as (a: number, b: number) => number | null;
-  if (isArray(left) || isArray(right)) throw new UnknownToEvaluator(`${sign} on an array of series`);
+  if (isArray(left) || isArray(right)) {
+    throw new UnknownToEvaluator(`${sign} on an array of series`);
+  }
   if (isNumber(left) && isNumber(right)) {
     const value = apply(left, right);
     if (value === null) throw new UnknownToEvaluator('a number divided by zero');
     return value;
   }
-  if (isNumber(right)) return (left as TimeSeries).map((a) => (a === null ? null : apply(a, right)));
+  if (isNumber(right)) {
+    return (left as TimeSeries).map((a) => (a === null ? null : apply(a, right)));
+  }
   if (isNumber(left)) return right.map((b) => (b === null ? null : apply(left, b)));
   return left.map((a, at) => {
     const b = right[at] ?? null;
@@ -82,7 +91,9 @@ const combine = (sign: string, left: Value, right: Value): Value => {
 };
 
 const sum = (value: Value): TimeSeries => {
-  if (!isArray(value)) throw new UnknownToEvaluator('SUM of a single series is a number that depends on the range');
+  if (!isArray(value)) {
+    throw new UnknownToEvaluator('SUM of a single series is a number that depends on the range');
+  }
   const [first] = value;
   return (first ?? []).map((_, at) => {
     const present = value.flatMap((series) => series[at] ?? []);
@@ -91,11 +102,17 @@ const sum = (value: Value): TimeSeries => {
 };
 
 const fillOne = (series: TimeSeries, filler: number, emptyFill: EmptyFill): TimeSeries =>
-  emptyFill === 'stays' && series.every((point) => point === null) ? series : series.map((point) => point ?? filler);
+  emptyFill === 'stays' && series.every((point) => point === null)
+    ? series
+    : series.map((point) => point ?? filler);
 
 const fill = (value: Value, filler: Value, emptyFill: EmptyFill): Value => {
-  if (isNumber(value) || !isNumber(filler)) throw new UnknownToEvaluator('FILL with these arguments');
-  return isArray(value) ? value.map((series) => fillOne(series, filler, emptyFill)) : fillOne(value, filler, emptyFill);
+  if (isNumber(value) || !isNumber(filler)) {
+    throw new UnknownToEvaluator('FILL with these arguments');
+  }
+  return isArray(value)
+    ? value.map((series) => fillOne(series, filler, emptyFill))
+    : fillOne(value, filler, emptyFill);
 };
 
 const levels = [['OR'], ['AND'], ['==', '!=', '<', '<=', '>', '>='], ['+', '-'], ['*', '/']];
@@ -117,8 +134,11 @@ class Reader {
 
   take(text?: string): Token {
     const token = this.tokens[this.at];
-    if (!token || (text !== undefined && token.text !== text))
-      throw new UnknownToEvaluator(`${text ?? 'a value'} expected, ${token?.text ?? 'the end'} found`);
+    if (!token || (text !== undefined && token.text !== text)) {
+      throw new UnknownToEvaluator(
+        `${text ?? 'a value'} expected, ${token?.text ?? 'the end'} found`,
+      );
+    }
     this.at += 1;
     return token;
   }
@@ -154,7 +174,9 @@ class Reader {
       this.take(')');
       return value;
     }
-    if (token.text === '[') return this.list(']').flatMap((value) => (isArray(value) ? value : [value as TimeSeries]));
+    if (token.text === '[') {
+      return this.list(']').flatMap((value) => (isArray(value) ? value : [value as TimeSeries]));
+    }
     throw new UnknownToEvaluator(`${token.text} in an expression`);
   }
 
@@ -163,7 +185,10 @@ class Reader {
     if (metric) return metric.points;
     const expression = this.scope.expressions.get(id);
     if (expression === undefined) throw new UnknownToEvaluator(`id ${id}`);
-    return seriesOf(expression, { ...this.scope, expressions: new Map([...this.scope.expressions].filter(([name]) => name !== id)) });
+    return seriesOf(expression, {
+      ...this.scope,
+      expressions: new Map([...this.scope.expressions].filter(([name]) => name !== id)),
+    });
   }
 
   call(name: string): Value {
@@ -175,16 +200,25 @@ class Reader {
     }
     const [first, second, ...more] = this.list(')');
     if (name === 'SUM' && first !== undefined && second === undefined) return sum(first);
-    if (name === 'FILL' && first !== undefined && second !== undefined && more.length === 0) return fill(first, second, this.scope.emptyFill);
+    if (name === 'FILL' && first !== undefined && second !== undefined && more.length === 0) {
+      return fill(first, second, this.scope.emptyFill);
+    }
     throw new UnknownToEvaluator(`${name} with these arguments`);
   }
 }
 
-/** The one series that an expression gives. @throws UnknownToEvaluator when it gives anything else, or holds anything unknown. */
+/**
+ * The one series that an expression gives.
+ * @throws UnknownToEvaluator when it gives anything else, or holds anything unknown.
+ */
 export const seriesOf = (expression: string, scope: Scope): TimeSeries => {
   const reader = new Reader(tokensOf(expression), scope);
   const value = reader.level();
-  if (reader.at < reader.tokens.length) throw new UnknownToEvaluator(`${reader.peek()} after the end of ${expression}`);
-  if (isNumber(value) || isArray(value)) throw new UnknownToEvaluator(`${expression} gives no single series`);
+  if (reader.at < reader.tokens.length) {
+    throw new UnknownToEvaluator(`${reader.peek()} after the end of ${expression}`);
+  }
+  if (isNumber(value) || isArray(value)) {
+    throw new UnknownToEvaluator(`${expression} gives no single series`);
+  }
   return value;
 };

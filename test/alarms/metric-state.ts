@@ -1,7 +1,9 @@
-import { UnknownToEvaluator } from './statistics.ts';
 import type { TimeSeries } from './math.ts';
+import { UnknownToEvaluator } from './statistics.ts';
 
-/** One evaluation of one metric alarm, by "Configuring how CloudWatch alarms treat missing data". */
+/**
+ * One evaluation of one metric alarm, by "Configuring how CloudWatch alarms treat missing data".
+ */
 
 export type State = 'OK' | 'ALARM' | 'INSUFFICIENT_DATA';
 export type Missing = 'breaching' | 'notBreaching' | 'ignore' | 'missing';
@@ -21,7 +23,10 @@ const comparisons: Record<string, (value: number, threshold: number) => boolean>
   LessThanOrEqualToThreshold: (value, threshold) => value <= threshold,
 };
 
-/** @throws UnknownToEvaluator for operators of anomaly bands, which need a model that CloudWatch trains. */
+/**
+ * @throws UnknownToEvaluator for operators of anomaly bands, which need a model that CloudWatch
+ * trains.
+ */
 export const breaches = (operator: string, value: number, threshold: number): boolean => {
   const compare = comparisons[operator];
   if (!compare) throw new UnknownToEvaluator(`comparison ${operator}`);
@@ -30,13 +35,16 @@ export const breaches = (operator: string, value: number, threshold: number): bo
 
 /**
  * The state after looking at the points of the evaluation range, the oldest first.
- * @throws UnknownToEvaluator where AWS leaves the state open: a young breaching point among missing ones that stay missing.
+ * @throws UnknownToEvaluator where AWS leaves the state open: a young breaching point among missing
+ * ones that stay missing.
  */
 export const stateAfter = (judge: Judge, range: TimeSeries, before: State): State => {
   const { evaluationPeriods, datapointsToAlarm, missing } = judge;
   const alarms = (breaching: number): State => (breaching >= datapointsToAlarm ? 'ALARM' : 'OK');
   const real = range.flatMap((value, at) =>
-    value === null ? [] : [{ age: range.length - at, bad: breaches(judge.operator, value, judge.threshold) }],
+    value === null
+      ? []
+      : [{ age: range.length - at, bad: breaches(judge.operator, value, judge.threshold) }],
   );
   const used = real.slice(-evaluationPeriods);
   const bad = used.filter((point) => point.bad).length;
@@ -47,7 +55,10 @@ export const stateAfter = (judge: Judge, range: TimeSeries, before: State): Stat
   if (used.length === 0) return missing === 'ignore' ? before : 'INSUFFICIENT_DATA';
   if (bad < used.length || bad >= datapointsToAlarm) return alarms(bad);
   if (missing === 'ignore') return before;
-  // Only breaching points, fewer than needed: the oldest must have aged, so that a single late blip does not ring.
+  // Only breaching points, fewer than needed: the oldest must have aged, so that a single late blip
+  // does not ring.
   if ((used[0]?.age ?? 0) >= datapointsToAlarm) return 'ALARM';
-  throw new UnknownToEvaluator('a young breaching point among missing ones: AWS does not say which state follows');
+  throw new UnknownToEvaluator(
+    'a young breaching point among missing ones: AWS does not say which state follows',
+  );
 };

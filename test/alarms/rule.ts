@@ -39,7 +39,9 @@ class Reader {
 
   take(word?: string): string {
     const token = this.tokens[this.at];
-    if (token === undefined || (word !== undefined && token !== word)) throw new UnknownToEvaluator(`rule: ${word ?? 'more'} expected`);
+    if (token === undefined || (word !== undefined && token !== word)) {
+      throw new UnknownToEvaluator(`rule: ${word ?? 'more'} expected`);
+    }
     this.at += 1;
     return token;
   }
@@ -65,7 +67,9 @@ class Reader {
       this.take(')');
       return rule;
     }
-    if (['TRUE', 'FALSE'].includes(token.toUpperCase())) return { kind: 'constant', value: token.toUpperCase() === 'TRUE' };
+    if (['TRUE', 'FALSE'].includes(token.toUpperCase())) {
+      return { kind: 'constant', value: token.toUpperCase() === 'TRUE' };
+    }
     if (!statesNamed.includes(token)) throw new UnknownToEvaluator(`rule: ${token}`);
     this.take('(');
     const alarm = this.take().replace(/^"(.*)"$/, '$1');
@@ -86,9 +90,15 @@ export const parseRule = (text: string): Rule => {
   const tokens = tokensOf(text);
   const reader = new Reader(tokens);
   const rule = reader.joined('OR');
-  if (reader.at < tokens.length) throw new UnknownToEvaluator(`rule: ${tokens[reader.at]} after its end`);
-  const elements = tokens.filter((token) => token === '(' || ['TRUE', 'FALSE'].includes(token.toUpperCase())).length;
-  if (elements > maxElements || new Set(childrenOf(rule)).size > maxChildren) throw new UnknownToEvaluator('a rule of this size');
+  if (reader.at < tokens.length) {
+    throw new UnknownToEvaluator(`rule: ${tokens[reader.at]} after its end`);
+  }
+  const elements = tokens.filter(
+    (token) => token === '(' || ['TRUE', 'FALSE'].includes(token.toUpperCase()),
+  ).length;
+  if (elements > maxElements || new Set(childrenOf(rule)).size > maxChildren) {
+    throw new UnknownToEvaluator('a rule of this size');
+  }
   return rule;
 };
 
@@ -97,5 +107,7 @@ export const holds = (rule: Rule, stateOf: (alarm: string) => State): boolean =>
   if (rule.kind === 'is') return stateOf(rule.alarm) === rule.state;
   if (rule.kind === 'constant') return rule.value;
   if (rule.kind === 'not') return !holds(rule.rule, stateOf);
-  return rule.kind === 'and' ? rule.rules.every((one) => holds(one, stateOf)) : rule.rules.some((one) => holds(one, stateOf));
+  return rule.kind === 'and'
+    ? rule.rules.every((one) => holds(one, stateOf))
+    : rule.rules.some((one) => holds(one, stateOf));
 };

@@ -16,7 +16,8 @@ export const feedOf = (stack: Stack, feed: Readonly<Record<string, readonly Datu
   new Map(Object.entries(feed).map(([name, data]) => [metricKey(stack, name), data]));
 
 const letterOf: Record<State, string> = { OK: 'O', ALARM: 'A', INSUFFICIENT_DATA: 'I' };
-export const lettersOf = (played: Played, alarm: Alarm): string => (played.states.get(alarm.name) ?? []).map((state) => letterOf[state]).join('');
+export const lettersOf = (played: Played, alarm: Alarm): string =>
+  (played.states.get(alarm.name) ?? []).map((state) => letterOf[state]).join('');
 
 /** The states of one alarm through one series. */
 export const statesIn = (one: Series, alarm: Alarm, open: Open = documented): string =>
@@ -30,7 +31,10 @@ export interface AlarmCounts {
   readonly wrong: readonly string[];
 }
 
-/** Every series against its alarm of the template, as documented and in each way that AWS leaves open. */
+/**
+ * Every series against its alarm of the template, as documented and in each way that AWS leaves
+ * open.
+ */
 export const checkAlarms = (): AlarmCounts => {
   const wrong: string[] = [];
   let evaluations = 0;
@@ -38,7 +42,9 @@ export const checkAlarms = (): AlarmCounts => {
     const alarm = alarmIn(home, one.alarm);
     const states = statesIn(one, alarm);
     evaluations += states.length;
-    if (states !== one.states) wrong.push(`${one.alarm}, ${one.about}: ${states} instead of ${one.states}`);
+    if (states !== one.states) {
+      wrong.push(`${one.alarm}, ${one.about}: ${states} instead of ${one.states}`);
+    }
     for (const open of openWays) {
       const other = statesIn(one, alarm, open);
       evaluations += other.length;

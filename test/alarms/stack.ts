@@ -1,5 +1,10 @@
 import { join } from 'node:path';
-import { loadTemplate, resolveTemplate, type Resolved, type Tree } from '../../local/template/index.ts';
+import {
+  loadTemplate,
+  resolveTemplate,
+  type Resolved,
+  type Tree,
+} from '../../local/template/index.ts';
 import { alarmOf, type Alarm } from './definition.ts';
 import { keyOfMetric } from './evaluator.ts';
 
@@ -27,39 +32,69 @@ const alarmTypes = ['AWS::CloudWatch::Alarm', 'AWS::CloudWatch::CompositeAlarm']
 
 const stackOf = (parameters: Readonly<Record<string, string>>): Stack => {
   const resolved = resolveTemplate(template, { ...target, parameters });
-  const found = Object.entries(resolved.resources).filter(([, { Type }]) => alarmTypes.includes(Type));
-  return { resolved, properties: new Map(found.map(([id, { Type, Properties }]) => [id, { type: Type, properties: Properties }])) };
+  const found = Object.entries(resolved.resources).filter(([, { Type }]) =>
+    alarmTypes.includes(Type),
+  );
+  return {
+    resolved,
+    properties: new Map(
+      found.map(([id, { Type, Properties }]) => [id, { type: Type, properties: Properties }]),
+    ),
+  };
 };
 
 /** With everything that can be switched on: every alarm is there. */
 const switchedOn = { SlackEnabled: 'true' };
 export const home = stackOf(switchedOn);
 export const far = stackOf(vantage);
-export const homeWith = (parameters: Readonly<Record<string, string>>): Stack => stackOf({ ...switchedOn, ...parameters });
+export const homeWith = (parameters: Readonly<Record<string, string>>): Stack =>
+  stackOf({ ...switchedOn, ...parameters });
 
-/** One alarm, with some of its properties changed. @throws RangeError when the stack has none of this name. */
+/**
+ * One alarm, with some of its properties changed.
+ * @throws RangeError when the stack has none of this name.
+ */
 export const alarmIn = (stack: Stack, id: string, changed: Tree = {}): Alarm => {
   const found = stack.properties.get(id);
   if (!found) throw new RangeError(`there is no alarm ${id}`);
   return alarmOf(found.type, { ...found.properties, ...changed });
 };
 
-export const alarmsOf = (stack: Stack): Map<string, Alarm> => new Map([...stack.properties.keys()].map((id) => [id, alarmIn(stack, id)]));
+export const alarmsOf = (stack: Stack): Map<string, Alarm> =>
+  new Map([...stack.properties.keys()].map((id) => [id, alarmIn(stack, id)]));
 
 const functionName = /^(Errors|Throttles):([a-z-]+)$/;
 
-/** The metric that a short name in a series stands for. @throws RangeError for a name that stands for none. */
+/**
+ * The metric that a short name in a series stands for.
+ * @throws RangeError for a name that stands for none.
+ */
 export const metricKey = ({ resolved }: Stack, name: string): string => {
   const [, metric, one] = functionName.exec(name) ?? [];
-  if (metric !== undefined && one !== undefined)
-    return keyOfMetric({ namespace: 'AWS/Lambda', name: metric, dimensions: { FunctionName: `baton-${one}` } });
+  if (metric !== undefined && one !== undefined) {
+    return keyOfMetric({
+      namespace: 'AWS/Lambda',
+      name: metric,
+      dimensions: { FunctionName: `baton-${one}` },
+    });
+  }
   if (name.startsWith('Executions')) {
     const StateMachineArn = 'arn:aws:states:eu-central-1:111122223333:stateMachine:baton-failover';
     return keyOfMetric({ namespace: 'AWS/States', name, dimensions: { StateMachineArn } });
   }
-  if (name.endsWith('ThrottleEvents')) return keyOfMetric({ namespace: 'AWS/DynamoDB', name, dimensions: { TableName: resolved.ref('LeaseTable') } });
+  if (name.endsWith('ThrottleEvents')) {
+    return keyOfMetric({
+      namespace: 'AWS/DynamoDB',
+      name,
+      dimensions: { TableName: resolved.ref('LeaseTable') },
+    });
+  }
   if (name === 'ApproximateNumberOfMessagesVisible') {
-    return keyOfMetric({ namespace: 'AWS/SQS', name, dimensions: { QueueName: resolved.attribute('DeadLetterQueue', 'QueueName') } });
+    return keyOfMetric({
+      namespace: 'AWS/SQS',
+      name,
+      dimensions: { QueueName: resolved.attribute('DeadLetterQueue', 'QueueName') },
+    });
   }
   if (!/^[A-Z][A-Za-z]+$/.test(name)) throw new RangeError(`no metric is called ${name}`);
   return keyOfMetric({ namespace: 'Baton', name, dimensions: { service: 'baton' } });

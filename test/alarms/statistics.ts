@@ -20,7 +20,10 @@ const simple: Record<string, (values: readonly number[]) => number> = {
   SampleCount: (values) => values.length,
 };
 
-/** The value of one period, or null when it has no samples. @throws UnknownToEvaluator for another statistic. */
+/**
+ * The value of one period, or null when it has no samples.
+ * @throws UnknownToEvaluator for another statistic.
+ */
 export const aggregate = (statistic: string, data: readonly Datum[]): number | null => {
   const values = data.flatMap((datum) => datum ?? []);
   const known = simple[statistic];

@@ -1,4 +1,7 @@
 declare module 'asl-validator' {
-  const validate: (definition: Record<string, unknown>) => { isValid: boolean; errorsText(): string };
+  const validate: (definition: Record<string, unknown>) => {
+    isValid: boolean;
+    errorsText(): string;
+  };
   export default validate;
 }

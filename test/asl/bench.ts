@@ -1,6 +1,17 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { assess, executionInput, fence, reinstate, rejoin, releaseKey, requestApproval, settle, takeTerm, verify } from '../../functions/contract.ts';
+import {
+  assess,
+  executionInput,
+  fence,
+  reinstate,
+  rejoin,
+  releaseKey,
+  requestApproval,
+  settle,
+  takeTerm,
+  verify,
+} from '../../functions/contract.ts';
 import { loadDefinition } from '../../local/asl/definition.ts';
 import { Interpretation, type RunResult, type TaskCall } from '../../local/asl/interpreter.ts';
 import { type TaskReply, TaskTokens } from '../../local/asl/tokens.ts';
@@ -9,10 +20,25 @@ import { VirtualClock } from '../support/virtual-clock.ts';
 
 /** The real state machine in the interpreter, with scripted tasks. */
 
-export const text = readFileSync(join(import.meta.dirname, '..', '..', 'statemachines', 'failover.asl.json'), 'utf8');
-const names = ['Assess', 'RequestApproval', 'TakeTerm', 'Fence', 'ReleaseKey', 'Verify', 'Settle', 'Rejoin', 'Reinstate'];
+export const text = readFileSync(
+  join(import.meta.dirname, '..', '..', 'statemachines', 'failover.asl.json'),
+  'utf8',
+);
+const names = [
+  'Assess',
+  'RequestApproval',
+  'TakeTerm',
+  'Fence',
+  'ReleaseKey',
+  'Verify',
+  'Settle',
+  'Rejoin',
+  'Reinstate',
+];
 const substitutions: Record<string, string> = { TopicArn: 'arn:aws:sns:us-east-1:1:t' };
-for (const name of names) substitutions[`${name}FunctionArn`] = `arn:aws:lambda:us-east-1:1:function:${name}`;
+for (const name of names) {
+  substitutions[`${name}FunctionArn`] = `arn:aws:lambda:us-east-1:1:function:${name}`;
+}
 export const definition = loadDefinition(text, substitutions);
 const inputs = {
   Assess: assess.input,
@@ -46,7 +72,11 @@ export const driven = { validator: 'hub-1', term: 2, claim: 'one' };
 export type Step = Record<string, unknown> | { readonly throws: string } | 'silence';
 export type Script = Partial<Record<string, readonly Step[]>>;
 
-const asked = { validator: 'hub-1', kind: 'failover', cause: { kind: 'operator', by: robin, reason: 'x' } };
+const asked = {
+  validator: 'hub-1',
+  kind: 'failover',
+  cause: { kind: 'operator', by: robin, reason: 'x' },
+};
 export const proceed = {
   decision: 'proceed',
   plan,
@@ -56,8 +86,18 @@ export const proceed = {
   quarantineSeconds: 60,
   sentence: 'Plan.',
 };
-export const refused = (code: string): Step => ({ decision: 'refused', code, sentence: 'No.', next: 'baton status hub-1' });
-export const approved = { answer: 'approved', approvalId: 'a'.repeat(32), by: [alex], sentence: 'Yes.' };
+export const refused = (code: string): Step => ({
+  decision: 'refused',
+  code,
+  sentence: 'No.',
+  next: 'baton status hub-1',
+});
+export const approved = {
+  answer: 'approved',
+  approvalId: 'a'.repeat(32),
+  by: [alex],
+  sentence: 'Yes.',
+};
 export const denied = { answer: 'denied', approvalId: 'a'.repeat(32), by: [alex], sentence: 'No.' };
 export const exhausted = (of: Record<string, unknown>): Step => ({
   state: 'exhausted',
@@ -97,23 +137,40 @@ export const execute = async (script: Script, more: Record<string, unknown> = {}
   const clock = new VirtualClock();
   let count = 0;
   const tokens = new TaskTokens(() => `token-${(count += 1)}`);
-  const left = new Map(Object.entries({ ...happy, ...script }).map(([name, steps]) => [name, [...(steps ?? [])]]));
+  const left = new Map(
+    Object.entries({ ...happy, ...script }).map(([name, steps]) => [name, [...(steps ?? [])]]),
+  );
   const calls: TaskCall[] = [];
   const states: string[] = [];
   const invoke = async (call: TaskCall): Promise<TaskReply> => {
     calls.push(call);
-    if (call.resource.endsWith('sns:publish'))
-      return left.get('CallPerson')?.length ? { ok: false, error: 'SNS.Down', cause: '' } : { ok: true, result: {} };
+    if (call.resource.endsWith('sns:publish')) {
+      return left.get('CallPerson')?.length
+        ? { ok: false, error: 'SNS.Down', cause: '' }
+        : { ok: true, result: {} };
+    }
     const args = call.args as { FunctionName: string; Payload: Record<string, unknown> };
     inputs[call.state as keyof typeof inputs].parse(args.Payload);
     const queue = left.get(call.state) ?? [];
     const step = queue.length > 1 ? queue.shift() : queue[0];
     if (step === undefined) throw new Error(`${call.state} was not expected`);
-    if (step === 'silence') return call.resource.endsWith('waitForTaskToken') ? { ok: true, result: {} } : new Promise<TaskReply>(() => undefined);
-    if (typeof step === 'object' && 'throws' in step)
-      return { ok: false, error: String(step.throws), cause: '{"errorType":"x","errorMessage":"because"}' };
+    if (step === 'silence') {
+      return call.resource.endsWith('waitForTaskToken')
+        ? { ok: true, result: {} }
+        : new Promise<TaskReply>(() => undefined);
+    }
+    if (typeof step === 'object' && 'throws' in step) {
+      return {
+        ok: false,
+        error: String(step.throws),
+        cause: '{"errorType":"x","errorMessage":"because"}',
+      };
+    }
     if (!call.resource.endsWith('waitForTaskToken')) return { ok: true, result: { Payload: step } };
-    tokens.answer(String(args.Payload['token']), { ok: true, result: requestApproval.answer.parse(step) });
+    tokens.answer(String(args.Payload['token']), {
+      ok: true,
+      result: requestApproval.answer.parse(step),
+    });
     return { ok: true, result: {} };
   };
   const run = new Interpretation({

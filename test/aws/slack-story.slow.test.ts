@@ -1,18 +1,21 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import type { ApprovalRecord } from '../../core/safety/approval.ts';
-import type { Plan } from '../../core/failover/plan.ts';
 import { hashOf } from '../../core/canonical.ts';
-import { announce } from '../../functions/people/announce.ts';
+import type { Plan } from '../../core/failover/plan.ts';
+import type { ApprovalRecord } from '../../core/safety/approval.ts';
 import { announce as announceContract } from '../../functions/contract.ts';
 import { requestApproval } from '../../functions/failover/request-approval.ts';
+import { announce } from '../../functions/people/announce.ts';
 import { systemClock } from '../../runtime/clock.ts';
 import { amber, birch, robin, run, t, v } from '../support/core.ts';
 import { never } from '../support/deps.ts';
-import { lookedBefore } from '../support/stopped.ts';
 import { channel, formOf, payloadOf, submissionOf, team, type View } from '../support/slack.ts';
 import { SlackGateway } from '../support/slack-gateway.ts';
+import { lookedBefore } from '../support/stopped.ts';
 
-/** A whole story in Slack: asked, answered by press, dialog or command line, edited, summed up; also when Slack is down, slow or too busy. */
+/**
+ * A whole story in Slack: asked, answered by press, dialog or command line, edited, summed up; also
+ * when Slack is down, slow or too busy.
+ */
 
 const execution = run('hub-1.t1.e');
 const plan: Plan = {
@@ -25,24 +28,35 @@ const plan: Plan = {
   holder: amber,
   candidate: birch,
   accepts: ['stopped', 'attested'],
-  approval: { required: true, quorum: 2, approvers: ['slack/T0BATON/U0ALEX/alex', 'slack/T0BATON/U0SAM/sam'] },
+  approval: {
+    required: true,
+    quorum: 2,
+    approvers: ['slack/T0BATON/U0ALEX/alex', 'slack/T0BATON/U0SAM/sam'],
+  },
   config: 'c'.repeat(64),
 };
 
 let gateway: SlackGateway;
 beforeEach(async () => {
   gateway = new SlackGateway();
-  gateway.world.config = { ...gateway.world.config, policy: { ...gateway.world.config.policy, approvers: plan.approval.approvers } };
+  gateway.world.config = {
+    ...gateway.world.config,
+    policy: { ...gateway.world.config.policy, approvers: plan.approval.approvers },
+  };
   await gateway.start([]);
 });
 afterEach(() => gateway.close());
 
 const ask = async (purpose: 'approval' | 'attestation' = 'approval'): Promise<string> => {
   const asked = { plan, planHash: hashOf(plan), seconds: 900, token: `task-token-${purpose}` };
-  const input = purpose === 'approval' ? ({ purpose, ...asked } as const) : ({ purpose, ...asked, term: t(2), node: amber } as const);
+  const input =
+    purpose === 'approval'
+      ? ({ purpose, ...asked } as const)
+      : ({ purpose, ...asked, term: t(2), node: amber } as const);
   return (await requestApproval(input, gateway.deps(), never, () => 10_000)).approvalId;
 };
-const tell = (event: unknown) => announce(announceContract.input.parse(event), gateway.deps(), never, () => 45_000);
+const tell = (event: unknown) =>
+  announce(announceContract.input.parse(event), gateway.deps(), never, () => 45_000);
 const ended = (status: string) =>
   tell({
     source: 'aws.states',
@@ -52,7 +66,14 @@ const ended = (status: string) =>
 const notice = (kind: string, id: string) =>
   tell({
     Records: [
-      { Sns: { MessageId: id, Subject: `S ${id}`, Message: 'M', MessageAttributes: { kind: { Value: kind }, execution: { Value: execution } } } },
+      {
+        Sns: {
+          MessageId: id,
+          Subject: `S ${id}`,
+          Message: 'M',
+          MessageAttributes: { kind: { Value: kind }, execution: { Value: execution } },
+        },
+      },
     ],
   });
 
@@ -64,10 +85,14 @@ const standIn = () => gateway.standIn;
 const tsOf = (index: number): string => [...standIn().messages.keys()][index] ?? '';
 const shown = (index = 0): string => JSON.stringify([...standIn().messages.values()][index]);
 const buttons = (index = 0): readonly Button[] =>
-  ([...standIn().messages.values()][index] as { type: string; elements?: Button[] }[]).flatMap(({ type, elements = [] }) =>
-    type === 'actions' ? elements : [],
+  ([...standIn().messages.values()][index] as { type: string; elements?: Button[] }[]).flatMap(
+    ({ type, elements = [] }) => (type === 'actions' ? elements : []),
   );
-const press = async (user: string, button: Button | undefined, of: { index?: number; headers?: Record<string, string> } = {}) =>
+const press = async (
+  user: string,
+  button: Button | undefined,
+  of: { index?: number; headers?: Record<string, string> } = {},
+) =>
   gateway.send({
     body: formOf(
       payloadOf({
@@ -79,23 +104,47 @@ const press = async (user: string, button: Button | undefined, of: { index?: num
     ),
     ...(of.headers ? { headers: of.headers } : {}),
   });
-const nth = (action: string, index = 0): Button | undefined => buttons(index).find((one) => one.action_id === action);
-const record = async (id: string): Promise<ApprovalRecord | undefined> => gateway.approvals.read(id);
+const nth = (action: string, index = 0): Button | undefined =>
+  buttons(index).find((one) => one.action_id === action);
+const record = async (id: string): Promise<ApprovalRecord | undefined> =>
+  gateway.approvals.read(id);
 const done = { status: 200, body: '' };
 
-/** What a person does with the dialog that is open: fills its fields by their names, and sends it back as Slack does. */
+/**
+ * What a person does with the dialog that is open: fills its fields by their names, and sends it
+ * back as Slack does.
+ */
 const submit = async (user: string, words: string, name: string) => {
   const opened = standIn().views.at(-1) as View;
-  const typed: Readonly<Record<string, string>> = { 'What did you do?': words, 'Type the name of the node': name };
+  const typed: Readonly<Record<string, string>> = {
+    'What did you do?': words,
+    'Type the name of the node': name,
+  };
   const values: Readonly<Record<string, unknown>> = Object.fromEntries(
     opened.blocks.flatMap((block): [string, unknown][] =>
       block.type === 'input'
-        ? [[block.block_id ?? '', { [block.element.action_id]: { type: 'plain_text_input', value: typed[block.label.text] ?? null } }]]
+        ? [
+            [
+              block.block_id ?? '',
+              {
+                [block.element.action_id]: {
+                  type: 'plain_text_input',
+                  value: typed[block.label.text] ?? null,
+                },
+              },
+            ],
+          ]
         : [],
     ),
   );
-  const view = { callback_id: opened.callback_id, private_metadata: opened.private_metadata, state: { values } };
-  const { body } = await gateway.send({ body: formOf(submissionOf({ view, more: { user: { id: user, team_id: team } } })) });
+  const view = {
+    callback_id: opened.callback_id,
+    private_metadata: opened.private_metadata,
+    state: { values },
+  };
+  const { body } = await gateway.send({
+    body: formOf(submissionOf({ view, more: { user: { id: user, team_id: team } } })),
+  });
   return JSON.parse(body) as Record<string, unknown>;
 };
 
@@ -106,15 +155,21 @@ describe('an attestation', () => {
     await gateway.approvals.keepLooks(id, lookedBefore(systemClock.epochMs()));
     expect(buttons().map((one) => one.action_id)).toEqual(['baton_attest', 'baton_deny']);
     expect(await press('U0ALEX', nth('baton_attest'))).toEqual(done);
-    expect(await submit('U0ALEX', 'I pulled the plug of rack 7.', 'birch')).toMatchObject({ response_action: 'errors' });
+    expect(await submit('U0ALEX', 'I pulled the plug of rack 7.', 'birch')).toMatchObject({
+      response_action: 'errors',
+    });
     expect((await record(id))?.decisions).toEqual([]);
-    expect(await submit('U0ALEX', 'I pulled the plug of rack 7.', 'amber')).toEqual({ response_action: 'clear' });
+    expect(await submit('U0ALEX', 'I pulled the plug of rack 7.', 'amber')).toEqual({
+      response_action: 'clear',
+    });
     expect((await record(id))?.decisions.map(({ by, statement }) => [by, statement])).toEqual([
       ['slack/T0BATON/U0ALEX/alex', 'amber: I pulled the plug of rack 7.'],
     ]);
     expect(gateway.world.handed.map(({ token }) => token)).toEqual(['task-token-attestation']);
     expect([buttons(), shown().includes('Attested by alex')]).toEqual([[], true]);
-    expect(await submit('U0SAM', 'I looked at the dark rack.', 'amber')).toMatchObject({ response_action: 'update' });
+    expect(await submit('U0SAM', 'I looked at the dark rack.', 'amber')).toMatchObject({
+      response_action: 'update',
+    });
   });
 });
 
@@ -125,21 +180,30 @@ describe('an execution has one thread', () => {
     expect(shown()).toContain('in about 15 min');
     expect(await tell({ refresh: true })).toMatchObject({ edited: 1 });
     // At the command line: no press has told Slack.
-    for (const by of ['slack/T0BATON/U0ALEX/alex', 'slack/T0BATON/U0SAM/sam'])
+    for (const by of ['slack/T0BATON/U0ALEX/alex', 'slack/T0BATON/U0SAM/sam']) {
       await gateway.approvals.decide(first, { by, answer: 'approve', atMs: systemClock.epochMs() });
+    }
     expect(await notice('answered', 'm-1')).toMatchObject({ edited: 1, posted: 0 });
     expect([buttons(), shown().includes('Approved by sam')]).toEqual([[], true]);
     await ask('attestation');
     expect(await notice('ended', 'm-2')).toMatchObject({ posted: 1 });
     expect(await notice('ended', 'm-2')).toMatchObject({ posted: 0 });
-    gateway.world.described = { status: 'FAILED', error: 'AttestationExpired', cause: 'Nobody attested.' };
+    gateway.world.described = {
+      status: 'FAILED',
+      error: 'AttestationExpired',
+      cause: 'Nobody attested.',
+    };
     expect(await ended('FAILED')).toMatchObject({ posted: 1, edited: 1 });
     expect(await ended('FAILED')).toMatchObject({ posted: 0, edited: 0 });
     expect([...standIn().threads]).toEqual([
       [tsOf(2), tsOf(0)],
       [tsOf(3), tsOf(0)],
     ]);
-    expect([shown(1).includes('Withdrawn: hub-1'), shown(3).includes('Nobody attested.'), standIn().messages.size]).toEqual([true, true, 4]);
+    expect([
+      shown(1).includes('Withdrawn: hub-1'),
+      shown(3).includes('Nobody attested.'),
+      standIn().messages.size,
+    ]).toEqual([true, true, 4]);
   });
   test('a press in a message that no note knows counts and edits it; the next minute knows it', async () => {
     const id = await ask();
@@ -180,7 +244,10 @@ describe('when Slack', () => {
     const [button] = buttons();
     standIn().script = [{ status: 429, headers: { 'retry-after': '1' } }];
     expect(await press('U0ALEX', button)).toEqual(done);
-    expect([(await record(id))?.decisions.length, shown().includes('1 of 2 have approved')]).toEqual([1, true]);
+    expect([
+      (await record(id))?.decisions.length,
+      shown().includes('1 of 2 have approved'),
+    ]).toEqual([1, true]);
     standIn().script = [{ status: 429, headers: { 'retry-after': '600' } }];
     expect(await press('U0SAM', button)).toEqual(done);
     expect([(await record(id))?.state, buttons().length]).toEqual(['approved', 2]);
@@ -208,6 +275,10 @@ test('two who answer in the same moment leave the message as it is in the end', 
   const [button] = buttons();
   const told = await Promise.all([press('U0ALEX', button), press('U0SAM', button)]);
   expect([told, (await record(id))?.state]).toEqual([[done, done], 'approved']);
-  expect([buttons(), shown().includes('Approved by alex'), shown().includes('Approved by sam')]).toEqual([[], true, true]);
+  expect([
+    buttons(),
+    shown().includes('Approved by alex'),
+    shown().includes('Approved by sam'),
+  ]).toEqual([[], true, true]);
   expect(gateway.world.handed.length).toBe(1);
 });

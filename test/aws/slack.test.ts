@@ -1,8 +1,8 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { SlackParameter } from '../../aws/slack-settings.ts';
 import { Slack } from '../../aws/slack.ts';
-import type { Plan } from '../../core/failover/plan.ts';
+import { SlackParameter } from '../../aws/slack-settings.ts';
 import { hashOf } from '../../core/canonical.ts';
+import type { Plan } from '../../core/failover/plan.ts';
 import { slack as contract } from '../../functions/contract.ts';
 import { requestApproval } from '../../functions/failover/request-approval.ts';
 import { httpHandlerOf } from '../../functions/frame/http.ts';
@@ -11,9 +11,21 @@ import { startApprovalsApi, type ApprovalsApi } from '../../local/aws/approvals-
 import { systemClock } from '../../runtime/clock.ts';
 import { amber, birch, robin, run, t, v } from '../support/core.ts';
 import { makersOf, never, World } from '../support/deps.ts';
-import { botToken, channel, eventOf, formOf, payloadOf, signingSecret, SlackStandIn, team } from '../support/slack.ts';
+import {
+  botToken,
+  channel,
+  eventOf,
+  formOf,
+  payloadOf,
+  signingSecret,
+  SlackStandIn,
+  team,
+} from '../support/slack.ts';
 
-/** Slack's stand-in, the gateway, the real functions and the real client: from the question to the message's last form. */
+/**
+ * Slack's stand-in, the gateway, the real functions and the real client: from the question to the
+ * message's last form.
+ */
 
 const plan: Plan = {
   validator: v,
@@ -25,7 +37,15 @@ const plan: Plan = {
   holder: amber,
   candidate: birch,
   accepts: ['stopped'],
-  approval: { required: true, quorum: 2, approvers: ['slack/T0BATON/U0ALEX/alex', 'slack/T0BATON/U0SAM/sam', 'slack/T0BATON/U0ROBIN/robin'] },
+  approval: {
+    required: true,
+    quorum: 2,
+    approvers: [
+      'slack/T0BATON/U0ALEX/alex',
+      'slack/T0BATON/U0SAM/sam',
+      'slack/T0BATON/U0ROBIN/robin',
+    ],
+  },
   config: 'c'.repeat(64),
 };
 
@@ -37,27 +57,61 @@ beforeEach(async () => {
   standIn = new SlackStandIn();
   await standIn.start();
   world = new World();
-  const client = { send: async () => ({ Parameter: { Value: JSON.stringify({ signingSecrets: [signingSecret], botToken, team, channel }) } }) };
-  const slackSettings = new SlackParameter({ client: client as never, name: '/baton/slack', clock: systemClock });
-  const real = new Slack({ settings: slackSettings, clock: systemClock, api: `${standIn.url}/api` });
+  const client = {
+    send: async () => ({
+      Parameter: {
+        Value: JSON.stringify({ signingSecrets: [signingSecret], botToken, team, channel }),
+      },
+    }),
+  };
+  const slackSettings = new SlackParameter({
+    client: client as never,
+    name: '/baton/slack',
+    clock: systemClock,
+  });
+  const real = new Slack({
+    settings: slackSettings,
+    clock: systemClock,
+    api: `${standIn.url}/api`,
+  });
   // Slack's own host is the only one that a press may name.
-  const reply: Slack['reply'] = (_, text, signal) => real.reply(`${standIn.url}/actions`, text, signal);
+  const reply: Slack['reply'] = (_, text, signal) =>
+    real.reply(`${standIn.url}/actions`, text, signal);
   const deps = {
     ...world.deps(),
     clock: systemClock,
     slackSettings,
-    slack: { post: real.post.bind(real), update: real.update.bind(real), open: real.open.bind(real), reply },
+    slack: {
+      post: real.post.bind(real),
+      update: real.update.bind(real),
+      open: real.open.bind(real),
+      reply,
+    },
   };
-  const handler = httpHandlerOf({ name: 'Slack', ...contract }, read, slack, makersOf(deps), replyOf);
+  const handler = httpHandlerOf(
+    { name: 'Slack', ...contract },
+    read,
+    slack,
+    makersOf(deps),
+    replyOf,
+  );
   api = await startApprovalsApi({
     region: 'us-east-1',
     clock: systemClock,
     holder: () => undefined,
     invoke: () => Promise.reject(new Error('the other route')),
-    invokeSlack: async (event) => ({ ok: true, payload: await handler(event, { getRemainingTimeInMillis: () => 10_000 }, undefined as never) }),
+    invokeSlack: async (event) => ({
+      ok: true,
+      payload: await handler(event, { getRemainingTimeInMillis: () => 10_000 }, undefined as never),
+    }),
     throttle: { perSecond: 100, burst: 100 },
   });
-  await requestApproval({ purpose: 'approval', plan, planHash: hashOf(plan), seconds: 900, token: 'task-token' }, deps, never, () => 10_000);
+  await requestApproval(
+    { purpose: 'approval', plan, planHash: hashOf(plan), seconds: 900, token: 'task-token' },
+    deps,
+    never,
+    () => 10_000,
+  );
 });
 afterEach(async () => {
   await Promise.all([api.close(), standIn.close()]);
@@ -70,12 +124,16 @@ interface Button {
 const shown = (): string => JSON.stringify([...standIn.messages.values()]);
 /** The buttons that people see now. */
 const buttons = (): readonly Button[] =>
-  ([...standIn.messages.values()][0] as { type: string; elements?: Button[] }[]).flatMap(({ type, elements = [] }) =>
-    type === 'actions' ? elements : [],
+  ([...standIn.messages.values()][0] as { type: string; elements?: Button[] }[]).flatMap(
+    ({ type, elements = [] }) => (type === 'actions' ? elements : []),
   );
 
 /** A press as Slack sends it. */
-const press = async (user: string, button: Button | undefined, of: { method?: string; path?: string; secret?: string } = {}): Promise<number> => {
+const press = async (
+  user: string,
+  button: Button | undefined,
+  of: { method?: string; path?: string; secret?: string } = {},
+): Promise<number> => {
   const ts = [...standIn.messages.keys()][0];
   const body = formOf(
     payloadOf({
@@ -84,11 +142,19 @@ const press = async (user: string, button: Button | undefined, of: { method?: st
       actions: [{ type: 'button', ...button }],
     }),
   );
-  const { headers } = eventOf(body, systemClock.epochMs(), of.secret === undefined ? {} : { secret: of.secret }) as {
+  const { headers } = eventOf(
+    body,
+    systemClock.epochMs(),
+    of.secret === undefined ? {} : { secret: of.secret },
+  ) as {
     headers: Record<string, string>;
   };
   const { method = 'POST', path = '/slack' } = of;
-  const response = await fetch(`${api.url}${path}`, { method, headers, body: method === 'GET' ? null : body });
+  const response = await fetch(`${api.url}${path}`, {
+    method,
+    headers,
+    body: method === 'GET' ? null : body,
+  });
   await response.text();
   return response.status;
 };
@@ -104,8 +170,12 @@ test('two people approve by the buttons they see; the requester and a double pre
   expect(world.handed.map(({ token, answer }) => [token, answer['answer'], answer['by']])).toEqual([
     ['task-token', 'approved', ['slack/T0BATON/U0ALEX/alex', 'slack/T0BATON/U0SAM/sam']],
   ]);
-  expect([buttons(), shown().includes('Approved by alex'), shown().includes('task-token')]).toEqual([[], true, false]);
-  expect(standIn.replies.map((text) => text.slice(0, 47))).toEqual(['Not counted: who asks for it may not approve it']);
+  expect([buttons(), shown().includes('Approved by alex'), shown().includes('task-token')]).toEqual(
+    [[], true, false],
+  );
+  expect(standIn.replies.map((text) => text.slice(0, 47))).toEqual([
+    'Not counted: who asks for it may not approve it',
+  ]);
   expect(await press('U0SAM', approve)).toBe(200);
   expect(standIn.messages.size).toBe(1);
 });
@@ -113,7 +183,9 @@ test('two people approve by the buttons they see; the requester and a double pre
 test('one person denies', async () => {
   const deny = buttons().find((one) => one.action_id === 'baton_deny');
   expect(await press('U0SAM', deny)).toBe(200);
-  expect([world.handed[0]?.answer['answer'], buttons(), shown().includes('Denied by sam')]).toEqual(['denied', [], true]);
+  expect([world.handed[0]?.answer['answer'], buttons(), shown().includes('Denied by sam')]).toEqual(
+    ['denied', [], true],
+  );
 });
 
 test('what was written to deceive stays words', () => {
@@ -135,7 +207,12 @@ describe('past the gateway comes only what is posted to the route, and past the 
   test('without Slack there is no such route', async () => {
     await api.close();
     const none = () => Promise.reject(new Error('nothing is called'));
-    api = await startApprovalsApi({ region: 'us-east-1', clock: systemClock, holder: () => undefined, invoke: none });
+    api = await startApprovalsApi({
+      region: 'us-east-1',
+      clock: systemClock,
+      holder: () => undefined,
+      invoke: none,
+    });
     expect(await press('U0ALEX', buttons()[0])).toBe(404);
   });
 });

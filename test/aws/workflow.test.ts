@@ -14,7 +14,10 @@ import { LambdaPool } from '../../local/lambda/pool.ts';
 import { systemClock } from '../../runtime/clock.ts';
 import { run } from '../support/core.ts';
 
-/** The workflow adapter with the real client, over executions whose tasks run in the Lambda pool's own processes. */
+/**
+ * The workflow adapter with the real client, over executions whose tasks run in the Lambda pool's
+ * own processes.
+ */
 
 const arn = 'arn:aws:states:us-east-1:123456789012:stateMachine:m';
 const bundle = `
@@ -56,11 +59,22 @@ beforeAll(async () => {
   pool = new LambdaPool({
     clock: systemClock,
     logFile: join(dir, 'log'),
-    functions: [{ name: 'work', file: join(dir, 'index.mjs'), exported: 'handler', env: {}, timeoutMs: 1_000 }],
+    functions: [
+      {
+        name: 'work',
+        file: join(dir, 'index.mjs'),
+        exported: 'handler',
+        env: {},
+        timeoutMs: 1_000,
+      },
+    ],
   });
   await pool.start();
   let count = 0;
-  const definition = loadDefinition(JSON.stringify({ QueryLanguage: 'JSONata', StartAt: 'Ask', States: states }), {});
+  const definition = loadDefinition(
+    JSON.stringify({ QueryLanguage: 'JSONata', StartAt: 'Ask', States: states }),
+    {},
+  );
   service = new LocalStates({
     onEnd: (detail) => {
       ends.push(detail);
@@ -76,11 +90,18 @@ beforeAll(async () => {
         return { ok: true, result: {} };
       }
       const result = await pool.invoke('work', (args as { Payload: unknown }).Payload);
-      return result.ok ? { ok: true, result: result.payload } : { ok: false, error: result.errorType, cause: result.errorMessage };
+      return result.ok
+        ? { ok: true, result: result.payload }
+        : { ok: false, error: result.errorType, cause: result.errorMessage };
     },
   });
   server = await startAwsServer([service]);
-  const client = new SFNClient({ region: 'us-east-1', endpoint: server.endpoint, credentials: server.principal('arn:x'), maxAttempts: 1 });
+  const client = new SFNClient({
+    region: 'us-east-1',
+    endpoint: server.endpoint,
+    credentials: server.principal('arn:x'),
+    maxAttempts: 1,
+  });
   workflow = new Workflow({ client, stateMachine: arn });
   tasks = new TaskAnswers(client);
 });
@@ -115,13 +136,23 @@ test('an execution starts once, waits for its answer, runs its function and tell
   await until(async () => !(await workflow.isRunning(run('one'))));
   expect(await workflow.running()).toEqual([]);
   expect(ends).toMatchObject([
-    { executionArn: `${arn.replace(':stateMachine:', ':execution:')}:one`, stateMachineArn: arn, name: 'one', status: 'SUCCEEDED', input: '{"a":1}' },
+    {
+      executionArn: `${arn.replace(':stateMachine:', ':execution:')}:one`,
+      stateMachineArn: arn,
+      name: 'one',
+      status: 'SUCCEEDED',
+      input: '{"a":1}',
+    },
   ]);
   const { startedMs = 0, stoppedMs = 0, ...described } = await workflow.describe(run('one'));
   expect(described).toEqual({ status: 'SUCCEEDED', sentence: 'Done.' });
   expect(stoppedMs).toBeGreaterThanOrEqual(startedMs);
   expect(startedMs).toBeGreaterThan(1_700_000_000_000);
-  expect((await workflow.history(run('one'))).map(({ type, state }) => (state === undefined ? type : `${type}/${state}`))).toEqual([
+  expect(
+    (await workflow.history(run('one'))).map(({ type, state }) =>
+      state === undefined ? type : `${type}/${state}`,
+    ),
+  ).toEqual([
     'ExecutionStarted',
     'TaskStateEntered/Ask',
     'TaskScheduled',
@@ -134,23 +165,38 @@ test('an execution starts once, waits for its answer, runs its function and tell
     'TaskStateExited/Work',
     'ExecutionSucceeded',
   ]);
-  await expect(tasks.sendAnswer(given[0] ?? '', { go: true })).rejects.toMatchObject({ code: 'ApprovalExpired' });
+  await expect(tasks.sendAnswer(given[0] ?? '', { go: true })).rejects.toMatchObject({
+    code: 'ApprovalExpired',
+  });
   expect(await workflow.start({ name: run('one'), input: { a: 1 } })).toBe(false);
 });
 
 describe('a function that', () => {
   test('throws ends the execution by the error’s name', async () => {
     await answered('throws', { do: 'throw' });
-    expect(await workflow.describe(run('throws'))).toMatchObject({ status: 'FAILED', error: 'StaleTerm', cause: 'as asked' });
+    expect(await workflow.describe(run('throws'))).toMatchObject({
+      status: 'FAILED',
+      error: 'StaleTerm',
+      cause: 'as asked',
+    });
   });
   test('hangs is ended at its time-out', async () => {
     await answered('hangs', { do: 'hang' });
-    expect(await workflow.describe(run('hangs'))).toMatchObject({ status: 'FAILED', error: 'Sandbox.Timedout' });
+    expect(await workflow.describe(run('hangs'))).toMatchObject({
+      status: 'FAILED',
+      error: 'Sandbox.Timedout',
+    });
   });
   test('dies is an error, and the next invocation has a process of its own', async () => {
     await answered('dies', { do: 'die' });
-    expect(await workflow.describe(run('dies'))).toMatchObject({ status: 'FAILED', error: 'Runtime.ExitError' });
-    expect(await pool.invoke('work', {})).toMatchObject({ ok: true, payload: { sentence: 'Done.', left: true } });
+    expect(await workflow.describe(run('dies'))).toMatchObject({
+      status: 'FAILED',
+      error: 'Runtime.ExitError',
+    });
+    expect(await pool.invoke('work', {})).toMatchObject({
+      ok: true,
+      payload: { sentence: 'Done.', left: true },
+    });
   });
 });
 

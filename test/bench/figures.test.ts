@@ -14,14 +14,21 @@ test('the range of some values', () => {
 
 test('a percentile is a value that was measured', () => {
   const hundred = Array.from({ length: 100 }, (_, index) => index + 1);
-  expect([percentile(hundred, 0.5), percentile(hundred, 0.99), percentile([7], 0.99), percentile([], 0.5)]).toEqual([51, 100, 7, 0]);
+  expect([
+    percentile(hundred, 0.5),
+    percentile(hundred, 0.99),
+    percentile([7], 0.99),
+    percentile([], 0.5),
+  ]).toEqual([51, 100, 7, 0]);
 });
 
 test('a bench writes between its own markers alone', () => {
   const one = withPart('# Page\n', 'one', 'first');
   expect(one).toBe('# Page\n\n<!-- one -->\n\nfirst\n\n<!-- /one -->\n');
   const both = withPart(one, 'two', 'second');
-  expect(withPart(both, 'one', 'changed\n')).toBe('# Page\n\n<!-- one -->\n\nchanged\n\n<!-- /one -->\n\n<!-- two -->\n\nsecond\n\n<!-- /two -->\n');
+  expect(withPart(both, 'one', 'changed\n')).toBe(
+    '# Page\n\n<!-- one -->\n\nchanged\n\n<!-- /one -->\n\n<!-- two -->\n\nsecond\n\n<!-- /two -->\n',
+  );
 });
 
 test('a plot shows each range on a logarithmic axis, and says why there is none', () => {

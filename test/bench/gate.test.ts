@@ -8,7 +8,13 @@ import { amber, attempt, birch, v } from '../support/core.ts';
 /** The arithmetic of bench/gate. */
 
 test('a round counts what was signed in the time that it took', () => {
-  expect(roundOf([4, 1, 3, 2], 500, { late: 2 })).toEqual({ perSecond: 8, p50Ms: 3, p99Ms: 4, signatures: 4, refused: { late: 2 } });
+  expect(roundOf([4, 1, 3, 2], 500, { late: 2 })).toEqual({
+    perSecond: 8,
+    p50Ms: 3,
+    p99Ms: 4,
+    signatures: 4,
+    refused: { late: 2 },
+  });
   expect(roundOf([], 0)).toEqual({ perSecond: 0, p50Ms: 0, p99Ms: 0, signatures: 0, refused: {} });
 });
 
@@ -40,10 +46,18 @@ test('each key signs one duty after the other, and what is refused is no signatu
 
 test('the arbiter with an assumed latency waits, counts, and gives one duty away once', async () => {
   const slept: number[] = [];
-  const arbiter = assumedArbiter({ sleep: async (lengthMs) => void slept.push(lengthMs) }, durationMs(5));
+  const arbiter = assumedArbiter(
+    { sleep: async (lengthMs) => void slept.push(lengthMs) },
+    durationMs(5),
+  );
   await arbiter.open({ validator: v, attempt: attempt('open'), floor: { kind: 'slot', slot: 1 } });
   const claim = (node: typeof amber, content: string) =>
-    claimOf({ validator: v, node, duty: { kind: 'slot', slot: 2 }, claimed: { content: content.repeat(64), signature: 'QQ==', time: null } });
+    claimOf({
+      validator: v,
+      node,
+      duty: { kind: 'slot', slot: 2 },
+      claimed: { content: content.repeat(64), signature: 'QQ==', time: null },
+    });
   const signal = new AbortController().signal;
   const outcomes = [
     await arbiter.claim(claim(amber, 'a'), signal),

@@ -5,13 +5,22 @@ import { chromium, type Browser, type Page } from 'playwright-core';
 
 /** The browser that pages are tried in, as it is installed on this machine. */
 
-const places = ['/usr/bin/chromium', '/usr/bin/chromium-browser', '/usr/bin/google-chrome', '/usr/bin/google-chrome-stable'];
+const places = [
+  '/usr/bin/chromium',
+  '/usr/bin/chromium-browser',
+  '/usr/bin/google-chrome',
+  '/usr/bin/google-chrome-stable',
+];
 const shots = join(import.meta.dirname, '..', '..', '.cache', 'ci', 'screens');
 
 /** @throws Error when there is none: a page that was not tried is not passed over. */
 export const launch = (): Promise<Browser> => {
   const executablePath = process.env['CHROMIUM'] ?? places.find(existsSync);
-  if (executablePath === undefined) throw new Error('no Chromium here: install it (apt-get install chromium), or name it in CHROMIUM');
+  if (executablePath === undefined) {
+    throw new Error(
+      'no Chromium here: install it (apt-get install chromium), or name it in CHROMIUM',
+    );
+  }
   return chromium.launch({
     executablePath,
     // It opens nothing but loopback: no updates, no services of its maker.
@@ -37,7 +46,9 @@ export const shoot = async (page: Page, name: string): Promise<void> => {
 export const troubleOf = (page: Page): string[] => {
   const found: string[] = [];
   page.on('console', (message) => {
-    if (message.type() === 'error' || message.type() === 'warning') found.push(`console ${message.type()}: ${message.text()}`);
+    if (message.type() === 'error' || message.type() === 'warning') {
+      found.push(`console ${message.type()}: ${message.text()}`);
+    }
   });
   page.on('pageerror', (error) => {
     found.push(`page error: ${error.message}`);

@@ -39,16 +39,31 @@ test('a crash is followed from healthy to SUCCEEDED', async () => {
     await approved.hasCome;
     return true;
   };
-  const options = { chain: 'ticker', scenario: 'crash', guarded: true, keep: false, built: null, clock: systemClock, tell: () => undefined } as const;
-  const drill = runDrill({ ...options, ask, web: { open, healthy: () => healthy.hasCome, stay } }, (how) => {
-    close = how;
-  });
+  const options = {
+    chain: 'ticker',
+    scenario: 'crash',
+    guarded: true,
+    keep: false,
+    built: null,
+    clock: systemClock,
+    tell: () => undefined,
+  } as const;
+  const drill = runDrill(
+    { ...options, ask, web: { open, healthy: () => healthy.hasCome, stay } },
+    (how) => {
+      close = how;
+    },
+  );
   drill.catch(reject);
   await page.goto(await opened);
-  const headline = (words: RegExp) => page.locator('#bt-headline', { hasText: words }).waitFor(limit);
+  const headline = (words: RegExp) =>
+    page.locator('#bt-headline', { hasText: words }).waitFor(limit);
   await headline(/^drill signs\. It could fail over now\. Nothing waits for you\.$/);
   await shoot(page, 'console-drill-healthy');
-  await page.getByRole('region', { name: 'Validators' }).getByRole('link', { name: 'drill', exact: true }).click();
+  await page
+    .getByRole('region', { name: 'Validators' })
+    .getByRole('link', { name: 'drill', exact: true })
+    .click();
   await headline(/^drill is healthy\. amber signs, gate open\./);
   healthy.come();
   await headline(/^drill is failing\./);
@@ -61,14 +76,20 @@ test('a crash is followed from healthy to SUCCEEDED', async () => {
   approved.come();
   await headline(/^It succeeded in/);
   expect(await page.locator('.steps tbody tr').count()).toBeGreaterThan(before);
-  for (const name of ['evidence', 'release', 'first signature']) expect(await page.locator('.sum dt', { hasText: name }).count()).toBe(1);
+  for (const name of ['evidence', 'release', 'first signature']) {
+    expect(await page.locator('.sum dt', { hasText: name }).count()).toBe(1);
+  }
   // Whoever does not see it is told.
-  await expect.poll(() => page.locator('#bt-news').innerText(), { timeout: 20_000 }).toMatch(/^It succeeded in [\d.]+ (s|min \d+ s)\.$/);
+  await expect
+    .poll(() => page.locator('#bt-news').innerText(), { timeout: 20_000 })
+    .toMatch(/^It succeeded in [\d.]+ (s|min \d+ s)\.$/);
   expect(await found).toMatch(/^Nobody signed twice/);
   expect(await barriers(page)).toEqual([]);
   await shoot(page, 'console-drill-succeeded');
   left.come();
-  await page.locator('.stale', { hasText: 'The drill is over: this page stays as it was at its end.' }).waitFor(limit);
+  await page
+    .locator('.stale', { hasText: 'The drill is over: this page stays as it was at its end.' })
+    .waitFor(limit);
   expect((await drill).ok).toBe(true);
   // Whoever goes on to another page leaves the news of this one.
   expect(trouble.filter((one) => !/\/events\?.*ERR_ABORTED/.test(one))).toEqual([]);

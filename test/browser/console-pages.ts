@@ -11,7 +11,10 @@ import { headers, wantedAt } from '../../local/web/server.ts';
 import { eventsOf, nowMs } from '../support/console.ts';
 import { troubleOf } from './chromium.ts';
 
-/** The console over fleets that are made up, under the rules of the real server, with nothing behind it. */
+/**
+ * The console over fleets that are made up, under the rules of the real server, with nothing behind
+ * it.
+ */
 
 const client = readFileSync(join(import.meta.dirname, '..', '..', 'console', 'client.mjs'), 'utf8');
 export const origin = 'http://127.0.0.1:9';
@@ -21,7 +24,9 @@ export const failoverOf = (running: boolean): PageView => ({
   page: 'failover',
   view: failoverView(
     'hub-1.t1.9c2e',
-    running ? { status: 'RUNNING' } : { status: 'SUCCEEDED', sentence: 'birch signs for hub-1 in term 2.' },
+    running
+      ? { status: 'RUNNING' }
+      : { status: 'SUCCEEDED', sentence: 'birch signs for hub-1 in term 2.' },
     eventsOf(running),
     nowMs + 29_000,
   ),
@@ -30,11 +35,22 @@ export const failoverOf = (running: boolean): PageView => ({
 /** The page at an address, of this fleet. */
 export const viewAt = (seen: readonly ValidatorSnapshot[], address: URL): PageView => {
   const wanted = wantedAt(address);
-  if (wanted.page === 'fleet') return { page: 'fleet', view: fleetView(seen, of), asked: wanted.asked };
+  if (wanted.page === 'fleet') {
+    return { page: 'fleet', view: fleetView(seen, of), asked: wanted.asked };
+  }
   if (wanted.page === 'failover') return failoverOf(wanted.execution.endsWith('9c2e'));
   const [found] = seen.filter(({ validator }) => validator === wanted.validator);
-  if (!found)
-    return { page: 'trouble', view: { atMs: nowMs, code: 'ValidatorUnknown', message: `no validator ${wanted.validator}`, next: 'baton status' } };
+  if (!found) {
+    return {
+      page: 'trouble',
+      view: {
+        atMs: nowMs,
+        code: 'ValidatorUnknown',
+        message: `no validator ${wanted.validator}`,
+        next: 'baton status',
+      },
+    };
+  }
   return { page: 'validator', view: validatorView(found, of) };
 };
 
@@ -51,13 +67,20 @@ export const tabOf = async (
   look: Look = {},
 ): Promise<{ page: Page; trouble: string[]; context: BrowserContext }> => {
   const { theme = 'light', width = 1280, script = true } = look;
-  const context = await browser.newContext({ viewport: { width, height: 800 }, colorScheme: theme, javaScriptEnabled: script });
+  const context = await browser.newContext({
+    viewport: { width, height: 800 },
+    colorScheme: theme,
+    javaScriptEnabled: script,
+  });
   const page = await context.newPage();
   const trouble = troubleOf(page);
   await page.route('**/*', (route) => {
     const address = new URL(route.request().url());
     const give = (contentType: string, body: string) =>
-      route.fulfill({ headers: { ...headers, 'content-type': `${contentType}; charset=utf-8` }, body });
+      route.fulfill({
+        headers: { ...headers, 'content-type': `${contentType}; charset=utf-8` },
+        body,
+      });
     if (address.origin !== origin) return route.abort();
     if (address.pathname === '/console.css') return give('text/css', styleSheet());
     if (address.pathname === '/console.js') return give('text/javascript', client);
@@ -67,16 +90,27 @@ export const tabOf = async (
 };
 
 /** What axe finds, of every severity, by rule and place. */
-export const barriers = async (page: Page, rules: Record<string, { enabled: boolean }> = {}): Promise<string[]> => {
+export const barriers = async (
+  page: Page,
+  rules: Record<string, { enabled: boolean }> = {},
+): Promise<string[]> => {
   await page.evaluate(axe.source);
   const { violations } = await page.evaluate(
-    (options) => (globalThis as unknown as { axe: { run: (options: unknown) => Promise<axe.AxeResults> } }).axe.run(options),
+    (options) =>
+      (
+        globalThis as unknown as { axe: { run: (options: unknown) => Promise<axe.AxeResults> } }
+      ).axe.run(options),
     { resultTypes: ['violations'], rules },
   );
   return violations.flatMap(({ id, impact, nodes }) =>
-    nodes.slice(0, 3).map(({ target, failureSummary }) => `${impact} ${id} ${String(target)} ${failureSummary ?? ''}`),
+    nodes
+      .slice(0, 3)
+      .map(
+        ({ target, failureSummary }) => `${impact} ${id} ${String(target)} ${failureSummary ?? ''}`,
+      ),
   );
 };
 
 /** How many pixels the page is wider than its window. */
-export const overflow = (page: Page): Promise<number> => page.evaluate('document.documentElement.scrollWidth - window.innerWidth');
+export const overflow = (page: Page): Promise<number> =>
+  page.evaluate('document.documentElement.scrollWidth - window.innerWidth');

@@ -28,7 +28,9 @@ describe.each(looks)('in $theme at $width px', (look: Look) => {
     ['failover-running', [], '/failover/hub-1.t1.9c2e'],
     ['failover-ended', [], '/failover/hub-1.t1.old'],
     ['trouble', [], '/validator/nobody'],
-    ...['healthy', 'attestation', 'paused', 'unknown', 'broken'].map((state) => [`validator-${state}`, everyState, `/validator/${state}`] as const),
+    ...['healthy', 'attestation', 'paused', 'unknown', 'broken'].map(
+      (state) => [`validator-${state}`, everyState, `/validator/${state}`] as const,
+    ),
   ] as const)('%s is whole', async (what, seen, path) => {
     const { page, trouble, context } = await tabOf(browser, seen, look);
     await page.goto(origin + path);
@@ -63,11 +65,14 @@ describe('what waits, fails and is not known', () => {
     await page.goto(origin);
     const health = (validator: string) =>
       page
-        .locator('table.fleet tbody tr', { has: page.getByRole('link', { name: validator, exact: true }) })
+        .locator('table.fleet tbody tr', {
+          has: page.getByRole('link', { name: validator, exact: true }),
+        })
         .locator('td')
         .nth(1);
-    for (const state of ['healthy', 'suspect', 'failing', 'halted', 'unobservable', 'unknown'])
+    for (const state of ['healthy', 'suspect', 'failing', 'halted', 'unobservable', 'unknown']) {
       expect(await health(state).innerText()).toContain(state);
+    }
     expect(await health('paused').innerText()).toContain('paused');
     await context.close();
   });
@@ -77,14 +82,19 @@ describe('by keyboard', () => {
   test('one comes past the head to what is to be done, and on to a validator', async () => {
     const { page, context } = await tabOf(browser, fleetOf(12));
     await page.goto(origin);
-    const focused = () => page.evaluate('document.activeElement.getAttribute("name") ?? document.activeElement.textContent.trim()');
+    const focused = () =>
+      page.evaluate(
+        'document.activeElement.getAttribute("name") ?? document.activeElement.textContent.trim()',
+      );
     const walk: unknown[] = [];
     for (let step = 0; step < 4; step += 1) {
       await page.keyboard.press('Tab');
       walk.push(await focused());
     }
     expect(walk).toEqual(['To the page', 'hub-10', 'Copy', 'Copy']);
-    expect(await page.evaluate('getComputedStyle(document.activeElement).outlineStyle')).toBe('solid');
+    expect(await page.evaluate('getComputedStyle(document.activeElement).outlineStyle')).toBe(
+      'solid',
+    );
     await page.getByLabel('Find').focus();
     for (const next of ['show', 'sort', 'hub-10']) {
       await page.keyboard.press('Tab');
@@ -92,7 +102,9 @@ describe('by keyboard', () => {
     }
     await page.keyboard.press('Enter');
     await page.waitForURL(`${origin}/validator/hub-10`);
-    expect(await page.getByRole('heading', { level: 1 }).innerText()).toContain('hub-10 is failing.');
+    expect(await page.getByRole('heading', { level: 1 }).innerText()).toContain(
+      'hub-10 is failing.',
+    );
     await page.goBack();
     expect(await page.getByRole('heading', { level: 1 }).innerText()).toContain('2 of 12 sign');
     await context.close();
@@ -123,7 +135,9 @@ describe('the filter', () => {
     await page.getByText('Showing 2 of 1000.').waitFor();
     await page.getByLabel('Show').selectOption('all');
     await page.getByLabel('Sort by').selectOption('name');
-    await expect.poll(() => page.locator(rows).first().locator('th').innerText()).toContain('hub-1\n');
+    await expect
+      .poll(() => page.locator(rows).first().locator('th').innerText())
+      .toContain('hub-1\n');
     expect(trouble).toEqual([]);
     await context.close();
   });
@@ -139,14 +153,19 @@ describe('the filter', () => {
 });
 
 test('hostile words are inert', async () => {
-  const words = '<img src=x onerror="window.hit=1"><script>window.hit=1</script>\'"><svg onload=window.hit=1>\u202e';
+  const words =
+    '<img src=x onerror="window.hit=1"><script>window.hit=1</script>\'"><svg onload=window.hit=1>\u202e';
   const seen = seenOf({
     config: { ...configOf(), chain: { kind: 'cometbft', chainId: words, publicKey: '' } },
     pause: { by: words, reason: words, atMs: nowMs },
     trouble: { broken: words, unseen: false },
   });
   const { page, trouble, context } = await tabOf(browser, [seen]);
-  for (const path of ['/', '/validator/hub-1', `/?find=${encodeURIComponent(words.slice(0, 60))}`]) {
+  for (const path of [
+    '/',
+    '/validator/hub-1',
+    `/?find=${encodeURIComponent(words.slice(0, 60))}`,
+  ]) {
     await page.goto(origin + path);
     expect(await page.evaluate('window.hit')).toBeUndefined();
     expect(await page.locator('main img, main script').count()).toBe(0);
@@ -156,33 +175,48 @@ test('hostile words are inert', async () => {
   await context.close();
 });
 
-test.each(['light', 'dark'] as const)('as a widget in %s it has no barrier and does not leave its place', async (theme) => {
-  const context = await browser.newContext({ viewport: { width: 1280, height: 800 } });
-  const page = await context.newPage();
-  const mode = { kind: 'widget', endpoint: 'arn:aws:lambda:us-east-1:123456789012:function:baton-console', theme } as const;
-  for (const [width, path] of [
-    [588, '/'],
-    [340, '/'],
-    [900, '/validator/hub-10'],
-    [588, '/failover/hub-1.t1.9c2e'],
-  ] as const) {
-    const inside = widget(viewAt(fleetOf(12), new URL(origin + path)), mode);
-    await page.setContent(
-      `<!doctype html><html lang="en"><title>Dashboard</title><body><div id="w" style="width:${width}px;overflow:auto">${inside}</div></body></html>`,
-    );
-    expect(await page.evaluate('document.getElementById("w").scrollWidth - document.getElementById("w").clientWidth')).toBe(0);
-    expect(await barriers(page)).toEqual([]);
-  }
-  await shoot(page, `console-widget-${theme}`);
-  await context.close();
-});
+test.each(['light', 'dark'] as const)(
+  'as a widget in %s it has no barrier and does not leave its place',
+  async (theme) => {
+    const context = await browser.newContext({ viewport: { width: 1280, height: 800 } });
+    const page = await context.newPage();
+    const mode = {
+      kind: 'widget',
+      endpoint: 'arn:aws:lambda:us-east-1:123456789012:function:baton-console',
+      theme,
+    } as const;
+    for (const [width, path] of [
+      [588, '/'],
+      [340, '/'],
+      [900, '/validator/hub-10'],
+      [588, '/failover/hub-1.t1.9c2e'],
+    ] as const) {
+      const inside = widget(viewAt(fleetOf(12), new URL(origin + path)), mode);
+      await page.setContent(
+        `<!doctype html><html lang="en"><title>Dashboard</title><body><div id="w" style="width:${width}px;overflow:auto">${inside}</div></body></html>`,
+      );
+      expect(
+        await page.evaluate(
+          'document.getElementById("w").scrollWidth - document.getElementById("w").clientWidth',
+        ),
+      ).toBe(0);
+      expect(await barriers(page)).toEqual([]);
+    }
+    await shoot(page, `console-widget-${theme}`);
+    await context.close();
+  },
+);
 
 test('what looks for barriers and for width finds them', async () => {
   const page = await browser.newPage({ viewport: { width: 360, height: 700 } });
-  await page.setContent('<!doctype html><title>x</title><main style="width:500px;color:#999;background:#fff"><img src="data:,">grey</main>');
+  await page.setContent(
+    '<!doctype html><title>x</title><main style="width:500px;color:#999;background:#fff"><img src="data:,">grey</main>',
+  );
   expect(await overflow(page)).toBeGreaterThan(100);
   const found = (await barriers(page)).map((one) => one.split(' ')[1]);
-  for (const rule of ['image-alt', 'html-has-lang', 'color-contrast']) expect(found).toContain(rule);
+  for (const rule of ['image-alt', 'html-has-lang', 'color-contrast']) {
+    expect(found).toContain(rule);
+  }
   await page.close();
 });
 

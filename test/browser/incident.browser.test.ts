@@ -6,8 +6,8 @@ import { barriersIn } from './axe.ts';
 import { launch, shoot, troubleOf } from './chromium.ts';
 
 /**
- * A whole incident, answered by people at the page and by nobody else: the active hangs and nothing reaches it. It is approved, then attested,
- * and the standby signs.
+ * A whole incident, answered by people at the page and by nobody else: the active hangs and nothing
+ * reaches it. It is approved, then attested, and the standby signs.
  */
 
 let browser: Browser;
@@ -43,15 +43,21 @@ const startDrill = () => {
     },
   );
   // A drill that fails early must not leave the test waiting for its page.
-  const url = Promise.race([page.promise, result.then(() => Promise.reject(new Error('the drill has ended without a page')))]);
+  const url = Promise.race([
+    page.promise,
+    result.then(() => Promise.reject(new Error('the drill has ended without a page'))),
+  ]);
   return { url, result, told, over: () => over.resolve() };
 };
 
-const be = (page: Page, name: string): Promise<unknown> => page.getByLabel('You are').selectOption({ value: `U0${name.toUpperCase()}` });
+const be = (page: Page, name: string): Promise<unknown> =>
+  page.getByLabel('You are').selectOption({ value: `U0${name.toUpperCase()}` });
 const dialog = (page: Page): Locator => page.getByRole('dialog');
 /** In the channel or in a thread: the one whose own heading it is. */
-const messageWith = (page: Page, heading: string): Locator => page.locator(`li.message:has(> h2:text-is("${heading}"), > h3:text-is("${heading}"))`);
-const buttonsOf = (message: Locator): Locator => message.locator('> [role=group]').getByRole('button');
+const messageWith = (page: Page, heading: string): Locator =>
+  page.locator(`li.message:has(> h2:text-is("${heading}"), > h3:text-is("${heading}"))`);
+const buttonsOf = (message: Locator): Locator =>
+  message.locator('> [role=group]').getByRole('button');
 
 const press = async (page: Page, message: Locator, name: string): Promise<void> => {
   await buttonsOf(message).filter({ hasText: name }).click();
@@ -67,7 +73,11 @@ const notCounted = async (page: Page, why: string, times = 1): Promise<void> => 
 };
 
 /** Opens the dialog of the attestation and sends it. */
-const attest = async (page: Page, message: Locator, of: { readonly statement: string; readonly node: string }): Promise<void> => {
+const attest = async (
+  page: Page,
+  message: Locator,
+  of: { readonly statement: string; readonly node: string },
+): Promise<void> => {
   await buttonsOf(message).filter({ hasText: 'Attest' }).click();
   await dialog(page).getByRole('heading', { name: 'Attest', exact: true }).waitFor();
   await dialog(page).getByLabel('What did you do?').fill(of.statement);
@@ -86,7 +96,9 @@ test('from the alert to the summary', async () => {
   const asked = messageWith(page, 'Approve or deny: drill');
   await asked.waitFor({ timeout: 90_000 });
   await shoot(page, 'incident-1-asked');
-  expect(await asked.textContent()).toContain('then let birch (i-0b0b000000000002) sign for drill. Reason: amber hangs, and nothing reaches it');
+  expect(await asked.textContent()).toContain(
+    'then let birch (i-0b0b000000000002) sign for drill. Reason: amber hangs, and nothing reaches it',
+  );
   expect(await barriersIn(page)).toEqual([]);
 
   await be(page, 'robin');
@@ -131,13 +143,21 @@ test('from the alert to the summary', async () => {
   await shoot(page, 'incident-7-strangers');
 
   await be(page, 'sam');
-  await attest(page, attestation, { statement: 'I have pulled the plug of amber, and seen it dark.', node: 'ambe' });
-  await dialog(page).getByText('This is about the node amber, i-0a11ce0000000001. Type exactly that name.').waitFor();
-  expect(await dialog(page).getByLabel('Type the name of the node').getAttribute('aria-invalid')).toBe('true');
+  await attest(page, attestation, {
+    statement: 'I have pulled the plug of amber, and seen it dark.',
+    node: 'ambe',
+  });
+  await dialog(page)
+    .getByText('This is about the node amber, i-0a11ce0000000001. Type exactly that name.')
+    .waitFor();
+  expect(
+    await dialog(page).getByLabel('Type the name of the node').getAttribute('aria-invalid'),
+  ).toBe('true');
   expect(await barriersIn(page)).toEqual([]);
   await shoot(page, 'incident-8-wrong-name');
   await dialog(page).getByLabel('Type the name of the node').fill('amber');
-  // The chain must have gone on without amber for some seconds: until then the dialog stays, with its words.
+  // The chain must have gone on without amber for some seconds: until then the dialog stays, with
+  // its words.
   const send = async (): Promise<number> => {
     const button = dialog(page).getByRole('button', { name: 'Attest' });
     if ((await button.count()) > 0) await button.click({ timeout: 1_000 }).catch(() => undefined);
@@ -151,7 +171,9 @@ test('from the alert to the summary', async () => {
 
   const summary = messageWith(page, 'drill: failed over');
   await summary.waitFor({ timeout: 90_000 });
-  expect(await summary.textContent()).toMatch(/Who signs now .*i-0b0b000000000002 signs for drill in term 2\..*What proved the fence attested/s);
+  expect(await summary.textContent()).toMatch(
+    /Who signs now .*i-0b0b000000000002 signs for drill in term 2\..*What proved the fence attested/s,
+  );
   await shoot(page, 'incident-10-summary');
   expect(await barriersIn(page)).toEqual([]);
   // Only these two were asked for anything, and nothing waits any more.
@@ -159,5 +181,10 @@ test('from the alert to the summary', async () => {
   expect(trouble).toEqual([]);
   await page.close();
   drill.over();
-  expect(await drill.result).toMatchObject({ ok: true, end: 'SUCCEEDED', signedTwice: false, called: 0 });
+  expect(await drill.result).toMatchObject({
+    ok: true,
+    end: 'SUCCEEDED',
+    signedTwice: false,
+    called: 0,
+  });
 }, 240_000);

@@ -49,7 +49,12 @@ export abstract class ChainBench {
     const done = this.done();
     const last = done.findLast(({ node }) => node === from)?.at ?? 0;
     const first = done.find(({ node, at }) => node === to && at > last)?.at ?? Number.NaN;
-    return { conflicts: this.conflicts(), gap: first - last - 1, first, newHolder: done.at(-1)?.node ?? '' };
+    return {
+      conflicts: this.conflicts(),
+      gap: first - last - 1,
+      first,
+      newHolder: done.at(-1)?.node ?? '',
+    };
   }
 
   async close(): Promise<void> {
@@ -65,7 +70,10 @@ interface Stand {
   stop(): Promise<void>;
 }
 
-/** systemd's view of a stand-in. One that starts anew has another port, which its configuration then follows. */
+/**
+ * systemd's view of a stand-in. One that starts anew has another port, which its configuration then
+ * follows.
+ */
 export const unitsOf = (unit: string, stand: Stand, node: { rpc: string }): NodeUnits =>
   new NodeUnits(unit, {
     get up() {

@@ -1,6 +1,6 @@
-import { atOf } from '../../chains/round-cache.ts';
 import type { Before, ChainProbe, ProbeReading } from '../../chains/probe.ts';
 import { registry } from '../../chains/registry.ts';
+import { atOf } from '../../chains/round-cache.ts';
 import type { ChainConfig, ValidatorConfig } from '../../core/config/config.ts';
 import { durationMs, elapsedMs } from '../../core/safety/time.ts';
 import type { Observation } from '../../core/watch/verdict.ts';
@@ -19,7 +19,10 @@ export interface SwitchFacts {
   readonly first: number;
 }
 
-/** What the probe told from outside: of the holder that works, of one that is dead, and of the one after it. */
+/**
+ * What the probe told from outside: of the holder that works, of one that is dead, and of the one
+ * after it.
+ */
 export interface Probed {
   readonly healthy: Observation;
   readonly down: Observation;
@@ -43,8 +46,13 @@ export interface ChainFacts {
 const lookEveryMs = durationMs(50);
 const longestMs = 15_000;
 
-/** Looks from outside, again and again with what it remembers, until it tells what is waited for. @returns what it told last. */
-export const proberOf = (chain: ChainConfig): ((url: string, wanted: Observation) => Promise<Observation>) => {
+/**
+ * Looks from outside, again and again with what it remembers, until it tells what is waited for.
+ * @returns what it told last.
+ */
+export const proberOf = (
+  chain: ChainConfig,
+): ((url: string, wanted: Observation) => Promise<Observation>) => {
   const probe = registry[chain.kind]?.probe as ChainProbe;
   const config: ValidatorConfig = { ...configOf(), chain };
   let before: Before | null = null;
@@ -52,11 +60,17 @@ export const proberOf = (chain: ChainConfig): ((url: string, wanted: Observation
   return async (url, wanted) => {
     const startedMs = systemClock.steadyMs();
     for (;;) {
-      const look: ProbeReading = await probe.look(config, atOf(url, systemClock.timeout(durationMs(2_000))), before);
+      const look: ProbeReading = await probe.look(
+        config,
+        atOf(url, systemClock.timeout(durationMs(2_000))),
+        before,
+      );
       const nowMs = systemClock.steadyMs();
       before = { memory: look.memory, agoMs: elapsedMs(lookedMs, nowMs) };
       lookedMs = nowMs;
-      if (look.result.observation === wanted || elapsedMs(startedMs, nowMs) > longestMs) return look.result.observation;
+      if (look.result.observation === wanted || elapsedMs(startedMs, nowMs) > longestMs) {
+        return look.result.observation;
+      }
       await systemClock.sleep(lookEveryMs);
     }
   };
@@ -65,5 +79,12 @@ export const proberOf = (chain: ChainConfig): ((url: string, wanted: Observation
 /** When a planned move begins best, as this node tells it: within ten minutes. */
 export const quietIn = async (chain: ChainConfig, url: string): Promise<number | null> => {
   const probe = registry[chain.kind]?.probe as ChainProbe;
-  return (await probe.quietIn?.({ ...configOf(), chain }, url, durationMs(600_000), systemClock.timeout(durationMs(2_000)))) ?? null;
+  return (
+    (await probe.quietIn?.(
+      { ...configOf(), chain },
+      url,
+      durationMs(600_000),
+      systemClock.timeout(durationMs(2_000)),
+    )) ?? null
+  );
 };

@@ -20,7 +20,11 @@ const low = { kind: 'slot', slot: 0 } as const;
 test('planned switch, crash and negative control', async () => {
   const { planned, crash, negative } = await nearFacts();
   expect(planned).toMatchObject({ conflicts: 0, newHolder: 'birch' });
-  expect(crash).toMatchObject({ conflicts: 0, newHolder: 'birch', probe: { healthy: 'signing', down: 'failing', after: 'signing' } });
+  expect(crash).toMatchObject({
+    conflicts: 0,
+    newHolder: 'birch',
+    probe: { healthy: 'signing', down: 'failing', after: 'signing' },
+  });
   expect(crash.first).toBeGreaterThan(crash.floor);
   expect(negative.conflicts).toBeGreaterThan(0);
 });
@@ -33,7 +37,11 @@ describe('activation', () => {
     await driver.activate({ key: made.key(), floor: low }, made.never);
     expect(statSync(join(keyDir, 'validator_key.json')).mode & 0o777).toBe(0o400);
     expect(await driver.health(true, made.never)).toMatchObject({ synced: true, distress: null });
-    expect([units.starts, await driver.watermark(), driver.lostWatermark()]).toEqual([0, null, false]);
+    expect([units.starts, await driver.watermark(), driver.lostWatermark()]).toEqual([
+      0,
+      null,
+      false,
+    ]);
   });
   test('a neard that overlooks SIGHUP is started anew', { timeout: 60_000 }, async () => {
     const { driver, stand, units } = await made.side('amber');
@@ -50,8 +58,16 @@ describe('activation', () => {
   });
   const key = (of: object): Buffer => Buffer.from(JSON.stringify({ ...made.chain.key, ...of }));
   test.each<[string, () => Buffer, string]>([
-    ['of another account', () => key({ account_id: 'birch.poolv1.near' }), 'KeyInvalid: the key is of birch.poolv1.near'],
-    ['of another key', () => key({ public_key: 'ed25519:9BQxKLV1Yrd6gSwwPzGZ2oSmwJmPRcTvTKMMB9XVLDhs' }), 'KeyInvalid: the key is of amber'],
+    [
+      'of another account',
+      () => key({ account_id: 'birch.poolv1.near' }),
+      'KeyInvalid: the key is of birch.poolv1.near',
+    ],
+    [
+      'of another key',
+      () => key({ public_key: 'ed25519:9BQxKLV1Yrd6gSwwPzGZ2oSmwJmPRcTvTKMMB9XVLDhs' }),
+      'KeyInvalid: the key is of amber',
+    ],
     ['that is none', () => Buffer.from('{}'), 'no validator_key.json'],
     ['that is no JSON', () => Buffer.from('x'), 'not JSON'],
   ])('a key %s is not put in place', async (_, bad, message) => {
@@ -69,7 +85,9 @@ describe('activation', () => {
   });
   test('a neard that looks for its key elsewhere is refused', async () => {
     const { driver, keyDir } = await made.side('amber', { keyFile: 'validator_key.json' });
-    await expect(driver.activate({ key: made.key(), floor: low }, made.never)).rejects.toThrow('GuardRefused: validator_key_file in config.json');
+    await expect(driver.activate({ key: made.key(), floor: low }, made.never)).rejects.toThrow(
+      'GuardRefused: validator_key_file in config.json',
+    );
     expect(readdirSync(keyDir)).toEqual([]);
   });
 });
@@ -79,19 +97,30 @@ describe('demotion', () => {
     const { driver, stand, units, keyDir } = await made.side('amber');
     await driver.activate({ key: made.key(), floor: low }, made.never);
     await driver.demote(made.never);
-    expect([stand.up, stand.signer, units.starts, readdirSync(keyDir)]).toEqual([true, null, 0, []]);
+    expect([stand.up, stand.signer, units.starts, readdirSync(keyDir)]).toEqual([
+      true,
+      null,
+      0,
+      [],
+    ]);
     expect(await driver.health(false, made.never)).toMatchObject({ distress: null });
   });
-  test.each(['sticky', 'deaf'] as const)('a neard that stays a validator (%s) is restarted without its key: nearcore#11995', async (how) => {
-    const { driver, stand, units } = await made.side('amber', { stopMs: 1_500 });
-    await driver.activate({ key: made.key(), floor: low }, made.never);
-    await made.more('amber', 2);
-    stand[how] = true;
-    await driver.demote(made.never);
-    expect([stand.up, stand.signer, units.starts]).toEqual([true, null, 1]);
-  });
+  test.each(['sticky', 'deaf'] as const)(
+    'a neard that stays a validator (%s) is restarted without its key: nearcore#11995',
+    async (how) => {
+      const { driver, stand, units } = await made.side('amber', { stopMs: 1_500 });
+      await driver.activate({ key: made.key(), floor: low }, made.never);
+      await made.more('amber', 2);
+      stand[how] = true;
+      await driver.demote(made.never);
+      expect([stand.up, stand.signer, units.starts]).toEqual([true, null, 1]);
+    },
+  );
   test('one with a key of its own stays down: a restart would make it a validator again', async () => {
-    const { driver, stand, units } = await made.side('amber', { stopMs: 1_500, keyFile: 'validator_key.json' });
+    const { driver, stand, units } = await made.side('amber', {
+      stopMs: 1_500,
+      keyFile: 'validator_key.json',
+    });
     writeFileSync(join(stand.home, 'validator_key.json'), made.key());
     await stand.hangUp();
     expect((await driver.health(false, made.never)).distress).toContain('ValidatorUnasked');
@@ -108,7 +137,10 @@ describe('demotion', () => {
     const { driver, stand } = await made.side('amber');
     await driver.activate({ key: made.key(), floor: low }, made.never);
     stand.signer = null;
-    expect(await driver.health(true, made.never)).toMatchObject({ stalled: true, distress: expect.stringContaining('ValidatorLost') as unknown });
+    expect(await driver.health(true, made.never)).toMatchObject({
+      stalled: true,
+      distress: expect.stringContaining('ValidatorLost') as unknown,
+    });
     await stand.stop();
     expect((await driver.health(true, made.never)).distress).toContain('ValidatorDown');
     await driver.demote(made.never);
@@ -148,8 +180,13 @@ describe('planned work', () => {
       [height + 20, height + 90],
       [height + 60, height + 300],
     ];
-    expect(await driver.restartQuietly(made.never)).toContain(`neard ends itself at height ${height + 60} (head `);
-    expect(stand.config).toMatchObject({ expected_shutdown: height + 60, genesis_file: 'genesis.json' });
+    expect(await driver.restartQuietly(made.never)).toContain(
+      `neard ends itself at height ${height + 60} (head `,
+    );
+    expect(stand.config).toMatchObject({
+      expected_shutdown: height + 60,
+      genesis_file: 'genesis.json',
+    });
     await made.until(() => !stand.up);
     expect(made.chain.height).toBeGreaterThanOrEqual(height + 60);
     await made.until(() => stand.up && stand.signer !== null);
@@ -162,7 +199,9 @@ describe('planned work', () => {
   test('none that is long enough changes nothing; what was asked for is taken back', async () => {
     const { driver, stand } = await made.side('amber');
     made.chain.windows = [[made.chain.height + 500, made.chain.height + 505]];
-    await expect(driver.restartQuietly(made.never)).rejects.toThrow('the longest window of this epoch has 5 blocks, 200 are needed');
+    await expect(driver.restartQuietly(made.never)).rejects.toThrow(
+      'the longest window of this epoch has 5 blocks, 200 are needed',
+    );
     expect(stand.config.expected_shutdown).toBe(null);
     made.chain.windows = [[made.chain.height + 5_000, made.chain.height + 5_500]];
     await driver.restartQuietly(made.never);

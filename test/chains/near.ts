@@ -37,7 +37,11 @@ export class NearBench extends ChainBench {
 
   async side(name: string, of: { stopMs?: number; keyFile?: string } = {}): Promise<NearSide> {
     const [home, keyDir] = [join(this.root, name), join(this.root, name, 'run')];
-    const stand = this.chain.node({ name, home, keyFile: of.keyFile ?? join(keyDir, 'validator_key.json') });
+    const stand = this.chain.node({
+      name,
+      home,
+      keyFile: of.keyFile ?? join(keyDir, 'validator_key.json'),
+    });
     await stand.start();
     const node: { -readonly [K in keyof NearNode]: NearNode[K] } = {
       kind: 'near',
@@ -82,7 +86,9 @@ export class NearBench extends ChainBench {
   }
 }
 
-const bench = async <T>(act: (bench: NearBench, amber: NearSide, birch: NearSide) => Promise<T>): Promise<T> => {
+const bench = async <T>(
+  act: (bench: NearBench, amber: NearSide, birch: NearSide) => Promise<T>,
+): Promise<T> => {
   const made = new NearBench();
   try {
     const [amber, birch] = [await made.side('amber'), await made.side('birch')];

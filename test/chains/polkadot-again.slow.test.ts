@@ -1,19 +1,21 @@
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import type { Ask } from '../../chains/rpc.ts';
-import { callRpc } from '../../chains/rpc.ts';
 import type { PolkadotNode } from '../../chains/polkadot/config.ts';
 import { PolkadotDriver } from '../../chains/polkadot/driver.ts';
+import type { Ask } from '../../chains/rpc.ts';
+import { callRpc } from '../../chains/rpc.ts';
 import { durationMs, steadyMs, type Clock } from '../../core/safety/time.ts';
+import type { PolkadotNodeStandIn } from '../../local/chains/polkadot/server.ts';
+import { sessionKeysOf } from '../../local/chains/polkadot/server.ts';
+import type { NodeUnits } from '../../local/chains/units.ts';
 import { systemClock } from '../../runtime/clock.ts';
 import { runCommand } from '../../runtime/commands.ts';
 import { unitsOf } from './bench.ts';
 import { PolkadotBench } from './polkadot.ts';
-import type { PolkadotNodeStandIn } from '../../local/chains/polkadot/server.ts';
-import { sessionKeysOf } from '../../local/chains/polkadot/server.ts';
-import type { NodeUnits } from '../../local/chains/units.ts';
 
-/** A machine loses its power and comes back in the same term; and one whose guard was never opened. */
+/**
+ * A machine loses its power and comes back in the same term; and one whose guard was never opened.
+ */
 
 let made: PolkadotBench;
 beforeEach(() => {
@@ -40,7 +42,8 @@ interface Life {
 
 /** Finality stands still while this is set. */
 let frozen: string | null = null;
-const ask: Ask = async (url, call, signal) => (call.method === 'chain_getFinalizedHead' && frozen !== null ? frozen : callRpc(url, call, signal));
+const ask: Ask = async (url, call, signal) =>
+  call.method === 'chain_getFinalizedHead' && frozen !== null ? frozen : callRpc(url, call, signal);
 const freeze = async (url: string): Promise<void> => {
   frozen = String(await callRpc(url, { method: 'chain_getFinalizedHead', params: [] }, made.never));
 };
@@ -51,7 +54,13 @@ beforeEach(() => {
 /** A new guard on this machine, whose node is down; what lay in memory is gone. */
 const boot = (
   mode: PolkadotNode['mode'],
-  of: { name?: string; witness?: string; clock?: Clock; execStart?: string; stand?: PolkadotNodeStandIn } = {},
+  of: {
+    name?: string;
+    witness?: string;
+    clock?: Clock;
+    execStart?: string;
+    stand?: PolkadotNodeStandIn;
+  } = {},
 ): Life => {
   const { name = 'amber' } = of;
   const keyDir = join(made.root, name, 'run');
@@ -131,8 +140,12 @@ describe('a node that voted in this term before its power went', () => {
     const { driver, stand, units } = boot('insert-key', { clock: fast });
     await units.start('polkadot.service');
     await freeze(stand.url);
-    for (const tries of [1, 2, 3])
-      await expect(driver.activate({ key: made.key(), floor, again: true }, made.never), String(tries)).rejects.toThrow('finality has not passed');
+    for (const tries of [1, 2, 3]) {
+      await expect(
+        driver.activate({ key: made.key(), floor, again: true }, made.never),
+        String(tries),
+      ).rejects.toThrow('finality has not passed');
+    }
     expect(stand.keys.size).toBe(0);
     // A term that begins has the floor of its lease alone.
     frozen = null;
@@ -143,7 +156,9 @@ describe('a node that voted in this term before its power went', () => {
     const { driver, stand, units } = boot('distinct-keys', { clock: fast, witness: url });
     await driver.demote(made.never);
     await freeze(url);
-    await expect(driver.activate({ key: made.key(), floor, again: true }, made.never)).rejects.toThrow('finality has not passed');
+    await expect(
+      driver.activate({ key: made.key(), floor, again: true }, made.never),
+    ).rejects.toThrow('finality has not passed');
     expect([stand.up, units.starts]).toEqual([false, 0]);
     frozen = null;
     await driver.activate({ key: made.key(), floor, again: true }, made.never);
@@ -152,7 +167,9 @@ describe('a node that voted in this term before its power went', () => {
   test('without a witness it rests for two minutes', async () => {
     const { driver, stand, units } = boot('distinct-keys', { clock: fast });
     await driver.demote(made.never);
-    await expect(driver.activate({ key: made.key(), floor, again: true }, made.never)).rejects.toThrow('rests for');
+    await expect(
+      driver.activate({ key: made.key(), floor, again: true }, made.never),
+    ).rejects.toThrow('rests for');
     expect([stand.up, units.starts]).toEqual([false, 0]);
     await systemClock.sleep(durationMs(1_200));
     await driver.activate({ key: made.key(), floor, again: true }, made.never);
@@ -174,17 +191,23 @@ describe('a node that is down when its guard starts, and whose guard was never o
     await keptFor(life, 2_500);
     expect(life.units.starts).toBe(0);
   });
-  test.each(['by what it saw before the reboot', 'by a witness'])('comes up as a standby when the chain names its keys nowhere, %s', async (how) => {
-    const before = boot('distinct-keys', { name: 'birch' });
-    if (how !== 'by a witness') {
-      await before.units.start('polkadot.service');
-      await before.driver.demote(made.never);
-      expect(before.stand.up).toBe(true);
-      await before.stand.stop();
-    }
-    const life = boot('distinct-keys', { name: 'birch', ...(how === 'by a witness' ? { witness: await witness() } : {}) });
-    await life.driver.demote(made.never);
-    await keptFor(life, 1_500);
-    expect(life.stand.up).toBe(true);
-  });
+  test.each(['by what it saw before the reboot', 'by a witness'])(
+    'comes up as a standby when the chain names its keys nowhere, %s',
+    async (how) => {
+      const before = boot('distinct-keys', { name: 'birch' });
+      if (how !== 'by a witness') {
+        await before.units.start('polkadot.service');
+        await before.driver.demote(made.never);
+        expect(before.stand.up).toBe(true);
+        await before.stand.stop();
+      }
+      const life = boot('distinct-keys', {
+        name: 'birch',
+        ...(how === 'by a witness' ? { witness: await witness() } : {}),
+      });
+      await life.driver.demote(made.never);
+      await keptFor(life, 1_500);
+      expect(life.stand.up).toBe(true);
+    },
+  );
 });

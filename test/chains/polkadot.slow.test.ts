@@ -23,7 +23,11 @@ const nothing = Buffer.from('{}');
 test('planned switch, crash and negative control', async () => {
   const { planned, crash, negative } = await polkadotFacts();
   expect(planned).toMatchObject({ conflicts: 0, newHolder: 'birch', gap: 3 });
-  expect(crash).toMatchObject({ conflicts: 0, newHolder: 'birch', probe: { healthy: 'signing', down: 'failing', after: 'signing' } });
+  expect(crash).toMatchObject({
+    conflicts: 0,
+    newHolder: 'birch',
+    probe: { healthy: 'signing', down: 'failing', after: 'signing' },
+  });
   expect(crash.first).toBeGreaterThan(crash.floor);
   expect(negative.conflicts).toBeGreaterThan(0);
 });
@@ -48,7 +52,9 @@ describe('distinct keys', () => {
       synced: false,
       distress: expect.stringContaining('SessionKeysMissing') as unknown,
     });
-    await expect(driver.activate({ key: nothing, floor: low }, made.never)).rejects.toThrow('SessionKeysMissing');
+    await expect(driver.activate({ key: nothing, floor: low }, made.never)).rejects.toThrow(
+      'SessionKeysMissing',
+    );
   });
   test.each([
     ['that syncs', { syncing: true }, 'the node is syncing'],
@@ -56,7 +62,9 @@ describe('distinct keys', () => {
   ])('a node %s is not activated', async (_, change, message) => {
     const { driver, stand } = await made.side('amber');
     Object.assign(stand, change);
-    await expect(driver.activate({ key: nothing, floor: low }, made.never)).rejects.toThrow(message);
+    await expect(driver.activate({ key: nothing, floor: low }, made.never)).rejects.toThrow(
+      message,
+    );
   });
   test('a node that the chain names is stopped; one that it names nowhere stays up', async () => {
     const [amber, birch] = [await made.side('amber'), await made.side('birch')];
@@ -67,11 +75,16 @@ describe('distinct keys', () => {
     await amber.driver.demote(made.never);
   });
   test('keys that are set but do not count yet, or still count, keep a node from being spared', async () => {
-    const [amber, birch] = [await made.side('amber', { stopMs: 1_000 }), await made.side('birch', { stopMs: 1_000 })];
+    const [amber, birch] = [
+      await made.side('amber', { stopMs: 1_000 }),
+      await made.side('birch', { stopMs: 1_000 }),
+    ];
     made.chain.setKeys(birch.keys);
     await birch.driver.demote(made.never);
     expect(birch.stand.up).toBe(false);
-    await made.until(() => made.chain.queued === birch.keys.all && made.chain.current === amber.keys.all);
+    await made.until(
+      () => made.chain.queued === birch.keys.all && made.chain.current === amber.keys.all,
+    );
     await amber.driver.demote(made.never);
     expect(amber.stand.up).toBe(false);
   });
@@ -117,19 +130,36 @@ describe('insert-key', () => {
     expect(readdirSync(keyDir)).toHaveLength(2);
     expect(await driver.health(true, made.never)).toMatchObject({ synced: true, distress: null });
     await driver.demote(made.never);
-    expect([stand.up, stand.keys.size, readdirSync(keyDir), units.starts]).toEqual([true, 0, [], 1]);
+    expect([stand.up, stand.keys.size, readdirSync(keyDir), units.starts]).toEqual([
+      true,
+      0,
+      [],
+      1,
+    ]);
     await driver.demote(made.never);
     expect(units.starts).toBe(1);
   });
-  const key = (change: (keys: { type: string; suri: string; public: string }[]) => unknown): Buffer => {
-    const { keys } = JSON.parse(made.key().toString()) as { keys: { type: string; suri: string; public: string }[] };
+  const key = (
+    change: (keys: { type: string; suri: string; public: string }[]) => unknown,
+  ): Buffer => {
+    const { keys } = JSON.parse(made.key().toString()) as {
+      keys: { type: string; suri: string; public: string }[];
+    };
     return Buffer.from(JSON.stringify({ keys: change(keys) }));
   };
   test.each<[string, () => Buffer, string]>([
     ['that is no JSON', () => Buffer.from('x'), 'not JSON'],
     ['that is no list', () => nothing, 'no list of type, suri and public'],
-    ['with a key too few', () => key((keys) => keys.slice(1)), 'are not the session keys of this validator'],
-    ['of another validator', () => key(([one]) => [one, { type: 'babe', suri: '//x', public: `0x${'ab'.repeat(32)}` }]), 'are not the session keys'],
+    [
+      'with a key too few',
+      () => key((keys) => keys.slice(1)),
+      'are not the session keys of this validator',
+    ],
+    [
+      'of another validator',
+      () => key(([one]) => [one, { type: 'babe', suri: '//x', public: `0x${'ab'.repeat(32)}` }]),
+      'are not the session keys',
+    ],
   ])('a key %s is not inserted', async (_, bad, message) => {
     const { driver, keyDir } = await made.side('amber', { mode });
     await expect(driver.activate({ key: bad(), floor: low }, made.never)).rejects.toThrow(message);
@@ -137,19 +167,26 @@ describe('insert-key', () => {
   });
   test('a node with its keystore elsewhere is refused, and so is one that takes the keys elsewhere', async () => {
     const amber = await made.side('amber', { mode, execStart: 'polkadot --validator' });
-    await expect(amber.driver.activate({ key: made.key(), floor: low }, made.never)).rejects.toThrow(
-      'GuardRefused: polkadot.service must start the node with',
-    );
+    await expect(
+      amber.driver.activate({ key: made.key(), floor: low }, made.never),
+    ).rejects.toThrow('GuardRefused: polkadot.service must start the node with');
     const birch = await made.side('birch', { mode, keystore: join(made.root, 'elsewhere') });
-    await expect(birch.driver.activate({ key: made.key(), floor: low }, made.never)).rejects.toThrow('the keys did not go to');
+    await expect(
+      birch.driver.activate({ key: made.key(), floor: low }, made.never),
+    ).rejects.toThrow('the keys did not go to');
     await birch.driver.demote(made.never);
     expect([birch.stand.up, birch.units.starts]).toEqual([false, 0]);
   });
   test('a node that keeps nothing, or is closed while it waits, gets nowhere', async () => {
     const { driver, stand } = await made.side('amber', { mode });
     stand.deaf = true;
-    await expect(driver.activate({ key: made.key(), floor: low }, made.never)).rejects.toThrow('the keys did not go to');
-    const activating = driver.activate({ key: made.key(), floor: made.floor(1_000_000) }, made.never);
+    await expect(driver.activate({ key: made.key(), floor: low }, made.never)).rejects.toThrow(
+      'the keys did not go to',
+    );
+    const activating = driver.activate(
+      { key: made.key(), floor: made.floor(1_000_000) },
+      made.never,
+    );
     setTimeout(() => driver.closeGate(), 300);
     await expect(activating).rejects.toThrow('closed before it was started');
   });
@@ -157,13 +194,18 @@ describe('insert-key', () => {
     const { driver, stand } = await made.side('amber', { mode });
     stand.keep('gran', made.keys.grandpa);
     stand.keep('babe', made.keys.babe);
-    await expect(driver.activate({ key: made.key(), floor: low }, made.never)).rejects.toThrow('nobody gave it them');
+    await expect(driver.activate({ key: made.key(), floor: low }, made.never)).rejects.toThrow(
+      'nobody gave it them',
+    );
     await driver.demote(made.never);
     stand.keep('gran', made.keys.grandpa);
     stand.keep('babe', made.keys.babe);
     expect((await driver.health(false, made.never)).distress).toContain('KeysUnasked');
     expect(stand.keys.size).toBe(0);
-    expect(await driver.health(true, made.never)).toMatchObject({ stalled: true, distress: expect.stringContaining('KeysLost') as unknown });
+    expect(await driver.health(true, made.never)).toMatchObject({
+      stalled: true,
+      distress: expect.stringContaining('KeysLost') as unknown,
+    });
     await stand.stop();
     expect((await driver.health(true, made.never)).distress).toContain('ValidatorDown');
   });
@@ -172,13 +214,29 @@ describe('insert-key', () => {
 describe('the configuration', () => {
   const check = (mode: string, of: object): unknown => {
     const { policy } = configOf();
-    const chain = { kind: 'polkadot', genesisHash: made.chain.genesisHash, stash: made.chain.stash, mode };
-    return rules.check?.({ chain, policy: { ...policy, evidence: ['stopped', 'powered-off'], ...of } });
+    const chain = {
+      kind: 'polkadot',
+      genesisHash: made.chain.genesisHash,
+      stash: made.chain.stash,
+      mode,
+    };
+    return rules.check?.({
+      chain,
+      policy: { ...policy, evidence: ['stopped', 'powered-off'], ...of },
+    });
   };
   test.each([
     ['insert-key', {}, null],
-    ['insert-key', { evidence: ['stopped', 'relinquished'] }, 'relinquished cannot be accepted with chain.mode insert-key'],
-    ['insert-key', { evidence: ['lapsed'] }, 'lapsed cannot be accepted with chain.mode insert-key'],
+    [
+      'insert-key',
+      { evidence: ['stopped', 'relinquished'] },
+      'relinquished cannot be accepted with chain.mode insert-key',
+    ],
+    [
+      'insert-key',
+      { evidence: ['lapsed'] },
+      'lapsed cannot be accepted with chain.mode insert-key',
+    ],
     ['insert-key', { mode: 'auto' }, 'policy.mode is auto'],
     ['distinct-keys', { mode: 'auto', evidence: ['relinquished'] }, null],
   ])('%s with %j', (mode, of, message) => {

@@ -2,7 +2,12 @@ import { join } from 'node:path';
 import type { PolkadotNode } from '../../chains/polkadot/config.ts';
 import { PolkadotDriver } from '../../chains/polkadot/driver.ts';
 import { durationMs } from '../../core/safety/time.ts';
-import { PolkadotStandIn, sessionKeysOf, type PolkadotNodeStandIn, type SessionKeys } from '../../local/chains/polkadot/server.ts';
+import {
+  PolkadotStandIn,
+  sessionKeysOf,
+  type PolkadotNodeStandIn,
+  type SessionKeys,
+} from '../../local/chains/polkadot/server.ts';
 import type { NodeUnits } from '../../local/chains/units.ts';
 import { systemClock } from '../../runtime/clock.ts';
 import { runCommand } from '../../runtime/commands.ts';
@@ -43,10 +48,19 @@ export class PolkadotBench extends ChainBench {
     );
   }
 
-  async side(name: string, of: { mode?: PolkadotNode['mode']; stopMs?: number; execStart?: string; keystore?: string } = {}): Promise<PolkadotSide> {
+  async side(
+    name: string,
+    of: {
+      mode?: PolkadotNode['mode'];
+      stopMs?: number;
+      execStart?: string;
+      keystore?: string;
+    } = {},
+  ): Promise<PolkadotSide> {
     const mode = of.mode ?? 'distinct-keys';
     const keyDir = join(this.root, name, 'run');
-    const keystore = of.keystore ?? (mode === 'insert-key' ? keyDir : join(this.root, name, 'keystore'));
+    const keystore =
+      of.keystore ?? (mode === 'insert-key' ? keyDir : join(this.root, name, 'keystore'));
     const stand = this.chain.node({ name, keystore });
     const keys = mode === 'insert-key' ? this.keys : sessionKeysOf(name);
     if (mode === 'distinct-keys') {
@@ -63,7 +77,9 @@ export class PolkadotBench extends ChainBench {
       rpc: stand.url,
     };
     const units = unitsOf(unit, stand, node);
-    units.properties['ExecStart'] = of.execStart ?? `{ path=/usr/bin/polkadot ; argv[]=/usr/bin/polkadot --validator --keystore-path ${keyDir} ; }`;
+    units.properties['ExecStart'] =
+      of.execStart ??
+      `{ path=/usr/bin/polkadot ; argv[]=/usr/bin/polkadot --validator --keystore-path ${keyDir} ; }`;
     const driver = new PolkadotDriver({
       unit,
       stopMs: durationMs(of.stopMs ?? 3_000),
@@ -112,7 +128,10 @@ const bench = async <T>(
   }
 };
 
-/** Takes about ten seconds. Planned by distinct keys, crash by keys that move: the two ways there are. */
+/**
+ * Takes about ten seconds. Planned by distinct keys, crash by keys that move: the two ways there
+ * are.
+ */
 export const polkadotFacts = async (): Promise<ChainFacts> => {
   const planned = await bench('distinct-keys', async (made, amber, birch) => {
     made.chain.setKeys(birch.keys);
@@ -124,7 +143,13 @@ export const polkadotFacts = async (): Promise<ChainFacts> => {
   });
   const crash = await bench('insert-key', async (made, amber, birch) => {
     const { genesisHash, stash } = made.chain;
-    const look = proberOf({ kind: 'polkadot', genesisHash, stash, mode: 'insert-key', patience: 3 });
+    const look = proberOf({
+      kind: 'polkadot',
+      genesisHash,
+      stash,
+      mode: 'insert-key',
+      patience: 3,
+    });
     const healthy = await look(birch.stand.url, 'signing');
     await amber.stand.stop();
     const down = await look(birch.stand.url, 'failing');

@@ -1,8 +1,8 @@
 import { spawn } from 'node:child_process';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { runDrill } from '../../local/drill/run.ts';
 import type { DrillResult } from '../../local/drill/options.ts';
+import { runDrill } from '../../local/drill/run.ts';
 import { systemClock } from '../../runtime/clock.ts';
 import type { ChainFacts } from './facts.ts';
 import { nearFacts } from './near.ts';
@@ -10,8 +10,10 @@ import { polkadotFacts } from './polkadot.ts';
 import { solanaFacts } from './solana.ts';
 
 /**
- * `npm run chains [-- --only near,solana]`: for each chain a planned switch, a crash, and the negative control, with what the probe told from outside
- * and what the new holder signed first. Says what each was tried against. The last line is one JSON object; exit code 1 unless all is as it must be.
+ * `npm run chains [-- --only near,solana]`: for each chain a planned switch, a crash, and the
+ * negative control, with what the probe told from outside and what the new holder signed first.
+ * Says what each was tried against. The last line is one JSON object; exit code 1 unless all is as
+ * it must be.
  */
 
 const { values } = parseArgs({ options: { only: { type: 'string' } } });
@@ -43,13 +45,23 @@ const rowOf = ({ chain, against, planned, crash, negative }: ChainFacts, unit: s
     crash: `${crash.conflicts} conflicts, ${crash.gap} ${unit} between`,
     watermark: `floor ${crash.floor}, first ${crash.first}`,
     negative: `${negative.conflicts} conflicts`,
-    good: probed && above && planned.conflicts === 0 && crash.conflicts === 0 && negative.conflicts > 0,
+    good:
+      probed && above && planned.conflicts === 0 && crash.conflicts === 0 && negative.conflicts > 0,
   };
 };
 
-const drill = (of: { scenario: 'switchover' | 'crash'; guarded: boolean }): Promise<DrillResult> => {
+const drill = (of: {
+  scenario: 'switchover' | 'crash';
+  guarded: boolean;
+}): Promise<DrillResult> => {
   say(`cometbft: ${of.guarded ? of.scenario : 'no guard'}`);
-  const how = { clock: systemClock, chain: 'cometbft', keep: false, built: null, ask: null } as const;
+  const how = {
+    clock: systemClock,
+    chain: 'cometbft',
+    keep: false,
+    built: null,
+    ask: null,
+  } as const;
   return runDrill({ ...how, ...of, tell: (line) => say(`  ${line}`) }, () => undefined);
 };
 
@@ -57,7 +69,8 @@ const cometbft = async (): Promise<Row> => {
   const planned = await drill({ scenario: 'switchover', guarded: true });
   const crash = await drill({ scenario: 'crash', guarded: true });
   const negative = await drill({ scenario: 'crash', guarded: false });
-  const foundOf = ({ findings }: DrillResult): string => `${findings.doubleSigned} conflicts, ${findings.missed} blocks missed`;
+  const foundOf = ({ findings }: DrillResult): string =>
+    `${findings.doubleSigned} conflicts, ${findings.missed} blocks missed`;
   return {
     chain: 'cometbft',
     against: 'real CometBFT v0.38, real guards',
@@ -66,20 +79,33 @@ const cometbft = async (): Promise<Row> => {
     crash: foundOf(crash),
     watermark: `${crash.findings.late} signatures after the new holder’s first`,
     negative: `${negative.findings.doubleSigned} conflicts`,
-    good: planned.ok && crash.ok && planned.findings.doubleSigned + crash.findings.doubleSigned === 0 && negative.signedTwice,
+    good:
+      planned.ok &&
+      crash.ok &&
+      planned.findings.doubleSigned + crash.findings.doubleSigned === 0 &&
+      negative.signedTwice,
   };
 };
 
 /** By the command of its own: it makes a chain of Lodestar, and has one JSON line at its end. */
 const ethereum = async (): Promise<Row[]> => {
   say('ethereum: npm run chains:ethereum');
-  const child = spawn(process.execPath, [join(import.meta.dirname, '..', 'chain', 'ethereum', 'run.ts')], { stdio: ['ignore', 'pipe', 'inherit'] });
+  const child = spawn(
+    process.execPath,
+    [join(import.meta.dirname, '..', 'chain', 'ethereum', 'run.ts')],
+    { stdio: ['ignore', 'pipe', 'inherit'] },
+  );
   const ending = () => child.kill('SIGTERM');
   process.once('exit', ending);
   let text = '';
-  for await (const chunk of child.stdout.setEncoding('utf8') as AsyncIterable<string>) text += chunk;
+  for await (const chunk of child.stdout.setEncoding('utf8') as AsyncIterable<string>) {
+    text += chunk;
+  }
   process.off('exit', ending);
-  const found = JSON.parse(text.trim().split('\n').at(-1) ?? '') as Record<'signer' | 'keymanager', TeamReport> & { control: { conflicts: number } };
+  const found = JSON.parse(text.trim().split('\n').at(-1) ?? '') as Record<
+    'signer' | 'keymanager',
+    TeamReport
+  > & { control: { conflicts: number } };
   return (['signer', 'keymanager'] as const).map((mode) => {
     const { conflicts, missedVotes, keys, moves } = found[mode];
     const [planned, crash] = moves;
@@ -130,7 +156,9 @@ const main = async (): Promise<void> => {
   for (const name of only) rows.push(...((await chains[name]?.()) ?? []));
   for (const line of table(rows)) process.stdout.write(`${line}\n`);
   const bad = rows.filter(({ good }) => !good).map(({ chain }) => chain);
-  process.stdout.write(`${JSON.stringify({ chains: rows.length, good: rows.length - bad.length, bad })}\n`);
+  process.stdout.write(
+    `${JSON.stringify({ chains: rows.length, good: rows.length - bad.length, bad })}\n`,
+  );
   process.exit(bad.length === 0 ? 0 : 1);
 };
 

@@ -11,7 +11,10 @@ import { runCommand } from '../../runtime/commands.ts';
 import { t } from '../support/core.ts';
 import { SolanaBench, slotMs, type SolanaSide } from './solana.ts';
 
-/** A validator that voted in this term comes back with an older record of it, and one whose guard was never opened. */
+/**
+ * A validator that voted in this term comes back with an older record of it, and one whose guard
+ * was never opened.
+ */
 
 let made: SolanaBench;
 beforeEach(() => {
@@ -33,33 +36,48 @@ const nextLife = ({ units, node }: SolanaSide): SolanaDriver =>
     units,
     run: runCommand,
     forget: () => undefined,
-    chain: { ...node, command: [process.execPath, join(import.meta.dirname, '..', '..', 'local', 'chains', 'solana', 'agave-validator.ts')] },
+    chain: {
+      ...node,
+      command: [
+        process.execPath,
+        join(import.meta.dirname, '..', '..', 'local', 'chains', 'solana', 'agave-validator.ts'),
+      ],
+    },
   });
 
 describe('in the same term', () => {
   test.each<[string, (side: SolanaSide, copy: string) => void]>([
     ['the tower', ({ node }, copy) => cpSync(copy, towerFile(node.ledger, node.identity))],
-    ['the record of the term, of before it voted,', ({ node }) => new RecordFile(join(node.ledger, 'state')).save({ term, exact: false })],
-    ['the record of an earlier term', ({ node }) => new RecordFile(join(node.ledger, 'state')).save({ term: t(7), exact: true })],
-  ])('%s put back from a copy: it votes only above all that it can have voted for', async (_, putBack) => {
-    const side = await made.side('amber');
-    side.driver.prepare(floor, term);
-    await side.driver.activate({ key: made.key(), floor, term, again: false }, made.never);
-    await made.more('amber', 3);
-    const copy = join(made.root, 'tower');
-    cpSync(towerFile(side.node.ledger, side.node.identity), copy);
-    await made.more('amber', 20);
-    const after = nextLife(side);
-    await after.demote(made.never);
-    putBack(side, copy);
-    const { slot } = made.cluster;
-    const before = made.cluster.votes.length;
-    after.prepare(floor, term);
-    await after.activate({ key: made.key(), floor, term, again: true }, made.never);
-    await made.more('amber', 3);
-    expect(made.cluster.votes.at(before)?.slot).toBeGreaterThan(slot + 200);
-    expect(made.cluster.doubles).toBe(0);
-  });
+    [
+      'the record of the term, of before it voted,',
+      ({ node }) => new RecordFile(join(node.ledger, 'state')).save({ term, exact: false }),
+    ],
+    [
+      'the record of an earlier term',
+      ({ node }) => new RecordFile(join(node.ledger, 'state')).save({ term: t(7), exact: true }),
+    ],
+  ])(
+    '%s put back from a copy: it votes only above all that it can have voted for',
+    async (_, putBack) => {
+      const side = await made.side('amber');
+      side.driver.prepare(floor, term);
+      await side.driver.activate({ key: made.key(), floor, term, again: false }, made.never);
+      await made.more('amber', 3);
+      const copy = join(made.root, 'tower');
+      cpSync(towerFile(side.node.ledger, side.node.identity), copy);
+      await made.more('amber', 20);
+      const after = nextLife(side);
+      await after.demote(made.never);
+      putBack(side, copy);
+      const { slot } = made.cluster;
+      const before = made.cluster.votes.length;
+      after.prepare(floor, term);
+      await after.activate({ key: made.key(), floor, term, again: true }, made.never);
+      await made.more('amber', 3);
+      expect(made.cluster.votes.at(before)?.slot).toBeGreaterThan(slot + 200);
+      expect(made.cluster.doubles).toBe(0);
+    },
+  );
 });
 
 test('a guard that only was restarted goes on at once, with the tower that its validator left', async () => {
@@ -81,7 +99,8 @@ test('a guard that only was restarted goes on at once, with the tower that its v
 test('a validator that would start with the staked key stays down while its guard was not opened', async () => {
   const side = await made.side('amber');
   await side.stand.stop();
-  side.units.properties['ExecStart'] = `agave-validator --identity ${keypairFile(join(made.root, 'staked.json'), made.cluster.identity)} --ledger x`;
+  side.units.properties['ExecStart'] =
+    `agave-validator --identity ${keypairFile(join(made.root, 'staked.json'), made.cluster.identity)} --ledger x`;
   const ending = new AbortController();
   await side.driver.demote(made.never);
   const running = side.driver.run(ending.signal);

@@ -1,19 +1,22 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import type { Driver } from '../../chains/driver.ts';
 import { forgetRecord } from '../../chains/own-record.ts';
 import { readTower, towerFile } from '../../chains/solana/tower.ts';
-import type { Driver } from '../../chains/driver.ts';
+import { durationMs } from '../../core/safety/time.ts';
 import { pairOf } from '../../local/chains/solana/pair.ts';
 import { towerOf } from '../../local/chains/solana/server.ts';
-import { durationMs } from '../../core/safety/time.ts';
 import { systemClock } from '../../runtime/clock.ts';
 import { runCommand } from '../../runtime/commands.ts';
 import { t } from '../support/core.ts';
 import { quietIn } from './facts.ts';
 import { SolanaBench, slotMs, solanaFacts } from './solana.ts';
 
-/** The Solana driver with the commands of both clients, against a cluster that sees two votes where one may be. */
+/**
+ * The Solana driver with the commands of both clients, against a cluster that sees two votes where
+ * one may be.
+ */
 
 let made: SolanaBench;
 beforeEach(() => {
@@ -27,7 +30,11 @@ const low = { kind: 'slot', slot: 0 } as const;
 test('planned switch, crash and negative control', async () => {
   const { planned, crash, negative } = await solanaFacts();
   expect(planned).toMatchObject({ conflicts: 0, newHolder: 'birch' });
-  expect(crash).toMatchObject({ conflicts: 0, newHolder: 'birch', probe: { healthy: 'signing', down: 'failing', after: 'signing' } });
+  expect(crash).toMatchObject({
+    conflicts: 0,
+    newHolder: 'birch',
+    probe: { healthy: 'signing', down: 'failing', after: 'signing' },
+  });
   expect(crash.first).toBeGreaterThan(crash.floor);
   expect(crash.gap).toBeGreaterThanOrEqual(200);
   expect(planned.gap).toBeLessThan(crash.gap);
@@ -43,7 +50,10 @@ describe('activation', () => {
     expect(stand.identity.address).toBe(made.cluster.identity.address);
     expect(stand.voters).toHaveLength(1);
     await made.more('amber', 3);
-    const files = await runCommand(['grep', '-rlF', made.cluster.identity.text.slice(1, 60), node.ledger], { timeoutMs: 5_000 });
+    const files = await runCommand(
+      ['grep', '-rlF', made.cluster.identity.text.slice(1, 60), node.ledger],
+      { timeoutMs: 5_000 },
+    );
     expect(files).toEqual({ exitCode: 1, stdout: '' });
     expect(await driver.health(true, made.never)).toMatchObject({ synced: true, distress: null });
     expect(await driver.watermark()).toBe(null);
@@ -55,14 +65,20 @@ describe('activation', () => {
     await amber.driver.demote(made.never);
     const tower = await amber.driver.handover();
     expect([tower?.term, tower?.bytes.length]).toEqual([1, 116]);
-    await birch.driver.activate({ key: made.key(), floor: made.floor(1_000_000), handover: tower?.bytes ?? null, term: t(2) }, made.never);
+    await birch.driver.activate(
+      { key: made.key(), floor: made.floor(1_000_000), handover: tower?.bytes ?? null, term: t(2) },
+      made.never,
+    );
     await made.more('birch', 3);
     expect(made.cluster.doubles + made.cluster.forgotten).toBe(0);
   });
   test('a tower that does not hold is none: the floor counts', async () => {
     const { driver, node } = await made.side('birch');
     const floor = made.floor(50);
-    await driver.activate({ key: made.key(), floor, handover: towerOf(pairOf(), 1_000_000), term: t(2) }, made.never);
+    await driver.activate(
+      { key: made.key(), floor, handover: towerOf(pairOf(), 1_000_000), term: t(2) },
+      made.never,
+    );
     await made.more('birch', 1);
     expect(made.cluster.votes.at(0)?.slot).toBeGreaterThan(floor.slot);
     expect(readTower(node.ledger, node.identity)).not.toBe(null);
@@ -85,18 +101,24 @@ describe('activation', () => {
     await stand.stop();
     await stand.start();
     (node as { rpc: string }).rpc = stand.url;
-    expect(await driver.health(true, made.never)).toMatchObject({ stalled: true, distress: expect.stringContaining('IdentityLost') as unknown });
+    expect(await driver.health(true, made.never)).toMatchObject({
+      stalled: true,
+      distress: expect.stringContaining('IdentityLost') as unknown,
+    });
     await driver.demote(made.never);
-    await driver.activate({ key: made.key(), floor: made.floor(1_000_000), term: t(1) }, made.never);
+    await driver.activate(
+      { key: made.key(), floor: made.floor(1_000_000), term: t(1) },
+      made.never,
+    );
     await made.more('amber', 3);
     await stand.stop();
     await stand.start();
     (node as { rpc: string }).rpc = stand.url;
     await runCommand(['rm', towerFile(node.ledger, node.identity)], { timeoutMs: 5_000 });
     expect(driver.lostWatermark()).toBe(true);
-    await expect(driver.activate({ key: made.key(), floor: low, term: t(1) }, made.never)).rejects.toThrow(
-      'GuardRefused: the tower of term 1 is gone',
-    );
+    await expect(
+      driver.activate({ key: made.key(), floor: low, term: t(1) }, made.never),
+    ).rejects.toThrow('GuardRefused: the tower of term 1 is gone');
     expect(made.cluster.doubles + made.cluster.forgotten).toBe(0);
   });
   test.each<[string, (side: Awaited<ReturnType<SolanaBench['side']>>) => Buffer, string]>([
@@ -104,18 +126,31 @@ describe('activation', () => {
     [
       'a keypair of two keys',
       () =>
-        Buffer.from(JSON.stringify([...(JSON.parse(pairOf().text) as number[]).slice(0, 32), ...(JSON.parse(pairOf().text) as number[]).slice(32)])),
+        Buffer.from(
+          JSON.stringify([
+            ...(JSON.parse(pairOf().text) as number[]).slice(0, 32),
+            ...(JSON.parse(pairOf().text) as number[]).slice(32),
+          ]),
+        ),
       'of another key',
     ],
     ['no keypair', () => Buffer.from('[1,2]'), 'no keypair of 64 numbers'],
     ['no JSON', () => Buffer.from('-'), 'not JSON'],
-    ['a node that is behind', ({ stand }) => (Object.assign(stand, { behind: true }), made.key()), '-32005: Node is behind by 42 slots'],
+    [
+      'a node that is behind',
+      ({ stand }) => (Object.assign(stand, { behind: true }), made.key()),
+      '-32005: Node is behind by 42 slots',
+    ],
     [
       'a node that shows another identity',
       ({ stand }) => (Object.assign(stand, { identity: pairOf() }), made.key()),
       'does not show its spare identity',
     ],
-    ['a node that changes nothing', ({ stand }) => (Object.assign(stand, { deaf: true }), made.key()), 'closed while it was started'],
+    [
+      'a node that changes nothing',
+      ({ stand }) => (Object.assign(stand, { deaf: true }), made.key()),
+      'closed while it was started',
+    ],
   ])('%s does not vote', async (name, change, message) => {
     const side = await made.side('amber');
     const key = change(side);
@@ -126,7 +161,10 @@ describe('activation', () => {
   });
   test('closing ends the wait for the floor', async () => {
     const { driver } = await made.side('amber');
-    const activating = driver.activate({ key: made.key(), floor: made.floor(1_000_000), term: t(1) }, made.never);
+    const activating = driver.activate(
+      { key: made.key(), floor: made.floor(1_000_000), term: t(1) },
+      made.never,
+    );
     setTimeout(() => driver.closeGate(), 300);
     await expect(activating).rejects.toThrow('closed before it was started');
   });
@@ -138,7 +176,12 @@ describe('demotion', () => {
     await driver.activate({ key: made.key(), floor: low, term: t(1) }, made.never);
     await made.more('amber', 2);
     await driver.demote(made.never);
-    expect([stand.up, stand.identity.address, stand.voters, units.kills]).toEqual([true, stand.spare.address, [], 0]);
+    expect([stand.up, stand.identity.address, stand.voters, units.kills]).toEqual([
+      true,
+      stand.spare.address,
+      [],
+      0,
+    ]);
     expect(await driver.health(false, made.never)).toMatchObject({ distress: null });
   });
   test.each(['wedged', 'deaf'] as const)('a validator that is %s is stopped', async (how) => {
@@ -196,7 +239,8 @@ test('the validator is started again on active and standby alike, and stays down
 });
 
 describe('the tower of this node', () => {
-  const tower = (side: Awaited<ReturnType<SolanaBench['side']>>): string => towerFile(side.node.ledger, side.node.identity);
+  const tower = (side: Awaited<ReturnType<SolanaBench['side']>>): string =>
+    towerFile(side.node.ledger, side.node.identity);
   test('is handed over with the term in which it voted, and only then', async () => {
     const amber = await made.side('amber');
     writeFileSync(tower(amber), towerOf(made.cluster.identity, 7));
@@ -204,7 +248,9 @@ describe('the tower of this node', () => {
     expect(await amber.driver.handover()).toBe(null);
     // Released in term 3, and never opened: the tower is of a time before others voted.
     amber.driver.prepare(low, t(3));
-    await expect(amber.driver.activate({ key: Buffer.from('-'), floor: low, term: t(3) }, made.never)).rejects.toThrow('KeyInvalid');
+    await expect(
+      amber.driver.activate({ key: Buffer.from('-'), floor: low, term: t(3) }, made.never),
+    ).rejects.toThrow('KeyInvalid');
     await amber.driver.demote(made.never);
     expect(await amber.driver.handover()).toBe(null);
     await amber.driver.activate({ key: made.key(), floor: low, term: t(3) }, made.never);
@@ -226,12 +272,17 @@ describe('the tower of this node', () => {
   });
   test('without a term nothing is opened; a declared term that never opened is not lost', async () => {
     const amber = await made.side('amber');
-    await expect(amber.driver.activate({ key: made.key(), floor: low }, made.never)).rejects.toThrow('GuardRefused: votes are recorded by term');
+    await expect(
+      amber.driver.activate({ key: made.key(), floor: low }, made.never),
+    ).rejects.toThrow('GuardRefused: votes are recorded by term');
     expect(amber.driver.lostWatermark()).toBe(true);
     amber.driver.prepare(low, t(4));
     expect(amber.driver.lostWatermark()).toBe(false);
     amber.stand.deaf = true;
-    const activating = amber.driver.activate({ key: made.key(), floor: low, term: t(4) }, made.never);
+    const activating = amber.driver.activate(
+      { key: made.key(), floor: low, term: t(4) },
+      made.never,
+    );
     setTimeout(() => amber.driver.closeGate(), 1_000);
     await expect(activating).rejects.toThrow('closed while');
     expect(amber.driver.lostWatermark()).toBe(true);
@@ -240,7 +291,10 @@ describe('the tower of this node', () => {
 
 describe('firedancer', () => {
   test('changes its identity by fdctl, takes a lock that was left, and switches with the tower', async () => {
-    const [amber, birch] = [await made.side('amber', { client: 'firedancer' }), await made.side('birch', { client: 'firedancer' })];
+    const [amber, birch] = [
+      await made.side('amber', { client: 'firedancer' }),
+      await made.side('birch', { client: 'firedancer' }),
+    ];
     for (const { stand } of [amber, birch]) stand.voters = [made.cluster.voter];
     amber.stand.locked = true;
     await amber.driver.activate({ key: made.key(), floor: low, term: t(1) }, made.never);
@@ -249,7 +303,12 @@ describe('firedancer', () => {
     await amber.driver.demote(made.never);
     expect(amber.stand.identity.address).toBe(amber.stand.spare.address);
     await birch.driver.activate(
-      { key: made.key(), floor: made.floor(1_000_000), handover: (await amber.driver.handover())?.bytes ?? null, term: t(2) },
+      {
+        key: made.key(),
+        floor: made.floor(1_000_000),
+        handover: (await amber.driver.handover())?.bytes ?? null,
+        term: t(2),
+      },
       made.never,
     );
     await made.more('birch', 3);
@@ -269,20 +328,26 @@ describe('the stand-ins refuse wrong usage with 1', () => {
     const typed = args.map((one) => (one === 'LEDGER' ? node.ledger : one));
     expect((await runCommand([...node.command, ...typed], { timeoutMs: 10_000 })).exitCode).toBe(1);
   });
-  test.each([[['set-identity', '--config', 'FILE']], [['set-identity', '-']], [['set-identity', '--config', 'FILE', '--require', '-']], [['keys']]])(
-    'fdctl %j',
-    async (args) => {
-      const { node } = await made.side('amber', { client: 'firedancer', asProcess: true });
-      const typed = args.map((one) => (one === 'FILE' ? (node.configFile ?? '') : one));
-      expect((await runCommand([...node.command, ...typed], { timeoutMs: 10_000, input: made.key() })).exitCode).toBe(1);
-    },
-  );
+  test.each([
+    [['set-identity', '--config', 'FILE']],
+    [['set-identity', '-']],
+    [['set-identity', '--config', 'FILE', '--require', '-']],
+    [['keys']],
+  ])('fdctl %j', async (args) => {
+    const { node } = await made.side('amber', { client: 'firedancer', asProcess: true });
+    const typed = args.map((one) => (one === 'FILE' ? (node.configFile ?? '') : one));
+    expect(
+      (await runCommand([...node.command, ...typed], { timeoutMs: 10_000, input: made.key() }))
+        .exitCode,
+    ).toBe(1);
+  });
 });
 
 test('when no leader slot is near is told by the node itself', async () => {
   const { stand } = await made.side('amber');
   const { genesisHash, voteAccount, identity } = made.cluster;
-  const told = (): Promise<number | null> => quietIn({ kind: 'solana', genesisHash, voteAccount, identity: identity.address }, stand.url);
+  const told = (): Promise<number | null> =>
+    quietIn({ kind: 'solana', genesisHash, voteAccount, identity: identity.address }, stand.url);
   expect(await told()).toBe(0);
   made.cluster.leaderSlots = [made.cluster.slot + 40, made.cluster.slot + 41];
   const inMs = await told();

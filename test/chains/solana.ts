@@ -1,26 +1,36 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { NodeParts, RunProgram } from '../../chains/node.ts';
-import { SolanaDriver } from '../../chains/solana/driver.ts';
 import type { SolanaNode } from '../../chains/solana/config.ts';
+import { SolanaDriver } from '../../chains/solana/driver.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { agaveValidator } from '../../local/chains/solana/agave-validator.ts';
 import type { Program } from '../../local/chains/solana/ask-admin.ts';
 import { fdctl } from '../../local/chains/solana/fdctl.ts';
+import {
+  keypairFile,
+  SolanaCluster,
+  type SolanaNodeStandIn,
+} from '../../local/chains/solana/server.ts';
 import type { NodeUnits } from '../../local/chains/units.ts';
-import { keypairFile, SolanaCluster, type SolanaNodeStandIn } from '../../local/chains/solana/server.ts';
 import { systemClock } from '../../runtime/clock.ts';
 import { runCommand } from '../../runtime/commands.ts';
 import { t } from '../support/core.ts';
 import { ChainBench, unitsOf, type Done } from './bench.ts';
 import { proberOf, type ChainFacts } from './facts.ts';
 
-/** Two validators of one vote account on a protocol server, each under its own driver with the commands of its client. */
+/**
+ * Two validators of one vote account on a protocol server, each under its own driver with the
+ * commands of its client.
+ */
 
 const programs = join(import.meta.dirname, '..', '..', 'local', 'chains', 'solana');
 const inside: Readonly<Record<string, Program>> = { 'agave-validator': agaveValidator, fdctl };
 
-/** The stand-ins without a process for each call: the same arguments, the same refusals. Killed like a process when the time is over. */
+/**
+ * The stand-ins without a process for each call: the same arguments, the same refusals. Killed like
+ * a process when the time is over.
+ */
 const runInside: RunProgram = async ([program = '', ...args], { timeoutMs, input }) => {
   const ending = new AbortController();
   const ended = inside[program]?.(args, input?.toString('utf8') ?? '').then(
@@ -58,7 +68,10 @@ export class SolanaBench extends ChainBench {
     return Buffer.from(this.cluster.identity.text);
   }
 
-  async side(name: string, of: { client?: SolanaNode['client']; stopMs?: number; asProcess?: boolean } = {}): Promise<SolanaSide> {
+  async side(
+    name: string,
+    of: { client?: SolanaNode['client']; stopMs?: number; asProcess?: boolean } = {},
+  ): Promise<SolanaSide> {
     const ledger = join(this.root, name);
     const stand = this.cluster.node({ name, ledger });
     await stand.start();
@@ -69,7 +82,8 @@ export class SolanaBench extends ChainBench {
     const node: { -readonly [K in keyof SolanaNode]: SolanaNode[K] } = {
       kind: 'solana',
       client,
-      command: of.asProcess === true ? [process.execPath, join(programs, `${program}.ts`)] : [program],
+      command:
+        of.asProcess === true ? [process.execPath, join(programs, `${program}.ts`)] : [program],
       ledger,
       configFile,
       identity: this.cluster.identity.address,
@@ -107,12 +121,17 @@ export class SolanaBench extends ChainBench {
   }
 }
 
-const bench = async <T>(act: (bench: SolanaBench, amber: SolanaSide, birch: SolanaSide) => Promise<T>): Promise<T> => {
+const bench = async <T>(
+  act: (bench: SolanaBench, amber: SolanaSide, birch: SolanaSide) => Promise<T>,
+): Promise<T> => {
   const made = new SolanaBench();
   try {
     const [amber, birch] = [await made.side('amber'), await made.side('birch')];
     made.cluster.run(systemClock, slotMs);
-    await amber.driver.activate({ key: made.key(), floor: { kind: 'slot', slot: 0 }, term: t(1) }, made.never);
+    await amber.driver.activate(
+      { key: made.key(), floor: { kind: 'slot', slot: 0 }, term: t(1) },
+      made.never,
+    );
     await made.more('amber', 5);
     return await act(made, amber, birch);
   } finally {
@@ -125,7 +144,10 @@ export const solanaFacts = async (): Promise<ChainFacts> => {
   const planned = await bench(async (made, amber, birch) => {
     await amber.driver.demote(made.never);
     const handover = (await amber.driver.handover())?.bytes ?? null;
-    await birch.driver.activate({ key: made.key(), floor: made.floor(100_000), handover, term: t(2) }, made.never);
+    await birch.driver.activate(
+      { key: made.key(), floor: made.floor(100_000), handover, term: t(2) },
+      made.never,
+    );
     await made.more('birch', 5);
     return made.facts('amber', 'birch');
   });
@@ -142,9 +164,18 @@ export const solanaFacts = async (): Promise<ChainFacts> => {
     return { ...made.facts('amber', 'birch'), floor: floor.slot, probe: { healthy, down, after } };
   });
   const negative = await bench(async (made, _, birch) => {
-    await birch.driver.activate({ key: made.key(), floor: { kind: 'slot', slot: 0 }, term: t(2) }, made.never);
+    await birch.driver.activate(
+      { key: made.key(), floor: { kind: 'slot', slot: 0 }, term: t(2) },
+      made.never,
+    );
     await made.more('birch', 5);
     return { conflicts: made.facts('amber', 'birch').conflicts };
   });
-  return { chain: 'solana', against: 'protocol server and strict agave-validator', planned, crash, negative };
+  return {
+    chain: 'solana',
+    against: 'protocol server and strict agave-validator',
+    planned,
+    crash,
+    negative,
+  };
 };

@@ -2,13 +2,30 @@ import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { TableCheck } from '../../aws/table.ts';
 import type { NodeReport } from '../../core/safety/report.ts';
-import { baton, client, dynamo, enrolled, file, hub, inWords, records, set, text, told, typed, useCli } from '../support/cli-bench.ts';
+import {
+  baton,
+  client,
+  dynamo,
+  enrolled,
+  file,
+  hub,
+  inWords,
+  records,
+  set,
+  text,
+  told,
+  typed,
+  useCli,
+} from '../support/cli-bench.ts';
 import { amber, birch, reportOf, t } from '../support/core.ts';
 
 useCli();
 
-const idNow = async (): Promise<string> => (await new TableCheck({ client, table: 'baton' }).identity())?.id ?? '';
-const reports = async (...all: (Partial<NodeReport> & Pick<NodeReport, 'node'>)[]): Promise<void> => {
+const idNow = async (): Promise<string> =>
+  (await new TableCheck({ client, table: 'baton' }).identity())?.id ?? '';
+const reports = async (
+  ...all: (Partial<NodeReport> & Pick<NodeReport, 'node'>)[]
+): Promise<void> => {
   const rest = { table: await idNow(), term: 1 };
   for (const of of all) {
     const report = reportOf({ signing: false, ...of });
@@ -27,12 +44,16 @@ describe('a restored table', () => {
   test('is what status, doctor and apply speak of first, with the next command', async () => {
     const path = await restored();
     await inWords('status');
-    expect(text).toMatch(/^The table was restored from baton as it was at .* UTC, and nobody has adopted it: nobody is released\. Who may sign/);
+    expect(text).toMatch(
+      /^The table was restored from baton as it was at .* UTC, and nobody has adopted it: nobody is released\. Who may sign/,
+    );
     expect(text.split('\n')[1]).toBe('  next: baton adopt-table validators.yaml');
     await inWords('doctor');
     expect(text).toContain('next: baton adopt-table validators.yaml');
     expect(await inWords('explain', 'gates', 'hub-1')).toBe(0);
-    expect(text).toContain('table: The table was restored from a copy, and nobody has adopted it for hub-1.; required: every node rests on it');
+    expect(text).toContain(
+      'table: The table was restored from a copy, and nobody has adopted it for hub-1.; required: every node rests on it',
+    );
     await baton('adopt-table', path, '--yes');
     await inWords('status');
     expect(text.split('\n')[0]).toBe(`hub-1: amber (${amber}) may sign (term 1)`);
@@ -61,12 +82,17 @@ describe('a restored table', () => {
     });
     await reports({ node: birch });
     expect(await inWords('adopt-table', path)).toBe(0);
-    expect(text).toContain('next: baton failover hub-1 --to amber --reason "the table was restored"');
+    expect(text).toContain(
+      'next: baton failover hub-1 --to amber --reason "the table was restored"',
+    );
     expect(text).toContain('There is nothing to adopt.');
   });
   test('is not adopted with a file that says something else: a node may be missing in the copy', async () => {
     const path = await restored();
-    const other = file('other.yaml', readFileSync(path, 'utf8').replace('name: birch', 'name: beech'));
+    const other = file(
+      'other.yaml',
+      readFileSync(path, 'utf8').replace('name: birch', 'name: beech'),
+    );
     expect(await baton('adopt-table', other, '--yes')).toBe(4);
     expect(told).toMatchObject({ error: { code: 'TableReplaced', fix: `baton apply ${other}` } });
     expect(await new TableCheck({ client, table: 'baton' }).adoption()).toBe(undefined);
@@ -74,24 +100,30 @@ describe('a restored table', () => {
 });
 
 describe('a machine that is gone for good', () => {
-  const without = (path: string, node: string, words = statement) => baton('adopt-table', path, '--yes', '--without', node, '--statement', words);
+  const without = (path: string, node: string, words = statement) =>
+    baton('adopt-table', path, '--yes', '--without', node, '--statement', words);
   test('is stated by a person who types its id', async () => {
     const path = await restored();
     await reports({ node: amber });
     typed.word = 'birch';
     expect(await without(path, 'birch')).toBe(2);
-    expect(told).toMatchObject({ error: { field: '--without', message: `${birch} was not typed: nothing was written` } });
+    expect(told).toMatchObject({
+      error: { field: '--without', message: `${birch} was not typed: nothing was written` },
+    });
     typed.word = birch;
     expect(await without(path, 'birch')).toBe(0);
     const found = await new TableCheck({ client, table: 'baton' }).adoption();
     expect(found?.without).toMatchObject([{ validator: hub, node: birch, statement }]);
   });
-  test.each(['short', 'what you did with the machine …', 'it is somewhere else now ...'])('is not stated by %j', async (words) => {
-    const path = await restored();
-    typed.word = birch;
-    expect(await without(path, 'birch', words)).toBe(2);
-    expect(told).toMatchObject({ error: { field: '--statement' } });
-  });
+  test.each(['short', 'what you did with the machine …', 'it is somewhere else now ...'])(
+    'is not stated by %j',
+    async (words) => {
+      const path = await restored();
+      typed.word = birch;
+      expect(await without(path, 'birch', words)).toBe(2);
+      expect(told).toMatchObject({ error: { field: '--statement' } });
+    },
+  );
   test('is none that reports here, and none that is not in the file', async () => {
     const path = await restored();
     await reports({ node: birch });
@@ -105,8 +137,12 @@ test('says what only the file has, and what only the table has', async () => {
   const path = await restored();
   const other = file('other.yaml', readFileSync(path, 'utf8').replace('id: hub-1', 'id: hub-9'));
   expect(await inWords('adopt-table', other, '--yes')).toBe(0);
-  expect(text).toContain(`hub-9: not in this table. Stop its guards, then enrol it again: baton apply ${other}`);
-  expect(text).toContain(`hub-1: not in ${other}. Nobody is released for it before it is adopted with a file that has it.`);
+  expect(text).toContain(
+    `hub-9: not in this table. Stop its guards, then enrol it again: baton apply ${other}`,
+  );
+  expect(text).toContain(
+    `hub-1: not in ${other}. Nobody is released for it before it is adopted with a file that has it.`,
+  );
   await inWords('explain', 'gates', 'hub-1');
   expect(text).toContain('nobody has adopted it for hub-1');
 });

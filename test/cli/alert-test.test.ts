@@ -2,13 +2,23 @@ import { describe, expect, test } from 'vitest';
 import { AlertTests } from '../../aws/alert-test.ts';
 import { contextFromEnvironment } from '../../cli/context.ts';
 import { outputFor } from '../../cli/output.ts';
-import { baton, client, notices, set, stopTable, text, told, useCli } from '../support/cli-bench.ts';
+import {
+  baton,
+  client,
+  notices,
+  set,
+  stopTable,
+  text,
+  told,
+  useCli,
+} from '../support/cli-bench.ts';
 import { alex, robin } from '../support/core.ts';
 
 useCli();
 const stored = () => new AlertTests({ client, table: 'baton' }).read();
 /** The code as a person reads it in the newest message. */
-const codeIn = (index = notices.length - 1): string => /--ack ([a-f0-9]{8})$/.exec(notices[index]?.message ?? '')?.[1] ?? 'no code';
+const codeIn = (index = notices.length - 1): string =>
+  /--ack ([a-f0-9]{8})$/.exec(notices[index]?.message ?? '')?.[1] ?? 'no code';
 const send = async (): Promise<void> => {
   expect(await baton('alert-test')).toBe(0);
 };
@@ -24,7 +34,11 @@ describe('alert-test', () => {
         test: told['test'],
       },
     ]);
-    expect(told).toEqual({ sent: true, by: robin, test: expect.stringMatching(/^[a-f0-9]{16}$/) as string });
+    expect(told).toEqual({
+      sent: true,
+      by: robin,
+      test: expect.stringMatching(/^[a-f0-9]{16}$/) as string,
+    });
     expect(text).not.toContain(codeIn());
     expect(await stored()).toMatchObject({ code: codeIn(), by: robin });
   });
@@ -51,7 +65,9 @@ describe('alert-test', () => {
   test.each(['', 'ffffffff0', 'fffffff', 'gggggggg', 'the code'])('%j is no code', async (code) => {
     await send();
     expect(await baton('alert-test', '--ack', code)).toBe(2);
-    expect(told).toMatchObject({ error: { code: 'InputInvalid', fix: 'Type the code as the message shows it.' } });
+    expect(told).toMatchObject({
+      error: { code: 'InputInvalid', fix: 'Type the code as the message shows it.' },
+    });
   });
   test('a code when none was sent is not known', async () => {
     expect(await baton('alert-test', '--ack', 'ffffffff')).toBe(2);
@@ -111,7 +127,12 @@ describe('what the relay made of it', () => {
   test('is not taken from another test that somebody sends meanwhile', async () => {
     set({
       onSleep: async () => {
-        await new AlertTests({ client, table: 'baton' }).begin({ id: 'f'.repeat(16), code: 'ffffffff', sentAtMs: 1, by: alex });
+        await new AlertTests({ client, table: 'baton' }).begin({
+          id: 'f'.repeat(16),
+          code: 'ffffffff',
+          sentAtMs: 1,
+          by: alex,
+        });
         await new AlertTests({ client, table: 'baton' }).noteRelays('f'.repeat(16), relays);
       },
     });
@@ -124,7 +145,15 @@ describe('what the relay made of it', () => {
     await send();
     const test = notices.at(-1)?.test;
     expect(await baton('alert-test', '--status')).toBe(0);
-    expect(told).toEqual({ newest: { test, sentAtMs: expect.any(Number) as number, by: robin, acknowledged: null, relays: null } });
+    expect(told).toEqual({
+      newest: {
+        test,
+        sentAtMs: expect.any(Number) as number,
+        by: robin,
+        acknowledged: null,
+        relays: null,
+      },
+    });
     await note(relays);
     await baton('alert-test', '--ack', codeIn());
     expect(await baton('alert-test', '--status')).toBe(6);
@@ -143,12 +172,18 @@ describe('what the relay made of it', () => {
 
 test.each([undefined, 'baton'])('BATON_TOPIC %s is missed by this command alone', (topic) => {
   const before = { ...process.env };
-  const needed = { BATON_KMS_KEY: 'k', BATON_STATE_MACHINE: 'arn:aws:states:x:1:stateMachine:baton', AWS_REGION: 'us-east-1' };
+  const needed = {
+    BATON_KMS_KEY: 'k',
+    BATON_STATE_MACHINE: 'arn:aws:states:x:1:stateMachine:baton',
+    AWS_REGION: 'us-east-1',
+  };
   delete process.env['BATON_TOPIC'];
   Object.assign(process.env, needed, topic === undefined ? {} : { BATON_TOPIC: topic });
   try {
     const context = contextFromEnvironment(outputFor({ json: true, verbose: false }));
-    expect(() => context.notify()).toThrow(expect.objectContaining({ code: 'InputInvalid', field: 'BATON_TOPIC' }));
+    expect(() => context.notify()).toThrow(
+      expect.objectContaining({ code: 'InputInvalid', field: 'BATON_TOPIC' }),
+    );
     process.env['BATON_TOPIC'] = 'arn:aws:sns:us-east-1:123456789012:people';
     expect(typeof context.notify().send).toBe('function');
   } finally {

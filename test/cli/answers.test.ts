@@ -2,7 +2,22 @@ import { describe, expect, test } from 'vitest';
 import { Approvals } from '../../aws/approvals.ts';
 import { outputFor } from '../../cli/output.ts';
 import { BatonError } from '../../core/errors.ts';
-import { answers, baton, client, enrolled, hub, inWords, records, set, started, stopTable, text, told, typed, useCli } from '../support/cli-bench.ts';
+import {
+  answers,
+  baton,
+  client,
+  enrolled,
+  hub,
+  inWords,
+  records,
+  set,
+  started,
+  stopTable,
+  text,
+  told,
+  typed,
+  useCli,
+} from '../support/cli-bench.ts';
 import { alex, amber, birch, recordOf, reportOf, robin, run, sam } from '../support/core.ts';
 import { lookedBefore } from '../support/stopped.ts';
 
@@ -19,21 +34,36 @@ const attestation = () =>
   });
 /** Ten blocks on, without a signature of it. */
 const silent = async () => ({
-  result: { observation: 'failing' as const, head: 100, lastSigned: null, sentence: 'No signature.' },
+  result: {
+    observation: 'failing' as const,
+    head: 100,
+    lastSigned: null,
+    sentence: 'No signature.',
+  },
   memory: { head: 100, lastSigned: null, stillMs: 0, observation: 'failing' as const },
 });
 
 describe('answers', () => {
   const waiting = async (of: Parameters<typeof recordOf>[0] = {}): Promise<void> => {
     await enrolled();
-    await new Approvals({ client, table: 'baton' }).create(recordOf({ validator: hub, expiresAtMs: 2_000_000_000_000, ...of }));
+    await new Approvals({ client, table: 'baton' }).create(
+      recordOf({ validator: hub, expiresAtMs: 2_000_000_000_000, ...of }),
+    );
     set({ me: alex });
   };
   test('approve tells the execution, once', async () => {
     await waiting();
     expect(await baton('approve', 'hub-1', '--plan', 'f'.repeat(12))).toBe(0);
     expect(answers).toEqual([
-      { token: 'token', answer: { answer: 'approved', approvalId: 'a'.repeat(32), by: [alex], sentence: `Approved by ${alex}.` } },
+      {
+        token: 'token',
+        answer: {
+          answer: 'approved',
+          approvalId: 'a'.repeat(32),
+          by: [alex],
+          sentence: `Approved by ${alex}.`,
+        },
+      },
     ]);
     expect(text).not.toContain('"token"');
     set({ me: sam });
@@ -49,7 +79,9 @@ describe('answers', () => {
     expect(await baton('deny', 'hub-1')).toBe(4);
     expect(await baton('approve', 'hub-1')).toBe(0);
     expect(answers.length).toBe(1);
-    expect((await new Approvals({ client, table: 'baton' }).read('a'.repeat(32)))?.decisions.length).toBe(1);
+    expect(
+      (await new Approvals({ client, table: 'baton' }).read('a'.repeat(32)))?.decisions.length,
+    ).toBe(1);
   });
   test('two of two', async () => {
     await waiting({ quorum: 2 });
@@ -84,7 +116,9 @@ describe('answers', () => {
       expect(await baton('pause', 'hub-1', '--reason', words)).toBe(2);
       expect(await baton('failover', 'hub-1', '--reason', words, '--no-wait')).toBe(2);
     }
-    expect((await new Approvals({ client, table: 'baton' }).read('a'.repeat(32)))?.decisions).toEqual([]);
+    expect(
+      (await new Approvals({ client, table: 'baton' }).read('a'.repeat(32)))?.decisions,
+    ).toEqual([]);
     expect([await records().readPause(hub), started, answers]).toEqual([undefined, [], []]);
   });
   test('attest needs a statement and something that waits for it', async () => {
@@ -96,9 +130,16 @@ describe('answers', () => {
     set({ onLook: silent });
     await approvals.keepLooks('b'.repeat(32), lookedBefore());
     expect(await baton('attest', 'hub-1', '--statement', 'Plug pulled.')).toBe(4);
-    expect(told).toMatchObject({ error: { code: 'ApprovalInvalid', message: expect.stringContaining('does not name the node') as string } });
+    expect(told).toMatchObject({
+      error: {
+        code: 'ApprovalInvalid',
+        message: expect.stringContaining('does not name the node') as string,
+      },
+    });
     expect(await baton('attest', 'hub-1', '--statement', 'Plug of amber pulled.')).toBe(0);
-    expect((await approvals.read('b'.repeat(32)))?.decisions).toMatchObject([{ by: alex, statement: 'Plug of amber pulled.' }]);
+    expect((await approvals.read('b'.repeat(32)))?.decisions).toMatchObject([
+      { by: alex, statement: 'Plug of amber pulled.' },
+    ]);
   });
 });
 
@@ -121,8 +162,15 @@ describe('attest', () => {
     await approvals().keepLooks(id, lookedBefore());
     expect(await baton(...String(line?.[1]).split(' '))).toBe(2);
     expect(told).toMatchObject({ error: { code: 'InputInvalid', field: '--statement' } });
-    for (const pasted of ['what you did', '…', '“what you did”', 'amber: what you did', 'what I did so that the node cannot sign'])
+    for (const pasted of [
+      'what you did',
+      '…',
+      '“what you did”',
+      'amber: what you did',
+      'what I did so that the node cannot sign',
+    ]) {
       expect(await baton('attest', 'hub-1', '--statement', pasted), pasted).toBe(4);
+    }
     expect([await counted(), answers]).toEqual([[], []]);
   });
   test('at the terminal shows the risk, asks what was done and for the name of the node', async () => {
@@ -166,7 +214,9 @@ describe('attest', () => {
         memory: { head: 101, lastSigned: 100, stillMs: 0, observation: 'signing' },
       }),
     });
-    expect(await baton('attest', 'hub-1', '--statement', 'I cut the power of amber at the PDU')).toBe(4);
+    expect(
+      await baton('attest', 'hub-1', '--statement', 'I cut the power of amber at the PDU'),
+    ).toBe(4);
     expect(told).toMatchObject({ error: { code: 'HolderSigns' } });
     expect(await counted()).toEqual([]);
   });
@@ -178,7 +228,9 @@ describe('attest', () => {
     set({ onConfirm: async () => true });
     typed.lines = ['I pulled both cords.', 'amber'];
     expect(await inWords('attest', 'hub-1')).toBe(0);
-    expect(await counted()).toMatchObject([{ statement: 'amber: I pulled both cords.; chain not seen' }]);
+    expect(await counted()).toMatchObject([
+      { statement: 'amber: I pulled both cords.; chain not seen' },
+    ]);
   });
 });
 
@@ -215,7 +267,12 @@ describe('the rest', () => {
     expect(await baton('pause', 'hub-1', '--for', '2h')).toBe(0);
     const untilMs = 1_700_000_000_000 + 7_200_000;
     expect(told).toMatchObject({ paused: true, untilMs });
-    expect(await records().readPause(hub)).toEqual({ by: robin, reason: 'paused by hand', atMs: 1_700_000_000_000, untilMs });
+    expect(await records().readPause(hub)).toEqual({
+      by: robin,
+      reason: 'paused by hand',
+      atMs: 1_700_000_000_000,
+      untilMs,
+    });
     expect(await inWords('status', 'hub-1')).toBe(0);
     expect(text).toContain('  paused until 2023-11-15 00:13:20 UTC by ');
     await records().pause(hub, { by: robin, reason: 'x', atMs: 1, untilMs: 1_700_000_000_000 });
@@ -231,7 +288,12 @@ describe('the rest', () => {
     expect(started[0]).toMatch(/^hub-1\.t1\.by-hand-[a-f0-9]{8}$/);
     expect(await baton('switchover', 'hub-1', '--to', birch, '--no-wait')).toBe(0);
     expect(await baton('failover', 'hub-1', '--to', 'zebra')).toBe(2);
-    expect(told).toMatchObject({ error: { code: 'HolderUnknown', message: 'zebra is not a node of this validator, expected one of amber, birch' } });
+    expect(told).toMatchObject({
+      error: {
+        code: 'HolderUnknown',
+        message: 'zebra is not a node of this validator, expected one of amber, birch',
+      },
+    });
   });
   test('explain tells the end', async () => {
     expect(await baton('explain', run('hub-1.t1.x'))).toBe(0);

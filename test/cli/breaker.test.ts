@@ -1,7 +1,18 @@
 import { describe, expect, test } from 'vitest';
 import { PutItemCommand } from '@aws-sdk/client-dynamodb';
 import { toItem } from '../../aws/items.ts';
-import { baton, client, enrolled, hub, inWords, records, stopTable, text, told, useCli } from '../support/cli-bench.ts';
+import {
+  baton,
+  client,
+  enrolled,
+  hub,
+  inWords,
+  records,
+  stopTable,
+  text,
+  told,
+  useCli,
+} from '../support/cli-bench.ts';
 import { robin } from '../support/core.ts';
 
 useCli();
@@ -15,7 +26,15 @@ describe('the breaker', () => {
   test('is closed at first, and says so everywhere', async () => {
     await enrolled();
     expect(await baton('breaker')).toBe(0);
-    expect(told).toEqual({ frozen: false, sentence: null, open: [], stops: [], last: null, cleared: [], chains: [] });
+    expect(told).toEqual({
+      frozen: false,
+      sentence: null,
+      open: [],
+      stops: [],
+      last: null,
+      cleared: [],
+      chains: [],
+    });
     await baton('status');
     expect(told).toMatchObject({ frozen: null });
     expect(await baton('breaker', '--clear', '1', '--reason', why)).toBe(4);
@@ -29,11 +48,16 @@ describe('the breaker', () => {
     expect(text).toContain('  then:  baton breaker --clear 1');
     expect(text).not.toContain('--reason');
     await inWords('status');
-    expect(text.split('\n').slice(0, 2)).toEqual([`${frozen} No term is taken and no key released. Holders go on signing.`, '  next: baton breaker']);
+    expect(text.split('\n').slice(0, 2)).toEqual([
+      `${frozen} No term is taken and no key released. Holders go on signing.`,
+      '  next: baton breaker',
+    ]);
     await inWords('explain', 'gates', 'hub-1');
     expect(text).toContain(`breaker: ${frozen}; required: closed`);
     expect(await baton('doctor', 'hub-1')).toBe(7);
-    expect((told['findings'] as { check: string }[]).find(({ check }) => check === 'breaker')).toMatchObject({
+    expect(
+      (told['findings'] as { check: string }[]).find(({ check }) => check === 'breaker'),
+    ).toMatchObject({
       state: 'fail',
       next: 'baton breaker',
     });
@@ -45,7 +69,10 @@ describe('the breaker', () => {
     expect(await baton('breaker', '--clear', '2', '--reason', why)).toBe(4);
     await suspect('slashed');
     expect(await baton('breaker', '--clear', '1', '--reason', why)).toBe(4);
-    expect(await records().readBreaker()).toMatchObject({ suspicions: { last: 2 }, clearance: undefined });
+    expect(await records().readBreaker()).toMatchObject({
+      suspicions: { last: 2 },
+      clearance: undefined,
+    });
     expect(await baton('breaker', '--clear', '2', '--reason', why)).toBe(0);
     expect(told).toEqual({ frozen: false, cleared: 2, by: robin, reason: why, halfway: [] });
     await inWords('breaker');
@@ -57,7 +84,12 @@ describe('the breaker', () => {
   });
   test('that a hand has broken is open, and nothing clears it', async () => {
     await enrolled();
-    await client.send(new PutItemCommand({ TableName: 'baton', Item: toItem({ pk: 'breaker#suspicions', last: 0, found: [] }) }));
+    await client.send(
+      new PutItemCommand({
+        TableName: 'baton',
+        Item: toItem({ pk: 'breaker#suspicions', last: 0, found: [] }),
+      }),
+    );
     expect(await baton('breaker')).toBe(0);
     expect(told).toMatchObject({ frozen: true, last: null });
     expect(await baton('breaker', '--clear', '0', '--reason', why)).toBe(4);

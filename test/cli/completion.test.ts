@@ -4,9 +4,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { programFor } from '../../cli/baton.ts';
+import { outputFor } from '../../cli/output.ts';
 import { completionFor, shells } from '../../cli/program/completion.ts';
 import { registerDrill } from '../../local/drill/command.ts';
-import { outputFor } from '../../cli/output.ts';
 
 const noContext = (): never => {
   throw new Error('completion needs no AWS');
@@ -19,20 +19,29 @@ beforeAll(() => {
   folder = mkdtempSync(join(tmpdir(), 'completion-'));
   writeFileSync(join(folder, 'bash.sh'), completionFor('bash', program));
   mkdirSync(join(folder, 'here'));
-  for (const name of ['validators.yaml', 'vault key.json', 'other']) writeFileSync(join(folder, 'here', name), '');
+  for (const name of ['validators.yaml', 'vault key.json', 'other']) {
+    writeFileSync(join(folder, 'here', name), '');
+  }
 });
 afterAll(() => {
   rmSync(folder, { recursive: true, force: true });
 });
 
 const inBash = (script: string, words: readonly string[] = []): string =>
-  execFileSync('bash', ['--norc', '--noprofile', '-uc', `source ../bash.sh\n${script}`, 'bash', ...words], {
-    cwd: join(folder, 'here'),
-    encoding: 'utf8',
-  });
+  execFileSync(
+    'bash',
+    ['--norc', '--noprofile', '-uc', `source ../bash.sh\n${script}`, 'bash', ...words],
+    {
+      cwd: join(folder, 'here'),
+      encoding: 'utf8',
+    },
+  );
 /** What a real bash offers after these words, the last of which is not yet whole. */
 const offered = (...words: string[]): string[] =>
-  inBash('COMP_WORDS=("$@"); COMP_CWORD=$(($# - 1)); _baton; printf "%s\\n" "${COMPREPLY[@]}"', ['baton', ...words])
+  inBash('COMP_WORDS=("$@"); COMP_CWORD=$(($# - 1)); _baton; printf "%s\\n" "${COMPREPLY[@]}"', [
+    'baton',
+    ...words,
+  ])
     .split('\n')
     .filter((line) => line !== '');
 
@@ -88,7 +97,9 @@ test.each(shells)('%s knows every command and option', (shell) => {
   const script = completionFor(shell, program);
   for (const command of program.commands) {
     expect(script).toContain(command.name());
-    for (const { long } of command.options) expect(script).toContain(shell === 'fish' ? `-l ${long?.slice(2) ?? '?'}` : long);
+    for (const { long } of command.options) {
+      expect(script).toContain(shell === 'fish' ? `-l ${long?.slice(2) ?? '?'}` : long);
+    }
   }
 });
 
@@ -105,12 +116,23 @@ describe('what people describe', () => {
 describe('baton completion', () => {
   const said = async (...args: string[]): Promise<string> => {
     let text = '';
-    const streams = { out: (line: string) => void (text += line), err: () => undefined, setExitCode: () => undefined, terminal: false };
-    await programFor(noContext, (options) => outputFor(options, streams)).parseAsync(['node', 'baton', ...args]);
+    const streams = {
+      out: (line: string) => void (text += line),
+      err: () => undefined,
+      setExitCode: () => undefined,
+      terminal: false,
+    };
+    await programFor(noContext, (options) => outputFor(options, streams)).parseAsync([
+      'node',
+      'baton',
+      ...args,
+    ]);
     return text;
   };
   test('prints the script, without AWS', async () => {
-    expect(await said('completion', 'bash')).toMatch(/^# bash completion of baton.*\ncomplete -F _baton baton\n$/s);
+    expect(await said('completion', 'bash')).toMatch(
+      /^# bash completion of baton.*\ncomplete -F _baton baton\n$/s,
+    );
     expect(JSON.parse(await said('--json', 'completion', 'fish'))).toMatchObject({
       shell: 'fish',
       script: expect.stringContaining('status') as string,

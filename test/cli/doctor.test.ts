@@ -1,12 +1,24 @@
 import { describe, expect, test } from 'vitest';
-import { AlertTests } from '../../aws/alert-test.ts';
-import { LeaseStore } from '../../aws/lease.ts';
-import { keyOf, toItem } from '../../aws/items.ts';
 import { PutItemCommand } from '@aws-sdk/client-dynamodb';
-import { takeTerm } from '../../core/safety/lease.ts';
-import { BatonError } from '../../core/errors.ts';
+import { AlertTests } from '../../aws/alert-test.ts';
+import { keyOf, toItem } from '../../aws/items.ts';
+import { LeaseStore } from '../../aws/lease.ts';
 import type { Finding } from '../../cli/doctor/finding.ts';
-import { baton, client, enrolled, hub, inWords, records, set, stopTable, text, told, useCli } from '../support/cli-bench.ts';
+import { BatonError } from '../../core/errors.ts';
+import { takeTerm } from '../../core/safety/lease.ts';
+import {
+  baton,
+  client,
+  enrolled,
+  hub,
+  inWords,
+  records,
+  set,
+  stopTable,
+  text,
+  told,
+  useCli,
+} from '../support/cli-bench.ts';
 import { amber, attempt, birch, reportOf, robin, run } from '../support/core.ts';
 
 useCli();
@@ -14,7 +26,11 @@ useCli();
 let sequence = 1;
 const reports = async (nodes: readonly (typeof amber)[]): Promise<void> => {
   sequence += 1;
-  for (const node of nodes) await records().writeReport(reportOf({ validator: hub, node, sequence, signing: node === amber }));
+  for (const node of nodes) {
+    await records().writeReport(
+      reportOf({ validator: hub, node, sequence, signing: node === amber }),
+    );
+  }
 };
 /** A validator that is enrolled, with guards that report whenever the doctor waits. */
 const well = async (alive: readonly (typeof amber)[] = [amber, birch]): Promise<void> => {
@@ -27,14 +43,20 @@ const statesOf = (state: string): string[] =>
   findings()
     .filter((one) => one.state === state)
     .map(({ check, node }) => (node === null ? check : `${check} ${node}`));
-const put = (pk: string, value: Record<string, unknown>) => client.send(new PutItemCommand({ TableName: 'baton', Item: toItem({ ...value, pk }) }));
+const put = (pk: string, value: Record<string, unknown>) =>
+  client.send(new PutItemCommand({ TableName: 'baton', Item: toItem({ ...value, pk }) }));
 
 describe('doctor', () => {
   test('of a validator that could fail over is done, and changes nothing', async () => {
     await well();
     const before = await new LeaseStore({ client, table: 'baton' }).read(hub);
     expect(await baton('doctor', 'hub-1', '--vault')).toBe(0);
-    expect([statesOf('fail'), statesOf('unknown'), statesOf('unchecked'), statesOf('warn')]).toEqual([[], [], [], ['alert-test', 'drill', 'fences']]);
+    expect([
+      statesOf('fail'),
+      statesOf('unknown'),
+      statesOf('unchecked'),
+      statesOf('warn'),
+    ]).toEqual([[], [], [], ['alert-test', 'drill', 'fences']]);
     expect(told['counts']).toEqual({ ok: 29, warn: 3, fail: 0, unknown: 0, unchecked: 0 });
     expect(await new LeaseStore({ client, table: 'baton' }).read(hub)).toEqual(before);
   });
@@ -42,7 +64,10 @@ describe('doctor', () => {
     await well();
     expect(await baton('doctor')).toBe(0);
     expect(statesOf('unchecked')).toEqual(['key']);
-    expect(findings().find(({ check }) => check === 'key')).toMatchObject({ validator: 'hub-1', next: expect.stringContaining('--vault') as string });
+    expect(findings().find(({ check }) => check === 'key')).toMatchObject({
+      validator: 'hub-1',
+      next: expect.stringContaining('--vault') as string,
+    });
   });
   test('of a guard that stands still fails with its own code', async () => {
     await well([amber]);
@@ -64,7 +89,9 @@ describe('doctor', () => {
     const lease = new LeaseStore({ client, table: 'baton' });
     const seen = await lease.read(hub);
     if (!seen) throw new Error('not enrolled');
-    await lease.mustWrite(takeTerm(seen, { claim: run('one'), candidate: birch, attempt: attempt('one') }));
+    await lease.mustWrite(
+      takeTerm(seen, { claim: run('one'), candidate: birch, attempt: attempt('one') }),
+    );
     expect(await baton('doctor', 'hub-1')).toBe(7);
     expect(statesOf('fail')).toEqual(['lease']);
   });
@@ -86,11 +113,31 @@ describe('doctor', () => {
     const down = async (): Promise<never> => {
       throw new BatonError('ProbeFailed', 'no answer', { fix: 'Wait.' });
     };
-    set({ look: { document: down, keyState: down, alarms: down, subscriptions: down, schedules: down, clockAheadMs: down } });
+    set({
+      look: {
+        document: down,
+        keyState: down,
+        alarms: down,
+        subscriptions: down,
+        schedules: down,
+        clockAheadMs: down,
+      },
+    });
     expect(await baton('doctor', 'hub-1')).toBe(5);
     expect(statesOf('ok')).toEqual(['caller']);
     expect(statesOf('unknown')).toEqual([
-      ...['table', 'fleet', 'breaker', 'alert-test', 'documents', 'custody-key', 'alarms', 'subscriptions', 'schedules', 'clock'],
+      ...[
+        'table',
+        'fleet',
+        'breaker',
+        'alert-test',
+        'documents',
+        'custody-key',
+        'alarms',
+        'subscriptions',
+        'schedules',
+        'clock',
+      ],
       'configuration',
     ]);
   });
@@ -99,9 +146,15 @@ describe('doctor', () => {
     expect(await inWords('doctor', 'hub-1')).toBe(7);
     const lines = text.split('\n');
     expect(lines).toContain('ok           hub-1 guard amber             Its guard is alive.');
-    expect(lines).toContain('fail         hub-1 guard birch             Its guard is silent: its report does not rise.');
-    expect(lines).toContain('             next: On that machine: sudo systemctl restart baton-guard@hub-1.service');
-    expect(lines).toContain('not checked  hub-1 key                     Not checked: only a custodian may see whether the key is sealed.');
+    expect(lines).toContain(
+      'fail         hub-1 guard birch             Its guard is silent: its report does not rise.',
+    );
+    expect(lines).toContain(
+      '             next: On that machine: sudo systemctl restart baton-guard@hub-1.service',
+    );
+    expect(lines).toContain(
+      'not checked  hub-1 key                     Not checked: only a custodian may see whether the key is sealed.',
+    );
     expect(lines.slice(-2)).toEqual(['26 ok, 3 warnings, 1 failed, 1 unknown, 1 not checked.', '']);
   });
   test('tells what AWS says of the stack and of the machines', async () => {
@@ -115,14 +168,30 @@ describe('doctor', () => {
       },
       head: null,
     });
-    await records().writeWatch(hub, 'home', { samples: [], state: 'suspect', episode: 'a', paged: false });
+    await records().writeWatch(hub, 'home', {
+      samples: [],
+      state: 'suspect',
+      episode: 'a',
+      paged: false,
+    });
     expect(await baton('doctor', 'hub-1')).toBe(7);
-    expect(statesOf('fail')).toEqual(['custody-key', 'agent amber', 'agent birch', 'machine amber', 'machine birch']);
+    expect(statesOf('fail')).toEqual([
+      'custody-key',
+      'agent amber',
+      'agent birch',
+      'machine amber',
+      'machine birch',
+    ]);
     expect(statesOf('unchecked')).toEqual(['subscriptions', 'key', 'chain']);
   });
   test('of a chain that the watch cannot see fails', async () => {
     await well();
-    await records().writeWatch(hub, 'home', { samples: [], state: 'unobservable', episode: 'a', paged: false });
+    await records().writeWatch(hub, 'home', {
+      samples: [],
+      state: 'unobservable',
+      episode: 'a',
+      paged: false,
+    });
     expect(await baton('doctor', 'hub-1')).toBe(7);
     expect(statesOf('fail')).toEqual(['chain']);
   });

@@ -1,10 +1,9 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 import { Approvals } from '../../aws/approvals.ts';
 import { LeaseStore } from '../../aws/lease.ts';
-import { registerDrill } from '../../local/drill/command.ts';
 import type { NodeId } from '../../core/safety/ids.ts';
 import { recordProof, release, settle, takeTerm } from '../../core/safety/lease.ts';
-import { amber, attempt, birch, proof, recordOf, reportOf, robin, run } from '../support/core.ts';
+import { registerDrill } from '../../local/drill/command.ts';
 import {
   baton,
   client,
@@ -24,8 +23,12 @@ import {
   useCli,
   useMore,
 } from '../support/cli-bench.ts';
+import { amber, attempt, birch, proof, recordOf, reportOf, robin, run } from '../support/core.ts';
 
-/** `baton drill --real` as a person types it: what it refuses, what it starts, and what it says when the way ends early. */
+/**
+ * `baton drill --real` as a person types it: what it refuses, what it starts, and what it says when
+ * the way ends early.
+ */
 
 useCli();
 useMore(registerDrill);
@@ -36,7 +39,7 @@ const reports = async (nodes: readonly NodeId[] = [amber, birch]): Promise<void>
   sequence += 1;
   const holder = (await leases().read(hub))?.holder;
   const term = (await leases().read(hub))?.releasedTerm;
-  for (const node of nodes)
+  for (const node of nodes) {
     await records().writeReport(
       reportOf({
         validator: hub,
@@ -47,9 +50,16 @@ const reports = async (nodes: readonly NodeId[] = [amber, birch]): Promise<void>
         ...(term === undefined ? {} : { armedTerm: term }),
       }),
     );
+  }
 };
 
-const at = (state: string, atMs: number, output: unknown) => ({ id: atMs, type: 'TaskStateExited', state, atMs, output: JSON.stringify(output) });
+const at = (state: string, atMs: number, output: unknown) => ({
+  id: atMs,
+  type: 'TaskStateExited',
+  state,
+  atMs,
+  output: JSON.stringify(output),
+});
 const wentWell = [
   { id: 1, type: 'ExecutionStarted', atMs: 1_000 },
   at('Fence', 3_000, { state: 'fenced', kind: 'relinquished' }),
@@ -57,15 +67,25 @@ const wentWell = [
   at('Verify', 4_000, { state: 'signing' }),
 ];
 
-/** The execution does what it should: the right to sign goes to the node that is asked for, or to the other one. */
+/**
+ * The execution does what it should: the right to sign goes to the node that is asked for, or to
+ * the other one.
+ */
 const moves = async (name: string, input: Record<string, unknown>): Promise<void> => {
   const seen = await leases().read(hub);
   if (!seen) throw new Error('not enrolled');
   const candidate = (input['to'] as NodeId | undefined) ?? (seen.holder === amber ? birch : amber);
   const claim = run(name);
-  const { term } = await leases().mustWrite(takeTerm(seen, { claim, candidate, attempt: attempt(`${name}/1`) }));
+  const { term } = await leases().mustWrite(
+    takeTerm(seen, { claim, candidate, attempt: attempt(`${name}/1`) }),
+  );
   const driven = { validator: hub, term, claim };
-  await leases().mustWrite(recordProof(driven, { evidence: proof({ node: seen.holder, term }), attempt: attempt(`${name}/2`) }));
+  await leases().mustWrite(
+    recordProof(driven, {
+      evidence: proof({ node: seen.holder, term }),
+      attempt: attempt(`${name}/2`),
+    }),
+  );
   await leases().mustWrite(release(driven, { candidate, attempt: attempt(`${name}/3`) }));
   await leases().mustWrite(settle(driven, { attempt: attempt(`${name}/4`) }));
   executions.set(name, { found: { status: 'SUCCEEDED', sentence: 'It signs.' }, events: wentWell });
@@ -74,7 +94,8 @@ const ends = (error: string) => async (name: string) => {
   executions.set(name, { found: { status: 'FAILED', error, cause: 'As it says.' }, events: [] });
 };
 
-const drill = (...more: string[]): Promise<number> => baton('drill', '--real', '--validator', 'hub-1', ...more);
+const drill = (...more: string[]): Promise<number> =>
+  baton('drill', '--real', '--validator', 'hub-1', ...more);
 
 beforeEach(async () => {
   await enrolled();
@@ -99,7 +120,14 @@ describe('there and back', () => {
       open: null,
       why: null,
       legs: [
-        { way: 'there', status: 'SUCCEEDED', fencedMs: 2_000, releasedMs: 2_500, signedMs: 3_000, askedMs: 0 },
+        {
+          way: 'there',
+          status: 'SUCCEEDED',
+          fencedMs: 2_000,
+          releasedMs: 2_500,
+          signedMs: 3_000,
+          askedMs: 0,
+        },
         { way: 'back', status: 'SUCCEEDED' },
       ],
     });
@@ -117,7 +145,9 @@ describe('there and back', () => {
     for (const word of ['', 'y', 'hub-2']) {
       typed.word = word;
       expect(await drill()).toBe(4);
-      expect(told).toMatchObject({ error: { code: 'DrillRefused', message: 'it was not confirmed' } });
+      expect(told).toMatchObject({
+        error: { code: 'DrillRefused', message: 'it was not confirmed' },
+      });
     }
     expect(started).toEqual([]);
   });
@@ -125,7 +155,13 @@ describe('there and back', () => {
 
 describe('nothing is started', () => {
   const cases: [string, () => unknown, string[], number, string][] = [
-    ['while paused', () => baton('pause', 'hub-1', '--reason', 'Upgrade.'), [], 4, `hub-1 is paused by ${robin}: Upgrade.`],
+    [
+      'while paused',
+      () => baton('pause', 'hub-1', '--reason', 'Upgrade.'),
+      [],
+      4,
+      `hub-1 is paused by ${robin}: Upgrade.`,
+    ],
     [
       'while anything runs',
       () => listed.push({ name: 'hub-9.t1.a', status: 'RUNNING', startedMs: 1 }),
@@ -135,14 +171,24 @@ describe('nothing is started', () => {
     ],
     [
       'while a person is waited for',
-      () => new Approvals({ client, table: 'baton' }).create(recordOf({ validator: hub, expiresAtMs: 9e14 })),
+      () =>
+        new Approvals({ client, table: 'baton' }).create(
+          recordOf({ validator: hub, expiresAtMs: 9e14 }),
+        ),
       [],
       4,
       'hub-1 waits for a person: Fence amber.',
     ],
     [
       'of a term that is moving',
-      async () => leases().mustWrite(takeTerm((await leases().read(hub))!, { claim: run('one'), candidate: birch, attempt: attempt('x') })),
+      async () =>
+        leases().mustWrite(
+          takeTerm((await leases().read(hub))!, {
+            claim: run('one'),
+            candidate: birch,
+            attempt: attempt('x'),
+          }),
+        ),
       [],
       4,
       'term 2 of hub-1 is FENCING, driven by one',
@@ -154,11 +200,41 @@ describe('nothing is started', () => {
       4,
       'a failover could not go well now: guard of birch: Its guard is silent',
     ],
-    ['towards the active', () => undefined, ['--to', 'amber'], 4, 'amber is the recorded active already'],
-    ['towards a stranger', () => undefined, ['--to', 'zebra'], 2, 'zebra is not a node of this validator'],
-    ['outside the window', () => undefined, ['--window', '03:00-03:00'], 4, 'it is not between 03:00 and 03:00 UTC'],
-    ['in a window that is none', () => undefined, ['--window', '3-5'], 2, '--window: from is "3": expected a time like 03:30'],
-    ['in two windows', () => undefined, ['--window', '03:00-05:00-07:00'], 2, '--window: from is nothing'],
+    [
+      'towards the active',
+      () => undefined,
+      ['--to', 'amber'],
+      4,
+      'amber is the recorded active already',
+    ],
+    [
+      'towards a stranger',
+      () => undefined,
+      ['--to', 'zebra'],
+      2,
+      'zebra is not a node of this validator',
+    ],
+    [
+      'outside the window',
+      () => undefined,
+      ['--window', '03:00-03:00'],
+      4,
+      'it is not between 03:00 and 03:00 UTC',
+    ],
+    [
+      'in a window that is none',
+      () => undefined,
+      ['--window', '3-5'],
+      2,
+      '--window: from is "3": expected a time like 03:30',
+    ],
+    [
+      'in two windows',
+      () => undefined,
+      ['--window', '03:00-05:00-07:00'],
+      2,
+      '--window: from is nothing',
+    ],
   ];
   test.each(cases)('%s', async (_, before, options, code, message) => {
     await before();
@@ -169,9 +245,16 @@ describe('nothing is started', () => {
   test('without the name of a validator, and its options are of --real alone', async () => {
     expect(await baton('drill', '--real')).toBe(2);
     expect(told).toMatchObject({ error: { code: 'InputInvalid', field: '--validator' } });
-    for (const [option, ...value] of [['--yes'], ['--validator', 'hub-1'], ['--to', 'birch'], ['--window', '03:00-05:00']]) {
+    for (const [option, ...value] of [
+      ['--yes'],
+      ['--validator', 'hub-1'],
+      ['--to', 'birch'],
+      ['--window', '03:00-05:00'],
+    ]) {
       expect(await baton('drill', String(option), ...value)).toBe(2);
-      expect(told).toMatchObject({ error: { message: `${option} is of --real, which was not given` } });
+      expect(told).toMatchObject({
+        error: { message: `${option} is of --real, which was not given` },
+      });
     }
   });
 });
@@ -196,7 +279,10 @@ describe('it stops and says where things stand', () => {
       },
     });
     expect(await drill('--yes')).toBe(6);
-    expect(told).toMatchObject({ holder: birch, why: 'There it went, but it ended RejoinFailed; it stays there.' });
+    expect(told).toMatchObject({
+      holder: birch,
+      why: 'There it went, but it ended RejoinFailed; it stays there.',
+    });
     expect(started.length).toBe(1);
   });
   test('when the old node does not become a standby again', async () => {
@@ -207,8 +293,12 @@ describe('it stops and says where things stand', () => {
       },
     });
     expect(await inWords('drill', '--real', '--validator', 'hub-1', '--yes')).toBe(6);
-    expect(text).toContain('amber has not become a ready standby: its guard is silent. It stays where it is.');
-    expect(text).toContain('next: when it is ready: baton switchover hub-1 --to amber --reason drill');
+    expect(text).toContain(
+      'amber has not become a ready standby: its guard is silent. It stays where it is.',
+    );
+    expect(text).toContain(
+      'next: when it is ready: baton switchover hub-1 --to amber --reason drill',
+    );
   });
   test('when somebody pauses it between the ways', async () => {
     set({
@@ -225,7 +315,9 @@ describe('it stops and says where things stand', () => {
     });
   });
   test('when the way back is refused', async () => {
-    set({ onStart: (name, input) => (started.length === 1 ? moves(name, input) : ends('Expired')(name)) });
+    set({
+      onStart: (name, input) => (started.length === 1 ? moves(name, input) : ends('Expired')(name)),
+    });
     expect(await drill('--yes')).toBe(6);
     expect(told).toMatchObject({
       holder: birch,
@@ -240,11 +332,19 @@ describe('it stops and says where things stand', () => {
         interruptNow();
       },
       // The guards are looked at before: they wait too.
-      onSleep: async () => (started.length === 0 ? reports() : Promise.reject(new Error('aborted'))),
+      onSleep: async () =>
+        started.length === 0 ? reports() : Promise.reject(new Error('aborted')),
     });
     expect(await drill('--yes')).toBe(6);
-    expect(told).toMatchObject({ ok: false, open: started[0], why: 'Interrupted: this command starts nothing more.', holder: amber });
-    expect(told['next']).toBe(`baton explain ${started[0]}   (to go back when it has ended: baton switchover hub-1 --to ${amber} --reason drill)`);
+    expect(told).toMatchObject({
+      ok: false,
+      open: started[0],
+      why: 'Interrupted: this command starts nothing more.',
+      holder: amber,
+    });
+    expect(told['next']).toBe(
+      `baton explain ${started[0]}   (to go back when it has ended: baton switchover hub-1 --to ${amber} --reason drill)`,
+    );
     expect(started.length).toBe(1);
   });
 });

@@ -1,6 +1,18 @@
 import { describe, expect, test } from 'vitest';
 import { executionName } from '../../core/safety/ids.ts';
-import { baton, enrolled, executions, hub, inWords, records, set, started, text, told, useCli } from '../support/cli-bench.ts';
+import {
+  baton,
+  enrolled,
+  executions,
+  hub,
+  inWords,
+  records,
+  set,
+  started,
+  text,
+  told,
+  useCli,
+} from '../support/cli-bench.ts';
 import { amber, birch, reportOf, robin } from '../support/core.ts';
 
 useCli();
@@ -10,7 +22,11 @@ const alive = (): void => {
   set({
     onSleep: async () => {
       sequence += 1;
-      for (const node of [amber, birch]) await records().writeReport(reportOf({ validator: hub, node, sequence, signing: node === amber }));
+      for (const node of [amber, birch]) {
+        await records().writeReport(
+          reportOf({ validator: hub, node, sequence, signing: node === amber }),
+        );
+      }
     },
   });
 };
@@ -24,10 +40,18 @@ describe('explain gates', () => {
     const lines = text.trimEnd().split('\n');
     expect(lines[0]).toBe('hub-1: what Assess would see now, and what each request is held to');
     expect(lines[1]).toBe('  watch   failover  switchover  gate');
-    expect(lines).toContain(`  CLOSED  CLOSED    CLOSED      pause: paused by ${robin}: Upgrade.; required: not paused`);
-    expect(lines).toContain('  open    waived    waived      cool-down: none within a day; required: 600 s between two');
-    expect(lines).toContain('  open    open      open        lag birch: 0 behind head 100; required: at most 5');
-    expect(lines).toContain('  asks    asks      asks        approval: mode approve; required: 1 of role/approver');
+    expect(lines).toContain(
+      `  CLOSED  CLOSED    CLOSED      pause: paused by ${robin}: Upgrade.; required: not paused`,
+    );
+    expect(lines).toContain(
+      '  open    waived    waived      cool-down: none within a day; required: 600 s between two',
+    );
+    expect(lines).toContain(
+      '  open    open      open        lag birch: 0 behind head 100; required: at most 5',
+    );
+    expect(lines).toContain(
+      '  asks    asks      asks        approval: mode approve; required: 1 of role/approver',
+    );
     expect(started).toEqual([]);
   });
   test('as JSON says who would be refused, and why', async () => {
@@ -36,7 +60,11 @@ describe('explain gates', () => {
     });
     alive();
     expect(await baton('explain', 'gates', 'hub-1')).toBe(0);
-    expect((told['requests'] as { code: string | null }[]).map(({ code }) => code)).toEqual(['Watching', null, null]);
+    expect((told['requests'] as { code: string | null }[]).map(({ code }) => code)).toEqual([
+      'Watching',
+      null,
+      null,
+    ]);
     expect((told['gates'] as { gate: string }[]).find(({ gate }) => gate === 'mode')).toEqual({
       gate: 'mode',
       node: null,
@@ -55,7 +83,13 @@ describe('explain gates', () => {
 
 describe('explain of an execution', () => {
   const name = executionName.parse('hub-1.t1.x');
-  const gate = { gate: 'pause', node: null, seen: 'paused by robin: x', required: 'not paused', verdict: 'closed' };
+  const gate = {
+    gate: 'pause',
+    node: null,
+    seen: 'paused by robin: x',
+    required: 'not paused',
+    verdict: 'closed',
+  };
   const assessed = (output: string): void => {
     executions.set(name, {
       found: { status: 'FAILED' },
@@ -66,23 +100,32 @@ describe('explain of an execution', () => {
     });
   };
   test('shows what its own Assess looked at', async () => {
-    assessed(JSON.stringify({ decision: 'refused', sentence: 'No.', gates: [gate, { ...gate, gate: 'synced', node: birch, verdict: 'open' }] }));
+    assessed(
+      JSON.stringify({
+        decision: 'refused',
+        sentence: 'No.',
+        gates: [gate, { ...gate, gate: 'synced', node: birch, verdict: 'open' }],
+      }),
+    );
     expect(await inWords('explain', name)).toBe(0);
     expect(text).toContain(
       [
         'What Assess looked at:',
-        ...['CLOSED  pause', `open    synced ${birch}`].map((one) => `  ${one}: paused by robin: x; required: not paused`),
+        ...['CLOSED  pause', `open    synced ${birch}`].map(
+          (one) => `  ${one}: paused by robin: x; required: not paused`,
+        ),
       ].join('\n'),
     );
     await baton('explain', name);
     expect(told).toMatchObject({ gates: [gate, { gate: 'synced' }] });
   });
-  test.each(['{"sentence":"An older version."}', 'half {', JSON.stringify({ gates: [{ ...gate, verdict: 'maybe' }] })])(
-    'that says %s shows none',
-    async (output) => {
-      assessed(output);
-      await baton('explain', name);
-      expect(told).toMatchObject({ gates: null });
-    },
-  );
+  test.each([
+    '{"sentence":"An older version."}',
+    'half {',
+    JSON.stringify({ gates: [{ ...gate, verdict: 'maybe' }] }),
+  ])('that says %s shows none', async (output) => {
+    assessed(output);
+    await baton('explain', name);
+    expect(told).toMatchObject({ gates: null });
+  });
 });

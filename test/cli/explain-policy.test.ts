@@ -1,11 +1,24 @@
 import { describe, expect, test } from 'vitest';
-import { alive, baton, enrolled, hub, inWords, records, started, text, told, useCli } from '../support/cli-bench.ts';
+import {
+  alive,
+  baton,
+  enrolled,
+  hub,
+  inWords,
+  records,
+  started,
+  text,
+  told,
+  useCli,
+} from '../support/cli-bench.ts';
 import { amber, birch, configOf, robin } from '../support/core.ts';
 
 useCli();
 
 const outcomes = (): unknown[] =>
-  (told['outcomes'] as { code: string | null; asksPeople: boolean }[]).map(({ code, asksPeople }) => code ?? asksPeople);
+  (told['outcomes'] as { code: string | null; asksPeople: boolean }[]).map(
+    ({ code, asksPeople }) => code ?? asksPeople,
+  );
 const now = 1_700_000_000_000;
 
 describe('explain policy', () => {
@@ -27,7 +40,11 @@ describe('explain policy', () => {
       '  pause: none; verdict of the watch: healthy; failovers within a day: 0',
       '  amber: ready (the recorded active)',
       '  birch: ready',
-      ...['the watch finds it failing', 'a person asks for a failover', 'a person asks for a switchover'].map(
+      ...[
+        'the watch finds it failing',
+        'a person asks for a failover',
+        'a person asks for a switchover',
+      ].map(
         (when) =>
           `If ${when}: people are asked. Plan: fence amber (i-0a11ce0000000001), then let birch (i-0b0b000000000002) sign for hub-1 in term 2.`,
       ),
@@ -47,8 +64,12 @@ describe('explain policy', () => {
     });
     alive([amber, birch]);
     expect(await inWords('explain', 'policy', 'hub-1')).toBe(0);
-    expect(text).toContain('    lapsed rests on: Clocks are true enough.\n    attested rests on: People tell the truth here.\n');
-    expect(text).toContain('If the watch finds it failing: it goes on by itself. Plan: fence amber');
+    expect(text).toContain(
+      '    lapsed rests on: Clocks are true enough.\n    attested rests on: People tell the truth here.\n',
+    );
+    expect(text).toContain(
+      'If the watch finds it failing: it goes on by itself. Plan: fence amber',
+    );
   });
   test('names what keeps it back: for a verdict, for people, and why no standby is ready', async () => {
     await enrolled();
@@ -70,10 +91,17 @@ describe('explain policy', () => {
   test('of a pause that holds, of one that is over, and of a streak', async () => {
     await enrolled();
     alive([amber, birch]);
-    await records().writeWatch(hub, 'home', { samples: [], state: 'suspect', episode: 'abc', paged: false });
+    await records().writeWatch(hub, 'home', {
+      samples: [],
+      state: 'suspect',
+      episode: 'abc',
+      paged: false,
+    });
     await records().pause(hub, { by: robin, reason: 'Upgrade.', atMs: now, untilMs: now + 1 });
     await inWords('explain', 'policy', 'hub-1');
-    expect(text).toContain(`  pause: by ${robin}: Upgrade.; verdict of the watch: suspect; failovers within a day: 0\n`);
+    expect(text).toContain(
+      `  pause: by ${robin}: Upgrade.; verdict of the watch: suspect; failovers within a day: 0\n`,
+    );
     expect(text).toContain('If a person asks for a switchover: Paused. ');
     expect(text).toContain('  next: baton resume hub-1\n');
     await records().pause(hub, { by: robin, reason: 'Upgrade.', atMs: now, untilMs: now });
@@ -89,9 +117,13 @@ describe('explain policy', () => {
   });
   test('needs a validator, and an execution needs none', async () => {
     expect(await baton('explain', 'policy')).toBe(2);
-    expect(told).toMatchObject({ error: { message: 'explain policy needs a validator', field: 'VALIDATOR' } });
+    expect(told).toMatchObject({
+      error: { message: 'explain policy needs a validator', field: 'VALIDATOR' },
+    });
     expect(await baton('explain', 'hub-1.t1.x', 'hub-1')).toBe(2);
-    expect(told).toMatchObject({ error: { message: 'explain takes one execution, not hub-1 too' } });
+    expect(told).toMatchObject({
+      error: { message: 'explain takes one execution, not hub-1 too' },
+    });
     expect(await baton('explain', 'hub-1.t1.x')).toBe(0);
   });
 });

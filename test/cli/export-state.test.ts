@@ -17,7 +17,9 @@ test('the head and a margin, as each signer of the chain keeps it', async () => 
   await baton('export-state', 'hub-1', '--format', 'horcrux');
   expect(told['state']).toEqual({ height: '102', round: '2147483647', step: 3 });
   expect(await inWords('export-state', 'hub-1', '--format', 'tmkms')).toBe(0);
-  expect(text).toBe('{\n  "height": "102",\n  "round": "2147483647",\n  "step": 2,\n  "block_id": null\n}\n');
+  expect(text).toBe(
+    '{\n  "height": "102",\n  "round": "2147483647",\n  "step": 2,\n  "block_id": null\n}\n',
+  );
 });
 
 test('is refused while the holder signs', async () => {
@@ -25,7 +27,11 @@ test('is refused while the holder signs', async () => {
   alive([amber, birch]);
   expect(await baton('export-state', 'hub-1', '--format', 'cometbft')).toBe(4);
   expect(told).toMatchObject({
-    error: { code: 'HolderSigns', message: 'amber (i-0a11ce0000000001) signs: what it signs from now on would not be in the file' },
+    error: {
+      code: 'HolderSigns',
+      message:
+        'amber (i-0a11ce0000000001) signs: what it signs from now on would not be in the file',
+    },
   });
 });
 
@@ -40,7 +46,11 @@ test('a format that its chain does not have', async () => {
   await enrolled();
   expect(await baton('export-state', 'hub-1', '--format', 'eip3076')).toBe(2);
   expect(told).toMatchObject({
-    error: { code: 'InputInvalid', message: '--format is "eip3076": expected cometbft, horcrux, tmkms', field: '--format' },
+    error: {
+      code: 'InputInvalid',
+      message: '--format is "eip3076": expected cometbft, horcrux, tmkms',
+      field: '--format',
+    },
   });
   expect(await baton('export-state', 'hub-1', '--format', 'toString')).toBe(2);
 });

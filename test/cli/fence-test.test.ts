@@ -1,7 +1,17 @@
 import { expect, test } from 'vitest';
 import { FenceTests } from '../../aws/fence-tests.ts';
 import { recordOf, wantedFences, type FenceTestCode } from '../../core/fleet/fence-test.ts';
-import { baton, client, enrolled, fenceAsks, hub, set, text, told, useCli } from '../support/cli-bench.ts';
+import {
+  baton,
+  client,
+  enrolled,
+  fenceAsks,
+  hub,
+  set,
+  text,
+  told,
+  useCli,
+} from '../support/cli-bench.ts';
 import { configOf, robin } from '../support/core.ts';
 
 useCli();
@@ -10,9 +20,21 @@ const nowMs = 1_700_000_000_000;
 /** What FenceTest would note. */
 const note = async (code: FenceTestCode = 'works', atMs = nowMs): Promise<void> => {
   const wanted = wantedFences(configOf());
-  const tested = wanted.map((one) => ({ ...one, code: one.kind === 'stopped' ? ('works' as const) : code, how: 'So.' }));
+  const tested = wanted.map((one) => ({
+    ...one,
+    code: one.kind === 'stopped' ? ('works' as const) : code,
+    how: 'So.',
+  }));
   await new FenceTests({ client, table: 'baton' }).write(
-    recordOf({ validator: hub, id: '0a1b2c3d4e5f6071', by: robin, atMs, wanted, tested, before: undefined }),
+    recordOf({
+      validator: hub,
+      id: '0a1b2c3d4e5f6071',
+      by: robin,
+      atMs,
+      wanted,
+      tested,
+      before: undefined,
+    }),
   );
 };
 const noting = (...of: Parameters<typeof note>): void => {
@@ -34,11 +56,14 @@ test('a fence that failed ends with 7 and the runbook, and status and doctor tel
   noting('PowerUnreachable');
   expect(await baton('fence-test', 'hub-1')).toBe(7);
   expect(told).toMatchObject({ ok: false });
-  const sentence = '2 of 4 fences failed their last test: amber powered-off (PowerUnreachable), birch powered-off (PowerUnreachable).';
+  const sentence =
+    '2 of 4 fences failed their last test: amber powered-off (PowerUnreachable), birch powered-off (PowerUnreachable).';
   await baton('status');
   expect(told).toMatchObject({ validators: [{ fences: { ok: false, sentence } }] });
   await baton('doctor', 'hub-1');
-  expect((told['findings'] as { check: string }[]).find(({ check }) => check === 'fences')).toMatchObject({
+  expect(
+    (told['findings'] as { check: string }[]).find(({ check }) => check === 'fences'),
+  ).toMatchObject({
     state: 'fail',
     sentence,
     next: 'baton fence-test hub-1',
@@ -47,11 +72,20 @@ test('a fence that failed ends with 7 and the runbook, and status and doctor tel
 test('a test of long ago, or none, is a warning', async () => {
   await enrolled();
   await baton('doctor', 'hub-1');
-  const fences = () => (told['findings'] as { check: string; state: string }[]).find(({ check }) => check === 'fences');
-  expect(fences()).toMatchObject({ state: 'warn', sentence: 'Not each of its 4 fences has ever been tested with success.' });
+  const fences = () =>
+    (told['findings'] as { check: string; state: string }[]).find(
+      ({ check }) => check === 'fences',
+    );
+  expect(fences()).toMatchObject({
+    state: 'warn',
+    sentence: 'Not each of its 4 fences has ever been tested with success.',
+  });
   await note('works', nowMs - 30 * 3_600_000);
   await baton('doctor', 'hub-1');
-  expect(fences()).toMatchObject({ state: 'warn', sentence: 'All 4 fences worked when they were tested, the oldest 30 h ago.' });
+  expect(fences()).toMatchObject({
+    state: 'warn',
+    sentence: 'All 4 fences worked when they were tested, the oldest 30 h ago.',
+  });
   await note();
   await baton('doctor', 'hub-1');
   expect(fences()).toMatchObject({ state: 'ok' });

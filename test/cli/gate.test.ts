@@ -4,7 +4,21 @@ import { stringify } from 'yaml';
 import { ArbiterStore } from '../../aws/arbiter.ts';
 import { MemberStore } from '../../aws/members.ts';
 import { claimOf } from '../../core/safety/arbiter.ts';
-import { baton, client, enrolled, file, hub, inWords, records, set, statement, stopTable, told, typed, useCli } from '../support/cli-bench.ts';
+import {
+  baton,
+  client,
+  enrolled,
+  file,
+  hub,
+  inWords,
+  records,
+  set,
+  statement,
+  stopTable,
+  told,
+  typed,
+  useCli,
+} from '../support/cli-bench.ts';
 import { amber, birch, reportOf, robin, t, yaml } from '../support/core.ts';
 
 /** Custody gate at the command line. */
@@ -21,15 +35,31 @@ const floor = { kind: 'consensus', height: 102, round: 2_147_483_647, step: 3 };
 const mark = { kind: 'consensus', height: 110, round: 0, step: 3 } as const;
 const claimed = () =>
   arbiter().claim(
-    claimOf({ validator: hub, node: amber, duty: mark, claimed: { content: 'a'.repeat(64), signature: 'QQ==', time: { seconds: '1', nanos: 0 } } }),
+    claimOf({
+      validator: hub,
+      node: amber,
+      duty: mark,
+      claimed: { content: 'a'.repeat(64), signature: 'QQ==', time: { seconds: '1', nanos: 0 } },
+    }),
   );
 
 describe('apply', () => {
   test('opens the arbiter above what may have been signed; nobody is a member, and there is no lease', async () => {
     const path = await enrolled(activeActive);
-    expect(await arbiter().read(hub)).toMatchObject({ phase: 'open', watermark: floor, claimed: null, version: 1 });
+    expect(await arbiter().read(hub)).toMatchObject({
+      phase: 'open',
+      watermark: floor,
+      claimed: null,
+      version: 1,
+    });
     expect(await baton('gate', 'show', 'hub-1')).toBe(0);
-    expect(told).toMatchObject({ validator: 'hub-1', phase: 'open', watermark: floor, signer: null, nodes: [{ member: false }, { member: false }] });
+    expect(told).toMatchObject({
+      validator: 'hub-1',
+      phase: 'open',
+      watermark: floor,
+      signer: null,
+      nodes: [{ member: false }, { member: false }],
+    });
     expect(await baton('apply', path, '--yes')).toBe(0);
     expect(told).toMatchObject({ changes: [{ kind: 'unchanged' }], applied: false });
   });
@@ -65,7 +95,9 @@ describe('apply', () => {
   test('not even when its configuration is gone and the other’s item stands', async () => {
     await enrolled();
     const { DeleteItemCommand } = await import('@aws-sdk/client-dynamodb');
-    await client.send(new DeleteItemCommand({ TableName: 'baton', Key: { pk: { S: 'config#hub-1' } } }));
+    await client.send(
+      new DeleteItemCommand({ TableName: 'baton', Key: { pk: { S: 'config#hub-1' } } }),
+    );
     const path = file('other.yaml', stringify(yaml(activeActive)));
     expect(await baton('apply', path, '--yes', '--attest', statement)).toBe(4);
     expect(told).toMatchObject({ error: { code: 'CustodyFixed' } });
@@ -77,15 +109,25 @@ describe('Ethereum', () => {
   const keys = [`0x${'a'.repeat(96)}`, `0x${'b'.repeat(96)}`];
   const beacon = (one: Record<string, unknown>): void => {
     one['custody'] = 'gate';
-    one['chain'] = { kind: 'ethereum', mode: 'signer', publicKeys: keys, genesisValidatorsRoot: `0x${'0'.repeat(64)}` };
+    one['chain'] = {
+      kind: 'ethereum',
+      mode: 'signer',
+      publicKeys: keys,
+      genesisValidatorsRoot: `0x${'0'.repeat(64)}`,
+    };
   };
   test('each key has an order of blocks and one of votes, opened and closed as one', async () => {
     const path = await enrolled(beacon);
     // The head is 100, the margin 2: slot 102 is in epoch 3.
     const whole = { kind: 'eip3076', slot: 102, source: 3, target: 4 };
     for (const key of keys) {
-      expect(await arbiter().read(hub, undefined, `${key}block`)).toMatchObject({ phase: 'open', watermark: { kind: 'slot', slot: 102 } });
-      expect(await arbiter().read(hub, undefined, `${key}vote`)).toMatchObject({ watermark: { kind: 'eip3076', slot: 0, source: 3, target: 4 } });
+      expect(await arbiter().read(hub, undefined, `${key}block`)).toMatchObject({
+        phase: 'open',
+        watermark: { kind: 'slot', slot: 102 },
+      });
+      expect(await arbiter().read(hub, undefined, `${key}vote`)).toMatchObject({
+        watermark: { kind: 'eip3076', slot: 0, source: 3, target: 4 },
+      });
     }
     expect(await baton('gate', 'show', 'hub-1')).toBe(0);
     expect(told).toMatchObject({ phase: 'open', watermark: whole, signer: null, writes: 4 });
@@ -94,12 +136,19 @@ describe('Ethereum', () => {
     typed.word = 'hub-1';
     expect(await baton('gate', 'close', 'hub-1')).toBe(0);
     expect(told).toEqual({ validator: 'hub-1', closed: true, watermark: whole });
-    for (const key of keys) expect(await arbiter().read(hub, undefined, `${key}vote`)).toMatchObject({ phase: 'closed' });
+    for (const key of keys) {
+      expect(await arbiter().read(hub, undefined, `${key}vote`)).toMatchObject({ phase: 'closed' });
+    }
   });
   test('one that is not whole is none, and apply opens the rest', async () => {
     const path = await enrolled(beacon);
     const { DeleteItemCommand } = await import('@aws-sdk/client-dynamodb');
-    await client.send(new DeleteItemCommand({ TableName: 'baton', Key: { pk: { S: `arbiter#hub-1#${keys[1] ?? ''}vote` } } }));
+    await client.send(
+      new DeleteItemCommand({
+        TableName: 'baton',
+        Key: { pk: { S: `arbiter#hub-1#${keys[1] ?? ''}vote` } },
+      }),
+    );
     expect(await baton('gate', 'show', 'hub-1')).toBe(4);
     expect(told).toMatchObject({ error: { code: 'ArbiterMissing' } });
     expect(await baton('apply', path, '--yes', '--attest', statement)).toBe(0);
@@ -125,7 +174,11 @@ describe('members', () => {
     await enrolled(activeActive);
     expect(await baton('gate', 'add', 'hub-1', 'birch')).toBe(0);
     expect(told).toEqual({ validator: 'hub-1', node: birch, member: true });
-    expect(await members().read(hub, birch)).toMatchObject({ version: 1, sealed: { node: birch, term: 1 }, by: robin });
+    expect(await members().read(hub, birch)).toMatchObject({
+      version: 1,
+      sealed: { node: birch, term: 1 },
+      by: robin,
+    });
     expect(await baton('gate', 'add', 'hub-1', birch)).toBe(0);
     expect((await members().read(hub, birch))?.version).toBe(1);
     expect(await baton('gate', 'remove', 'hub-1', 'birch')).toBe(0);
@@ -140,7 +193,9 @@ describe('members', () => {
     await baton('gate', 'add', 'hub-1', 'birch');
     await claimed();
     await records().writeReport(reportOf({ node: amber, signing: true, synced: true }));
-    await records().writeReport(reportOf({ node: birch, signing: false, synced: false, distress: 'ArbiterSilent: x' }));
+    await records().writeReport(
+      reportOf({ node: birch, signing: false, synced: false, distress: 'ArbiterSilent: x' }),
+    );
     expect(await baton('gate', 'show', 'hub-1')).toBe(0);
     expect(told).toMatchObject({
       watermark: mark,
@@ -156,7 +211,10 @@ describe('members', () => {
     await enrolled(activeActive);
     const sealed = { node: birch, term: t(1), box: 'Ym94', dataKey: 'a2V5', grantToken: 'g' };
     vi.spyOn(MemberStore.prototype, 'read').mockImplementationOnce(async () => {
-      await members().write({ validator: hub, node: birch, version: 1, sealed, by: 'kim', atMs: 1 }, null);
+      await members().write(
+        { validator: hub, node: birch, version: 1, sealed, by: 'kim', atMs: 1 },
+        null,
+      );
       return undefined;
     });
     expect(await baton('gate', 'add', 'hub-1', 'birch')).toBe(4);

@@ -1,12 +1,29 @@
 import { describe, expect, test } from 'vitest';
 import { evidenceOf } from '../../core/failover/history.ts';
-import { baton, enrolled, executions, hub, inWords, records, text, told, useCli } from '../support/cli-bench.ts';
+import {
+  baton,
+  enrolled,
+  executions,
+  hub,
+  inWords,
+  records,
+  text,
+  told,
+  useCli,
+} from '../support/cli-bench.ts';
 
 useCli();
 
-const fence = (id: number, output: unknown) => ({ id, type: 'TaskStateExited', state: 'Fence', atMs: id, output: JSON.stringify(output) });
+const fence = (id: number, output: unknown) => ({
+  id,
+  type: 'TaskStateExited',
+  state: 'Fence',
+  atMs: id,
+  output: JSON.stringify(output),
+});
 const atMs = 1_700_000_000_000;
-const names = (): unknown[] => (told['moves'] as { execution: string }[]).map(({ execution }) => execution);
+const names = (): unknown[] =>
+  (told['moves'] as { execution: string }[]).map(({ execution }) => execution);
 
 describe('what proved the fence', () => {
   test('is told by the last pass that ended it, and by no other state', () => {
@@ -18,7 +35,9 @@ describe('what proved the fence', () => {
       fence(5, { state: 'exhausted' }),
     ];
     expect(evidenceOf(passes)).toBe('stopped');
-    expect(evidenceOf([...passes, fence(6, { state: 'fenced', kind: 'attested' })])).toBe('attested');
+    expect(evidenceOf([...passes, fence(6, { state: 'fenced', kind: 'attested' })])).toBe(
+      'attested',
+    );
   });
   test.each([
     [[]],
@@ -46,7 +65,15 @@ describe('history', () => {
       found: { status: 'SUCCEEDED', sentence: 'birch signs.', startedMs: 1_000, stoppedMs: 13_340 },
       events: [fence(1, { state: 'fenced', kind: 'powered-off' })],
     });
-    executions.set('hub-1.t3.c', { found: { status: 'FAILED', error: 'RejoinFailed', cause: 'amber is no standby.', startedMs: 1 }, events: [] });
+    executions.set('hub-1.t3.c', {
+      found: {
+        status: 'FAILED',
+        error: 'RejoinFailed',
+        cause: 'amber is no standby.',
+        startedMs: 1,
+      },
+      events: [],
+    });
     expect(await inWords('history', 'hub-1')).toBe(0);
     expect(text.split('\n')).toEqual([
       '2023-11-14 22:15:20 UTC  hub-1.t3.c: FAILED (RejoinFailed), no fence in it',
@@ -83,14 +110,18 @@ describe('history', () => {
   });
   test('is bounded', async () => {
     await enrolled();
-    for (let index = 0; index < 8; index += 1) await records().addHistory(hub, { execution: `one-${index}`, atMs: atMs + index });
+    for (let index = 0; index < 8; index += 1) {
+      await records().addHistory(hub, { execution: `one-${index}`, atMs: atMs + index });
+    }
     expect(await baton('history', 'hub-1')).toBe(0);
     expect(names()).toEqual(['one-7', 'one-6', 'one-5', 'one-4', 'one-3']);
     expect(await baton('history', 'hub-1', '--last', '20')).toBe(0);
     expect(names().length).toBe(8);
     for (const wrong of ['0', '21', '1.5', 'all', '']) {
       expect(await baton('history', 'hub-1', '--last', wrong)).toBe(2);
-      expect(told).toMatchObject({ error: { code: 'InputInvalid', field: '--last', fix: 'Give a whole number from 1 to 20.' } });
+      expect(told).toMatchObject({
+        error: { code: 'InputInvalid', field: '--last', fix: 'Give a whole number from 1 to 20.' },
+      });
     }
   });
 });

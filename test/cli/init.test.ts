@@ -1,7 +1,7 @@
-import { registry } from '../../chains/registry.ts';
 import { readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, test } from 'vitest';
+import { registry } from '../../chains/registry.ts';
 import { init, type InitOptions } from '../../cli/commands/init.ts';
 import type { Terminal } from '../../cli/init/terminal.ts';
 import { valueOf } from '../../cli/plan/text.ts';
@@ -9,14 +9,25 @@ import { parseValidatorsFile } from '../../core/config/validators-file.ts';
 import { guardConfigOf } from '../../guard/config.ts';
 import { baton, dir, file, inWords, text, told, useCli } from '../support/cli-bench.ts';
 import { amber, yaml } from '../support/core.ts';
-import { cedar, hub, install, nodeAmber, nodeCedar, role, typed, vantages, whole } from '../support/init.ts';
+import {
+  cedar,
+  hub,
+  install,
+  nodeAmber,
+  nodeCedar,
+  role,
+  typed,
+  vantages,
+  whole,
+} from '../support/init.ts';
 
 useCli();
 
 const plain = (yaml() as { validators: Record<string, unknown>[] }).validators[0] ?? {};
 const out = (): string => join(dir, 'fleet.yaml');
 const answers = (value: unknown): string => file('answers.json', JSON.stringify(value));
-const read = (): ReturnType<typeof parseValidatorsFile> => parseValidatorsFile(valueOf(readFileSync(out(), 'utf8'), 'f'), registry);
+const read = (): ReturnType<typeof parseValidatorsFile> =>
+  parseValidatorsFile(valueOf(readFileSync(out(), 'utf8'), 'f'), registry);
 
 beforeEach(() => {
   rmSync(out(), { force: true });
@@ -40,7 +51,12 @@ describe('init at a terminal', () => {
         { name: 'cedar', power: false },
       ],
       vantages: [{ name: 'east' }, { name: 'west' }],
-      policy: { mode: 'approve', approvers: ['role/baton-approver', 'user/robin'], quorum: 2, evidence: ['relinquished', 'stopped', 'powered-off'] },
+      policy: {
+        mode: 'approve',
+        approvers: ['role/baton-approver', 'user/robin'],
+        quorum: 2,
+        evidence: ['relinquished', 'stopped', 'powered-off'],
+      },
     });
     expect(said).toContain('  - id: hub-1');
     expect(said.at(-1)).toBe(
@@ -65,20 +81,38 @@ describe('init at a terminal', () => {
         'baton doctor hub-1 --vault',
       ],
     });
-    expect(lines).toContain('    ./install.sh --validator hub-1 --config hub-1.json --unit gaiad.service --socket /run/gaiad/privval.sock');
-    expect(lines).toContain(`    aws iam tag-role --role-name baton-node-amber --tags Key=baton-node,Value=${amber} Key=baton-validator,Value=hub-1`);
-    for (const { guard } of json['nodes'] as { guard: unknown }[])
-      expect(guardConfigOf(JSON.stringify(guard), 'g')).toMatchObject({ validator: 'hub-1', unit: 'gaiad.service', timing: { leaseMs: 15_000 } });
+    expect(lines).toContain(
+      '    ./install.sh --validator hub-1 --config hub-1.json --unit gaiad.service --socket /run/gaiad/privval.sock',
+    );
+    expect(lines).toContain(
+      `    aws iam tag-role --role-name baton-node-amber --tags Key=baton-node,Value=${amber} Key=baton-validator,Value=hub-1`,
+    );
+    for (const { guard } of json['nodes'] as { guard: unknown }[]) {
+      expect(guardConfigOf(JSON.stringify(guard), 'g')).toMatchObject({
+        validator: 'hub-1',
+        unit: 'gaiad.service',
+        timing: { leaseMs: 15_000 },
+      });
+    }
   });
   test('a wrong answer is told at once, in the words of the schema, and asked again', async () => {
     const { terminal, said } = typed(['Hub 1', ...hub.slice(0, 1), 'doge', ...whole.slice(1), 'y']);
     await withTerminal(terminal);
-    expect(said.slice(0, 2)).toEqual(['  id: expected 1–40 of a–z, 0–9 and -', expect.stringMatching(/^ {2}chain\.kind: .*cometbft/)]);
+    expect(said.slice(0, 2)).toEqual([
+      '  id: expected 1–40 of a–z, 0–9 and -',
+      expect.stringMatching(/^ {2}chain\.kind: .*cometbft/),
+    ]);
     expect(read().validators[0]?.id).toBe('hub-1');
   });
   test('a group whose answers do not fit together is asked again, not lost', async () => {
     const twice = ['y', 'amber', cedar.id, cedar.principal, '', 'n', ''];
-    const { terminal, said } = typed([...hub, ...nodeAmber, ...twice, ...whole.slice(hub.length), 'y']);
+    const { terminal, said } = typed([
+      ...hub,
+      ...nodeAmber,
+      ...twice,
+      ...whole.slice(hub.length),
+      'y',
+    ]);
     await withTerminal(terminal);
     expect(said.join('\n')).toContain('two nodes share "amber"');
     expect(read().validators[0]?.nodes).toHaveLength(2);
@@ -112,7 +146,18 @@ describe('init at a terminal', () => {
     });
   });
   test('timing that is unsafe is asked again', async () => {
-    const { terminal, said } = typed([...whole.slice(0, -3), 'y', '', '', '', '', '5000', 'n', ...install, 'y']);
+    const { terminal, said } = typed([
+      ...whole.slice(0, -3),
+      'y',
+      '',
+      '',
+      '',
+      '',
+      '5000',
+      'n',
+      ...install,
+      'y',
+    ]);
     await withTerminal(terminal);
     expect(said.join('\n')).toContain('= 10000 ms ≥ lease 5000 ms');
     expect(read().validators[0]?.timing.leaseMs).toBe(15_000);
@@ -124,7 +169,10 @@ describe('init at a terminal', () => {
   });
   test('twenty wrong answers are enough', async () => {
     const { terminal } = typed(Array.from({ length: 20 }, () => 'NO'));
-    await expect(withTerminal(terminal)).rejects.toMatchObject({ code: 'InputInvalid', field: 'id' });
+    await expect(withTerminal(terminal)).rejects.toMatchObject({
+      code: 'InputInvalid',
+      field: 'id',
+    });
   });
   test('another daemon is asked for its paths', async () => {
     const daemon = ['eth-1', 'systemd', '/duties', '/slot', '/head', '/slot'];
@@ -141,19 +189,42 @@ describe('init at a terminal', () => {
   });
   test('--add can add a node by questions', async () => {
     await withTerminal(typed([...whole, 'y']).terminal);
-    const { terminal } = typed(['y', 'hub-9', 'hub-1', 'elm', 'i-0e1e1e1e1e1e1e1e1', role('elm', 'i-0e1e1e1e1e1e1e1e1'), 'n', '', 'y']);
+    const { terminal } = typed([
+      'y',
+      'hub-9',
+      'hub-1',
+      'elm',
+      'i-0e1e1e1e1e1e1e1e1',
+      role('elm', 'i-0e1e1e1e1e1e1e1e1'),
+      'n',
+      '',
+      'y',
+    ]);
     const { json } = await withTerminal(terminal, { add: true });
     expect(read().validators[0]?.nodes.map(({ name }) => name)).toEqual(['amber', 'cedar', 'elm']);
     expect(json).toMatchObject({
       nodes: [{ node: 'elm' }],
-      commands: [`baton plan ${out()}`, `baton apply ${out()} --plan ID`, 'baton doctor hub-1 --vault'],
+      commands: [
+        `baton plan ${out()}`,
+        `baton apply ${out()} --plan ID`,
+        'baton doctor hub-1 --vault',
+      ],
     });
   });
 });
 
 describe('init --answers', () => {
   test('writes a file that plan takes unchanged', async () => {
-    expect(await baton('init', '--answers', answers({ validator: plain, unit: 'gaiad.service' }), '--out', out(), '--yes')).toBe(0);
+    expect(
+      await baton(
+        'init',
+        '--answers',
+        answers({ validator: plain, unit: 'gaiad.service' }),
+        '--out',
+        out(),
+        '--yes',
+      ),
+    ).toBe(0);
     expect(told).toMatchObject({ written: true, validator: 'hub-1' });
     expect(readFileSync(out(), 'utf8').split('\n').slice(0, 4)).toEqual([
       '# One file for the whole fleet. `baton plan` tells what it would change, `baton apply` writes it.',
@@ -167,15 +238,34 @@ describe('init --answers', () => {
   test.each<[string, unknown, string, string]>([
     ['no JSON', undefined, 'InputInvalid', 'is not JSON'],
     ['another field', { validator: plain, colour: 'red' }, 'InputInvalid', 'colour'],
-    ['a node that is none', { validator: { ...plain, nodes: [{ name: 'amber' }] } }, 'ConfigInvalid', 'validators.0.nodes.0.id'],
-    ['one vantage', { validator: { ...plain, vantages: [{ name: 'a', url: 'http://a' }] } }, 'ConfigInvalid', '1 vantages, but 2 must agree'],
-    ['a node for a file that is not there', { node: { ...cedar, validator: 'hub-1' } }, 'InputInvalid', 'a node is added to a file'],
+    [
+      'a node that is none',
+      { validator: { ...plain, nodes: [{ name: 'amber' }] } },
+      'ConfigInvalid',
+      'validators.0.nodes.0.id',
+    ],
+    [
+      'one vantage',
+      { validator: { ...plain, vantages: [{ name: 'a', url: 'http://a' }] } },
+      'ConfigInvalid',
+      '1 vantages, but 2 must agree',
+    ],
+    [
+      'a node for a file that is not there',
+      { node: { ...cedar, validator: 'hub-1' } },
+      'InputInvalid',
+      'a node is added to a file',
+    ],
     ['a unit that is none', { validator: plain, unit: 'gaiad; reboot' }, 'InputInvalid', 'unit'],
   ])('%s writes nothing', async (_, value, code, message) => {
     const path = value === undefined ? file('answers.json', '{') : answers(value);
     expect(await baton('init', '--answers', path, '--out', out(), '--yes')).toBe(2);
-    expect(told).toMatchObject({ error: { code, message: expect.stringContaining(message) as string } });
-    expect(readdirSync(dir).filter((name) => name.startsWith('.baton') || name === 'fleet.yaml')).toEqual([]);
+    expect(told).toMatchObject({
+      error: { code, message: expect.stringContaining(message) as string },
+    });
+    expect(
+      readdirSync(dir).filter((name) => name.startsWith('.baton') || name === 'fleet.yaml'),
+    ).toEqual([]);
   });
   test('a file that is there stays, but for --force', async () => {
     file('fleet.yaml', 'mine');
@@ -189,7 +279,9 @@ describe('init --answers', () => {
   });
   test('without answers and without a terminal says how', async () => {
     expect(await inWords('init', '--out', out())).toBe(2);
-    expect(text).toBe('InputInvalid: there is no terminal to ask at\n  next: baton init --answers FILE.json --yes\n');
+    expect(text).toBe(
+      'InputInvalid: there is no terminal to ask at\n  next: baton init --answers FILE.json --yes\n',
+    );
   });
 });
 
@@ -208,43 +300,103 @@ validators:
       - {name: west, url: 'http://west'}
     policy: {mode: watch}
 `;
-  const comments = (content: string): string[] => [...content.matchAll(/#.*$/gm)].map(([line]) => line);
-  test.each<[string, unknown, (validators: ReturnType<typeof read>['validators']) => unknown, unknown]>([
+  const comments = (content: string): string[] =>
+    [...content.matchAll(/#.*$/gm)].map(([line]) => line);
+  test.each<
+    [string, unknown, (validators: ReturnType<typeof read>['validators']) => unknown, unknown]
+  >([
     [
       'a validator',
-      { validator: { ...plain, id: 'hub-2', chain: { ...(plain['chain'] as object), chainId: 'zone' } } },
+      {
+        validator: {
+          ...plain,
+          id: 'hub-2',
+          chain: { ...(plain['chain'] as object), chainId: 'zone' },
+        },
+      },
       (all) => all.map(({ id }) => id),
       ['hub-1', 'hub-2'],
     ],
-    ['a node', { node: { ...cedar, validator: 'hub-1' } }, (all) => all[0]?.nodes.map(({ name }) => name), ['amber', 'cedar']],
+    [
+      'a node',
+      { node: { ...cedar, validator: 'hub-1' } },
+      (all) => all[0]?.nodes.map(({ name }) => name),
+      ['amber', 'cedar'],
+    ],
   ])('%s keeps the comments', async (_, value, of, expected) => {
     file('fleet.yaml', kept);
-    expect(await baton('init', '--add', '--answers', answers(value), '--out', out(), '--yes')).toBe(0);
+    expect(await baton('init', '--add', '--answers', answers(value), '--out', out(), '--yes')).toBe(
+      0,
+    );
     expect(of(read().validators)).toEqual(expected);
     expect(comments(readFileSync(out(), 'utf8'))).toEqual(comments(kept));
   });
   test.each<[string, string, unknown, string]>([
     ['a validator twice', kept, { validator: plain }, 'stands twice'],
-    ['a node twice', kept, { node: { ...cedar, name: 'amber', validator: 'hub-1' } }, 'two nodes share "amber"'],
-    ['a node of nobody', kept, { node: { ...cedar, validator: 'hub-7' } }, 'hub-7 does not stand in the file'],
-    ['to a file that is wrong already', kept.replace('holder: amber', 'holder: zebra'), { validator: { ...plain, id: 'hub-2' } }, 'zebra'],
+    [
+      'a node twice',
+      kept,
+      { node: { ...cedar, name: 'amber', validator: 'hub-1' } },
+      'two nodes share "amber"',
+    ],
+    [
+      'a node of nobody',
+      kept,
+      { node: { ...cedar, validator: 'hub-7' } },
+      'hub-7 does not stand in the file',
+    ],
+    [
+      'to a file that is wrong already',
+      kept.replace('holder: amber', 'holder: zebra'),
+      { validator: { ...plain, id: 'hub-2' } },
+      'zebra',
+    ],
   ])('%s writes nothing', async (_, content, value, message) => {
     file('fleet.yaml', content);
-    expect(await baton('init', '--add', '--answers', answers(value), '--out', out(), '--yes')).toBe(2);
+    expect(await baton('init', '--add', '--answers', answers(value), '--out', out(), '--yes')).toBe(
+      2,
+    );
     expect(told).toMatchObject({ error: { message: expect.stringContaining(message) as string } });
     expect(readFileSync(out(), 'utf8')).toBe(content);
   });
   test('a node is not added to another that shares its list', async () => {
-    const second = kept.slice(kept.indexOf('  - id')).replace('hub-1', 'hub-2').replace('chainId: hub', 'chainId: zone');
-    const shared = (kept + second).replace('nodes:\n', 'nodes: &n\n').replace(/( {4}nodes:)\n.*rack 4\n( {4}vantages:[\s\S]*)$/, '$1 *n\n$2');
-    expect(valueOf(shared, 'f')).toMatchObject({ validators: [{ id: 'hub-1' }, { id: 'hub-2', nodes: [{ name: 'amber' }] }] });
+    const second = kept
+      .slice(kept.indexOf('  - id'))
+      .replace('hub-1', 'hub-2')
+      .replace('chainId: hub', 'chainId: zone');
+    const shared = (kept + second)
+      .replace('nodes:\n', 'nodes: &n\n')
+      .replace(/( {4}nodes:)\n.*rack 4\n( {4}vantages:[\s\S]*)$/, '$1 *n\n$2');
+    expect(valueOf(shared, 'f')).toMatchObject({
+      validators: [{ id: 'hub-1' }, { id: 'hub-2', nodes: [{ name: 'amber' }] }],
+    });
     file('fleet.yaml', shared);
-    expect(await baton('init', '--add', '--answers', answers({ node: { ...cedar, validator: 'hub-1' } }), '--out', out(), '--yes')).toBe(2);
+    expect(
+      await baton(
+        'init',
+        '--add',
+        '--answers',
+        answers({ node: { ...cedar, validator: 'hub-1' } }),
+        '--out',
+        out(),
+        '--yes',
+      ),
+    ).toBe(2);
     expect(told).toMatchObject({ error: { code: 'ConfigInvalid', fix: 'Add it by hand.' } });
     expect(readFileSync(out(), 'utf8')).toBe(shared);
   });
   test('to nothing is refused', async () => {
-    expect(await baton('init', '--add', '--answers', answers({ validator: plain }), '--out', out(), '--yes')).toBe(2);
+    expect(
+      await baton(
+        'init',
+        '--add',
+        '--answers',
+        answers({ validator: plain }),
+        '--out',
+        out(),
+        '--yes',
+      ),
+    ).toBe(2);
     expect(told).toMatchObject({ error: { field: '--add' } });
   });
 });

@@ -5,7 +5,20 @@ import { stringify } from 'yaml';
 import { ArbiterStore } from '../../aws/arbiter.ts';
 import { MemberStore } from '../../aws/members.ts';
 import type { Finding } from '../../cli/doctor/finding.ts';
-import { alive, baton, client, file, hub, inWords, records, set, statement, text, told, useCli } from '../support/cli-bench.ts';
+import {
+  alive,
+  baton,
+  client,
+  file,
+  hub,
+  inWords,
+  records,
+  set,
+  statement,
+  text,
+  told,
+  useCli,
+} from '../support/cli-bench.ts';
 import { amber, birch, cedar, robin, yaml } from '../support/core.ts';
 import { publicKey } from '../support/privval.ts';
 
@@ -15,14 +28,27 @@ useCli();
 
 const kmsKey = 'arn:aws:kms:eu-central-1:123456789012:key/0a1b2c3d-0000-4000-8000-0123456789ab';
 const spki = Buffer.concat([Buffer.from('302a300506032b6570032100', 'hex'), publicKey]);
-const policyText = readFileSync(join(import.meta.dirname, '..', '..', 'docs', 'signing-key-policy.json'), 'utf8');
+const policyText = readFileSync(
+  join(import.meta.dirname, '..', '..', 'docs', 'signing-key-policy.json'),
+  'utf8',
+);
 /** Answers as KMS would of this one key. */
 const kmsWith = (of: { spec?: string; der?: Buffer; policy?: string } = {}) => {
   const asked: string[] = [];
-  const send = async ({ constructor: { name }, input }: { constructor: { name: string }; input: { KeyId?: string } }) => {
+  const send = async ({
+    constructor: { name },
+    input,
+  }: {
+    constructor: { name: string };
+    input: { KeyId?: string };
+  }) => {
     asked.push(`${name} ${String(input.KeyId)}`);
     if (name === 'GetKeyPolicyCommand') return { Policy: of.policy ?? policyText };
-    return { KeySpec: of.spec ?? 'ECC_NIST_EDWARDS25519', KeyUsage: 'SIGN_VERIFY', PublicKey: of.der ?? spki };
+    return {
+      KeySpec: of.spec ?? 'ECC_NIST_EDWARDS25519',
+      KeyUsage: 'SIGN_VERIFY',
+      PublicKey: of.der ?? spki,
+    };
   };
   set({ kms: { send } });
   return asked;
@@ -42,7 +68,8 @@ const sealedInstead = (one: Record<string, unknown>): void => {
   delete one['kmsKey'];
 };
 const yamlFile = (change = inKms): string => file('validators.yaml', stringify(yaml(change)));
-const applied = (path = yamlFile()): Promise<number> => baton('apply', path, '--yes', '--attest', statement);
+const applied = (path = yamlFile()): Promise<number> =>
+  baton('apply', path, '--yes', '--attest', statement);
 const members = () => new MemberStore({ client, table: 'baton' });
 
 describe('apply', () => {
@@ -51,21 +78,36 @@ describe('apply', () => {
     expect(await applied()).toBe(0);
     expect(asked).toEqual([`GetPublicKeyCommand ${kmsKey}`]);
     const floor = { kind: 'consensus', height: 102, round: 2_147_483_647, step: 3 };
-    expect(await new ArbiterStore({ client, table: 'baton' }).read(hub)).toMatchObject({ phase: 'open', watermark: floor });
+    expect(await new ArbiterStore({ client, table: 'baton' }).read(hub)).toMatchObject({
+      phase: 'open',
+      watermark: floor,
+    });
     expect(await records().readVault(hub)).toBe(undefined);
   });
   test.each<[string, Parameters<typeof kmsWith>[0], string]>([
-    ['another key', { der: Buffer.concat([spki.subarray(0, 12), Buffer.alloc(32, 1)]) }, 'its public key is AQEB'],
-    ['another curve', { spec: 'ECC_NIST_P256' }, 'its KeySpec is ECC_NIST_P256, expected ECC_NIST_EDWARDS25519'],
+    [
+      'another key',
+      { der: Buffer.concat([spki.subarray(0, 12), Buffer.alloc(32, 1)]) },
+      'its public key is AQEB',
+    ],
+    [
+      'another curve',
+      { spec: 'ECC_NIST_P256' },
+      'its KeySpec is ECC_NIST_P256, expected ECC_NIST_EDWARDS25519',
+    ],
   ])('opens nothing for %s', async (_, of, why) => {
     kmsWith(of);
     expect(await applied()).toBe(2);
-    expect(told).toMatchObject({ error: { code: 'KeyInvalid', message: expect.stringContaining(why) as string } });
+    expect(told).toMatchObject({
+      error: { code: 'KeyInvalid', message: expect.stringContaining(why) as string },
+    });
     expect(await new ArbiterStore({ client, table: 'baton' }).read(hub)).toBe(undefined);
   });
   test('opens nothing when KMS does not say', async () => {
     expect(await applied()).toBe(5);
-    expect(told).toMatchObject({ error: { code: 'KeyServiceFailed', message: 'KMS did not tell the public key: Error' } });
+    expect(told).toMatchObject({
+      error: { code: 'KeyServiceFailed', message: 'KMS did not tell the public key: Error' },
+    });
     expect(await new ArbiterStore({ client, table: 'baton' }).read(hub)).toBe(undefined);
   });
   test('is refused with custody release, and by an alias', async () => {
@@ -89,7 +131,9 @@ describe('members', () => {
     kmsWith();
     await applied();
     expect(await inWords('gate', 'add', 'hub-1', 'amber')).toBe(0);
-    expect(text).toContain('amber is a member of hub-1: its guard looks at the key in KMS at its next read');
+    expect(text).toContain(
+      'amber is a member of hub-1: its guard looks at the key in KMS at its next read',
+    );
     expect(await members().read(hub, amber)).toEqual({
       validator: hub,
       node: amber,
@@ -110,7 +154,9 @@ describe('members', () => {
       ],
     });
     expect(await inWords('gate', 'remove', 'hub-1', 'amber')).toBe(0);
-    expect(text).toContain('Its role may still sign in KMS: detach SigningNodePolicy from it, and take it out of the key policy.');
+    expect(text).toContain(
+      'Its role may still sign in KMS: detach SigningNodePolicy from it, and take it out of the key policy.',
+    );
     expect(await members().read(hub, amber)).toMatchObject({ version: 2, sealed: null });
     expect((await members().read(hub, amber))?.kmsKey).toBe(undefined);
   });
@@ -142,8 +188,14 @@ test('doctor looks at the key, and at who may sign with it', async () => {
   alive([amber, birch]);
   await baton('doctor', 'hub-1');
   const of = (check: string) => (told['findings'] as Finding[]).find((one) => one.check === check);
-  expect(of('key')).toMatchObject({ state: 'ok', sentence: 'The key lies in KMS: none is sealed.' });
-  expect(of('kms-key')).toMatchObject({ state: 'ok', sentence: 'The key in KMS can be used, and is the one of this validator.' });
+  expect(of('key')).toMatchObject({
+    state: 'ok',
+    sentence: 'The key lies in KMS: none is sealed.',
+  });
+  expect(of('kms-key')).toMatchObject({
+    state: 'ok',
+    sentence: 'The key in KMS can be used, and is the one of this validator.',
+  });
   expect(of('kms-signers')).toMatchObject({ state: 'warn' });
   kmsWith();
   await baton('doctor', 'hub-1');

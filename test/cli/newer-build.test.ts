@@ -9,7 +9,10 @@ useCli();
 test('apply takes nothing away that this build does not know', async () => {
   const path = await enrolled();
   const stored = await records().readConfig(hub);
-  const newer = { ...stored?.config, policy: { ...stored?.config.policy, regions: 2 } } as unknown as ValidatorConfig;
+  const newer = {
+    ...stored?.config,
+    policy: { ...stored?.config.policy, regions: 2 },
+  } as unknown as ValidatorConfig;
   await records().writeConfig(newer);
   const before = await records().readConfig(hub);
   for (const command of [

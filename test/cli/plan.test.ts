@@ -2,7 +2,20 @@ import { describe, expect, test } from 'vitest';
 import { stringify } from 'yaml';
 import { LeaseStore } from '../../aws/lease.ts';
 import { takeTerm } from '../../core/safety/lease.ts';
-import { baton, client, enrolled, file, hub, inWords, records, set, statement, text, told, useCli } from '../support/cli-bench.ts';
+import {
+  baton,
+  client,
+  enrolled,
+  file,
+  hub,
+  inWords,
+  records,
+  set,
+  statement,
+  text,
+  told,
+  useCli,
+} from '../support/cli-bench.ts';
 import { attempt, birch, configOf, run, yaml } from '../support/core.ts';
 
 useCli();
@@ -10,8 +23,13 @@ useCli();
 type Change = Parameters<typeof yaml>[0];
 const written = (change?: Change): string => file('validators.yaml', stringify(yaml(change)));
 const fields = (): { op: string; path: string; risky: boolean; consequence: string | null }[] =>
-  (told['changes'] as { fields: { op: string; path: string; risky: boolean; consequence: string | null }[] }[])[0]?.fields ?? [];
-const brief = (): string[] => fields().map(({ op, path, risky }) => `${op}${risky ? '!' : ''} ${path}`);
+  (
+    told['changes'] as {
+      fields: { op: string; path: string; risky: boolean; consequence: string | null }[];
+    }[]
+  )[0]?.fields ?? [];
+const brief = (): string[] =>
+  fields().map(({ op, path, risky }) => `${op}${risky ? '!' : ''} ${path}`);
 const digits = (): string => String(told['plan']).slice(0, 12);
 const everything = async (): Promise<unknown[]> => [
   await new LeaseStore({ client, table: 'baton' }).read(hub),
@@ -22,7 +40,10 @@ const everything = async (): Promise<unknown[]> => [
 describe('plan', () => {
   test('of a new validator shows what it says beyond the defaults, and writes nothing', async () => {
     expect(await baton('plan', written())).toBe(0);
-    expect(told).toMatchObject({ counts: { enrol: 1, change: 0, unchanged: 0, kept: 0 }, kept: [] });
+    expect(told).toMatchObject({
+      counts: { enrol: 1, change: 0, unchanged: 0, kept: 0 },
+      kept: [],
+    });
     expect(brief()).toEqual([
       '+ chain.chainId',
       '+ chain.kind',
@@ -50,7 +71,10 @@ describe('plan', () => {
     const path = await enrolled();
     expect(await baton('plan', path)).toBe(0);
     expect(await baton('plan', path, '--detailed-exitcode')).toBe(0);
-    expect(told).toMatchObject({ counts: { enrol: 0, change: 0, unchanged: 1, kept: 0 }, risky: 0 });
+    expect(told).toMatchObject({
+      counts: { enrol: 0, change: 0, unchanged: 1, kept: 0 },
+      risky: 0,
+    });
   });
   test('tells a change like this', async () => {
     await enrolled();
@@ -95,22 +119,48 @@ describe('plan', () => {
     expect(await everything()).toEqual(before);
   });
   test.each<[string, Change, string[]]>([
-    ['another machine under the same name', (one) => renamed(one, 'id', 'i-0ddd000000000009'), ['~! nodes.birch.id']],
-    ['another principal', (one) => renamed(one, 'principal', 'arn:aws:iam::123456789012:role/other'), ['~! nodes.birch.principal']],
+    [
+      'another machine under the same name',
+      (one) => renamed(one, 'id', 'i-0ddd000000000009'),
+      ['~! nodes.birch.id'],
+    ],
+    [
+      'another principal',
+      (one) => renamed(one, 'principal', 'arn:aws:iam::123456789012:role/other'),
+      ['~! nodes.birch.principal'],
+    ],
     ['power', (one) => renamed(one, 'power', false), ['~ nodes.birch.power']],
     [
       'power by a webhook',
-      (one) => renamed(one, 'power', { kind: 'webhook', url: 'https://hooks.example/power', parameter: 'birch' }),
-      ['- nodes.birch.power', '+! nodes.birch.power.kind', '+ nodes.birch.power.parameter', '+! nodes.birch.power.url'],
+      (one) =>
+        renamed(one, 'power', {
+          kind: 'webhook',
+          url: 'https://hooks.example/power',
+          parameter: 'birch',
+        }),
+      [
+        '- nodes.birch.power',
+        '+! nodes.birch.power.kind',
+        '+ nodes.birch.power.parameter',
+        '+! nodes.birch.power.url',
+      ],
     ],
-    ['fewer who must agree', (one) => (one['policy'] = { approvers: ['role/approver'], maxPerDay: 9 }), ['~! policy.maxPerDay']],
+    [
+      'fewer who must agree',
+      (one) => (one['policy'] = { approvers: ['role/approver'], maxPerDay: 9 }),
+      ['~! policy.maxPerDay'],
+    ],
     [
       'a standby less',
       (one) => (one['nodes'] = (one['nodes'] as unknown[]).slice(0, 1)),
       ['id', 'name', 'power', 'principal'].map((f) => `- nodes.birch.${f}`),
     ],
     ['the order of the nodes', (one) => (one['nodes'] as unknown[]).reverse(), []],
-    ['hold', (one) => (one['policy'] = { approvers: ['role/approver'], onControlPlaneLoss: 'hold' }), ['~! policy.onControlPlaneLoss']],
+    [
+      'hold',
+      (one) => (one['policy'] = { approvers: ['role/approver'], onControlPlaneLoss: 'hold' }),
+      ['~! policy.onControlPlaneLoss'],
+    ],
   ])('weighs %s', async (_, change, expected) => {
     await enrolled();
     expect(await baton('plan', written(change))).toBe(0);
@@ -158,14 +208,24 @@ describe('apply --plan', () => {
   });
   test.each<[string, () => Promise<unknown>]>([
     ['the file', async () => written((one) => (one['timing'] = { leaseMs: 30_000 }))],
-    ['only a comment of the file', async () => file('validators.yaml', `${stringify(yaml(longer))}# for audit\n`)],
-    ['what is stored', () => records().writeConfig(configOf((one) => (one['policy'] = { approvers: ['role/x'] })))],
+    [
+      'only a comment of the file',
+      async () => file('validators.yaml', `${stringify(yaml(longer))}# for audit\n`),
+    ],
+    [
+      'what is stored',
+      () => records().writeConfig(configOf((one) => (one['policy'] = { approvers: ['role/x'] }))),
+    ],
     [
       'who holds the lease',
       async () => {
         const lease = new LeaseStore({ client, table: 'baton' });
         const seen = await lease.read(hub);
-        if (seen) await lease.mustWrite(takeTerm(seen, { claim: run('one'), candidate: birch, attempt: attempt('one') }));
+        if (seen) {
+          await lease.mustWrite(
+            takeTerm(seen, { claim: run('one'), candidate: birch, attempt: attempt('one') }),
+          );
+        }
       },
     ],
     ['the fleet', () => records().writeFleet(['hub-7' as typeof hub])],
@@ -177,18 +237,32 @@ describe('apply --plan', () => {
     await meanwhile();
     const before = await records().readConfig(hub);
     expect(await baton('apply', path, '--yes', '--plan', planned)).toBe(4);
-    expect(told).toMatchObject({ error: { code: 'PlanChanged', field: '--plan', fix: `Read what it would change now: baton plan ${path}` } });
+    expect(told).toMatchObject({
+      error: {
+        code: 'PlanChanged',
+        field: '--plan',
+        fix: `Read what it would change now: baton plan ${path}`,
+      },
+    });
     expect(await records().readConfig(hub)).toEqual(before);
   });
-  test.each(['abc', 'ABCDEF0123', 'x'.repeat(100)])('of %s, which is no plan, is refused', async (planned) => {
-    const path = await enrolled();
-    expect(await baton('apply', path, '--yes', '--plan', planned)).toBe(2);
-    expect(told).toMatchObject({ error: { code: 'InputInvalid', field: '--plan' } });
-  });
+  test.each(['abc', 'ABCDEF0123', 'x'.repeat(100)])(
+    'of %s, which is no plan, is refused',
+    async (planned) => {
+      const path = await enrolled();
+      expect(await baton('apply', path, '--yes', '--plan', planned)).toBe(2);
+      expect(told).toMatchObject({ error: { code: 'InputInvalid', field: '--plan' } });
+    },
+  );
   test('and without: what somebody else writes while a person thinks is not written over', async () => {
     await enrolled();
     const path = written(longer);
-    set({ onConfirm: async () => (await records().writeConfig(configOf((one) => (one['policy'] = { approvers: ['role/x'] }))), true) });
+    set({
+      onConfirm: async () => (
+        await records().writeConfig(configOf((one) => (one['policy'] = { approvers: ['role/x'] }))),
+        true
+      ),
+    });
     expect(await baton('apply', path)).toBe(4);
     expect(told).toMatchObject({ error: { code: 'PlanChanged' } });
     expect((await records().readConfig(hub))?.config.policy.approvers).toEqual(['role/x']);

@@ -1,9 +1,22 @@
 import { describe, expect, test } from 'vitest';
 import { parseAt, parseWindow } from '../../cli/move-window.ts';
-import { executionInput } from '../../functions/contract.ts';
 import { executionName } from '../../core/safety/ids.ts';
 import { epochMs } from '../../core/safety/time.ts';
-import { baton, enrolled, executions, hub, inputs, inWords, records, set, started, text, told, useCli } from '../support/cli-bench.ts';
+import { executionInput } from '../../functions/contract.ts';
+import {
+  baton,
+  enrolled,
+  executions,
+  hub,
+  inputs,
+  inWords,
+  records,
+  set,
+  started,
+  text,
+  told,
+  useCli,
+} from '../support/cli-bench.ts';
 import { alex, birch, cedar, robin } from '../support/core.ts';
 
 useCli();
@@ -32,19 +45,35 @@ describe('when', () => {
   ])('--window %s', (typed, from, to) => {
     expect(parseWindow(typed, now)).toEqual({ notBeforeMs: at(from), notAfterMs: at(to) });
   });
-  test.each(['24:00', '2:00', 'noon', '2023-11-14T22:13:20Z', '2023-11-15T22:13:21Z', '2023-11-15T02:00:00', '2023-02-31T26:00:00Z', ''])(
-    '--at %j is refused',
+  test.each([
+    '24:00',
+    '2:00',
+    'noon',
+    '2023-11-14T22:13:20Z',
+    '2023-11-15T22:13:21Z',
+    '2023-11-15T02:00:00',
+    '2023-02-31T26:00:00Z',
+    '',
+  ])('--at %j is refused', (typed) => {
+    expect(() => parseAt(typed, now)).toThrow(
+      expect.objectContaining({ code: 'InputInvalid', field: '--at' }),
+    );
+  });
+  test.each(['02:00', '02:00-02:00', '02:00-03:00-04:00', '02:00-25:00', 'x-y', ''])(
+    '--window %j is refused',
     (typed) => {
-      expect(() => parseAt(typed, now)).toThrow(expect.objectContaining({ code: 'InputInvalid', field: '--at' }));
+      expect(() => parseWindow(typed, now)).toThrow(
+        expect.objectContaining({ code: 'InputInvalid', field: '--window' }),
+      );
     },
   );
-  test.each(['02:00', '02:00-02:00', '02:00-03:00-04:00', '02:00-25:00', 'x-y', ''])('--window %j is refused', (typed) => {
-    expect(() => parseWindow(typed, now)).toThrow(expect.objectContaining({ code: 'InputInvalid', field: '--window' }));
-  });
 });
 
 const third = (one: Record<string, unknown>): void => {
-  one['nodes'] = [...(one['nodes'] as unknown[]), { name: 'cedar', id: cedar, principal: 'arn:aws:iam::123456789012:role/cedar' }];
+  one['nodes'] = [
+    ...(one['nodes'] as unknown[]),
+    { name: 'cedar', id: cedar, principal: 'arn:aws:iam::123456789012:role/cedar' },
+  ];
 };
 
 describe('a planned switchover', () => {
@@ -52,8 +81,16 @@ describe('a planned switchover', () => {
     await enrolled();
     expect(await baton('switchover', 'hub-1', '--at', '02:00', '--reason', 'Kernel.')).toBe(0);
     const [execution = ''] = started;
-    const window = { notBeforeMs: at('2023-11-15T02:00:00Z'), notAfterMs: at('2023-11-15T02:15:00Z') };
-    expect(told).toEqual({ validator: 'hub-1', execution, status: 'RUNNING', planned: { to: birch, ...window } });
+    const window = {
+      notBeforeMs: at('2023-11-15T02:00:00Z'),
+      notAfterMs: at('2023-11-15T02:15:00Z'),
+    };
+    expect(told).toEqual({
+      validator: 'hub-1',
+      execution,
+      status: 'RUNNING',
+      planned: { to: birch, ...window },
+    });
     expect(inputs.map((one) => executionInput.parse(one))).toEqual([
       {
         validator: 'hub-1',
@@ -64,7 +101,13 @@ describe('a planned switchover', () => {
         notAfter: '2023-11-15T02:15:00Z',
       },
     ]);
-    expect(await records().readPlanned(hub)).toEqual({ execution, to: birch, ...window, by: robin, reason: 'Kernel.' });
+    expect(await records().readPlanned(hub)).toEqual({
+      execution,
+      to: birch,
+      ...window,
+      by: robin,
+      reason: 'Kernel.',
+    });
     await inWords('status', 'hub-1');
     expect(text).toContain(
       `  planned: to birch (${birch}) between 2023-11-15 02:00:00 UTC and 2023-11-15 02:15:00 UTC, by ${robin}: Kernel.   or: baton cancel ${execution}\n`,

@@ -1,10 +1,37 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 import { recordProof, release, settle, takeTerm } from '../../core/safety/lease.ts';
-import { baton, enrolled, executions, hub, inWords, listed, records, set, started, text, told, useCli } from '../support/cli-bench.ts';
+import {
+  baton,
+  enrolled,
+  executions,
+  hub,
+  inWords,
+  listed,
+  records,
+  set,
+  started,
+  text,
+  told,
+  useCli,
+} from '../support/cli-bench.ts';
 import { amber, attempt, birch, cedar, proof, run } from '../support/core.ts';
-import { amberIs, birchReports, ec2Says, evidence, fresh, leases, lost, nothingStarted, path, recover } from '../support/recover-bench.ts';
+import {
+  amberIs,
+  birchReports,
+  ec2Says,
+  evidence,
+  fresh,
+  leases,
+  lost,
+  nothingStarted,
+  path,
+  recover,
+} from '../support/recover-bench.ts';
 
-/** `baton recover` once the fresh machine is configured: when it starts, when it does not, and what it does when it is typed again. */
+/**
+ * `baton recover` once the fresh machine is configured: when it starts, when it does not, and what
+ * it does when it is typed again.
+ */
 
 useCli();
 
@@ -26,7 +53,12 @@ describe('a machine that is not ready', () => {
     await birchReports();
     set({ onSleep: async () => undefined });
     expect(await recover(...fresh, '--yes')).toBe(4);
-    expect(told).toMatchObject({ error: { code: 'CandidateNotReady', message: expect.stringContaining('its guard is silent') as string } });
+    expect(told).toMatchObject({
+      error: {
+        code: 'CandidateNotReady',
+        message: expect.stringContaining('its guard is silent') as string,
+      },
+    });
     await nothingStarted();
   });
   test('is waited for with --wait, and told what for', async () => {
@@ -37,14 +69,29 @@ describe('a machine that is not ready', () => {
         await birchReports({ synced: looks > 200 });
       },
     });
-    await inWords('recover', 'hub-1', '--to', 'birch', '--file', path(), ...fresh, '--yes', '--wait');
+    await inWords(
+      'recover',
+      'hub-1',
+      '--to',
+      'birch',
+      '--file',
+      path(),
+      ...fresh,
+      '--yes',
+      '--wait',
+    );
     expect(text).toContain('Waiting until birch is ready: it is not synced.');
     expect(started).toHaveLength(1);
   });
   test('that was fenced and not brought back is none', async () => {
     await records().writeQuarantine(hub, birch, { term: 1 as never, kind: 'stopped', atMs: 1 });
     expect(await recover(...fresh, '--yes')).toBe(4);
-    expect(told).toMatchObject({ error: { code: 'CandidateNotReady', message: expect.stringContaining('it was fenced') as string } });
+    expect(told).toMatchObject({
+      error: {
+        code: 'CandidateNotReady',
+        message: expect.stringContaining('it was fenced') as string,
+      },
+    });
   });
 });
 
@@ -77,7 +124,11 @@ describe('when nothing could prove it', () => {
     const assumptions = { attested: 'Whoever attests has cut the power and seen it dark.' };
     await lost((one) => {
       amberIs({ power: false })(one);
-      one['policy'] = { approvers: ['role/approver'], evidence: ['stopped', 'attested'], assumptions };
+      one['policy'] = {
+        approvers: ['role/approver'],
+        evidence: ['stopped', 'attested'],
+        assumptions,
+      };
     });
     expect(await recover(...fresh, '--yes')).toBe(0);
     expect(evidence().map(({ outlook }) => outlook)).toEqual(['never', 'people']);
@@ -113,7 +164,9 @@ describe('typed again', () => {
   test('leaves one to another node alone', async () => {
     began({ to: cedar });
     expect(await recover()).toBe(4);
-    expect(told).toMatchObject({ error: { code: 'RecoverRefused', fix: `baton explain ${there.name}` } });
+    expect(told).toMatchObject({
+      error: { code: 'RecoverRefused', fix: `baton explain ${there.name}` },
+    });
     expect(started).toEqual([]);
   });
   test('is not kept back by a move that waits for its window', async () => {
@@ -131,11 +184,15 @@ describe('typed again', () => {
     const seen = await leases().read(hub);
     if (!seen) throw new Error('not enrolled');
     const claim = run('hub-1.t1.by-hand-0');
-    const taken = await leases().mustWrite(takeTerm(seen, { claim, candidate: birch, attempt: attempt('1') }));
+    const taken = await leases().mustWrite(
+      takeTerm(seen, { claim, candidate: birch, attempt: attempt('1') }),
+    );
     expect(await recover()).toBe(0);
     expect(started[0]).toMatch(/^hub-1\.t2\.by-hand-/);
     const driven = { validator: hub, term: taken.term, claim };
-    await leases().mustWrite(recordProof(driven, { evidence: proof({ term: taken.term }), attempt: attempt('2') }));
+    await leases().mustWrite(
+      recordProof(driven, { evidence: proof({ term: taken.term }), attempt: attempt('2') }),
+    );
     await leases().mustWrite(release(driven, { candidate: birch, attempt: attempt('3') }));
     expect(await recover()).toBe(4);
     expect(told).toMatchObject({ error: { code: 'RecoverRefused' } });

@@ -1,9 +1,33 @@
 import { readFileSync } from 'node:fs';
 import { beforeEach, describe, expect, test } from 'vitest';
 import { stringify } from 'yaml';
-import { baton, client, executions, file, hub, inWords, inputs, records, set, started, text, told, useCli } from '../support/cli-bench.ts';
+import {
+  baton,
+  client,
+  executions,
+  file,
+  hub,
+  inWords,
+  inputs,
+  records,
+  set,
+  started,
+  text,
+  told,
+  useCli,
+} from '../support/cli-bench.ts';
 import { amber, birch, cedar, robin, yaml } from '../support/core.ts';
-import { alone, evidence, fresh, lost, nothingStarted, path, person, principal, recover } from '../support/recover-bench.ts';
+import {
+  alone,
+  evidence,
+  fresh,
+  lost,
+  nothingStarted,
+  path,
+  person,
+  principal,
+  recover,
+} from '../support/recover-bench.ts';
 
 /** `baton recover`: what one person does, what separate hands do, and what is not added. */
 
@@ -20,14 +44,27 @@ describe('one person who may do everything', () => {
     commented();
     expect(await recover(...fresh, '--yes', '--reason', 'amber burnt')).toBe(0);
     expect(readFileSync(path(), 'utf8')).toMatch(/^# ours\n/);
-    expect((await records().readConfig(hub))?.config.nodes.map(({ name, power }) => [name, power])).toEqual([
+    expect(
+      (await records().readConfig(hub))?.config.nodes.map(({ name, power }) => [name, power]),
+    ).toEqual([
       ['amber', true],
       ['birch', true],
     ]);
     expect(started).toHaveLength(1);
     expect(started[0]).toMatch(/^hub-1\.t1\.by-hand-[0-9a-f]{8}$/);
-    expect(inputs[0]).toEqual({ validator: 'hub-1', kind: 'failover', to: birch, cause: { kind: 'operator', by: robin, reason: 'amber burnt' } });
-    expect(told).toMatchObject({ at: 'running', wrote: true, applied: true, status: 'RUNNING', floor: { height: 102 } });
+    expect(inputs[0]).toEqual({
+      validator: 'hub-1',
+      kind: 'failover',
+      to: birch,
+      cause: { kind: 'operator', by: robin, reason: 'amber burnt' },
+    });
+    expect(told).toMatchObject({
+      at: 'running',
+      wrote: true,
+      applied: true,
+      status: 'RUNNING',
+      floor: { height: 102 },
+    });
     expect(evidence().map(({ kind, outlook }) => [kind, outlook])).toEqual([
       ['relinquished', 'never'],
       ['stopped', 'never'],
@@ -36,10 +73,18 @@ describe('one person who may do everything', () => {
   });
   test('follows it to its end with --wait, whatever end that is', async () => {
     expect(await recover(...fresh, '--yes', '--wait')).toBe(6);
-    expect(told).toMatchObject({ at: 'ended', status: 'FAILED', error: 'Unfenceable', execution: started[0] });
+    expect(told).toMatchObject({
+      at: 'ended',
+      status: 'FAILED',
+      error: 'Unfenceable',
+      execution: started[0],
+    });
     set({
       onStart: async (name) => {
-        executions.set(name, { found: { status: 'SUCCEEDED', sentence: 'birch signs.' }, events: [] });
+        executions.set(name, {
+          found: { status: 'SUCCEEDED', sentence: 'birch signs.' },
+          events: [],
+        });
       },
     });
     expect(await recover('--wait')).toBe(0);
@@ -55,8 +100,9 @@ describe('one person who may do everything', () => {
       'Those duties are missed on purpose.',
       '1 of role/approver must approve it, and who asks may not: baton approve hub-1',
       `Started ${String(started[0])}.`,
-    ])
+    ]) {
       expect(text).toContain(line);
+    }
   });
   test('without a yes nothing is written, and nothing starts', async () => {
     const before = readFileSync(path(), 'utf8');
@@ -83,7 +129,10 @@ describe('separate hands', () => {
     set({ me: person('custodian', 'kim') });
     expect(await baton('apply', path(), '--plan', plan, '--yes')).toBe(0);
     expect(await recover()).toBe(10);
-    expect(told).toMatchObject({ at: 'start', next: expect.stringContaining('a requester types this') as string });
+    expect(told).toMatchObject({
+      at: 'start',
+      next: expect.stringContaining('a requester types this') as string,
+    });
     await nothingStarted();
     set({ me: person('requester', 'robin') });
     expect(await recover()).toBe(0);
@@ -105,13 +154,19 @@ describe('separate hands', () => {
     client.middlewareStack.add(
       (next, { commandName }) =>
         (args) => {
-          if (commandName === 'PutItemCommand') throw Object.assign(new Error('no'), { name: 'AccessDeniedException' });
+          if (commandName === 'PutItemCommand') {
+            throw Object.assign(new Error('no'), { name: 'AccessDeniedException' });
+          }
           return next(args);
         },
       { step: 'initialize' },
     );
     expect(await recover(...fresh, '--yes')).toBe(10);
-    expect(told).toMatchObject({ at: 'apply', wrote: true, next: expect.stringContaining('a custodian types this') as string });
+    expect(told).toMatchObject({
+      at: 'apply',
+      wrote: true,
+      next: expect.stringContaining('a custodian types this') as string,
+    });
     await nothingStarted();
   });
 });
@@ -128,7 +183,9 @@ describe('what is not added', () => {
     await nothingStarted();
   });
   test('an id in the place of a name', async () => {
-    expect(await baton('recover', 'hub-1', '--to', birch, '--file', path(), ...fresh, '--yes')).toBe(2);
+    expect(
+      await baton('recover', 'hub-1', '--to', birch, '--file', path(), ...fresh, '--yes'),
+    ).toBe(2);
     expect(told).toMatchObject({ error: { code: 'InputInvalid', field: '--to' } });
   });
   test.each<[string, string[], string]>([
@@ -156,12 +213,20 @@ describe('what is not added', () => {
     );
     file('validators.yaml', before);
     expect(await recover(...fresh, '--yes')).toBe(4);
-    expect(told).toMatchObject({ error: { code: 'PlanChanged', field: '--file', fix: expect.stringContaining(`baton plan ${path()}`) as string } });
+    expect(told).toMatchObject({
+      error: {
+        code: 'PlanChanged',
+        field: '--file',
+        fix: expect.stringContaining(`baton plan ${path()}`) as string,
+      },
+    });
     expect(readFileSync(path(), 'utf8')).toBe(before);
     await nothingStarted();
   });
   test('to a validator that is not enrolled', async () => {
-    expect(await baton('recover', 'hub-2', '--to', 'birch', '--file', path(), ...fresh, '--yes')).toBe(4);
+    expect(
+      await baton('recover', 'hub-2', '--to', 'birch', '--file', path(), ...fresh, '--yes'),
+    ).toBe(4);
     expect(told).toMatchObject({ error: { code: 'LeaseMissing' } });
   });
 });

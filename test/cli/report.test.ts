@@ -1,9 +1,26 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 import type { WorkflowEvent } from '../../aws/workflow.ts';
-import { figuresOf, recoveryMs, sparkline, trendOf, type FailoverRun } from '../../cli/report/figures.ts';
+import {
+  figuresOf,
+  recoveryMs,
+  sparkline,
+  trendOf,
+  type FailoverRun,
+} from '../../cli/report/figures.ts';
 import { timingsOf } from '../../cli/report/timings.ts';
+import {
+  baton,
+  enrolled,
+  executions,
+  hub,
+  inWords,
+  listed,
+  records,
+  text,
+  told,
+  useCli,
+} from '../support/cli-bench.ts';
 import { VirtualClock } from '../support/virtual-clock.ts';
-import { baton, enrolled, executions, hub, inWords, listed, records, text, told, useCli } from '../support/cli-bench.ts';
 
 useCli();
 
@@ -27,7 +44,12 @@ const exited = (state: string, atMs: number, output: unknown): WorkflowEvent => 
   atMs,
   output: JSON.stringify(output),
 });
-const entered = (state: string, atMs: number): WorkflowEvent => ({ id: atMs, type: 'TaskStateEntered', state, atMs });
+const entered = (state: string, atMs: number): WorkflowEvent => ({
+  id: atMs,
+  type: 'TaskStateEntered',
+  state,
+  atMs,
+});
 const event = (type: string, atMs: number): WorkflowEvent => ({ id: atMs, type, atMs });
 
 /** A failover that was asked about for 4 s and signs after `signedMs`. */
@@ -40,7 +62,10 @@ const history = (startMs: number, signedMs: number | null): WorkflowEvent[] => [
   exited('Fence', startMs + 8_000, { state: 'fenced' }),
   exited('ReleaseKey', startMs + 9_000, { holder: 'i-1' }),
   ...(signedMs === null ? [] : [exited('Verify', startMs + signedMs, { state: 'signing' })]),
-  event(signedMs === null ? 'ExecutionFailed' : 'ExecutionSucceeded', startMs + (signedMs ?? 60_000) + 1_000),
+  event(
+    signedMs === null ? 'ExecutionFailed' : 'ExecutionSucceeded',
+    startMs + (signedMs ?? 60_000) + 1_000,
+  ),
 ];
 
 describe('the times of an execution', () => {
@@ -56,22 +81,48 @@ describe('the times of an execution', () => {
     });
   });
   test('are none of what did not happen', () => {
-    const nothing = { approvedMs: null, termTakenMs: null, fencedMs: null, releasedMs: null, signedMs: null, endedMs: null, askedMs: 0 };
+    const nothing = {
+      approvedMs: null,
+      termTakenMs: null,
+      fencedMs: null,
+      releasedMs: null,
+      signedMs: null,
+      endedMs: null,
+      askedMs: 0,
+    };
     expect(timingsOf([])).toEqual(nothing);
     const failed = [
       exited('TakeTerm', 1, { Error: 'StaleTerm' }),
       exited('ReleaseKey', 1, { Error: 'x' }),
       exited('RequestApproval', 1, { answer: 'denied' }),
     ];
-    expect(timingsOf([event('ExecutionStarted', 1), ...failed, { ...exited('Fence', 1, 0), output: 'x' }])).toEqual(nothing);
+    expect(
+      timingsOf([
+        event('ExecutionStarted', 1),
+        ...failed,
+        { ...exited('Fence', 1, 0), output: 'x' },
+      ]),
+    ).toEqual(nothing);
   });
   test('count the time of each question, also of one that still waits', () => {
-    const asked = [event('ExecutionStarted', 0), entered('RequestAttestation', 10), event('TaskScheduled', 11)];
+    const asked = [
+      event('ExecutionStarted', 0),
+      entered('RequestAttestation', 10),
+      event('TaskScheduled', 11),
+    ];
     expect(timingsOf(asked).askedMs).toBe(0);
-    expect(timingsOf([...asked, event('ExecutionAborted', 40)])).toMatchObject({ askedMs: 30, endedMs: 40 });
-    expect(timingsOf([...asked, exited('RequestAttestation', 20, {}), entered('RequestApproval', 20), event('ExecutionTimedOut', 25)]).askedMs).toBe(
-      15,
-    );
+    expect(timingsOf([...asked, event('ExecutionAborted', 40)])).toMatchObject({
+      askedMs: 30,
+      endedMs: 40,
+    });
+    expect(
+      timingsOf([
+        ...asked,
+        exited('RequestAttestation', 20, {}),
+        entered('RequestApproval', 20),
+        event('ExecutionTimedOut', 25),
+      ]).askedMs,
+    ).toBe(15);
   });
 });
 
@@ -99,11 +150,24 @@ describe('figures', () => {
       within: 2,
       share: 0.5,
     });
-    expect(figuresOf([], 1)).toEqual({ runs: 0, drills: 0, ends: {}, recoveries: 0, medianMs: null, longestMs: null, within: 0, share: null });
+    expect(figuresOf([], 1)).toEqual({
+      runs: 0,
+      drills: 0,
+      ends: {},
+      recoveries: 0,
+      medianMs: null,
+      longestMs: null,
+      within: 0,
+      share: null,
+    });
   });
   test('tell a trend when both times have a median', () => {
     const of = (ms: number | null) => figuresOf(ms === null ? [] : [one({ toSignatureMs: ms })], 1);
-    expect([trendOf(of(9_000), of(10_000)), trendOf(of(8_999), of(10_000)), trendOf(of(11_001), of(10_000))]).toEqual(['same', 'faster', 'slower']);
+    expect([
+      trendOf(of(9_000), of(10_000)),
+      trendOf(of(8_999), of(10_000)),
+      trendOf(of(11_001), of(10_000)),
+    ]).toEqual(['same', 'faster', 'slower']);
     expect([trendOf(of(null), of(1)), trendOf(of(1), of(null))]).toEqual([null, null]);
   });
   test('draw a line, oldest first', () => {
@@ -113,7 +177,9 @@ describe('figures', () => {
       one({ startedMs: 2, toSignatureMs: null }),
     ];
     expect(sparkline(runs)).toBe('▂×█');
-    expect(sparkline([one({ toSignatureMs: 0 }), one({ end: 'RUNNING' }), one({ tookTerm: false })])).toBe('▁');
+    expect(
+      sparkline([one({ toSignatureMs: 0 }), one({ end: 'RUNNING' }), one({ tookTerm: false })]),
+    ).toBe('▁');
     expect(sparkline([])).toBe('');
   });
 });
@@ -123,7 +189,10 @@ describe('report', () => {
     const startedMs = nowMs - agoDays * dayMs;
     const status = end === undefined ? 'SUCCEEDED' : 'FAILED';
     listed.push({ name, status, startedMs });
-    executions.set(name, { found: { status, ...(end === undefined ? {} : { error: end }) }, events: history(startedMs, signedMs) });
+    executions.set(name, {
+      found: { status, ...(end === undefined ? {} : { error: end }) },
+      events: history(startedMs, signedMs),
+    });
   };
   beforeEach(async () => {
     await enrolled();
@@ -145,7 +214,10 @@ describe('report', () => {
     put('hub-1.t4.by-hand-ab', 3, null, 'Unfenceable');
     put('hub-1.t1.ab12', 40, 80_000);
     put('hub-10.t1.ab12', 1, 1_000);
-    await records().addHistory(hub, { execution: 'hub-1.t6.drill-back-20260304', atMs: nowMs - dayMs });
+    await records().addHistory(hub, {
+      execution: 'hub-1.t6.drill-back-20260304',
+      atMs: nowMs - dayMs,
+    });
     await records().addHistory(hub, { execution: 'hub-1.t2.old', atMs: nowMs - 4 * dayMs });
     expect(await inWords('report', 'hub-1', '--objective', '45')).toBe(0);
     expect(text.split('\n').slice(2)).toEqual([
@@ -163,7 +235,14 @@ describe('report', () => {
       knownSinceMs: nowMs - 60 * dayMs,
       unread: 0,
       validators: [
-        { validator: 'hub-1', now: { runs: 3, drills: 1, recoveries: 3 }, trend: 'faster', movedDays: 1, drillOverdue: false, forgotten: 1 },
+        {
+          validator: 'hub-1',
+          now: { runs: 3, drills: 1, recoveries: 3 },
+          trend: 'faster',
+          movedDays: 1,
+          drillOverdue: false,
+          forgotten: 1,
+        },
       ],
       fleet: { validator: null, now: { runs: 3 } },
       runs: [{ kind: 'drill' }, { kind: 'failover' }, { kind: 'by-hand' }, { kind: 'failover' }],
@@ -172,10 +251,14 @@ describe('report', () => {
   test('says what it cannot know', async () => {
     expect(await baton('report', 'hub-1', '--days', '90')).toBe(0);
     expect(told).toMatchObject({ knownSinceMs: nowMs - 90 * dayMs });
-    for (let index = 0; index < 302; index += 1) listed.push({ name: `hub-1.t${index + 1}.ab`, status: 'ABORTED', startedMs: nowMs });
+    for (let index = 0; index < 302; index += 1) {
+      listed.push({ name: `hub-1.t${index + 1}.ab`, status: 'ABORTED', startedMs: nowMs });
+    }
     expect(await inWords('report', 'hub-1')).toBe(0);
     expect(text).toContain('300 executions, 0 of them drills (ABORTED 300)');
-    expect(text).toContain('2 older executions were not looked into: ask for fewer days, or for one validator.');
+    expect(text).toContain(
+      '2 older executions were not looked into: ask for fewer days, or for one validator.',
+    );
   });
   test.each([
     ['--days', '0'],

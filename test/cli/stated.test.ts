@@ -3,20 +3,42 @@ import { stringify } from 'yaml';
 import { ArbiterStore } from '../../aws/arbiter.ts';
 import { LeaseStore } from '../../aws/lease.ts';
 import type { Observation } from '../../core/watch/verdict.ts';
-import { baton, client, enrolled, file, hub, inWords, records, set, started, statement, text, told, typed, useCli } from '../support/cli-bench.ts';
+import {
+  baton,
+  client,
+  enrolled,
+  file,
+  hub,
+  inWords,
+  records,
+  set,
+  started,
+  statement,
+  text,
+  told,
+  typed,
+  useCli,
+} from '../support/cli-bench.ts';
 import { amber, yaml } from '../support/core.ts';
 import { fresh, lost, nothingStarted, recover } from '../support/recover-bench.ts';
 
-/** What a person states to enrol, and what floors and chains are given, held against what the chain shows. */
+/**
+ * What a person states to enrol, and what floors and chains are given, held against what the chain
+ * shows.
+ */
 
 useCli();
 
 const lease = () => new LeaseStore({ client, table: 'baton' }).read(hub);
-const sealed = (...more: string[]) => baton('seal', 'hub-1', '--key-file', file('key', 'secret'), ...more);
-const stateOf = (height: number) => file('state.json', JSON.stringify({ height: String(height), round: 0, step: 3 }));
-const validators = (change?: Parameters<typeof yaml>[0]) => file('validators.yaml', stringify(yaml(change)));
+const sealed = (...more: string[]) =>
+  baton('seal', 'hub-1', '--key-file', file('key', 'secret'), ...more);
+const stateOf = (height: number) =>
+  file('state.json', JSON.stringify({ height: String(height), round: 0, step: 3 }));
+const validators = (change?: Parameters<typeof yaml>[0]) =>
+  file('validators.yaml', stringify(yaml(change)));
 const enrolling = ['--yes', '--attest', statement];
-const nothingWritten = async () => expect([await lease(), await records().readConfig(hub)]).toEqual([undefined, undefined]);
+const nothingWritten = async () =>
+  expect([await lease(), await records().readConfig(hub)]).toEqual([undefined, undefined]);
 
 /** A chain that goes on by a block at each look of a vantage. */
 const chainOf = (observe: (head: number) => Observation) => {
@@ -25,7 +47,10 @@ const chainOf = (observe: (head: number) => Observation) => {
     const head = (heads[vantage] = (heads[vantage] ?? 100) + 1);
     const observation = observe(head);
     const lastSigned = observation === 'signing' ? head - 1 : null;
-    return { result: { observation, head, lastSigned, sentence: 'x' }, memory: { head, lastSigned, stillMs: 0, observation } };
+    return {
+      result: { observation, head, lastSigned, sentence: 'x' },
+      memory: { head, lastSigned, stillMs: 0, observation },
+    };
   };
   set({ onLook });
   return onLook;
@@ -54,7 +79,15 @@ describe('an enrolment', () => {
     set({
       onLook: async () => {
         looks += 1;
-        return { result: { observation: 'unobservable', head: 100, lastSigned: null, sentence: 'No new block since 100.' }, memory };
+        return {
+          result: {
+            observation: 'unobservable',
+            head: 100,
+            lastSigned: null,
+            sentence: 'No new block since 100.',
+          },
+          memory,
+        };
       },
     });
     expect(await baton('apply', validators(), ...enrolling)).toBe(0);
@@ -127,7 +160,9 @@ describe('an enrolment', () => {
     await nothingWritten();
     typed.lines = ['It was on amber alone, and I shredded the file there.'];
     expect(await baton(...line.split(' '), '--yes')).toBe(0);
-    expect((await lease())?.evidence?.how).toBe('It was on amber alone, and I shredded the file there.');
+    expect((await lease())?.evidence?.how).toBe(
+      'It was on amber alone, and I shredded the file there.',
+    );
   });
 });
 
@@ -140,14 +175,22 @@ describe('the sign state of another chain', () => {
       '! The sealed sign state is far above the head. hub-1 would sign nothing until the chain is at 25,000,000, for about 4.8 years',
     );
     expect(await baton('apply', validators(), ...enrolling)).toBe(2);
-    expect(told).toMatchObject({ error: { code: 'InputInvalid', field: '--accept-floor', message: expect.stringContaining('4.8 years') as string } });
+    expect(told).toMatchObject({
+      error: {
+        code: 'InputInvalid',
+        field: '--accept-floor',
+        message: expect.stringContaining('4.8 years') as string,
+      },
+    });
     await nothingWritten();
   });
   test('is taken by whoever types its height', async () => {
     await sealed('--state', stateOf(height));
     expect(await baton('apply', validators(), ...enrolling, '--accept-floor', '1000')).toBe(2);
     await nothingWritten();
-    expect(await baton('apply', validators(), ...enrolling, '--accept-floor', String(height))).toBe(0);
+    expect(await baton('apply', validators(), ...enrolling, '--accept-floor', String(height))).toBe(
+      0,
+    );
     expect((await lease())?.watermark).toMatchObject({ height });
   });
   test('is asked about at the terminal', async () => {
@@ -164,14 +207,18 @@ describe('the sign state of another chain', () => {
     expect(await sealed('--replace', '--state', stateOf(height))).toBe(2);
     expect(told).toMatchObject({ error: { code: 'InputInvalid', field: '--accept-floor' } });
     expect(await records().readVault(hub)).toEqual(vault);
-    expect(await sealed('--replace', '--state', stateOf(height), '--accept-floor', String(height))).toBe(0);
+    expect(
+      await sealed('--replace', '--state', stateOf(height), '--accept-floor', String(height)),
+    ).toBe(0);
     expect(await sealed('--replace', '--state', stateOf(150))).toBe(0);
   });
   test('far below the head is told: the head counts', async () => {
     await sealed('--state', stateOf(7));
     set({ head: 9_000_000 });
     expect(await inWords('apply', validators(), ...enrolling)).toBe(0);
-    expect(text).toContain('! hub-1: the sealed sign state ends at 7, and the chain is at 9,000,000');
+    expect(text).toContain(
+      '! hub-1: the sealed sign state ends at 7, and the chain is at 9,000,000',
+    );
     expect((await lease())?.watermark).toMatchObject({ height: 9_000_002 });
   });
 });
@@ -193,14 +240,21 @@ describe('another chain for a validator that is enrolled', () => {
       '! This is another chain, and no floor ever falls. hub-1 would sign nothing until the chain is at 9,000,002, for about 1.7 years',
     );
     expect(await baton('apply', path, '--yes')).toBe(2);
-    expect(told).toMatchObject({ error: { field: '--accept-floor', fix: expect.stringContaining('docs/new-chain.md') as string } });
+    expect(told).toMatchObject({
+      error: {
+        field: '--accept-floor',
+        fix: expect.stringContaining('docs/new-chain.md') as string,
+      },
+    });
     expect((await records().readConfig(hub))?.config.chain).toMatchObject({ chainId: 'hub' });
   });
   test('that nobody sees yet is asked about', async () => {
     await onOld();
     set({ head: null });
     expect(await baton('apply', validators(relaunched), '--yes')).toBe(2);
-    expect(await baton('apply', validators(relaunched), '--yes', '--accept-floor', '9000002')).toBe(0);
+    expect(await baton('apply', validators(relaunched), '--yes', '--accept-floor', '9000002')).toBe(
+      0,
+    );
   });
   test('whose heights go on is taken, as at an upgrade that changes the name alone', async () => {
     await onOld();
@@ -213,14 +267,17 @@ describe('another chain for a validator that is enrolled', () => {
       one['chain'] = { kind: 'near', chainId: 'mainnet', accountId: 'hub.pool.near' };
     };
     expect(await baton('apply', validators(near), '--yes')).toBe(2);
-    expect(told).toMatchObject({ error: { message: expect.stringContaining('a floor of another kind of chain') as string } });
+    expect(told).toMatchObject({
+      error: { message: expect.stringContaining('a floor of another kind of chain') as string },
+    });
   });
   test('takes the same key under a name of its own, with a floor of its own, and leaves the old one alone', async () => {
     await onOld();
     const before = await lease();
     set({ head: 9 });
     const both = yaml() as { validators: Record<string, unknown>[] };
-    const [second] = (yaml((one) => void (relaunched(one), (one['id'] = 'hub-2'))) as typeof both).validators;
+    const [second] = (yaml((one) => void (relaunched(one), (one['id'] = 'hub-2'))) as typeof both)
+      .validators;
     both.validators.push(second as Record<string, unknown>);
     expect(await baton('seal', 'hub-2', '--key-file', file('key', 'secret'))).toBe(0);
     expect(await baton('apply', file('validators.yaml', stringify(both)), ...enrolling)).toBe(0);

@@ -1,5 +1,17 @@
 import { describe, expect, test } from 'vitest';
-import { baton, dynamo, enrolled, hub, interruptNow, inWords, records, set, stopTable, text, useCli } from '../support/cli-bench.ts';
+import {
+  baton,
+  dynamo,
+  enrolled,
+  hub,
+  interruptNow,
+  inWords,
+  records,
+  set,
+  stopTable,
+  text,
+  useCli,
+} from '../support/cli-bench.ts';
 import { reportOf } from '../support/core.ts';
 
 useCli();
@@ -16,7 +28,8 @@ const between = (...steps: (() => Promise<unknown>)[]): void => {
   });
 };
 const nothing = async (): Promise<void> => undefined;
-const report = (sequence: number, height: number) => records().writeReport(reportOf({ validator: hub, sequence, height }));
+const report = (sequence: number, height: number) =>
+  records().writeReport(reportOf({ validator: hub, sequence, height }));
 
 describe('status --watch', () => {
   test('without a terminal prints what has changed, and ends when it is interrupted', async () => {
@@ -53,7 +66,11 @@ describe('status --watch', () => {
       .trim()
       .split('\n')
       .map((line) => JSON.parse(line) as Record<string, unknown>);
-    expect(objects.map((one) => Object.keys(one))).toEqual([['frozen', 'validators'], ['frozen', 'validators'], ['looks']]);
+    expect(objects.map((one) => Object.keys(one))).toEqual([
+      ['frozen', 'validators'],
+      ['frozen', 'validators'],
+      ['looks'],
+    ]);
     expect(objects.at(-1)).toEqual({ looks: 4 });
   });
   test('on a terminal draws over what stood there', async () => {
@@ -72,7 +89,9 @@ describe('status --watch', () => {
     between(nothing, stopTable);
     expect(await inWords('status', 'hub-1', '--watch')).toBe(5);
     expect(dynamo.endpoint).not.toBe(endpoint);
-    expect(text).toContain('LeaseUnreachable: no answer from the table to: read config#hub-1\nLooked 3 times.\n');
+    expect(text).toContain(
+      'LeaseUnreachable: no answer from the table to: read config#hub-1\nLooked 3 times.\n',
+    );
   });
   test('of what is not configured ends at once', async () => {
     await enrolled();

@@ -1,9 +1,22 @@
 import { afterEach, describe, expect, test, vi } from 'vitest';
 import { PutItemCommand } from '@aws-sdk/client-dynamodb';
-import { toItem } from '../../aws/items.ts';
 import { Limits } from '../../aws/hourly-limit.ts';
+import { toItem } from '../../aws/items.ts';
 import { failoverName } from '../../core/failover/execution-names.ts';
-import { baton, client, enrolled, executions, hub, inWords, notices, records, stopTable, text, told, useCli } from '../support/cli-bench.ts';
+import {
+  baton,
+  client,
+  enrolled,
+  executions,
+  hub,
+  inWords,
+  notices,
+  records,
+  stopTable,
+  text,
+  told,
+  useCli,
+} from '../support/cli-bench.ts';
 import { fencing, robin, t } from '../support/core.ts';
 import { VirtualClock } from '../support/virtual-clock.ts';
 
@@ -14,30 +27,51 @@ afterEach(() => {
 
 const why = 'both vantages show no signature; the explorer shows them all';
 const stopped = `robin stopped all failovers (2023-11-14 22:13:20 UTC): ${why}`;
-const put = (item: Record<string, unknown>) => client.send(new PutItemCommand({ TableName: 'baton', Item: toItem(item) }));
+const put = (item: Record<string, unknown>) =>
+  client.send(new PutItemCommand({ TableName: 'baton', Item: toItem(item) }));
 
 describe('a person stops all failovers', () => {
   test('by one command, which everybody sees as a stop and not as a slashing', async () => {
     await enrolled();
     expect(await inWords('breaker', '--trip', '--reason', why)).toBe(0);
-    expect(text).toContain(`${stopped} No term is taken and no key released. Holders go on signing.`);
+    expect(text).toContain(
+      `${stopped} No term is taken and no key released. Holders go on signing.`,
+    );
     expect(text).toContain('Nobody else was told: tell those who are on call.');
     expect(text).toContain('to let failovers start again: baton breaker --clear 1');
     await inWords('status');
-    expect(text.split('\n')[0]).toBe(`${stopped} No term is taken and no key released. Holders go on signing.`);
+    expect(text.split('\n')[0]).toBe(
+      `${stopped} No term is taken and no key released. Holders go on signing.`,
+    );
     await inWords('breaker');
     expect(text).not.toMatch(/slashed|frozen|TwoSigners/i);
     await baton('doctor', 'hub-1');
-    expect((told['findings'] as { check: string }[]).find(({ check }) => check === 'breaker')).toMatchObject({ state: 'fail', sentence: stopped });
+    expect(
+      (told['findings'] as { check: string }[]).find(({ check }) => check === 'breaker'),
+    ).toMatchObject({ state: 'fail', sentence: stopped });
     await baton('breaker');
-    expect(told).toMatchObject({ frozen: true, last: 1, open: [], stops: [{ number: 1, by: robin, reason: why, atMs: 1_700_000_000_000 }] });
+    expect(told).toMatchObject({
+      frozen: true,
+      last: 1,
+      open: [],
+      stops: [{ number: 1, by: robin, reason: why, atMs: 1_700_000_000_000 }],
+    });
   });
   test('needs no reason, is told to people, and stands once', async () => {
     await enrolled();
     vi.stubEnv('BATON_TOPIC', 'arn:aws:sns:us-east-1:123456789012:baton');
     expect(await baton('breaker', '--trip')).toBe(0);
-    expect(told).toMatchObject({ frozen: true, stopped: true, last: 1, reason: 'no reason was given', told: true, halfway: [] });
-    expect(notices).toMatchObject([{ kind: 'trouble', subject: 'Baton: a person stopped all failovers' }]);
+    expect(told).toMatchObject({
+      frozen: true,
+      stopped: true,
+      last: 1,
+      reason: 'no reason was given',
+      told: true,
+      halfway: [],
+    });
+    expect(notices).toMatchObject([
+      { kind: 'trouble', subject: 'Baton: a person stopped all failovers' },
+    ]);
     expect(await baton('breaker', '--trip', '--reason', why)).toBe(0);
     expect(told).toMatchObject({ stopped: false, last: 1, told: false });
     expect(notices).toHaveLength(1);
@@ -46,7 +80,9 @@ describe('a person stops all failovers', () => {
     await enrolled();
     await put({ pk: 'lease#hub-1', ...fencing() });
     await inWords('breaker', '--trip');
-    expect(text).toContain('Nobody signs for hub-1: the holder is fenced, or is being fenced, and no other was released.');
+    expect(text).toContain(
+      'Nobody signs for hub-1: the holder is fenced, or is being fenced, and no other was released.',
+    );
     expect(text).toContain('  after the stop: baton failover hub-1');
     expect(await inWords('breaker', '--clear', '1', '--reason', why)).toBe(0);
     expect(text).toContain('The breaker is closed: failovers may start.');
@@ -85,16 +121,32 @@ describe('failovers that are held back', () => {
       '  to let the rest start: baton breaker --lift hub-1',
     ]);
     await inWords('status');
-    expect(text).toMatch(/^Failovers of cometbft hub are held back: too many would start by themselves\.\n {2}next: baton breaker\n/);
+    expect(text).toMatch(
+      /^Failovers of cometbft hub are held back: too many would start by themselves\.\n {2}next: baton breaker\n/,
+    );
     await baton('breaker');
-    expect(told).toMatchObject({ chains: [{ chain: 'cometbft hub', most: 1, heldBy: 'limit', started: [{ execution, status: 'SUCCEEDED' }] }] });
+    expect(told).toMatchObject({
+      chains: [
+        {
+          chain: 'cometbft hub',
+          most: 1,
+          heldBy: 'limit',
+          started: [{ execution, status: 'SUCCEEDED' }],
+        },
+      ],
+    });
   });
   test('start when a person lifts the limit, for an hour', async () => {
     await enrolled();
     expect(await baton('breaker', '--lift', 'hub-1')).toBe(2);
     expect(await baton('breaker', '--lift', 'hub-7', '--reason', why)).toBe(2);
     expect(await baton('breaker', '--lift', 'hub-1', '--reason', why)).toBe(0);
-    expect(told).toEqual({ lifted: 'cometbft hub', by: robin, reason: why, untilMs: nowMs + 3_600_000 });
+    expect(told).toEqual({
+      lifted: 'cometbft hub',
+      by: robin,
+      reason: why,
+      untilMs: nowMs + 3_600_000,
+    });
     await inWords('breaker');
     expect(text).toContain('all may until 2023-11-14 23:13:20 UTC');
   });
@@ -102,7 +154,9 @@ describe('failovers that are held back', () => {
     await enrolled();
     await put({ pk: 'breaker#starts#cometbft hub', version: 'x' });
     expect(await inWords('breaker')).toBe(0);
-    expect(text).toContain('cometbft hub: no failover starts by itself, for its count cannot be read: breaker#starts#cometbft hub');
+    expect(text).toContain(
+      'cometbft hub: no failover starts by itself, for its count cannot be read: breaker#starts#cometbft hub',
+    );
     expect(await baton('breaker', '--lift', 'hub-1', '--reason', why)).toBe(0);
   });
 });

@@ -12,8 +12,9 @@ import { keyId, tableName } from '../sim/guard-run.ts';
 import { finding, type Finding } from './finding.ts';
 
 /**
- * Failovers driven by what `sam build` built: its functions, its workflow with the template's substitutions, its documents. Every call of a
- * function, a node or a person is judged by the policies of the template before it is served; a call that IAM would refuse is refused.
+ * Failovers driven by what `sam build` built: its functions, its workflow with the template's
+ * substitutions, its documents. Every call of a function, a node or a person is judged by the
+ * policies of the template before it is served; a call that IAM would refuse is refused.
  */
 
 export interface Driven {
@@ -35,25 +36,48 @@ const services: Readonly<Record<string, Call['service']>> = {
 /** Everybody may ask who they are. */
 const sts = '2011-06-15';
 
-const roles: Readonly<Record<string, string>> = { requester: 'RequesterRole', approver: 'ApproverRole', custodian: 'CustodianRole' };
+const roles: Readonly<Record<string, string>> = {
+  requester: 'RequesterRole',
+  approver: 'ApproverRole',
+  custodian: 'CustodianRole',
+};
 
 const whoOf = (deployment: Deployment, arn: string): Who => {
   const own = deployment.functions.find(({ principal }) => principal === arn);
   if (own) return { role: `${own.logicalId.replace(/Function$/, '')}Role` };
   const [, role = '', session = ''] = /:assumed-role\/([^/]+)\/([^/]+)$/.exec(arn) ?? [];
-  if (role.startsWith('baton-node-')) return { policy: 'NodePolicy', name: role, tags: { 'baton-node': session, 'baton-validator': 'drill' } };
+  if (role.startsWith('baton-node-')) {
+    return {
+      policy: 'NodePolicy',
+      name: role,
+      tags: { 'baton-node': session, 'baton-validator': 'drill' },
+    };
+  }
   const person = roles[role.replace('baton-', '')];
   if (person === undefined) throw new Error(`${arn} is nobody of this stack`);
   return { role: person, session };
 };
 
-/** As the recorder of test/iam names table and key, and lists as lists where the query protocol numbers them. */
-const plainInput = (deployment: Deployment, input: Record<string, unknown>): Record<string, unknown> => {
+/**
+ * As the recorder of test/iam names table and key, and lists as lists where the query protocol
+ * numbers them.
+ */
+const plainInput = (
+  deployment: Deployment,
+  input: Record<string, unknown>,
+): Record<string, unknown> => {
   const table = (name: unknown): unknown => (name === deployment.table ? tableName : name);
   const named = Object.entries(input).map(([field, value]): [string, unknown] => {
     if (field === 'TableName') return [field, table(value)];
-    if (field === 'RequestItems') return [field, Object.fromEntries(Object.entries(value as object).map(([name, of]) => [table(name), of]))];
-    if (/^(KeyId|SourceKeyId|DestinationKeyId)$/.test(field)) return [field, value === deployment.custodyKey ? keyId : value];
+    if (field === 'RequestItems') {
+      return [
+        field,
+        Object.fromEntries(Object.entries(value as object).map(([name, of]) => [table(name), of])),
+      ];
+    }
+    if (/^(KeyId|SourceKeyId|DestinationKeyId)$/.test(field)) {
+      return [field, value === deployment.custodyKey ? keyId : value];
+    }
     return [field, value];
   });
   const ids = named.filter(([field]) => field.startsWith('InstanceId.')).map(([, value]) => value);
@@ -85,7 +109,13 @@ class Court {
     // A node decrypts by the grant of its term, which the local KMS holds it to.
     if ('policy' in who && service === 'kms' && action === 'Decrypt') return;
     this.calls += 1;
-    const call = { service, action, input: plainInput(this.#deployment, input), actor: caller.arn, arn: caller.arn };
+    const call = {
+      service,
+      action,
+      input: plainInput(this.#deployment, input),
+      actor: caller.arn,
+      arn: caller.arn,
+    };
     for (const question of questionsOf(this.#stack, who, call)) {
       const shape = JSON.stringify(question);
       const allowed = this.#known.get(shape) ?? (await ask(this.#stack, question)).allowed;
@@ -94,13 +124,20 @@ class Court {
       this.refused.add(
         `${caller.arn} may not ${question.action} on ${question.resource} with ${JSON.stringify(question.context ?? {}).slice(0, 400)}`,
       );
-      throw new ServiceError('AccessDeniedException', `not authorized to perform: ${question.action}`);
+      throw new ServiceError(
+        'AccessDeniedException',
+        `not authorized to perform: ${question.action}`,
+      );
     }
   }
 }
 
 /** @param template the one that `sam build` wrote. */
-export const driveBuilt = async (template: string, scenarios: readonly ScenarioName[], tell: (sentence: string) => void): Promise<Driven> => {
+export const driveBuilt = async (
+  template: string,
+  scenarios: readonly ScenarioName[],
+  tell: (sentence: string) => void,
+): Promise<Driven> => {
   const court = new Court(stackOf({ DryRun: 'false' }), builtBySam(template).deployment);
   const findings: Finding[] = [];
   for (const scenario of scenarios) {
@@ -119,7 +156,15 @@ export const driveBuilt = async (template: string, scenarios: readonly ScenarioN
       () => undefined,
     );
     tell(`${scenario}: ${result.end}; ${result.sentence}`);
-    if (!result.ok) findings.push(finding('BuiltFailover', scenario, `ended in ${result.end}, expected ${result.expectedEnd}; ${result.sentence}`));
+    if (!result.ok) {
+      findings.push(
+        finding(
+          'BuiltFailover',
+          scenario,
+          `ended in ${result.end}, expected ${result.expectedEnd}; ${result.sentence}`,
+        ),
+      );
+    }
   }
   for (const refused of court.refused) findings.push(finding('AccessDenied', 'built', refused));
   return { findings, failovers: scenarios.length, calls: court.calls, questions: court.questions };

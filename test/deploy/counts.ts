@@ -12,12 +12,17 @@ export interface Counted {
 /** The alarms of the template through the recorded series. */
 export const countAlarms = (): Counted => {
   const { alarms, series, wrong } = checkAlarms();
-  return { findings: wrong.map((sentence) => finding('AlarmWrong', 'alarms', sentence)), counts: { alarms, series } };
+  return {
+    findings: wrong.map((sentence) => finding('AlarmWrong', 'alarms', sentence)),
+    counts: { alarms, series },
+  };
 };
 
 const seeds = 40;
 
-/** The policies, asked about every call that is really made and about those that nobody may make. */
+/**
+ * The policies, asked about every call that is really made and about those that nobody may make.
+ */
 export const countPermissions = async (): Promise<Counted> => {
   const { allowed, denied, wrong } = await countPolicies(seeds);
   return {

@@ -9,7 +9,8 @@ export interface Deployment {
 }
 
 const account = '123456789012';
-const key = (region: string): string => `arn:aws:kms:${region}:${account}:key/00000000-0000-4000-8000-000000000000`;
+const key = (region: string): string =>
+  `arn:aws:kms:${region}:${account}:key/00000000-0000-4000-8000-000000000000`;
 
 export const deployments: readonly Deployment[] = [
   { name: 'home', region: 'us-east-1', parameters: {} },
@@ -53,7 +54,10 @@ export const deployments: readonly Deployment[] = [
   {
     name: 'home with power switches in a network of its own',
     region: 'eu-central-1',
-    parameters: { PowerSubnetIds: 'subnet-0123456789abcdef0,subnet-0123456789abcdef1', PowerSecurityGroupIds: 'sg-0123456789abcdef0' },
+    parameters: {
+      PowerSubnetIds: 'subnet-0123456789abcdef0,subnet-0123456789abcdef1',
+      PowerSecurityGroupIds: 'sg-0123456789abcdef0',
+    },
   },
 ];
 

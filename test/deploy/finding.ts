@@ -1,6 +1,9 @@
 import { isTree, type Tree } from '../../local/template/read.ts';
 
-/** What a check has found wrong: a stable code, the place, and what to do about it. Checks are pure; they give all that they find. */
+/**
+ * What a check has found wrong: a stable code, the place, and what to do about it. Checks are pure;
+ * they give all that they find.
+ */
 export interface Finding {
   readonly code: string;
   readonly at: string;
@@ -8,12 +11,18 @@ export interface Finding {
 }
 
 /** A value in words, for a message. */
-export const shown = (value: unknown): string => (typeof value === 'string' ? value : (JSON.stringify(value) ?? 'nothing'));
+export const shown = (value: unknown): string =>
+  typeof value === 'string' ? value : (JSON.stringify(value) ?? 'nothing');
 
-export const finding = (code: string, at: string, message: string): Finding => ({ code, at, message });
+export const finding = (code: string, at: string, message: string): Finding => ({
+  code,
+  at,
+  message,
+});
 
 /** Code and place alone, as tests compare them. */
-export const codesOf = (findings: readonly Finding[]): string[] => findings.map(({ code, at }) => `${code} ${at}`);
+export const codesOf = (findings: readonly Finding[]): string[] =>
+  findings.map(({ code, at }) => `${code} ${at}`);
 
 export class CheckFailed extends Error {
   readonly findings: readonly Finding[];
@@ -40,8 +49,15 @@ export const treeAt = (value: unknown, ...path: readonly string[]): Tree => {
 };
 
 /** Every value in a tree that has no further parts, and every map, with its path. */
-export const walk = (value: unknown, visit: (value: unknown, path: readonly string[]) => void, path: readonly string[] = []): void => {
+export const walk = (
+  value: unknown,
+  visit: (value: unknown, path: readonly string[]) => void,
+  path: readonly string[] = [],
+): void => {
   visit(value, path);
-  if (Array.isArray(value)) value.forEach((one, index) => walk(one, visit, [...path, String(index)]));
-  else if (isTree(value)) for (const [key, one] of Object.entries(value)) walk(one, visit, [...path, key]);
+  if (Array.isArray(value)) {
+    value.forEach((one, index) => walk(one, visit, [...path, String(index)]));
+  } else if (isTree(value)) {
+    for (const [key, one] of Object.entries(value)) walk(one, visit, [...path, key]);
+  }
 };

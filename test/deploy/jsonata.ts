@@ -1,7 +1,10 @@
 import jsonata from 'jsonata';
 import { finding, isTree, walk, type Finding } from './finding.ts';
 
-/** The JSONata expressions of a state machine: they parse, call only what Step Functions has, and read only what was assigned. */
+/**
+ * The JSONata expressions of a state machine: they parse, call only what Step Functions has, and
+ * read only what was assigned.
+ */
 
 /** Step Functions adds these and has no `$eval`. */
 const added = ['partition', 'range', 'hash', 'random', 'uuid', 'parse'];
@@ -17,16 +20,23 @@ const always = ['states', '', '$'];
 
 const visitVariables = (node: unknown, visit: (name: string, called: boolean) => void): void => {
   walk(node, (value, path) => {
-    if (isTree(value) && value['type'] === 'variable') visit(String(value['value']), path.at(-1) === 'procedure');
+    if (isTree(value) && value['type'] === 'variable') {
+      visit(String(value['value']), path.at(-1) === 'procedure');
+    }
   });
 };
 
 const ownVariables = (node: unknown): string[] => {
   const names: string[] = [];
   walk(node, (value) => {
-    if (isTree(value) && value['type'] === 'bind') names.push(String((value['lhs'] as { value?: unknown } | undefined)?.value));
-    if (isTree(value) && value['type'] === 'lambda')
-      names.push(...(value['arguments'] as { value?: unknown }[]).map(({ value: name }) => String(name)));
+    if (isTree(value) && value['type'] === 'bind') {
+      names.push(String((value['lhs'] as { value?: unknown } | undefined)?.value));
+    }
+    if (isTree(value) && value['type'] === 'lambda') {
+      names.push(
+        ...(value['arguments'] as { value?: unknown }[]).map(({ value: name }) => String(name)),
+      );
+    }
   });
   return names;
 };
@@ -36,14 +46,22 @@ const oneExpression = (at: string, text: string, assigned: ReadonlySet<string>):
   try {
     tree = jsonata(text.slice(2, -2)).ast();
   } catch (cause) {
-    return [finding('JsonataInvalid', at, (cause as { message?: string }).message ?? 'does not parse')];
+    return [
+      finding('JsonataInvalid', at, (cause as { message?: string }).message ?? 'does not parse'),
+    ];
   }
   const own = ownVariables(tree);
   const found: Finding[] = [];
   visitVariables(tree, (name, called) => {
     if (own.includes(name) || always.includes(name)) return;
-    if (called && !functions.has(name)) found.push(finding('JsonataUnknownFunction', at, `$${name} is not a function of Step Functions`));
-    if (!called && !assigned.has(name) && !functions.has(name)) found.push(finding('JsonataUnknownVariable', at, `nothing assigns $${name}`));
+    if (called && !functions.has(name)) {
+      found.push(
+        finding('JsonataUnknownFunction', at, `$${name} is not a function of Step Functions`),
+      );
+    }
+    if (!called && !assigned.has(name) && !functions.has(name)) {
+      found.push(finding('JsonataUnknownVariable', at, `nothing assigns $${name}`));
+    }
   });
   return found;
 };
@@ -52,7 +70,9 @@ const oneExpression = (at: string, text: string, assigned: ReadonlySet<string>):
 export const expressionFindings = (definition: unknown): Finding[] => {
   const assigned = new Set<string>();
   walk(definition, (value, path) => {
-    if (path.at(-1) === 'Assign' && isTree(value)) for (const name of Object.keys(value)) assigned.add(name);
+    if (path.at(-1) === 'Assign' && isTree(value)) {
+      for (const name of Object.keys(value)) assigned.add(name);
+    }
   });
   const found: Finding[] = [];
   walk(definition, (value, path) => {

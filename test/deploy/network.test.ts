@@ -15,13 +15,23 @@ const resolve = (deployment: typeof home, parameters: Readonly<Record<string, st
   resolved(template, { ...deployment, parameters: { ...deployment.parameters, ...parameters } });
 
 test('a network of the operator’s own is for the two functions that call power switches, and its rights not for their code', () => {
-  const network = { PowerSubnetIds: 'subnet-0123456789abcdef0,subnet-0123456789abcdef1', PowerSecurityGroupIds: 'sg-0123456789abcdef0' };
+  const network = {
+    PowerSubnetIds: 'subnet-0123456789abcdef0,subnet-0123456789abcdef1',
+    PowerSecurityGroupIds: 'sg-0123456789abcdef0',
+  };
   const inNetwork = (one: ReturnType<typeof resolve>): string[] =>
-    Object.entries(one.resources).flatMap(([id, { Properties }]) => (Properties?.['VpcConfig'] === undefined ? [] : [id]));
+    Object.entries(one.resources).flatMap(([id, { Properties }]) =>
+      Properties?.['VpcConfig'] === undefined ? [] : [id],
+    );
   const roles = (one: ReturnType<typeof resolve>): string[] =>
-    Object.entries(one.resources).flatMap(([id, { Properties }]) => (JSON.stringify(Properties).includes('CreateNetworkInterface') ? [id] : []));
+    Object.entries(one.resources).flatMap(([id, { Properties }]) =>
+      JSON.stringify(Properties).includes('CreateNetworkInterface') ? [id] : [],
+    );
   expect([inNetwork(resolve(home)), roles(resolve(home))]).toEqual([[], []]);
-  expect([inNetwork(resolve(vantage, network)), roles(resolve(vantage, network))]).toEqual([[], []]);
+  expect([inNetwork(resolve(vantage, network)), roles(resolve(vantage, network))]).toEqual([
+    [],
+    [],
+  ]);
   const made = resolve(home, network);
   expect([inNetwork(made), roles(made)]).toEqual([
     ['FenceFunction', 'FenceTestFunction'],
@@ -34,6 +44,9 @@ test('a network of the operator’s own is for the two functions that call power
   for (const [role, name] of [
     ['FenceRole', 'fence'],
     ['FenceTestRole', 'fence-test'],
-  ] as const)
-    expect(JSON.stringify(made.resources[role])).toMatch(new RegExp(`"Effect":"Deny".*function:baton-${name}"`));
+  ] as const) {
+    expect(JSON.stringify(made.resources[role])).toMatch(
+      new RegExp(`"Effect":"Deny".*function:baton-${name}"`),
+    );
+  }
 });

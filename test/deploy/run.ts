@@ -12,8 +12,14 @@ import { dashboardFindings } from './dashboard.ts';
 import { deployments, resolved } from './deployments.ts';
 import { countExamples, documentFindings, headFindings } from './documents.ts';
 import { finding, treeAt, type Finding, type Tree } from './finding.ts';
-import { buildFindings, checkovScan, developmentPackages, lintFindings, validateFindings } from './lint.ts';
 import { functionNames } from './function-names.ts';
+import {
+  buildFindings,
+  checkovScan,
+  developmentPackages,
+  lintFindings,
+  validateFindings,
+} from './lint.ts';
 import { filesUnder, referenceFindings } from './references.ts';
 import { ruleFindings } from './rules.ts';
 import { scheduleFindings } from './schedule.ts';
@@ -21,13 +27,18 @@ import { serviceFindings, servicesOf } from './services.ts';
 import { ensureVenv, Tools } from './tools.ts';
 import { exposureFindings, exposureOf, verifyUnits } from './units.ts';
 
-/** Everything that can be known about a deployment without an account. Prints each step, all findings, and one line of JSON. */
+/**
+ * Everything that can be known about a deployment without an account. Prints each step, all
+ * findings, and one line of JSON.
+ */
 
 const root = join(import.meta.dirname, '..', '..');
 const cache = join(root, '.cache', 'deploy');
 const startedMs = Date.now();
 const say = (sentence: string): void => {
-  process.stdout.write(`${((Date.now() - startedMs) / 1_000).toFixed(1).padStart(6)} s  ${sentence}\n`);
+  process.stdout.write(
+    `${((Date.now() - startedMs) / 1_000).toFixed(1).padStart(6)} s  ${sentence}\n`,
+  );
 };
 const failures: Finding[] = [];
 const counts: Record<string, number> = {};
@@ -47,14 +58,21 @@ const step = async (name: string, act: () => Promise<Finding[]> | Finding[]): Pr
     found = [finding('CheckBroken', name, (cause as Error).message)];
   }
   failures.push(...found);
-  say(`${found.length === 0 ? 'ok    ' : 'FAILED'} ${name}${found.length === 0 ? '' : `: ${found.length}`}`);
+  say(
+    `${found.length === 0 ? 'ok    ' : 'FAILED'} ${name}${found.length === 0 ? '' : `: ${found.length}`}`,
+  );
   for (const { code, at, message } of found) process.stderr.write(`  ${code} ${at}: ${message}\n`);
 };
 
 const workflow = (template: Tree): Finding[] => {
   const text = readFileSync(pathOf('statemachines', 'failover.asl.json'), 'utf8');
-  const given = Object.keys(treeAt(template, 'Resources', 'FailoverStateMachine', 'Properties', 'DefinitionSubstitutions'));
-  loadDefinition(text, Object.fromEntries(given.map((name) => [name, `arn:aws:lambda:us-east-1:1:function:${name}`])));
+  const given = Object.keys(
+    treeAt(template, 'Resources', 'FailoverStateMachine', 'Properties', 'DefinitionSubstitutions'),
+  );
+  loadDefinition(
+    text,
+    Object.fromEntries(given.map((name) => [name, `arn:aws:lambda:us-east-1:1:function:${name}`])),
+  );
   return [...aslFindings(JSON.parse(text) as Tree), ...substitutionFindings(text, given)];
 };
 
@@ -69,7 +87,10 @@ const documents =
       const [name, path] = [basename(file, '.yaml'), pathOf('documents', file)];
       const document = readDocument(path);
       counts['documentExamples'] += countExamples(document);
-      found.push(...documentFindings(name, document), ...headFindings(name, readFileSync(path, 'utf8')));
+      found.push(
+        ...documentFindings(name, document),
+        ...headFindings(name, readFileSync(path, 'utf8')),
+      );
       const script = scriptOf(document);
       const { code, said } = await tools.runWith(script, 'shellcheck', '-s', 'sh', '-');
       if (code !== 0) found.push(finding('Shellcheck', name, said));
@@ -95,12 +116,20 @@ const units = (): Finding[] => {
 const bundles = (folder: string, template: Template): Finding[] => {
   const built = readBuild(folder);
   counts['functions'] = built.length;
-  for (const one of built) say(`       ${one.name.padEnd(18)} ${(one.bytes / 1_024).toFixed(0).padStart(6)} KiB  ${clientsOf(one).join(' ')}`);
+  for (const one of built) {
+    say(
+      `       ${one.name.padEnd(18)} ${(one.bytes / 1_024).toFixed(0).padStart(6)} KiB  ${clientsOf(one).join(' ')}`,
+    );
+  }
   const budget = budgetOf(readFileSync(join(import.meta.dirname, 'bundle-budget.json'), 'utf8'));
   // The one where everything is switched on.
   const [, home] = deployments;
   const services = home ? servicesOf(resolved(template, home)) : new Map<string, string[]>();
-  return [...bundleFindings(built, budget, developmentPackages(root)), ...serviceFindings(built, services), ...loadFindings(built, {})];
+  return [
+    ...bundleFindings(built, budget, developmentPackages(root)),
+    ...serviceFindings(built, services),
+    ...loadFindings(built, {}),
+  ];
 };
 
 const main = async (): Promise<void> => {
@@ -112,12 +141,16 @@ const main = async (): Promise<void> => {
   const building = buildFindings(tools, build);
   await step('rules of the template', () => ruleFindings(template.tree));
   await step('schedules', () => scheduleFindings(template.tree));
-  await step('files that the template names', () => referenceFindings(template.tree, filesUnder(root), functionNames()));
+  await step('files that the template names', () =>
+    referenceFindings(template.tree, filesUnder(root), functionNames()),
+  );
   await step('each deployment resolves; dashboards', () =>
     deployments.flatMap((deployment) =>
       Object.entries(resolved(template, deployment).resources)
         .filter(([, { Type }]) => Type === 'AWS::CloudWatch::Dashboard')
-        .flatMap(([id, { Properties }]) => dashboardFindings(`${id} (${deployment.name})`, Properties['DashboardBody'])),
+        .flatMap(([id, { Properties }]) =>
+          dashboardFindings(`${id} (${deployment.name})`, Properties['DashboardBody']),
+        ),
     ),
   );
   await step('the workflow', () => workflow(template.tree));
@@ -150,7 +183,10 @@ const main = async (): Promise<void> => {
   });
 };
 
-/** Together they need every function but reinstate and slack, the approvals endpoint, the alarm's rule, and the fence by guard and by power. */
+/**
+ * Together they need every function but reinstate and slack, the approvals endpoint, the alarm's
+ * rule, and the fence by guard and by power.
+ */
 const builtScenarios = ['crash', 'freeze', 'alarm'] as const;
 
 const order = [
@@ -172,11 +208,17 @@ const order = [
 
 await step('everything was looked at', async () => {
   await main();
-  return order.filter((name) => !(Number(counts[name]) >= 0)).map((name) => finding('NotCounted', name, 'its step did not come to an end'));
+  return order
+    .filter((name) => !(Number(counts[name]) >= 0))
+    .map((name) => finding('NotCounted', name, 'its step did not come to an end'));
 });
 const [first] = failures;
 if (first) {
-  process.stderr.write(`check:deploy failed with ${failures.length} findings. The first: ${first.code} ${first.at}: ${first.message}\n`);
+  process.stderr.write(
+    `check:deploy failed with ${failures.length} findings. The first: ${first.code} ${first.at}: ${first.message}\n`,
+  );
   process.exitCode = 1;
 }
-process.stdout.write(`${JSON.stringify(Object.fromEntries(order.map((name) => [name, counts[name] ?? null])))}\n`);
+process.stdout.write(
+  `${JSON.stringify(Object.fromEntries(order.map((name) => [name, counts[name] ?? null])))}\n`,
+);

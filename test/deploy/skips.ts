@@ -1,4 +1,7 @@
-/** What the linters find and Baton does on purpose: the one place for it. A skip that is needed no more is a failure. */
+/**
+ * What the linters find and Baton does on purpose: the one place for it. A skip that is needed no
+ * more is a failure.
+ */
 
 export interface Skip {
   readonly check: string;
@@ -35,12 +38,14 @@ export const checkovSkips: readonly Skip[] = [
   {
     check: 'CKV_AWS_173',
     resources: functions,
-    reason: 'The environment holds names and switches, and no secret; Lambda encrypts it with its own key. Own rule SecretInline looks for secrets.',
+    reason:
+      'The environment holds names and switches, and no secret; Lambda encrypts it with its own key. Own rule SecretInline looks for secrets.',
   },
   {
     check: 'CKV_AWS_111',
     resources: ['DeployerServicesPolicy'],
-    reason: 'CloudWatch takes PutCompositeAlarm on * and on nothing narrower; every other write there is held to names of the stack.',
+    reason:
+      'CloudWatch takes PutCompositeAlarm on * and on nothing narrower; every other write there is held to names of the stack.',
   },
   {
     check: 'CKV_AWS_33',
@@ -51,7 +56,10 @@ export const checkovSkips: readonly Skip[] = [
   },
 ];
 
-/** Rules of cfn-lint that the template switches off for one resource, in its Metadata: `sam validate` reads them only there. */
+/**
+ * Rules of cfn-lint that the template switches off for one resource, in its Metadata:
+ * `sam validate` reads them only there.
+ */
 export const lintIgnores: readonly Skip[] = [
   {
     check: 'W1031',

@@ -58,8 +58,12 @@ describe('dashboards', () => {
     height: 6,
     properties: { region: 'us-east-1', metrics: [['Baton', 'Done', 'service', 'x']] },
   };
-  const found = (...widgets: readonly unknown[]): string[] => codesOf(dashboardFindings('D', JSON.stringify({ widgets })));
-  const withMetrics = (metrics: unknown): unknown => ({ ...metric, properties: { region: 'us-east-1', metrics } });
+  const found = (...widgets: readonly unknown[]): string[] =>
+    codesOf(dashboardFindings('D', JSON.stringify({ widgets })));
+  const withMetrics = (metrics: unknown): unknown => ({
+    ...metric,
+    properties: { region: 'us-east-1', metrics },
+  });
   test('a good one', () => {
     const text = { type: 'text', width: 24, height: 2, properties: { markdown: '# Baton' } };
     const alarms = { type: 'alarm', width: 24, height: 2, properties: { alarms: ['arn:x'] } };
@@ -77,13 +81,33 @@ describe('dashboards', () => {
     ['beside the page', { ...metric, x: 13 }, 'WidgetPlace D.widgets[0]'],
     ['wider than the page', { ...metric, width: 25 }, 'WidgetPlace D.widgets[0]'],
     ['no height', { ...metric, height: undefined }, 'WidgetPlace D.widgets[0]'],
-    ['no Region', { ...metric, properties: { metrics: [['Baton', 'Done']] } }, 'WidgetIncomplete D.widgets[0]'],
-    ['no metrics', { ...metric, properties: { region: 'us-east-1' } }, 'WidgetIncomplete D.widgets[0]'],
+    [
+      'no Region',
+      { ...metric, properties: { metrics: [['Baton', 'Done']] } },
+      'WidgetIncomplete D.widgets[0]',
+    ],
+    [
+      'no metrics',
+      { ...metric, properties: { region: 'us-east-1' } },
+      'WidgetIncomplete D.widgets[0]',
+    ],
     ['an empty list of metrics', withMetrics([]), 'WidgetMetrics D.widgets[0]'],
-    ['a dimension without a value', withMetrics([['Baton', 'Done', 'service']]), 'WidgetMetrics D.widgets[0]'],
+    [
+      'a dimension without a value',
+      withMetrics([['Baton', 'Done', 'service']]),
+      'WidgetMetrics D.widgets[0]',
+    ],
     ['options alone', withMetrics([[{ stat: 'Sum' }]]), 'WidgetMetrics D.widgets[0]'],
-    ['a view that is not there', { ...metric, properties: { ...metric.properties, view: 'lines' } }, 'WidgetView D.widgets[0]'],
-    ['a text without text', { ...metric, type: 'text', properties: {} }, 'WidgetIncomplete D.widgets[0]'],
+    [
+      'a view that is not there',
+      { ...metric, properties: { ...metric.properties, view: 'lines' } },
+      'WidgetView D.widgets[0]',
+    ],
+    [
+      'a text without text',
+      { ...metric, type: 'text', properties: {} },
+      'WidgetIncomplete D.widgets[0]',
+    ],
   ])('%s', (_, widget, code) => {
     expect(found(widget)).toEqual([code]);
   });

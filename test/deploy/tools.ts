@@ -3,7 +3,10 @@ import { createHash } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 
-/** Programs that are not of Node: the venv they live in, and how they are run. No account, no docker, no telemetry. */
+/**
+ * Programs that are not of Node: the venv they live in, and how they are run. No account, no
+ * docker, no telemetry.
+ */
 
 export interface Ran {
   readonly code: number;
@@ -43,7 +46,11 @@ export class Tools {
 
   /** With a text on its standard input. */
   runWith(input: string, program: string, ...args: readonly string[]): Promise<Ran> {
-    const path = [this.#bin, join(this.#root, 'node_modules', '.bin'), process.env['PATH'] ?? ''].join(delimiter);
+    const path = [
+      this.#bin,
+      join(this.#root, 'node_modules', '.bin'),
+      process.env['PATH'] ?? '',
+    ].join(delimiter);
     const own = Object.entries(process.env).filter(([name]) => !name.startsWith('AWS_'));
     const env = { ...Object.fromEntries(own), ...offline, PATH: path };
     return new Promise((resolve) => {
@@ -57,7 +64,8 @@ export class Tools {
           resolve({ code, stdout, said: `${why}${stdout}${stderr}`.trim() });
         },
       );
-      // A program that ends before it has read everything closes the pipe; its exit code tells the rest.
+      // A program that ends before it has read everything closes the pipe; its exit code tells the
+      // rest.
       child.stdin?.on('error', () => undefined).end(input);
     });
   }
@@ -67,8 +75,14 @@ const pinned = ['requirements.txt', 'constraints.txt'];
 
 const mostTries = 4;
 
-/** The folder of programs in `.cache/venv`, made anew when what is pinned has changed. @throws Error that says what to install. */
-export const ensureVenv = async (root: string, say: (sentence: string) => void): Promise<string> => {
+/**
+ * The folder of programs in `.cache/venv`, made anew when what is pinned has changed.
+ * @throws Error that says what to install.
+ */
+export const ensureVenv = async (
+  root: string,
+  say: (sentence: string) => void,
+): Promise<string> => {
   const venv = join(root, '.cache', 'venv');
   const stampFile = join(venv, 'stamp');
   const here = new Tools(root, join(venv, 'bin'));
@@ -89,17 +103,35 @@ export const ensureVenv = async (root: string, say: (sentence: string) => void):
   rmSync(venv, { recursive: true, force: true });
   mkdirSync(venv, { recursive: true });
   const made = await here.run('python3', '-m', 'venv', venv);
-  if (made.code !== 0) throw new Error(`python3 -m venv does not work; on Debian install python3-venv\n${made.said}`);
+  if (made.code !== 0) {
+    throw new Error(`python3 -m venv does not work; on Debian install python3-venv\n${made.said}`);
+  }
   const [requirements = '', constraints = ''] = files;
   const pip = ['-m', 'pip', '--disable-pip-version-check'];
-  // All that is needed is pinned, so nothing is to be resolved; `pip check` below holds it together.
-  const install = () => here.run(join(venv, 'bin', 'python'), ...pip, 'install', '--quiet', '--no-deps', '-r', requirements, '-r', constraints);
+  // All that is needed is pinned, so nothing is to be resolved; `pip check` below holds it
+  // together.
+  const install = () =>
+    here.run(
+      join(venv, 'bin', 'python'),
+      ...pip,
+      'install',
+      '--quiet',
+      '--no-deps',
+      '-r',
+      requirements,
+      '-r',
+      constraints,
+    );
   let installed = await install();
   // An index that does not answer for a moment.
-  for (let tries = 1; tries < mostTries && installed.code !== 0; tries += 1) installed = await install();
+  for (let tries = 1; tries < mostTries && installed.code !== 0; tries += 1) {
+    installed = await install();
+  }
   if (installed.code !== 0) throw new Error(`pip install does not work\n${installed.said}`);
   const checked = await here.run(join(venv, 'bin', 'python'), ...pip, 'check');
-  if (checked.code !== 0) throw new Error(`the pinned versions do not fit together\n${checked.said}`);
+  if (checked.code !== 0) {
+    throw new Error(`the pinned versions do not fit together\n${checked.said}`);
+  }
   writeFileSync(stampFile, stamp);
   return join(venv, 'bin');
 };

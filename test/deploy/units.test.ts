@@ -33,13 +33,19 @@ describe('an exposure is held to what is accepted', () => {
     expect(exposureFindings({ overall: 2, points })).toEqual([]);
   });
   test('too high', () => {
-    expect(codesOf(exposureFindings({ overall: 2.1, points }))).toEqual(['ExposureTooHigh baton-guard@.service']);
+    expect(codesOf(exposureFindings({ overall: 2.1, points }))).toEqual([
+      'ExposureTooHigh baton-guard@.service',
+    ]);
   });
   test('a point that nobody explained, and one that is explained in vain', () => {
-    expect(codesOf(exposureFindings({ overall: 2, points: [...points.filter((one) => one !== 'PrivateUsers'), 'PrivateTmp'] }))).toEqual([
-      'ExposureUnexplained PrivateTmp',
-      'ExposureGone PrivateUsers',
-    ]);
+    expect(
+      codesOf(
+        exposureFindings({
+          overall: 2,
+          points: [...points.filter((one) => one !== 'PrivateUsers'), 'PrivateTmp'],
+        }),
+      ),
+    ).toEqual(['ExposureUnexplained PrivateTmp', 'ExposureGone PrivateUsers']);
   });
   test('every point has its reason', () => {
     expect(Object.values(acceptedExposure).filter((reason) => reason.length < 20)).toEqual([]);
@@ -58,7 +64,9 @@ describe('systemd itself', () => {
     ['validator-bound.conf', 'BindsTo=baton-guard@', 'BindsTo=guard-of-baton@'],
   ])('finds %s', ([name = '', from = '', to = ''], { skip }) => {
     if (absent) skip(why);
-    const found = withChange(name, from, to, (copy) => codesOf(verifyUnits(copy, ['validator-bound.conf'])));
+    const found = withChange(name, from, to, (copy) =>
+      codesOf(verifyUnits(copy, ['validator-bound.conf'])),
+    );
     expect(found[0]).toMatch(/^UnitInvalid /);
   });
   test('counts the exposure of the guard', ({ skip }) => {
@@ -70,6 +78,9 @@ describe('systemd itself', () => {
     const found = withChange('baton-guard@.service', 'NoNewPrivileges=yes\n', '', (copy) =>
       codesOf(exposureFindings(exposureOf(join(copy, 'baton-guard@.service')))),
     );
-    expect(found).toEqual(['ExposureTooHigh baton-guard@.service', 'ExposureUnexplained NoNewPrivileges']);
+    expect(found).toEqual([
+      'ExposureTooHigh baton-guard@.service',
+      'ExposureUnexplained NoNewPrivileges',
+    ]);
   });
 });

@@ -5,27 +5,46 @@ import { join } from 'node:path';
 import { finding, treeAt, type Finding } from './finding.ts';
 import { acceptedExposure, maxExposure } from './unit-exposure.ts';
 
-/** The guard's unit files, judged by systemd itself: are they right, and how far is the guard shut in. */
+/**
+ * The guard's unit files, judged by systemd itself: are they right, and how far is the guard shut
+ * in.
+ */
 
 const guardUnit = 'baton-guard@.service';
 
-/** A program that is on every machine stands for the guard, which is on none of those where this runs. */
+/**
+ * A program that is on every machine stands for the guard, which is on none of those where this
+ * runs.
+ */
 const withStub = (unit: string): string => unit.replace(/^ExecStart=.*$/m, 'ExecStart=/bin/true');
 
 /** A node's units as the installer would leave them. */
 const install = (source: string, folder: string, dropIn: string): void => {
   mkdirSync(join(folder, 'node.service.d'), { recursive: true });
   writeFileSync(join(folder, guardUnit), withStub(readFileSync(join(source, guardUnit), 'utf8')));
-  writeFileSync(join(folder, 'node.service'), '[Unit]\nDescription=A validator\n\n[Service]\nExecStart=/bin/true\n');
-  const filled = readFileSync(join(source, dropIn), 'utf8').replaceAll('@VALIDATOR@', 'hub-1').replaceAll('@SOCKET@', '/run/node/privval.sock');
+  writeFileSync(
+    join(folder, 'node.service'),
+    '[Unit]\nDescription=A validator\n\n[Service]\nExecStart=/bin/true\n',
+  );
+  const filled = readFileSync(join(source, dropIn), 'utf8')
+    .replaceAll('@VALIDATOR@', 'hub-1')
+    .replaceAll('@SOCKET@', '/run/node/privval.sock');
   writeFileSync(join(folder, 'node.service.d', 'baton.conf'), filled);
 };
 
 const verify = (folder: string, unit: string): Finding[] => {
-  const { status, stderr, error } = spawnSync('systemd-analyze', ['verify', '--man=no', join(folder, unit)], { encoding: 'utf8', timeout: 60_000 });
-  if (error) throw new Error(`systemd-analyze does not run; on Debian install systemd (${error.message})`);
+  const { status, stderr, error } = spawnSync(
+    'systemd-analyze',
+    ['verify', '--man=no', join(folder, unit)],
+    { encoding: 'utf8', timeout: 60_000 },
+  );
+  if (error) {
+    throw new Error(`systemd-analyze does not run; on Debian install systemd (${error.message})`);
+  }
   const told = stderr.trim();
-  return status === 0 && told === '' ? [] : [finding('UnitInvalid', unit, told === '' ? `systemd-analyze ended with ${status}` : told)];
+  return status === 0 && told === ''
+    ? []
+    : [finding('UnitInvalid', unit, told === '' ? `systemd-analyze ended with ${status}` : told)];
 };
 
 /** The unit files of a folder as systemd reads them, with each drop-in of a validator. */
@@ -51,11 +70,17 @@ export interface Exposure {
 /** @throws Error when systemd-analyze gives no answer. */
 export const exposureOf = (file: string): Exposure => {
   const run = (...more: readonly string[]): string => {
-    const { status, stdout, stderr, error } = spawnSync('systemd-analyze', ['security', '--offline=true', '--no-pager', ...more, file], {
-      encoding: 'utf8',
-      timeout: 60_000,
-    });
-    if (error) throw new Error(`systemd-analyze does not run; on Debian install systemd (${error.message})`);
+    const { status, stdout, stderr, error } = spawnSync(
+      'systemd-analyze',
+      ['security', '--offline=true', '--no-pager', ...more, file],
+      {
+        encoding: 'utf8',
+        timeout: 60_000,
+      },
+    );
+    if (error) {
+      throw new Error(`systemd-analyze does not run; on Debian install systemd (${error.message})`);
+    }
     if (status !== 0) throw new Error(`systemd-analyze security: ${stderr.trim()}`);
     return stdout;
   };
@@ -68,11 +93,17 @@ export const exposureOf = (file: string): Exposure => {
 
 /** Holds an exposure to what is accepted. */
 export const exposureFindings = ({ overall, points }: Exposure): Finding[] => [
-  ...(overall <= maxExposure ? [] : [finding('ExposureTooHigh', guardUnit, `${overall} is above ${maxExposure}`)]),
+  ...(overall <= maxExposure
+    ? []
+    : [finding('ExposureTooHigh', guardUnit, `${overall} is above ${maxExposure}`)]),
   ...points
     .filter((name) => !(name in acceptedExposure))
-    .map((name) => finding('ExposureUnexplained', name, 'close it, or say why not in unit-exposure.ts')),
+    .map((name) =>
+      finding('ExposureUnexplained', name, 'close it, or say why not in unit-exposure.ts'),
+    ),
   ...Object.keys(acceptedExposure)
     .filter((name) => !points.includes(name))
-    .map((name) => finding('ExposureGone', name, 'it is no longer found: take it out of unit-exposure.ts')),
+    .map((name) =>
+      finding('ExposureGone', name, 'it is no longer found: take it out of unit-exposure.ts'),
+    ),
 ];

@@ -1,9 +1,12 @@
 import type { Command } from 'commander';
-import { examples } from '../../cli/program/examples.ts';
 import { exitCodeOf } from '../../cli/exit-codes.ts';
+import { examples } from '../../cli/program/examples.ts';
 import type { ErrorCode } from '../../core/errors.ts';
 
-/** docs/cli.md: every command with its options, as the program itself knows them. `npm run schema` writes it. */
+/**
+ * docs/cli.md: every command with its options, as the program itself knows them. `npm run schema`
+ * writes it.
+ */
 
 const inCell = (text: string): string => text.replaceAll('|', '\\|').replaceAll('\n', ' ');
 
@@ -12,7 +15,10 @@ const optionRows = (command: Command): string[] =>
     .filter(({ hidden }) => !hidden)
     .map(({ flags, description, mandatory, defaultValue, argChoices }) => {
       const needed = mandatory ? ' Needed.' : '';
-      const choices = argChoices === undefined ? '' : ` One of: ${argChoices.map((one) => `\`${one}\``).join(', ')}.`;
+      const choices =
+        argChoices === undefined
+          ? ''
+          : ` One of: ${argChoices.map((one) => `\`${one}\``).join(', ')}.`;
       const usual = typeof defaultValue === 'string' ? ` When not given: \`${defaultValue}\`.` : '';
       return `| \`${inCell(flags)}\` | ${inCell(description)}${choices === '' && usual === '' && needed === '' ? '' : '.'}${choices}${usual}${needed} |`;
     });
@@ -26,7 +32,8 @@ const sectionOf = (command: Command): string => {
   const rows = optionRows(command);
   const table = rows.length === 0 ? [] : ['', '| option | |', '|---|---|', ...rows];
   return [
-    `### \`baton ${command.name()} ${command.usage().replace('[options] ', '').replace('[options]', '')}`.trimEnd() + '`',
+    `### \`baton ${command.name()} ${command.usage().replace('[options] ', '').replace('[options]', '')}`.trimEnd() +
+      '`',
     '',
     command.description(),
     ...table,
@@ -36,7 +43,9 @@ const sectionOf = (command: Command): string => {
 
 /** What stands after the commands in `baton --help`. */
 const exitCodesIn = (help: string): string[] =>
-  [...help.matchAll(/^ {2}(\d+) {2}(.+)$/gm)].map(([, code, about]) => `| ${code} | ${inCell(about ?? '')} |`);
+  [...help.matchAll(/^ {2}(\d+) {2}(.+)$/gm)].map(
+    ([, code, about]) => `| ${code} | ${inCell(about ?? '')} |`,
+  );
 
 export interface Failure {
   readonly code: ErrorCode;
@@ -72,6 +81,8 @@ export const cliPage = (program: Command, help: string, failures: readonly Failu
     '',
     '| code | exit code | |',
     '|---|---|---|',
-    ...failures.map(({ code, about }) => `| \`${code}\` | ${exitCodeOf(code)} | ${inCell(about)} |`),
+    ...failures.map(
+      ({ code, about }) => `| \`${code}\` | ${exitCodeOf(code)} | ${inCell(about)} |`,
+    ),
     '',
   ].join('\n');

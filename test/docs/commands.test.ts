@@ -8,7 +8,10 @@ import { treeOf } from '../../local/template/read.ts';
 import { wholeProgram } from './schema.ts';
 import { batonWords, commandsIn, documents, read, root, wordsOf } from './typed.ts';
 
-/** What the documents tell people to type can be typed: commands, options, scripts, parameters, files. */
+/**
+ * What the documents tell people to type can be typed: commands, options, scripts, parameters,
+ * files.
+ */
 
 const program = wholeProgram();
 const scripts = (JSON.parse(read('package.json')) as { scripts: Record<string, string> }).scripts;
@@ -23,14 +26,18 @@ export const wrongBaton = (words: readonly string[], mentioned = false): string 
     try {
       return command.parseOptions([...rest]);
     } catch (error) {
-      return mentioned ? { operands: [], unknown: [] } : { operands: [], unknown: [(error as Error).message] };
+      return mentioned
+        ? { operands: [], unknown: [] }
+        : { operands: [], unknown: [(error as Error).message] };
     }
   };
   const { operands, unknown } = parsed();
   if (unknown.length > 0) return `${name} has no option ${unknown[0]}`;
   const required = command.registeredArguments.filter((one) => one.required).length;
   if (operands.length < required && !mentioned) return `${name} needs ${required} arguments`;
-  return operands.length > command.registeredArguments.length ? `${name} takes no argument ${operands.at(-1)}` : null;
+  return operands.length > command.registeredArguments.length
+    ? `${name} takes no argument ${operands.at(-1)}`
+    : null;
 };
 
 describe.each(documents)('%s', (file) => {
@@ -44,11 +51,15 @@ describe.each(documents)('%s', (file) => {
     expect(wrong).toEqual([]);
   });
   test('names only scripts that exist', () => {
-    const named = [...text.matchAll(/npm run (?:--silent )?([a-z:0-9-]+)/g)].map(([, name = '']) => name);
+    const named = [...text.matchAll(/npm run (?:--silent )?([a-z:0-9-]+)/g)].map(
+      ([, name = '']) => name,
+    );
     expect(named.filter((name) => !(name in scripts))).toEqual([]);
   });
   test('links only to files that exist', () => {
-    const links = [...text.matchAll(/\]\((?!https?:|#)([^)#]+)[^)]*\)/g)].map(([, link = '']) => link);
+    const links = [...text.matchAll(/\]\((?!https?:|#)([^)#]+)[^)]*\)/g)].map(
+      ([, link = '']) => link,
+    );
     expect(links.filter((link) => !existsSync(join(root, dirname(file), link)))).toEqual([]);
   });
 });
@@ -65,7 +76,13 @@ describe('scripts that the documents name', () => {
     'bench:warm': 'bench/lambda/warm.ts',
   };
   const named = [
-    ...new Set(documents.flatMap((file) => [...read(file).matchAll(/npm run (?:--silent )?([a-z:0-9-]+)/g)].map(([, name = '']) => name))),
+    ...new Set(
+      documents.flatMap((file) =>
+        [...read(file).matchAll(/npm run (?:--silent )?([a-z:0-9-]+)/g)].map(
+          ([, name = '']) => name,
+        ),
+      ),
+    ),
   ];
   test.each(named)('%s is run by .ci/run or by a test', (name) => {
     const [runs, inTest] = [new RegExp(`npm run (--silent )?${name}\\b`).test(ci), elsewhere[name]];
@@ -78,44 +95,69 @@ describe('docs/deploy.md', () => {
   const { tree } = loadTemplate(join(root, 'template.yaml'));
   test('names only parameters of the template', () => {
     const parameters = treeOf('Parameters', tree['Parameters']);
-    const overrides = [...text.matchAll(/--parameter-overrides ([^\n]*)/g)].flatMap(([, list = '']) => wordsOf(list));
-    const named = [...overrides, ...[...text.matchAll(/`([A-Z][A-Za-z0-9]+)=[a-z]+`/g)].map(([, name = '']) => name)].map(
-      (one) => one.split('=')[0] ?? '',
+    const overrides = [...text.matchAll(/--parameter-overrides ([^\n]*)/g)].flatMap(
+      ([, list = '']) => wordsOf(list),
     );
+    const named = [
+      ...overrides,
+      ...[...text.matchAll(/`([A-Z][A-Za-z0-9]+)=[a-z]+`/g)].map(([, name = '']) => name),
+    ].map((one) => one.split('=')[0] ?? '');
     expect(named.length).toBeGreaterThan(8);
     expect(named.filter((name) => !(name in parameters))).toEqual([]);
   });
   test('names only outputs of the template', () => {
     const outputs = Object.keys(treeOf('Outputs', tree['Outputs']));
-    for (const name of ['NextCommand', 'TopicArn', 'NodePolicyArn', 'LeaseTableArn', 'CustodyKeyArn', 'AfterDelete']) {
+    for (const name of [
+      'NextCommand',
+      'TopicArn',
+      'NodePolicyArn',
+      'LeaseTableArn',
+      'CustodyKeyArn',
+      'AfterDelete',
+    ]) {
       expect(text + read('docs/upgrade.md')).toContain(`\`${name}\``);
       expect(outputs).toContain(name);
     }
   });
   test('its samconfig environments exist', () => {
     const config = read('samconfig.toml');
-    for (const [, name = ''] of text.matchAll(/--config-env (\w+)/g)) expect(config).toContain(`[${name}.deploy.parameters]`);
+    for (const [, name = ''] of text.matchAll(/--config-env (\w+)/g)) {
+      expect(config).toContain(`[${name}.deploy.parameters]`);
+    }
   });
   test('its guard configuration is one that the guard takes', () => {
     const [, json = ''] = /```json\n([\s\S]*?)```/.exec(text) ?? [];
-    expect(guardConfigOf(json, 'hub-1.json')).toMatchObject({ validator: 'hub-1', region: 'eu-central-1', chain: { kind: 'cometbft' } });
+    expect(guardConfigOf(json, 'hub-1.json')).toMatchObject({
+      validator: 'hub-1',
+      region: 'eu-central-1',
+      chain: { kind: 'cometbft' },
+    });
   });
 });
 
 describe('the help of each command', () => {
-  test.each(program.commands.map((command) => command.name()))('of %s shows lines that can be typed', (name) => {
-    const lines = examples[name] ?? [];
-    expect(lines.length).toBeGreaterThan(0);
-    expect(
-      lines.filter((line) => line.includes('baton ')).map((line) => wrongBaton(batonWords(line.replace(/^eval "\$\((.*)\)"$/, '$1')) ?? [])),
-    ).toEqual(lines.map(() => null));
-    let help = '';
-    const command = program.commands.find((one) => one.name() === name);
-    command?.configureOutput({ writeOut: (text) => void (help += text) }).outputHelp();
-    for (const line of lines) expect(help).toContain(`  ${line}\n`);
-  });
+  test.each(program.commands.map((command) => command.name()))(
+    'of %s shows lines that can be typed',
+    (name) => {
+      const lines = examples[name] ?? [];
+      expect(lines.length).toBeGreaterThan(0);
+      expect(
+        lines
+          .filter((line) => line.includes('baton '))
+          .map((line) => wrongBaton(batonWords(line.replace(/^eval "\$\((.*)\)"$/, '$1')) ?? [])),
+      ).toEqual(lines.map(() => null));
+      let help = '';
+      const command = program.commands.find((one) => one.name() === name);
+      command?.configureOutput({ writeOut: (text) => void (help += text) }).outputHelp();
+      for (const line of lines) expect(help).toContain(`  ${line}\n`);
+    },
+  );
   test('is of commands that there are', () => {
-    expect(Object.keys(examples).filter((name) => !program.commands.some((command) => command.name() === name))).toEqual([]);
+    expect(
+      Object.keys(examples).filter(
+        (name) => !program.commands.some((command) => command.name() === name),
+      ),
+    ).toEqual([]);
   });
 });
 

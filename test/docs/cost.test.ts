@@ -13,7 +13,9 @@ import { warmLine } from '../../local/cost/warm.ts';
 /** The costs in docs/deploy.md are those that the code, the template and the prices give today. */
 
 test('a quiet minute of four validators with two nodes each, counted', async () => {
-  const { validators, ...rest } = await countMinute(['hub-1', 'hub-2', 'hub-3', 'hub-4'].map(plainConfig));
+  const { validators, ...rest } = await countMinute(
+    ['hub-1', 'hub-2', 'hub-3', 'hub-4'].map(plainConfig),
+  );
   expect(rest).toEqual({
     stackReads: 5,
     stackWrites: 13,
@@ -23,18 +25,36 @@ test('a quiet minute of four validators with two nodes each, counted', async () 
     pageOwnReads: 9,
     pageSeconds: expect.closeTo(3, 0) as number,
   });
-  expect([...validators.values()]).toEqual([0, 1, 2, 3].map(() => ({ watchReads: 14, pageReads: 12, guards: { reads: 31, writes: 14 } })));
+  expect([...validators.values()]).toEqual(
+    [0, 1, 2, 3].map(() => ({ watchReads: 14, pageReads: 12, guards: { reads: 31, writes: 14 } })),
+  );
 });
 
 describe('the guards of one validator', () => {
   const two = plainConfig('hub-1');
   const of = (more: object): ValidatorConfig => ({ ...two, ...more });
-  const third = { ...two.nodes[1], name: 'cedar', id: 'i-0c0c000000000003' } as ValidatorConfig['nodes'][number];
+  const third = {
+    ...two.nodes[1],
+    name: 'cedar',
+    id: 'i-0c0c000000000003',
+  } as ValidatorConfig['nodes'][number];
   const timing = { ...two.timing, pollMs: durationMs(1_000), leaseMs: durationMs(9_000) };
   test.each<[string, ValidatorConfig, { reads: number; writes: number }]>([
-    ['one node alone: 20 reads, and a report each 5 s', of({ nodes: two.nodes.slice(0, 1) }), { reads: 20, writes: 12 }],
-    ['a third node: 11 more, and two reports', of({ nodes: [...two.nodes, third] }), { reads: 42, writes: 16 }],
-    ['custody gate: each reads its membership', of({ custody: 'gate', nodes: [...two.nodes, third] }), { reads: 60, writes: 6 }],
+    [
+      'one node alone: 20 reads, and a report each 5 s',
+      of({ nodes: two.nodes.slice(0, 1) }),
+      { reads: 20, writes: 12 },
+    ],
+    [
+      'a third node: 11 more, and two reports',
+      of({ nodes: [...two.nodes, third] }),
+      { reads: 42, writes: 16 },
+    ],
+    [
+      'custody gate: each reads its membership',
+      of({ custody: 'gate', nodes: [...two.nodes, third] }),
+      { reads: 60, writes: 6 },
+    ],
     ['another timing', of({ timing }), { reads: 93, writes: 32 }],
   ])('%s', (_, config, units) => {
     expect(guardMinute(config)).toEqual(units);
@@ -42,13 +62,17 @@ describe('the guards of one validator', () => {
 });
 
 test('signatures of custody gate are counted by the time of a block', () => {
-  expect(registry['cometbft']?.signaturesPerHour?.(plainConfig('hub-1').chain, undefined)).toBe(1_200);
+  expect(registry['cometbft']?.signaturesPerHour?.(plainConfig('hub-1').chain, undefined)).toBe(
+    1_200,
+  );
   expect(registry['cometbft']?.signaturesPerHour?.(plainConfig('hub-1').chain, 2_000)).toBe(3_600);
 });
 
 test('the cost of a file is that of its stack and each of its validators', async () => {
   const { json, lines } = await costOf([plainConfig('hub-1'), plainConfig('hub-2')], undefined);
-  expect(json.validators.map(({ validator, custody, nodes }) => [validator, custody, nodes])).toEqual([
+  expect(
+    json.validators.map(({ validator, custody, nodes }) => [validator, custody, nodes]),
+  ).toEqual([
     ['hub-1', 'release', 2],
     ['hub-2', 'release', 2],
   ]);
@@ -69,7 +93,9 @@ test('seven functions are kept warm: 61,320 calls, of which each is a request, a
 
 test('docs/deploy.md holds the table of `npm run cost -- --write`', async () => {
   const [, table] =
-    /<!-- cost -->\n([\s\S]*?)\n<!-- \/cost -->/.exec(readFileSync(join(import.meta.dirname, '..', '..', 'docs', 'deploy.md'), 'utf8')) ?? [];
+    /<!-- cost -->\n([\s\S]*?)\n<!-- \/cost -->/.exec(
+      readFileSync(join(import.meta.dirname, '..', '..', 'docs', 'deploy.md'), 'utf8'),
+    ) ?? [];
   expect(table).toBe(await costTable());
 });
 

@@ -1,13 +1,23 @@
-import { registry } from '../../chains/registry.ts';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { judgeDeployed, judgeMachines, silentAlarmMs, skewMs } from '../../cli/doctor/judge-stack.ts';
-import { judgeWatchers } from '../../cli/doctor/watchers.ts';
-import type { StackFacts, ValidatorFacts } from '../../cli/doctor/stack-reader.ts';
-import { exitCodes } from '../../cli/exit-codes.ts';
-import { judgeStack, judgeValidator, overdueDays, type ValidatorSeen } from '../../cli/doctor/judge-validator.ts';
+import { registry } from '../../chains/registry.ts';
 import { healthStates } from '../../cli/doctor/finding.ts';
+import {
+  judgeDeployed,
+  judgeMachines,
+  silentAlarmMs,
+  skewMs,
+} from '../../cli/doctor/judge-stack.ts';
+import {
+  judgeStack,
+  judgeValidator,
+  overdueDays,
+  type ValidatorSeen,
+} from '../../cli/doctor/judge-validator.ts';
+import type { StackFacts, ValidatorFacts } from '../../cli/doctor/stack-reader.ts';
+import { judgeWatchers } from '../../cli/doctor/watchers.ts';
+import { exitCodes } from '../../cli/exit-codes.ts';
 import { epochMs } from '../../core/safety/time.ts';
 import { amber, birch, configOf, leaseOf, reportOf, robin, v } from '../support/core.ts';
 
@@ -16,7 +26,10 @@ import { amber, birch, configOf, leaseOf, reportOf, robin, v } from '../support/
 const text = readFileSync(join(import.meta.dirname, '..', '..', 'docs', 'doctor.md'), 'utf8');
 const rows = text.split('\n').flatMap((line) => /^\| `([a-z-]+)` \|/.exec(line)?.[1] ?? []);
 
-const look = (sequence: number) => ({ [amber]: reportOf({ sequence }), [birch]: reportOf({ sequence, node: birch }) });
+const look = (sequence: number) => ({
+  [amber]: reportOf({ sequence }),
+  [birch]: reportOf({ sequence, node: birch }),
+});
 const seen: ValidatorSeen = {
   validator: v,
   caller: { value: robin },
@@ -68,7 +81,10 @@ test('names every check, in their order', () => {
     ...judgeDeployed(deployed, epochMs(1)),
     judgeWatchers(deployed, [config]),
     ...judgeValidator(seen, { nowMs: epochMs(1), chains: registry }),
-    ...judgeValidator({ ...seen, looks: { unknown: 'x' } }, { nowMs: epochMs(1), chains: registry }),
+    ...judgeValidator(
+      { ...seen, looks: { unknown: 'x' } },
+      { nowMs: epochMs(1), chains: registry },
+    ),
     ...judgeMachines(machines, config),
   ];
   const names = [...new Set(checks.map(({ check }) => check))];

@@ -4,16 +4,17 @@ import type { Command } from 'commander';
 import { format, resolveConfig } from 'prettier';
 import ts from 'typescript';
 import { z } from 'zod';
-import { programFor } from '../../cli/baton.ts';
-import { registerDrill } from '../../local/drill/command.ts';
-import { cliJson } from '../../cli/json/index.ts';
 import { validatorsFile } from '../../chains/registry.ts';
+import { programFor } from '../../cli/baton.ts';
+import { cliJson } from '../../cli/json/index.ts';
 import { errorCodes } from '../../core/errors.ts';
+import { registerDrill } from '../../local/drill/command.ts';
 import { cliPage, type Failure } from './cli-page.ts';
 
 /**
- * `npm run schema` writes docs/validators.schema.json: what an editor may know of validators.yaml. Generated from the schema that reads the file,
- * with its comments as descriptions. It knows nothing of what stands between two fields: `baton apply` judges those. And docs/cli.schema.json:
+ * `npm run schema` writes docs/validators.schema.json: what an editor may know of validators.yaml.
+ * Generated from the schema that reads the file, with its comments as descriptions. It knows
+ * nothing of what stands between two fields: `baton apply` judges those. And docs/cli.schema.json:
  * what `--json` prints, by command. And docs/cli.md: every command and its options.
  */
 
@@ -34,21 +35,34 @@ interface Json {
 const commentsOf = (file: string): Map<string, string> => {
   const found = new Map<string, string>();
   const visit = (node: ts.Node, path: readonly string[]): void => {
-    const named = (ts.isVariableDeclaration(node) || ts.isPropertyAssignment(node)) && ts.isIdentifier(node.name);
+    const named =
+      (ts.isVariableDeclaration(node) || ts.isPropertyAssignment(node)) &&
+      ts.isIdentifier(node.name);
     const inner = named ? [...path, node.name.text] : path;
     if (named && ts.isPropertyAssignment(node)) {
-      const comments = ts.getJSDocCommentsAndTags(node).flatMap(({ comment }) => (typeof comment === 'string' ? [comment] : []));
-      if (comments.length > 0) found.set(inner.join('.'), comments.join(' ').replaceAll(/\s+/g, ' '));
+      const comments = ts
+        .getJSDocCommentsAndTags(node)
+        .flatMap(({ comment }) => (typeof comment === 'string' ? [comment] : []));
+      if (comments.length > 0) {
+        found.set(inner.join('.'), comments.join(' ').replaceAll(/\s+/g, ' '));
+      }
     }
     ts.forEachChild(node, (child) => {
       visit(child, inner);
     });
   };
-  visit(ts.createSourceFile(file, readFileSync(join(root, file), 'utf8'), ts.ScriptTarget.Latest, true), []);
+  visit(
+    ts.createSourceFile(file, readFileSync(join(root, file), 'utf8'), ts.ScriptTarget.Latest, true),
+    [],
+  );
   return found;
 };
 
-const describeAll = (json: Json | undefined, name: string, comments: ReadonlyMap<string, string>): void => {
+const describeAll = (
+  json: Json | undefined,
+  name: string,
+  comments: ReadonlyMap<string, string>,
+): void => {
   for (const [key, property] of Object.entries(json?.properties ?? {})) {
     const comment = comments.get(`${name}.${key}`);
     if (comment !== undefined) property.description = comment;
@@ -56,7 +70,8 @@ const describeAll = (json: Json | undefined, name: string, comments: ReadonlyMap
   }
 };
 
-const formatted = async (json: object): Promise<string> => format(JSON.stringify(json), { ...(await resolveConfig(schemaFile)), parser: 'json' });
+const formatted = async (json: object): Promise<string> =>
+  format(JSON.stringify(json), { ...(await resolveConfig(schemaFile)), parser: 'json' });
 
 /** Fields may be added: who reads what an older version described must not refuse them. */
 export const cliText = (): Promise<string> => {
@@ -81,7 +96,10 @@ export const schemaText = async (): Promise<string> => {
     },
   }) as Json;
   const one = json.properties?.['validators']?.items;
-  const comments = new Map([...commentsOf('core/config/config.ts'), ...commentsOf('core/safety/timing.ts')]);
+  const comments = new Map([
+    ...commentsOf('core/config/config.ts'),
+    ...commentsOf('core/safety/timing.ts'),
+  ]);
   const of = one?.properties ?? {};
   describeAll(one, 'validatorConfig', comments);
   describeAll(of['nodes']?.items, 'node', comments);
@@ -96,7 +114,9 @@ export const wholeProgram = (): Command => {
     throw new Error('no command is run here');
   });
   registerDrill(program);
-  for (const command of program.commands) command.exitOverride().configureOutput({ writeErr: () => undefined });
+  for (const command of program.commands) {
+    command.exitOverride().configureOutput({ writeErr: () => undefined });
+  }
   return program;
 };
 
@@ -105,7 +125,9 @@ const failures = (): Failure[] => {
   const file = 'core/errors.ts';
   const text = readFileSync(join(root, file), 'utf8');
   const comments = [...text.matchAll(/^ {2}\/\*\*(.+?)\*\/\n {2}'(\w+)',$/gms)];
-  const found = new Map(comments.map(([, about = '', code = '']) => [code, about.replaceAll(/\n +\*/g, '').trim()]));
+  const found = new Map(
+    comments.map(([, about = '', code = '']) => [code, about.replaceAll(/\n +\*/g, '').trim()]),
+  );
   return errorCodes.map((code) => {
     const about = found.get(code);
     if (about === undefined) throw new Error(`${file}: ${code} says nothing about itself`);

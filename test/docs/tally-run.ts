@@ -12,7 +12,10 @@ import { guardConfigOf } from '../../guard/config.ts';
 import { systemClock } from '../../runtime/clock.ts';
 import { Systemctl } from '../../runtime/commands.ts';
 
-/** Run in the copy of the tree that has the chain of docs/adding-a-chain.md: prints what became of it. */
+/**
+ * Run in the copy of the tree that has the chain of docs/adding-a-chain.md: prints what became of
+ * it.
+ */
 
 const world = { head: 10, own: 10, counting: false, deaf: false };
 
@@ -20,7 +23,9 @@ const server = createServer((request, response) => {
   if (request.url === '/start') world.counting = true;
   if (request.url === '/stop' && !world.deaf) world.counting = false;
   const said =
-    request.url === '/tally' ? { head: world.head, accounts: { me: world.own } } : { counting: world.counting, last: world.own, head: world.head };
+    request.url === '/tally'
+      ? { head: world.head, accounts: { me: world.own } }
+      : { counting: world.counting, last: world.own, head: world.head };
   response.end(JSON.stringify(said));
 });
 await new Promise<void>((resolve) => {
@@ -35,7 +40,9 @@ const fileOf = (of: object = {}, more: object = {}): unknown => ({
       id: 'hub-1',
       chain: { kind: 'tally', account: 'me', ...more },
       holder: 'amber',
-      nodes: [{ name: 'amber', id: 'i-00000000', principal: 'arn:aws:iam::000000000000:role/amber' }],
+      nodes: [
+        { name: 'amber', id: 'i-00000000', principal: 'arn:aws:iam::000000000000:role/amber' },
+      ],
       vantages: [
         { name: 'one', url },
         { name: 'two', url: `${url}/` },
@@ -60,8 +67,16 @@ const soon = (): AbortSignal => systemClock.timeout(durationMs(5_000));
 const first = await chains.look(config, 'one', null, soon());
 Object.assign(world, { head: 14, own: 10 });
 const second = await chains.look(config, 'one', { memory: first.memory, agoMs: 1_000 }, soon());
-const third = await chains.look({ ...config, vantages: [{ name: 'one', url: 'http://127.0.0.1:1' }] }, 'one', null, soon());
-const landed = [await chains.landed(config, 'one', 9, soon()), await chains.landed(config, 'one', 10, soon())];
+const third = await chains.look(
+  { ...config, vantages: [{ name: 'one', url: 'http://127.0.0.1:1' }] },
+  'one',
+  null,
+  soon(),
+);
+const landed = [
+  await chains.landed(config, 'one', 9, soon()),
+  await chains.landed(config, 'one', 10, soon()),
+];
 
 const dir = mkdtempSync(join(tmpdir(), 'tally-'));
 const guard = guardConfigOf(
@@ -79,7 +94,13 @@ const guard = guardConfigOf(
 );
 const make = await chainOf({ id: 'hub-1', chain: guard.chain }).driver();
 const state = new StateFile(join(dir, 'watermark.json'));
-const driver = make({ config: guard, state, clock: systemClock, systemctl: new Systemctl({ timeoutMs: 1_000 }), maySign: () => true });
+const driver = make({
+  config: guard,
+  state,
+  clock: systemClock,
+  systemctl: new Systemctl({ timeoutMs: 1_000 }),
+  maySign: () => true,
+});
 await driver.activate({ key: Buffer.from('k'), floor: { kind: 'slot', slot: 9 } }, soon());
 const opened = world.counting;
 world.own = 12;
@@ -96,7 +117,9 @@ console.log(
   JSON.stringify({
     policy: { mode: config.policy.mode, maxLag: config.policy.maxLag },
     coolDownMs: config.timing.coolDownMs,
-    lapsed: refusal(fileOf({ evidence: ['lapsed'], assumptions: { lapsed: 'Twenty characters of it.' } })),
+    lapsed: refusal(
+      fileOf({ evidence: ['lapsed'], assumptions: { lapsed: 'Twenty characters of it.' } }),
+    ),
     unknownField: refusal(fileOf({}, { extra: 1 })),
     seen: [first, second, third].map(({ result }) => result.observation),
     landed: landed.map(({ signed }) => signed),

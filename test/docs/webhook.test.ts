@@ -9,9 +9,17 @@ import { hookSecret, oldHookSecret } from '../support/relay.ts';
 import { snsOf } from '../support/sns.ts';
 import { read } from './typed.ts';
 
-/** The example of docs/alerts.md for receivers, run as it stands there against requests as the relay makes them. */
+/**
+ * The example of docs/alerts.md for receivers, run as it stands there against requests as the relay
+ * makes them.
+ */
 
-type IsFromBaton = (secret: string, headers: Readonly<Record<string, string>>, body: string, seconds: number) => boolean;
+type IsFromBaton = (
+  secret: string,
+  headers: Readonly<Record<string, string>>,
+  body: string,
+  seconds: number,
+) => boolean;
 
 const dir = mkdtempSync(join(tmpdir(), 'baton-webhook-'));
 const text = read('docs/alerts.md');
@@ -28,9 +36,20 @@ afterAll(() => {
 });
 
 const nowSeconds = 1_764_302_400;
-const alert = alertOf(snsOf({ message: 'ünï < 😀' }, { kind: 'waiting', validator: 'hub-1', execution: 'hub-1.t7.0a1b2c3d' }), 'baton');
+const alert = alertOf(
+  snsOf(
+    { message: 'ünï < 😀' },
+    { kind: 'waiting', validator: 'hub-1', execution: 'hub-1.t7.0a1b2c3d' },
+  ),
+  'baton',
+);
 const sent = (secrets: string[]) => {
-  const destination: Destination = { name: 'hook', kind: 'webhook', url: 'https://hooks.example.com/baton', secrets };
+  const destination: Destination = {
+    name: 'hook',
+    kind: 'webhook',
+    url: 'https://hooks.example.com/baton',
+    secrets,
+  };
   return boundOf(destination).requestOf(alert, { hosts: publicHosts, nowSeconds });
 };
 
@@ -57,10 +76,25 @@ describe('a receiver', () => {
     ['with another secret', headers, body, oldHookSecret],
     ['with another body', headers, `${body} `, hookSecret],
     ['with another id', { ...headers, 'webhook-id': 'msg_other' }, body, hookSecret],
-    ['at another second', { ...headers, 'webhook-timestamp': String(nowSeconds + 1) }, body, hookSecret],
+    [
+      'at another second',
+      { ...headers, 'webhook-timestamp': String(nowSeconds + 1) },
+      body,
+      hookSecret,
+    ],
     ['at no second', { ...headers, 'webhook-timestamp': 'now' }, body, hookSecret],
-    ['by another scheme', { ...headers, 'webhook-signature': (headers['webhook-signature'] ?? '').replace('v1', 'v2') }, body, hookSecret],
-    ['with half a signature', { ...headers, 'webhook-signature': (headers['webhook-signature'] ?? '').slice(0, 20) }, body, hookSecret],
+    [
+      'by another scheme',
+      { ...headers, 'webhook-signature': (headers['webhook-signature'] ?? '').replace('v1', 'v2') },
+      body,
+      hookSecret,
+    ],
+    [
+      'with half a signature',
+      { ...headers, 'webhook-signature': (headers['webhook-signature'] ?? '').slice(0, 20) },
+      body,
+      hookSecret,
+    ],
     ['without headers', {}, body, hookSecret],
   ])('does not take it %s', (_, given, text_, secret) => {
     expect(isFromBaton(secret, given, text_, nowSeconds)).toBe(false);
@@ -71,5 +105,9 @@ test('the body that the page shows has the fields of a real one', () => {
   const [, shown = ''] = /```json\n(\{\n {2}"type": "baton\.waiting"[\s\S]*?)```/.exec(text) ?? [];
   const real = JSON.parse(sent([hookSecret]).body) as { data: Record<string, unknown> };
   const told = JSON.parse(shown) as { data: Record<string, unknown> };
-  expect([Object.keys(told), Object.keys(told.data), told.data['key']]).toEqual([Object.keys(real), Object.keys(real.data), real.data['key']]);
+  expect([Object.keys(told), Object.keys(told.data), told.data['key']]).toEqual([
+    Object.keys(real),
+    Object.keys(real.data),
+    real.data['key'],
+  ]);
 });

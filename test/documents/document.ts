@@ -3,7 +3,8 @@ import { readDocument, type SsmDocument } from '../../local/aws/ssm.ts';
 
 /** The SSM documents, and what their scripts answer. */
 
-export const documentOf = (name: string): SsmDocument => readDocument(join(import.meta.dirname, '..', '..', 'documents', `${name}.yaml`));
+export const documentOf = (name: string): SsmDocument =>
+  readDocument(join(import.meta.dirname, '..', '..', 'documents', `${name}.yaml`));
 
 export interface Ran {
   readonly code: number | null;
@@ -17,7 +18,10 @@ export const ranOf = (code: number | null, stdout: string): Ran => ({
 });
 
 /** What a script of a document gets: term 2, and for every document a nonce of the same letter. */
-export const environmentOf = (validator: string, of: Record<string, string> = {}): Record<string, string> => ({
+export const environmentOf = (
+  validator: string,
+  of: Record<string, string> = {},
+): Record<string, string> => ({
   SSM_Validator: validator,
   SSM_Term: '2',
   SSM_Nonce: 'a'.repeat(32),

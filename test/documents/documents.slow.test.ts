@@ -9,7 +9,10 @@ import { documentExamples } from '../deploy/document-examples.ts';
 import { documentOf, type Ran } from './document.ts';
 import { FakeNode, systemdVersions } from './fake-node.ts';
 
-/** The SSM documents: their parameters, and their scripts on a made-up node whose systemctl can be told to misbehave. */
+/**
+ * The SSM documents: their parameters, and their scripts on a made-up node whose systemctl can be
+ * told to misbehave.
+ */
 
 const names = ['fence', 'rejoin', 'inspect'] as const;
 const good = (name: string): string => documentExamples[name]?.valid[0] ?? '';
@@ -19,24 +22,38 @@ describe.each(names)('%s', (name) => {
   const wanted = Object.keys(document.parameters);
   const given = Object.fromEntries(wanted.map((one) => [one, [good(one)]]));
   test('takes valid parameters', () => {
-    expect(checkParameters(document, given)).toEqual(Object.fromEntries(wanted.map((one) => [one, good(one)])));
+    expect(checkParameters(document, given)).toEqual(
+      Object.fromEntries(wanted.map((one) => [one, good(one)])),
+    );
   });
   test('refuses every invalid one, a missing one and an unknown one', () => {
     for (const one of wanted) {
-      for (const value of documentExamples[one]?.invalid ?? [])
-        expect(() => checkParameters(document, { ...given, [one]: [value] }), `${one}=${value}`).toThrow('does not match');
+      for (const value of documentExamples[one]?.invalid ?? []) {
+        expect(
+          () => checkParameters(document, { ...given, [one]: [value] }),
+          `${one}=${value}`,
+        ).toThrow('does not match');
+      }
       expect(() => checkParameters(document, { ...given, [one]: [] })).toThrow('is missing');
     }
-    expect(() => checkParameters(document, { ...given, Command: ['x'] })).toThrow('is not of this document');
+    expect(() => checkParameters(document, { ...given, Command: ['x'] })).toThrow(
+      'is not of this document',
+    );
   });
   test('every pattern is anchored, and no parameter is spliced into the script', () => {
-    for (const { allowedPattern } of Object.values(document.parameters)) expect(allowedPattern).toMatch(/^\^.*\$$/);
+    for (const { allowedPattern } of Object.values(document.parameters)) {
+      expect(allowedPattern).toMatch(/^\^.*\$$/);
+    }
     expect(scriptOf(document)).not.toContain('{{');
   });
   test('is clean by shellcheck, where that is installed', ({ skip }) => {
-    if (spawnSync('shellcheck', ['--version']).status !== 0) skip('shellcheck is not on this machine; .ci/run installs it');
+    if (spawnSync('shellcheck', ['--version']).status !== 0) {
+      skip('shellcheck is not on this machine; .ci/run installs it');
+    }
     const script = scriptOf(document);
-    expect(spawnSync('shellcheck', ['-s', 'sh', '-'], { input: script, encoding: 'utf8' }).stdout).toBe('');
+    expect(
+      spawnSync('shellcheck', ['-s', 'sh', '-'], { input: script, encoding: 'utf8' }).stdout,
+    ).toBe('');
   });
 });
 
@@ -59,7 +76,10 @@ describe.each(systemdVersions)('the scripts on a node with systemd %i', (version
   });
 
   test('fence stops, masks, wipes, verifies and prints what core takes as proof', () => {
-    writeFileSync(join(root, 'var/lib/baton/hub-1/watermark.json'), '{"kind":"consensus","height":12,"round":0,"step":3}\n{"content":"x"}\n');
+    writeFileSync(
+      join(root, 'var/lib/baton/hub-1/watermark.json'),
+      '{"kind":"consensus","height":12,"round":0,"step":3}\n{"content":"x"}\n',
+    );
     const { code, last } = run('fence');
     expect(code).toBe(0);
     expect(fenceOutput.parse(last)).toMatchObject({
@@ -89,7 +109,10 @@ describe.each(systemdVersions)('the scripts on a node with systemd %i', (version
     writeFileSync(join(root, 'etc/systemd/system/x.service'), '[Service]');
     writeFileSync(join(root, 'bin', 'mv'), '#!/bin/sh\nexit 1\n', { mode: 0o755 });
     state('x.service.stubborn');
-    expect(run('fence')).toMatchObject({ code: 1, last: { ok: false, reason: 'the validator is not masked' } });
+    expect(run('fence')).toMatchObject({
+      code: 1,
+      last: { ok: false, reason: 'the validator is not masked' },
+    });
     expect(readFileSync(join(root, 'state', 'log'), 'utf8')).toContain('kill x.service');
     expect(existsSync(join(root, 'run/baton/hub-1/key'))).toBe(false);
   });
@@ -97,12 +120,18 @@ describe.each(systemdVersions)('the scripts on a node with systemd %i', (version
     state('x.service.stubborn');
     expect(run('fence').code).toBe(0);
     const log = readFileSync(join(root, 'state', 'log'), 'utf8').split('\n');
-    expect(log.filter((line) => line.endsWith(' x.service')).slice(0, 3)).toEqual(['stop x.service', 'kill x.service', 'stop x.service']);
+    expect(log.filter((line) => line.endsWith(' x.service')).slice(0, 3)).toEqual([
+      'stop x.service',
+      'kill x.service',
+      'stop x.service',
+    ]);
   });
   test('a guard that does not answer is killed', () => {
     state('baton-guard@hub-1.service.stubborn');
     expect(run('fence').code).toBe(0);
-    expect(readFileSync(join(root, 'state', 'log'), 'utf8')).toContain('kill baton-guard@hub-1.service');
+    expect(readFileSync(join(root, 'state', 'log'), 'utf8')).toContain(
+      'kill baton-guard@hub-1.service',
+    );
   });
   test.each<[string, () => void, string]>([
     [
@@ -145,7 +174,10 @@ describe.each(systemdVersions)('the scripts on a node with systemd %i', (version
     [
       'a process of the guard, in the slice of its template',
       () => {
-        inCgroup('system.slice/system-baton.slice/baton-guard@hub-1.service', `${String(2 ** 22 + 1)}\n`);
+        inCgroup(
+          'system.slice/system-baton.slice/baton-guard@hub-1.service',
+          `${String(2 ** 22 + 1)}\n`,
+        );
       },
       'the guard still runs',
     ],
@@ -195,14 +227,20 @@ describe.each(systemdVersions)('the scripts on a node with systemd %i', (version
     [
       'facts with a shell word',
       () => {
-        writeFileSync(join(root, 'etc/baton/hub-1.env'), 'VALIDATOR_UNIT=$(reboot)\nGUARD_UNIT=g\nKEY_DIR=/x\nWATERMARK_FILE=/y\n');
+        writeFileSync(
+          join(root, 'etc/baton/hub-1.env'),
+          'VALIDATOR_UNIT=$(reboot)\nGUARD_UNIT=g\nKEY_DIR=/x\nWATERMARK_FILE=/y\n',
+        );
       },
       'the facts are not complete',
     ],
     [
       'a key folder that is not Baton’s',
       () => {
-        writeFileSync(join(root, 'etc/baton/hub-1.env'), 'VALIDATOR_UNIT=x.service\nGUARD_UNIT=g.service\nKEY_DIR=/etc\nWATERMARK_FILE=/y\n');
+        writeFileSync(
+          join(root, 'etc/baton/hub-1.env'),
+          'VALIDATOR_UNIT=x.service\nGUARD_UNIT=g.service\nKEY_DIR=/etc\nWATERMARK_FILE=/y\n',
+        );
       },
       'not a folder of Baton',
     ],
@@ -230,29 +268,53 @@ describe.each(systemdVersions)('the scripts on a node with systemd %i', (version
     expect(run('fence')).toMatchObject({ code: 0, last: { ok: true } });
   });
   test('a watermark of Ethereum is told with its three parts', () => {
-    writeFileSync(join(root, 'var/lib/baton/hub-1/watermark.json'), '{"kind":"eip3076","slot":95,"source":3,"target":4}\nnull\n');
-    expect(run('fence').last).toMatchObject({ ok: true, watermark: { kind: 'eip3076', slot: 95, source: 3, target: 4 } });
+    writeFileSync(
+      join(root, 'var/lib/baton/hub-1/watermark.json'),
+      '{"kind":"eip3076","slot":95,"source":3,"target":4}\nnull\n',
+    );
+    expect(run('fence').last).toMatchObject({
+      ok: true,
+      watermark: { kind: 'eip3076', slot: 95, source: 3, target: 4 },
+    });
   });
   test('a watermark that is not exactly one is left out', () => {
-    for (const text of ['{"kind":"consensus","height":12}', '{"kind":"slot","slot":-1}', '{"kind":"slot","slot":1},"ok":true', 'x', '']) {
+    for (const text of [
+      '{"kind":"consensus","height":12}',
+      '{"kind":"slot","slot":-1}',
+      '{"kind":"slot","slot":1},"ok":true',
+      'x',
+      '',
+    ]) {
       writeFileSync(join(root, 'var/lib/baton/hub-1/watermark.json'), text);
       expect(run('fence').last).toMatchObject({ ok: true, watermark: null });
     }
   }, 20_000);
   test('rejoin brings the guard back, not the validator', () => {
     run('fence');
-    expect(run('rejoin')).toMatchObject({ code: 0, last: { baton: 'rejoin', term: 2, guardActive: 'active', ok: true } });
+    expect(run('rejoin')).toMatchObject({
+      code: 0,
+      last: { baton: 'rejoin', term: 2, guardActive: 'active', ok: true },
+    });
     expect(readFileSync(join(root, 'state', 'x.service.active'), 'utf8').trim()).not.toBe('active');
   });
   test('rejoin refuses a node on which a key was left', () => {
     run('fence');
     writeFileSync(join(root, 'run/baton/hub-1/key'), 'secret');
-    expect(run('rejoin')).toMatchObject({ code: 1, last: { ok: false, reason: 'a key file is left on a node without a guard' } });
+    expect(run('rejoin')).toMatchObject({
+      code: 1,
+      last: { ok: false, reason: 'a key file is left on a node without a guard' },
+    });
   });
   test('inspect tells and changes nothing', () => {
     expect(run('inspect')).toMatchObject({
       code: 0,
-      last: { unitActive: 'active', unitLoad: 'loaded', guardActive: 'active', keyFiles: 1, ok: true },
+      last: {
+        unitActive: 'active',
+        unitLoad: 'loaded',
+        guardActive: 'active',
+        keyFiles: 1,
+        ok: true,
+      },
     });
     expect(existsSync(join(root, 'run/baton/hub-1/key'))).toBe(true);
   });

@@ -11,8 +11,9 @@ export const systemdVersions = [239, 247, 252, 259] as const;
 export type SystemdVersion = (typeof systemdVersions)[number];
 
 /**
- * A systemctl of one version, whose units have their state in files, and that fails where it is told to. It refuses the options that its version does
- * not know, as the real one does; a beginning that only one option has stands for that option.
+ * A systemctl of one version, whose units have their state in files, and that fails where it is
+ * told to. It refuses the options that its version does not know, as the real one does; a beginning
+ * that only one option has stands for that option.
  */
 const systemctlOf = (version: SystemdVersion): string => `#!/bin/sh
 state="$BATON_ROOT/state"
@@ -78,9 +79,21 @@ export interface FakeProcess {
   readonly mounts?: readonly string[];
 }
 
-const hostMounts: readonly string[] = ['22 1 8:1 / / rw - ext4 /dev/sda1 rw', '25 22 0:23 / /run rw - tmpfs tmpfs rw'];
+const hostMounts: readonly string[] = [
+  '22 1 8:1 / / rw - ext4 /dev/sda1 rw',
+  '25 22 0:23 / /run rw - tmpfs tmpfs rw',
+];
 
-const folders = ['bin', 'state', 'etc/baton', 'etc/systemd/system', 'run/baton/hub-1', 'var/lib/baton/hub-1', 'sys/fs/cgroup/systemd', 'proc/self'];
+const folders = [
+  'bin',
+  'state',
+  'etc/baton',
+  'etc/systemd/system',
+  'run/baton/hub-1',
+  'var/lib/baton/hub-1',
+  'sys/fs/cgroup/systemd',
+  'proc/self',
+];
 
 /** A made-up node, on which validator hub-1 runs as x.service and holds its key. */
 export class FakeNode {
@@ -95,9 +108,15 @@ export class FakeNode {
     writeFileSync(join(root, 'bin', 'sleep'), '#!/bin/sh\nexec /bin/sleep 0.01\n', { mode: 0o755 });
     writeFileSync(join(root, 'bin', 'systemctl'), systemctlOf(version));
     chmodSync(join(root, 'bin', 'systemctl'), 0o755);
-    writeFileSync(join(root, 'etc/baton/hub-1.env'), factsOf({ validator: 'hub-1', unit: 'x.service', standbyRuns: false }));
+    writeFileSync(
+      join(root, 'etc/baton/hub-1.env'),
+      factsOf({ validator: 'hub-1', unit: 'x.service', standbyRuns: false }),
+    );
     writeFileSync(join(root, 'run/baton/hub-1/key'), 'secret', { mode: 0o400 });
-    this.state('x.service.exec', '{ path=/bin/sleep ; argv[]=/bin/sleep 60 ; ignore_errors=no ; pid=7 }');
+    this.state(
+      'x.service.exec',
+      '{ path=/bin/sleep ; argv[]=/bin/sleep 60 ; ignore_errors=no ; pid=7 }',
+    );
     this.state('x.service.active', 'active');
     this.state('baton-guard@hub-1.service.active', 'active');
   }
@@ -120,13 +139,19 @@ export class FakeNode {
     symlinkSync(of.exe, join(folder, 'exe'));
     symlinkSync(of.cwd ?? '/', join(folder, 'cwd'));
     symlinkSync(of.top ?? '/', join(folder, 'root'));
-    symlinkSync(of.mounts === undefined ? 'mnt:[1]' : `mnt:[${of.beside ?? pid}]`, join(folder, 'ns/mnt'));
+    symlinkSync(
+      of.mounts === undefined ? 'mnt:[1]' : `mnt:[${of.beside ?? pid}]`,
+      join(folder, 'ns/mnt'),
+    );
     (of.open ?? []).forEach((file, index) => {
       symlinkSync(file, join(folder, 'fd', String(index)));
     });
     writeFileSync(join(folder, 'mountinfo'), [...hostMounts, ...(of.mounts ?? [])].join('\n'));
     writeFileSync(join(folder, 'cmdline'), of.cmdline ?? '');
-    writeFileSync(join(folder, 'cgroup'), of.cgroup ?? '0::/user.slice/user-0.slice/session-1.scope\n');
+    writeFileSync(
+      join(folder, 'cgroup'),
+      of.cgroup ?? '0::/user.slice/user-0.slice/session-1.scope\n',
+    );
   }
 
   /** Sockets of the unix family, as /proc/net/unix shows them. */
@@ -143,8 +168,16 @@ export class FakeNode {
   }
 
   run(name: string, of: Record<string, string> = {}): Ran {
-    const env = { PATH: [join(this.root, 'bin'), process.env['PATH'] ?? ''].join(delimiter), BATON_ROOT: this.root, ...environmentOf('hub-1', of) };
-    const done = spawnSync('/bin/sh', ['-c', scriptOf(documentOf(name))], { env, encoding: 'utf8', timeout: 20_000 });
+    const env = {
+      PATH: [join(this.root, 'bin'), process.env['PATH'] ?? ''].join(delimiter),
+      BATON_ROOT: this.root,
+      ...environmentOf('hub-1', of),
+    };
+    const done = spawnSync('/bin/sh', ['-c', scriptOf(documentOf(name))], {
+      env,
+      encoding: 'utf8',
+      timeout: 20_000,
+    });
     return ranOf(done.status, done.stdout);
   }
 

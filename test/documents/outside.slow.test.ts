@@ -5,7 +5,10 @@ import { judgeStop } from '../../core/fleet/fence-test.ts';
 import { v } from '../support/core.ts';
 import { FakeNode, type FakeProcess } from './fake-node.ts';
 
-/** What a fence sees of a validator that runs outside its unit, and of whatever else may still have its key. */
+/**
+ * What a fence sees of a validator that runs outside its unit, and of whatever else may still have
+ * its key.
+ */
 
 let node: FakeNode;
 beforeEach(() => {
@@ -20,15 +23,21 @@ const refused = (reason: string): object => ({ code: 1, last: { ok: false, reaso
 const sleep = realpathSync('/bin/sleep');
 const sh = realpathSync('/bin/sh');
 const shell = sh.split('/').at(-1);
-const execOf = (command: string): string => `{ path=${command.split(' ')[0]} ; argv[]=${command} ; ignore_errors=no ; pid=7 }`;
+const execOf = (command: string): string =>
+  `{ path=${command.split(' ')[0]} ; argv[]=${command} ; ignore_errors=no ; pid=7 }`;
 const guardSigns = (): void => {
   const facts = join(node.root, 'etc/baton/hub-1.env');
   writeFileSync(facts, readFileSync(facts, 'utf8').replace('STANDBY_RUNS=no', 'STANDBY_RUNS=yes'));
-  writeFileSync(join(node.root, 'etc/baton/hub-1.json'), JSON.stringify({ chain: { kind: 'cometbft', chainId: 'hub-9' } }, null, 2));
+  writeFileSync(
+    join(node.root, 'etc/baton/hub-1.json'),
+    JSON.stringify({ chain: { kind: 'cometbft', chainId: 'hub-9' } }, null, 2),
+  );
 };
 
 describe('a second process of the validator’s program', () => {
-  const outside = refused('process 4711 (sleep) runs the program of the validator outside its unit: kill 4711');
+  const outside = refused(
+    'process 4711 (sleep) runs the program of the validator outside its unit: kill 4711',
+  );
   test('started by hand is no proof, not even when the document is sent again', () => {
     node.inProc('4711', { exe: sleep });
     expect(node.run('fence')).toMatchObject(outside);
@@ -53,7 +62,10 @@ describe('a second process of the validator’s program', () => {
     expect(node.run('fence')).toMatchObject(proven);
   });
   test('of another validator, in a container that has not our key, is left alone', () => {
-    node.inProc('4711', { exe: '/usr/bin/sleep', cgroup: `0::/system.slice/docker-${'a'.repeat(64)}.scope\n` });
+    node.inProc('4711', {
+      exe: '/usr/bin/sleep',
+      cgroup: `0::/system.slice/docker-${'a'.repeat(64)}.scope\n`,
+    });
     expect(node.run('fence')).toMatchObject(proven);
   });
   test('in a unit that somebody made for the moment (systemd-run) is no proof', () => {
@@ -61,15 +73,23 @@ describe('a second process of the validator’s program', () => {
     node.state('run-u7.service.transient');
     node.state('run-u7.service.pid', '4711');
     node.inProc('4711', { exe: sleep, cgroup: '0::/system.slice/run-u7.service\n' });
-    const reason = 'process 4711 (sleep) runs the program of the validator outside its unit: systemctl stop run-u7.service';
+    const reason =
+      'process 4711 (sleep) runs the program of the validator outside its unit: systemctl stop run-u7.service';
     expect(node.run('fence')).toMatchObject(refused(reason));
   });
   test('of an interpreter is told by the whole command', () => {
-    node.state('x.service.exec', '{ path=/bin/sh ; argv[]=/bin/sh -c "sign me" ; ignore_errors=no ; pid=7 }');
+    node.state(
+      'x.service.exec',
+      '{ path=/bin/sh ; argv[]=/bin/sh -c "sign me" ; ignore_errors=no ; pid=7 }',
+    );
     node.inProc('4712', { exe: sh, cmdline: '/bin/sh\0-c\0other\0' });
     expect(node.run('fence')).toMatchObject(proven);
     node.inProc('4711', { exe: sh, cmdline: '/bin/sh\0-c\0sign me\0' });
-    expect(node.run('fence')).toMatchObject(refused(`process 4711 (${shell}) runs the program of the validator outside its unit: kill 4711`));
+    expect(node.run('fence')).toMatchObject(
+      refused(
+        `process 4711 (${shell}) runs the program of the validator outside its unit: kill 4711`,
+      ),
+    );
   });
   test('that a start script has started is known by what ran in the unit, also when the document is sent again', () => {
     node.state('x.service.exec', execOf('/opt/x/start.sh'));
@@ -121,13 +141,41 @@ describe('a process that leads to the folder of the key', () => {
       { ...signer, mounts: mount('/baton/hub-1', '/keys'), cgroup: container },
       'has the folder of the key mounted: end its container 0123456789ab',
     ],
-    ['a mount whose folder is gone', { ...signer, mounts: mount('/baton/hub-1//deleted', '/keys') }, 'has the folder of the key mounted: kill 4711'],
-    ['a mount of all keys', { ...signer, mounts: mount('/baton', '/run/baton') }, 'has the folder of the key mounted: kill 4711'],
-    ['a mount of the key alone', { ...signer, mounts: mount('/baton/hub-1/key', '/key') }, 'has the folder of the key mounted: kill 4711'],
-    ['an open file', { ...signer, open: ['/dev/null', '/run/baton/hub-1/key (deleted)'] }, 'has the folder of the key open: kill 4711'],
-    ['the folder it works in', { ...signer, cwd: '/run/baton/hub-1' }, 'works in the folder of the key: kill 4711'],
-    ['its root', { ...signer, top: '/run/baton/hub-1' }, 'has the folder of the key open: kill 4711'],
-    ['its command line', { ...signer, cmdline: 'signer\0--key=/run/baton/hub-1/key\0' }, 'was given the folder of the key: kill 4711'],
+    [
+      'a mount whose folder is gone',
+      { ...signer, mounts: mount('/baton/hub-1//deleted', '/keys') },
+      'has the folder of the key mounted: kill 4711',
+    ],
+    [
+      'a mount of all keys',
+      { ...signer, mounts: mount('/baton', '/run/baton') },
+      'has the folder of the key mounted: kill 4711',
+    ],
+    [
+      'a mount of the key alone',
+      { ...signer, mounts: mount('/baton/hub-1/key', '/key') },
+      'has the folder of the key mounted: kill 4711',
+    ],
+    [
+      'an open file',
+      { ...signer, open: ['/dev/null', '/run/baton/hub-1/key (deleted)'] },
+      'has the folder of the key open: kill 4711',
+    ],
+    [
+      'the folder it works in',
+      { ...signer, cwd: '/run/baton/hub-1' },
+      'works in the folder of the key: kill 4711',
+    ],
+    [
+      'its root',
+      { ...signer, top: '/run/baton/hub-1' },
+      'has the folder of the key open: kill 4711',
+    ],
+    [
+      'its command line',
+      { ...signer, cmdline: 'signer\0--key=/run/baton/hub-1/key\0' },
+      'was given the folder of the key: kill 4711',
+    ],
   ])('by %s is no proof, also where the guard is the signer', (_, process, reason) => {
     node.inProc('4711', process);
     expect(node.run('fence')).toMatchObject(refused(`process 4711 (signer) ${reason}`));
@@ -135,14 +183,30 @@ describe('a process that leads to the folder of the key', () => {
     expect(node.run('fence')).toMatchObject(refused(`process 4711 (signer) ${reason}`));
   });
   test.each<[string, FakeProcess]>([
-    ['a service with a sandbox, which has a copy of the whole tree', { ...signer, mounts: ['30 25 0:24 / /run/user rw - tmpfs tmpfs rw'] }],
+    [
+      'a service with a sandbox, which has a copy of the whole tree',
+      { ...signer, mounts: ['30 25 0:24 / /run/user rw - tmpfs tmpfs rw'] },
+    ],
     [
       'a container of monitoring, which has the whole tree',
-      { ...signer, mounts: [...mount('/', '/host', '8:1'), '92 91 0:23 / /host/run rw - tmpfs tmpfs rw'] },
+      {
+        ...signer,
+        mounts: [...mount('/', '/host', '8:1'), '92 91 0:23 / /host/run rw - tmpfs tmpfs rw'],
+      },
     ],
-    ['the guard of a validator whose name goes on', { ...signer, cmdline: 'x\0/run/baton/hub-10/key\0', mounts: mount('/baton/hub-10', '/keys') }],
+    [
+      'the guard of a validator whose name goes on',
+      { ...signer, cmdline: 'x\0/run/baton/hub-10/key\0', mounts: mount('/baton/hub-10', '/keys') },
+    ],
     ['a shell in which somebody stands there', { exe: '/bin/bash', cwd: '/run/baton/hub-1' }],
-    ['somebody who looks', { exe: '/usr/bin/tail', cmdline: 'tail\0-f\0/run/baton/hub-1/key\0', open: ['/run/baton/hub-1/key (deleted)'] }],
+    [
+      'somebody who looks',
+      {
+        exe: '/usr/bin/tail',
+        cmdline: 'tail\0-f\0/run/baton/hub-1/key\0',
+        open: ['/run/baton/hub-1/key (deleted)'],
+      },
+    ],
   ])('%s is left alone', (_, process) => {
     node.inProc('4711', process);
     expect(node.run('fence')).toMatchObject(proven);
@@ -151,18 +215,24 @@ describe('a process that leads to the folder of the key', () => {
     const own = '26 25 0:99 / /run/baton rw - tmpfs tmpfs rw';
     writeFileSync(
       join(node.root, 'proc/self/mountinfo'),
-      ['22 1 8:1 / / rw - ext4 /dev/sda1 rw', '25 22 0:23 / /run rw - tmpfs tmpfs rw', own].join('\n'),
+      ['22 1 8:1 / / rw - ext4 /dev/sda1 rw', '25 22 0:23 / /run rw - tmpfs tmpfs rw', own].join(
+        '\n',
+      ),
     );
     node.inProc('4710', { ...signer, mounts: [own] });
     expect(node.run('fence')).toMatchObject(proven);
     node.inProc('4711', { ...signer, mounts: mount('/', '/run/baton', '0:99') });
-    expect(node.run('fence')).toMatchObject(refused('process 4711 (signer) has the folder of the key mounted: kill 4711'));
+    expect(node.run('fence')).toMatchObject(
+      refused('process 4711 (signer) has the folder of the key mounted: kill 4711'),
+    );
   });
   test('of a container is not forgotten when another one of it ends meanwhile', () => {
     node.inProc('4710', { exe: '/bin/curl', mounts: mount('/baton/hub-1', '/keys') });
     node.inProc('4711', { ...signer, mounts: mount('/baton/hub-1', '/keys'), beside: '4710' });
     node.program('sleep', `rm -rf "$BATON_ROOT/proc/4710"`);
-    expect(node.run('fence')).toMatchObject(refused('process 4711 (signer) has the folder of the key mounted: kill 4711'));
+    expect(node.run('fence')).toMatchObject(
+      refused('process 4711 (signer) has the folder of the key mounted: kill 4711'),
+    );
   });
   test('that is gone at the next look is left alone', () => {
     node.inProc('4711', { ...signer, cwd: '/run/baton/hub-1' });
@@ -178,11 +248,15 @@ describe('where the guard is the signer', () => {
     expect(node.run('fence')).toMatchObject(proven);
     node.inNet('ffff: 00000002 00000000 00010000 0001 01 5151 @baton-guard/hub-1/aa@@\n');
     node.inProc('4711', { exe: '/usr/bin/node', open: ['socket:[5151]'] });
-    expect(node.run('fence')).toMatchObject(refused('process 4711 (node) is a second guard of this validator: kill 4711'));
+    expect(node.run('fence')).toMatchObject(
+      refused('process 4711 (node) is a second guard of this validator: kill 4711'),
+    );
   });
   test('a second guard that cannot be seen is no proof either', () => {
     node.inNet('ffff: 00000002 00000000 00010000 0001 01 5151 @baton-guard/hub-1/aa@@\n');
-    expect(node.run('fence')).toMatchObject(refused('a second guard of this validator runs, and cannot be seen from here: end it'));
+    expect(node.run('fence')).toMatchObject(
+      refused('a second guard of this validator runs, and cannot be seen from here: end it'),
+    );
   });
   test('a signer of its own for the same chain is no proof, one for another chain is left alone', () => {
     const config = join(node.root, 'tmkms.toml');
@@ -190,9 +264,13 @@ describe('where the guard is the signer', () => {
     node.inProc('4711', { exe: '/usr/local/bin/tmkms', cmdline: `tmkms\0start\0-c\0${config}\0` });
     expect(node.run('fence')).toMatchObject(proven);
     writeFileSync(config, 'chain_ids = ["hub-9"]\n');
-    expect(node.run('fence')).toMatchObject(refused('process 4711 (tmkms) signs for hub-9 too: kill 4711'));
+    expect(node.run('fence')).toMatchObject(
+      refused('process 4711 (tmkms) signs for hub-9 too: kill 4711'),
+    );
     rmSync(config);
-    expect(node.run('fence')).toMatchObject(refused('process 4711 (tmkms) is a signer whose chain cannot be told: kill 4711'));
+    expect(node.run('fence')).toMatchObject(
+      refused('process 4711 (tmkms) is a signer whose chain cannot be told: kill 4711'),
+    );
   });
 });
 
@@ -213,7 +291,9 @@ esac`,
     );
   const log = (): string => readFileSync(join(node.root, 'state', 'log'), 'utf8');
   test.each([
-    ['run --rm -it -v /run/baton/hub-1:/keys -p 80:80 --network host --name hub image start --name other'],
+    [
+      'run --rm -it -v /run/baton/hub-1:/keys -p 80:80 --network host --name hub image start --name other',
+    ],
     ['run --name=hub image'],
     ['container run -d --name hub image'],
     ['start -a hub'],
@@ -225,7 +305,10 @@ esac`,
     expect(readFileSync(join(node.root, 'state/runs'), 'utf8')).toBe('neighbour\n');
   });
   test('by a shell is seen too', () => {
-    node.state('x.service.exec', `{ path=/bin/sh ; argv[]=/bin/sh -c "exec ${docker()} run --name hub image" ; ignore_errors=no ; pid=7 }`);
+    node.state(
+      'x.service.exec',
+      `{ path=/bin/sh ; argv[]=/bin/sh -c "exec ${docker()} run --name hub image" ; ignore_errors=no ; pid=7 }`,
+    );
     node.state('runs', 'hub\n');
     expect(node.run('fence')).toMatchObject(proven);
     expect(log()).toContain('docker kill hub\n');
@@ -238,18 +321,34 @@ esac`,
   });
   test('of which the runtime does not tell is no proof', () => {
     starts(`${docker('exit 1')} run --name hub image`);
-    expect(node.run('fence')).toMatchObject(refused('docker does not tell whether container hub still runs'));
+    expect(node.run('fence')).toMatchObject(
+      refused('docker does not tell whether container hub still runs'),
+    );
   });
   test.each([
-    ['docker run --rm image start', 'x.service starts a container whose name its command does not give: start it with docker run --name NAME'],
-    ['docker compose up', 'x.service starts a container whose name its command does not give: start it with docker run --name NAME'],
-    ['ctr run image hub', 'x.service starts a container with ctr, whose end cannot be asked for here: start it with docker run --name NAME'],
-    ['systemd-nspawn -M hub', 'x.service has its container in another unit: add --keep-unit to systemd-nspawn'],
+    [
+      'docker run --rm image start',
+      'x.service starts a container whose name its command does not give: start it with docker run --name NAME',
+    ],
+    [
+      'docker compose up',
+      'x.service starts a container whose name its command does not give: start it with docker run --name NAME',
+    ],
+    [
+      'ctr run image hub',
+      'x.service starts a container with ctr, whose end cannot be asked for here: start it with docker run --name NAME',
+    ],
+    [
+      'systemd-nspawn -M hub',
+      'x.service has its container in another unit: add --keep-unit to systemd-nspawn',
+    ],
   ])('%s says what to do, and the test of the fence says so before', (command, reason) => {
     docker();
     starts(`/usr/bin/${command}`);
     const nonce = 'a'.repeat(32);
-    expect(judgeStop({ validator: v, nonce, output: node.run('inspect').last }).code).toBe('CommandUnusable');
+    expect(judgeStop({ validator: v, nonce, output: node.run('inspect').last }).code).toBe(
+      'CommandUnusable',
+    );
     expect(node.run('fence')).toMatchObject(refused(reason));
   });
   test.each([

@@ -13,7 +13,10 @@ describe.each(systemdVersions)('systemd %i', (version) => {
   const { PATH: path = '', BATON_ROOT: root } = process.env;
   beforeEach(() => {
     node = new FakeNode(version);
-    Object.assign(process.env, { PATH: [join(node.root, 'bin'), path].join(delimiter), BATON_ROOT: node.root });
+    Object.assign(process.env, {
+      PATH: [join(node.root, 'bin'), path].join(delimiter),
+      BATON_ROOT: node.root,
+    });
   });
   afterEach(() => {
     process.env['PATH'] = path;
@@ -33,7 +36,9 @@ describe.each(systemdVersions)('systemd %i', (version) => {
     expect(await systemctl.isDown('x.service')).toBe(true);
   });
   test('tells neard to look for its key', async () => {
-    expect(await hangUpOf({ unit: 'x.service', run: runCommand, stopMs: durationMs(timeoutMs) })()).toBe(true);
+    expect(
+      await hangUpOf({ unit: 'x.service', run: runCommand, stopMs: durationMs(timeoutMs) })(),
+    ).toBe(true);
     expect(log()).toBe('kill x.service\n');
   });
 });

@@ -52,7 +52,9 @@ test('a file that lost its tag tells nothing; one of an earlier guard, or ahead 
   writeFileSync(fileOf(), `${JSON.stringify(last)}\nnull\n`);
   expect(told()).toMatchObject({ ok: true, watermark: last });
   const folder = join(node.root, 'var/lib/baton/hub-1');
-  for (const name of readdirSync(folder).filter((one) => one.includes('@'))) rmSync(join(folder, name), { recursive: true });
+  for (const name of readdirSync(folder).filter((one) => one.includes('@'))) {
+    rmSync(join(folder, name), { recursive: true });
+  }
   expect(told()).toMatchObject({ ok: true, watermark: last });
   writeFileSync(fileOf(), `${JSON.stringify(last)}\nnull\ntagged\n`);
   expect(told()).toMatchObject({ ok: true, watermark: null });

@@ -4,7 +4,10 @@ import { toItem, type Table } from '../../aws/items.ts';
 import { validatorId, type ValidatorId } from '../../core/safety/ids.ts';
 import { localCredentials } from '../../local/dynamo.ts';
 
-/** What the conformance tests stand on: whatever speaks DynamoDB, real SDK clients, and a middleware that only loses replies. */
+/**
+ * What the conformance tests stand on: whatever speaks DynamoDB, real SDK clients, and a middleware
+ * that only loses replies.
+ */
 
 export interface Server {
   readonly endpoint: string;
@@ -27,12 +30,17 @@ export const clientOf = (endpoint: string, maxAttempts = 1, timeoutMs = 5_000): 
     ...localCredentials,
     endpoint,
     maxAttempts,
-    requestHandler: new NodeHttpHandler({ requestTimeout: timeoutMs, connectionTimeout: 2_000, throwOnRequestTimeout: true }),
+    requestHandler: new NodeHttpHandler({
+      requestTimeout: timeoutMs,
+      connectionTimeout: 2_000,
+      throwOnRequestTimeout: true,
+    }),
   });
 
 /**
- * A client that drops the reply to its first write after the server has acted, as a broken connection would. `sent` counts writes on the wire.
- * `meanwhile` happens between the lost reply and the next try.
+ * A client that drops the reply to its first write after the server has acted, as a broken
+ * connection would. `sent` counts writes on the wire. `meanwhile` happens between the lost reply
+ * and the next try.
  */
 export const lossyClient = (
   endpoint: string,
@@ -49,7 +57,11 @@ export const lossyClient = (
         sent += 1;
         if (sent > 1) return result;
         await meanwhile();
-        throw Object.assign(new Error('socket hang up'), { name: 'TimeoutError', code: 'ECONNRESET', $retryable: {} });
+        throw Object.assign(new Error('socket hang up'), {
+          name: 'TimeoutError',
+          code: 'ECONNRESET',
+          $retryable: {},
+        });
       },
     { step: 'deserialize', priority: 'low', name: 'loseReply' },
   );
@@ -57,6 +69,10 @@ export const lossyClient = (
 };
 
 /** Stores an item as a hand in the console would. */
-export const putRaw = async ({ client, table }: Table, pk: string, value: Record<string, unknown>): Promise<void> => {
+export const putRaw = async (
+  { client, table }: Table,
+  pk: string,
+  value: Record<string, unknown>,
+): Promise<void> => {
   await client.send(new PutItemCommand({ TableName: table, Item: toItem({ ...value, pk }) }));
 };

@@ -8,12 +8,18 @@ export type Item = Record<string, AttributeValue>;
 
 /** DynamoDB writes numbers out in decimal digits. */
 const digitsOf = (value: number): string =>
-  Number.isInteger(value) ? BigInt(value).toString() : Math.abs(value) < 1e-6 ? '0.0000001' : String(value);
+  Number.isInteger(value)
+    ? BigInt(value).toString()
+    : Math.abs(value) < 1e-6
+      ? '0.0000001'
+      : String(value);
 
 export const attributeOf = (value: unknown): AttributeValue => {
   if (value === null || value === undefined) return { NULL: true };
   if (typeof value === 'boolean') return { BOOL: value };
-  if (typeof value === 'number') return Number.isFinite(value) ? { N: digitsOf(value) } : { S: String(value) };
+  if (typeof value === 'number') {
+    return Number.isFinite(value) ? { N: digitsOf(value) } : { S: String(value) };
+  }
   if (Array.isArray(value)) return { L: value.map(attributeOf) };
   if (typeof value === 'object') return { M: itemOf(value as Plain) };
   return { S: value as string };
@@ -23,12 +29,19 @@ export const itemOf = (value: Plain): Item => {
   const made: Item = {};
   for (const [key, item] of Object.entries(value)) {
     if (item === undefined) continue;
-    Object.defineProperty(made, key, { value: attributeOf(item), enumerable: true, configurable: true, writable: true });
+    Object.defineProperty(made, key, {
+      value: attributeOf(item),
+      enumerable: true,
+      configurable: true,
+      writable: true,
+    });
   }
   return made;
 };
 
-/** What an item means, or undefined when it means nothing that Baton stores. Numbers must be exact. */
+/**
+ * What an item means, or undefined when it means nothing that Baton stores. Numbers must be exact.
+ */
 export const plainOf = (value: AttributeValue): { plain: unknown } | undefined => {
   const [kind, ...more] = Object.keys(value);
   if (more.length > 0) return undefined;
@@ -49,7 +62,12 @@ export const plainOf = (value: AttributeValue): { plain: unknown } | undefined =
   for (const [key, item] of Object.entries(value.M ?? {})) {
     const read = plainOf(item);
     if (read === undefined) return undefined;
-    Object.defineProperty(made, key, { value: read.plain, enumerable: true, configurable: true, writable: true });
+    Object.defineProperty(made, key, {
+      value: read.plain,
+      enumerable: true,
+      configurable: true,
+      writable: true,
+    });
   }
   return { plain: made };
 };
@@ -78,12 +96,21 @@ export const mutateItem = (random: Random, item: Item): Item => {
   if (keys.length === 0) return { x: odd(random) };
   const key = random.pick(keys);
   const value = item[key] as AttributeValue;
-  if (value.M !== undefined && !random.once(3)) return { ...item, [key]: { M: mutateItem(random, value.M) } };
+  if (value.M !== undefined && !random.once(3)) {
+    return { ...item, [key]: { M: mutateItem(random, value.M) } };
+  }
   switch (random.below(4)) {
     case 0: {
       // A converter that assigns blindly makes these fields inherited ones.
-      const hidden = Object.defineProperty({}, '__proto__', { value: { M: item }, enumerable: true, configurable: true, writable: true }) as Item;
-      return value.M === undefined ? { ...item, [key]: odd(random) } : { ...item, [key]: { M: Object.assign(hidden, {}) } };
+      const hidden = Object.defineProperty({}, '__proto__', {
+        value: { M: item },
+        enumerable: true,
+        configurable: true,
+        writable: true,
+      }) as Item;
+      return value.M === undefined
+        ? { ...item, [key]: odd(random) }
+        : { ...item, [key]: { M: Object.assign(hidden, {}) } };
     }
     case 1:
       return value.M === undefined
@@ -91,11 +118,18 @@ export const mutateItem = (random: Random, item: Item): Item => {
         : {
             ...item,
             [key]: {
-              M: Object.defineProperty({}, '__proto__', { value: { M: value.M }, enumerable: true, configurable: true, writable: true }),
+              M: Object.defineProperty({}, '__proto__', {
+                value: { M: value.M },
+                enumerable: true,
+                configurable: true,
+                writable: true,
+              }),
             },
           };
     case 2:
-      return value.N === undefined ? { ...item, [key]: odd(random) } : { ...item, [key]: { S: value.N } };
+      return value.N === undefined
+        ? { ...item, [key]: odd(random) }
+        : { ...item, [key]: { S: value.N } };
     default:
       return { ...item, [key]: odd(random) };
   }

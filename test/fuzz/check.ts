@@ -1,6 +1,9 @@
 import { hold, shownAs } from './target.ts';
 
-/** What valid values look like, written by hand and not with the schemas: the oracle of the fuzz targets. */
+/**
+ * What valid values look like, written by hand and not with the schemas: the oracle of the fuzz
+ * targets.
+ */
 
 type Check = (value: unknown) => boolean;
 type Shape = Readonly<Record<string, Check>>;
@@ -18,7 +21,9 @@ const lengthOf = (text: string): number => [...text].length;
 export const isText =
   (least: number, most: number): Check =>
   (value) =>
-    typeof value === 'string' && value.length >= least && (value.length <= most || lengthOf(value) <= most);
+    typeof value === 'string' &&
+    value.length >= least &&
+    (value.length <= most || lengthOf(value) <= most);
 export const isInt =
   (least: number, most: number = Number.MAX_SAFE_INTEGER): Check =>
   (value) =>
@@ -56,26 +61,53 @@ export const isShape =
     if (value === null || typeof value !== 'object' || Array.isArray(value)) return false;
     const prototype: unknown = Object.getPrototypeOf(value);
     if (prototype !== Object.prototype && prototype !== null) return false;
-    if (Reflect.ownKeys(value).some((key) => typeof key !== 'string' || !Object.hasOwn(shape, key))) return false;
-    return Object.entries(shape).every(([key, check]) => check(Object.hasOwn(value, key) ? (value as Record<string, unknown>)[key] : undefined));
+    if (
+      Reflect.ownKeys(value).some((key) => typeof key !== 'string' || !Object.hasOwn(shape, key))
+    ) {
+      return false;
+    }
+    return Object.entries(shape).every(([key, check]) =>
+      check(Object.hasOwn(value, key) ? (value as Record<string, unknown>)[key] : undefined),
+    );
   };
 
 export const isValidatorId: Check = (value) =>
-  typeof value === 'string' && value.length >= 1 && value.length <= 40 && every(value, `${lower}${digits}-`) && !value.startsWith('-');
+  typeof value === 'string' &&
+  value.length >= 1 &&
+  value.length <= 40 &&
+  every(value, `${lower}${digits}-`) &&
+  !value.startsWith('-');
 export const isNodeId: Check = (value) => {
   if (typeof value !== 'string') return false;
-  const rest = value.startsWith('mi-') ? value.slice(3) : value.startsWith('i-') ? value.slice(2) : '';
+  const rest = value.startsWith('mi-')
+    ? value.slice(3)
+    : value.startsWith('i-')
+      ? value.slice(2)
+      : '';
   return rest.length >= 8 && rest.length <= 17 && every(rest, `${digits}abcdef`);
 };
 export const isTerm = isInt(1);
 export const isExecution: Check = (value) =>
-  typeof value === 'string' && value.length >= 1 && value.length <= 80 && every(value, `${lower}${upper}${digits}_.-`);
+  typeof value === 'string' &&
+  value.length >= 1 &&
+  value.length <= 80 &&
+  every(value, `${lower}${upper}${digits}_.-`);
 
 export const isWatermark: Check = (value) =>
-  isShape({ kind: isOneOf('consensus'), height: isInt(0), round: isInt(0, 2_147_483_647), step: isInt(0, 3) })(value) ||
-  isShape({ kind: isOneOf('slot'), slot: isInt(0) })(value);
+  isShape({
+    kind: isOneOf('consensus'),
+    height: isInt(0),
+    round: isInt(0, 2_147_483_647),
+    step: isInt(0, 3),
+  })(value) || isShape({ kind: isOneOf('slot'), slot: isInt(0) })(value);
 
-export const isEvidenceKind = isOneOf('relinquished', 'stopped', 'powered-off', 'lapsed', 'attested');
+export const isEvidenceKind = isOneOf(
+  'relinquished',
+  'stopped',
+  'powered-off',
+  'lapsed',
+  'attested',
+);
 export const isEvidence = isShape({
   kind: isEvidenceKind,
   node: isNodeId,
@@ -86,7 +118,13 @@ export const isEvidence = isShape({
   watermark: maybe(isWatermark),
 });
 
-export const isSealed = isShape({ node: isNodeId, term: isTerm, box: isText(0, 200_000), dataKey: isText(0, 8_000), grantToken: isText(0, 3_000) });
+export const isSealed = isShape({
+  node: isNodeId,
+  term: isTerm,
+  box: isText(0, 200_000),
+  dataKey: isText(0, 8_000),
+  grantToken: isText(0, 3_000),
+});
 
 export const isPhase = isOneOf('HELD', 'FENCING', 'FENCED', 'RELEASED');
 export const isLease = isShape({
@@ -126,7 +164,12 @@ export const isReport = isShape({
   relinquished: maybe(isShape({ term: isTerm, watermark: orNull(isWatermark) })),
 });
 
-export const isDecision = isShape({ by: isText(1, 2_048), answer: isOneOf('approve', 'deny'), statement: maybe(isText(1, 1_000)), atMs: isInt(0) });
+export const isDecision = isShape({
+  by: isText(1, 2_048),
+  answer: isOneOf('approve', 'deny'),
+  statement: maybe(isText(1, 1_000)),
+  atMs: isInt(0),
+});
 export const isApproval = isShape({
   id: isHex(32),
   purpose: isOneOf('approval', 'attestation'),

@@ -40,15 +40,23 @@ const maxShrinks = 400;
 type Judged = { readonly kind: Outcome } | { readonly kind: FailureKind; readonly detail: string };
 
 const describe = (error: unknown): string =>
-  error instanceof Error ? `${error.name}: ${error.message}\n${error.stack ?? ''}` : `threw ${String(error)}`;
+  error instanceof Error
+    ? `${error.name}: ${error.message}\n${error.stack ?? ''}`
+    : `threw ${String(error)}`;
 
 /** What is wrong with an error that refuses, or null. */
 export const badRefusal = (error: BatonError): string | null => {
   const told = JSON.stringify(error);
   if (!errorCodes.includes(error.code)) return `the code ${error.code} is not known`;
-  if (error.message.length > longestMessage) return `the message has ${error.message.length} characters`;
-  if (error.fix.length === 0 || error.fix.length > longestMessage) return `the fix has ${error.fix.length} characters`;
-  if ((error.field ?? '').length > longestMessage) return `the field has ${(error.field ?? '').length} characters`;
+  if (error.message.length > longestMessage) {
+    return `the message has ${error.message.length} characters`;
+  }
+  if (error.fix.length === 0 || error.fix.length > longestMessage) {
+    return `the fix has ${error.fix.length} characters`;
+  }
+  if ((error.field ?? '').length > longestMessage) {
+    return `the field has ${(error.field ?? '').length} characters`;
+  }
   if (told.includes(canary)) return 'the message holds a secret';
   return null;
 };
@@ -57,12 +65,17 @@ const judgeError = (of: Target, error: unknown): Judged => {
   if (error instanceof Wrong) return { kind: 'wrong', detail: error.message };
   if (error instanceof BatonError) {
     const bad = badRefusal(error);
-    return bad === null ? { kind: 'refused' } : { kind: 'wrong', detail: `${bad}: ${error.message.slice(0, 200)}` };
+    return bad === null
+      ? { kind: 'refused' }
+      : { kind: 'wrong', detail: `${bad}: ${error.message.slice(0, 200)}` };
   }
-  return of.refuses?.(error) === true ? { kind: 'refused' } : { kind: 'crash', detail: describe(error) };
+  return of.refuses?.(error) === true
+    ? { kind: 'refused' }
+    : { kind: 'crash', detail: describe(error) };
 };
 
-// The system clock of runtime/ reads a file at each call, which would be most of the time measured here.
+// The system clock of runtime/ reads a file at each call, which would be most of the time measured
+// here.
 const now = (): number => performance.now();
 
 class Engine {
@@ -78,7 +91,9 @@ class Engine {
 
   watch(): () => void {
     const timer = setInterval(() => {
-      if (now() - this.#startedMs > this.#stallMs) this.#stalled({ kind: 'hang', detail: `it has not settled after ${this.#stallMs} ms` });
+      if (now() - this.#startedMs > this.#stallMs) {
+        this.#stalled({ kind: 'hang', detail: `it has not settled after ${this.#stallMs} ms` });
+      }
     }, this.#stallMs / 4);
     return () => {
       clearInterval(timer);
@@ -116,10 +131,18 @@ class Engine {
   async judge(input: unknown, valid: boolean): Promise<Judged> {
     const limitMs = this.#target.budgetMs?.(input) ?? budgetMs;
     let { judged, tookMs, cpuMs } = await this.#timed(input);
-    // A pause of the machine or of the collector is no hang: it must show twice, and as work of this process or as a very long wait.
-    if (tookMs > limitMs && judged.kind !== 'hang') ({ judged, tookMs, cpuMs } = await this.#timed(input));
+    // A pause of the machine or of the collector is no hang: it must show twice, and as work of
+    // this process or as a very long wait.
+    if (tookMs > limitMs && judged.kind !== 'hang') {
+      ({ judged, tookMs, cpuMs } = await this.#timed(input));
+    }
     const spent = tookMs > limitMs && (cpuMs > limitMs / 2 || tookMs > 10 * limitMs);
-    if (spent && judged.kind !== 'hang') return { kind: 'hang', detail: `it took more than ${limitMs} ms, twice (${Math.round(tookMs)} ms)` };
+    if (spent && judged.kind !== 'hang') {
+      return {
+        kind: 'hang',
+        detail: `it took more than ${limitMs} ms, twice (${Math.round(tookMs)} ms)`,
+      };
+    }
     if (valid && judged.kind === 'refused') {
       const why = await Promise.resolve()
         .then(() => this.#target.run(input))
@@ -130,7 +153,11 @@ class Engine {
   }
 
   /** The smallest input found that fails in the same way. */
-  async shrink(input: unknown, failed: { kind: FailureKind; detail: string }, valid: boolean): Promise<unknown> {
+  async shrink(
+    input: unknown,
+    failed: { kind: FailureKind; detail: string },
+    valid: boolean,
+  ): Promise<unknown> {
     if (failed.kind === 'hang') return input;
     let best = input;
     for (let tries = 0, found = true; found && tries < maxShrinks;) {
@@ -140,7 +167,13 @@ class Engine {
         // A target may not stand an input without its parts.
         const judged = await this.judge(less, valid).catch(() => null);
         if (judged === null) continue;
-        if (judged.kind !== failed.kind || !('detail' in judged) || judged.detail.slice(0, 30) !== failed.detail.slice(0, 30)) continue;
+        if (
+          judged.kind !== failed.kind ||
+          !('detail' in judged) ||
+          judged.detail.slice(0, 30) !== failed.detail.slice(0, 30)
+        ) {
+          continue;
+        }
         best = less;
         found = true;
         break;
@@ -154,8 +187,15 @@ const show = (input: unknown): string =>
   (
     JSON.stringify(input, (_, value: unknown) => {
       if (typeof value === 'bigint') return `${value}n`;
-      if (value !== null && typeof value === 'object' && 'type' in value && value.type === 'Buffer' && 'data' in value)
+      if (
+        value !== null &&
+        typeof value === 'object' &&
+        'type' in value &&
+        value.type === 'Buffer' &&
+        'data' in value
+      ) {
         return `hex:${Buffer.from(value.data as number[]).toString('hex')}`;
+      }
       return value;
     }) ?? String(input)
   ).slice(0, 2_000);
@@ -167,7 +207,13 @@ export const fuzz = async (of: Target, options: FuzzOptions): Promise<Report> =>
   const counts = { accepted: 0, refused: 0 };
   let input = options.only ?? 0;
   const lost = (error: unknown): void => {
-    failures.push({ kind: 'crash', target: of.name, input, detail: `unhandled rejection: ${describe(error)}`, shown: 'at or before this input' });
+    failures.push({
+      kind: 'crash',
+      target: of.name,
+      input,
+      detail: `unhandled rejection: ${describe(error)}`,
+      shown: 'at or before this input',
+    });
   };
   process.on('unhandledRejection', lost);
   await of.open?.();
@@ -182,12 +228,19 @@ export const fuzz = async (of: Target, options: FuzzOptions): Promise<Report> =>
       if (judged.kind === 'accepted' || judged.kind === 'refused') counts[judged.kind] += 1;
       else if ('detail' in judged) {
         const small = await engine.shrink(made, judged, valid);
-        failures.push({ kind: judged.kind, target: of.name, input, detail: judged.detail, shown: show(small) });
+        failures.push({
+          kind: judged.kind,
+          target: of.name,
+          input,
+          detail: judged.detail,
+          shown: show(small),
+        });
       }
-      if (input % 500 === 499)
+      if (input % 500 === 499) {
         await new Promise<void>((resolve) => {
           setImmediate(resolve);
         });
+      }
     }
     await new Promise<void>((resolve) => {
       setImmediate(resolve);

@@ -3,16 +3,22 @@ import type { Plain } from './mutate.ts';
 import type { Random } from './random.ts';
 import { canary } from './target.ts';
 
-/** Valid examples of everything that Baton reads, each one a little different. Plain values: no schema has touched them. */
+/**
+ * Valid examples of everything that Baton reads, each one a little different. Plain values: no
+ * schema has touched them.
+ */
 
 export const validator = 'hub-1';
 export const amber = 'i-0a11ce0000000001';
 export const birch = 'i-0b0b000000000002';
 const words = 'It stopped — größer, 日本 😀.';
 
-export const nodeOf = (random: Random): string => random.pick([amber, birch, `i-${random.hex(8)}`, `mi-${random.hex(17)}`]);
-export const termOf = (random: Random): number => random.pick([1, 2, random.between(1, 1_000_000), Number.MAX_SAFE_INTEGER]);
-export const executionOf = (random: Random): string => random.pick(['enrol', 'one', `hub-1.t${random.between(1, 99)}.by-hand_${random.hex(8)}`]);
+export const nodeOf = (random: Random): string =>
+  random.pick([amber, birch, `i-${random.hex(8)}`, `mi-${random.hex(17)}`]);
+export const termOf = (random: Random): number =>
+  random.pick([1, 2, random.between(1, 1_000_000), Number.MAX_SAFE_INTEGER]);
+export const executionOf = (random: Random): string =>
+  random.pick(['enrol', 'one', `hub-1.t${random.between(1, 99)}.by-hand_${random.hex(8)}`]);
 
 export const watermarkOf = (random: Random): Plain =>
   random.once(3)
@@ -45,7 +51,17 @@ export const leasePlain = (random: Random): Plain => ({
   version: random.between(1, 1e6),
   attempt: `${executionOf(random)}/TakeTerm/1`,
   ...(random.once(2) ? { evidence: evidenceOf(random) } : {}),
-  ...(random.once(2) ? { sealed: { node: nodeOf(random), term: termOf(random), box: canary, dataKey: canary, grantToken: canary } } : {}),
+  ...(random.once(2)
+    ? {
+        sealed: {
+          node: nodeOf(random),
+          term: termOf(random),
+          box: canary,
+          dataKey: canary,
+          grantToken: canary,
+        },
+      }
+    : {}),
   ...(random.once(2) ? { watermark: watermarkOf(random) } : {}),
 });
 
@@ -65,7 +81,14 @@ export const reportPlain = (random: Random): Plain => ({
   ...(random.once(2) ? { writer: random.hex(32), after: random.below(1e6) } : {}),
   ...(random.once(4) ? { rival: random.hex(32) } : {}),
   ...(random.once(2) ? { armedTerm: termOf(random) } : {}),
-  ...(random.once(2) ? { relinquished: { term: termOf(random), watermark: random.once(3) ? null : watermarkOf(random) } } : {}),
+  ...(random.once(2)
+    ? {
+        relinquished: {
+          term: termOf(random),
+          watermark: random.once(3) ? null : watermarkOf(random),
+        },
+      }
+    : {}),
 });
 
 export const approvalPlain = (random: Random): Plain => ({
@@ -97,9 +120,24 @@ const arn = (id: string): string => `arn:aws:sts::123456789012:assumed-role/node
 /** One validator of validators.yaml. */
 export const configPlain = (random: Random): Plain => {
   const [one] = (yaml() as { validators: Plain[] }).validators as [Plain];
-  if (random.once(3)) one['chain'] = { kind: 'systemd', progressPath: '/p', progressPointer: '/a~1b/0', headPath: '/h', headPointer: '/height' };
-  if (random.once(3)) one['nodes'] = [...(one['nodes'] as Plain[]), { name: 'cedar', id: 'mi-0ceda00000000003', principal: arn('c') }];
-  if (random.once(3)) one['timing'] = { leaseMs: random.between(8_001, 600_000), drift: random.pick([0, 0.01, 0.2]) };
+  if (random.once(3)) {
+    one['chain'] = {
+      kind: 'systemd',
+      progressPath: '/p',
+      progressPointer: '/a~1b/0',
+      headPath: '/h',
+      headPointer: '/height',
+    };
+  }
+  if (random.once(3)) {
+    one['nodes'] = [
+      ...(one['nodes'] as Plain[]),
+      { name: 'cedar', id: 'mi-0ceda00000000003', principal: arn('c') },
+    ];
+  }
+  if (random.once(3)) {
+    one['timing'] = { leaseMs: random.between(8_001, 600_000), drift: random.pick([0, 0.01, 0.2]) };
+  }
   if (random.once(3)) {
     one['policy'] = {
       mode: random.pick(['watch', 'approve', 'auto']),
@@ -110,19 +148,24 @@ export const configPlain = (random: Random): Plain => {
       verdict: { failing: 2, window: random.between(2, 20) },
     };
     const drill = { everyDays: random.between(1, 365), window: { from: '22:00', to: '02:30' } };
-    if ((one['policy'] as Plain)['mode'] !== 'watch' && random.once(2)) one['policy'] = { ...(one['policy'] as Plain), drill };
+    if ((one['policy'] as Plain)['mode'] !== 'watch' && random.once(2)) {
+      one['policy'] = { ...(one['policy'] as Plain), drill };
+    }
   }
   return one;
 };
 
 /** One key is one validator. */
-const onAnotherChain = (chain: Plain): Plain => ('chainId' in chain ? { ...chain, chainId: 'zone' } : chain);
+const onAnotherChain = (chain: Plain): Plain =>
+  'chainId' in chain ? { ...chain, chainId: 'zone' } : chain;
 
 export const filePlain = (random: Random): Plain => ({
   version: 1,
   validators: Array.from({ length: random.once(6) ? 2 : 1 }, (_, index) => {
     const one = configPlain(random);
-    return index === 0 ? { ...one, id: validator } : { ...one, id: 'hub-2', chain: onAnotherChain(one['chain'] as Plain) };
+    return index === 0
+      ? { ...one, id: validator }
+      : { ...one, id: 'hub-2', chain: onAnotherChain(one['chain'] as Plain) };
   }),
 });
 
@@ -130,7 +173,11 @@ export const planPlain = (random: Random): Plain => ({
   validator,
   kind: random.pick(['failover', 'switchover']),
   execution: executionOf(random),
-  cause: { kind: random.pick(['verdict', 'distress', 'operator', 'alarm', 'drill']), by: 'watch', reason: words },
+  cause: {
+    kind: random.pick(['verdict', 'distress', 'operator', 'alarm', 'drill']),
+    by: 'watch',
+    reason: words,
+  },
   term: termOf(random),
   phase: random.pick(['HELD', 'FENCING', 'FENCED', 'RELEASED']),
   holder: nodeOf(random),
@@ -142,15 +189,33 @@ export const planPlain = (random: Random): Plain => ({
 
 // A URL is read without the white space in it that every URL parser skips.
 const trimmed = (key: string, found: unknown, given: unknown): boolean =>
-  (key === 'url' || key === 'rpc') && typeof given === 'string' && typeof found === 'string' && new URL(given).href === new URL(found).href;
+  (key === 'url' || key === 'rpc') &&
+  typeof given === 'string' &&
+  typeof found === 'string' &&
+  new URL(given).href === new URL(found).href;
 
-/** Everything that `given` says stands in `found` too: defaults may be added, nothing may be changed. */
+/**
+ * Everything that `given` says stands in `found` too: defaults may be added, nothing may be
+ * changed.
+ */
 export const keeps = (found: unknown, given: unknown): boolean => {
-  if (given === null || typeof given !== 'object') return Object.is(found, given) || found === given;
-  if (Array.isArray(given)) return Array.isArray(found) && found.length === given.length && given.every((item, index) => keeps(found[index], item));
+  if (given === null || typeof given !== 'object') {
+    return Object.is(found, given) || found === given;
+  }
+  if (Array.isArray(given)) {
+    return (
+      Array.isArray(found) &&
+      found.length === given.length &&
+      given.every((item, index) => keeps(found[index], item))
+    );
+  }
   if (found === null || typeof found !== 'object') return false;
   return Object.keys(given).every((key) => {
     const value = (given as Plain)[key];
-    return value === undefined || (Object.hasOwn(found, key) && (keeps((found as Plain)[key], value) || trimmed(key, (found as Plain)[key], value)));
+    return (
+      value === undefined ||
+      (Object.hasOwn(found, key) &&
+        (keeps((found as Plain)[key], value) || trimmed(key, (found as Plain)[key], value)))
+    );
   });
 };

@@ -6,7 +6,10 @@ import { Random } from './random.ts';
 import { canary, Wrong, type Target } from './target.ts';
 import { targets } from './targets/index.ts';
 
-/** A little of every target in each test run; the whole is `npm run fuzz`. And the harness itself must be able to fail. */
+/**
+ * A little of every target in each test run; the whole is `npm run fuzz`. And the harness itself
+ * must be able to fail.
+ */
 
 describe('every parser stands', () => {
   test.each(targets.map((one) => [one.name, one] as const))('%s', async (name, one) => {
@@ -26,7 +29,9 @@ const parserOf = (parse: (text: string) => unknown): Target =>
     name: 'planted',
     about: 'a parser made to fail',
     budgetMs: () => 50,
-    make: (random: Random, valid: boolean) => ({ text: valid ? String(random.below(100)) : random.text(3, 'ab19 ') }),
+    make: (random: Random, valid: boolean) => ({
+      text: valid ? String(random.below(100)) : random.text(3, 'ab19 '),
+    }),
     run: async ({ text }: { text: string }) => {
       const found = await parse(text);
       if (!Number.isInteger(found)) throw new Wrong('not a whole number');
@@ -55,13 +60,39 @@ describe('the harness', () => {
       'an error of another kind',
       'crash',
       /TypeError/,
-      (text) => (text.startsWith('a') ? (undefined as unknown as string[]).map(String) : good(text)),
+      (text) =>
+        text.startsWith('a') ? (undefined as unknown as string[]).map(String) : good(text),
     ],
-    ['acceptance of what is not valid', 'wrong', /not a whole number/, (text) => (text.startsWith('a') ? NaN : good(text))],
-    ['refusal of what is valid', 'wrong', /a valid input was refused: InputInvalid|a valid input was refused: not/, () => refuse()],
-    ['a message without end', 'wrong', /3001 characters/, (text) => (text.startsWith('a') ? refuse('x'.repeat(3_001)) : good(text))],
-    ['a secret in a message', 'wrong', /holds a secret/, (text) => (text.startsWith('a') ? refuse(`the key ${canary}`) : good(text))],
-    ['a promise that never settles', 'hang', /has not settled/, (text) => (text.startsWith('a1') ? new Promise(() => undefined) : good(text))],
+    [
+      'acceptance of what is not valid',
+      'wrong',
+      /not a whole number/,
+      (text) => (text.startsWith('a') ? NaN : good(text)),
+    ],
+    [
+      'refusal of what is valid',
+      'wrong',
+      /a valid input was refused: InputInvalid|a valid input was refused: not/,
+      () => refuse(),
+    ],
+    [
+      'a message without end',
+      'wrong',
+      /3001 characters/,
+      (text) => (text.startsWith('a') ? refuse('x'.repeat(3_001)) : good(text)),
+    ],
+    [
+      'a secret in a message',
+      'wrong',
+      /holds a secret/,
+      (text) => (text.startsWith('a') ? refuse(`the key ${canary}`) : good(text)),
+    ],
+    [
+      'a promise that never settles',
+      'hang',
+      /has not settled/,
+      (text) => (text.startsWith('a1') ? new Promise(() => undefined) : good(text)),
+    ],
     [
       'work without end',
       'hang',
@@ -76,7 +107,12 @@ describe('the harness', () => {
     const found = report.failures.find((one) => one.kind === kind);
     expect(found?.detail).toMatch(detail);
     // The number of the input replays it, and nothing else.
-    const again = await fuzz(parserOf(parse), { inputs: 0, seed: 3, stallMs: 40, only: found?.input ?? 0 });
+    const again = await fuzz(parserOf(parse), {
+      inputs: 0,
+      seed: 3,
+      stallMs: 40,
+      only: found?.input ?? 0,
+    });
     expect(again).toMatchObject({ inputs: 1, failures: [{ kind, input: found?.input }] });
   });
   test('finds a rejection that nobody handles', async () => {
@@ -103,6 +139,10 @@ describe('the harness', () => {
       return Array.from({ length: 5 }, () => random.bits());
     };
     expect(stream(1, 'a', 1)).toEqual(stream(1, 'a', 1));
-    expect(new Set([stream(1, 'a', 1), stream(2, 'a', 1), stream(1, 'b', 1), stream(1, 'a', 2)].map(String)).size).toBe(4);
+    expect(
+      new Set(
+        [stream(1, 'a', 1), stream(2, 'a', 1), stream(1, 'b', 1), stream(1, 'a', 2)].map(String),
+      ).size,
+    ).toBe(4);
   });
 });

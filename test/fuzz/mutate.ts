@@ -1,6 +1,8 @@
 import type { Random } from './random.ts';
 
-/** Structure-aware changes of valid examples, and changes of text and bytes that know no structure. */
+/**
+ * Structure-aware changes of valid examples, and changes of text and bytes that know no structure.
+ */
 
 export type Plain = Record<string, unknown>;
 
@@ -69,7 +71,21 @@ const texts = [
   '"',
   '\\',
 ];
-const keys = ['x', '', '__proto__', 'constructor', 'toString', 'length', 'hasOwnProperty', 'Term', '\0', '\ud800', '0', 'then', 'toJSON'];
+const keys = [
+  'x',
+  '',
+  '__proto__',
+  'constructor',
+  'toString',
+  'length',
+  'hasOwnProperty',
+  'Term',
+  '\0',
+  '\ud800',
+  '0',
+  'then',
+  'toJSON',
+];
 
 /** An object that really has this key, `__proto__` too. */
 const withKey = (key: string, value: unknown): Plain =>
@@ -77,7 +93,14 @@ const withKey = (key: string, value: unknown): Plain =>
 
 /** These fields over those, without ever setting a prototype. */
 const over = (first: Plain, rest: Plain): Plain => {
-  for (const [key, value] of Object.entries(rest)) Object.defineProperty(first, key, { value, enumerable: true, configurable: true, writable: true });
+  for (const [key, value] of Object.entries(rest)) {
+    Object.defineProperty(first, key, {
+      value,
+      enumerable: true,
+      configurable: true,
+      writable: true,
+    });
+  }
   return first;
 };
 
@@ -89,10 +112,15 @@ const nested = (random: Random, depth: number): unknown => {
 };
 
 /** How long something long is: mostly hundreds, seldom tens of thousands. */
-export const longLength = (random: Random): number => (random.once(40) ? random.between(10_000, 60_000) : random.between(40, 3_000));
+export const longLength = (random: Random): number =>
+  random.once(40) ? random.between(10_000, 60_000) : random.between(40, 3_000);
 
 export const weirdText = (random: Random): string => {
-  if (random.once(12)) return random.pick(['a', 'é', '0', '/', '-', '.', '\0', '😀', '=', '\n']).repeat(longLength(random));
+  if (random.once(12)) {
+    return random
+      .pick(['a', 'é', '0', '/', '-', '.', '\0', '😀', '=', '\n'])
+      .repeat(longLength(random));
+  }
   if (random.once(6)) return random.text(random.between(1, 30), 'abi-01 \n\0é/="\\{}[]:,#&*!|>%@`');
   return random.pick(texts);
 };
@@ -128,7 +156,9 @@ const swapType = (value: unknown): unknown => {
   if (typeof value === 'number') return String(value);
   if (typeof value === 'boolean') return value ? 1 : 'false';
   if (typeof value === 'string') return value === String(Number(value)) ? Number(value) : [value];
-  if (Array.isArray(value)) return Object.fromEntries(value.map((item, index) => [String(index), item as unknown]));
+  if (Array.isArray(value)) {
+    return Object.fromEntries(value.map((item, index) => [String(index), item as unknown]));
+  }
   return value === null || value === undefined ? 'null' : Object.values(value);
 };
 
@@ -150,12 +180,25 @@ const changeText = (random: Random, value: string): string => {
     case 6:
       return value.slice(0, at) + value.slice(at + 1);
     default:
-      return value.slice(0, at) + String.fromCharCode(random.below(random.once(2) ? 128 : 65_536)) + value.slice(at + 1);
+      return (
+        value.slice(0, at) +
+        String.fromCharCode(random.below(random.once(2) ? 128 : 65_536)) +
+        value.slice(at + 1)
+      );
   }
 };
 
 const changeNumber = (random: Random, value: number): unknown =>
-  random.pick([value + 1, value - 1, -value, value + 0.5, value * 2, value * 1e15, random.pick(numbers), `${value}`]);
+  random.pick([
+    value + 1,
+    value - 1,
+    -value,
+    value + 0.5,
+    value * 2,
+    value * 1e15,
+    random.pick(numbers),
+    `${value}`,
+  ]);
 
 const changeList = (random: Random, list: readonly unknown[]): unknown => {
   switch (random.below(5)) {
@@ -168,7 +211,10 @@ const changeList = (random: Random, list: readonly unknown[]): unknown => {
     case 3:
       return [...list, weird(random)];
     default:
-      return Array.from({ length: random.once(20) ? 1_500 : 60 }, (_, index) => list[index % Math.max(1, list.length)]);
+      return Array.from(
+        { length: random.once(20) ? 1_500 : 60 },
+        (_, index) => list[index % Math.max(1, list.length)],
+      );
   }
 };
 
@@ -183,7 +229,9 @@ const changeObject = (random: Random, value: Plain): Plain => {
     case 2:
       return over(withKey(random.pick(keys), value[key]), rest);
     case 3:
-      return random.once(4) ? { ...value, [`k${random.text(longLength(random), 'ab')}`]: 1 } : { ...value, [`${key}2`]: value[key] };
+      return random.once(4)
+        ? { ...value, [`k${random.text(longLength(random), 'ab')}`]: 1 }
+        : { ...value, [`${key}2`]: value[key] };
     default:
       return over(withKey(random.pick(keys), weird(random)), value);
   }
@@ -197,7 +245,9 @@ const changeHere = (random: Random, value: unknown): unknown => {
   if (typeof value === 'number') return changeNumber(random, value);
   if (typeof value === 'boolean') return !value;
   if (Array.isArray(value)) return changeList(random, value);
-  return value === null || value === undefined || Object.keys(value).length === 0 ? weird(random) : changeObject(random, value as Plain);
+  return value === null || value === undefined || Object.keys(value).length === 0
+    ? weird(random)
+    : changeObject(random, value as Plain);
 };
 
 const changeSomewhere = (random: Random, value: unknown, depth: number): unknown => {
@@ -205,14 +255,24 @@ const changeSomewhere = (random: Random, value: unknown, depth: number): unknown
   if (inner.length === 0 || random.once(depth === 0 ? 12 : 4)) return changeHere(random, value);
   const key = random.pick(inner);
   const changed = changeSomewhere(random, (value as Plain)[key], depth + 1);
-  if (Array.isArray(value)) return value.map((item: unknown, index) => (String(index) === key ? changed : item));
-  return over(withKey(key, changed), Object.fromEntries(Object.entries(value as Plain).filter(([name]) => name !== key)));
+  if (Array.isArray(value)) {
+    return value.map((item: unknown, index) => (String(index) === key ? changed : item));
+  }
+  return over(
+    withKey(key, changed),
+    Object.fromEntries(Object.entries(value as Plain).filter(([name]) => name !== key)),
+  );
 };
 
-/** One to three changes of a plain value. A value is never moved under another known name, so a secret stays where it is known as one. */
+/**
+ * One to three changes of a plain value. A value is never moved under another known name, so a
+ * secret stays where it is known as one.
+ */
 export const mutate = (random: Random, value: unknown): unknown => {
   let changed = value;
-  for (let times = random.once(3) ? random.between(2, 3) : 1; times > 0; times -= 1) changed = changeSomewhere(random, changed, 0);
+  for (let times = random.once(3) ? random.between(2, 3) : 1; times > 0; times -= 1) {
+    changed = changeSomewhere(random, changed, 0);
+  }
   return changed;
 };
 
@@ -243,7 +303,9 @@ const tokens = [
 export const mutateText = (random: Random, text: string): string => {
   let changed = text;
   for (let times = random.between(1, 3); times > 0; times -= 1) {
-    const [at, to] = [random.below(changed.length + 1), random.below(changed.length + 1)].sort((a, b) => a - b) as [number, number];
+    const [at, to] = [random.below(changed.length + 1), random.below(changed.length + 1)].sort(
+      (a, b) => a - b,
+    ) as [number, number];
     switch (random.below(6)) {
       case 0:
         changed = changed.slice(0, at);
@@ -252,7 +314,8 @@ export const mutateText = (random: Random, text: string): string => {
         changed = changed.slice(0, at) + changed.slice(Math.min(to, at + 20));
         break;
       case 2:
-        changed = changed.slice(0, to) + changed.slice(at, Math.min(to, at + 200)) + changed.slice(to);
+        changed =
+          changed.slice(0, to) + changed.slice(at, Math.min(to, at + 200)) + changed.slice(to);
         break;
       case 3:
         changed = changed.slice(0, at) + weirdText(random) + changed.slice(at);
@@ -273,16 +336,31 @@ export const mutateBytes = (random: Random, bytes: Buffer): Buffer => {
         changed = changed.subarray(0, at);
         break;
       case 1:
-        changed = Buffer.concat([changed.subarray(0, at), changed.subarray(at + random.between(1, 4))]);
+        changed = Buffer.concat([
+          changed.subarray(0, at),
+          changed.subarray(at + random.between(1, 4)),
+        ]);
         break;
       case 2:
-        changed = Buffer.concat([changed.subarray(0, at), random.bytes(random.between(1, 12)), changed.subarray(at)]);
+        changed = Buffer.concat([
+          changed.subarray(0, at),
+          random.bytes(random.between(1, 12)),
+          changed.subarray(at),
+        ]);
         break;
       case 3:
-        changed = Buffer.concat([changed.subarray(0, at), Buffer.alloc(random.between(1, 10), 0xff), changed.subarray(at)]);
+        changed = Buffer.concat([
+          changed.subarray(0, at),
+          Buffer.alloc(random.between(1, 10), 0xff),
+          changed.subarray(at),
+        ]);
         break;
       default:
-        if (at < changed.length) changed[at] = random.once(3) ? random.pick([0, 1, 0x7f, 0x80, 0xff, 0x0b]) : random.bits() & 0xff;
+        if (at < changed.length) {
+          changed[at] = random.once(3)
+            ? random.pick([0, 1, 0x7f, 0x80, 0xff, 0x0b])
+            : random.bits() & 0xff;
+        }
     }
   }
   return changed;
@@ -291,7 +369,13 @@ export const mutateBytes = (random: Random, bytes: Buffer): Buffer => {
 /** Text with no thought of structure. */
 export const noise = (random: Random): string => {
   const length = random.once(30) ? longLength(random) : random.below(60);
-  if (random.once(3)) return random.bytes(Math.min(length, 2_000)).toString(random.once(2) ? 'latin1' : 'utf8');
-  if (random.once(12)) return random.pick(['[', '{"a":', '{"a":[', '- ', '? ', '"', '{{', '&a [*a,']).repeat(Math.min(length, 20_000));
+  if (random.once(3)) {
+    return random.bytes(Math.min(length, 2_000)).toString(random.once(2) ? 'latin1' : 'utf8');
+  }
+  if (random.once(12)) {
+    return random
+      .pick(['[', '{"a":', '{"a":[', '- ', '? ', '"', '{{', '&a [*a,'])
+      .repeat(Math.min(length, 20_000));
+  }
   return random.text(length, '{}[]",:0123456789.eE+-truefalsnu \n\\/ab_');
 };

@@ -1,7 +1,10 @@
 import type { Proposal, Vote } from '../../chains/cometbft/privval/read.ts';
 import type { Random } from './random.ts';
 
-/** Requests of a CometBFT node, written and read without the code under test: varints, tags and lengths by hand. */
+/**
+ * Requests of a CometBFT node, written and read without the code under test: varints, tags and
+ * lengths by hand.
+ */
 
 export const varint = (value: bigint): Buffer => {
   const bytes: number[] = [];
@@ -10,21 +13,39 @@ export const varint = (value: bigint): Buffer => {
   bytes.push(Number(rest));
   return Buffer.from(bytes);
 };
-const field = (number: number, wire: number, content: Buffer): Buffer => Buffer.concat([varint(BigInt(number * 8 + wire)), content]);
-export const bytesField = (number: number, content: Uint8Array): Buffer => field(number, 2, Buffer.concat([varint(BigInt(content.length)), content]));
+const field = (number: number, wire: number, content: Buffer): Buffer =>
+  Buffer.concat([varint(BigInt(number * 8 + wire)), content]);
+export const bytesField = (number: number, content: Uint8Array): Buffer =>
+  field(number, 2, Buffer.concat([varint(BigInt(content.length)), content]));
 export const intField = (number: number, value: bigint): Buffer => field(number, 0, varint(value));
-export const frameOf = (content: Buffer): Buffer => Buffer.concat([varint(BigInt(content.length)), content]);
+export const frameOf = (content: Buffer): Buffer =>
+  Buffer.concat([varint(BigInt(content.length)), content]);
 
 const blockId = (random: Random): Buffer => {
   if (random.once(4)) return Buffer.alloc(0);
   const hash = Buffer.alloc(32, random.below(3));
-  return Buffer.concat([bytesField(1, hash), bytesField(2, Buffer.concat([intField(1, 1n), bytesField(2, hash)]))]);
+  return Buffer.concat([
+    bytesField(1, hash),
+    bytesField(2, Buffer.concat([intField(1, 1n), bytesField(2, hash)])),
+  ]);
 };
 const time = (random: Random): Buffer =>
-  Buffer.concat([intField(1, BigInt(random.pick([0, 1_700_000_000, -62_135_596_800]))), intField(2, BigInt(random.below(1e9)))]);
+  Buffer.concat([
+    intField(1, BigInt(random.pick([0, 1_700_000_000, -62_135_596_800]))),
+    intField(2, BigInt(random.below(1e9))),
+  ]);
 
 const heights = [1n, 4n, 5n, 6n, 7n];
-const oddNumbers = [0n, -1n, 2n ** 31n, 2n ** 32n + 5n, 2n ** 53n, 2n ** 53n - 1n, 2n ** 63n - 1n, -(2n ** 63n)];
+const oddNumbers = [
+  0n,
+  -1n,
+  2n ** 31n,
+  2n ** 32n + 5n,
+  2n ** 53n,
+  2n ** 53n - 1n,
+  2n ** 63n - 1n,
+  -(2n ** 63n),
+];
 
 /** An unknown field, which is skipped. */
 const unknown = (random: Random): Buffer =>
@@ -46,12 +67,20 @@ export const requestBytes = (random: Random, sane: boolean): Buffer => {
   const chain = random.once(12) ? random.pick(['', 'other', 'é', 'c\0']) : 'c';
   if (kind === 0) return bytesField(7, Buffer.alloc(0));
   if (kind === 1) return bytesField(1, bytesField(1, Buffer.from(chain)));
-  const number = (usual: bigint): bigint => (!sane && random.once(10) ? random.pick(oddNumbers) : usual);
+  const number = (usual: bigint): bigint =>
+    !sane && random.once(10) ? random.pick(oddNumbers) : usual;
   const height = intField(2, number(random.pick(heights)));
   const round = intField(3, number(BigInt(random.below(3))));
   const parts =
     kind < 4
-      ? [intField(1, number(32n)), height, round, intField(4, number(-1n)), bytesField(5, blockId(random)), bytesField(6, time(random))]
+      ? [
+          intField(1, number(32n)),
+          height,
+          round,
+          intField(4, number(-1n)),
+          bytesField(5, blockId(random)),
+          bytesField(6, time(random)),
+        ]
       : [
           intField(1, number(BigInt(random.between(1, 2)))),
           height,
@@ -65,7 +94,10 @@ export const requestBytes = (random: Random, sane: boolean): Buffer => {
   if (!sane && random.once(5)) parts.splice(random.below(parts.length + 1), 0, unknown(random));
   if (!sane && random.once(8)) parts.push(random.pick(parts));
   if (!sane && random.once(8)) parts.splice(random.below(parts.length), 1);
-  const message = Buffer.concat([bytesField(1, Buffer.concat(parts)), bytesField(2, Buffer.from(chain))]);
+  const message = Buffer.concat([
+    bytesField(1, Buffer.concat(parts)),
+    bytesField(2, Buffer.from(chain)),
+  ]);
   return bytesField(kind < 4 ? 5 : 3, message);
 };
 
@@ -126,9 +158,12 @@ const last = (fields: readonly Field[], number: number, wire: number): Field | u
   if (all.some((one) => one.wire !== wire)) throw new Refused();
   return all.at(-1);
 };
-const int = (fields: readonly Field[], number: number): number => Number(BigInt.asIntN(32, last(fields, number, 0)?.value ?? 0n));
-const long = (fields: readonly Field[], number: number): bigint => BigInt.asIntN(64, last(fields, number, 0)?.value ?? 0n);
-const part = (fields: readonly Field[], number: number): Buffer => last(fields, number, 2)?.bytes ?? Buffer.alloc(0);
+const int = (fields: readonly Field[], number: number): number =>
+  Number(BigInt.asIntN(32, last(fields, number, 0)?.value ?? 0n));
+const long = (fields: readonly Field[], number: number): bigint =>
+  BigInt.asIntN(64, last(fields, number, 0)?.value ?? 0n);
+const part = (fields: readonly Field[], number: number): Buffer =>
+  last(fields, number, 2)?.bytes ?? Buffer.alloc(0);
 /** Each of a repeated sub-message is read, and the last one counts. */
 const message = (fields: readonly Field[], number: number): Field[] => {
   last(fields, number, 2);
@@ -144,12 +179,24 @@ const readBlock = (fields: Field[]): unknown => {
   const parts = message(fields, 2);
   return { hash: part(fields, 1), parts: { total: int(parts, 1) >>> 0, hash: part(parts, 2) } };
 };
-const readTime = (fields: Field[]): unknown => ({ seconds: long(fields, 1), nanos: int(fields, 2) });
+const readTime = (fields: Field[]): unknown => ({
+  seconds: long(fields, 1),
+  nanos: int(fields, 2),
+});
 
 const readDuty = (fields: Field[], kind: 'vote' | 'proposal'): unknown => {
   const [type, height, round] = [int(fields, 1), long(fields, 2), int(fields, 3)];
-  if (kind === 'proposal')
-    return { kind, type, height, round, polRound: int(fields, 4), blockId: readBlock(message(fields, 5)), timestamp: readTime(message(fields, 6)) };
+  if (kind === 'proposal') {
+    return {
+      kind,
+      type,
+      height,
+      round,
+      polRound: int(fields, 4),
+      blockId: readBlock(message(fields, 5)),
+      timestamp: readTime(message(fields, 6)),
+    };
+  }
   return {
     kind,
     type,

@@ -11,14 +11,19 @@ const scramble = (state: number): number => {
 
 const hashText = (text: string): number => {
   let hash = 0x811c9dc5;
-  for (let index = 0; index < text.length; index += 1) hash = Math.imul(hash ^ text.charCodeAt(index), 0x01000193);
+  for (let index = 0; index < text.length; index += 1) {
+    hash = Math.imul(hash ^ text.charCodeAt(index), 0x01000193);
+  }
   return hash | 0;
 };
 
 export class Random {
   readonly #source: Sfc32;
 
-  /** The stream of one input: of nothing but the seed, the name of the target and the number of the input. */
+  /**
+   * The stream of one input: of nothing but the seed, the name of the target and the number of the
+   * input.
+   */
   constructor(seed: number, name: string, input: number) {
     const a = scramble(seed);
     const b = scramble(a ^ hashText(name));

@@ -35,7 +35,8 @@ const real = globalThis.fetch;
 
 /** From here on every request is answered by `answer`, until `restore`. */
 export const answerWith = (answer: (url: URL, body: string) => Reply): void => {
-  globalThis.fetch = (async (url: URL, init?: { body?: string }) => responseOf(answer(url, init?.body ?? ''))) as unknown as typeof fetch;
+  globalThis.fetch = (async (url: URL, init?: { body?: string }) =>
+    responseOf(answer(url, init?.body ?? ''))) as unknown as typeof fetch;
 };
 export const restore = (): void => {
   globalThis.fetch = real;

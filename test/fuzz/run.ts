@@ -4,7 +4,10 @@ import { Worker } from 'node:worker_threads';
 import { fuzz, type Failure, type Report } from './engine.ts';
 import { targets } from './targets/index.ts';
 
-/** `npm run fuzz -- [--inputs N] [--target NAME] [--seed N] [--only K] [--json]`. The last line is one JSON object with the figures. */
+/**
+ * `npm run fuzz -- [--inputs N] [--target NAME] [--seed N] [--only K] [--json]`. The last line is
+ * one JSON object with the figures.
+ */
 
 const whole = (text: string | undefined, fallback: number | undefined): number | undefined => {
   if (text === undefined) return fallback;
@@ -25,15 +28,22 @@ const inputs = whole(values.inputs, 100_000) ?? 0;
 const seed = whole(values.seed, 1) ?? 0;
 const only = whole(values.only, undefined);
 const chosen = targets.filter(({ name }) => values.target === undefined || name === values.target);
-if (chosen.length === 0) throw new Error(`there is no target ${values.target}: expected one of ${targets.map(({ name }) => name).join(', ')}`);
+if (chosen.length === 0) {
+  throw new Error(
+    `there is no target ${values.target}: expected one of ${targets.map(({ name }) => name).join(', ')}`,
+  );
+}
 
 const say = (line: string): void => {
   if (!values.json) console.log(line);
 };
 const cells = new Int32Array(new SharedArrayBuffer(12));
-const watchdog = new Worker(new URL('./watchdog.ts', import.meta.url), { workerData: { cells, names: chosen.map(({ name }) => name), seed } });
+const watchdog = new Worker(new URL('./watchdog.ts', import.meta.url), {
+  workerData: { cells, names: chosen.map(({ name }) => name), seed },
+});
 const cpuSeconds = (): number => Math.round(process.cpuUsage().user / 100_000) / 10;
-const secondsSince = (startMs: number): number => Math.round((performance.now() - startMs) / 100) / 10;
+const secondsSince = (startMs: number): number =>
+  Math.round((performance.now() - startMs) / 100) / 10;
 
 const startMs = performance.now();
 const reports: Report[] = [];
@@ -56,8 +66,10 @@ for (const [index, target] of chosen.entries()) {
   say(
     `${target.name.padEnd(20)} ${report.inputs} inputs: ${accepted} accepted, ${refused} refused, ${report.failures.length} failed, ${secondsSince(fromMs)} s`,
   );
-  const firsts = new Map(report.failures.map((one) => [one.detail.slice(0, 30), one] as const).reverse());
-  for (const { kind, input, detail, shown } of firsts.values())
+  const firsts = new Map(
+    report.failures.map((one) => [one.detail.slice(0, 30), one] as const).reverse(),
+  );
+  for (const { kind, input, detail, shown } of firsts.values()) {
     say(
       [
         `  ${kind.toUpperCase()} ${detail.split('\n').slice(0, 6).join('\n').slice(0, 900)}`,
@@ -65,11 +77,13 @@ for (const [index, target] of chosen.entries()) {
         `    npm run fuzz -- --target ${target.name} --seed ${seed} --only ${input}`,
       ].join('\n'),
     );
+  }
 }
 await watchdog.terminate();
 say(`${cpuSeconds()} s of one core.`);
 
-const total = (of: (report: Report) => number): number => reports.reduce((sum, report) => sum + of(report), 0);
+const total = (of: (report: Report) => number): number =>
+  reports.reduce((sum, report) => sum + of(report), 0);
 const count = (kind: Failure['kind']): number => failures.filter((one) => one.kind === kind).length;
 console.log(
   JSON.stringify({

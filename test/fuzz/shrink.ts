@@ -1,4 +1,6 @@
-/** Smaller forms of an input that failed, largest step first. Works on plain values, text and bytes. */
+/**
+ * Smaller forms of an input that failed, largest step first. Works on plain values, text and bytes.
+ */
 
 function* pieces(length: number): Iterable<[number, number]> {
   for (let size = Math.ceil(length / 2); size >= 1; size = size === 1 ? 0 : Math.ceil(size / 2)) {
@@ -13,15 +15,31 @@ export function* smaller(value: unknown): Iterable<unknown> {
     return;
   }
   if (Buffer.isBuffer(value)) {
-    for (const [from, to] of pieces(value.length)) yield Buffer.concat([value.subarray(0, from), value.subarray(to)]);
+    for (const [from, to] of pieces(value.length)) {
+      yield Buffer.concat([value.subarray(0, from), value.subarray(to)]);
+    }
     return;
   }
   if (Array.isArray(value)) {
-    for (const [from, to] of pieces(value.length)) yield [...(value as unknown[]).slice(0, from), ...(value as unknown[]).slice(to)];
-    for (const [index, item] of value.entries()) for (const less of smaller(item)) yield value.with(index, less);
+    for (const [from, to] of pieces(value.length)) {
+      yield [...(value as unknown[]).slice(0, from), ...(value as unknown[]).slice(to)];
+    }
+    for (const [index, item] of value.entries()) {
+      for (const less of smaller(item)) yield value.with(index, less);
+    }
     return;
   }
-  if (value === null || typeof value !== 'object' || Object.getPrototypeOf(value) !== Object.prototype) return;
-  for (const key of Object.keys(value)) yield Object.fromEntries(Object.entries(value).filter(([name]) => name !== key));
-  for (const [key, item] of Object.entries(value)) for (const less of smaller(item)) yield { ...value, [key]: less };
+  if (
+    value === null ||
+    typeof value !== 'object' ||
+    Object.getPrototypeOf(value) !== Object.prototype
+  ) {
+    return;
+  }
+  for (const key of Object.keys(value)) {
+    yield Object.fromEntries(Object.entries(value).filter(([name]) => name !== key));
+  }
+  for (const [key, item] of Object.entries(value)) {
+    for (const less of smaller(item)) yield { ...value, [key]: less };
+  }
 }

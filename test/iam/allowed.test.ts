@@ -18,7 +18,11 @@ beforeAll(async () => {
 }, 120_000);
 
 const said = ({ who, question }: Asked): string =>
-  [who, question.action, ...[question.context?.['dynamodb:LeadingKeys'] ?? []].flat().map((key) => key.split('#')[0])].join(' ');
+  [
+    who,
+    question.action,
+    ...[question.context?.['dynamodb:LeadingKeys'] ?? []].flat().map((key) => key.split('#')[0]),
+  ].join(' ');
 
 describe('what is called', () => {
   test('is allowed', () => {
@@ -63,7 +67,10 @@ describe('what is called', () => {
     expect(asked.map(said)).toContain(call);
   });
   test('is allowed to a custodian of IAM Identity Center too', async () => {
-    const who = { admin: 'aws-reserved/sso.amazonaws.com/eu-west-1/AWSReservedSSO_baton-custodian_0123456789abcdef' };
+    const who = {
+      admin:
+        'aws-reserved/sso.amazonaws.com/eu-west-1/AWSReservedSSO_baton-custodian_0123456789abcdef',
+    };
     const sealing = { who, action: 'kms:GenerateDataKey', resource: custody, context: vaulted };
     expect((await ask(stacks.home, sealing)).allowed).toBe(true);
   });
@@ -76,7 +83,8 @@ describe('what is called', () => {
 
 describe('what is allowed', () => {
   const { home, away } = stacksForCalls();
-  const listed = (one: string): string | undefined => Object.keys(unseen).find((begin) => one.startsWith(begin));
+  const listed = (one: string): string | undefined =>
+    Object.keys(unseen).find((begin) => one.startsWith(begin));
   test('is called, or listed with the reason why no run shows it', () => {
     expect(unusedOf(home, asked).filter((one) => listed(one) === undefined)).toEqual([]);
     expect(unusedOf(away, asked).filter((one) => listed(one) === undefined)).toEqual([]);
@@ -87,6 +95,8 @@ describe('what is allowed', () => {
     expect(Object.keys(unseen).filter((begin) => !found.has(begin))).toEqual([]);
   });
   test('to a node are the fields of its report and of its place, and their key', () => {
-    expect([...guardItem].sort()).toEqual(['pk', ...Object.keys(nodeReport.shape), ...Object.keys(rest.shape)].sort());
+    expect([...guardItem].sort()).toEqual(
+      ['pk', ...Object.keys(nodeReport.shape), ...Object.keys(rest.shape)].sort(),
+    );
   });
 });

@@ -4,8 +4,8 @@ import { LeaseStore } from '../../aws/lease.ts';
 import { Records } from '../../aws/records.ts';
 import { Workflow } from '../../aws/workflow.ts';
 import { everything } from '../../console/fleet.ts';
-import { readPage, type WantedPage } from '../../functions/people/console-read.ts';
 import { Pulses } from '../../functions/between-calls/pulse.ts';
+import { readPage, type WantedPage } from '../../functions/people/console-read.ts';
 import { clientsFor, observed, type OnCall } from '../sim/clients.ts';
 import { validator } from '../sim/enrolment.ts';
 import { tableName } from '../sim/guard-run.ts';
@@ -16,7 +16,10 @@ import { fencing, recordOf, run } from '../support/core.ts';
 import { VirtualClock } from '../support/virtual-clock.ts';
 import { directWire, nobody, servicesOf } from './people.ts';
 
-/** Each page of the console, against the simulated services, with something that waits and a term in motion. */
+/**
+ * Each page of the console, against the simulated services, with something that waits and a term in
+ * motion.
+ */
 
 /** @throws Error unless each page was made. */
 export const callsOfConsole = async (onCall: OnCall): Promise<void> => {
@@ -28,7 +31,11 @@ export const callsOfConsole = async (onCall: OnCall): Promise<void> => {
   put(keyOf.approval(record.id), record);
   put(keyOf.approvals(validator), { open: record.id });
   put(keyOf.lease(validator), fencing({ validator }));
-  const caller = { ...nobody, actor: 'Console', arn: 'arn:aws:sts::123456789012:assumed-role/baton-Console/lambda' };
+  const caller = {
+    ...nobody,
+    actor: 'Console',
+    arn: 'arn:aws:sts::123456789012:assumed-role/baton-Console/lambda',
+  };
   const clients = clientsFor(directWire, observed(servicesOf(world), onCall), caller);
   const table = { client: clients.dynamo, table: tableName };
   const workflow = new Workflow({ client: clients.sfn, stateMachine });
@@ -49,7 +56,13 @@ export const callsOfConsole = async (onCall: OnCall): Promise<void> => {
     { page: 'failover', execution: run('hub-1.t1.by-hand-1') },
   ];
   for (const wanted of pages) {
-    const { page } = await clock.run(readPage(deps, { wanted, pulses: new Pulses(), remainingMs: () => 20_000 }, new AbortController().signal));
+    const { page } = await clock.run(
+      readPage(
+        deps,
+        { wanted, pulses: new Pulses(), remainingMs: () => 20_000 },
+        new AbortController().signal,
+      ),
+    );
     if (page !== wanted.page) throw new Error(`there is no page ${wanted.page}`);
   }
 };

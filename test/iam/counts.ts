@@ -23,16 +23,23 @@ export const countPolicies = async (seeds: number): Promise<PolicyCounts> => {
   const [asked, decrypts] = [await recorder.answers(), await recorder.decrypts()];
   const refused = asked.filter(({ allowed }) => !allowed);
   const open: string[] = [];
-  for (const one of denied) if ((await ask(stacks[one.in ?? 'home'], questionOf(one))).allowed) open.push(one.why);
+  for (const one of denied) {
+    if ((await ask(stacks[one.in ?? 'home'], questionOf(one))).allowed) open.push(one.why);
+  }
   const { home } = stacksForCalls();
-  const idle = unusedOf(home, asked).filter((one) => !Object.keys(unseen).some((begin) => one.startsWith(begin)));
+  const idle = unusedOf(home, asked).filter(
+    (one) => !Object.keys(unseen).some((begin) => one.startsWith(begin)),
+  );
   const keys = decrypts.filter(({ granted, allowed }) => !granted || allowed);
   return {
     allowed: asked.length - refused.length,
     denied: denied.length - open.length,
     permissions: grainsOf(home).length,
     wrong: [
-      ...refused.map(({ who, question }) => `${who} is denied ${question.action} on ${question.resource}, which it calls`),
+      ...refused.map(
+        ({ who, question }) =>
+          `${who} is denied ${question.action} on ${question.resource}, which it calls`,
+      ),
       ...open.map((why) => `allowed: ${why}`),
       ...idle.map((one) => `nobody needs ${one}`),
       ...keys.map(() => 'a node decrypts otherwise than by a grant of its own term'),

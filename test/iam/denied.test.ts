@@ -21,19 +21,36 @@ describe('the simulator says when a question means nothing', () => {
   const who = { role: 'AssessRole' };
   const table = stacks.home.resolved.attribute('LeaseTable', 'Arn');
   test.each([
-    ['an action that is not there', { who, action: 'dynamodb:GetItems', resource: table }, 'invalid.action'],
+    [
+      'an action that is not there',
+      { who, action: 'dynamodb:GetItems', resource: table },
+      'invalid.action',
+    ],
     [
       'a key that the action does not take',
       { who, action: 'dynamodb:Scan', resource: table, context: { 'dynamodb:LeadingKeys': ['a'] } },
       'means nothing',
     ],
-    ['a resource of another kind', { who, action: 'dynamodb:GetItem', resource: 'arn:aws:sns:us-east-1:123456789012:a' }, 'no.resource.types'],
+    [
+      'a resource of another kind',
+      { who, action: 'dynamodb:GetItem', resource: 'arn:aws:sns:us-east-1:123456789012:a' },
+      'no.resource.types',
+    ],
     [
       'an encryption context where there is none',
-      { who, action: 'sns:Publish', resource: 'arn:aws:sns:us-east-1:123456789012:a', context: { 'kms:EncryptionContext:validator': 'a' } },
+      {
+        who,
+        action: 'sns:Publish',
+        resource: 'arn:aws:sns:us-east-1:123456789012:a',
+        context: { 'kms:EncryptionContext:validator': 'a' },
+      },
       'takes no encryption context',
     ],
-    ['a role that is not there', { who: { role: 'NoRole' }, action: 'dynamodb:GetItem', resource: table }, 'there is no role NoRole'],
+    [
+      'a role that is not there',
+      { who: { role: 'NoRole' }, action: 'dynamodb:GetItem', resource: table },
+      'there is no role NoRole',
+    ],
     [
       'a policy that is not there',
       { who: { policy: 'NoPolicy', name: 'a' }, action: 'dynamodb:GetItem', resource: table },

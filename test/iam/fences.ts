@@ -1,4 +1,3 @@
-import { Command } from '../../aws/ssm-command.ts';
 import { FenceTests } from '../../aws/fence-tests.ts';
 import { toItem, keyOf } from '../../aws/items.ts';
 import { LeaseStore } from '../../aws/lease.ts';
@@ -6,6 +5,7 @@ import { SecretParameter } from '../../aws/parameter.ts';
 import { Power } from '../../aws/power.ts';
 import { PowerSightings } from '../../aws/power-sightings.ts';
 import { Records } from '../../aws/records.ts';
+import { Command } from '../../aws/ssm-command.ts';
 import { hashOf } from '../../core/canonical.ts';
 import { fenceTest } from '../../functions/drills/fence-test.ts';
 import { WebhookSwitch, webhookPowerSecret } from '../../power/webhook.ts';
@@ -19,7 +19,10 @@ import { PowerHook, secretOne } from '../support/power-hook.ts';
 import { inspectOutputOf, noRemotePower } from '../support/remote-power.ts';
 import { directWire, nobody } from './people.ts';
 
-/** A test of every fence, and the power of a machine that is not EC2's, against the simulated services and a receiver of questions. */
+/**
+ * A test of every fence, and the power of a machine that is not EC2's, against the simulated
+ * services and a receiver of questions.
+ */
 
 const never = new AbortController().signal;
 
@@ -34,31 +37,66 @@ export const callsOfFences = async (onCall: OnCall): Promise<void> => {
   const config = { ...world.config, nodes: [{ ...first, power: hook.power() }, ...more] };
   world.table.items.set(
     keyOf.config(config.id),
-    toItem({ config: JSON.parse(JSON.stringify(config)) as object, hash: hashOf(config), pk: keyOf.config(config.id) }),
+    toItem({
+      config: JSON.parse(JSON.stringify(config)) as object,
+      hash: hashOf(config),
+      pk: keyOf.config(config.id),
+    }),
   );
   let comment = '';
   const services: Services = {
     ...world.services,
     ssm: (action, input) => {
-      if (action === 'GetParameter') return { Parameter: { Value: JSON.stringify({ secrets: [secretOne] }) } };
+      if (action === 'GetParameter') {
+        return { Parameter: { Value: JSON.stringify({ secrets: [secretOne] }) } };
+      }
       if (action === 'ListCommands') return { Commands: [] };
       if (action === 'SendCommand') comment = String(input['Comment']);
       if (action === 'SendCommand') return { Command: { CommandId: comment } };
       const StandardOutputContent = JSON.stringify(
-        inspectOutputOf({ validator: config.id, nonce: String(input['CommandId']).replace('baton ', '') }),
+        inspectOutputOf({
+          validator: config.id,
+          nonce: String(input['CommandId']).replace('baton ', ''),
+        }),
       );
-      return { Status: 'Success', StatusDetails: 'Success', CommandId: input['CommandId'], InstanceId: input['InstanceId'], StandardOutputContent };
+      return {
+        Status: 'Success',
+        StatusDetails: 'Success',
+        CommandId: input['CommandId'],
+        InstanceId: input['InstanceId'],
+        StandardOutputContent,
+      };
     },
     ec2: (action, input) => {
-      if (action === 'StopInstances') throw Object.assign(new Error('dry'), { name: 'DryRunOperation' });
+      if (action === 'StopInstances') {
+        throw Object.assign(new Error('dry'), { name: 'DryRunOperation' });
+      }
       if (action === 'DescribeInstanceAttribute') return { DisableApiStop: { Value: false } };
-      if (action === 'DescribeSpotInstanceRequests') return { SpotInstanceRequests: [{ SpotInstanceRequestId: 'sir-1', Type: 'persistent' }] };
+      if (action === 'DescribeSpotInstanceRequests') {
+        return { SpotInstanceRequests: [{ SpotInstanceRequestId: 'sir-1', Type: 'persistent' }] };
+      }
       const spot = { InstanceLifecycle: 'spot', SpotInstanceRequestId: 'sir-1' };
-      return { Reservations: [{ Instances: [{ InstanceId: (input['InstanceIds'] as string[])[0], State: { Name: 'running' }, ...spot }] }] };
+      return {
+        Reservations: [
+          {
+            Instances: [
+              {
+                InstanceId: (input['InstanceIds'] as string[])[0],
+                State: { Name: 'running' },
+                ...spot,
+              },
+            ],
+          },
+        ],
+      };
     },
   };
   const partsOf = (name: 'FenceTest' | 'Fence') => {
-    const caller = { ...nobody, actor: name, arn: `arn:aws:sts::123456789012:assumed-role/baton-${name}/lambda` };
+    const caller = {
+      ...nobody,
+      actor: name,
+      arn: `arn:aws:sts::123456789012:assumed-role/baton-${name}/lambda`,
+    };
     const clients = clientsFor(directWire, observed(services, onCall), caller);
     const table = { client: clients.dynamo, table: tableName };
     const secret = new SecretParameter({
@@ -74,7 +112,11 @@ export const callsOfFences = async (onCall: OnCall): Promise<void> => {
       measure: unmeasured,
       records: new Records(table),
       lease: new LeaseStore(table),
-      inspectCommand: new Command({ client: clients.ssm, document: 'baton-inspect', deliverySeconds: 30 }),
+      inspectCommand: new Command({
+        client: clients.ssm,
+        document: 'baton-inspect',
+        deliverySeconds: 30,
+      }),
       power: new Power({ client: clients.ec2 }),
       remotePower: {
         ...noRemotePower(),
@@ -95,7 +137,9 @@ export const callsOfFences = async (onCall: OnCall): Promise<void> => {
     const lease = await partsOf('Fence').lease.read(config.id);
     if (!lease) throw new Error('no lease');
     const ask = { validator: config.id, node: first.id, term: lease.term, power: hook.power() };
-    if (!(await partsOf('Fence').remotePower.webhook.off(ask, never))) throw new Error('the power was not cut');
+    if (!(await partsOf('Fence').remotePower.webhook.off(ask, never))) {
+      throw new Error('the power was not cut');
+    }
   } finally {
     await hook.close();
   }

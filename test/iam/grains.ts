@@ -1,12 +1,18 @@
 import type { Asked } from './record.ts';
 import { manyOf, type Stack, type Statement } from './stack.ts';
 
-/** Every single thing that a policy allows: an action of a statement, and each kind of item and each attribute that its conditions name. */
+/**
+ * Every single thing that a policy allows: an action of a statement, and each kind of item and each
+ * attribute that its conditions name.
+ */
 
 const keysOf = (condition: Statement['Condition'], key: string): readonly string[] =>
-  Object.entries(condition ?? {}).flatMap(([operator, of]) => (operator === 'Null' ? [] : manyOf(of[key])));
+  Object.entries(condition ?? {}).flatMap(([operator, of]) =>
+    operator === 'Null' ? [] : manyOf(of[key]),
+  );
 
-const grain = (holder: string, statement: Statement, ...rest: readonly string[]): string => [holder, statement.Sid ?? '', ...rest].join(' ');
+const grain = (holder: string, statement: Statement, ...rest: readonly string[]): string =>
+  [holder, statement.Sid ?? '', ...rest].join(' ');
 
 export const grainsOf = (stack: Stack): readonly string[] =>
   Object.values(stack.identity)
@@ -17,8 +23,12 @@ export const grainsOf = (stack: Stack): readonly string[] =>
         .flatMap((statement) =>
           manyOf(statement.Action).flatMap((action) => [
             grain(holder, statement, action),
-            ...keysOf(statement.Condition, 'dynamodb:LeadingKeys').map((key) => grain(holder, statement, action, key)),
-            ...keysOf(statement.Condition, 'dynamodb:Attributes').map((name) => grain(holder, statement, action, `.${name}`)),
+            ...keysOf(statement.Condition, 'dynamodb:LeadingKeys').map((key) =>
+              grain(holder, statement, action, key),
+            ),
+            ...keysOf(statement.Condition, 'dynamodb:Attributes').map((name) =>
+              grain(holder, statement, action, `.${name}`),
+            ),
           ]),
         ),
     )
@@ -43,7 +53,9 @@ export const unusedOf = (stack: Stack, asked: readonly Asked[]): readonly string
     return !used.some(({ begin, keys, attributes }) => {
       if (begin !== `${holder} ${sid} ${action}`) return false;
       if (detail === undefined) return true;
-      return detail.startsWith('.') ? attributes.includes(detail.slice(1)) : keys.some((key) => matches(detail, key));
+      return detail.startsWith('.')
+        ? attributes.includes(detail.slice(1))
+        : keys.some((key) => matches(detail, key));
     });
   });
 };

@@ -7,26 +7,27 @@ import { join } from 'node:path';
 import { stringify } from 'yaml';
 import type { LambdaClient } from '@aws-sdk/client-lambda';
 import { AlertTests } from '../../aws/alert-test.ts';
+import { Approvals } from '../../aws/approvals.ts';
+import { HttpAnswers } from '../../aws/approvals-endpoint.ts';
+import { ArbiterStore } from '../../aws/arbiter.ts';
 import { FenceTester } from '../../aws/fence-tester.ts';
 import { FenceTests } from '../../aws/fence-tests.ts';
-import { HttpAnswers } from '../../aws/approvals-endpoint.ts';
-import { Approvals } from '../../aws/approvals.ts';
+import { StartsSeen } from '../../aws/hourly-limit.ts';
 import { keyOf, toItem } from '../../aws/items.ts';
 import { Keys } from '../../aws/keys.ts';
-import { ArbiterStore } from '../../aws/arbiter.ts';
 import { LeaseStore } from '../../aws/lease.ts';
 import { MemberStore } from '../../aws/members.ts';
 import { Notify } from '../../aws/notify.ts';
-import { StartsSeen } from '../../aws/hourly-limit.ts';
 import { Records } from '../../aws/records.ts';
 import { TableCheck } from '../../aws/table.ts';
 import { Workflow } from '../../aws/workflow.ts';
+import { unobservable } from '../../chains/probe.ts';
 import { adoptTable } from '../../cli/commands/adopt-table.ts';
 import { alertTest } from '../../cli/commands/alert-test.ts';
+import { apply } from '../../cli/commands/apply.ts';
 import { answer } from '../../cli/commands/approve.ts';
 import { breaker } from '../../cli/commands/breaker.ts';
 import { bundle } from '../../cli/commands/bundle.ts';
-import { apply } from '../../cli/commands/apply.ts';
 import { doctor } from '../../cli/commands/doctor.ts';
 import { explain } from '../../cli/commands/explain.ts';
 import { explainPolicy } from '../../cli/commands/explain-policy.ts';
@@ -34,17 +35,16 @@ import { failover } from '../../cli/commands/failover.ts';
 import { fenceTest } from '../../cli/commands/fence-test.ts';
 import { history } from '../../cli/commands/history.ts';
 import { pause, resume } from '../../cli/commands/pause.ts';
+import { cancel } from '../../cli/commands/planned.ts';
 import { readmit } from '../../cli/commands/readmit.ts';
 import { recover } from '../../cli/commands/recover.ts';
 import { report } from '../../cli/commands/report.ts';
 import { seal } from '../../cli/commands/seal.ts';
-import { cancel } from '../../cli/commands/planned.ts';
 import { status } from '../../cli/commands/status.ts';
-import { lookBySdk, type LookClients } from '../../cli/doctor/stack-reader-aws.ts';
 import type { Context } from '../../cli/context.ts';
-import { unobservable } from '../../chains/probe.ts';
-import { systemClock } from '../../runtime/clock.ts';
+import { lookBySdk, type LookClients } from '../../cli/doctor/stack-reader-aws.ts';
 import { ServiceError } from '../../local/aws/server.ts';
+import { systemClock } from '../../runtime/clock.ts';
 import { clientsFor, observed, type OnCall, type Services } from '../sim/clients.ts';
 import { validator } from '../sim/enrolment.ts';
 import { keyId, tableName } from '../sim/guard-run.ts';
@@ -54,7 +54,10 @@ import { named, whole, type Wire } from '../sim/wire.ts';
 import { World } from '../sim/world.ts';
 import { alex, recordOf, robin, yaml } from '../support/core.ts';
 
-/** People at the command line, against the simulated services, each under the role that they should have. */
+/**
+ * People at the command line, against the simulated services, each under the role that they should
+ * have.
+ */
 
 const custodian = 'arn:aws:sts::123456789012:assumed-role/custodian/dana';
 
@@ -72,7 +75,13 @@ export const directWire = {
 const blob = Buffer.from('blob');
 
 /** A restored one: everybody looks whether it was adopted. */
-const described = { Table: { TableName: tableName, TableId: 'table-1', RestoreSummary: { RestoreDateTime: new Date(1) } } };
+const described = {
+  Table: {
+    TableName: tableName,
+    TableId: 'table-1',
+    RestoreSummary: { RestoreDateTime: new Date(1) },
+  },
+};
 
 /** What the simulator does not serve because no run of it needs it. */
 const more: Readonly<Record<string, unknown>> = {
@@ -80,7 +89,15 @@ const more: Readonly<Record<string, unknown>> = {
   ReEncrypt: { CiphertextBlob: blob },
   CreateGrant: { GrantToken: 'grant' },
   GetExecutionHistory: {
-    events: [{ id: 1, type: 'ExecutionStarted', executionStartedEventDetails: { input: JSON.stringify({ validator, approvalId: 'a'.repeat(32) }) } }],
+    events: [
+      {
+        id: 1,
+        type: 'ExecutionStarted',
+        executionStartedEventDetails: {
+          input: JSON.stringify({ validator, approvalId: 'a'.repeat(32) }),
+        },
+      },
+    ],
   },
   ListExecutions: { executions: [{ name: 'hub-1.t1.by-hand-1', status: 'SUCCEEDED' }] },
   DescribeExecution: { status: 'SUCCEEDED' },
@@ -93,17 +110,29 @@ const empty = (): unknown => ({});
 
 export const servicesOf = (world: World): Services => ({
   ...world.services,
-  dynamo: (action, input, caller, staleMs) => (action === 'DescribeTable' ? described : world.services.dynamo(action, input, caller, staleMs)),
+  dynamo: (action, input, caller, staleMs) =>
+    action === 'DescribeTable' ? described : world.services.dynamo(action, input, caller, staleMs),
   kms: (action) => more[action],
-  sns: (action, input, caller, staleMs) => more[action] ?? world.services.sns(action, input, caller, staleMs),
-  ssm: (action, input, caller, staleMs) => more[action] ?? world.services.ssm(action, input, caller, staleMs),
-  sfn: (action, input, caller, staleMs) => more[action] ?? world.services.sfn(action, input, caller, staleMs),
+  sns: (action, input, caller, staleMs) =>
+    more[action] ?? world.services.sns(action, input, caller, staleMs),
+  ssm: (action, input, caller, staleMs) =>
+    more[action] ?? world.services.ssm(action, input, caller, staleMs),
+  sfn: (action, input, caller, staleMs) =>
+    more[action] ?? world.services.sfn(action, input, caller, staleMs),
 });
 
-export const nobody = { proc: undefined as never, actor: 'cli', arn: 'nobody', timeoutMs: 1, line: () => whole };
+export const nobody = {
+  proc: undefined as never,
+  actor: 'cli',
+  arn: 'nobody',
+  timeoutMs: 1,
+  line: () => whole,
+};
 
 /** The approvals endpoint: says that it counted the answer. */
-const endpoint = async (onRequest: (method: string, path: string) => void): Promise<{ url: string; close: () => void }> => {
+const endpoint = async (
+  onRequest: (method: string, path: string) => void,
+): Promise<{ url: string; close: () => void }> => {
   const counted = { state: 'approved', counted: 1, quorum: 1, execution: 'one', validator };
   const server = createServer((request, response) => {
     onRequest(request.method ?? '', request.url ?? '');
@@ -111,16 +140,28 @@ const endpoint = async (onRequest: (method: string, path: string) => void): Prom
   });
   server.listen(0, '127.0.0.1');
   await once(server, 'listening');
-  return { url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`, close: () => server.close() };
+  return {
+    url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
+    close: () => server.close(),
+  };
 };
 
 const contextOf = (world: World, onCall: OnCall, arn: string): Context => {
   const { scheduler } = world;
   const { clock } = world.people.contextOf(arn);
   const caller = { ...nobody, arn };
-  const served = { ...servicesOf(world), cloudwatch: empty, scheduler: empty, sts: empty, lambda: empty };
-  const clients = clientsFor(directWire, observed(served, onCall), caller) as unknown as LookClients &
-    ReturnType<typeof clientsFor> & { lambda: LambdaClient };
+  const served = {
+    ...servicesOf(world),
+    cloudwatch: empty,
+    scheduler: empty,
+    sts: empty,
+    lambda: empty,
+  };
+  const clients = clientsFor(
+    directWire,
+    observed(served, onCall),
+    caller,
+  ) as unknown as LookClients & ReturnType<typeof clientsFor> & { lambda: LambdaClient };
   const table = { client: clients.dynamo, table: tableName };
   return {
     look: lookBySdk({ clients, stack: 'baton', keyId, topic, clock: systemClock }),
@@ -136,7 +177,10 @@ const contextOf = (world: World, onCall: OnCall, arn: string): Context => {
     fenceTester: new FenceTester({ client: clients.lambda, name: 'baton-fence-test' }),
     tableCheck: new TableCheck(table),
     notify: () => new Notify({ client: clients.sns, topic }),
-    chains: { headOf: async () => 100, look: async () => unobservable('Nobody looks.', null) } as unknown as Context['chains'],
+    chains: {
+      headOf: async () => 100,
+      look: async () => unobservable('Nobody looks.', null),
+    } as unknown as Context['chains'],
     keys: new Keys({ client: clients.kms, keyId }),
     kmsKeys: {} as Context['kmsKeys'],
     workflow: new Workflow({ client: clients.sfn, stateMachine }),
@@ -183,7 +227,10 @@ const seals = async (world: World, onCall: OnCall): Promise<void> => {
     );
     // First the table, then what was enrolled after the copy, and then that too.
     await adoptTable(context, validators, { yes: true });
-    await apply(context, validators, { yes: true, attest: 'I removed every other copy of this key.' });
+    await apply(context, validators, {
+      yes: true,
+      attest: 'I removed every other copy of this key.',
+    });
     await adoptTable(context, validators, { yes: true });
     await status(context, undefined);
     await doctor(context, undefined, { vault: true });
@@ -197,14 +244,24 @@ const seals = async (world: World, onCall: OnCall): Promise<void> => {
 const recovers = async (context: Context, world: World): Promise<void> => {
   const to = String(world.config.nodes[1]?.name);
   try {
-    await recover(context, validator, { to, reason: 'Lost.', file: 'validators.yaml', power: false, yes: true, wait: false });
+    await recover(context, validator, {
+      to,
+      reason: 'Lost.',
+      file: 'validators.yaml',
+      power: false,
+      yes: true,
+      wait: false,
+    });
   } catch (error) {
     if ((error as { readonly code?: unknown }).code !== 'CandidateNotReady') throw error;
   }
 };
 
 /** One of each command, with something that waits for an answer. */
-export const callsOfPeople = async (onCall: OnCall, onRequest: (method: string, path: string) => void): Promise<void> => {
+export const callsOfPeople = async (
+  onCall: OnCall,
+  onRequest: (method: string, path: string) => void,
+): Promise<void> => {
   const world = new World({ seed: 1, scenario: scenarioNamed('switchover') });
   await seals(new World({ seed: 2, scenario: scenarioNamed('switchover') }), onCall);
   const record = recordOf({ validator, expiresAtMs: 1e12 });
@@ -227,11 +284,20 @@ export const callsOfPeople = async (onCall: OnCall, onRequest: (method: string, 
   await status(requester, undefined);
   await pause(requester, validator, { reason: 'Upgrade.', for: '2h' });
   await resume(requester, validator);
-  // As requester and as custodian: it knows whose hands these are by the name that the stack gives the role.
-  const dana: Context = { ...contextOf(world, onCall, custodian), whoAmI: async () => 'arn:aws:sts::123456789012:assumed-role/baton-custodian/dana' };
+  // As requester and as custodian: it knows whose hands these are by the name that the stack gives
+  // the role.
+  const dana: Context = {
+    ...contextOf(world, onCall, custodian),
+    whoAmI: async () => 'arn:aws:sts::123456789012:assumed-role/baton-custodian/dana',
+  };
   for (const context of [dana, requester]) await recovers(context, world);
   await failover(requester, validator, { kind: 'switchover', reason: 'Upgrade.', wait: false });
-  await failover(requester, validator, { kind: 'switchover', reason: 'Upgrade.', wait: false, at: '02:00' });
+  await failover(requester, validator, {
+    kind: 'switchover',
+    reason: 'Upgrade.',
+    wait: false,
+    at: '02:00',
+  });
   await cancel(requester, (await requester.records.readPlanned(validator))?.execution ?? '');
   await explain(requester, 'hub-1.t1.by-hand-1');
   await alertTest(requester, {});
@@ -242,7 +308,9 @@ export const callsOfPeople = async (onCall: OnCall, onRequest: (method: string, 
   const approver: Context = { ...contextOf(world, onCall, alex), answers };
   await answer(approver, validator, { answer: 'approve', purpose: 'approval' });
   close();
-  for (const context of [approver, contextOf(world, onCall, custodian)]) await status(context, undefined);
+  for (const context of [approver, contextOf(world, onCall, custodian)]) {
+    await status(context, undefined);
+  }
   for (const context of [approver, requester]) {
     await doctor(context, validator, { vault: false });
     await history(context, validator, { last: '1' });
@@ -251,6 +319,9 @@ export const callsOfPeople = async (onCall: OnCall, onRequest: (method: string, 
     await explainPolicy(context, validator);
   }
   await explain(approver, 'hub-1.t1.by-hand-1');
-  const sent = await new AlertTests({ client: clientsFor(directWire, world.services, nobody).dynamo, table: tableName }).read();
+  const sent = await new AlertTests({
+    client: clientsFor(directWire, world.services, nobody).dynamo,
+    table: tableName,
+  }).read();
   for (const context of [approver, requester]) await alertTest(context, { ack: sent?.code ?? '' });
 };

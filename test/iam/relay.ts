@@ -16,7 +16,10 @@ import { Receivers } from '../support/relay.ts';
 import { snsOf } from '../support/sns.ts';
 import { directWire, nobody } from './people.ts';
 
-/** An alert test of the schedule, passed on by the relay, against the simulated services and the stand-ins of the receivers. */
+/**
+ * An alert test of the schedule, passed on by the relay, against the simulated services and the
+ * stand-ins of the receivers.
+ */
 
 const parameter = '/baton/relay';
 const never = new AbortController().signal;
@@ -29,18 +32,29 @@ export const callsOfRelay = async (onCall: OnCall): Promise<void> => {
   const services: Services = {
     ...world.services,
     ssm: (action, input) => {
-      if (action === 'GetParameter' && input['Name'] === parameter)
+      if (action === 'GetParameter' && input['Name'] === parameter) {
         return { Parameter: { Name: parameter, Value: JSON.stringify(receivers.settings()) } };
+      }
       throw new Error(`the relay needs no ${action}`);
     },
     sns: () => ({}),
   };
   const partsOf = (name: 'AlertTest' | 'Relay') => {
-    const caller = { ...nobody, actor: name, arn: `arn:aws:sts::123456789012:assumed-role/baton-${name}/lambda` };
+    const caller = {
+      ...nobody,
+      actor: name,
+      arn: `arn:aws:sts::123456789012:assumed-role/baton-${name}/lambda`,
+    };
     const clients = clientsFor(directWire, observed(services, onCall), caller);
     const table = { client: clients.dynamo, table: tableName };
     const schema = relaySettings('loopback');
-    const settings = new SecretParameter({ client: clients.ssm, name: parameter, schema, clock: systemClock, fix: 'Put it.' });
+    const settings = new SecretParameter({
+      client: clients.ssm,
+      name: parameter,
+      schema,
+      clock: systemClock,
+      fix: 'Put it.',
+    });
     return {
       clock: systemClock,
       randomHex,
@@ -48,16 +62,31 @@ export const callsOfRelay = async (onCall: OnCall): Promise<void> => {
       alertTests: new AlertTests(table),
       relayLog: new RelayLog(table),
       notify: new Notify({ client: clients.sns, topic }),
-      relay: { stack: 'baton', hosts: receivers.hosts(), reach: 'loopback' as const, settings: (signal: AbortSignal) => settings.read(signal) },
+      relay: {
+        stack: 'baton',
+        hosts: receivers.hosts(),
+        reach: 'loopback' as const,
+        settings: (signal: AbortSignal) => settings.read(signal),
+      },
     };
   };
   try {
     await alertTest({}, partsOf('AlertTest'), never, () => 10_000);
-    const stored = new AlertTests({ client: clientsFor(directWire, world.services, nobody).dynamo, table: tableName });
+    const stored = new AlertTests({
+      client: clientsFor(directWire, world.services, nobody).dynamo,
+      table: tableName,
+    });
     const Sns = snsOf({}, { kind: 'test', test: (await stored.read())?.id ?? '' });
-    await relay({ Records: [{ EventSource: 'aws:sns', Sns }] } as never, partsOf('Relay'), never, () => 20_000);
+    await relay(
+      { Records: [{ EventSource: 'aws:sns', Sns }] } as never,
+      partsOf('Relay'),
+      never,
+      () => 20_000,
+    );
     const told = Object.values((await stored.read())?.relays ?? {});
-    if (told.length !== 4 || !told.every(({ taken }) => taken)) throw new Error('the relay passed nothing on');
+    if (told.length !== 4 || !told.every(({ taken }) => taken)) {
+      throw new Error('the relay passed nothing on');
+    }
   } finally {
     await receivers.close();
   }

@@ -1,5 +1,10 @@
 import { join } from 'node:path';
-import { loadTemplate, resolveTemplate, type Resolved, type DeployTarget } from '../../local/template/index.ts';
+import {
+  loadTemplate,
+  resolveTemplate,
+  type Resolved,
+  type DeployTarget,
+} from '../../local/template/index.ts';
 
 /** The policies of the template as they would be deployed, and who carries which. */
 
@@ -14,7 +19,9 @@ export interface Statement {
   readonly Action?: string | readonly string[];
   readonly NotAction?: string | readonly string[];
   readonly Resource: string | readonly string[];
-  readonly Condition?: Readonly<Record<string, Readonly<Record<string, string | readonly string[]>>>>;
+  readonly Condition?: Readonly<
+    Record<string, Readonly<Record<string, string | readonly string[]>>>
+  >;
 }
 
 export interface Policy {
@@ -27,7 +34,9 @@ export interface Stack {
   readonly resolved: Resolved;
   /** What a role or a managed policy may do, by logical id. */
   readonly identity: Readonly<Record<string, readonly Policy[]>>;
-  /** Policies of keys, topics, queues, and who may assume a role, by the ARN of what they stand on. */
+  /**
+   * Policies of keys, topics, queues, and who may assume a role, by the ARN of what they stand on.
+   */
   readonly resource: Readonly<Record<string, Policy>>;
   /** What its physical role name gives for a function, a schedule or the workflow. */
   readonly roleArn: Readonly<Record<string, string>>;
@@ -36,7 +45,10 @@ export interface Stack {
 export const manyOf = <T>(value: T | readonly T[] | undefined): readonly T[] =>
   value === undefined ? [] : Array.isArray(value) ? (value as readonly T[]) : [value as T];
 
-const policyOf = (holder: string, document: unknown): Policy => ({ holder, statements: (document as { Statement: Statement[] }).Statement });
+const policyOf = (holder: string, document: unknown): Policy => ({
+  holder,
+  statements: (document as { Statement: Statement[] }).Statement,
+});
 
 interface Inline {
   readonly PolicyDocument: unknown;
@@ -67,27 +79,54 @@ export const stackOf = (
   parameters: Readonly<Record<string, string>> = {},
   of: { region?: string; stack?: string; change?: (policy: Policy) => Policy } = {},
 ): Stack => {
-  const resolved = deployed({ region: of.region ?? region, account, stack: of.stack ?? 'baton', parameters });
+  const resolved = deployed({
+    region: of.region ?? region,
+    account,
+    stack: of.stack ?? 'baton',
+    parameters,
+  });
   const change = of.change ?? ((policy: Policy) => policy);
   const identity: Record<string, Policy[]> = {};
   const resource: Record<string, Policy> = {};
   const roleArn: Record<string, string> = {};
   for (const [id, { Type, Properties: has }] of Object.entries(resolved.resources)) {
-    if (Type === 'AWS::IAM::ManagedPolicy') identity[id] = [change(policyOf(id, has['PolicyDocument']))];
+    if (Type === 'AWS::IAM::ManagedPolicy') {
+      identity[id] = [change(policyOf(id, has['PolicyDocument']))];
+    }
     if (Type === 'AWS::IAM::Role') {
       roleArn[id] = resolved.attribute(id, 'Arn');
-      resource[resolved.attribute(id, 'Arn')] = change(policyOf(id, has['AssumeRolePolicyDocument']));
-      identity[id] = manyOf(has['Policies'] as Inline[] | undefined).map((one) => change(policyOf(id, one.PolicyDocument)));
+      resource[resolved.attribute(id, 'Arn')] = change(
+        policyOf(id, has['AssumeRolePolicyDocument']),
+      );
+      identity[id] = manyOf(has['Policies'] as Inline[] | undefined).map((one) =>
+        change(policyOf(id, one.PolicyDocument)),
+      );
     }
-    if (Type === 'AWS::KMS::Key') resource[resolved.attribute(id, 'Arn')] = change(policyOf(id, has['KeyPolicy']));
-    if (Type === 'AWS::SNS::TopicPolicy') resource[(has['Topics'] as string[])[0] as string] = change(policyOf(id, has['PolicyDocument']));
-    if (Type === 'AWS::SQS::QueuePolicy') resource[resolved.attribute('DeadLetterQueue', 'Arn')] = change(policyOf(id, has['PolicyDocument']));
+    if (Type === 'AWS::KMS::Key') {
+      resource[resolved.attribute(id, 'Arn')] = change(policyOf(id, has['KeyPolicy']));
+    }
+    if (Type === 'AWS::SNS::TopicPolicy') {
+      resource[(has['Topics'] as string[])[0] as string] = change(
+        policyOf(id, has['PolicyDocument']),
+      );
+    }
+    if (Type === 'AWS::SQS::QueuePolicy') {
+      resource[resolved.attribute('DeadLetterQueue', 'Arn')] = change(
+        policyOf(id, has['PolicyDocument']),
+      );
+    }
   }
   for (const [id, { Type, Properties: has }] of Object.entries(resolved.resources)) {
     if (Type !== 'AWS::IAM::Role') continue;
     const attached = manyOf(has['ManagedPolicyArns'] as string[] | undefined);
-    const ids = Object.keys(resolved.resources).filter((one) => resolved.resources[one]?.Type === 'AWS::IAM::ManagedPolicy');
-    identity[id]?.push(...ids.filter((one) => attached.includes(resolved.ref(one))).flatMap((one) => identity[one] ?? []));
+    const ids = Object.keys(resolved.resources).filter(
+      (one) => resolved.resources[one]?.Type === 'AWS::IAM::ManagedPolicy',
+    );
+    identity[id]?.push(
+      ...ids
+        .filter((one) => attached.includes(resolved.ref(one)))
+        .flatMap((one) => identity[one] ?? []),
+    );
   }
   return { resolved, identity, resource, roleArn };
 };

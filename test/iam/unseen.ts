@@ -1,18 +1,25 @@
-/** What a policy allows and no recorded call needs, by the beginning of its name in grains.ts, with the reason. */
+/**
+ * What a policy allows and no recorded call needs, by the beginning of its name in grains.ts, with
+ * the reason.
+ */
 
 const byHand = 'read by hand, as the runbooks say';
 const cloudFormation = 'made by CloudFormation while it deploys, which nothing here can watch';
 
-const freezes = 'in the simulator the survey freezes the fleet; functions/failover/breaker.test.ts shows the watch';
+const freezes =
+  'in the simulator the survey freezes the fleet; functions/failover/breaker.test.ts shows the watch';
 
-const asking = 'no run of the simulator has policy ask; guard/peer-promises.test.ts shows what such a guard writes';
+const asking =
+  'no run of the simulator has policy ask; guard/peer-promises.test.ts shows what such a guard writes';
 const askingFields = ['Report', 'Report2', 'Report3', 'Report4'].flatMap((sid) =>
   ['asks', 'promised'].map((field) => [`NodePolicy ${sid} dynamodb:PutItem .${field}`, asking]),
 );
 
 const shards = 'the simulator has one watcher; functions/watch/shards.test.ts shows several';
-const gate = 'no validator of the simulator has custody gate; test/iam/gate.test.ts asks each of these with its real input';
-const attesting = 'an approval is pressed here; functions/people/slack-form.test.ts sends an attestation, and Answer makes the same calls for one';
+const gate =
+  'no validator of the simulator has custody gate; test/iam/gate.test.ts asks each of these with its real input';
+const attesting =
+  'an approval is pressed here; functions/people/slack-form.test.ts sends an attestation, and Answer makes the same calls for one';
 
 export const unseen: Readonly<Record<string, string>> = {
   'DeployerPolicy ': cloudFormation,
@@ -25,15 +32,18 @@ export const unseen: Readonly<Record<string, string>> = {
   'RequesterPolicy ReadItems dynamodb:GetItem member#*': gate,
   'RequesterPolicy ReadItems dynamodb:GetItem arbiter#*': gate,
   'FailoverRole DeliverLog ': 'Step Functions checks and uses these when a state machine has a log',
-  'AssessRole ReadItems dynamodb:GetItem planned#*': 'read for a planned move; the simulator asks for none, functions/failover/assess-planned.test.ts does',
+  'AssessRole ReadItems dynamodb:GetItem planned#*':
+    'read for a planned move; the simulator asks for none, functions/failover/assess-planned.test.ts does',
   'SlackRole ReadItems dynamodb:GetItem config#*': attesting,
   'SlackRole ReadItems dynamodb:GetItem looks#*': attesting,
   'SlackRole CountAnswer dynamodb:PutItem looks#*': attesting,
-  'ReinstateRole ReadItems dynamodb:GetItem approval#*': 'read where two people lower a floor; functions/failover/lower-floor.test.ts does',
+  'ReinstateRole ReadItems dynamodb:GetItem approval#*':
+    'read where two people lower a floor; functions/failover/lower-floor.test.ts does',
   'WatchRole ReadItems dynamodb:BatchGetItem node#*':
     'read while the whole chain stands still; the chain of the simulator goes on, functions/watch/standstill.test.ts shows it',
   'WatchRole Freeze ': freezes,
-  'StartOnAlarmRole TellPeople ': 'the simulator has one validator, of which no limit holds anything back; functions/watch/hourly-limit.test.ts shows it',
+  'StartOnAlarmRole TellPeople ':
+    'the simulator has one validator, of which no limit holds anything back; functions/watch/hourly-limit.test.ts shows it',
   'WatchRole ReadItems dynamodb:BatchGetItem watcher#': shards,
   'WatchRole HandOver dynamodb:UpdateItem watcher#': shards,
   'RequesterPolicy ReadItems dynamodb:GetItem watcher#*': byHand,

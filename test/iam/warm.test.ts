@@ -2,7 +2,10 @@ import { expect, test } from 'vitest';
 import { ask, type Question } from './ask.ts';
 import { item, role, slackParameter, stacks, table } from './denied/names.ts';
 
-/** What each function reads for a warm-up (functions/frame/warm.test.ts) is allowed by what its verb needs. */
+/**
+ * What each function reads for a warm-up (functions/frame/warm.test.ts) is allowed by what its verb
+ * needs.
+ */
 
 const read = (name: string, key: string): Question => ({
   who: role(name),

@@ -1,8 +1,18 @@
 import { isWildcardOnlyAction } from '@cloud-copilot/iam-simulate';
 import { describe, expect, test } from 'vitest';
-import { manyOf, stackOf, vantageParameters, type Policy, type Stack, type Statement } from './stack.ts';
+import {
+  manyOf,
+  stackOf,
+  vantageParameters,
+  type Policy,
+  type Stack,
+  type Statement,
+} from './stack.ts';
 
-/** Every star in a policy stands in this list with its reason, and some faults that no single call would show. */
+/**
+ * Every star in a policy stands in this list with its reason, and some faults that no single call
+ * would show.
+ */
 
 const noResources = 'the service knows no resources for it';
 const thisKey = 'in a key policy this is the key itself';
@@ -17,7 +27,8 @@ const wholeResource: Readonly<Record<string, string>> = {
   'FenceTestRole SeePower': noResources,
   'FenceRole SeePower': noResources,
   'RejoinRole SeePower': noResources,
-  'AnswerRole WakeExecution': 'Step Functions knows no resources for it; the token, which only the record holds, names the execution',
+  'AnswerRole WakeExecution':
+    'Step Functions knows no resources for it; the token, which only the record holds, names the execution',
   'FailoverRole DeliverLog': noResources,
   'DeployerServicesPolicy WithoutResources': noResources,
   'DeployerServicesPolicy CompositeAlarms': 'CloudWatch takes them for composite alarms on * only',
@@ -38,20 +49,28 @@ const wholeResource: Readonly<Record<string, string>> = {
 
 /** ARNs with a star in them, by what comes before the first one. */
 const partResource: Readonly<Record<string, string>> = {
-  'arn:aws:logs:us-east-1:123456789012:log-group:': 'the streams of one log group, or the log groups of this stack',
-  'arn:aws:states:us-east-1:123456789012:execution:baton-failover:': 'the executions of one state machine',
-  'arn:aws:ec2:us-east-1:123456789012:instance/': 'machines that carry the tag: the condition says so',
-  'arn:aws:ssm:us-east-1:123456789012:managed-instance/': 'machines that carry the tag: the condition says so',
+  'arn:aws:logs:us-east-1:123456789012:log-group:':
+    'the streams of one log group, or the log groups of this stack',
+  'arn:aws:states:us-east-1:123456789012:execution:baton-failover:':
+    'the executions of one state machine',
+  'arn:aws:ec2:us-east-1:123456789012:instance/':
+    'machines that carry the tag: the condition says so',
+  'arn:aws:ssm:us-east-1:123456789012:managed-instance/':
+    'machines that carry the tag: the condition says so',
   'arn:aws:execute-api:us-east-1:123456789012:': 'the whole of one API, denied',
-  'arn:aws:dynamodb:us-east-1:123456789012:table/baton-': 'the table and its backups, denied, or tables of this stack',
+  'arn:aws:dynamodb:us-east-1:123456789012:table/baton-':
+    'the table and its backups, denied, or tables of this stack',
   'arn:aws:iam::123456789012:role/baton-': 'roles of this stack, or of nodes, denied',
   'arn:aws:iam::123456789012:policy/baton-': 'policies of this stack',
-  'arn:aws:cloudformation:us-east-1:123456789012:stack/': 'one stack, whose id ends in letters of chance',
+  'arn:aws:cloudformation:us-east-1:123456789012:stack/':
+    'one stack, whose id ends in letters of chance',
   'arn:aws:cloudformation:us-east-1:aws:transform/': 'the two transforms of the template',
-  'arn:aws:s3:::aws-sam-cli-managed-default-': 'the bucket of sam deploy, whose name ends in letters of chance',
+  'arn:aws:s3:::aws-sam-cli-managed-default-':
+    'the bucket of sam deploy, whose name ends in letters of chance',
   'arn:aws:apigateway:us-east-1::/': 'an API has no id before it is made',
   'arn:aws:lambda:us-east-1:123456789012:function:baton-': 'functions of this stack',
-  'arn:aws:ssm:us-east-1:123456789012:parameter/baton/power/': 'the secrets of power, each named by its node',
+  'arn:aws:ssm:us-east-1:123456789012:parameter/baton/power/':
+    'the secrets of power, each named by its node',
   'arn:aws:ssm:us-east-1:123456789012:document/baton-': 'documents of this stack',
   'arn:aws:sns:us-east-1:123456789012:baton-': 'topics of this stack',
   'arn:aws:sqs:us-east-1:123456789012:baton-': 'queues of this stack',
@@ -62,7 +81,10 @@ const partResource: Readonly<Record<string, string>> = {
 };
 
 /** Their data lists alarms as resources; their API reference takes composite alarms on * only. */
-const compositeOnly: readonly string[] = ['cloudwatch:DescribeAlarms', 'cloudwatch:PutCompositeAlarm'];
+const compositeOnly: readonly string[] = [
+  'cloudwatch:DescribeAlarms',
+  'cloudwatch:PutCompositeAlarm',
+];
 
 const wholeAction: Readonly<Record<string, string>> = {
   'DeployerPolicy NeverPeopleOrNodes': 'denied but for reads',
@@ -72,8 +94,10 @@ const wholeAction: Readonly<Record<string, string>> = {
 const everybody: Readonly<Record<string, string>> = {
   'TopicPolicy OnlyEncrypted': 'denied to everybody over plain HTTP',
   'DeadLetterQueuePolicy OnlyEncrypted': 'denied to everybody over plain HTTP',
-  'TableKey ThroughServices': 'everybody of this account, through the service alone: the condition says so',
-  'TableKey TableGrants': 'everybody of this account, through DynamoDB alone: the condition says so',
+  'TableKey ThroughServices':
+    'everybody of this account, through the service alone: the condition says so',
+  'TableKey TableGrants':
+    'everybody of this account, through DynamoDB alone: the condition says so',
 };
 
 const home = stackOf({ SlackEnabled: 'true', DrillsEnabled: 'true' });
@@ -82,33 +106,65 @@ const stacks: readonly [string, Stack][] = [
   ['vantage', stackOf(vantageParameters(home.resolved))],
 ];
 
-const statementsOf = (policies: readonly Policy[]): readonly { name: string; holder: string; statement: Statement }[] =>
-  policies.flatMap(({ holder, statements }) => statements.map((statement) => ({ name: `${holder} ${statement.Sid ?? ''}`, holder, statement })));
+const statementsOf = (
+  policies: readonly Policy[],
+): readonly { name: string; holder: string; statement: Statement }[] =>
+  policies.flatMap(({ holder, statements }) =>
+    statements.map((statement) => ({
+      name: `${holder} ${statement.Sid ?? ''}`,
+      holder,
+      statement,
+    })),
+  );
 
-const rolePolicies = ({ identity }: Stack): readonly Policy[] => [...new Set(Object.values(identity).flat())];
-const isKey = (stack: Stack, holder: string): boolean => stack.resolved.resources[holder]?.Type === 'AWS::KMS::Key';
+const rolePolicies = ({ identity }: Stack): readonly Policy[] => [
+  ...new Set(Object.values(identity).flat()),
+];
+const isKey = (stack: Stack, holder: string): boolean =>
+  stack.resolved.resources[holder]?.Type === 'AWS::KMS::Key';
 
 describe.each(stacks)('%s', (_, stack) => {
   const own = statementsOf(rolePolicies(stack));
-  const resource = statementsOf(Object.values(stack.resource)).filter(({ holder }) => !holder.endsWith('Role'));
+  const resource = statementsOf(Object.values(stack.resource)).filter(
+    ({ holder }) => !holder.endsWith('Role'),
+  );
 
   test('every * as a resource has its reason', () => {
     const found = own.filter(({ statement }) => manyOf(statement.Resource).includes('*'));
-    const known = ({ name, statement }: (typeof found)[number]): boolean => name in wholeResource || `* ${statement.Sid ?? ''}` in wholeResource;
+    const known = ({ name, statement }: (typeof found)[number]): boolean =>
+      name in wholeResource || `* ${statement.Sid ?? ''}` in wholeResource;
     expect(found.filter((one) => !known(one)).map(({ name }) => name)).toEqual([]);
   });
   test('every star in an ARN has its reason', () => {
-    const stars = own.flatMap(({ statement }) => manyOf(statement.Resource)).filter((arn) => arn !== '*' && arn.includes('*'));
-    expect(stars.filter((arn) => !Object.keys(partResource).some((begin) => arn.startsWith(begin)))).toEqual([]);
+    const stars = own
+      .flatMap(({ statement }) => manyOf(statement.Resource))
+      .filter((arn) => arn !== '*' && arn.includes('*'));
+    expect(
+      stars.filter((arn) => !Object.keys(partResource).some((begin) => arn.startsWith(begin))),
+    ).toEqual([]);
   });
   test('every star in an action, and every NotAction, has its reason', () => {
     const all = [...own, ...resource];
-    const found = all.filter(({ statement }) => statement.NotAction !== undefined || manyOf(statement.Action).some((action) => action.includes('*')));
-    expect(found.filter(({ name }) => !(name in wholeAction) && name !== 'DeployerPolicy NeverCustody').map(({ name }) => name)).toEqual([]);
-    expect(own.filter(({ statement }) => statement.NotAction !== undefined && statement.Effect === 'Allow')).toEqual([]);
+    const found = all.filter(
+      ({ statement }) =>
+        statement.NotAction !== undefined ||
+        manyOf(statement.Action).some((action) => action.includes('*')),
+    );
+    expect(
+      found
+        .filter(({ name }) => !(name in wholeAction) && name !== 'DeployerPolicy NeverCustody')
+        .map(({ name }) => name),
+    ).toEqual([]);
+    expect(
+      own.filter(
+        ({ statement }) => statement.NotAction !== undefined && statement.Effect === 'Allow',
+      ),
+    ).toEqual([]);
   });
   test('everybody as a principal has its reason', () => {
-    const open = resource.filter(({ statement }) => JSON.stringify(statement.Principal).includes('"*"'));
+    const open = resource.filter(({ statement }) =>
+      JSON.stringify(statement.Principal).includes('"*"'),
+    );
     expect(open.filter(({ name }) => !(name in everybody)).map(({ name }) => name)).toEqual([]);
     expect(open.filter(({ statement }) => statement.Condition === undefined)).toEqual([]);
   });
@@ -118,18 +174,27 @@ describe.each(stacks)('%s', (_, stack) => {
     expect(keys.length).toBeGreaterThan(5);
   });
   test('every action is one that the service knows', async () => {
-    const all = [...own, ...resource].flatMap(({ statement }) => [...manyOf(statement.Action), ...manyOf(statement.NotAction)]);
+    const all = [...own, ...resource].flatMap(({ statement }) => [
+      ...manyOf(statement.Action),
+      ...manyOf(statement.NotAction),
+    ]);
     for (const action of new Set(all.filter((one) => !one.includes('*')))) {
       const [service = '', name = ''] = action.split(':');
-      expect([action, await isWildcardOnlyAction(service, name).then(() => 'known')]).toEqual([action, 'known']);
+      expect([action, await isWildcardOnlyAction(service, name).then(() => 'known')]).toEqual([
+        action,
+        'known',
+      ]);
     }
   });
   test('what is allowed on * can be allowed on nothing less, and the other way round', async () => {
     const wrong: string[] = [];
-    for (const { name, statement } of own.filter(({ statement: { Effect } }) => Effect === 'Allow')) {
+    for (const { name, statement } of own.filter(
+      ({ statement: { Effect } }) => Effect === 'Allow',
+    )) {
       for (const action of manyOf(statement.Action)) {
         const [service = '', call = ''] = action.split(':');
-        const onStar = compositeOnly.includes(action) || (await isWildcardOnlyAction(service, call));
+        const onStar =
+          compositeOnly.includes(action) || (await isWildcardOnlyAction(service, call));
         if (onStar !== (statement.Resource === '*')) wrong.push(`${name} ${action}`);
       }
     }
@@ -137,11 +202,15 @@ describe.each(stacks)('%s', (_, stack) => {
   });
   test('items are reached only by their key', () => {
     const items = own.filter(
-      ({ statement }) => statement.Effect === 'Allow' && manyOf(statement.Action).some((action) => /dynamodb:\w+Item$/.test(action)),
+      ({ statement }) =>
+        statement.Effect === 'Allow' &&
+        manyOf(statement.Action).some((action) => /dynamodb:\w+Item$/.test(action)),
     );
     const keyed = ({ statement }: (typeof items)[number]): boolean =>
       statement.Condition?.['Null']?.['dynamodb:LeadingKeys'] === 'false' &&
-      Object.entries(statement.Condition).some(([operator, of]) => operator.startsWith('ForAllValues:') && 'dynamodb:LeadingKeys' in of);
+      Object.entries(statement.Condition).some(
+        ([operator, of]) => operator.startsWith('ForAllValues:') && 'dynamodb:LeadingKeys' in of,
+      );
     expect(items.filter((one) => !keyed(one)).map(({ name }) => name)).toEqual([]);
   });
   test('what a ForAllValues names must be there', () => {
@@ -152,7 +221,9 @@ describe.each(stacks)('%s', (_, stack) => {
         .filter(
           (key) =>
             !Object.keys(statement.Condition?.['Null'] ?? {}).some(
-              (known) => known === key || (key === 'kms:EncryptionContextKeys' && known.startsWith('kms:EncryptionContext:')),
+              (known) =>
+                known === key ||
+                (key === 'kms:EncryptionContextKeys' && known.startsWith('kms:EncryptionContext:')),
             ),
         )
         .map((key) => `${name} ${key}`),
@@ -162,9 +233,15 @@ describe.each(stacks)('%s', (_, stack) => {
   test('every statement has a name of its own, every policy fits', () => {
     for (const { holder, statements } of rolePolicies(stack)) {
       const names = statements.map(({ Sid }) => Sid ?? '');
-      expect([holder, names.filter((name, index) => name === '' || names.indexOf(name) !== index)]).toEqual([holder, []]);
+      expect([
+        holder,
+        names.filter((name, index) => name === '' || names.indexOf(name) !== index),
+      ]).toEqual([holder, []]);
       const limit = holder.endsWith('Role') ? 10_240 : 6_144;
-      expect([holder, JSON.stringify({ Version: '2012-10-17', Statement: statements }).length < limit]).toEqual([holder, true]);
+      expect([
+        holder,
+        JSON.stringify({ Version: '2012-10-17', Statement: statements }).length < limit,
+      ]).toEqual([holder, true]);
     }
   });
 });
@@ -174,19 +251,33 @@ test('no reason stands for nothing', () => {
   const sids = new Set(names.flatMap(({ name, statement }) => [name, `* ${statement.Sid ?? ''}`]));
   const listed = [wholeResource, wholeAction, everybody].flatMap((list) => Object.keys(list));
   expect(listed.filter((name) => !sids.has(name))).toEqual([]);
-  const arns = names.flatMap(({ statement }) => manyOf(statement.Resource)).filter((arn) => arn !== '*' && arn.includes('*'));
-  expect(Object.keys(partResource).filter((begin) => !arns.some((arn) => arn.startsWith(begin)))).toEqual([]);
+  const arns = names
+    .flatMap(({ statement }) => manyOf(statement.Resource))
+    .filter((arn) => arn !== '*' && arn.includes('*'));
+  expect(
+    Object.keys(partResource).filter((begin) => !arns.some((arn) => arn.startsWith(begin))),
+  ).toEqual([]);
 });
 
 test('nobody can both start and approve', () => {
   const allowed = (id: string, action: string): boolean =>
     (home.identity[id] ?? []).some(({ statements }) =>
-      statements.some(({ Effect, Action }) => Effect === 'Allow' && manyOf(Action).includes(action)),
+      statements.some(
+        ({ Effect, Action }) => Effect === 'Allow' && manyOf(Action).includes(action),
+      ),
     );
   const roles = Object.keys(home.identity);
   const answering = ['states:SendTaskSuccess', 'execute-api:Invoke'];
-  expect(roles.filter((id) => allowed(id, 'states:StartExecution') && answering.some((action) => allowed(id, action)))).toEqual([]);
-  expect(roles.filter((id) => allowed(id, 'states:SendTaskSuccess'))).toEqual(['AnswerRole', 'SlackRole']);
+  expect(
+    roles.filter(
+      (id) =>
+        allowed(id, 'states:StartExecution') && answering.some((action) => allowed(id, action)),
+    ),
+  ).toEqual([]);
+  expect(roles.filter((id) => allowed(id, 'states:SendTaskSuccess'))).toEqual([
+    'AnswerRole',
+    'SlackRole',
+  ]);
   expect(roles.filter((id) => allowed(id, 'states:StartExecution'))).toEqual([
     'DrillRole',
     'StartOnAlarmRole',
@@ -194,8 +285,16 @@ test('nobody can both start and approve', () => {
     'RequesterPolicy',
     'RequesterRole',
   ]);
-  expect(roles.filter((id) => allowed(id, 'execute-api:Invoke'))).toEqual(['ApproverPolicy', 'ApproverRole']);
-  expect(roles.filter((id) => allowed(id, 'kms:CreateGrant'))).toEqual(['ReleaseKeyRole', 'ReinstateRole', 'CustodianPolicy', 'CustodianRole']);
+  expect(roles.filter((id) => allowed(id, 'execute-api:Invoke'))).toEqual([
+    'ApproverPolicy',
+    'ApproverRole',
+  ]);
+  expect(roles.filter((id) => allowed(id, 'kms:CreateGrant'))).toEqual([
+    'ReleaseKeyRole',
+    'ReinstateRole',
+    'CustodianPolicy',
+    'CustodianRole',
+  ]);
   expect(roles.filter((id) => allowed(id, 'kms:Decrypt'))).toEqual([]);
 });
 
@@ -205,11 +304,19 @@ test.each([
   ['eu-west-1', /us-east-1/],
 ])('in %s nothing is named as it is elsewhere', (region, elsewhere) => {
   const { identity, resource } = stackOf({}, { region });
-  const statements = statementsOf([...Object.values(identity).flat(), ...Object.values(resource)]).map(({ name, statement }) => {
-    // Service principals have one name in every partition but for the logs, which name the Region too.
+  const statements = statementsOf([
+    ...Object.values(identity).flat(),
+    ...Object.values(resource),
+  ]).map(({ name, statement }) => {
+    // Service principals have one name in every partition but for the logs, which name the Region
+    // too.
     const { Principal: principal, ...rest } = statement;
     const services = JSON.stringify(principal ?? '').replaceAll(/"\w+\.amazonaws\.com"/g, '""');
-    return [name, JSON.stringify(rest).replaceAll(/"(lambda|scheduler|states)\.amazonaws\.com"/g, '""') + services] as const;
+    return [
+      name,
+      JSON.stringify(rest).replaceAll(/"(lambda|scheduler|states)\.amazonaws\.com"/g, '""') +
+        services,
+    ] as const;
   });
   expect(statements.filter(([, text]) => elsewhere.test(text))).toEqual([]);
 });

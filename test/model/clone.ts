@@ -1,5 +1,4 @@
 import type { NodeReport } from '../../core/safety/report.ts';
-import { durationMs, steadyMs, type SteadyMs } from '../../core/safety/time.ts';
 import {
   hasEnded,
   isProven,
@@ -18,14 +17,16 @@ import {
   type Remembered,
   type WriterState,
 } from '../../core/safety/sole-writer.ts';
+import { durationMs, steadyMs, type SteadyMs } from '../../core/safety/time.ts';
 import { reportOf } from '../support/core.ts';
 import type { Model, Step } from './explorer.ts';
 import { lapsedMs, timing } from './fence/world.ts';
 import { replaced } from './intern.ts';
 
 /**
- * One node identity on two machines, in one term that it holds. The second machine is a copy of the first: of its disk, or of its memory as
- * it runs. Guards die, are started, machines boot anew; reports come late, replies are lost, and a slow clock meets a fast one.
+ * One node identity on two machines, in one term that it holds. The second machine is a copy of the
+ * first: of its disk, or of its memory as it runs. Guards die, are started, machines boot anew;
+ * reports come late, replies are lost, and a slow clock meets a fast one.
  */
 
 export interface CloneScope {
@@ -47,7 +48,10 @@ interface Sent {
 
 interface Guard {
   readonly state: WriterState;
-  /** Ticks that its clock may still lose since the last acknowledged report was sent, and count twice while it waits. */
+  /**
+   * Ticks that its clock may still lose since the last acknowledged report was sent, and count
+   * twice while it waits.
+   */
   readonly slack: number;
   readonly haste: number;
   /** The write whose reply it waits for. */
@@ -84,12 +88,18 @@ const mostLate = 1;
 
 const idOf = (index: number): string => String(index).repeat(32);
 
-const heldOf = (scope: CloneScope): WriterTiming => ({ leaseMs: timing.leaseMs, stopMs: timing.stopMs, timed: scope.armed });
+const heldOf = (scope: CloneScope): WriterTiming => ({
+  leaseMs: timing.leaseMs,
+  stopMs: timing.stopMs,
+  timed: scope.armed,
+});
 
-const proven = (guard: Guard | null, scope: CloneScope): boolean => guard !== null && isProven(guard.state, now, heldOf(scope));
+const proven = (guard: Guard | null, scope: CloneScope): boolean =>
+  guard !== null && isProven(guard.state, now, heldOf(scope));
 
 /** The term that was given up is never opened again. */
-const canSign = (guard: Guard | null, scope: CloneScope): boolean => proven(guard, scope) && guard?.state.seen?.report?.relinquished === undefined;
+const canSign = (guard: Guard | null, scope: CloneScope): boolean =>
+  proven(guard, scope) && guard?.state.seen?.report?.relinquished === undefined;
 
 const older = (at: SteadyMs, ticks: number): SteadyMs => steadyMs(Math.max(-oldestMs, at - ticks));
 
@@ -101,32 +111,41 @@ const aged = (guard: Guard, ticks: { ack: number; seen: number }): Guard => {
     // Of a writer it makes no difference since when.
     seen: seen && { ...seen, sinceMs: mode === 'new' ? older(seen.sinceMs, ticks.seen) : now },
   };
-  return { ...guard, state, waits: guard.waits && { ...guard.waits, sentMs: older(guard.waits.sentMs, ticks.ack) } };
+  return {
+    ...guard,
+    state,
+    waits: guard.waits && { ...guard.waits, sentMs: older(guard.waits.sentMs, ticks.ack) },
+  };
 };
 
 const place = (machine: Machine): string => String(machine.place);
 const withMachine = (world: CloneWorld, index: number, of: Partial<Machine>): CloneWorld => {
   const machine = { ...(world.machines[index] as Machine), ...of };
-  return { ...world, machines: replaced(world.machines, index, machine) as unknown as CloneWorld['machines'] };
+  return {
+    ...world,
+    machines: replaced(world.machines, index, machine) as unknown as CloneWorld['machines'],
+  };
 };
 
 const withLate = (world: CloneWorld, sent: Sent | null): CloneWorld =>
   sent === null ? world : { ...world, late: [...world.late, sent].slice(-mostLate) };
 
-const told = ({ report }: Sent): string => `report ${report.sequence} of guard ${report.writer?.slice(0, 1) ?? '-'}`;
+const told = ({ report }: Sent): string =>
+  `report ${report.sequence} of guard ${report.writer?.slice(0, 1) ?? '-'}`;
 
 const copySteps = (world: CloneWorld, scope: CloneScope): Step<CloneWorld>[] => {
   const [first, second] = world.machines;
   if (second.place !== null) return [];
   const of: Machine = { ...first, behind: false };
   const common = first.memory?.sent ?? 0;
-  if (scope.copy === 'memory')
+  if (scope.copy === 'memory') {
     return [
       {
         say: () => 'The machine is set going a second time, from its memory as it is now.',
         to: { ...withMachine(world, 1, of), apartMs: 0, common },
       },
     ];
+  }
   const boots = world.boots + 1;
   return [
     {
@@ -148,14 +167,24 @@ const lifeSteps = (world: CloneWorld, scope: CloneScope, index: number): Step<Cl
       { say: () => `The guard of ${name} dies.`, to: dead },
       ...(boots > scope.starts
         ? []
-        : [{ say: () => `Of ${name}, the power is lost and comes back.`, to: { ...withMachine(dead, index, { place: boots }), boots } }]),
+        : [
+            {
+              say: () => `Of ${name}, the power is lost and comes back.`,
+              to: { ...withMachine(dead, index, { place: boots }), boots },
+            },
+          ]),
     ];
   }
   if (world.starts >= scope.starts) return [];
   const starts = world.starts + 1;
   const state = onSeen(newWriter(idOf(starts)), world.item, now);
   const fresh: Guard = { state, slack: 0, haste: 1, waits: null };
-  return [{ say: () => `The guard of ${name} starts, and reads its item.`, to: { ...withMachine(world, index, { guard: fresh }), starts } }];
+  return [
+    {
+      say: () => `The guard of ${name} starts, and reads its item.`,
+      to: { ...withMachine(world, index, { guard: fresh }), starts },
+    },
+  ];
 };
 
 const sendSteps = (world: CloneWorld, scope: CloneScope, index: number): Step<CloneWorld>[] => {
@@ -166,23 +195,61 @@ const sendSteps = (world: CloneWorld, scope: CloneScope, index: number): Step<Cl
   const seen = state.seen?.report;
   const ended = seen !== undefined && hasEnded(seen, machine.memory, place(machine));
   const sequence = nextSequence(state);
-  if (sequence > scope.reports || whyNotWrite(state, { nowMs: now, timing, seldomMs: durationMs(0), lease: undefined, ended }) !== null) return [];
-  const { relinquished } = { ...seen, ...(state.mode === 'new' ? lostTermOf(seen, machine.memory) : {}) };
+  if (
+    sequence > scope.reports ||
+    whyNotWrite(state, { nowMs: now, timing, seldomMs: durationMs(0), lease: undefined, ended }) !==
+      null
+  ) {
+    return [];
+  }
+  const { relinquished } = {
+    ...seen,
+    ...(state.mode === 'new' ? lostTermOf(seen, machine.memory) : {}),
+  };
   const lost = relinquished ? { relinquished } : {};
-  const report = reportOf({ writer: state.me, sequence, after: seen?.sequence ?? 0, armed: scope.armed, leaseMs: timing.leaseMs, ...lost });
+  const report = reportOf({
+    writer: state.me,
+    sequence,
+    after: seen?.sequence ?? 0,
+    armed: scope.armed,
+    leaseMs: timing.leaseMs,
+    ...lost,
+  });
   const waits = { report, over: overOf(state), sentMs: now, slack: 1 };
-  const memory = state.mode === 'new' ? machine.memory : { writer: state.me, acked: report.after ?? 0, sent: sequence, place: place(machine) };
-  const to = withMachine(world, index, { guard: { ...guard, state: onSent(state, sequence), waits }, memory });
+  const memory =
+    state.mode === 'new'
+      ? machine.memory
+      : { writer: state.me, acked: report.after ?? 0, sent: sequence, place: place(machine) };
+  const to = withMachine(world, index, {
+    guard: { ...guard, state: onSent(state, sequence), waits },
+    memory,
+  });
   return [{ say: () => `The guard of ${names[index] ?? ''} sends ${told(waits)}.`, to }];
 };
 
-const acknowledged = (world: CloneWorld, scope: CloneScope, index: number, guard: Guard, sent: NonNullable<Guard['waits']>): CloneWorld => {
+const acknowledged = (
+  world: CloneWorld,
+  scope: CloneScope,
+  index: number,
+  guard: Guard,
+  sent: NonNullable<Guard['waits']>,
+): CloneWorld => {
   const machine = world.machines[index] as Machine;
   const { report, sentMs, slack } = sent;
   const state = onAcknowledged(guard.state, report, { ...heldOf(scope), sentMs });
-  const memory = { writer: state.me, acked: report.sequence, sent: report.sequence, place: place(machine) };
-  const next = withMachine(world, index, { guard: { ...guard, state, slack, waits: null }, memory });
-  return report.relinquished === undefined && report.sequence > world.common ? withMachine(next, 1 - index, { behind: true }) : next;
+  const memory = {
+    writer: state.me,
+    acked: report.sequence,
+    sent: report.sequence,
+    place: place(machine),
+  };
+  const next = withMachine(world, index, {
+    guard: { ...guard, state, slack, waits: null },
+    memory,
+  });
+  return report.relinquished === undefined && report.sequence > world.common
+    ? withMachine(next, 1 - index, { behind: true })
+    : next;
 };
 
 const tableSteps = (world: CloneWorld, scope: CloneScope, index: number): Step<CloneWorld>[] => {
@@ -194,15 +261,25 @@ const tableSteps = (world: CloneWorld, scope: CloneScope, index: number): Step<C
   const idle = { ...guard, waits: null };
   const taken = standsOn(world.item, sent.over, sent.report.sequence);
   const steps: Step<CloneWorld>[] = [
-    { say: () => `The guard of ${name} waits no longer.`, to: withLate(withMachine(world, index, { guard: idle }), sent) },
+    {
+      say: () => `The guard of ${name} waits no longer.`,
+      to: withLate(withMachine(world, index, { guard: idle }), sent),
+    },
   ];
   if (taken) {
     const item = sent.report;
     const blind = machine.behind && item.relinquished === undefined && guard.state.mode === 'new';
     const wrong = blind ? `${name} goes on in the term from a disk that is behind.` : null;
     steps.push(
-      { say: () => `The table takes ${told(sent)}, and ${name} knows.`, to: acknowledged({ ...world, item }, scope, index, guard, sent), wrong },
-      { say: () => `The table takes ${told(sent)}; its reply is lost.`, to: { ...withMachine(world, index, { guard: idle }), item } },
+      {
+        say: () => `The table takes ${told(sent)}, and ${name} knows.`,
+        to: acknowledged({ ...world, item }, scope, index, guard, sent),
+        wrong,
+      },
+      {
+        say: () => `The table takes ${told(sent)}; its reply is lost.`,
+        to: { ...withMachine(world, index, { guard: idle }), item },
+      },
     );
     return steps;
   }
@@ -210,7 +287,10 @@ const tableSteps = (world: CloneWorld, scope: CloneScope, index: number): Step<C
   const same = JSON.stringify(world.item) === JSON.stringify(sent.report);
   const state = same ? guard.state : onRefused(guard.state, world.item, now);
   const refused = { ...idle, state, haste: state.seen === guard.state.seen ? guard.haste : 1 };
-  steps.push({ say: () => `The table refuses ${told(sent)} of ${name}.`, to: withMachine(world, index, { guard: refused }) });
+  steps.push({
+    say: () => `The table refuses ${told(sent)} of ${name}.`,
+    to: withMachine(world, index, { guard: refused }),
+  });
   return steps;
 };
 
@@ -219,12 +299,25 @@ const lateSteps = (world: CloneWorld): Step<CloneWorld>[] =>
     const late = world.late.filter((_, other) => other !== at);
     const lost = { say: () => `Nothing comes of ${told(sent)}.`, to: { ...world, late } };
     if (!standsOn(world.item, sent.over, sent.report.sequence)) return [lost];
-    return [lost, { say: () => `The table takes ${told(sent)}, late.`, to: { ...world, late, item: sent.report } }];
+    return [
+      lost,
+      {
+        say: () => `The table takes ${told(sent)}, late.`,
+        to: { ...world, late, item: sent.report },
+      },
+    ];
   });
 
 const tickSteps = (world: CloneWorld, scope: CloneScope): Step<CloneWorld>[] => {
   const apartMs = world.apartMs === null ? null : Math.min(scope.meetMs, world.apartMs + 1);
-  const all = { ...world, apartMs, machines: world.machines.map((one) => ({ ...one, guard: one.guard && aged(one.guard, { ack: 1, seen: 1 }) })) };
+  const all = {
+    ...world,
+    apartMs,
+    machines: world.machines.map((one) => ({
+      ...one,
+      guard: one.guard && aged(one.guard, { ack: 1, seen: 1 }),
+    })),
+  };
   const plain = all as unknown as CloneWorld;
   const steps: Step<CloneWorld>[] = [{ say: () => 'A tick passes.', to: plain }];
   for (const [index, { guard }] of world.machines.entries()) {
@@ -232,21 +325,35 @@ const tickSteps = (world: CloneWorld, scope: CloneScope): Step<CloneWorld>[] => 
     const name = names[index] ?? '';
     const holds = guard.state.ackedMs !== null && guard.state.ackedMs + timing.leaseMs > now;
     const free = scope.broken === 'clock';
-    if ((holds || guard.waits) && (free || ((!holds || guard.slack > 0) && (!guard.waits || guard.waits.slack > 0)))) {
+    if (
+      (holds || guard.waits) &&
+      (free || ((!holds || guard.slack > 0) && (!guard.waits || guard.waits.slack > 0)))
+    ) {
       const less = free ? 0 : 1;
-      const slow = { ...guard, slack: Math.max(0, guard.slack - less), waits: guard.waits && { ...guard.waits, slack: guard.waits.slack - less } };
-      steps.push({ say: () => `A tick passes, which the slow clock of ${name} does not count.`, to: withMachine(plain, index, { guard: slow }) });
+      const slow = {
+        ...guard,
+        slack: Math.max(0, guard.slack - less),
+        waits: guard.waits && { ...guard.waits, slack: guard.waits.slack - less },
+      };
+      steps.push({
+        say: () => `A tick passes, which the slow clock of ${name} does not count.`,
+        to: withMachine(plain, index, { guard: slow }),
+      });
     }
     if (guard.state.mode !== 'new' || guard.haste === 0) continue;
     const fast = aged({ ...guard, haste: guard.haste - 1 }, { ack: 1, seen: 2 });
-    steps.push({ say: () => `A tick passes, which the fast clock of ${name} counts twice.`, to: withMachine(plain, index, { guard: fast }) });
+    steps.push({
+      say: () => `A tick passes, which the fast clock of ${name} counts twice.`,
+      to: withMachine(plain, index, { guard: fast }),
+    });
   }
   return steps;
 };
 
 const reportText = ({ writer, sequence, after, relinquished }: NodeReport): string =>
   [writer?.slice(0, 1), sequence, after, relinquished?.term].join('.');
-const sentText = ({ report, over }: Sent): string => `${reportText(report)}<${over.base?.writer?.slice(0, 1) ?? '-'}.${over.base?.sequence ?? '-'}`;
+const sentText = ({ report, over }: Sent): string =>
+  `${reportText(report)}<${over.base?.writer?.slice(0, 1) ?? '-'}.${over.base?.sequence ?? '-'}`;
 
 const guardText = ({ state, slack, haste, waits }: Guard): string =>
   [
@@ -263,13 +370,32 @@ const guardText = ({ state, slack, haste, waits }: Guard): string =>
   ].join(',');
 
 const machineText = ({ place: at, guard, memory, behind }: Machine): string =>
-  [at, guard ? guardText(guard) : '', memory ? `${memory.writer.slice(0, 1)}.${memory.acked}.${memory.sent}.${memory.place}` : '', behind].join(';');
+  [
+    at,
+    guard ? guardText(guard) : '',
+    memory ? `${memory.writer.slice(0, 1)}.${memory.acked}.${memory.sent}.${memory.place}` : '',
+    behind,
+  ].join(';');
 
 const began = (scope: CloneScope): CloneWorld => {
-  const item = reportOf({ writer: idOf(1), sequence: 1, after: 0, armed: scope.armed, leaseMs: timing.leaseMs });
-  const state = onAcknowledged(onSent(onSeen(newWriter(idOf(1)), undefined, now), 1), item, { ...heldOf(scope), sentMs: now });
+  const item = reportOf({
+    writer: idOf(1),
+    sequence: 1,
+    after: 0,
+    armed: scope.armed,
+    leaseMs: timing.leaseMs,
+  });
+  const state = onAcknowledged(onSent(onSeen(newWriter(idOf(1)), undefined, now), 1), item, {
+    ...heldOf(scope),
+    sentMs: now,
+  });
   const memory = { writer: idOf(1), acked: 1, sent: 1, place: '1' };
-  const first: Machine = { place: 1, guard: { state, slack: 1, haste: 0, waits: null }, memory, behind: false };
+  const first: Machine = {
+    place: 1,
+    guard: { state, slack: 1, haste: 0, waits: null },
+    memory,
+    behind: false,
+  };
   return {
     item,
     machines: [first, { place: null, guard: null, memory: null, behind: false }],
@@ -285,15 +411,29 @@ export const cloneModel = (name: string, scope: CloneScope): Model<CloneWorld> =
   name,
   initial: began(scope),
   steps: (world) => [
-    ...[0, 1].flatMap((index) => [...sendSteps(world, scope, index), ...tableSteps(world, scope, index), ...lifeSteps(world, scope, index)]),
+    ...[0, 1].flatMap((index) => [
+      ...sendSteps(world, scope, index),
+      ...tableSteps(world, scope, index),
+      ...lifeSteps(world, scope, index),
+    ]),
     ...lateSteps(world),
     ...copySteps(world, scope),
     ...tickSteps(world, scope),
   ],
   wrong: ({ machines, apartMs }) => {
     if (apartMs !== null && apartMs < scope.meetMs) return null;
-    return machines.every(({ guard }) => canSign(guard, scope)) ? 'The machine and its copy can both sign.' : null;
+    return machines.every(({ guard }) => canSign(guard, scope))
+      ? 'The machine and its copy can both sign.'
+      : null;
   },
   encode: ({ item, machines, late, common, starts, boots, apartMs }) =>
-    [reportText(item), machines.map(machineText).join('|'), late.map(sentText).join('+'), common, starts, boots, apartMs].join('#'),
+    [
+      reportText(item),
+      machines.map(machineText).join('|'),
+      late.map(sentText).join('+'),
+      common,
+      starts,
+      boots,
+      apartMs,
+    ].join('#'),
 });

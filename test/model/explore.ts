@@ -4,7 +4,9 @@ import { systemClock } from '../../runtime/clock.ts';
 import { explore, tell, type Explored } from './explorer.ts';
 import { controls, healsWithin, quickScopes, scopes as fullScopes, type Scope } from './scopes.ts';
 
-/** `npm run explore`: every scope to its end, then every control. The last line is one JSON object. */
+/**
+ * `npm run explore`: every scope to its end, then every control. The last line is one JSON object.
+ */
 
 const { values } = parseArgs({
   options: {
@@ -21,16 +23,22 @@ const { values } = parseArgs({
 const scopes = values.quick ? quickScopes : fullScopes;
 
 if (values.help) {
-  console.log('npm run explore -- [--scope NAME …] [--control NAME …] [--quick] [--safety] [--most STATES]\n');
+  console.log(
+    'npm run explore -- [--scope NAME …] [--control NAME …] [--quick] [--safety] [--most STATES]\n',
+  );
   for (const { name, about } of scopes) console.log(`scope    ${name.padEnd(24)} ${about}`);
-  for (const { name, about } of controls) console.log(`control  ${name.padEnd(24)} ${about}: two signers must be found`);
+  for (const { name, about } of controls) {
+    console.log(`control  ${name.padEnd(24)} ${about}: two signers must be found`);
+  }
   process.exit(0);
 }
 
 const known = [...scopes, ...controls].map(({ name }) => name);
 for (const name of [...(values.scope ?? []), ...(values.control ?? [])]) {
   if (known.includes(name)) continue;
-  console.error(`--scope or --control is "${name}": expected one of ${known.join(', ')}. Next: npm run explore -- --help`);
+  console.error(
+    `--scope or --control is "${name}": expected one of ${known.join(', ')}. Next: npm run explore -- --help`,
+  );
   process.exit(2);
 }
 
@@ -63,7 +71,18 @@ const one = (scope: Scope, most: number): { result: Explored; healed: Healed; to
   return { result, healed, tookMs: durationMs(systemClock.steadyMs() - startedMs - healMs) };
 };
 
-const totals = { states: 0, transitions: 0, violations: 0, scopes: 0, cutOff: 0, healed: 0, stuck: 0, mostRounds: 0, controls: 0, controlsCaught: 0 };
+const totals = {
+  states: 0,
+  transitions: 0,
+  violations: 0,
+  scopes: 0,
+  cutOff: 0,
+  healed: 0,
+  stuck: 0,
+  mostRounds: 0,
+  controls: 0,
+  controlsCaught: 0,
+};
 let exploredMs = 0;
 const startedMs = systemClock.steadyMs();
 const chosen = values.scope ?? (values.control ? [] : scopes.map(({ name }) => name));
@@ -78,14 +97,25 @@ for (const scope of scopes.filter(({ name }) => chosen.includes(name))) {
   totals.stuck += healed.stuck;
   totals.mostRounds = Math.max(totals.mostRounds, healed.most);
   if (!result.complete) totals.cutOff += 1;
-  const live = scope.heal && !values.safety ? `; heals within ${healed.most} of ${healsWithin} rounds from each of ${healed.checked} looked at` : '';
+  const live =
+    scope.heal && !values.safety
+      ? `; heals within ${healed.most} of ${healsWithin} rounds from each of ${healed.checked} looked at`
+      : '';
   const extent = result.complete ? 'complete' : 'cut off';
-  console.log(`${scope.name.padEnd(22)} ${String(result.states).padStart(9)} states, ${extent}, depth ${result.depth}, ${seconds(tookMs)} s${live}`);
+  console.log(
+    `${scope.name.padEnd(22)} ${String(result.states).padStart(9)} states, ${extent}, depth ${result.depth}, ${seconds(tookMs)} s${live}`,
+  );
   if (result.counterexample) {
     totals.violations += 1;
-    console.log(`\nVIOLATION in ${scope.name} (npm run explore -- --scope ${scope.name}):\n${tell(result.counterexample)}\n`);
+    console.log(
+      `\nVIOLATION in ${scope.name} (npm run explore -- --scope ${scope.name}):\n${tell(result.counterexample)}\n`,
+    );
   }
-  if (healed.stuck > 0) console.log(`STUCK: from ${healed.stuck} states of ${scope.name} nobody signs again within ${healsWithin} rounds.`);
+  if (healed.stuck > 0) {
+    console.log(
+      `STUCK: from ${healed.stuck} states of ${scope.name} nobody signs again within ${healsWithin} rounds.`,
+    );
+  }
 }
 const wanted = values.control ?? (values.scope ? [] : controls.map(({ name }) => name));
 for (const control of controls.filter(({ name }) => wanted.includes(name))) {
@@ -96,7 +126,9 @@ for (const control of controls.filter(({ name }) => wanted.includes(name))) {
     continue;
   }
   totals.controlsCaught += 1;
-  console.log(`control ${control.name}: ${control.about}: found in ${result.counterexample.steps.length} steps, ${result.states} states`);
+  console.log(
+    `control ${control.name}: ${control.about}: found in ${result.counterexample.steps.length} steps, ${result.states} states`,
+  );
   if (values.control) console.log(tell(result.counterexample));
 }
 const tookMs = systemClock.steadyMs() - startedMs;

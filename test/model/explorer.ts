@@ -1,6 +1,7 @@
 /**
- * An explicit-state explorer: every state that any order of steps can reach, breadth first, so that the first violation found is a
- * shortest one. States are told apart exactly, by their encoding, never by a hash that could collide.
+ * An explicit-state explorer: every state that any order of steps can reach, breadth first, so that
+ * the first violation found is a shortest one. States are told apart exactly, by their encoding,
+ * never by a hash that could collide.
  */
 
 export interface Step<S> {
@@ -10,8 +11,8 @@ export interface Step<S> {
   /** What this very step did wrong, or nothing. */
   readonly wrong?: string | null;
   /**
-   * `trouble` is a fault, or somebody who gives up; `operator` a person who starts something; `resort` what is done when no proof is to be had.
-   * Anything else happens of itself in time.
+   * `trouble` is a fault, or somebody who gives up; `operator` a person who starts something;
+   * `resort` what is done when no proof is to be had. Anything else happens of itself in time.
    */
   readonly kind?: Kind;
 }
@@ -79,15 +80,24 @@ const retell = <S>(model: Model<S>, path: readonly number[]): string[] => {
   let state = model.initial;
   for (const ordinal of path) {
     const step = model.steps(state)[ordinal];
-    if (!step) throw new Error(`${model.name}: the steps of a state are not the same when asked for again`);
+    if (!step) {
+      throw new Error(`${model.name}: the steps of a state are not the same when asked for again`);
+    }
     told.push(step.say());
     state = step.to;
   }
   return told;
 };
 
-/** Explores until nothing is left, a violation is found, or the bound is reached. `each` sees every state once. */
-export const explore = <S>(model: Model<S>, bounds: Bounds, each?: (state: S, index: number) => void): Explored => {
+/**
+ * Explores until nothing is left, a violation is found, or the bound is reached. `each` sees every
+ * state once.
+ */
+export const explore = <S>(
+  model: Model<S>,
+  bounds: Bounds,
+  each?: (state: S, index: number) => void,
+): Explored => {
   const seen = new Set([model.encode(model.initial)]);
   const trail = new Trail();
   trail.add(0, 0);
@@ -112,7 +122,9 @@ export const explore = <S>(model: Model<S>, bounds: Bounds, each?: (state: S, in
         if (step.wrong) return found([...trail.to(from), ordinal], step.wrong);
         const key = model.encode(step.to);
         if (seen.has(key)) continue;
-        if (seen.size >= bounds.maxStates) return { states: seen.size, transitions, depth, complete: false, counterexample: null };
+        if (seen.size >= bounds.maxStates) {
+          return { states: seen.size, transitions, depth, complete: false, counterexample: null };
+        }
         seen.add(key);
         const index = trail.add(from, ordinal);
         const wrong = model.wrong(step.to);
@@ -129,4 +141,7 @@ export const explore = <S>(model: Model<S>, bounds: Bounds, each?: (state: S, in
 
 /** The counterexample as numbered sentences. */
 export const tell = ({ steps, wrong }: Counterexample): string =>
-  [...steps.map((step, index) => `${String(index + 1).padStart(3)}. ${step}`), `  ⇒  ${wrong}`].join('\n');
+  [
+    ...steps.map((step, index) => `${String(index + 1).padStart(3)}. ${step}`),
+    `  ⇒  ${wrong}`,
+  ].join('\n');

@@ -1,4 +1,7 @@
-/** Gives equal parts of states the same small number, so that a state is encoded by a few characters. */
+/**
+ * Gives equal parts of states the same small number, so that a state is encoded by a few
+ * characters.
+ */
 export class Interned<P> {
   readonly #codes = new Map<string, string>();
   readonly #write: (part: P) => string;
@@ -20,7 +23,10 @@ export class Interned<P> {
   }
 }
 
-/** The same with the codes of one state's parts at hand: of the states that follow it, only what changed is written anew. */
+/**
+ * The same with the codes of one state's parts at hand: of the states that follow it, only what
+ * changed is written anew.
+ */
 export class Codes<P> {
   readonly #interned: Interned<P>;
   #parts: readonly P[] = [];
@@ -37,12 +43,15 @@ export class Codes<P> {
 
   of(parts: readonly P[]): string {
     let all = '';
-    for (const [index, part] of parts.entries()) all += part === this.#parts[index] ? (this.#known[index] ?? '') : this.#interned.code(part);
+    for (const [index, part] of parts.entries()) {
+      all += part === this.#parts[index] ? (this.#known[index] ?? '') : this.#interned.code(part);
+    }
     return all;
   }
 }
 
-export const replaced = <T>(list: readonly T[], index: number, value: T): T[] => list.map((one, at) => (at === index ? value : one));
+export const replaced = <T>(list: readonly T[], index: number, value: T): T[] =>
+  list.map((one, at) => (at === index ? value : one));
 
 /** `make`, which is asked once for each object. */
 export const once = <P extends object, R>(make: (part: P) => R): ((part: P) => R) => {

@@ -4,7 +4,9 @@ import { roundsToHeal } from './fence/heal.ts';
 import { newWorld, type Scope as FenceScope } from './fence/world.ts';
 import { controls, healsWithin, quickScopes } from './scopes.ts';
 
-/** The explorer itself, then each scope up to its quick bound; `npm run explore` goes to the end. */
+/**
+ * The explorer itself, then each scope up to its quick bound; `npm run explore` goes to the end.
+ */
 
 /** Two counters that may each rise to 3; wrong where both are 2. */
 const counters = (wrongAt: string): Model<readonly [number, number]> => ({
@@ -21,8 +23,16 @@ const counters = (wrongAt: string): Model<readonly [number, number]> => ({
 describe('the explorer', () => {
   test('sees every state once', () => {
     const seen: string[] = [];
-    const result = explore(counters('none'), { maxStates: 100 }, (state) => seen.push(state.join()));
-    expect(result).toEqual({ states: 16, transitions: 24, depth: 6, complete: true, counterexample: null });
+    const result = explore(counters('none'), { maxStates: 100 }, (state) =>
+      seen.push(state.join()),
+    );
+    expect(result).toEqual({
+      states: 16,
+      transitions: 24,
+      depth: 6,
+      complete: true,
+      counterexample: null,
+    });
     expect(new Set(seen).size).toBe(16);
   });
   test('tells a shortest way to what is wrong', () => {
@@ -32,7 +42,11 @@ describe('the explorer', () => {
     expect(tell(counterexample)).toBe('  1. a is 1\n  2. a is 2\n  3. b is 1\n  ⇒  It is 2,1.');
   });
   test('stops at its bound and says so', () => {
-    expect(explore(counters('3,3'), { maxStates: 10 })).toMatchObject({ states: 10, complete: false, counterexample: null });
+    expect(explore(counters('3,3'), { maxStates: 10 })).toMatchObject({
+      states: 10,
+      complete: false,
+      counterexample: null,
+    });
   });
   test('reports a wrong step even when it leads to a known state', () => {
     const model: Model<number> = {
@@ -42,7 +56,10 @@ describe('the explorer', () => {
       wrong: () => null,
       encode: String,
     };
-    expect(explore(model, { maxStates: 10 }).counterexample).toEqual({ steps: ['It stays.'], wrong: 'It should not.' });
+    expect(explore(model, { maxStates: 10 }).counterexample).toEqual({
+      steps: ['It stays.'],
+      wrong: 'It should not.',
+    });
   });
 });
 
@@ -78,11 +95,14 @@ const cheap = [
   'ask-instants',
 ];
 
-describe.each(controls.filter(({ name }) => cheap.includes(name)))('control $name', ({ model, about }) => {
-  test(`a violation is found when ${about}`, () => {
-    expect(explore(model(), { maxStates: 200_000 }).counterexample).not.toBe(null);
-  });
-});
+describe.each(controls.filter(({ name }) => cheap.includes(name)))(
+  'control $name',
+  ({ model, about }) => {
+    test(`a violation is found when ${about}`, () => {
+      expect(explore(model(), { maxStates: 200_000 }).counterexample).not.toBe(null);
+    });
+  },
+);
 
 test('a world in which nobody could ever be fenced does not count as healed', () => {
   const scope: FenceScope = {
@@ -98,5 +118,7 @@ test('a world in which nobody could ever be fenced does not count as healed', ()
     broken: [],
   };
   const world = newWorld(scope);
-  expect(roundsToHeal({ ...world, lease: { ...world.lease, phase: 'FENCING' } }, scope, healsWithin)).toBe(null);
+  expect(
+    roundsToHeal({ ...world, lease: { ...world.lease, phase: 'FENCING' } }, scope, healsWithin),
+  ).toBe(null);
 });

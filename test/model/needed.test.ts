@@ -2,11 +2,16 @@ import { expect, test } from 'vitest';
 import { explore, tell } from './explorer.ts';
 import { neededModel, stepsToBlock, type NeededScope } from './needed.ts';
 
-/** A chain that makes no block without this validator; `npm run explore -- --scope needed` goes further. */
+/**
+ * A chain that makes no block without this validator; `npm run explore -- --scope needed` goes
+ * further.
+ */
 
 const scope: NeededScope = { terms: 4, heights: 1, broken: null };
 const found = (of: Partial<NeededScope>): string | null => {
-  const { counterexample } = explore(neededModel('needed', { ...scope, ...of }), { maxStates: 200_000 });
+  const { counterexample } = explore(neededModel('needed', { ...scope, ...of }), {
+    maxStates: 200_000,
+  });
   return counterexample && tell(counterexample);
 };
 

@@ -1,20 +1,42 @@
-import { applyWrite, recordProof, reinstate, release, settle, takeTerm, type Lease, type LeaseWrite } from '../../core/safety/lease.ts';
 import { loweringOf, type LoweringInput } from '../../core/failover/lower-floor.ts';
-import { covers, floorAfter, heightOf, highest, isSameMark, judgeDuty, markWord, type LastDuty, type Watermark } from '../../core/safety/watermark.ts';
+import {
+  applyWrite,
+  recordProof,
+  reinstate,
+  release,
+  settle,
+  takeTerm,
+  type Lease,
+  type LeaseWrite,
+} from '../../core/safety/lease.ts';
+import {
+  covers,
+  floorAfter,
+  heightOf,
+  highest,
+  isSameMark,
+  judgeDuty,
+  markWord,
+  type LastDuty,
+  type Watermark,
+} from '../../core/safety/watermark.ts';
 import { attempt, leaseOf, proof, reportOf, run } from '../support/core.ts';
 import type { Model, Step } from './explorer.ts';
 import { idOf, indexOf, nameOf } from './fence/world.ts';
 import { replaced } from './intern.ts';
 
 /**
- * A chain that makes no block without this validator. No duty is signed twice, also where people lower a floor; and from every state there is a way
- * on which the chain comes back.
+ * A chain that makes no block without this validator. No duty is signed twice, also where people
+ * lower a floor; and from every state there is a way on which the chain comes back.
  */
 
 export interface NeededScope {
   readonly terms: number;
   readonly heights: number;
-  /** `person`: whoever lowers the floor is wrong about the vote that nobody has seen. `own`: a lower floor is taken for all that this disk knows. */
+  /**
+   * `person`: whoever lowers the floor is wrong about the vote that nobody has seen. `own`: a lower
+   * floor is taken for all that this disk knows.
+   */
   readonly broken: 'person' | 'own' | null;
 }
 
@@ -39,7 +61,9 @@ interface World {
   readonly vote: Vote | null;
   /** What the holder before has handed over. */
   readonly handed: LastDuty | null;
-  /** The last vote that each node has handed over, in whatever term: its report goes on telling it. */
+  /**
+   * The last vote that each node has handed over, in whatever term: its report goes on telling it.
+   */
   readonly words: readonly (Watermark | null)[];
   /** The floor from which this term was lowered. */
   readonly lowered: Watermark | null;
@@ -55,14 +79,23 @@ const drivenOf = (lease: Lease) => ({ validator: lease.validator, term: lease.te
 
 const written = (lease: Lease, write: LeaseWrite): Lease => {
   const outcome = applyWrite(lease, write);
-  if (outcome.outcome !== 'done') throw new Error(`${write.transition} was refused: the model sends only what the lease allows`);
+  if (outcome.outcome !== 'done') {
+    throw new Error(`${write.transition} was refused: the model sends only what the lease allows`);
+  }
   return outcome.lease;
 };
 
-const closed = (signers: readonly Signer[]): readonly Signer[] => signers.map((signer) => ({ ...signer, open: false }));
+const closed = (signers: readonly Signer[]): readonly Signer[] =>
+  signers.map((signer) => ({ ...signer, open: false }));
 
 const floorOf = ({ lease, head }: World): Watermark | null =>
-  floorAfter({ before: lease.watermark ?? null, duty: { kind: 'consensus' }, evidence: lease.evidence ?? {}, head, margin });
+  floorAfter({
+    before: lease.watermark ?? null,
+    duty: { kind: 'consensus' },
+    evidence: lease.evidence ?? {},
+    head,
+    margin,
+  });
 
 const moveSteps = (world: World, { terms }: NeededScope): Step<World>[] => {
   const { lease, signers } = world;
@@ -70,30 +103,54 @@ const moveSteps = (world: World, { terms }: NeededScope): Step<World>[] => {
   const steps: Step<World>[] = [];
   if (lease.phase === 'HELD' || lease.phase === 'RELEASED') {
     const candidate = idOf(1 - holder);
-    if (lease.phase === 'RELEASED' && lease.term > 1)
+    if (lease.phase === 'RELEASED' && lease.term > 1) {
       steps.push({
         say: () => 'The lease is settled.',
-        to: { ...world, lease: written(lease, settle(drivenOf(lease), { attempt: named(lease, 'Settle') })) },
+        to: {
+          ...world,
+          lease: written(lease, settle(drivenOf(lease), { attempt: named(lease, 'Settle') })),
+        },
       });
-    if (lease.term < terms)
+    }
+    if (lease.term < terms) {
       steps.push({
         say: () => `Term ${lease.term + 1} is taken from ${nameOf(lease.holder)}.`,
         kind: 'operator',
-        to: { ...world, lease: written(lease, takeTerm(lease, { claim: one, candidate, attempt: named(lease, 'TakeTerm') })) },
+        to: {
+          ...world,
+          lease: written(
+            lease,
+            takeTerm(lease, { claim: one, candidate, attempt: named(lease, 'TakeTerm') }),
+          ),
+        },
       });
+    }
   }
   if (lease.phase === 'FENCING') {
     const disk = signers[holder]?.disk ?? null;
     const fence = (mark: Watermark | null): Lease => {
-      const evidence = proof({ node: lease.holder, term: lease.term, ...(mark === null ? {} : { watermark: mark }) });
-      return written(lease, recordProof(drivenOf(lease), { evidence, attempt: named(lease, 'RecordProof') }));
+      const evidence = proof({
+        node: lease.holder,
+        term: lease.term,
+        ...(mark === null ? {} : { watermark: mark }),
+      });
+      return written(
+        lease,
+        recordProof(drivenOf(lease), { evidence, attempt: named(lease, 'RecordProof') }),
+      );
     };
     const known = highest(disk?.watermark ?? null, lease.watermark ?? null);
     const handed = disk !== null && disk.content !== '' ? disk : null;
     steps.push(
       {
         say: () => `${nameOf(lease.holder)} is fenced, and hands its record over.`,
-        to: { ...world, lease: fence(known), signers: closed(signers), handed, words: replaced(world.words, holder, handed && known) },
+        to: {
+          ...world,
+          lease: fence(known),
+          signers: closed(signers),
+          handed,
+          words: replaced(world.words, holder, handed && known),
+        },
       },
       {
         say: () => `${nameOf(lease.holder)} is fenced, and its record is gone with it.`,
@@ -105,10 +162,23 @@ const moveSteps = (world: World, { terms }: NeededScope): Step<World>[] => {
   const floor = lease.phase === 'FENCED' ? floorOf(world) : null;
   if (floor !== null) {
     const handover = world.handed === null ? {} : { handover: 'eA==' };
-    const sealed = { node: lease.candidate, term: lease.term, box: '', dataKey: '', grantToken: '', ...handover };
-    const by = { candidate: lease.candidate, watermark: floor, sealed, attempt: named(lease, 'Release') };
+    const sealed = {
+      node: lease.candidate,
+      term: lease.term,
+      box: '',
+      dataKey: '',
+      grantToken: '',
+      ...handover,
+    };
+    const by = {
+      candidate: lease.candidate,
+      watermark: floor,
+      sealed,
+      attempt: named(lease, 'Release'),
+    };
     steps.push({
-      say: () => `The key is released to ${nameOf(lease.candidate)}, with floor ${heightOf(floor)}.`,
+      say: () =>
+        `The key is released to ${nameOf(lease.candidate)}, with floor ${heightOf(floor)}.`,
       to: { ...world, lease: written(lease, release(drivenOf(lease), by)), lowered: null },
     });
   }
@@ -119,10 +189,20 @@ const moveSteps = (world: World, { terms }: NeededScope): Step<World>[] => {
 const lostSteps = (world: World, { terms }: NeededScope): Step<World>[] => {
   const { lease, signers } = world;
   if (lease.phase !== 'RELEASED' || lease.term + 2 > terms) return [];
-  const taken = written(lease, takeTerm(lease, { claim: one, candidate: lease.holder, attempt: named(lease, 'TakeTerm') }));
+  const taken = written(
+    lease,
+    takeTerm(lease, { claim: one, candidate: lease.holder, attempt: named(lease, 'TakeTerm') }),
+  );
   const floor = floorOf({ ...world, lease: taken });
   if (floor === null) return [];
-  const after = written(taken, reinstate(drivenOf(taken), { holder: lease.holder, watermark: floor, attempt: named(taken, 'Reinstate') }));
+  const after = written(
+    taken,
+    reinstate(drivenOf(taken), {
+      holder: lease.holder,
+      watermark: floor,
+      attempt: named(taken, 'Reinstate'),
+    }),
+  );
   const holder = indexOf(lease.holder);
   return [
     {
@@ -149,43 +229,95 @@ const reportsOf = ({ lease, words }: World): LoweringInput['reports'] =>
         : [
             [
               idOf(index),
-              reportOf({ node: idOf(index), relinquished: { term: lease.term, watermark: word, handover: { term: lease.term, bytes: 'eA==' } } }),
+              reportOf({
+                node: idOf(index),
+                relinquished: {
+                  term: lease.term,
+                  watermark: word,
+                  handover: { term: lease.term, bytes: 'eA==' },
+                },
+              }),
             ],
           ],
     ),
   );
 
-/** Two people answer for it: the vote that no record tells of, if there is one, has burned with its machine. */
+/**
+ * Two people answer for it: the vote that no record tells of, if there is one, has burned with its
+ * machine.
+ */
 const lowerSteps = (world: World, { terms, broken }: NeededScope): Step<World>[] => {
   const { lease, head, vote } = world;
   if ((lease.phase !== 'HELD' && lease.phase !== 'RELEASED') || lease.term + 2 > terms) return [];
   const found = loweringOf({ lease, awaited: markAt(head + 1), head, reports: reportsOf(world) });
   if ('why' in found) return [];
   const { from, to } = found.lower;
-  const taken = written(lease, takeTerm(lease, { claim: one, candidate: lease.holder, attempt: named(lease, 'TakeTerm') }));
-  const after = written(taken, reinstate(drivenOf(taken), { holder: lease.holder, watermark: to, attempt: named(taken, 'Reinstate') }));
+  const taken = written(
+    lease,
+    takeTerm(lease, { claim: one, candidate: lease.holder, attempt: named(lease, 'TakeTerm') }),
+  );
+  const after = written(
+    taken,
+    reinstate(drivenOf(taken), {
+      holder: lease.holder,
+      watermark: to,
+      attempt: named(taken, 'Reinstate'),
+    }),
+  );
   const known = [...world.words, world.signers[indexOf(lease.holder)]?.own?.watermark ?? null];
-  const burned = vote !== null && broken !== 'person' && !known.some((mark) => mark !== null && covers(mark, markAt(head + 1)));
+  const burned =
+    vote !== null &&
+    broken !== 'person' &&
+    !known.some((mark) => mark !== null && covers(mark, markAt(head + 1)));
   return [
     {
-      say: () => `Two people lower the floor of ${nameOf(lease.holder)} from ${heightOf(from)} to below ${head + 1}.`,
+      say: () =>
+        `Two people lower the floor of ${nameOf(lease.holder)} from ${heightOf(from)} to below ${head + 1}.`,
       kind: 'resort',
-      to: { ...world, lease: after, signers: closed(world.signers), vote: burned ? null : vote, handed: null, lowered: from },
+      to: {
+        ...world,
+        lease: after,
+        signers: closed(world.signers),
+        vote: burned ? null : vote,
+        handed: null,
+        lowered: from,
+      },
     },
   ];
 };
 
-const opened = ({ lease, handed, lowered }: World, signer: Signer, broken: NeededScope['broken']): Signer => {
+const opened = (
+  { lease, handed, lowered }: World,
+  signer: Signer,
+  broken: NeededScope['broken'],
+): Signer => {
   const floor = lease.watermark ?? null;
   const known = signer.disk;
   if (floor === null) return { ...signer, open: true };
-  if (lowered !== null && known !== null && known.content === '' && isSameMark(known.watermark, lowered)) {
-    const own = signer.own !== null && covers(signer.own.watermark, floor) && broken !== 'own' ? signer.own : null;
+  if (
+    lowered !== null &&
+    known !== null &&
+    known.content === '' &&
+    isSameMark(known.watermark, lowered)
+  ) {
+    const own =
+      signer.own !== null && covers(signer.own.watermark, floor) && broken !== 'own'
+        ? signer.own
+        : null;
     return { ...signer, open: true, disk: own ?? { watermark: floor, content: '' } };
   }
   const raised = highest(known?.watermark ?? null, floor) ?? floor;
-  const disk = known !== null && isSameMark(raised, known.watermark) ? known : { watermark: raised, content: '' };
-  if (handed === null || !isSameMark(handed.watermark, floor) || !isSameMark(disk.watermark, floor)) return { ...signer, open: true, disk };
+  const disk =
+    known !== null && isSameMark(raised, known.watermark)
+      ? known
+      : { watermark: raised, content: '' };
+  if (
+    handed === null ||
+    !isSameMark(handed.watermark, floor) ||
+    !isSameMark(disk.watermark, floor)
+  ) {
+    return { ...signer, open: true, disk };
+  }
   const agree = disk.content === '' || disk.content === handed.content;
   return { ...signer, open: true, disk: agree ? handed : { watermark: floor, content: '' } };
 };
@@ -195,19 +327,31 @@ const signSteps = (world: World, { broken }: NeededScope): Step<World>[] => {
   const index = indexOf(lease.holder);
   const signer = signers[index];
   if (!signer || (lease.phase !== 'HELD' && lease.phase !== 'RELEASED')) return [];
-  if (!signer.open)
+  if (!signer.open) {
     return [
-      { say: () => `${nameOf(lease.holder)} opens its gate.`, to: { ...world, signers: replaced(signers, index, opened(world, signer, broken)) } },
+      {
+        say: () => `${nameOf(lease.holder)} opens its gate.`,
+        to: { ...world, signers: replaced(signers, index, opened(world, signer, broken)) },
+      },
     ];
+  }
   return contents.flatMap((content): Step<World>[] => {
     const duty: LastDuty = { watermark: markAt(head + 1), content };
     const verdict = judgeDuty({ last: signer.disk, floor: lease.watermark ?? null, duty });
     if (verdict === 'refuse') return [];
-    const wrong = vote !== null && vote.content !== content ? `Height ${head + 1} is signed twice: ${vote.content}, and now ${content}.` : null;
+    const wrong =
+      vote !== null && vote.content !== content
+        ? `Height ${head + 1} is signed twice: ${vote.content}, and now ${content}.`
+        : null;
     return [
       {
-        say: () => `${nameOf(lease.holder)} ${verdict === 'repeat' ? 'gives its signature again for' : 'signs'} height ${head + 1} (${content}).`,
-        to: { ...world, signers: replaced(signers, index, { ...signer, disk: duty, own: duty }), vote: { by: index, content } },
+        say: () =>
+          `${nameOf(lease.holder)} ${verdict === 'repeat' ? 'gives its signature again for' : 'signs'} height ${head + 1} (${content}).`,
+        to: {
+          ...world,
+          signers: replaced(signers, index, { ...signer, disk: duty, own: duty }),
+          vote: { by: index, content },
+        },
         wrong,
       },
     ];
@@ -248,12 +392,26 @@ export const neededModel = (name: string, scope: NeededScope): Model<World> => (
   ],
   wrong: () => null,
   encode: ({ lease, signers, head, vote, handed, words, lowered }) => {
-    const duty = (one: LastDuty | null): string => (one === null ? '' : `${markWord(one.watermark)}${one.content}`);
+    const duty = (one: LastDuty | null): string =>
+      one === null ? '' : `${markWord(one.watermark)}${one.content}`;
     const mark = (one: Watermark | null | undefined): string => (one ? markWord(one) : '');
     return [
-      ...[lease.term, lease.holder, lease.phase, lease.candidate, mark(lease.watermark), mark(lease.evidence?.watermark)],
+      ...[
+        lease.term,
+        lease.holder,
+        lease.phase,
+        lease.candidate,
+        mark(lease.watermark),
+        mark(lease.evidence?.watermark),
+      ],
       ...signers.map(({ disk, own, open }) => `${duty(disk)}/${duty(own)}/${open}`),
-      ...[head, vote === null ? '' : `${vote.by}${vote.content}`, duty(handed), ...words.map(mark), mark(lowered)],
+      ...[
+        head,
+        vote === null ? '' : `${vote.by}${vote.content}`,
+        duty(handed),
+        ...words.map(mark),
+        mark(lowered),
+      ],
     ].join(';');
   },
 });
@@ -261,22 +419,30 @@ export const neededModel = (name: string, scope: NeededScope): Model<World> => (
 /** More than any way back takes. */
 const most = 20;
 
-/** Steps until the next block when nothing more goes wrong, people doing what is left to them; null when there is no such way. */
+/**
+ * Steps until the next block when nothing more goes wrong, people doing what is left to them; null
+ * when there is no such way.
+ */
 export const stepsToBlock = (state: unknown, scope: NeededScope): number | null => {
   const from = state as World;
   // People always have another term.
-  const model = neededModel('heal', { ...scope, terms: from.lease.term + 4, heights: scope.heights + 1 });
+  const model = neededModel('heal', {
+    ...scope,
+    terms: from.lease.term + 4,
+    heights: scope.heights + 1,
+  });
   const seen = new Set([model.encode(from)]);
   let layer = [from];
   for (let steps = 1; steps <= most && layer.length > 0; steps += 1) {
     const next: World[] = [];
-    for (const world of layer)
+    for (const world of layer) {
       for (const { to, kind } of model.steps(world)) {
         if (kind === 'trouble' || seen.has(model.encode(to))) continue;
         if (to.head > from.head) return steps;
         seen.add(model.encode(to));
         next.push(to);
       }
+    }
     layer = next;
   }
   return null;

@@ -7,9 +7,10 @@ import { countOf, proofFaults, scoreOf, type Count, type Mutant } from './score.
 import { targetNamed, targets, type Target } from './targets.ts';
 
 /**
- * Mutation testing: `npm run mutate -- [--only core] [--mutate core/safety/lease.ts] [--concurrency 2] [--without-static]`.
- * Static mutants, in what runs once when a module loads (schemas, tables), are one in seven and take more than half of the time.
- * The last line is one JSON object. Exit code 1 below a target's least score, or with an exception that has no proof.
+ * Mutation testing: `npm run mutate -- [--only core] [--mutate core/safety/lease.ts] [--concurrency
+ * 2] [--without-static]`. Static mutants, in what runs once when a module loads (schemas, tables),
+ * are one in seven and take more than half of the time. The last line is one JSON object. Exit code
+ * 1 below a target's least score, or with an exception that has no proof.
  */
 
 const root = join(import.meta.dirname, '..', '..');
@@ -42,22 +43,38 @@ const mutantsOf = async (target: Target): Promise<Mutant[]> => {
     reporters: ['json', 'progress-append-only'],
     jsonReporter: { fileName: `.cache/mutation/${target.name}.json` },
     allowEmpty: false,
-    warnings: { slow: false, unknownOptions: true, preprocessorErrors: true, unserializableOptions: true },
+    warnings: {
+      slow: false,
+      unknownOptions: true,
+      preprocessorErrors: true,
+      unserializableOptions: true,
+    },
   });
   const found = await stryker.runMutationTest();
   const judged = asked['without-static'] ? found.filter((mutant) => mutant.static !== true) : found;
-  return judged.map((mutant) => ({ ...mutant, file: relative(root, mutant.fileName), line: mutant.location.start.line }));
+  return judged.map((mutant) => ({
+    ...mutant,
+    file: relative(root, mutant.fileName),
+    line: mutant.location.start.line,
+  }));
 };
 
 const oneLine = (text: string): string => text.replace(/\s+/g, ' ').slice(0, 120);
 
 const tell = (mutants: readonly Mutant[]): void => {
   const files = [...new Set(mutants.map(({ file }) => file))].sort();
-  for (const mutant of mutants.filter(({ status }) => ['Survived', 'NoCoverage', 'RuntimeError', 'CompileError'].includes(status)))
-    console.log(`${mutant.status} ${mutant.file}:${mutant.line} ${mutant.mutatorName} → ${oneLine(mutant.replacement)}`);
+  for (const mutant of mutants.filter(({ status }) =>
+    ['Survived', 'NoCoverage', 'RuntimeError', 'CompileError'].includes(status),
+  )) {
+    console.log(
+      `${mutant.status} ${mutant.file}:${mutant.line} ${mutant.mutatorName} → ${oneLine(mutant.replacement)}`,
+    );
+  }
   for (const file of files) {
     const count = countOf(mutants.filter((mutant) => mutant.file === file));
-    console.log(`${file.padEnd(40)} ${scoreOf(count).toFixed(2).padStart(6)}  ${count.killed + count.timeout} of ${count.mutants}`);
+    console.log(
+      `${file.padEnd(40)} ${scoreOf(count).toFixed(2).padStart(6)}  ${count.killed + count.timeout} of ${count.mutants}`,
+    );
   }
 };
 
@@ -76,10 +93,14 @@ const run = async (target: Target): Promise<{ count: Count; failed: boolean }> =
   return { count, failed: scoreOf(count) < target.least || faults.length > 0 };
 };
 
-if (asked.mutate && asked.only === undefined) throw new Error('--mutate needs --only: which tests are to notice it?');
+if (asked.mutate && asked.only === undefined) {
+  throw new Error('--mutate needs --only: which tests are to notice it?');
+}
 for (const pattern of asked.mutate ?? []) {
   // Stryker only warns of it. What follows a colon is a range of lines.
-  if (globSync(pattern.replace(/:.*/, ''), { cwd: root }).length === 0) throw new Error(`--mutate ${pattern}: there is no such file`);
+  if (globSync(pattern.replace(/:.*/, ''), { cwd: root }).length === 0) {
+    throw new Error(`--mutate ${pattern}: there is no such file`);
+  }
 }
 const started = performance.now();
 const results = new Map<string, Count & { score: number }>();
@@ -101,5 +122,12 @@ const total = [...results.values()].reduce<Count>(
   countOf([]),
 );
 const seconds = Math.round((performance.now() - started) / 1_000);
-console.log(JSON.stringify({ ...total, score: Number(scoreOf(total).toFixed(2)), seconds, targets: Object.fromEntries(results) }));
+console.log(
+  JSON.stringify({
+    ...total,
+    score: Number(scoreOf(total).toFixed(2)),
+    seconds,
+    targets: Object.fromEntries(results),
+  }),
+);
 process.exitCode = failed ? 1 : 0;

@@ -20,7 +20,8 @@ export interface Count {
 }
 
 export const countOf = (mutants: readonly Pick<Mutant, 'status'>[]): Count => {
-  const of = (...statuses: string[]): number => mutants.filter(({ status }) => statuses.includes(status)).length;
+  const of = (...statuses: string[]): number =>
+    mutants.filter(({ status }) => statuses.includes(status)).length;
   return {
     mutants: mutants.length,
     killed: of('Killed'),
@@ -37,14 +38,19 @@ export const scoreOf = ({ killed, timeout, survived }: Count): number => {
   return judged === 0 ? 100 : ((killed + timeout) / judged) * 100;
 };
 
-const proof = /^\s*\/\/ Stryker disable next-line (?!all\b)[A-Za-z]+(,[A-Za-z]+)*: equivalent because .{20,}$/;
+const proof =
+  /^\s*\/\/ Stryker disable next-line (?!all\b)[A-Za-z]+(,[A-Za-z]+)*: equivalent because .{20,}$/;
 
 /** Exceptions that are no proof, stand for more than one line, or take nothing out any more. */
 export const proofFaults = (file: string, source: string, mutants: readonly Mutant[]): string[] =>
   source.split('\n').flatMap((text, index) => {
     if (!text.includes('Stryker disable')) return [];
     const at = `${file}:${index + 1}`;
-    if (!proof.test(text)) return [`${at} is no proof: expected "// Stryker disable next-line Mutator: equivalent because …"`];
+    if (!proof.test(text)) {
+      return [
+        `${at} is no proof: expected "// Stryker disable next-line Mutator: equivalent because …"`,
+      ];
+    }
     const used = mutants.some(({ line, status }) => status === 'Ignored' && line === index + 2);
     return used ? [] : [`${at} takes no mutant out: remove it`];
   });

@@ -9,13 +9,20 @@ import { NodeSandbox } from '../../local/node/sandbox.ts';
 import { systemClock } from '../../runtime/clock.ts';
 import { documentOf, environmentOf, ranOf, type Ran } from '../documents/document.ts';
 
-/** The SSM documents on a node of a drill, whose systemctl is as strict as the oldest that Baton takes. */
+/**
+ * The SSM documents on a node of a drill, whose systemctl is as strict as the oldest that Baton
+ * takes.
+ */
 
 let root = '';
 let node: NodeSandbox;
 const guard = 'baton-guard@hub-1.service';
 const run = async (document: string): Promise<Ran> => {
-  const { exitCode, stdout } = await node.run(scriptOf(documentOf(document)), environmentOf('hub-1'), 30_000);
+  const { exitCode, stdout } = await node.run(
+    scriptOf(documentOf(document)),
+    environmentOf('hub-1'),
+    30_000,
+  );
   return ranOf(exitCode, stdout);
 };
 
@@ -27,7 +34,10 @@ beforeEach(async () => {
   const argv = ['sh', '-c', 'trap "" TERM; while :; do sleep 1; done'];
   node.unit('x.service', { argv, restart: 'always', stopMs: 300 });
   node.unit(guard, { argv, restart: 'always', stopMs: 300 });
-  node.write('etc/baton/hub-1.env', factsOf({ validator: 'hub-1', unit: 'x.service', standbyRuns: false }));
+  node.write(
+    'etc/baton/hub-1.env',
+    factsOf({ validator: 'hub-1', unit: 'x.service', standbyRuns: false }),
+  );
   mkdirSync(join(root, 'run/baton/hub-1'), { recursive: true });
   writeFileSync(join(root, 'run/baton/hub-1/key'), 'secret');
   await node.powerOn();
@@ -39,7 +49,10 @@ afterEach(async () => {
 });
 
 test('a fence proves its stop, twice, and the node rejoins', async () => {
-  expect(await run('inspect')).toMatchObject({ code: 0, last: { unitActive: 'active', obstacle: null } });
+  expect(await run('inspect')).toMatchObject({
+    code: 0,
+    last: { unitActive: 'active', obstacle: null },
+  });
   for (const _ of [1, 2]) {
     const { code, last } = await run('fence');
     expect([code, last['reason']]).toEqual([0, undefined]);

@@ -10,13 +10,24 @@ import { Link } from '../../local/node/link.ts';
 import { NodeSandbox } from '../../local/node/sandbox.ts';
 import { systemClock } from '../../runtime/clock.ts';
 
-/** The sandbox node must behave as systemd and a machine do, or a drill on it would prove nothing. */
+/**
+ * The sandbox node must behave as systemd and a machine do, or a drill on it would prove nothing.
+ */
 
 let root = '';
 let node: NodeSandbox;
 const show = async (unit: string): Promise<string> =>
-  (await node.run(`systemctl show -p ActiveState,LoadState,TasksCurrent --value ${unit}`, {}, 5_000)).stdout.trim().replaceAll('\n', ' ');
-const code = async (command: string): Promise<number> => (await node.run(command, {}, 5_000)).exitCode;
+  (
+    await node.run(
+      `systemctl show -p ActiveState,LoadState,TasksCurrent --value ${unit}`,
+      {},
+      5_000,
+    )
+  ).stdout
+    .trim()
+    .replaceAll('\n', ' ');
+const code = async (command: string): Promise<number> =>
+  (await node.run(command, {}, 5_000)).exitCode;
 /** A process that was killed and waits to be reaped does not live. */
 const lives = (pid: number): boolean => {
   try {
@@ -32,14 +43,19 @@ const until = async (look: () => Promise<boolean>): Promise<void> => {
   }
   throw new Error('it did not come about');
 };
-const pids = (): number[] => JSON.parse(readFileSync(join(root, 'run', 'pids.json'), 'utf8')) as number[];
+const pids = (): number[] =>
+  JSON.parse(readFileSync(join(root, 'run', 'pids.json'), 'utf8')) as number[];
 
 beforeEach(async () => {
   root = mkdtempSync(join(tmpdir(), 'nd-'));
   node = new NodeSandbox({ root, clock: systemClock, endpoints: {}, env: {} });
   await node.prepare();
   node.unit('a.service', { argv: ['sleep', '1000'], restart: 'always', stopMs: 300 });
-  node.unit('b.service', { argv: ['sh', '-c', 'trap "" TERM; while :; do sleep 1; done'], bindsTo: 'a.service', stopMs: 200 });
+  node.unit('b.service', {
+    argv: ['sh', '-c', 'trap "" TERM; while :; do sleep 1; done'],
+    bindsTo: 'a.service',
+    stopMs: 200,
+  });
   await node.powerOn();
 });
 afterEach(async () => {
@@ -94,7 +110,8 @@ describe('the machine', () => {
     const [pid = 0] = pids();
     node.freeze();
     expect(node.reachable()).toBe(false);
-    const stateOf = (): string => /^State:\s+(\S)/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1] ?? '';
+    const stateOf = (): string =>
+      /^State:\s+(\S)/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1] ?? '';
     await until(async () => stateOf() === 'T');
     node.thaw();
     await until(async () => stateOf() === 'S');
@@ -128,7 +145,12 @@ describe('the link', () => {
     expect(await (await fetch(link.url)).text()).toBe('ok');
     link.cut();
     const waiting = fetch(link.url);
-    expect(await Promise.race([waiting.then(() => 'answered'), systemClock.sleep(durationMs(200)).then(() => 'silent')])).toBe('silent');
+    expect(
+      await Promise.race([
+        waiting.then(() => 'answered'),
+        systemClock.sleep(durationMs(200)).then(() => 'silent'),
+      ]),
+    ).toBe('silent');
     expect(served).toBe(1);
     link.heal();
     expect(await (await waiting).text()).toBe('ok');

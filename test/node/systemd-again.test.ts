@@ -3,15 +3,18 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import type { Activation } from '../../chains/driver.ts';
-import { StateFile } from '../../chains/watermark-file.ts';
 import { node } from '../../chains/systemd/config.ts';
 import { SystemdDriver } from '../../chains/systemd/driver.ts';
+import { StateFile } from '../../chains/watermark-file.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { timing } from '../../core/safety/timing.ts';
 import { NodeUnits } from '../../local/chains/units.ts';
 import { systemClock } from '../../runtime/clock.ts';
 
-/** Any daemon that signed in this term before its guard ended: it rests, and begins above all that it can have signed. */
+/**
+ * Any daemon that signed in this term before its guard ended: it rests, and begins above all that
+ * it can have signed.
+ */
 
 let root = '';
 beforeEach(() => {
@@ -25,7 +28,10 @@ const never = new AbortController().signal;
 const floor = { kind: 'slot', slot: 7 } as const;
 const keyDir = (): string => join(root, 'run');
 
-const lifeOf = (restMs: number, watermark: string | null = null): { driver: SystemdDriver; units: NodeUnits } => {
+const lifeOf = (
+  restMs: number,
+  watermark: string | null = null,
+): { driver: SystemdDriver; units: NodeUnits } => {
   const machine = {
     up: false,
     start: async () => {
@@ -45,7 +51,12 @@ const lifeOf = (restMs: number, watermark: string | null = null): { driver: Syst
     restMs,
   });
   const driver = new SystemdDriver({
-    config: { chain, unit: 'v.service', paths: { keyDir: keyDir(), stateDir: join(root, 'state') }, timing: timing.parse({}) },
+    config: {
+      chain,
+      unit: 'v.service',
+      paths: { keyDir: keyDir(), stateDir: join(root, 'state') },
+      timing: timing.parse({}),
+    },
     state: new StateFile(join(root, 'state', 'watermark.json')),
     clock: systemClock,
     systemctl: units as never,
@@ -72,10 +83,13 @@ test.each([
   [null, 90],
   ['95', 95],
   ['41', 90],
-])('is given a floor at all that it can have signed: it says %s, its node is at 90', async (own, slot) => {
-  await lifeOf(0, own).driver.activate(opened(true), never);
-  expect(given()).toEqual({ kind: 'slot', slot });
-});
+])(
+  'is given a floor at all that it can have signed: it says %s, its node is at 90',
+  async (own, slot) => {
+    await lifeOf(0, own).driver.activate(opened(true), never);
+    expect(given()).toEqual({ kind: 'slot', slot });
+  },
+);
 
 test('closed while it rests starts nothing', async () => {
   const { driver, units } = lifeOf(3_600_000);

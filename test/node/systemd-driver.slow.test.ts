@@ -1,14 +1,22 @@
-import { nodeOf } from '../../chains/systemd/config.ts';
-import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import {
+  existsSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { Systemctl } from '../../runtime/commands.ts';
-import { guardConfig, loadGuardConfig } from '../../guard/config.ts';
+import { nodeOf } from '../../chains/systemd/config.ts';
 import { SystemdDriver } from '../../chains/systemd/driver.ts';
 import { StateFile } from '../../chains/watermark-file.ts';
+import { guardConfig, loadGuardConfig } from '../../guard/config.ts';
 import { NodeSandbox } from '../../local/node/sandbox.ts';
 import { systemClock } from '../../runtime/clock.ts';
+import { Systemctl } from '../../runtime/commands.ts';
 import { amber } from '../support/core.ts';
 
 /** The generic driver against units of a sandbox node. */
@@ -77,7 +85,9 @@ describe('activation', () => {
     await driver.demote();
     expect(readdirSync(keyDir())).toEqual([]);
     expect(await driver.watermark()).toEqual({ kind: 'slot', slot: 41 });
-    expect(await driver.health(true, never)).toMatchObject({ distress: 'ValidatorDown: v.service is inactive.' });
+    expect(await driver.health(true, never)).toMatchObject({
+      distress: 'ValidatorDown: v.service is inactive.',
+    });
   });
   test('a stale record of the watermark is gone while the daemon signs, and back after the stop', async () => {
     const driver = driverOf();
@@ -88,19 +98,27 @@ describe('activation', () => {
     expect(existsSync(file)).toBe(false);
   });
   test('a state check that does not pass starts nothing', async () => {
-    const driver = driverOf({ chain: { ...(json()['chain'] as object), stateCheckCommand: ['false'] } });
-    await expect(driver.activate({ key: key(), floor }, never)).rejects.toThrow('the state check did not pass');
+    const driver = driverOf({
+      chain: { ...(json()['chain'] as object), stateCheckCommand: ['false'] },
+    });
+    await expect(driver.activate({ key: key(), floor }, never)).rejects.toThrow(
+      'the state check did not pass',
+    );
     expect(existsSync(join(keyDir(), 'key'))).toBe(false);
   });
   test('a unit that does not start fails, and the key is wiped by the demotion that follows', async () => {
     await node.systemctl('mask', 'v.service');
     const driver = driverOf();
-    await expect(driver.activate({ key: key(), floor }, never)).rejects.toThrow('v.service does not start');
+    await expect(driver.activate({ key: key(), floor }, never)).rejects.toThrow(
+      'v.service does not start',
+    );
     await driver.demote();
     expect(readdirSync(keyDir())).toEqual([]);
   });
   test('closing while it gets ready kills the start', async () => {
-    const driver = driverOf({ chain: { ...(json()['chain'] as object), readinessCommand: ['false'] } });
+    const driver = driverOf({
+      chain: { ...(json()['chain'] as object), readinessCommand: ['false'] },
+    });
     const activating = driver.activate({ key: key(), floor }, never);
     activating.catch(() => undefined);
     await systemClock.sleep(100 as never);
@@ -110,9 +128,21 @@ describe('activation', () => {
     expect(await new Systemctl({ timeoutMs: 1_500 }).isDown('v.service')).toBe(true);
   });
   test('without a watermark command the last duty is not known', async () => {
-    expect(await driverOf({ chain: { ...(json()['chain'] as object), watermarkCommand: null } }).watermark()).toBe(null);
-    expect(await driverOf({ chain: { ...(json()['chain'] as object), watermarkCommand: ['echo', '-5'] } }).watermark()).toBe(null);
-    expect(await driverOf({ chain: { ...(json()['chain'] as object), watermarkCommand: ['false'] } }).watermark()).toBe(null);
+    expect(
+      await driverOf({
+        chain: { ...(json()['chain'] as object), watermarkCommand: null },
+      }).watermark(),
+    ).toBe(null);
+    expect(
+      await driverOf({
+        chain: { ...(json()['chain'] as object), watermarkCommand: ['echo', '-5'] },
+      }).watermark(),
+    ).toBe(null);
+    expect(
+      await driverOf({
+        chain: { ...(json()['chain'] as object), watermarkCommand: ['false'] },
+      }).watermark(),
+    ).toBe(null);
   });
 });
 
@@ -130,7 +160,11 @@ describe('the configuration', () => {
     return loadGuardConfig(file);
   };
   test('is read', () => {
-    expect(load(json())).toMatchObject({ validator: 'hub-1', onControlPlaneLoss: 'stop', timing: { leaseMs: 15_000 } });
+    expect(load(json())).toMatchObject({
+      validator: 'hub-1',
+      onControlPlaneLoss: 'stop',
+      timing: { leaseMs: 15_000 },
+    });
   });
   test('that others may write, that is not there or is not JSON stops the guard', () => {
     expect(() => load(json(), 0o666)).toThrow('can be written by others');

@@ -1,7 +1,10 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-/** A planted bug: a small change of the real code that a capable engineer could make, and what must notice it. */
+/**
+ * A planted bug: a small change of the real code that a capable engineer could make, and what must
+ * notice it.
+ */
 
 export const areas = [
   'lease',
@@ -23,16 +26,26 @@ export type Area = (typeof areas)[number];
 
 export interface Edit {
   readonly file: string;
-  /** It occurs once, or as `nth` says. In TypeScript, line breaks and trailing commas may differ. */
+  /**
+   * It occurs once, or as `nth` says. In TypeScript, line breaks and trailing commas may differ.
+   */
   readonly find: string;
   readonly replace: string;
   /** Which of how many occurrences, counted from 1. */
   readonly nth?: readonly [which: number, of: number];
 }
 
-/** `explore`: a scope of the explorer. `test` and `asl`: tests whose full name contains `name`. `sim`: arguments of the simulator. */
+/**
+ * `explore`: a scope of the explorer. `test` and `asl`: tests whose full name contains `name`.
+ * `sim`: arguments of the simulator.
+ */
 export type Catcher =
-  | { readonly kind: 'explore'; readonly scope: string; readonly quick: boolean; readonly most?: number }
+  | {
+      readonly kind: 'explore';
+      readonly scope: string;
+      readonly quick: boolean;
+      readonly most?: number;
+    }
   | { readonly kind: 'test'; readonly file: string; readonly name: string }
   | { readonly kind: 'asl'; readonly name: string }
   | { readonly kind: 'sim'; readonly args: readonly string[] };
@@ -51,7 +64,12 @@ export interface Bug {
 /** A quick scope of the explorer. */
 export const quick = (scope: string): Catcher => ({ kind: 'explore', scope, quick: true });
 /** A scope of `npm run explore`, up to so many states. */
-export const full = (scope: string, most: number): Catcher => ({ kind: 'explore', scope, quick: false, most });
+export const full = (scope: string, most: number): Catcher => ({
+  kind: 'explore',
+  scope,
+  quick: false,
+  most,
+});
 export const test = (file: string, name: string): Catcher => ({ kind: 'test', file, name });
 export const asl = (name: string): Catcher => ({ kind: 'asl', name });
 export const sim = (...args: string[]): Catcher => ({ kind: 'sim', args });
@@ -59,7 +77,14 @@ export const sim = (...args: string[]): Catcher => ({ kind: 'sim', args });
 /** Bugs of one area that a test catches, after what is tried `first`. */
 export const bugsOf =
   (area: Area) =>
-  (name: string, story: string, edits: readonly Edit[], file: string, title: string, first: readonly Catcher[] = []): Bug => ({
+  (
+    name: string,
+    story: string,
+    edits: readonly Edit[],
+    file: string,
+    title: string,
+    first: readonly Catcher[] = [],
+  ): Bug => ({
     name,
     area,
     story,
@@ -83,7 +108,11 @@ export const commandOf = (catcher: Catcher): string => {
   }
 };
 
-export const exploreArgs = ({ scope, quick: isQuick, most }: Extract<Catcher, { kind: 'explore' }>): string[] => [
+export const exploreArgs = ({
+  scope,
+  quick: isQuick,
+  most,
+}: Extract<Catcher, { kind: 'explore' }>): string[] => [
   ...(isQuick ? ['--quick'] : []),
   '--safety',
   '--scope',
@@ -97,21 +126,36 @@ export const escaped = (text: string): string => text.replaceAll(/[.*+?^${}()|[\
 const anyLayoutOf = (excerpt: string): string => {
   const tokens = excerpt.replaceAll(/,(\s*[)\]}])/g, '$1').match(/\w+|\S/g) ?? [];
   const trailingComma = '(?:,\\s*)?';
-  return tokens.map((token, index) => (index > 0 && ')]}'.includes(token) ? trailingComma : '') + escaped(token)).join('\\s*');
+  return tokens
+    .map(
+      (token, index) => (index > 0 && ')]}'.includes(token) ? trailingComma : '') + escaped(token),
+    )
+    .join('\\s*');
 };
 
 /** @throws Error when the text does not occur exactly as often as the edit says. */
 export const edited = (text: string, edit: Edit): string => {
   const [which, of] = edit.nth ?? [1, 1];
   let places = [...text.matchAll(new RegExp(escaped(edit.find), 'g'))];
-  if (places.length < of && edit.file.endsWith('.ts')) places = [...text.matchAll(new RegExp(anyLayoutOf(edit.find), 'g'))];
+  if (places.length < of && edit.file.endsWith('.ts')) {
+    places = [...text.matchAll(new RegExp(anyLayoutOf(edit.find), 'g'))];
+  }
   const place = places[which - 1];
-  if (places.length !== of || !place) throw new Error(`${edit.file}: "${edit.find.slice(0, 80)}" occurs ${places.length} times, not ${of}`);
+  if (places.length !== of || !place) {
+    throw new Error(
+      `${edit.file}: "${edit.find.slice(0, 80)}" occurs ${places.length} times, not ${of}`,
+    );
+  }
   return text.slice(0, place.index) + edit.replace + text.slice(place.index + place[0].length);
 };
 
-/** Every file of the bug as it is and as it becomes. Edits of one file are made one after the other. */
-export const patchesOf = (bug: Bug, root: string): { file: string; before: string; after: string }[] => {
+/**
+ * Every file of the bug as it is and as it becomes. Edits of one file are made one after the other.
+ */
+export const patchesOf = (
+  bug: Bug,
+  root: string,
+): { file: string; before: string; after: string }[] => {
   const files = [...new Set(bug.edits.map(({ file }) => file))];
   return files.map((file) => {
     const before = readFileSync(join(root, file), 'utf8');

@@ -29,7 +29,11 @@ interface Ran {
 const run = (copy: string, args: readonly string[]): Promise<Ran> =>
   new Promise((resolve) => {
     // A group of its own, so that the workers of a test run end with it.
-    const child = spawn(process.execPath, args, { cwd: copy, detached: true, stdio: ['ignore', 'pipe', 'pipe'] });
+    const child = spawn(process.execPath, args, {
+      cwd: copy,
+      detached: true,
+      stdio: ['ignore', 'pipe', 'pipe'],
+    });
     children.add(child);
     let [text, late] = ['', false];
     const take = (chunk: Buffer): void => {
@@ -64,14 +68,22 @@ const simulated = ({ text, code }: Ran): Found => {
   if (code === 0) return { outcome: 'passed' };
   const wrong = /^Violated: (.+)$/m.exec(text)?.[1];
   const seed = /SEED=(\d+)/.exec(text)?.[1] ?? /"seed":(\d+)/.exec(text)?.[1];
-  return wrong === undefined ? { outcome: 'other', why: tail(text) } : { outcome: 'caught', how: `seed ${seed ?? '?'}: ${wrong}` };
+  return wrong === undefined
+    ? { outcome: 'other', why: tail(text) }
+    : { outcome: 'caught', how: `seed ${seed ?? '?'}: ${wrong}` };
 };
 
 const report = z.object({
   testResults: z.array(
     z.object({
       message: z.string(),
-      assertionResults: z.array(z.object({ fullName: z.string(), status: z.string(), failureMessages: z.array(z.string()).nullish() })),
+      assertionResults: z.array(
+        z.object({
+          fullName: z.string(),
+          status: z.string(),
+          failureMessages: z.array(z.string()).nullish(),
+        }),
+      ),
     }),
   ),
 });
@@ -80,7 +92,10 @@ const reportFile = '.planted-report.json';
 
 /** An expectation that fails, one of a property, or a promise that should have been rejected. */
 const asserted = (message: string | undefined): boolean =>
-  message !== undefined && /^(AssertionError: |Error: Property failed after |Error: promise resolved ".*" instead of rejecting)/.test(message);
+  message !== undefined &&
+  /^(AssertionError: |Error: Property failed after |Error: promise resolved ".*" instead of rejecting)/.test(
+    message,
+  );
 
 const tested = (copy: string, name: string, { text, late }: Ran): Found => {
   if (late) return { outcome: 'other', why: 'it took too long' };
@@ -91,23 +106,49 @@ const tested = (copy: string, name: string, { text, late }: Ran): Found => {
     return { outcome: 'other', why: tail(text) };
   }
   const all = suites.flatMap((suite) => suite.assertionResults);
-  const ran = all.filter(({ fullName, status }) => fullName.includes(name) && (status === 'passed' || status === 'failed'));
+  const ran = all.filter(
+    ({ fullName, status }) =>
+      fullName.includes(name) && (status === 'passed' || status === 'failed'),
+  );
   const failed = ran.filter(({ status }) => status === 'failed');
   if (failed.length === 0) {
     const broken = suites.find(({ message }) => message !== '');
-    return ran.length > 0 && !broken ? { outcome: 'passed' } : { outcome: 'other', why: broken?.message.slice(0, 300) ?? 'no test has this name' };
+    return ran.length > 0 && !broken
+      ? { outcome: 'passed' }
+      : { outcome: 'other', why: broken?.message.slice(0, 300) ?? 'no test has this name' };
   }
   const proof = failed.find(({ failureMessages }) => asserted(failureMessages?.[0]));
-  if (!proof) return { outcome: 'other', why: failed[0]?.failureMessages?.[0]?.slice(0, 300) ?? 'it failed without a word' };
+  if (!proof) {
+    return {
+      outcome: 'other',
+      why: failed[0]?.failureMessages?.[0]?.slice(0, 300) ?? 'it failed without a word',
+    };
+  }
   return { outcome: 'caught', how: proof.fullName };
 };
 
 export const runCatcher = async (catcher: Catcher, copy: string): Promise<Found> => {
-  if (catcher.kind === 'explore') return explored(await run(copy, ['test/model/explore.ts', ...exploreArgs(catcher)]));
-  if (catcher.kind === 'sim') return simulated(await run(copy, ['test/sim/run.ts', ...catcher.args]));
+  if (catcher.kind === 'explore') {
+    return explored(await run(copy, ['test/model/explore.ts', ...exploreArgs(catcher)]));
+  }
+  if (catcher.kind === 'sim') {
+    return simulated(await run(copy, ['test/sim/run.ts', ...catcher.args]));
+  }
   rmSync(join(copy, reportFile), { force: true });
-  // The tests of the state machine count together which states they reach, so none of them is left out.
+  // The tests of the state machine count together which states they reach, so none of them is left
+  // out.
   const which = catcher.kind === 'asl' ? [aslTests] : [catcher.file, '-t', escaped(catcher.name)];
-  const args = ['run', '--project', 'quick', '--project', 'apart', '--project', 'slow', ...which, '--reporter=json', `--outputFile=${reportFile}`];
+  const args = [
+    'run',
+    '--project',
+    'quick',
+    '--project',
+    'apart',
+    '--project',
+    'slow',
+    ...which,
+    '--reporter=json',
+    `--outputFile=${reportFile}`,
+  ];
   return tested(copy, catcher.name, await run(copy, ['node_modules/vitest/vitest.mjs', ...args]));
 };

@@ -6,7 +6,10 @@ import { areas, aslTests, edited, patchesOf } from './bug.ts';
 import { museum } from './museum.ts';
 import { notParsed } from './parses.ts';
 
-/** The museum itself: each bug can still be planted in the code of today. `npm run planted` hunts them. */
+/**
+ * The museum itself: each bug can still be planted in the code of today. `npm run planted` hunts
+ * them.
+ */
 
 const root = join(import.meta.dirname, '..', '..');
 
@@ -36,7 +39,9 @@ test('every catcher that is named exists', () => {
   for (const catcher of museum.flatMap((bug) => bug.catchers)) {
     if (catcher.kind === 'sim') continue;
     if (catcher.kind === 'explore') {
-      expect((catcher.quick ? quickScopes : scopes).map(({ name }) => name)).toContain(catcher.scope);
+      expect((catcher.quick ? quickScopes : scopes).map(({ name }) => name)).toContain(
+        catcher.scope,
+      );
       continue;
     }
     const file = catcher.kind === 'asl' ? aslTests : catcher.file;

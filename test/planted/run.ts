@@ -11,7 +11,8 @@ import { table, type Verdict } from './table.ts';
 
 /**
  * npm run planted -- [--bug NAME]… [--part 1/3] [--list] [--markdown] [--workers N]
- * Plants each bug in a scratch copy and requires a catcher to find it there, and to find nothing without it. The last line is one JSON object.
+ * Plants each bug in a scratch copy and requires a catcher to find it there, and to find nothing
+ * without it. The last line is one JSON object.
  */
 
 const { values } = parseArgs({
@@ -28,7 +29,8 @@ const { values } = parseArgs({
 const lastRun = join(import.meta.dirname, '..', '..', '.cache', 'planted.json');
 
 const [part = 0, parts = 0] = values.part.split('/').map(Number);
-const named = values.bug === undefined ? museum : museum.filter(({ name }) => values.bug?.includes(name));
+const named =
+  values.bug === undefined ? museum : museum.filter(({ name }) => values.bug?.includes(name));
 const chosen = named.filter((_, index) => index % parts === part - 1);
 const unknown = values.bug?.find((name) => !museum.some((bug) => bug.name === name));
 const workers = Number(values.workers);
@@ -38,8 +40,12 @@ const refuse = (why: string): never => {
   process.exit(2);
 };
 if (unknown !== undefined) refuse(`--bug is "${unknown}": there is no bug of this name.`);
-if (!/^\d{1,2}\/\d{1,2}$/.test(values.part) || part < 1 || part > parts) refuse(`--part is "${values.part}": expected 1/3, 2/3 or the like.`);
-if (!Number.isInteger(workers) || workers < 1 || workers > 16) refuse(`--workers is "${values.workers}": expected 1 to 16.`);
+if (!/^\d{1,2}\/\d{1,2}$/.test(values.part) || part < 1 || part > parts) {
+  refuse(`--part is "${values.part}": expected 1/3, 2/3 or the like.`);
+}
+if (!Number.isInteger(workers) || workers < 1 || workers > 16) {
+  refuse(`--workers is "${values.workers}": expected 1 to 16.`);
+}
 
 const known = (): Verdict[] => {
   try {
@@ -50,7 +56,9 @@ const known = (): Verdict[] => {
 };
 
 if (values.list) {
-  for (const { name, area, story } of museum) console.log(`${area.padEnd(10)} ${name.padEnd(36)} ${story}`);
+  for (const { name, area, story } of museum) {
+    console.log(`${area.padEnd(10)} ${name.padEnd(36)} ${story}`);
+  }
   process.exit(0);
 }
 if (values.markdown && values.bug === undefined && known().length > 0) {
@@ -75,15 +83,26 @@ const hunt = async (bug: Bug, clean: string, copy: string): Promise<Verdict> => 
     const command = commandOf(catcher);
     const before = await onHealthy(catcher, clean);
     if (before.outcome !== 'passed') {
-      tried.push(`${command} does not pass without the bug: ${before.outcome === 'caught' ? before.how : before.why}`);
+      tried.push(
+        `${command} does not pass without the bug: ${before.outcome === 'caught' ? before.how : before.why}`,
+      );
       continue;
     }
     const takeOut = plant(bug, copy);
     const found = await runCatcher(catcher, copy).finally(takeOut);
-    if (found.outcome === 'caught') return { name: bug.name, caught: true, kind: catcher.kind, how: found.how, command, tried };
+    if (found.outcome === 'caught') {
+      return { name: bug.name, caught: true, kind: catcher.kind, how: found.how, command, tried };
+    }
     tried.push(`${command}: ${found.outcome === 'passed' ? 'passes' : found.why}`);
   }
-  return { name: bug.name, caught: false, kind: null, how: '', command: '', tried: [...broken, ...tried] };
+  return {
+    name: bug.name,
+    caught: false,
+    kind: null,
+    how: '',
+    command: '',
+    tried: [...broken, ...tried],
+  };
 };
 
 const startedMs = systemClock.steadyMs();
@@ -96,7 +115,9 @@ const work = async (): Promise<void> => {
     const verdict = await hunt(bug, clean, copy);
     verdicts.push(verdict);
     for (const line of verdict.tried) console.log(`        ${bug.name}: ${line}`);
-    console.log(`${verdict.caught ? 'caught' : 'MISSED'}  ${bug.name.padEnd(36)} ${verdict.command} → ${verdict.how}`);
+    console.log(
+      `${verdict.caught ? 'caught' : 'MISSED'}  ${bug.name.padEnd(36)} ${verdict.command} → ${verdict.how}`,
+    );
   }
 };
 
@@ -107,11 +128,12 @@ const leave = (): void => {
 for (const [signal, code] of [
   ['SIGINT', 130],
   ['SIGTERM', 143],
-] as const)
+] as const) {
   process.once(signal, () => {
     leave();
     process.exit(code);
   });
+}
 
 try {
   await Promise.all(Array.from({ length: Math.min(workers, chosen.length) }, work));
@@ -123,7 +145,8 @@ mkdirSync(join(lastRun, '..'), { recursive: true });
 writeFileSync(lastRun, `${JSON.stringify([...kept, ...verdicts])}\n`);
 if (values.markdown) console.log(table(chosen, verdicts));
 const caught = verdicts.filter((verdict) => verdict.caught);
-const by = (kind: Catcher['kind']): number => caught.filter((verdict) => verdict.kind === kind).length;
+const by = (kind: Catcher['kind']): number =>
+  caught.filter((verdict) => verdict.kind === kind).length;
 console.log(
   JSON.stringify({
     planted: chosen.length,

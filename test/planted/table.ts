@@ -11,7 +11,12 @@ export interface Verdict {
   readonly tried: readonly string[];
 }
 
-const words: Readonly<Record<Catcher['kind'], string>> = { explore: 'explorer', sim: 'simulator', test: 'test', asl: 'test' };
+const words: Readonly<Record<Catcher['kind'], string>> = {
+  explore: 'explorer',
+  sim: 'simulator',
+  test: 'test',
+  asl: 'test',
+};
 const cell = (text: string): string => text.replaceAll('|', String.raw`\|`);
 
 /** The table of docs/reliability.md. */
@@ -22,5 +27,9 @@ export const table = (bugs: readonly Bug[], verdicts: readonly Verdict[]): strin
     const command = found?.caught ? `\`${cell(found.command)}\`` : '';
     return `| \`${bug.name}\` | ${cell(bug.story)} | ${by} | ${cell(found?.how ?? '')} | ${command} |`;
   });
-  return ['| planted bug | why somebody would write it | caught by | in | command |', '|---|---|---|---|---|', ...rows].join('\n');
+  return [
+    '| planted bug | why somebody would write it | caught by | in | command |',
+    '|---|---|---|---|---|',
+    ...rows,
+  ].join('\n');
 };

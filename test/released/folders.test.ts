@@ -2,20 +2,23 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { Signer } from '../../chains/cometbft/privval/signer.ts';
+import { readFileSync } from 'node:fs';
 import type { Vote } from '../../chains/cometbft/privval/read.ts';
+import { Signer } from '../../chains/cometbft/privval/signer.ts';
 import { HistoryStore } from '../../chains/ethereum/signer/store.ts';
 import { RecordFile } from '../../chains/own-record.ts';
 import { StateFile } from '../../chains/watermark-file.ts';
 import { term } from '../../core/safety/ids.ts';
 import type { Watermark } from '../../core/safety/watermark.ts';
 import { guardConfigOf } from '../../guard/config.ts';
-import { WriterFile } from '../../guard/writer-file.ts';
 import { keepTerm } from '../../guard/term-file.ts';
+import { WriterFile } from '../../guard/writer-file.ts';
 import { sample, sampleFile } from './stored.ts';
-import { readFileSync } from 'node:fs';
 
-/** `/var/lib/baton/VALIDATOR` as guards of the release left it: whoever goes on from there signs no duty twice. */
+/**
+ * `/var/lib/baton/VALIDATOR` as guards of the release left it: whoever goes on from there signs no
+ * duty twice.
+ */
 
 const folders = sample<Record<string, Record<string, string>>>('folders.json');
 let dir = '';
@@ -24,7 +27,9 @@ beforeAll(() => {
   dir = mkdtempSync(join(tmpdir(), 'released-'));
   for (const [name, files] of Object.entries(folders)) {
     mkdirSync(at(name), { mode: 0o700 });
-    for (const [file, text] of Object.entries(files)) writeFileSync(join(at(name), file), text, { mode: 0o600 });
+    for (const [file, text] of Object.entries(files)) {
+      writeFileSync(join(at(name), file), text, { mode: 0o600 });
+    }
   }
 });
 afterAll(() => {
@@ -52,15 +57,19 @@ test.each(Object.keys(folders))('%s: who wrote last is known', (name) => {
   expect(new WriterFile({ stateDir: at(name), place: null }).last).toMatchObject(written);
 });
 
-test.each(Object.keys(folders).filter((name) => folders[name]?.['term'] !== undefined))('%s: a term that is over is refused', (name) => {
-  const seen = Number(folders[name]?.['term']?.split(' ')[0]);
-  expect(seen).toBeGreaterThan(0);
-  if (seen > 1)
-    expect(() => {
-      keepTerm(at(name), term.parse(seen - 1));
-    }).toThrow(`a command has seen term ${seen} on this node`);
-  keepTerm(at(name), term.parse(seen));
-});
+test.each(Object.keys(folders).filter((name) => folders[name]?.['term'] !== undefined))(
+  '%s: a term that is over is refused',
+  (name) => {
+    const seen = Number(folders[name]?.['term']?.split(' ')[0]);
+    expect(seen).toBeGreaterThan(0);
+    if (seen > 1) {
+      expect(() => {
+        keepTerm(at(name), term.parse(seen - 1));
+      }).toThrow(`a command has seen term ${seen} on this node`);
+    }
+    keepTerm(at(name), term.parse(seen));
+  },
+);
 
 describe('the watermark', () => {
   const floor = { kind: 'eip3076', slot: 70, source: 2, target: 3 };
@@ -89,11 +98,23 @@ describe('the watermark', () => {
   test('lets CometBFT repeat the very message, and no other of that height', () => {
     const { plain } = sample<{ plain: Record<string, string> }>('keys.json');
     const signer = new Signer({ chainId: 'hub', state: stateOf('cometbft'), isOpen: () => true });
-    signer.load(Buffer.from(plain['hub'] ?? '', 'base64'), { kind: 'consensus', height: 3, round: 0, step: 3 });
+    signer.load(Buffer.from(plain['hub'] ?? '', 'base64'), {
+      kind: 'consensus',
+      height: 3,
+      round: 0,
+      step: 3,
+    });
     const again = signer.sign(precommit(), 'hub');
     const [, detail = ''] = folders['cometbft']?.['watermark.json']?.split('\n') ?? [];
-    expect(again.ok && Buffer.from(again.signed.signature).toString('base64')).toBe((JSON.parse(detail) as { signature: string }).signature);
-    expect(signer.sign(precommit({ blockId: { hash: hash(3), parts: { total: 1, hash: hash(4) } } }), 'hub')).toMatchObject({ ok: false });
+    expect(again.ok && Buffer.from(again.signed.signature).toString('base64')).toBe(
+      (JSON.parse(detail) as { signature: string }).signature,
+    );
+    expect(
+      signer.sign(
+        precommit({ blockId: { hash: hash(3), parts: { total: 1, hash: hash(4) } } }),
+        'hub',
+      ),
+    ).toMatchObject({ ok: false });
     expect(signer.sign(precommit({ height: 4n }), 'hub')).toMatchObject({ ok: false });
     expect(signer.sign(precommit({ height: 6n }), 'hub')).toMatchObject({ ok: true });
   });
@@ -101,14 +122,19 @@ describe('the watermark', () => {
 
 test.each(['ethereum', 'ethereum-gate'])('%s: the record of each key is whole', (name) => {
   const root = `0x${'3'.repeat(64)}`;
-  const store = new HistoryStore({ file: join(at(name), 'signed.jsonl'), chain: `0x${'0'.repeat(64)}` });
+  const store = new HistoryStore({
+    file: join(at(name), 'signed.jsonl'),
+    chain: `0x${'0'.repeat(64)}`,
+  });
   expect([...(store.load()?.values() ?? [])]).toEqual([
     { block: { slot: 70, signingRoot: root }, vote: { source: 2, target: 3, signingRoot: root } },
   ]);
 });
 
 test('a client that has the keys is known by the floor that it was given', () => {
-  const given = JSON.parse(readFileSync(join(at('ethereum-keymanager'), 'given-floor.json'), 'utf8')) as Watermark;
+  const given = JSON.parse(
+    readFileSync(join(at('ethereum-keymanager'), 'given-floor.json'), 'utf8'),
+  ) as Watermark;
   expect(given).toEqual({ kind: 'eip3076', slot: 64, source: 1, target: 2 });
 });
 

@@ -30,25 +30,38 @@ let dynamo: LocalDynamo;
 let table: Table;
 beforeAll(async () => {
   dynamo = await startDynamo();
-  table = { client: new DynamoDBClient({ ...localCredentials, endpoint: dynamo.endpoint }), table: 'baton' };
-  for (const item of items) await table.client.send(new PutItemCommand({ TableName: 'baton', Item: item }));
+  table = {
+    client: new DynamoDBClient({ ...localCredentials, endpoint: dynamo.endpoint }),
+    table: 'baton',
+  };
+  for (const item of items) {
+    await table.client.send(new PutItemCommand({ TableName: 'baton', Item: item }));
+  }
 });
 afterAll(async () => {
   table.client.destroy();
   await dynamo.close();
 });
 
-type Read = (names: readonly [string, string, string], whole: Record<string, unknown>) => Promise<unknown>;
-const [v, n] = [(name: string): ValidatorId => validatorId.parse(name), (name: string): NodeId => nodeId.parse(name)];
+type Read = (
+  names: readonly [string, string, string],
+  whole: Record<string, unknown>,
+) => Promise<unknown>;
+const [v, n] = [
+  (name: string): ValidatorId => validatorId.parse(name),
+  (name: string): NodeId => nodeId.parse(name),
+];
 const records = (): Records => new Records(table);
-const slack = (): SlackThreads => new SlackThreads({ table, randomHex: (bytes) => '0'.repeat(2 * bytes) });
+const slack = (): SlackThreads =>
+  new SlackThreads({ table, randomHex: (bytes) => '0'.repeat(2 * bytes) });
 
 /** How each kind is read today, and what of it must be told. Undefined: all that is stored. */
 const readers: Readonly<Record<string, Read>> = {
   lease: ([validator]) => new LeaseStore(table).read(v(validator)),
   node: ([validator, node]) => records().readReport(v(validator), n(node)),
   member: ([validator, node]) => new MemberStore(table).read(v(validator), n(node)),
-  arbiter: ([validator, lane]) => new ArbiterStore(table).read(v(validator), undefined, lane === '' ? undefined : lane),
+  arbiter: ([validator, lane]) =>
+    new ArbiterStore(table).read(v(validator), undefined, lane === '' ? undefined : lane),
   config: ([validator]) => records().readConfig(v(validator)),
   fleet: async () => ({ validators: await records().readFleet() }),
   vault: ([validator]) => records().readVault(v(validator)),
@@ -61,18 +74,31 @@ const readers: Readonly<Record<string, Read>> = {
   pause: ([validator]) => records().readPause(v(validator)),
   planned: ([validator]) => records().readPlanned(v(validator)),
   approval: ([id]) => new Approvals(table).read(id),
-  approvals: async ([validator]) => ({ open: (await new Approvals(table).findOpen(v(validator)))?.id }),
+  approvals: async ([validator]) => ({
+    open: (await new Approvals(table).findOpen(v(validator)))?.id,
+  }),
   'alert-test': () => new AlertTests(table).read(),
   'fence-test': ([validator]) => new FenceTests(table).read(v(validator)),
   relay: async (_, { version, messages }) => ({
     version,
-    messages: await Promise.all((messages as { id: string }[]).map(async ({ id }) => ({ id, taken: await new RelayLog(table).takenBy(id) }))),
+    messages: await Promise.all(
+      (messages as { id: string }[]).map(async ({ id }) => ({
+        id,
+        taken: await new RelayLog(table).takenBy(id),
+      })),
+    ),
   }),
-  slack: async ([execution], { version, attempt }) => ({ ...(await slack().read(execution)), version, attempt }),
+  slack: async ([execution], { version, attempt }) => ({
+    ...(await slack().read(execution)),
+    version,
+    attempt,
+  }),
 };
 
 test('there is an item of every kind', () => {
-  expect(new Set(items.map((item) => keyOf(item).split('#')[0]))).toEqual(new Set(Object.keys(readers)));
+  expect(new Set(items.map((item) => keyOf(item).split('#')[0]))).toEqual(
+    new Set(Object.keys(readers)),
+  );
 });
 
 describe('an item of the release says what it said', () => {
@@ -84,28 +110,57 @@ describe('an item of the release says what it said', () => {
 });
 
 describe('a key that the release has sealed', () => {
-  const { keyId, master, plain } = sample<{ keyId: string; master: string; plain: Record<string, string> }>('keys.json');
+  const { keyId, master, plain } = sample<{
+    keyId: string;
+    master: string;
+    plain: Record<string, string>;
+  }>('keys.json');
   let aws: AwsServer;
   let keys: Keys;
   beforeAll(async () => {
-    const kms = new LocalKms({ clock: systemClock, keyId, policy: {}, grantDelayMs: 0, master: Buffer.from(master, 'base64') });
+    const kms = new LocalKms({
+      clock: systemClock,
+      keyId,
+      policy: {},
+      grantDelayMs: 0,
+      master: Buffer.from(master, 'base64'),
+    });
     aws = await startAwsServer([kms]);
-    keys = new Keys({ client: new KMSClient({ ...localCredentials, endpoint: aws.endpoint }), keyId });
+    keys = new Keys({
+      client: new KMSClient({ ...localCredentials, endpoint: aws.endpoint }),
+      keyId,
+    });
   });
   afterAll(() => aws.close());
 
-  test.each(Object.entries(plain))('of %s goes to another node and opens there', async (name, expected) => {
-    const [validator, node] = [v(name), n('i-0b0b000000000002')];
-    const vault = await records().readVault(validator);
-    if (!vault) throw new Error('there is no vault');
-    const principal = `arn:aws:sts::123456789012:assumed-role/node/${node}`;
-    const sealed = await keys.releaseTo({ vault, validator, node, term: term.parse(9), principal });
-    expect((await keys.open({ sealed, validator })).toString('base64')).toBe(expected);
-  });
+  test.each(Object.entries(plain))(
+    'of %s goes to another node and opens there',
+    async (name, expected) => {
+      const [validator, node] = [v(name), n('i-0b0b000000000002')];
+      const vault = await records().readVault(validator);
+      if (!vault) throw new Error('there is no vault');
+      const principal = `arn:aws:sts::123456789012:assumed-role/node/${node}`;
+      const sealed = await keys.releaseTo({
+        vault,
+        validator,
+        node,
+        term: term.parse(9),
+        principal,
+      });
+      expect((await keys.open({ sealed, validator })).toString('base64')).toBe(expected);
+    },
+  );
   test('opens for the holder, from the lease and from its membership', async () => {
-    const [lease, member] = [await new LeaseStore(table).read(v('drill')), await new MemberStore(table).read(v('hub'), n('i-0b0b000000000002'))];
+    const [lease, member] = [
+      await new LeaseStore(table).read(v('drill')),
+      await new MemberStore(table).read(v('hub'), n('i-0b0b000000000002')),
+    ];
     if (!lease?.sealed || !member?.sealed) throw new Error('no key is sealed');
-    expect((await keys.open({ sealed: lease.sealed, validator: v('drill') })).toString('base64')).toBe(plain['drill']);
-    expect((await keys.open({ sealed: member.sealed, validator: v('hub') })).toString('base64')).toBe(plain['hub']);
+    expect(
+      (await keys.open({ sealed: lease.sealed, validator: v('drill') })).toString('base64'),
+    ).toBe(plain['drill']);
+    expect(
+      (await keys.open({ sealed: member.sealed, validator: v('hub') })).toString('base64'),
+    ).toBe(plain['hub']);
   });
 });

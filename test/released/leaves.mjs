@@ -1,6 +1,14 @@
 import { DynamoDB } from '@aws-sdk/client-dynamodb';
 import crypto from 'node:crypto';
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -20,11 +28,26 @@ crypto.randomBytes = (...args) => {
 syncBuiltinESMExports();
 
 const [out = ''] = process.argv.slice(2);
-const keep = (name, value) => writeFileSync(join(out, name), typeof value === 'string' ? value : JSON.stringify(value));
+const keep = (name, value) =>
+  writeFileSync(join(out, name), typeof value === 'string' ? value : JSON.stringify(value));
 const of = (path) => import(`../../${path}`);
-const [{ makeWorld }, { scenarios }, { answersOf }, { until }, { systemClock, randomHex }, { failover }, { bundle }] = await Promise.all(
+const [
+  { makeWorld },
+  { scenarios },
+  { answersOf },
+  { until },
+  { systemClock, randomHex },
+  { failover },
+  { bundle },
+] = await Promise.all(
   [
-    ...['local/drill/world.ts', 'local/drill/scenarios.ts', 'local/drill/answers.ts', 'local/drill/until.ts', 'runtime/clock.ts'],
+    ...[
+      'local/drill/world.ts',
+      'local/drill/scenarios.ts',
+      'local/drill/answers.ts',
+      'local/drill/until.ts',
+      'runtime/clock.ts',
+    ],
     ...['cli/commands/failover.ts', 'cli/commands/bundle.ts'],
   ].map(of),
 );
@@ -45,12 +68,21 @@ const file = (name, text) => {
 const place = '0f0e0d0c-0000-4000-8000-000000000001 net:[4026531840]';
 /** Nothing of the machine that this ran on. */
 const textOf = (file) => readFileSync(file, 'utf8').replace(/[0-9a-f-]{36} net:\[\d+\]/, place);
-const filesIn = (folder) => Object.fromEntries(readdirSync(folder).map((name) => [name, textOf(join(folder, name))]));
+const filesIn = (folder) =>
+  Object.fromEntries(readdirSync(folder).map((name) => [name, textOf(join(folder, name))]));
 
 /** A whole failover with two questions to people, and after it a command of each kind. */
 const scenario = scenarios.attested;
 const world = await makeWorld({
-  ...{ clock: systemClock, chain: 'ticker', scenario, guarded: true, keep: false, built: null, withSlack: false },
+  ...{
+    clock: systemClock,
+    chain: 'ticker',
+    scenario,
+    guarded: true,
+    keep: false,
+    built: null,
+    withSlack: false,
+  },
   progress: console.error,
   onClose: () => undefined,
 });
@@ -69,13 +101,25 @@ try {
   const requester = contextOf('requester');
   const { records } = requester;
   await until(systemClock, 60_000, 'a ready standby', async () => {
-    const [standby, active] = [await records.readReport(validator, birch.id), await records.readReport(validator, amber.id)];
+    const [standby, active] = [
+      await records.readReport(validator, birch.id),
+      await records.readReport(validator, amber.id),
+    ];
     return standby?.synced && active?.signing;
   });
   await cloud.startSchedules();
-  await until(systemClock, 60_000, 'the watch', async () => ((await records.readWatcher('home'))?.round ?? 0) >= 2);
+  await until(
+    systemClock,
+    60_000,
+    'the watch',
+    async () => ((await records.readWatcher('home'))?.round ?? 0) >= 2,
+  );
   amber.sandbox.freeze();
-  await failover(requester, validator, { kind: 'failover', reason: 'amber hangs, and nothing reaches it', wait: false });
+  await failover(requester, validator, {
+    kind: 'failover',
+    reason: 'amber hangs, and nothing reaches it',
+    wait: false,
+  });
   const answerIfAsked = answersOf({ scenario: scenario.name, ask: null }, world, console.error);
   const ended = await until(systemClock, 120_000, 'the end', async () => {
     await answerIfAsked();
@@ -91,18 +135,40 @@ try {
   keep('bundle.last', `${made.json.last}\n`);
 
   await pause(requester, validator, { reason: 'Kernel upgrade.', for: '2h' });
-  await failover(requester, validator, { kind: 'switchover', to: 'birch', reason: 'Planned.', wait: false, at: '03:00' }).catch(console.error);
+  await failover(requester, validator, {
+    kind: 'switchover',
+    to: 'birch',
+    reason: 'Planned.',
+    wait: false,
+    at: '03:00',
+  }).catch(console.error);
   await alertTest(requester, {}).catch(console.error);
-  await records.suspect({ kind: 'two-signers', validator, what: 'Two signatures of height 7.', by: 'Survey', atMs: systemClock.epochMs() });
+  await records.suspect({
+    kind: 'two-signers',
+    validator,
+    what: 'Two signatures of height 7.',
+    by: 'Survey',
+    atMs: systemClock.epochMs(),
+  });
   await breaker(requester, { clear: '1', reason: 'It was a drill.' });
 
   // Validators of custody gate are set up without a chain: its head is given.
-  const custodian = { ...contextOf('custodian'), chains: { ...contextOf('custodian').chains, headOf: async () => 100 } };
+  const custodian = {
+    ...contextOf('custodian'),
+    chains: { ...contextOf('custodian').chains, headOf: async () => 100 },
+  };
   const seed = randomBytes(32);
   const { privateKeyOf, rawPublicKeyOf } = await of('runtime/ed25519.ts');
   const publicKey = rawPublicKeyOf(privateKeyOf(seed));
-  const cometbft = { type: 'tendermint/PrivKeyEd25519', value: Buffer.concat([seed, publicKey]).toString('base64') };
-  const keyFile = { address: '', pub_key: { type: 'tendermint/PubKeyEd25519', value: publicKey.toString('base64') }, priv_key: cometbft };
+  const cometbft = {
+    type: 'tendermint/PrivKeyEd25519',
+    value: Buffer.concat([seed, publicKey]).toString('base64'),
+  };
+  const keyFile = {
+    address: '',
+    pub_key: { type: 'tendermint/PubKeyEd25519', value: publicKey.toString('base64') },
+    priv_key: cometbft,
+  };
   const { scryptKeystore, vector } = await of('test/support/keystore.ts');
   const nodes = [amber, birch].map(({ name, id }) => ({
     name,
@@ -110,11 +176,27 @@ try {
     principal: `arn:aws:sts::123456789012:assumed-role/baton-node-${id}/${id}`,
     power: false,
   }));
-  const vantages = ['east', 'west'].map((name, index) => ({ name, url: `http://127.0.0.1:${index + 1}` }));
-  const gated = (id, of) => ({ id, chain: of, custody: 'gate', holder: 'amber', nodes, vantages, policy: { approvers: ['role/baton-approver'] } });
+  const vantages = ['east', 'west'].map((name, index) => ({
+    name,
+    url: `http://127.0.0.1:${index + 1}`,
+  }));
+  const gated = (id, of) => ({
+    id,
+    chain: of,
+    custody: 'gate',
+    holder: 'amber',
+    nodes,
+    vantages,
+    policy: { approvers: ['role/baton-approver'] },
+  });
   const validators = [
     gated('hub', { kind: 'cometbft', chainId: 'hub', publicKey: publicKey.toString('base64') }),
-    gated('beacon', { kind: 'ethereum', mode: 'signer', publicKeys: [vector.publicKey], genesisValidatorsRoot: `0x${'0'.repeat(64)}` }),
+    gated('beacon', {
+      kind: 'ethereum',
+      mode: 'signer',
+      publicKeys: [vector.publicKey],
+      genesisValidatorsRoot: `0x${'0'.repeat(64)}`,
+    }),
   ];
   await seal(custodian, 'hub', file('hub-key', JSON.stringify(keyFile)), { replace: false });
   await seal(custodian, 'beacon', file('keystore.json', JSON.stringify(scryptKeystore)), {
@@ -122,25 +204,36 @@ try {
     passwords: file('password', vector.password),
   });
   const yaml = stringify({ version: 1, validators });
-  await apply(custodian, file('validators.yaml', yaml), { yes: true, attest: 'These keys were made for a sample; there is no other copy.' });
+  await apply(custodian, file('validators.yaml', yaml), {
+    yes: true,
+    attest: 'These keys were made for a sample; there is no other copy.',
+  });
   await gate(custodian, { verb: 'add', validator: 'hub', node: 'birch' }, { yes: true });
 
   const table = { client: dynamo, table: cloud.deployment.table };
   const { SlackThreads } = await of('aws/slack-threads.ts');
   const slack = new SlackThreads({ table, randomHex });
   const [approval] = Object.keys(items).filter((pk) => pk.startsWith('approval#'));
-  await slack.add(ended.name, { channel: 'C0123456789', ts: '1700000000.000100', approval: approval.slice('approval#'.length) });
+  await slack.add(ended.name, {
+    channel: 'C0123456789',
+    ts: '1700000000.000100',
+    approval: approval.slice('approval#'.length),
+  });
   await slack.claim(ended.name, 'begun');
   const { RelayLog } = await of('aws/relay-log.ts');
   await new RelayLog(table).note('9d3e7f5a-0000-4000-8000-000000000001', ['on-call']);
-  const fenceTest = cloud.deployment.functions.find(({ logicalId }) => logicalId === 'FenceTestFunction');
+  const fenceTest = cloud.deployment.functions.find(
+    ({ logicalId }) => logicalId === 'FenceTestFunction',
+  );
   console.error(await cloud.lambda.invoke(fenceTest.name, { validator }));
   await look();
 
   const sealedUnder = items['vault#drill'].dataKey.S;
   const opens = (master) => {
     const bytes = Buffer.from(sealedUnder, 'base64');
-    const decipher = crypto.createDecipheriv('aes-256-gcm', master, bytes.subarray(0, 12)).setAAD(Buffer.from(canonicalJson({ validator })));
+    const decipher = crypto
+      .createDecipheriv('aes-256-gcm', master, bytes.subarray(0, 12))
+      .setAAD(Buffer.from(canonicalJson({ validator })));
     decipher.setAuthTag(bytes.subarray(-16)).update(bytes.subarray(12, -16));
     try {
       decipher.final();
@@ -154,10 +247,9 @@ try {
     master: drawn.find(opens).toString('base64'),
     // As the guard gets them: a key file as it is, the seed of a CometBFT key, one secret a line.
     plain: Object.fromEntries(
-      Object.entries({ drill: chain.keyFile, hub: seed, beacon: `${vector.secret}\n` }).map(([name, key]) => [
-        name,
-        Buffer.from(key).toString('base64'),
-      ]),
+      Object.entries({ drill: chain.keyFile, hub: seed, beacon: `${vector.secret}\n` }).map(
+        ([name, key]) => [name, Buffer.from(key).toString('base64')],
+      ),
     ),
   });
   keep(
@@ -169,7 +261,10 @@ try {
 
   /** Folders of guards: two of the failover, and of every other chain as its own classes write them. */
   const folders = Object.fromEntries(
-    [amber, birch].map(({ name, sandbox }) => [`systemd-${name}`, filesIn(join(sandbox.root, 'var/lib/baton', validator))]),
+    [amber, birch].map(({ name, sandbox }) => [
+      `systemd-${name}`,
+      filesIn(join(sandbox.root, 'var/lib/baton', validator)),
+    ]),
   );
   const { StateFile } = await of('chains/state.ts');
   const { MemoryFile } = await of('guard/memory.ts');
@@ -192,8 +287,19 @@ try {
   };
   const floor = { kind: 'eip3076', slot: 64, source: 1, target: 2 };
   const precommit = {
-    ...{ kind: 'vote', type: 2, height: 5n, round: 1, timestamp: { seconds: 1_700_000_000n, nanos: 5 }, address: new Uint8Array(20), index: 0 },
-    blockId: { hash: new Uint8Array(32).fill(1), parts: { total: 1, hash: new Uint8Array(32).fill(2) } },
+    ...{
+      kind: 'vote',
+      type: 2,
+      height: 5n,
+      round: 1,
+      timestamp: { seconds: 1_700_000_000n, nanos: 5 },
+      address: new Uint8Array(20),
+      index: 0,
+    },
+    blockId: {
+      hash: new Uint8Array(32).fill(1),
+      parts: { total: 1, hash: new Uint8Array(32).fill(2) },
+    },
     extension: new Uint8Array(0),
   };
   const signs = (_stateDir, state) => {
@@ -203,10 +309,16 @@ try {
     if (!signed.ok) throw new Error(signed.reason);
   };
   const votes = (stateDir, state) => {
-    const store = new HistoryStore({ file: join(stateDir, 'signed.jsonl'), chain: `0x${'0'.repeat(64)}` });
+    const store = new HistoryStore({
+      file: join(stateDir, 'signed.jsonl'),
+      chain: `0x${'0'.repeat(64)}`,
+    });
     store.open({ keys: [vector.publicKey], floor, unknown: floor });
     const root = `0x${'3'.repeat(64)}`;
-    store.advance(vector.publicKey, { block: { slot: 70, signingRoot: root }, vote: { source: 2, target: 3, signingRoot: root } });
+    store.advance(vector.publicKey, {
+      block: { slot: 70, signingRoot: root },
+      vote: { source: 2, target: 3, signingRoot: root },
+    });
     store.close();
     state.save({ watermark: { ...floor, slot: 70, source: 2, target: 3 }, detail: null });
   };
@@ -215,7 +327,13 @@ try {
   folderOf('ethereum', 2, votes);
   folderOf('ethereum-gate', null, votes);
   folderOf('ethereum-keymanager', 2, (stateDir, state) => {
-    const keymanager = { url: 'http://127.0.0.1:1', tokenFile: null, restartProves: false, keystoreDirs: [dir], importMs: 1_000 };
+    const keymanager = {
+      url: 'http://127.0.0.1:1',
+      tokenFile: null,
+      restartProves: false,
+      keystoreDirs: [dir],
+      importMs: 1_000,
+    };
     const config = { chain: { keymanager }, paths: { stateDir }, timing: { stopMs: 1_000 } };
     new KeymanagerDriver({ config, state, clock: systemClock }).prepare(floor);
   });
@@ -227,7 +345,12 @@ try {
     const text = readFileSync(join(amber.sandbox.root, 'etc/baton/drill.json'), 'utf8');
     keep(
       'guard.json',
-      JSON.parse(text.replaceAll(amber.sandbox.root, '').replaceAll(process.execPath, '/usr/bin/node').replaceAll(process.cwd(), '/opt/tick')),
+      JSON.parse(
+        text
+          .replaceAll(amber.sandbox.root, '')
+          .replaceAll(process.execPath, '/usr/bin/node')
+          .replaceAll(process.cwd(), '/opt/tick'),
+      ),
     );
   }
 } finally {

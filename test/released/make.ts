@@ -3,7 +3,10 @@ import { copyFileSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { released, releasedTree } from './tree.ts';
 
-/** `node test/released/make.ts` runs the release and stores a sample of each thing that it leaves behind, in the folder of its name. */
+/**
+ * `node test/released/make.ts` runs the release and stores a sample of each thing that it leaves
+ * behind, in the folder of its name.
+ */
 
 const tree = releasedTree();
 const there = join(tree, 'test', 'released');

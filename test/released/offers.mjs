@@ -15,31 +15,66 @@ const { exitCodes, exitCodeOf } = await of('cli/exit-codes.ts');
 const { errorCodes } = await of('core/errors.ts');
 const program = programFor();
 registerDrill(program);
-const optionsOf = (command) => command.options.map(({ flags, mandatory, argChoices = [] }) => ({ flags, mandatory, choices: argChoices }));
+const optionsOf = (command) =>
+  command.options.map(({ flags, mandatory, argChoices = [] }) => ({
+    flags,
+    mandatory,
+    choices: argChoices,
+  }));
 const argumentsOf = ({ registeredArguments }) =>
-  registeredArguments.map(({ required, variadic, argChoices = [] }) => ({ required, variadic, choices: argChoices }));
+  registeredArguments.map(({ required, variadic, argChoices = [] }) => ({
+    required,
+    variadic,
+    choices: argChoices,
+  }));
 const fieldsOf = ({ properties = {}, items, anyOf = [], oneOf = [] }, path = '') => [
-  ...Object.entries(properties).flatMap(([name, inner]) => [`${path}${name}`, ...fieldsOf(inner, `${path}${name}.`)]),
+  ...Object.entries(properties).flatMap(([name, inner]) => [
+    `${path}${name}`,
+    ...fieldsOf(inner, `${path}${name}.`),
+  ]),
   ...(items === undefined ? [] : fieldsOf(items, `${path}[].`)),
   ...[...anyOf, ...oneOf].flatMap((one) => fieldsOf(one, path)),
 ];
 const printed = JSON.parse(readFileSync('docs/cli.schema.json', 'utf8'));
 keep('cli.json', {
   options: optionsOf(program),
-  commands: Object.fromEntries(program.commands.map((one) => [one.name(), { arguments: argumentsOf(one), options: optionsOf(one) }])),
+  commands: Object.fromEntries(
+    program.commands.map((one) => [
+      one.name(),
+      { arguments: argumentsOf(one), options: optionsOf(one) },
+    ]),
+  ),
   exitCodes,
   errors: Object.fromEntries(errorCodes.map((code) => [code, exitCodeOf(code)])),
-  json: Object.fromEntries(Object.entries(printed.properties ?? printed.$defs ?? {}).map(([name, schema]) => [name, [...new Set(fieldsOf(schema))]])),
+  json: Object.fromEntries(
+    Object.entries(printed.properties ?? printed.$defs ?? {}).map(([name, schema]) => [
+      name,
+      [...new Set(fieldsOf(schema))],
+    ]),
+  ),
 });
 
 const { registry } = await of('chains/registry.ts');
 const { parseValidatorsFile } = await of('core/parse.ts');
-keep('validators.json', parseValidatorsFile(parse(readFileSync(join('test/released', basename(out), 'validators.yaml'), 'utf8')), registry));
+keep(
+  'validators.json',
+  parseValidatorsFile(
+    parse(readFileSync(join('test/released', basename(out), 'validators.yaml'), 'utf8')),
+    registry,
+  ),
+);
 
 const { loadTemplate } = await of('local/template/index.ts');
 const { Parameters, Outputs, Resources } = loadTemplate('template.yaml').tree;
-const kept = ['AWS::DynamoDB::Table', 'AWS::DynamoDB::GlobalTable', 'AWS::KMS::Key', 'AWS::KMS::Alias', 'AWS::KMS::ReplicaKey'];
-const isPersons = (id, { Type }) => Type === 'AWS::IAM::Role' && id.replace(/Role$/, 'Policy') in Resources;
+const kept = [
+  'AWS::DynamoDB::Table',
+  'AWS::DynamoDB::GlobalTable',
+  'AWS::KMS::Key',
+  'AWS::KMS::Alias',
+  'AWS::KMS::ReplicaKey',
+];
+const isPersons = (id, { Type }) =>
+  Type === 'AWS::IAM::Role' && id.replace(/Role$/, 'Policy') in Resources;
 keep('template.json', {
   parameters: Object.fromEntries(
     Object.entries(Parameters).map(([name, { Type, Default, AllowedValues, AllowedPattern }]) => [
@@ -50,15 +85,36 @@ keep('template.json', {
   outputs: Object.keys(Outputs),
   resources: Object.fromEntries(
     Object.entries(Resources).flatMap(([id, one]) => {
-      if (!kept.includes(one.Type) && !isPersons(id, one) && one.Type !== 'AWS::IAM::ManagedPolicy') return [];
-      const { TableName, KeySchema, AttributeDefinitions, KeySpec, KeyUsage, MultiRegion, RoleName, ManagedPolicyName, AliasName } = one.Properties;
+      if (!kept.includes(one.Type) && !isPersons(id, one) && one.Type !== 'AWS::IAM::ManagedPolicy')
+        return [];
+      const {
+        TableName,
+        KeySchema,
+        AttributeDefinitions,
+        KeySpec,
+        KeyUsage,
+        MultiRegion,
+        RoleName,
+        ManagedPolicyName,
+        AliasName,
+      } = one.Properties;
       return [
         [
           id,
           {
             Type: one.Type,
             DeletionPolicy: one.DeletionPolicy,
-            Properties: { TableName, KeySchema, AttributeDefinitions, KeySpec, KeyUsage, MultiRegion, RoleName, ManagedPolicyName, AliasName },
+            Properties: {
+              TableName,
+              KeySchema,
+              AttributeDefinitions,
+              KeySpec,
+              KeyUsage,
+              MultiRegion,
+              RoleName,
+              ManagedPolicyName,
+              AliasName,
+            },
           },
         ],
       ];
@@ -81,13 +137,21 @@ const schemas = {
   validatorsFile: (await of('chains/registry.ts')).validatorsFile,
 };
 const bare = (key, value) => (['description', '$schema'].includes(key) ? undefined : value);
-const described = (schema) => JSON.parse(JSON.stringify(z.toJSONSchema(schema, { io: 'input', unrepresentable: 'any' }), bare));
-keep('schemas.json', Object.fromEntries(Object.entries(schemas).map(([name, schema]) => [name, described(schema)])));
+const described = (schema) =>
+  JSON.parse(JSON.stringify(z.toJSONSchema(schema, { io: 'input', unrepresentable: 'any' }), bare));
+keep(
+  'schemas.json',
+  Object.fromEntries(Object.entries(schemas).map(([name, schema]) => [name, described(schema)])),
+);
 
 // What stands in messages and on nodes that are older than the stack.
 const slack = await of('core/slack.ts');
 const record = { id: 'a'.repeat(32), planHash: 'f'.repeat(64) };
-const click = { approvalId: record.id, plan: record.planHash, message: { channel: 'C0FAILOVERS', ts: '1700000000.000100' } };
+const click = {
+  approvalId: record.id,
+  plan: record.planHash,
+  message: { channel: 'C0FAILOVERS', ts: '1700000000.000100' },
+};
 keep('slack.json', {
   actions: { approve: slack.approveAction, deny: slack.denyAction, attest: slack.attestAction },
   value: slack.buttonValueOf(record),
@@ -95,4 +159,7 @@ keep('slack.json', {
   fields: [slack.statementField, slack.validatorField],
 });
 const { factsOf } = await of('local/node/facts.ts');
-writeFileSync(join(out, 'facts.env'), factsOf({ validator: 'hub-1', unit: 'x.service', standbyRuns: false }));
+writeFileSync(
+  join(out, 'facts.env'),
+  factsOf({ validator: 'hub-1', unit: 'x.service', standbyRuns: false }),
+);

@@ -8,10 +8,10 @@ import { parse } from 'yaml';
 import { registry } from '../../chains/registry.ts';
 import { programFor } from '../../cli/baton.ts';
 import { verifyBundle } from '../../cli/commands/verify-bundle.ts';
-import { registerDrill } from '../../local/drill/command.ts';
 import { exitCodeOf, exitCodes } from '../../cli/exit-codes.ts';
-import type { ErrorCode } from '../../core/errors.ts';
 import { parseValidatorsFile } from '../../core/config/validators-file.ts';
+import type { ErrorCode } from '../../core/errors.ts';
+import { registerDrill } from '../../local/drill/command.ts';
 import { loadTemplate } from '../../local/template/index.ts';
 import { sample, sampleFile } from './stored.ts';
 import type { Shape } from './wider.ts';
@@ -32,7 +32,9 @@ interface Argument {
 }
 interface Cli {
   readonly options: readonly Option[];
-  readonly commands: Readonly<Record<string, { readonly arguments: readonly Argument[]; readonly options: readonly Option[] }>>;
+  readonly commands: Readonly<
+    Record<string, { readonly arguments: readonly Argument[]; readonly options: readonly Option[] }>
+  >;
   readonly exitCodes: Readonly<Record<string, number>>;
   readonly errors: Readonly<Record<string, number>>;
   readonly json: Readonly<Record<string, readonly string[]>>;
@@ -41,8 +43,14 @@ interface Cli {
 /** What somebody types: what a value is called does not count. */
 const typed = (flags: string): string => flags.replace(/<[^>]+>/, '<>').replace(/\[[^\]]+\]/, '[]');
 
-const fieldsOf = ({ properties = {}, items, anyOf = [], oneOf = [] }: Shape, path = ''): string[] => [
-  ...Object.entries(properties).flatMap(([name, inner]) => [`${path}${name}`, ...fieldsOf(inner, `${path}${name}.`)]),
+const fieldsOf = (
+  { properties = {}, items, anyOf = [], oneOf = [] }: Shape,
+  path = '',
+): string[] => [
+  ...Object.entries(properties).flatMap(([name, inner]) => [
+    `${path}${name}`,
+    ...fieldsOf(inner, `${path}${name}.`),
+  ]),
   ...(items === undefined ? [] : fieldsOf(items, `${path}[].`)),
   ...[...anyOf, ...oneOf].flatMap((one) => fieldsOf(one, path)),
 ];
@@ -55,9 +63,12 @@ describe('the command line', () => {
     for (const { flags, choices } of options) {
       const now = command?.options.find((one) => typed(one.flags) === typed(flags));
       expect(now, flags).toBeDefined();
-      if (now?.argChoices) expect(now.argChoices, flags).toEqual(expect.arrayContaining([...choices]));
+      if (now?.argChoices) {
+        expect(now.argChoices, flags).toEqual(expect.arrayContaining([...choices]));
+      }
     }
-    const needed = command?.options.filter(({ mandatory }) => mandatory).map(({ flags }) => typed(flags)) ?? [];
+    const needed =
+      command?.options.filter(({ mandatory }) => mandatory).map(({ flags }) => typed(flags)) ?? [];
     expect(
       options.filter(({ mandatory }) => mandatory).map(({ flags }) => typed(flags)),
       'what must be given',
@@ -69,20 +80,33 @@ describe('the command line', () => {
     taken(command, before?.options ?? []);
     for (const [index, argument] of (command?.registeredArguments ?? []).entries()) {
       const was = before?.arguments[index];
-      expect(argument.required && was?.required !== true, `argument ${index + 1} must be given`).toBe(false);
-      if (argument.argChoices) expect(argument.argChoices).toEqual(expect.arrayContaining([...(was?.choices ?? [])]));
+      expect(
+        argument.required && was?.required !== true,
+        `argument ${index + 1} must be given`,
+      ).toBe(false);
+      if (argument.argChoices) {
+        expect(argument.argChoices).toEqual(expect.arrayContaining([...(was?.choices ?? [])]));
+      }
     }
-    expect(command?.registeredArguments.length).toBeGreaterThanOrEqual(before?.arguments.length ?? 0);
+    expect(command?.registeredArguments.length).toBeGreaterThanOrEqual(
+      before?.arguments.length ?? 0,
+    );
   });
   test('every command takes what all took', () => {
     taken(program, then.options);
   });
   test('an exit code means what it meant, for each failure', () => {
     expect(exitCodes).toMatchObject(then.exitCodes);
-    expect(Object.fromEntries(Object.keys(then.errors).map((code) => [code, exitCodeOf(code as ErrorCode)]))).toEqual(then.errors);
+    expect(
+      Object.fromEntries(
+        Object.keys(then.errors).map((code) => [code, exitCodeOf(code as ErrorCode)]),
+      ),
+    ).toEqual(then.errors);
   });
   test('--json prints every field that it printed', () => {
-    const { properties = {} } = JSON.parse(readFileSync(join(root, 'docs', 'cli.schema.json'), 'utf8')) as Shape;
+    const { properties = {} } = JSON.parse(
+      readFileSync(join(root, 'docs', 'cli.schema.json'), 'utf8'),
+    ) as Shape;
     const gone = Object.entries(then.json).flatMap(([command, fields]) => {
       const now = new Set(fieldsOf(properties[command] ?? {}));
       return fields.filter((field) => !now.has(field)).map((field) => `${command}: ${field}`);
@@ -96,7 +120,10 @@ describe('validators.yaml', () => {
   const saidIn = (of: unknown, path = ''): string[] => {
     if (Array.isArray(of)) return of.flatMap((one: unknown) => saidIn(one, `${path}[].`));
     if (of === null || typeof of !== 'object') return [];
-    return Object.entries(of).flatMap(([name, inner]) => [`${path}${name}`, ...saidIn(inner, `${path}${name}.`)]);
+    return Object.entries(of).flatMap(([name, inner]) => [
+      `${path}${name}`,
+      ...saidIn(inner, `${path}${name}.`),
+    ]);
   };
   test('has every field that there was', () => {
     const all = fieldsOf(sample<Record<string, Shape>>('schemas.json')['validatorsFile'] ?? {});
@@ -114,10 +141,18 @@ test('a bundle is sound, and claims what it claimed', () => {
   try {
     const file = join(dir, 'bundle.jsonl');
     writeFileSync(file, gunzipSync(readFileSync(sampleFile('bundle.jsonl.gz'))));
-    const { json, exitCode } = verifyBundle(file, { expect: readFileSync(sampleFile('bundle.last'), 'utf8').trim() });
+    const { json, exitCode } = verifyBundle(file, {
+      expect: readFileSync(sampleFile('bundle.last'), 'utf8').trim(),
+    });
     expect(exitCode).toBe(0);
-    expect(json).toMatchObject({ ok: true, expected: true, execution: expect.stringMatching(/^drill\.t1\./) as string });
-    expect((json['claims'] as { state: string }[]).filter(({ state }) => state !== 'holds')).toEqual([]);
+    expect(json).toMatchObject({
+      ok: true,
+      expected: true,
+      execution: expect.stringMatching(/^drill\.t1\./) as string,
+    });
+    expect(
+      (json['claims'] as { state: string }[]).filter(({ state }) => state !== 'holds'),
+    ).toEqual([]);
   } finally {
     rmSync(dir, { recursive: true, force: true });
   }
@@ -134,27 +169,55 @@ describe('the template', () => {
     readonly DeletionPolicy?: string;
     readonly Properties: Readonly<Record<string, unknown>>;
   }
-  const then = sample<{ parameters: Record<string, Parameter>; outputs: string[]; resources: Record<string, Kept> }>('template.json');
+  const then = sample<{
+    parameters: Record<string, Parameter>;
+    outputs: string[];
+    resources: Record<string, Kept>;
+  }>('template.json');
   const { tree } = loadTemplate(join(root, 'template.yaml'));
-  const now = tree as unknown as { Parameters: Record<string, Parameter>; Outputs: object; Resources: Record<string, Kept> };
+  const now = tree as unknown as {
+    Parameters: Record<string, Parameter>;
+    Outputs: object;
+    Resources: Record<string, Kept>;
+  };
   test('takes every parameter of a deployed stack, and asks for no new one', () => {
     for (const [name, { Type, Default, AllowedValues = [] }] of Object.entries(then.parameters)) {
       const found = now.Parameters[name];
       expect(found, name).toMatchObject({ Type, ...(Default === undefined ? {} : { Default }) });
-      if (found?.AllowedValues) expect(found.AllowedValues, name).toEqual(expect.arrayContaining([...AllowedValues]));
+      if (found?.AllowedValues) {
+        expect(found.AllowedValues, name).toEqual(expect.arrayContaining([...AllowedValues]));
+      }
     }
     const asked = Object.entries(now.Parameters).filter(
-      ([name, { Default }]) => Default === undefined && then.parameters[name]?.Default === undefined,
+      ([name, { Default }]) =>
+        Default === undefined && then.parameters[name]?.Default === undefined,
     );
     expect(asked.map(([name]) => name).filter((name) => !(name in then.parameters))).toEqual([]);
   });
   test('gives every output', () => {
     expect(Object.keys(now.Outputs)).toEqual(expect.arrayContaining(then.outputs));
   });
-  test.each(Object.keys(then.resources))('%s is the same thing: an update replaces nothing', (id) => {
-    const [before, after] = [then.resources[id], now.Resources[id]];
-    expect(after).toMatchObject({ Type: before?.Type, ...(before?.DeletionPolicy === undefined ? {} : { DeletionPolicy: before.DeletionPolicy }) });
-    const names = ['TableName', 'KeySchema', 'KeySpec', 'KeyUsage', 'MultiRegion', 'RoleName', 'ManagedPolicyName', 'AliasName'];
-    for (const name of names) expect(after?.Properties[name], name).toEqual(before?.Properties[name]);
-  });
+  test.each(Object.keys(then.resources))(
+    '%s is the same thing: an update replaces nothing',
+    (id) => {
+      const [before, after] = [then.resources[id], now.Resources[id]];
+      expect(after).toMatchObject({
+        Type: before?.Type,
+        ...(before?.DeletionPolicy === undefined ? {} : { DeletionPolicy: before.DeletionPolicy }),
+      });
+      const names = [
+        'TableName',
+        'KeySchema',
+        'KeySpec',
+        'KeyUsage',
+        'MultiRegion',
+        'RoleName',
+        'ManagedPolicyName',
+        'AliasName',
+      ];
+      for (const name of names) {
+        expect(after?.Properties[name], name).toEqual(before?.Properties[name]);
+      }
+    },
+  );
 });

@@ -17,7 +17,14 @@ import { releasedTree } from './tree.ts';
 
 const releasedGuard = join(releasedTree(), 'guard', 'main.ts');
 const id = validatorId.parse(validator);
-const usual = { clock: systemClock, chain: 'ticker', guarded: true, keep: false, built: null, guardMain: releasedGuard } as const;
+const usual = {
+  clock: systemClock,
+  chain: 'ticker',
+  guarded: true,
+  keep: false,
+  built: null,
+  guardMain: releasedGuard,
+} as const;
 
 test('a crash is over, and nobody signs twice', async () => {
   const told: string[] = [];
@@ -25,15 +32,32 @@ test('a crash is over, and nobody signs twice', async () => {
     told.push(sentence);
   };
   const result = await runDrill({ ...usual, scenario: 'crash', ask: null, tell }, () => undefined);
-  expect(result, told.join('\n')).toMatchObject({ ok: true, end: 'SUCCEEDED', findings: { doubleSigned: 0, late: 0 } });
+  expect(result, told.join('\n')).toMatchObject({
+    ok: true,
+    end: 'SUCCEEDED',
+    findings: { doubleSigned: 0, late: 0 },
+  });
 });
 
 /** As `install.sh` does it: the validator stops with its guard, and comes up with the new one. */
-const upgrade = async ({ records }: ReturnType<World['contextOf']>, { id: node, sandbox }: DrillNode): Promise<void> => {
+const upgrade = async (
+  { records }: ReturnType<World['contextOf']>,
+  { id: node, sandbox }: DrillNode,
+): Promise<void> => {
   await sandbox.systemctl('stop', guardUnit);
-  const config = JSON.parse(readFileSync(join(sandbox.root, 'etc', 'baton', `${validator}.json`), 'utf8')) as object;
-  const file = sandbox.write(`etc/baton/${validator}.json`, JSON.stringify({ ...config, build: 'next' }), 0o600);
-  sandbox.unit(guardUnit, { argv: [process.execPath, guardMain, '--config', file], restart: 'always', stopMs: 4_000 });
+  const config = JSON.parse(
+    readFileSync(join(sandbox.root, 'etc', 'baton', `${validator}.json`), 'utf8'),
+  ) as object;
+  const file = sandbox.write(
+    `etc/baton/${validator}.json`,
+    JSON.stringify({ ...config, build: 'next' }),
+    0o600,
+  );
+  sandbox.unit(guardUnit, {
+    argv: [process.execPath, guardMain, '--config', file],
+    restart: 'always',
+    stopMs: 4_000,
+  });
   await sandbox.systemctl('start', guardUnit);
   await until(systemClock, 60_000, `the new guard of ${node}`, async () => {
     const report = await records.readReport(id, node);
@@ -41,13 +65,23 @@ const upgrade = async ({ records }: ReturnType<World['contextOf']>, { id: node, 
   });
 };
 
-/** The stack is new; then the standby, a switchover, and the node that held before: docs/upgrade.md. */
+/**
+ * The stack is new; then the standby, a switchover, and the node that held before: docs/upgrade.md.
+ */
 test('an upgrade node by node: somebody signs all the time, and nobody twice', async () => {
-  const world = await makeWorld({ ...usual, scenario: scenarios.switchover, withSlack: false, progress: () => undefined, onClose: () => undefined });
+  const world = await makeWorld({
+    ...usual,
+    scenario: scenarios.switchover,
+    withSlack: false,
+    progress: () => undefined,
+    onClose: () => undefined,
+  });
   const { chain, amber, birch, contextOf } = world;
   const signsOn = async (): Promise<void> => {
     const head = await chain.head();
-    await until(systemClock, 30_000, `a signature above ${head}`, () => chain.firstSignedAbove(head));
+    await until(systemClock, 30_000, `a signature above ${head}`, () =>
+      chain.firstSignedAbove(head),
+    );
   };
   try {
     const context = contextOf('requester');
@@ -59,18 +93,31 @@ test('an upgrade node by node: somebody signs all the time, and nobody twice', a
     await failover(context, validator, asked);
     const ended = await until(systemClock, 60_000, 'the end of the switchover', async () => {
       const waits = await context.approvals.waiting(id);
-      if (waits?.state === 'pending')
-        await answer(contextOf('approver'), validator, { answer: 'approve', purpose: 'approval', plan: waits.planHash });
+      if (waits?.state === 'pending') {
+        await answer(contextOf('approver'), validator, {
+          answer: 'approve',
+          purpose: 'approval',
+          plan: waits.planHash,
+        });
+      }
       const [execution] = world.cloud.states.executions();
       return execution !== undefined && execution.status !== 'RUNNING' && execution;
     });
-    expect(await context.workflow.describe(executionName.parse(ended.name))).toMatchObject({ status: 'SUCCEEDED' });
+    expect(await context.workflow.describe(executionName.parse(ended.name))).toMatchObject({
+      status: 'SUCCEEDED',
+    });
     const switchedAt = await chain.head();
     await upgrade(context, amber);
     await signsOn();
-    expect(await context.lease.read(id)).toMatchObject({ holder: birch.id, phase: 'HELD', term: 2 });
+    expect(await context.lease.read(id)).toMatchObject({
+      holder: birch.id,
+      phase: 'HELD',
+      term: 2,
+    });
     await chain.waitUntilTold(switchedAt);
-    expect(await chain.findings({ from, switchedAt, oldNode: 'amber', newNode: 'birch' })).toMatchObject({ doubleSigned: 0, late: 0 });
+    expect(
+      await chain.findings({ from, switchedAt, oldNode: 'amber', newNode: 'birch' }),
+    ).toMatchObject({ doubleSigned: 0, late: 0 });
   } finally {
     await world.close();
   }

@@ -2,20 +2,26 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import * as z from 'zod';
-import { answerReply, answerRequest } from '../../core/people/answer.ts';
-import { answer, question } from '../../core/safety/peer-promises.ts';
 import { validatorsFile } from '../../chains/registry.ts';
+import { member } from '../../core/guard/member.ts';
+import { answerReply, answerRequest } from '../../core/people/answer.ts';
 import { arbiter } from '../../core/safety/arbiter.ts';
 import { lease } from '../../core/safety/lease.ts';
-import { member } from '../../core/guard/member.ts';
+import { answer, question } from '../../core/safety/peer-promises.ts';
 import { nodeReport } from '../../core/safety/report.ts';
 import { guardConfig } from '../../guard/config.ts';
 import { wider, type Shape } from './wider.ts';
 
-/** Guards and command lines of the release refuse what they do not know: nothing that they read may become more than it was then. */
+/**
+ * Guards and command lines of the release refuse what they do not know: nothing that they read may
+ * become more than it was then.
+ */
 
-const then = JSON.parse(readFileSync(join(import.meta.dirname, '37763fa', 'schemas.json'), 'utf8')) as Record<string, Shape>;
-const now = (schema: z.ZodType): Shape => z.toJSONSchema(schema, { io: 'input', unrepresentable: 'any' }) as Shape;
+const then = JSON.parse(
+  readFileSync(join(import.meta.dirname, '37763fa', 'schemas.json'), 'utf8'),
+) as Record<string, Shape>;
+const now = (schema: z.ZodType): Shape =>
+  z.toJSONSchema(schema, { io: 'input', unrepresentable: 'any' }) as Shape;
 const released = (name: string): Shape => then[name] ?? {};
 
 const stops = (what: string, found: readonly string[]): string =>
@@ -36,7 +42,8 @@ describe('what guards of the release read', () => {
     const found = wider(now(schema), released(name));
     expect(found, stops(what, found)).toEqual([]);
   });
-  // Guards write their own report: its readers are functions, which are upgraded first. New fields are theirs to add.
+  // Guards write their own report: its readers are functions, which are upgraded first. New fields
+  // are theirs to add.
   test('a report has no other word and no wider limit in a field that they know', () => {
     const found = wider(now(nodeReport), { ...released('node'), additionalProperties: true });
     expect(found, stops('the report of a node', found)).toEqual([]);
@@ -81,15 +88,27 @@ describe('the comparison', () => {
   test.each<[string, object, string[]]>([
     ['nothing', {}, []],
     ['a field', { colour: z.string().optional() }, ['colour: the field']],
-    ['a field in a list', { list: z.array(z.strictObject({ n: z.string().max(5), m: z.string() })) }, ['list[].m: the field']],
+    [
+      'a field in a list',
+      { list: z.array(z.strictObject({ n: z.string().max(5), m: z.string() })) },
+      ['list[].m: the field'],
+    ],
     ['a word', { kind: z.enum(['a', 'b', 'c']) }, ['kind: the word c']],
     ['any word', { kind: z.string() }, ['kind: the word any word']],
     ['a higher limit', { term: z.int().min(1).max(10) }, ['term: maximum']],
     ['a lower limit', { term: z.int().min(0).max(9) }, ['term: minimum']],
-    ['a longer text', { list: z.array(z.strictObject({ n: z.string() })) }, ['list[].n: maxLength']],
+    [
+      'a longer text',
+      { list: z.array(z.strictObject({ n: z.string() })) },
+      ['list[].n: maxLength'],
+    ],
     ['another form', { by: z.string().optional() }, ['by: pattern']],
     ['another type', { term: z.string() }, ['term: minimum', 'term: type']],
-    ['a field that may be missing', { term: z.int().min(1).max(9).optional() }, ['term: it may be missing']],
+    [
+      'a field that may be missing',
+      { term: z.int().min(1).max(9).optional() },
+      ['term: it may be missing'],
+    ],
     ['one word less', { kind: z.literal('a') }, []],
   ])('finds %s', (_, more, expected) => {
     const found = wider(of(more), shape);
@@ -97,8 +116,12 @@ describe('the comparison', () => {
     expect(found.length > 0).toBe(expected.length > 0);
   });
   test('finds a field that is gone, and a shape that is new', () => {
-    const kinds = (...names: string[]): Shape => ({ oneOf: names.map((kind) => now(z.strictObject({ kind: z.literal(kind), [kind]: z.int() }))) });
-    expect(wider(now(z.strictObject({})), now(z.strictObject({ a: z.int() })))).toEqual(['a: it is not written']);
+    const kinds = (...names: string[]): Shape => ({
+      oneOf: names.map((kind) => now(z.strictObject({ kind: z.literal(kind), [kind]: z.int() }))),
+    });
+    expect(wider(now(z.strictObject({})), now(z.strictObject({ a: z.int() })))).toEqual([
+      'a: it is not written',
+    ]);
     expect(wider(kinds('slot', 'era'), kinds('slot', 'other'))).not.toEqual([]);
     expect(wider(kinds('slot'), kinds('slot', 'other'))).toEqual([]);
   });

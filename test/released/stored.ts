@@ -5,4 +5,5 @@ import { released } from './tree.ts';
 /** What the release left behind, as `make.ts` took it. */
 
 export const sampleFile = (name: string): string => join(import.meta.dirname, released, name);
-export const sample = <T>(name: string): T => JSON.parse(readFileSync(sampleFile(name), 'utf8')) as T;
+export const sample = <T>(name: string): T =>
+  JSON.parse(readFileSync(sampleFile(name), 'utf8')) as T;

@@ -2,11 +2,16 @@ import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync, symlinkSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 
-/** The tree of a release, out of the history of this clone, to be run as it was. It takes the packages of this tree. */
+/**
+ * The tree of a release, out of the history of this clone, to be run as it was. It takes the
+ * packages of this tree.
+ */
 
 const root = join(import.meta.dirname, '..', '..');
 
-/** What counts as released: everything that was stored with it, and that uses it, goes on working. */
+/**
+ * What counts as released: everything that was stored with it, and that uses it, goes on working.
+ */
 export const released = '37763fa';
 
 /** @returns its folder. @throws Error when the history does not reach that far. */
@@ -14,12 +19,19 @@ export const releasedTree = (commit = released): string => {
   const folder = join(root, '.cache', 'released', commit);
   if (existsSync(folder)) return folder;
   const git = (...args: string[]): Buffer =>
-    execFileSync('git', args, { cwd: root, maxBuffer: 256 * 1024 * 1024, stdio: ['ignore', 'pipe', 'ignore'] });
+    execFileSync('git', args, {
+      cwd: root,
+      maxBuffer: 256 * 1024 * 1024,
+      stdio: ['ignore', 'pipe', 'ignore'],
+    });
   let archive: Buffer;
   try {
     archive = git('archive', '--format=tar', commit);
   } catch (cause) {
-    throw new Error(`commit ${commit} is not in the history of this clone, so the release cannot be run: git fetch --unshallow`, { cause });
+    throw new Error(
+      `commit ${commit} is not in the history of this clone, so the release cannot be run: git fetch --unshallow`,
+      { cause },
+    );
   }
   mkdirSync(dirname(folder), { recursive: true });
   // Whole or not at all: others may ask for it at the same time.

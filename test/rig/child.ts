@@ -9,7 +9,10 @@ import { scenarios } from './scenarios.ts';
 import { withoutWatchdog } from './scenarios/faults.ts';
 import { makeWorld, type RigWorld } from './world.ts';
 
-/** One run of one scenario, as the first process in its own namespaces. Writes what it found as JSON into `result`. */
+/**
+ * One run of one scenario, as the first process in its own namespaces. Writes what it found as JSON
+ * into `result`.
+ */
 
 const { values } = parseArgs({
   options: {
@@ -24,7 +27,9 @@ const { dir, rootfs, group } = values;
 
 const journals = async (world: RigWorld | null): Promise<void> => {
   if (world === null) return;
-  for (const node of [world.amber, world.birch]) writeFileSync(join(dir, `${node.name}.journal`), await node.journal());
+  for (const node of [world.amber, world.birch]) {
+    writeFileSync(join(dir, `${node.name}.journal`), await node.journal());
+  }
 };
 
 /** The fence document of a control. */
@@ -38,7 +43,15 @@ const main = async (scenario: RigScenario): Promise<unknown> => {
   const guarded = !removed.includes('proof');
   // Where the command's word is what is false, no other proof may come before it on a slow machine.
   const power = scenario.power && fenceOf(removed) === null;
-  const world = await makeWorld({ dir, rootfs, group, clock: systemClock, scenario: { ...scenario, power }, guarded, fence: fenceOf(removed) });
+  const world = await makeWorld({
+    dir,
+    rootfs,
+    group,
+    clock: systemClock,
+    scenario: { ...scenario, power },
+    guarded,
+    fence: fenceOf(removed),
+  });
   try {
     if (!guarded) return await control.naive(world, scenario);
     world.amber.powerLies = removed.includes('power');
@@ -48,7 +61,8 @@ const main = async (scenario: RigScenario): Promise<unknown> => {
     const by = values.control && scenario.by === 'watch' ? 'person' : scenario.by;
     const before = async (): Promise<void> => {
       await scenario.before?.(world);
-      // A guard that was frozen for long, or whose clock stands still, would be ended by it, and forget what it must not.
+      // A guard that was frozen for long, or whose clock stands still, would be ended by it, and
+      // forget what it must not.
       if (removed.includes('gate') || removed.includes('clock')) await withoutWatchdog(world);
     };
     return await runScenario(world, { ...scenario, by, before }, removed);
@@ -60,6 +74,8 @@ const main = async (scenario: RigScenario): Promise<unknown> => {
 
 const scenario = scenarios.find(({ name }) => name === values.scenario);
 if (!scenario) throw new Error(`no scenario ${values.scenario}`);
-const result = await main(scenario).catch((error: unknown) => ({ failed: error instanceof Error ? (error.stack ?? error.message) : String(error) }));
+const result = await main(scenario).catch((error: unknown) => ({
+  failed: error instanceof Error ? (error.stack ?? error.message) : String(error),
+}));
 writeFileSync(join(dir, 'result.json'), JSON.stringify(result));
 process.exit(readFileSync(join(dir, 'result.json')).length > 0 ? 0 : 1);

@@ -1,17 +1,28 @@
-import { type Edit, edited } from '../planted/bug.ts';
 import { until } from '../../local/drill/until.ts';
+import { type Edit, edited } from '../planted/bug.ts';
 import type { Removal, RigScenario, Row } from './scenario.ts';
 import type { RigWorld } from './world.ts';
 
-/** What a run is without a safety mechanism. The detectors must find two signers there, or nothing that they do not find counts. */
+/**
+ * What a run is without a safety mechanism. The detectors must find two signers there, or nothing
+ * that they do not find counts.
+ */
 
 const detectMs = 90_000;
 
 /** What is taken out of the code itself, in a copy of the tree. */
 export const codeRemoved: Readonly<Partial<Record<Removal, readonly Edit[]>>> = {
   gate: [
-    { file: 'chains/cometbft/driver.ts', find: 'isOpen: () => this.#gate && options.maySign()', replace: 'isOpen: () => true' },
-    { file: 'chains/cometbft/driver.ts', find: '    this.#gate = false;\n    this.#signer.unload();', replace: '    this.#gate = false;' },
+    {
+      file: 'chains/cometbft/driver.ts',
+      find: 'isOpen: () => this.#gate && options.maySign()',
+      replace: 'isOpen: () => true',
+    },
+    {
+      file: 'chains/cometbft/driver.ts',
+      find: '    this.#gate = false;\n    this.#signer.unload();',
+      replace: '    this.#gate = false;',
+    },
   ],
   clock: [
     {
@@ -51,7 +62,9 @@ const naive = async (world: RigWorld, scenario: RigScenario): Promise<Row> => {
   await birch.must(`systemctl start ${view.unitName}`);
   const from = await view.head();
   const find = () => view.findings({ from, switchedAt: from, oldNode: 'amber', newNode: null });
-  await until(clock, 20_000, 'a signature of birch', () => view.firstSignedAbove(from + 2)).catch(() => null);
+  await until(clock, 20_000, 'a signature of birch', () => view.firstSignedAbove(from + 2)).catch(
+    () => null,
+  );
   await scenario.after?.(world);
   const found = await until(clock, detectMs, 'the detection of two signers', async () => {
     const now = await find();

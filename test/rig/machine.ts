@@ -4,7 +4,10 @@ import type { Clock } from '../../core/safety/time.ts';
 import type { ScriptResult } from '../../local/machines.ts';
 import { bootArgv, initOf, runIn, waitUp } from './nspawn.ts';
 
-/** A machine that systemd-nspawn boots, with real units and cgroups, and no network but its own loopback. */
+/**
+ * A machine that systemd-nspawn boots, with real units and cgroups, and no network but its own
+ * loopback.
+ */
 
 export class RigMachine {
   readonly #nspawn: ChildProcess;
@@ -17,9 +20,17 @@ export class RigMachine {
   }
 
   /** What it writes is gone with it. @throws Error when it is not up in time. */
-  static async boot(options: { rootfs: string; name: string; clock: Clock; binds?: readonly string[] }): Promise<RigMachine> {
+  static async boot(options: {
+    rootfs: string;
+    name: string;
+    clock: Clock;
+    binds?: readonly string[];
+  }): Promise<RigMachine> {
     const { rootfs, name, clock, binds = [] } = options;
-    const argv = ['--volatile=overlay', ...bootArgv({ name, root: rootfs, network: '--private-network', binds })];
+    const argv = [
+      '--volatile=overlay',
+      ...bootArgv({ name, root: rootfs, network: '--private-network', binds }),
+    ];
     const machine = new RigMachine(spawn('systemd-nspawn', argv, { stdio: 'ignore' }));
     try {
       machine.#init = await waitUp(machine.#nspawn, name, clock);
@@ -30,7 +41,11 @@ export class RigMachine {
     }
   }
 
-  run(script: string, env: Readonly<Record<string, string>>, timeoutMs: number): Promise<ScriptResult> {
+  run(
+    script: string,
+    env: Readonly<Record<string, string>>,
+    timeoutMs: number,
+  ): Promise<ScriptResult> {
     return runIn(this.#init, script, env, timeoutMs);
   }
 

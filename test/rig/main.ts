@@ -11,7 +11,10 @@ import type { Removal, RigScenario, Row } from './scenario.ts';
 import { scenarios } from './scenarios.ts';
 import { fired, lineOf, summaryOf, tableOf, type Result } from './table.ts';
 
-/** `npm run rig`: every scenario on real machines, each in namespaces of its own, and each once more without its safety mechanism. */
+/**
+ * `npm run rig`: every scenario on real machines, each in namespaces of its own, and each once more
+ * without its safety mechanism.
+ */
 
 const root = join(import.meta.dirname, '..', '..');
 const mostJobs = 8;
@@ -58,16 +61,31 @@ const treesOf = (chosen: readonly RigScenario[]): Map<Removal, string> => {
 const tried = async (run: () => Promise<Row>): Promise<Row | string> =>
   run().catch((error: unknown) => (error instanceof Error ? error.message : String(error)));
 
-/** A machine under load may miss a time limit once. Two signatures for one duty are never given a second chance. */
-const twice = async (run: () => Promise<Row>, good: (row: Row) => boolean): Promise<Row | string> => {
+/**
+ * A machine under load may miss a time limit once. Two signatures for one duty are never given a
+ * second chance.
+ */
+const twice = async (
+  run: () => Promise<Row>,
+  good: (row: Row) => boolean,
+): Promise<Row | string> => {
   const first = await tried(run);
   return typeof first !== 'string' && (good(first) || fired(first)) ? first : tried(run);
 };
 
-const runAll = async (chosen: readonly RigScenario[], jobs: number, withControl: boolean): Promise<Result[]> => {
+const runAll = async (
+  chosen: readonly RigScenario[],
+  jobs: number,
+  withControl: boolean,
+): Promise<Result[]> => {
   const given = { rootfs: rootfs(), binary: await cometbftBinary(say) };
   const trees = treesOf(withControl ? chosen : []);
-  for (const tree of [root, ...trees.values()]) execFileSync(process.execPath, [join(tree, 'test', 'rig', 'build.ts')], { cwd: tree, stdio: 'pipe' });
+  for (const tree of [root, ...trees.values()]) {
+    execFileSync(process.execPath, [join(tree, 'test', 'rig', 'build.ts')], {
+      cwd: tree,
+      stdio: 'pipe',
+    });
+  }
   const results = new Map<RigScenario, Result>();
   const queue = [...chosen];
   const worker = async (): Promise<void> => {
@@ -78,7 +96,10 @@ const runAll = async (chosen: readonly RigScenario[], jobs: number, withControl:
         ({ ok }) => ok,
       );
       const tree = one.control.flatMap((removal) => trees.get(removal) ?? [])[0] ?? root;
-      const without = withControl && one.control.length > 0 ? await twice(() => runOne(one, { ...given, control: true, tree }), fired) : null;
+      const without =
+        withControl && one.control.length > 0
+          ? await twice(() => runOne(one, { ...given, control: true, tree }), fired)
+          : null;
       results.set(one, { scenario: one, row, without });
       say(lineOf({ scenario: one, row, without }));
     }
@@ -98,12 +119,18 @@ const main = async (): Promise<number> => {
   }
   const wanted = values.only?.split(',').map((name) => name.trim());
   const unknown = wanted?.filter((name) => !scenarios.some((one) => one.name === name)) ?? [];
-  if (unknown.length > 0) return refuse(`--only names no scenario: ${unknown.join(', ')}. Next: npm run rig -- --list`);
+  if (unknown.length > 0) {
+    return refuse(`--only names no scenario: ${unknown.join(', ')}. Next: npm run rig -- --list`);
+  }
   const jobs = Number(values.jobs);
-  if (!Number.isInteger(jobs) || jobs < 1 || jobs > mostJobs) return refuse(`--jobs is ${values.jobs}: expected a number from 1 to ${mostJobs}`);
+  if (!Number.isInteger(jobs) || jobs < 1 || jobs > mostJobs) {
+    return refuse(`--jobs is ${values.jobs}: expected a number from 1 to ${mostJobs}`);
+  }
   const missing = missingFor();
   if (missing !== null) return refuse(`The rig cannot run here: ${missing}`);
-  const chosen = scenarios.filter(({ name, quick }) => (wanted ? wanted.includes(name) : !values.quick || quick));
+  const chosen = scenarios.filter(({ name, quick }) =>
+    wanted ? wanted.includes(name) : !values.quick || quick,
+  );
   const results = await runAll(chosen, jobs, !values['no-control']);
   say(`\n${tableOf(results)}\n`);
   const { ok, json } = summaryOf(results);
@@ -114,13 +141,14 @@ const main = async (): Promise<number> => {
 for (const [signal, code] of [
   ['SIGINT', 130],
   ['SIGTERM', 143],
-] as const)
+] as const) {
   process.once(signal, () => {
     void endRuns().then(() => {
       removeCopies();
       process.exit(code);
     });
   });
+}
 const code = await main();
 removeCopies();
 process.exit(code);

@@ -2,8 +2,9 @@ import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 
 /**
- * The network of the rig, inside a network namespace of its own: one bridge, a namespace for each node, and addresses for what nodes talk to.
- * Cloud and chain have addresses of their own, so that a node can lose either, in either direction.
+ * The network of the rig, inside a network namespace of its own: one bridge, a namespace for each
+ * node, and addresses for what nodes talk to. Cloud and chain have addresses of their own, so that
+ * a node can lose either, in either direction.
  */
 
 const bridge = 'br0';
@@ -41,12 +42,31 @@ export const layNetwork = (): void => {
   run('mkdir', '/run/netns');
   run('ip', 'link', 'set', 'lo', 'up');
   run('ip', 'link', 'add', bridge, 'type', 'bridge');
-  for (const address of Object.values(hosts)) run('ip', 'addr', 'add', `${address}/24`, 'dev', bridge);
+  for (const address of Object.values(hosts)) {
+    run('ip', 'addr', 'add', `${address}/24`, 'dev', bridge);
+  }
   run('ip', 'link', 'set', bridge, 'up');
   // The local cloud and the ledger listen on loopback alone.
   writeFileSync(`/proc/sys/net/ipv4/conf/${bridge}/route_localnet`, '1');
-  for (const address of [hosts.cloud, hosts.ledger])
-    run('iptables', '-t', 'nat', '-A', 'PREROUTING', '-i', bridge, '-d', address, '-p', 'tcp', '-j', 'DNAT', '--to-destination', '127.0.0.1');
+  for (const address of [hosts.cloud, hosts.ledger]) {
+    run(
+      'iptables',
+      '-t',
+      'nat',
+      '-A',
+      'PREROUTING',
+      '-i',
+      bridge,
+      '-d',
+      address,
+      '-p',
+      'tcp',
+      '-j',
+      'DNAT',
+      '--to-destination',
+      '127.0.0.1',
+    );
+  }
   for (const node of ['amber', 'birch'] as const) joinNode(node);
 };
 
@@ -57,15 +77,36 @@ const addressesOf = (far: Exclude<Far, 'all'>): string[] => {
 };
 
 /** Drops every packet between a node and `far`, in one direction or both. */
-export const cut = (node: NodeName, far: Far, directions: readonly Direction[] = ['out', 'in']): void => {
+export const cut = (
+  node: NodeName,
+  far: Far,
+  directions: readonly Direction[] = ['out', 'in'],
+): void => {
   if (far === 'all') {
-    for (const direction of directions)
-      inside(node, 'iptables', '-A', ...(direction === 'out' ? ['OUTPUT', '-o', 'host0'] : ['INPUT', '-i', 'host0']), '-j', 'DROP');
+    for (const direction of directions) {
+      inside(
+        node,
+        'iptables',
+        '-A',
+        ...(direction === 'out' ? ['OUTPUT', '-o', 'host0'] : ['INPUT', '-i', 'host0']),
+        '-j',
+        'DROP',
+      );
+    }
     return;
   }
-  for (const address of addressesOf(far).filter((one) => one !== nodeAddress[node]))
-    for (const direction of directions)
-      inside(node, 'iptables', '-A', ...(direction === 'out' ? ['OUTPUT', '-d', address] : ['INPUT', '-s', address]), '-j', 'DROP');
+  for (const address of addressesOf(far).filter((one) => one !== nodeAddress[node])) {
+    for (const direction of directions) {
+      inside(
+        node,
+        'iptables',
+        '-A',
+        ...(direction === 'out' ? ['OUTPUT', '-d', address] : ['INPUT', '-s', address]),
+        '-j',
+        'DROP',
+      );
+    }
+  }
 };
 
 export const heal = (node: NodeName): void => {

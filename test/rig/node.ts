@@ -8,14 +8,21 @@ import { cut, heal, nodeAddress, type Direction, type Far, type NodeName } from 
 import { bootArgv, runIn, waitUp } from './nspawn.ts';
 
 /**
- * One node of the rig: a machine that boots a real systemd, with an address and a disk of its own that outlives its power.
- * It is what SSM and EC2 of the local cloud reach.
+ * One node of the rig: a machine that boots a real systemd, with an address and a disk of its own
+ * that outlives its power. It is what SSM and EC2 of the local cloud reach.
  */
 
 const rebooted = 133;
-/** Version 2 of cgroups, whose freezer and kill work on a whole tree at once; beside it, on a hybrid host, what systemd has of version 1. */
-const tree = existsSync('/sys/fs/cgroup/cgroup.controllers') ? '/sys/fs/cgroup' : '/sys/fs/cgroup/unified';
-const trees = [tree, '/sys/fs/cgroup/systemd'].filter((folder) => existsSync(join(folder, 'cgroup.procs')));
+/**
+ * Version 2 of cgroups, whose freezer and kill work on a whole tree at once; beside it, on a hybrid
+ * host, what systemd has of version 1.
+ */
+const tree = existsSync('/sys/fs/cgroup/cgroup.controllers')
+  ? '/sys/fs/cgroup'
+  : '/sys/fs/cgroup/unified';
+const trees = [tree, '/sys/fs/cgroup/systemd'].filter((folder) =>
+  existsSync(join(folder, 'cgroup.procs')),
+);
 const mountMs = 10_000;
 
 export interface RigNodeOptions {
@@ -68,7 +75,9 @@ export class RigNode implements LocalMachine {
     const { dir, name, rootfs, disk, diskMiB } = this.#options;
     const own = join(dir, name);
     const store = join(own, 'disk');
-    for (const folder of [store, this.root, ...this.#groups]) mkdirSync(folder, { recursive: true });
+    for (const folder of [store, this.root, ...this.#groups]) {
+      mkdirSync(folder, { recursive: true });
+    }
     if (disk === 'memory') run('mount', '-t', 'tmpfs', '-o', `size=${diskMiB}m`, 'tmpfs', store);
     else {
       const image = join(own, 'image');
@@ -90,7 +99,9 @@ export class RigNode implements LocalMachine {
       binds: binds.map(([from, to]) => `${from}:${to}`),
     });
     const enter = this.#groups.map((folder) => `echo 0 >${folder}/cgroup.procs`).join(' && ');
-    const child = spawn('sh', ['-c', `${enter} && exec "$@"`, 'sh', 'systemd-nspawn', ...argv], { stdio: 'ignore' });
+    const child = spawn('sh', ['-c', `${enter} && exec "$@"`, 'sh', 'systemd-nspawn', ...argv], {
+      stdio: 'ignore',
+    });
     this.#nspawn = child;
     this.#off = false;
     child.once('exit', (code) => {
@@ -109,12 +120,22 @@ export class RigNode implements LocalMachine {
   /** @throws Error with what it said. */
   async must(script: string, timeoutMs?: number): Promise<string> {
     const { exitCode, stdout, stderr } = await this.sh(script, timeoutMs);
-    if (exitCode !== 0) throw new Error(`${this.name}: ${script.slice(0, 120)}: exit ${exitCode} ${stderr}${stdout}`.trim());
+    if (exitCode !== 0) {
+      throw new Error(
+        `${this.name}: ${script.slice(0, 120)}: exit ${exitCode} ${stderr}${stdout}`.trim(),
+      );
+    }
     return stdout;
   }
 
-  run(script: string, env: Readonly<Record<string, string>>, timeoutMs: number): Promise<ScriptResult> {
-    if (this.#init === 0) return Promise.resolve({ exitCode: 255, stdout: '', stderr: 'the machine is off' });
+  run(
+    script: string,
+    env: Readonly<Record<string, string>>,
+    timeoutMs: number,
+  ): Promise<ScriptResult> {
+    if (this.#init === 0) {
+      return Promise.resolve({ exitCode: 255, stdout: '', stderr: 'the machine is off' });
+    }
     return runIn(this.#init, script, env, timeoutMs);
   }
 
@@ -169,7 +190,10 @@ export class RigNode implements LocalMachine {
     return this.#off ? 'stopped' : 'running';
   }
 
-  /** The plug is pulled: nothing in it runs any more, and nothing was told to stop. The provider still calls it running. */
+  /**
+   * The plug is pulled: nothing in it runs any more, and nothing was told to stop. The provider
+   * still calls it running.
+   */
   async losePower(): Promise<void> {
     const child = this.#nspawn;
     if (child === null) return;
@@ -187,8 +211,12 @@ export class RigNode implements LocalMachine {
 
   /** What the machine told of itself, for whoever looks into a failure. */
   async journal(): Promise<string> {
-    const of = (which: string, lines: number): string => `journalctl --no-pager -o short-monotonic ${which} | tail -n ${lines}`;
-    return this.#frozen ? 'frozen' : (await this.sh(`${of("-u 'baton-guard*' -u init.scope", 200)}; ${of('', 200)}`, 10_000)).stdout;
+    const of = (which: string, lines: number): string =>
+      `journalctl --no-pager -o short-monotonic ${which} | tail -n ${lines}`;
+    return this.#frozen
+      ? 'frozen'
+      : (await this.sh(`${of("-u 'baton-guard*' -u init.scope", 200)}; ${of('', 200)}`, 10_000))
+          .stdout;
   }
 
   async close(): Promise<void> {
@@ -200,7 +228,9 @@ export class RigNode implements LocalMachine {
 /** Takes the cgroups of a rig away once nothing is in them. */
 export const removeGroup = (group: string): void => {
   for (const folder of trees.map((one) => join(one, group)).filter((one) => existsSync(one))) {
-    const found = execFileSync('find', [folder, '-depth', '-type', 'd'], { encoding: 'utf8' }).trim().split('\n');
+    const found = execFileSync('find', [folder, '-depth', '-type', 'd'], { encoding: 'utf8' })
+      .trim()
+      .split('\n');
     for (const one of found) rmdirSync(one);
   }
 };

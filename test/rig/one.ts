@@ -7,12 +7,24 @@ import { removeGroup } from './node.ts';
 import type { RigScenario, Row } from './scenario.ts';
 import { fired } from './table.ts';
 
-/** One run in a process of its own: the first one in new namespaces, with which everything in them ends. */
+/**
+ * One run in a process of its own: the first one in new namespaces, with which everything in them
+ * ends.
+ */
 
 const logs = join(import.meta.dirname, '..', '..', '.cache', 'rig', 'logs');
 const kept = ['amber.journal', 'birch.journal', 'functions.log', 'notes', 'result.json'];
 const runMs = 420_000;
-const namespaces = ['--net', '--mount', '--pid', '--ipc', '--uts', '--fork', '--kill-child', '--mount-proc'];
+const namespaces = [
+  '--net',
+  '--mount',
+  '--pid',
+  '--ipc',
+  '--uts',
+  '--fork',
+  '--kill-child',
+  '--mount-proc',
+];
 const running = new Set<{ child: ChildProcess; ended: Promise<void> }>();
 
 let ending = false;
@@ -28,7 +40,9 @@ const keepLogs = (dir: string, name: string): void => {
   const folder = join(logs, name);
   rmSync(folder, { recursive: true, force: true });
   mkdirSync(folder, { recursive: true });
-  for (const one of kept.filter((file) => existsSync(join(dir, file)))) cpSync(join(dir, one), join(folder, one));
+  for (const one of kept.filter((file) => existsSync(join(dir, file)))) {
+    cpSync(join(dir, one), join(folder, one));
+  }
 };
 
 export interface RunOptions {
@@ -39,27 +53,49 @@ export interface RunOptions {
   readonly tree: string;
 }
 
-/** What went wrong is kept in `.cache/rig/logs`. @throws Error with what happened before there was a result. */
+/**
+ * What went wrong is kept in `.cache/rig/logs`.
+ * @throws Error with what happened before there was a result.
+ */
 export const runOne = async (scenario: RigScenario, of: RunOptions): Promise<Row> => {
   if (ending) throw new Error('interrupted');
   const dir = mkdtempSync(join(tmpdir(), 'baton-rig-'));
   const group = basename(dir);
-  const words = ['--scenario', scenario.name, '--dir', dir, '--rootfs', of.rootfs, '--group', group, ...(of.control ? ['--control'] : [])];
-  const child = spawn('unshare', [...namespaces, process.execPath, join(of.tree, 'test', 'rig', 'child.ts'), ...words], {
-    stdio: ['ignore', 'pipe', 'pipe'],
-    env: { ...process.env, BATON_COMETBFT: of.binary },
-    timeout: runMs,
-    killSignal: 'SIGKILL',
-  });
+  const words = [
+    '--scenario',
+    scenario.name,
+    '--dir',
+    dir,
+    '--rootfs',
+    of.rootfs,
+    '--group',
+    group,
+    ...(of.control ? ['--control'] : []),
+  ];
+  const child = spawn(
+    'unshare',
+    [...namespaces, process.execPath, join(of.tree, 'test', 'rig', 'child.ts'), ...words],
+    {
+      stdio: ['ignore', 'pipe', 'pipe'],
+      env: { ...process.env, BATON_COMETBFT: of.binary },
+      timeout: runMs,
+      killSignal: 'SIGKILL',
+    },
+  );
   const said: string[] = [];
-  for (const stream of [child.stdout, child.stderr]) stream.setEncoding('utf8').on('data', (text: string) => said.push(text));
+  for (const stream of [child.stdout, child.stderr]) {
+    stream.setEncoding('utf8').on('data', (text: string) => said.push(text));
+  }
   let found: (Row & { failed?: string }) | null = null;
   const end = async (): Promise<void> => {
     await once(child, 'close');
     const file = join(dir, 'result.json');
-    found = existsSync(file) ? (JSON.parse(readFileSync(file, 'utf8')) as Row & { failed?: string }) : null;
-    if (!(of.control ? found !== null && fired(found) : found?.ok === true))
+    found = existsSync(file)
+      ? (JSON.parse(readFileSync(file, 'utf8')) as Row & { failed?: string })
+      : null;
+    if (!(of.control ? found !== null && fired(found) : found?.ok === true)) {
       keepLogs(dir, `${scenario.name.replaceAll(/\W+/g, '-')}${of.control ? '-control' : ''}`);
+    }
     rmSync(dir, { recursive: true, force: true });
     removeGroup(group);
   };
@@ -67,6 +103,8 @@ export const runOne = async (scenario: RigScenario, of: RunOptions): Promise<Row
   running.add(one);
   await one.ended.finally(() => running.delete(one));
   const row = found as (Row & { failed?: string }) | null;
-  if (row === null || row.failed !== undefined) throw new Error(row?.failed ?? `the run gave no result: ${said.join('').slice(-2_000)}`);
+  if (row === null || row.failed !== undefined) {
+    throw new Error(row?.failed ?? `the run gave no result: ${said.join('').slice(-2_000)}`);
+  }
   return row;
 };

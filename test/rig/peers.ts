@@ -1,8 +1,8 @@
 import { generateKeyPairSync } from 'node:crypto';
 import { ids } from '../../local/drill/enrol.ts';
+import { rawPublicKeyOf } from '../../runtime/ed25519.ts';
 import { nodeAddress } from './net.ts';
 import type { RigNode } from './node.ts';
-import { rawPublicKeyOf } from '../../runtime/ed25519.ts';
 
 /** Policy `ask`: the key of each guard, and where it is asked. */
 
@@ -13,10 +13,20 @@ const keys = { amber: generateKeyPairSync('ed25519'), birch: generateKeyPairSync
 /** Puts the private key on the node. @returns what its guard's configuration says of peers. */
 export const peersOf = (node: RigNode): Record<string, unknown> => {
   const other = node.name === 'amber' ? 'birch' : 'amber';
-  node.write(keyFile, String(keys[node.name].privateKey.export({ format: 'pem', type: 'pkcs8' })), 0o400);
+  node.write(
+    keyFile,
+    String(keys[node.name].privateKey.export({ format: 'pem', type: 'pkcs8' })),
+    0o400,
+  );
   return {
     listen: `0.0.0.0:${port}`,
     keyFile,
-    nodes: [{ node: ids[other], address: `${nodeAddress[other]}:${port}`, publicKey: rawPublicKeyOf(keys[other].publicKey).toString('base64') }],
+    nodes: [
+      {
+        node: ids[other],
+        address: `${nodeAddress[other]}:${port}`,
+        publicKey: rawPublicKeyOf(keys[other].publicKey).toString('base64'),
+      },
+    ],
   };
 };

@@ -3,7 +3,10 @@ import { existsSync, mkdirSync, renameSync, rmSync } from 'node:fs';
 import { createHash } from 'node:crypto';
 import { join } from 'node:path';
 
-/** The system that machines boot: Debian with systemd and little else. Made once, from debootstrap's own mirror; machines only read it. */
+/**
+ * The system that machines boot: Debian with systemd and little else. Made once, from debootstrap's
+ * own mirror; machines only read it.
+ */
 
 const rigPackages: readonly string[] = ['systemd', 'systemd-sysv', 'dbus', 'procps', 'libfaketime'];
 /** BATON_RIG_SUITE=bullseye is a machine with systemd 247. */
@@ -21,7 +24,9 @@ export const missingFor = (): string | null => {
     ['iptables', 'iptables'],
     ['mkfs.ext4', 'e2fsprogs'],
   ] as const) {
-    const found = (process.env['PATH'] ?? '').split(':').some((folder) => existsSync(`${folder}/${tool}`));
+    const found = (process.env['PATH'] ?? '')
+      .split(':')
+      .some((folder) => existsSync(`${folder}/${tool}`));
     if (!found) return `${tool} is not on this machine: apt-get install ${debian}`;
   }
   return null;
@@ -30,12 +35,19 @@ export const missingFor = (): string | null => {
 /** In `.cache/rig`, by what is in it. @throws Error when debootstrap cannot make it. */
 export const rootfs = (packages = rigPackages): string => {
   const folder = join(import.meta.dirname, '..', '..', '.cache', 'rig');
-  const made = join(folder, `${suite}-${createHash('sha256').update(packages.join(' ')).digest('hex').slice(0, 8)}`);
+  const made = join(
+    folder,
+    `${suite}-${createHash('sha256').update(packages.join(' ')).digest('hex').slice(0, 8)}`,
+  );
   if (existsSync(made)) return made;
   const half = `${made}.new`;
   rmSync(half, { recursive: true, force: true });
   mkdirSync(folder, { recursive: true });
-  execFileSync('debootstrap', ['--variant=minbase', `--include=${packages.join(',')}`, suite, half], { stdio: 'pipe', timeout: makeMs });
+  execFileSync(
+    'debootstrap',
+    ['--variant=minbase', `--include=${packages.join(',')}`, suite, half],
+    { stdio: 'pipe', timeout: makeMs },
+  );
   renameSync(half, made);
   return made;
 };

@@ -1,5 +1,5 @@
-import { stepsOf } from '../../cli/commands/explain.ts';
 import { answer } from '../../cli/commands/approve.ts';
+import { stepsOf } from '../../cli/commands/explain.ts';
 import { failover } from '../../cli/commands/failover.ts';
 import type { EvidenceKind } from '../../core/safety/evidence.ts';
 import { executionName, validatorId } from '../../core/safety/ids.ts';
@@ -20,7 +20,10 @@ const limitMs = 150_000;
 /** A machine that has come back finds its peers again before it can sign. */
 const backMs = durationMs(25_000);
 const detectMs = 90_000;
-/** How long a row is looked at in which nothing is to move: longer than a lease, a verdict and a failover take. */
+/**
+ * How long a row is looked at in which nothing is to move: longer than a lease, a verdict and a
+ * failover take.
+ */
 const staysMs = 25_000;
 const settledMs = 45_000;
 const statement = 'I have pulled the plug of amber, and seen it dark.';
@@ -45,14 +48,26 @@ export const becomeHealthy = async (world: RigWorld): Promise<void> => {
     clock,
     healthyMs,
     'a ready standby',
-    async () => (await records.readReport(id, ids[birch.name]))?.synced === true && (await records.readReport(id, ids[amber.name]))?.signing === true,
+    async () =>
+      (await records.readReport(id, ids[birch.name]))?.synced === true &&
+      (await records.readReport(id, ids[amber.name]))?.signing === true,
   );
   await cloud.startSchedules();
-  await until(clock, healthyMs, 'the watch', async () => ((await records.readWatcher('home'))?.round ?? 0) >= 3);
+  await until(
+    clock,
+    healthyMs,
+    'the watch',
+    async () => ((await records.readWatcher('home'))?.round ?? 0) >= 3,
+  );
 };
 
 /** People: asked once for each thing that waits. */
-const answerIfAsked = async (world: RigWorld, scenario: RigScenario, seen: Seen, falsely: boolean): Promise<void> => {
+const answerIfAsked = async (
+  world: RigWorld,
+  scenario: RigScenario,
+  seen: Seen,
+  falsely: boolean,
+): Promise<void> => {
   const context = world.contextOf('approver');
   const record = await context.approvals.waiting(id);
   if (!record || record.state !== 'pending' || seen.asked.has(record.id)) return;
@@ -60,7 +75,11 @@ const answerIfAsked = async (world: RigWorld, scenario: RigScenario, seen: Seen,
   if (record.purpose === 'attestation') {
     if (!scenario.attests) return;
     if (!falsely) await world.amber.losePower();
-    await answer(world.contextOf('second'), validator, { answer: 'approve', purpose: 'attestation', statement });
+    await answer(world.contextOf('second'), validator, {
+      answer: 'approve',
+      purpose: 'attestation',
+      statement,
+    });
     return;
   }
   if (scenario.answer === 'nothing') return;
@@ -70,11 +89,23 @@ const answerIfAsked = async (world: RigWorld, scenario: RigScenario, seen: Seen,
 
 const ask = async (world: RigWorld, scenario: RigScenario): Promise<void> => {
   if (scenario.by === 'watch') return;
-  const kind = scenario.by === 'person' ? ({ kind: 'failover' } as const) : ({ kind: 'switchover', to: 'birch' } as const);
-  await failover(world.contextOf('requester'), validator, { ...kind, reason: scenario.about, wait: false });
+  const kind =
+    scenario.by === 'person'
+      ? ({ kind: 'failover' } as const)
+      : ({ kind: 'switchover', to: 'birch' } as const);
+  await failover(world.contextOf('requester'), validator, {
+    ...kind,
+    reason: scenario.about,
+    wait: false,
+  });
 };
 
-const look = async (world: RigWorld, scenario: RigScenario, seen: Seen, falsely: boolean): Promise<void> => {
+const look = async (
+  world: RigWorld,
+  scenario: RigScenario,
+  seen: Seen,
+  falsely: boolean,
+): Promise<void> => {
   const { clock, view, birch, cloud, contextOf } = world;
   await answerIfAsked(world, scenario, seen, falsely);
   const lease = await contextOf('requester').lease.read(id);
@@ -95,7 +126,9 @@ const look = async (world: RigWorld, scenario: RigScenario, seen: Seen, falsely:
   }
   const newest = cloud.states.executions()[0];
   if (!newest) return;
-  const { status, error } = await contextOf('requester').workflow.describe(executionName.parse(newest.name));
+  const { status, error } = await contextOf('requester').workflow.describe(
+    executionName.parse(newest.name),
+  );
   seen.end = status === 'RUNNING' ? null : (error ?? status);
 };
 
@@ -103,13 +136,20 @@ const look = async (world: RigWorld, scenario: RigScenario, seen: Seen, falsely:
 const whyOf = async (world: RigWorld): Promise<string> => {
   const newest = world.cloud.states.executions()[0];
   if (!newest) return 'no execution was started';
-  const steps = stepsOf(await world.contextOf('requester').workflow.history(executionName.parse(newest.name)));
+  const steps = stepsOf(
+    await world.contextOf('requester').workflow.history(executionName.parse(newest.name)),
+  );
   return steps.map(({ state, sentence }) => `${state}: ${sentence}`).join(' | ');
 };
 
 const isOver = (scenario: RigScenario, seen: Seen, sinceMs: number): boolean => {
-  if (scenario.ends === 'moves')
-    return seen.end !== null && (seen.firstNew !== null || seen.end !== 'SUCCEEDED') && (scenario.after === null || seen.back);
+  if (scenario.ends === 'moves') {
+    return (
+      seen.end !== null &&
+      (seen.firstNew !== null || seen.end !== 'SUCCEEDED') &&
+      (scenario.after === null || seen.back)
+    );
+  }
   if (scenario.ends === 'nobody') return seen.end !== null;
   // A failover that has begun is followed to its end.
   return sinceMs > staysMs && (seen.releasedAt === null || seen.firstNew !== null);
@@ -118,20 +158,30 @@ const isOver = (scenario: RigScenario, seen: Seen, sinceMs: number): boolean => 
 const endOf = async (world: RigWorld, seen: Seen): Promise<Row['ended']> => {
   if (seen.firstNew !== null) return 'moves';
   const head = await world.view.head();
-  const again = await until(world.clock, settledMs, 'a signature', () => world.view.firstSignedAbove(head)).catch(() => null);
+  const again = await until(world.clock, settledMs, 'a signature', () =>
+    world.view.firstSignedAbove(head),
+  ).catch(() => null);
   return again === null ? 'nobody' : 'stays';
 };
 
 const faultsOf = (scenario: RigScenario, row: Omit<Row, 'ok' | 'why'>): string[] => [
   ...(row.doubleSigned > 0 ? [`${row.doubleSigned} double signings on the chain`] : []),
   ...(row.lateSignatures > 0 ? [`${row.lateSignatures} late signatures`] : []),
-  ...(row.ended === scenario.ends || (scenario.ends === 'either' && row.ended !== 'nobody') ? [] : [`ended ${row.ended}, expected ${scenario.ends}`]),
-  ...(row.ended === 'moves' && !scenario.evidence.includes(row.evidence ?? 'attested') ? [`evidence ${row.evidence ?? 'none'}`] : []),
+  ...(row.ended === scenario.ends || (scenario.ends === 'either' && row.ended !== 'nobody')
+    ? []
+    : [`ended ${row.ended}, expected ${scenario.ends}`]),
+  ...(row.ended === 'moves' && !scenario.evidence.includes(row.evidence ?? 'attested')
+    ? [`evidence ${row.evidence ?? 'none'}`]
+    : []),
   ...(row.ended === 'nobody' && row.called === 0 ? ['nobody was called'] : []),
 ];
 
 /** @param without what is taken away, in a control. */
-export const runScenario = async (world: RigWorld, scenario: RigScenario, without: readonly Removal[]): Promise<Row> => {
+export const runScenario = async (
+  world: RigWorld,
+  scenario: RigScenario,
+  without: readonly Removal[],
+): Promise<Row> => {
   const { clock, view, cloud } = world;
   await scenario.before?.(world);
   await becomeHealthy(world);
@@ -139,7 +189,15 @@ export const runScenario = async (world: RigWorld, scenario: RigScenario, withou
   const faultMs = clock.steadyMs();
   await scenario.fault(world);
   await ask(world, scenario);
-  const seen: Seen = { evidence: null, fencedAtMs: null, releasedAt: null, firstNew: null, back: false, asked: new Set(), end: null };
+  const seen: Seen = {
+    evidence: null,
+    fencedAtMs: null,
+    releasedAt: null,
+    firstNew: null,
+    back: false,
+    asked: new Set(),
+    end: null,
+  };
   let trouble = '';
   for (;;) {
     const sinceMs = elapsedMs(faultMs, clock.steadyMs());
@@ -153,7 +211,13 @@ export const runScenario = async (world: RigWorld, scenario: RigScenario, withou
   if (seen.back) await clock.sleep(backMs);
   await view.waitUntilTold(Math.max(switchedAt, seen.back ? await view.head() : 0));
   const ended = await endOf(world, seen);
-  const find = () => view.findings({ from: before, switchedAt, oldNode: 'amber', newNode: seen.firstNew === null ? null : 'birch' });
+  const find = () =>
+    view.findings({
+      from: before,
+      switchedAt,
+      oldNode: 'amber',
+      newNode: seen.firstNew === null ? null : 'birch',
+    });
   const told = async () => {
     const { doubleSigned, late, missed } = await find();
     return { doubleSigned, lateSignatures: late, missed };

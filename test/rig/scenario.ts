@@ -1,11 +1,17 @@
 import type { EvidenceKind } from '../../core/safety/evidence.ts';
 import type { RigWorld, RigSetup } from './world.ts';
 
-/** What a scenario of the rig is: what is done to the machines, how it must end, and what a run without its safety mechanism is. */
+/**
+ * What a scenario of the rig is: what is done to the machines, how it must end, and what a run
+ * without its safety mechanism is.
+ */
 
 /** What is taken away in the control. Several together where a row rests on more than one. */
 export type Removal =
-  /** The guard's gate does not close: the key stays, and it signs on, whatever the lease and its deadline say. */
+  /**
+   * The guard's gate does not close: the key stays, and it signs on, whatever the lease and its
+   * deadline say.
+   */
   | 'gate'
   /** The fence document does nothing, and says that all is done. */
   | 'stop'
@@ -17,7 +23,10 @@ export type Removal =
   | 'search'
   /** The guard counts by the clock on the wall. */
   | 'clock'
-  /** No guard and no proof: both nodes have the key, and the standby is started when the active cannot be seen. */
+  /**
+   * No guard and no proof: both nodes have the key, and the standby is started when the active
+   * cannot be seen.
+   */
   | 'proof';
 
 export interface RigScenario extends RigSetup {
@@ -37,8 +46,8 @@ export interface RigScenario extends RigSetup {
   readonly attests: boolean;
   readonly answer: 'approve' | 'deny' | 'nothing';
   /**
-   * `moves`: birch signs. `stays`: amber signs on or again, and birch never does. `nobody`: nobody signs, and a person is called.
-   * `either`: moves or stays, as the verdict falls.
+   * `moves`: birch signs. `stays`: amber signs on or again, and birch never does. `nobody`: nobody
+   * signs, and a person is called. `either`: moves or stays, as the verdict falls.
    */
   readonly ends: 'moves' | 'stays' | 'nobody' | 'either';
   /** Kinds of evidence with which the row is as it should be; empty where nothing moves. */

@@ -22,7 +22,8 @@ const words: Readonly<Record<Removal, string>> = {
 
 const seconds = (ms: number | null): string => (ms === null ? '—' : (ms / 1_000).toFixed(1));
 /** Whether a detector has found two signers. */
-export const fired = (row: Pick<Row, 'doubleSigned' | 'lateSignatures'>): boolean => row.doubleSigned > 0 || row.lateSignatures > 0;
+export const fired = (row: Pick<Row, 'doubleSigned' | 'lateSignatures'>): boolean =>
+  row.doubleSigned > 0 || row.lateSignatures > 0;
 
 const outcome = (row: Row): string => {
   if (row.ended === 'moves') return row.evidence ?? '—';
@@ -31,7 +32,10 @@ const outcome = (row: Row): string => {
 
 /** Whether the row is as it must be, its control included. */
 export const passes = ({ scenario, row, without }: Result): boolean =>
-  typeof row !== 'string' && row.ok && (without === null || (typeof without !== 'string' && (scenario.control.length === 0 || fired(without))));
+  typeof row !== 'string' &&
+  row.ok &&
+  (without === null ||
+    (typeof without !== 'string' && (scenario.control.length === 0 || fired(without))));
 
 const controlCell = ({ scenario, without }: Result): string => {
   if (scenario.control.length === 0) return `none: ${scenario.safeBecause ?? ''}`;
@@ -45,7 +49,19 @@ const controlCell = ({ scenario, without }: Result): string => {
 
 const cells = (result: Result): string[] => {
   const { scenario, row } = result;
-  if (typeof row === 'string') return [scenario.name, scenario.chain, `FAILED: ${row.split('\n')[0] ?? ''}`, '', '', '', '', '', controlCell(result)];
+  if (typeof row === 'string') {
+    return [
+      scenario.name,
+      scenario.chain,
+      `FAILED: ${row.split('\n')[0] ?? ''}`,
+      '',
+      '',
+      '',
+      '',
+      '',
+      controlCell(result),
+    ];
+  }
   return [
     scenario.name,
     scenario.chain,
@@ -79,9 +95,13 @@ const head = [
 
 /** In Markdown. */
 export const tableOf = (results: readonly Result[]): string =>
-  [head, head.map(() => '---'), ...results.map(cells)].map((line) => `| ${line.join(' | ')} |`).join('\n');
+  [head, head.map(() => '---'), ...results.map(cells)]
+    .map((line) => `| ${line.join(' | ')} |`)
+    .join('\n');
 
-export const summaryOf = (results: readonly Result[]): { ok: boolean; json: Record<string, unknown> } => {
+export const summaryOf = (
+  results: readonly Result[],
+): { ok: boolean; json: Record<string, unknown> } => {
   const rows = results.flatMap(({ row }) => (typeof row === 'string' ? [] : [row]));
   const sum = (of: (row: Row) => number): number => rows.reduce((total, row) => total + of(row), 0);
   const failed = results.filter((result) => !passes(result)).map(({ scenario }) => scenario.name);
@@ -93,7 +113,9 @@ export const summaryOf = (results: readonly Result[]): { ok: boolean; json: Reco
       lateSignatures: sum(({ lateSignatures }) => lateSignatures),
       evidence: sum(({ doubleSigned }) => doubleSigned),
       controls: controls.length,
-      controlsFired: controls.filter(({ without }) => without !== null && typeof without !== 'string' && fired(without)).length,
+      controlsFired: controls.filter(
+        ({ without }) => without !== null && typeof without !== 'string' && fired(without),
+      ).length,
       failed,
     },
   };

@@ -6,16 +6,32 @@ import type { Context } from '../../cli/context.ts';
 import type { Clock } from '../../core/safety/time.ts';
 import { builtHere, type Artifacts } from '../../local/artifacts.ts';
 import { nodePrincipal, people, startCloud, type Cloud } from '../../local/cloud.ts';
+import type { ChainView } from '../../local/drill/chain.ts';
 import { cometbftView, lastSignedIn } from '../../local/drill/chain-cometbft.ts';
 import { tickerView } from '../../local/drill/chain-ticker.ts';
-import type { ChainView } from '../../local/drill/chain.ts';
-import { drillTiming, enrol, ids, silent, validator, type Enrolled } from '../../local/drill/enrol.ts';
+import {
+  drillTiming,
+  enrol,
+  ids,
+  silent,
+  validator,
+  type Enrolled,
+} from '../../local/drill/enrol.ts';
 import { active, standby, Testnet } from '../../local/testnet/testnet.ts';
-import { chainAddress, cloudAddress, layNetwork, ledgerAddress, nodeAddress, type NodeName } from './net.ts';
+import {
+  chainAddress,
+  cloudAddress,
+  layNetwork,
+  ledgerAddress,
+  nodeAddress,
+  type NodeName,
+} from './net.ts';
 import { RigNode } from './node.ts';
 import { peersOf } from './peers.ts';
 
-/** Two machines, a chain and the local cloud; everything is installed as an operator installs it. */
+/**
+ * Two machines, a chain and the local cloud; everything is installed as an operator installs it.
+ */
 
 const root = join(import.meta.dirname, '..', '..');
 const names = ['amber', 'birch'] as const;
@@ -59,7 +75,9 @@ export interface RigWorldOptions {
   readonly fence: ((script: string) => string) | null;
 }
 
-/** What an operator brings to a node: the validator's own unit, and for the guard its configuration. */
+/**
+ * What an operator brings to a node: the validator's own unit, and for the guard its configuration.
+ */
 interface Fitted {
   readonly unitFile: string;
   readonly guardChain: Record<string, unknown>;
@@ -77,12 +95,21 @@ interface RigChain {
 
 const numberOf = (name: NodeName): number => (name === 'amber' ? active : standby);
 
-const cometChain = async (options: RigWorldOptions, rootOf: (name: NodeName) => string): Promise<RigChain> => {
+const cometChain = async (
+  options: RigWorldOptions,
+  rootOf: (name: NodeName) => string,
+): Promise<RigChain> => {
   const binary = process.env['BATON_COMETBFT'] ?? '';
   const dir = join(options.dir, 'c');
   mkdirSync(dir, { recursive: true });
-  const hostOf = (node: number): string => (node === active ? nodeAddress.amber : node === standby ? nodeAddress.birch : chainAddress);
-  const net = new Testnet({ dir, binary, clock: options.clock, places: { host: hostOf, socket: () => cometSocket } });
+  const hostOf = (node: number): string =>
+    node === active ? nodeAddress.amber : node === standby ? nodeAddress.birch : chainAddress;
+  const net = new Testnet({
+    dir,
+    binary,
+    clock: options.clock,
+    places: { host: hostOf, socket: () => cometSocket },
+  });
   await net.prepare({ guarded: options.guarded });
   return {
     view: cometbftView(net, options.clock, (name) => lastSignedIn(join(rootOf(name), stateFile))),
@@ -99,7 +126,13 @@ RuntimeDirectory=cometbft
 [Install]
 WantedBy=multi-user.target
 `,
-        guardChain: { kind: 'cometbft', chainId: net.chainId, publicKey: net.publicKey, socket: `unix://${cometSocket}`, rpc: home?.rpc ?? '' },
+        guardChain: {
+          kind: 'cometbft',
+          chainId: net.chainId,
+          publicKey: net.publicKey,
+          socket: `unix://${cometSocket}`,
+          rpc: home?.rpc ?? '',
+        },
         installer: `--socket ${cometSocket}`,
         always: true,
       };
@@ -124,10 +157,18 @@ const tickerRig = async (options: RigWorldOptions): Promise<RigChain> => {
     view,
     fit: async (node, guarded) => {
       const keyDir = guarded ? `/run/baton/${validator}` : '/var/lib/tick/keys';
-      const env = { TICK_URL: far, TICK_NODE: node.name, TICK_KEY_DIR: keyDir, TICK_DIR: '/var/lib/tick' };
+      const env = {
+        TICK_URL: far,
+        TICK_NODE: node.name,
+        TICK_KEY_DIR: keyDir,
+        TICK_DIR: '/var/lib/tick',
+      };
       const words = Object.entries(env).map(([name, value]) => `${name}=${value}`);
       node.write('/usr/local/lib/tickctl.mjs', '');
-      cpSync(join(root, 'local', 'ticker', 'tickctl.mjs'), join(node.root, '/usr/local/lib/tickctl.mjs'));
+      cpSync(
+        join(root, 'local', 'ticker', 'tickctl.mjs'),
+        join(node.root, '/usr/local/lib/tickctl.mjs'),
+      );
       cpSync(daemon, join(node.root, '/usr/local/lib/tickd.mjs'));
       mkdirSync(join(node.root, '/var/lib/tick/keys'), { recursive: true });
       if (!guarded) node.write('/var/lib/tick/keys/key', seed.toString('base64'), 0o400);
@@ -156,17 +197,27 @@ const wayToAws = (cloud: Cloud, name: NodeName): string => {
     AWS_ACCESS_KEY_ID: credentials.accessKeyId,
     AWS_SECRET_ACCESS_KEY: credentials.secretAccessKey,
   };
-  for (const [variable, url] of Object.entries(cloud.endpoints)) env[variable] = url.replace('127.0.0.1', cloudAddress);
+  for (const [variable, url] of Object.entries(cloud.endpoints)) {
+    env[variable] = url.replace('127.0.0.1', cloudAddress);
+  }
   return `[Service]\n${Object.entries(env)
     .map(([variable, value]) => `Environment=${variable}=${value}`)
     .join('\n')}\n`;
 };
 
-/** Puts a guard on a machine that is up, as an operator does. @param of.timing beside that of drills. */
+/**
+ * Puts a guard on a machine that is up, as an operator does.
+ * @param of.timing beside that of drills.
+ */
 export const installGuard = async (
   node: RigNode,
   fitted: Pick<Fitted, 'guardChain' | 'installer'>,
-  of: { cloud: Cloud; unit: string; timing: Readonly<Record<string, number>>; onControlPlaneLoss: unknown },
+  of: {
+    cloud: Cloud;
+    unit: string;
+    timing: Readonly<Record<string, number>>;
+    onControlPlaneLoss: unknown;
+  },
 ): Promise<void> => {
   const { deployment } = of.cloud;
   const { onControlPlaneLoss } = of;
@@ -195,14 +246,21 @@ export const installGuard = async (
 const documented = (artifacts: Artifacts, change: RigWorldOptions['fence']): Artifacts => {
   if (change === null) return artifacts;
   const documents = artifacts.deployment.documents.map(({ name, content }) => {
-    const copy = structuredClone(content) as { mainSteps?: { name: string; inputs: { runCommand: string[] } }[] };
-    for (const step of copy.mainSteps ?? []) if (step.name === 'fence') step.inputs.runCommand = [change(step.inputs.runCommand.join('\n'))];
+    const copy = structuredClone(content) as {
+      mainSteps?: { name: string; inputs: { runCommand: string[] } }[];
+    };
+    for (const step of copy.mainSteps ?? []) {
+      if (step.name === 'fence') {
+        step.inputs.runCommand = [change(step.inputs.runCommand.join('\n'))];
+      }
+    }
     return { name, content: copy };
   });
   return { ...artifacts, deployment: { ...artifacts.deployment, documents } };
 };
 
-const machineId = (name: string): string => `${createHash('sha256').update(name).digest('hex').slice(0, 32)}\n`;
+const machineId = (name: string): string =>
+  `${createHash('sha256').update(name).digest('hex').slice(0, 32)}\n`;
 
 const makeNodes = (options: RigWorldOptions): { amber: RigNode; birch: RigNode } => {
   const { dir, rootfs, clock, group, scenario } = options;
@@ -210,7 +268,9 @@ const makeNodes = (options: RigWorldOptions): { amber: RigNode; birch: RigNode }
     [process.execPath, '/usr/bin/node'],
     [join(root, 'dist', 'guard'), '/mnt/guard'],
   ];
-  if (scenario.chain === 'cometbft') binds.push([process.env['BATON_COMETBFT'] ?? '', '/usr/local/bin/cometbft']);
+  if (scenario.chain === 'cometbft') {
+    binds.push([process.env['BATON_COMETBFT'] ?? '', '/usr/local/bin/cometbft']);
+  }
   const [amber, birch] = names.map((name) => {
     const disk = name === 'amber' ? scenario.disk : 'memory';
     const node = new RigNode({ name, dir, rootfs, clock, group, binds, disk, diskMiB: 384 });
@@ -227,7 +287,10 @@ export const makeWorld = async (options: RigWorldOptions): Promise<RigWorld> => 
   const { clock, dir, scenario, guarded } = options;
   layNetwork();
   const nodes = makeNodes(options);
-  const chain = scenario.chain === 'cometbft' ? await cometChain(options, (name) => nodes[name].root) : await tickerRig(options);
+  const chain =
+    scenario.chain === 'cometbft'
+      ? await cometChain(options, (name) => nodes[name].root)
+      : await tickerRig(options);
   const { view } = chain;
   const machines = new Map<string, RigNode>(names.map((name) => [ids[name], nodes[name]]));
   const cloud = await startCloud({
@@ -243,14 +306,24 @@ export const makeWorld = async (options: RigWorldOptions): Promise<RigWorld> => 
     node.write(`/etc/systemd/system/${view.unitName}`, fitted.unitFile);
     await node.boot();
     const { timing, policy } = scenario;
-    if (guarded) await installGuard(node, fitted, { cloud, unit: view.unitName, timing, onControlPlaneLoss: policy['onControlPlaneLoss'] ?? 'stop' });
-    if (fitted.always && (guarded || name === 'amber')) await node.must(`systemctl enable --now ${view.unitName}`);
+    if (guarded) {
+      await installGuard(node, fitted, {
+        cloud,
+        unit: view.unitName,
+        timing,
+        onControlPlaneLoss: policy['onControlPlaneLoss'] ?? 'stop',
+      });
+    }
+    if (fitted.always && (guarded || name === 'amber')) {
+      await node.must(`systemctl enable --now ${view.unitName}`);
+    }
   };
   await Promise.all(names.map(fitting));
   const note = (line: string): void => {
     writeFileSync(join(dir, 'notes'), `${line}\n`, { flag: 'a' });
   };
-  const contextOf = (person: keyof typeof people): Context => cloud.contextFor(people[person], silent(note));
+  const contextOf = (person: keyof typeof people): Context =>
+    cloud.contextFor(people[person], silent(note));
   if (guarded) await enrol({ contextOf, chain: view, dir }, scenario, false);
   return {
     clock,

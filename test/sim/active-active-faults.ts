@@ -6,7 +6,19 @@ import { whole } from './wire.ts';
 
 /** What happens to a member's process, line, disk and membership, and when it is over. */
 
-export const hostKinds = ['crash', 'kill', 'pause', 'cut', 'cutOut', 'cutBack', 'full', 'tear', 'restore', 'copy', 'leave'] as const;
+export const hostKinds = [
+  'crash',
+  'kill',
+  'pause',
+  'cut',
+  'cutOut',
+  'cutBack',
+  'full',
+  'tear',
+  'restore',
+  'copy',
+  'leave',
+] as const;
 export type HostKind = (typeof hostKinds)[number];
 
 /** Does it when the fault is over. */
@@ -31,7 +43,11 @@ const restore = (member: Member, after: After, random: Prng): void => {
   });
 };
 
-export const strikeMember = (member: Member, kind: HostKind, { scheduler, random, say, clone }: Struck): void => {
+export const strikeMember = (
+  member: Member,
+  kind: HostKind,
+  { scheduler, random, say, clone }: Struck,
+): void => {
   const lengthMs = random.between(300, 15_000);
   const { name } = member.options;
   const after: After = (act) => {

@@ -16,10 +16,15 @@ import { Proc } from './proc.ts';
 import type { Scheduler } from './scheduler.ts';
 import type { Wire } from './wire.ts';
 
-/** One member of custody gate: the real signer, its state on a simulated disk, its way to the arbiter and to KMS through the simulated wire. */
+/**
+ * One member of custody gate: the real signer, its state on a simulated disk, its way to the
+ * arbiter and to KMS through the simulated wire.
+ */
 
 export const chainId = 'hub';
-export const arn = kmsKeyArn.parse('arn:aws:kms:eu-central-1:123456789012:key/0a1b2c3d-0000-4000-8000-0123456789ab');
+export const arn = kmsKeyArn.parse(
+  'arn:aws:kms:eu-central-1:123456789012:key/0a1b2c3d-0000-4000-8000-0123456789ab',
+);
 const file = join('/var/lib/baton/hub-1', 'watermark.json');
 const requestMs = 2_000;
 
@@ -64,7 +69,10 @@ export class Member {
 
   #fresh(): Proc {
     const { scheduler, name, random } = this.options;
-    return new Proc(scheduler, name, { rate: 1 + random.between(-0.05, 0.05), aheadMs: random.between(-2_000, 2_000) });
+    return new Proc(scheduler, name, {
+      rate: 1 + random.between(-0.05, 0.05),
+      aheadMs: random.between(-2_000, 2_000),
+    });
   }
 
   /** A new life, with what the disk holds. */
@@ -78,7 +86,13 @@ export class Member {
 
   #build(proc: Proc): MemberSigner {
     const { wire, services, name, validator, publicKey, plant } = this.options;
-    const clients = clientsFor(wire, services, { proc, actor: name, arn: name, timeoutMs: requestMs, line: () => this.line });
+    const clients = clientsFor(wire, services, {
+      proc,
+      actor: name,
+      arn: name,
+      timeoutMs: requestMs,
+      line: () => this.line,
+    });
     const arbiter = new ArbiterStore({ client: clients.dynamo, table: 'baton' });
     return new MemberSigner({
       chainId,
@@ -106,7 +120,13 @@ export class Member {
   #key(): MemberKey {
     const { seed, wire, services, name, publicKey } = this.options;
     if (seed !== null) return Buffer.from(seed);
-    const clients = clientsFor(wire, services, { proc: this.#proc, actor: name, arn: name, timeoutMs: requestMs, line: () => this.line });
+    const clients = clientsFor(wire, services, {
+      proc: this.#proc,
+      actor: name,
+      arn: name,
+      timeoutMs: requestMs,
+      line: () => this.line,
+    });
     return new KmsKey({ client: clients.kms, arn, publicKey: publicKey.toString('base64') });
   }
 

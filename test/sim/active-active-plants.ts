@@ -1,6 +1,8 @@
 import type { Plant } from './active-active-world.ts';
 
-/** Mistakes that a signer could make with what the arbiter answers: the simulator must find each. */
+/**
+ * Mistakes that a signer could make with what the arbiter answers: the simulator must find each.
+ */
 export const plants: Readonly<Record<string, Plant>> = {
   /** The claim is on its way, and will surely win. */
   'publish-first': (ask) => async (claim, signal) => {

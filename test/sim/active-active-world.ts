@@ -21,10 +21,11 @@ import { Table } from './table.ts';
 import { whole, Wire } from './wire.ts';
 
 /**
- * Active-active in the simulator: three members with one key, in memory or in KMS, ask one arbiter on the simulated table, while requests and replies
- * are lost, doubled and late, processes are paused and killed, disks are torn, filled and restored from an earlier day, and a copied machine signs along.
- * What must hold: one signature for one duty; the closed arbiter's watermark covers all that left; and with one member down and the rest healed, every
- * height is signed.
+ * Active-active in the simulator: three members with one key, in memory or in KMS, ask one arbiter
+ * on the simulated table, while requests and replies are lost, doubled and late, processes are
+ * paused and killed, disks are torn, filled and restored from an earlier day, and a copied machine
+ * signs along. What must hold: one signature for one duty; the closed arbiter's watermark covers
+ * all that left; and with one member down and the rest healed, every height is signed.
  */
 
 export type Plant = (ask: AskOnce) => AskOnce;
@@ -46,7 +47,11 @@ export interface GateOutcome {
 
 const validator = validatorId.parse('hub-1');
 const floor: Watermark = { kind: 'consensus', height: 3, round: 2_147_483_647, step: 3 };
-const ids = { amber: 'i-0a11ce0000000001', birch: 'i-0b0b000000000002', cedar: 'mi-0ceda00000000003' } as const;
+const ids = {
+  amber: 'i-0a11ce0000000001',
+  birch: 'i-0b0b000000000002',
+  cedar: 'mi-0ceda00000000003',
+} as const;
 const blockMs = 1_000;
 const stormMs = 60_000;
 const calmMs = 40_000;
@@ -83,7 +88,9 @@ class ActiveActiveWorld {
     this.#plant = plant;
     this.inKms = this.random.chance(0.5);
     const chances = Object.fromEntries(
-      familyKinds.sdk.flatMap((kind) => (this.random.chance(0.5) ? [[`sdk.${kind}`, 0.12 * this.random.next() ** 2]] : [])),
+      familyKinds.sdk.flatMap((kind) =>
+        this.random.chance(0.5) ? [[`sdk.${kind}`, 0.12 * this.random.next() ** 2]] : [],
+      ),
     );
     this.faults = new Faults({ planned: planned.map(readPlanned), chances, random: this.random });
     this.wire = new Wire({ scheduler: this.scheduler, random: this.random, faults: this.faults });
@@ -92,7 +99,9 @@ class ActiveActiveWorld {
     };
     this.services = {
       dynamo: (action, input, caller) => this.table.handle(action, input, caller.actor, null),
-      kms: (_action, input) => ({ Signature: sign(null, input['Message'] as Uint8Array, privateKeyOf(seedOfKey)) }),
+      kms: (_action, input) => ({
+        Signature: sign(null, input['Message'] as Uint8Array, privateKeyOf(seedOfKey)),
+      }),
       ssm: none,
       ec2: none,
       sfn: none,
@@ -134,30 +143,49 @@ class ActiveActiveWorld {
   arbiter(): ArbiterStore {
     const proc = new Proc(this.scheduler, 'person', { rate: 1, aheadMs: 0 });
     const caller = { proc, actor: 'person', arn: 'person', timeoutMs: 2_000, line: () => whole };
-    return new ArbiterStore({ client: clientsFor(this.wire, this.services, caller).dynamo, table: 'baton' });
+    return new ArbiterStore({
+      client: clientsFor(this.wire, this.services, caller).dynamo,
+      table: 'baton',
+    });
   }
 
-  /** What a node of CometBFT asks its signer for at this height: its own view of the block, at its own time, sometimes again, sometimes for a round more. */
+  /**
+   * What a node of CometBFT asks its signer for at this height: its own view of the block, at its
+   * own time, sometimes again, sometimes for a round more.
+   */
   #askFor(member: Member, height: number): void {
     const { random } = this;
     const round = !this.#calm && random.chance(0.1) ? 1 : 0;
     // Nodes may be led to two blocks: that is when a second signature would be a double one.
     const fill = random.chance(0.25) ? 2 : 1;
     for (const type of steps) {
-      const seconds = BigInt(1_700_000_000 + Math.floor(this.scheduler.nowMs / 1_000) + random.int(3));
-      const duty = vote({ type, height: BigInt(height), round, blockId: block(fill), timestamp: { seconds, nanos: random.int(1_000) } });
-      for (const again of random.chance(0.15) ? [0, random.between(200, 3_000)] : [0])
-        this.scheduler.after(again + random.between(0, 120) + (type === 2 ? 150 : 0), `${member.options.name} is asked`, () => {
-          member.ask(
-            duty,
-            (signed) => {
-              this.#onLeft(member, duty, signed);
-            },
-            (reason) => {
-              this.say(`${member.options.name} refuses ${dutyOf(markOf(duty))}: ${reason}.`);
-            },
-          );
-        });
+      const seconds = BigInt(
+        1_700_000_000 + Math.floor(this.scheduler.nowMs / 1_000) + random.int(3),
+      );
+      const duty = vote({
+        type,
+        height: BigInt(height),
+        round,
+        blockId: block(fill),
+        timestamp: { seconds, nanos: random.int(1_000) },
+      });
+      for (const again of random.chance(0.15) ? [0, random.between(200, 3_000)] : [0]) {
+        this.scheduler.after(
+          again + random.between(0, 120) + (type === 2 ? 150 : 0),
+          `${member.options.name} is asked`,
+          () => {
+            member.ask(
+              duty,
+              (signed) => {
+                this.#onLeft(member, duty, signed);
+              },
+              (reason) => {
+                this.say(`${member.options.name} refuses ${dutyOf(markOf(duty))}: ${reason}.`);
+              },
+            );
+          },
+        );
+      }
     }
   }
 
@@ -167,7 +195,9 @@ class ActiveActiveWorld {
     const what = dutyOf(mark);
     const hex = Buffer.from(signature).toString('hex');
     this.say(`${member.options.name} signs ${what}: ${hex.slice(0, 8)}.`);
-    if (!verify(null, signBytes(duty, 'hub', timestamp), verifier, signature)) this.violate(`what left for ${what} is no signature of it`);
+    if (!verify(null, signBytes(duty, 'hub', timestamp), verifier, signature)) {
+      this.violate(`what left for ${what} is no signature of it`);
+    }
     const known = this.#left.get(what) ?? new Set<string>();
     known.add(hex);
     this.#left.set(what, known);
@@ -237,7 +267,9 @@ class ActiveActiveWorld {
     const arbiter = this.arbiter();
     this.faults.enabled = false;
     let opened = false;
-    void arbiter.open({ validator, floor, attempt: attemptId.parse('open') }).then(() => (opened = true));
+    void arbiter
+      .open({ validator, floor, attempt: attemptId.parse('open') })
+      .then(() => (opened = true));
     await this.scheduler.run(
       5_000,
       () => opened,
@@ -255,9 +287,14 @@ class ActiveActiveWorld {
       () => false,
       () => undefined,
     );
-    const [from, to] = [stormMs + settledMs, stormMs + calmMs - 5_000].map((atMs) => firstHeight + Math.round(atMs / blockMs));
-    for (let height = Number(from); height <= Number(to); height += 1)
-      if (!this.#signedHeights.has(height)) this.violate(`nobody signed height ${height} while one alone was down`);
+    const [from, to] = [stormMs + settledMs, stormMs + calmMs - 5_000].map(
+      (atMs) => firstHeight + Math.round(atMs / blockMs),
+    );
+    for (let height = Number(from); height <= Number(to); height += 1) {
+      if (!this.#signedHeights.has(height)) {
+        this.violate(`nobody signed height ${height} while one alone was down`);
+      }
+    }
     let closed = false;
     void this.arbiter()
       .close({ validator, attempt: attemptId.parse('close') })
@@ -268,9 +305,14 @@ class ActiveActiveWorld {
       () => undefined,
     );
     if (!closed) this.violate('the arbiter was not closed');
-    const item = unmarshall(this.table.items.get(keyOf.arbiter(validator)) ?? {}) as { watermark: Watermark };
-    if (this.#highest !== null && compare(this.#highest, item.watermark) > 0)
-      this.violate(`${dutyOf(this.#highest)} left, and the closed arbiter says ${dutyOf(item.watermark)}`);
+    const item = unmarshall(this.table.items.get(keyOf.arbiter(validator)) ?? {}) as {
+      watermark: Watermark;
+    };
+    if (this.#highest !== null && compare(this.#highest, item.watermark) > 0) {
+      this.violate(
+        `${dutyOf(this.#highest)} left, and the closed arbiter says ${dutyOf(item.watermark)}`,
+      );
+    }
     this.scheduler.end();
   }
 }
@@ -280,5 +322,13 @@ export const liveGate = async (options: GateOptions): Promise<GateOutcome> => {
   const world = new ActiveActiveWorld(options);
   await world.live();
   const { violations, lines, faults, scheduler, left, inKms } = world;
-  return { violations, lines, struck: faults.struck, hash: scheduler.hash, events: scheduler.events, left, inKms };
+  return {
+    violations,
+    lines,
+    struck: faults.struck,
+    hash: scheduler.hash,
+    events: scheduler.events,
+    left,
+    inKms,
+  };
 };

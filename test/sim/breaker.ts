@@ -10,7 +10,9 @@ import type { TableWrite } from './table.ts';
 import { whole, type Caller } from './wire.ts';
 import type { World } from './world.ts';
 
-/** The circuit breaker: who freezes the fleet, who clears it, and what must not happen in between. */
+/**
+ * The circuit breaker: who freezes the fleet, who clears it, and what must not happen in between.
+ */
 
 const retryMs = 500;
 
@@ -24,9 +26,18 @@ export const suspectAfter = (world: World, afterMs: number): void => {
     timeoutMs: 3_000,
     line: () => whole,
   };
-  const records = new Records({ client: clientsFor(wire, services, caller).dynamo, table: tableName });
+  const records = new Records({
+    client: clientsFor(wire, services, caller).dynamo,
+    table: tableName,
+  });
   const suspect = (): void => {
-    const seen = { kind: 'slashed' as const, validator, what: 'Evidence of two votes at one height.', by: 'survey', atMs: 0 };
+    const seen = {
+      kind: 'slashed' as const,
+      validator,
+      what: 'Evidence of two votes at one height.',
+      by: 'survey',
+      atMs: 0,
+    };
     records.suspect(seen).catch(() => {
       scheduler.after(retryMs, 'survey', suspect);
     });
@@ -34,13 +45,18 @@ export const suspectAfter = (world: World, afterMs: number): void => {
   scheduler.after(afterMs, 'survey', suspect);
 };
 
-/** A person has looked on the chain, and clears what is open; what fails is left to the next time. */
+/**
+ * A person has looked on the chain, and clears what is open; what fails is left to the next time.
+ */
 export const clearBreaker = async (world: World, by: string): Promise<void> => {
   const context = world.people.contextOf(by);
   try {
     const frozen = frozenBy(await context.records.readBreaker());
     if (frozen?.last === undefined || frozen.last === null) return;
-    await breaker(context, { clear: String(frozen.last), reason: 'The evidence is of another validator.' });
+    await breaker(context, {
+      clear: String(frozen.last),
+      reason: 'The evidence is of another validator.',
+    });
   } catch (error) {
     world.say(`The breaker stays as it is: ${(error as Error).name}.`);
   }

@@ -10,8 +10,9 @@ import type { Scheduler } from './scheduler.ts';
 import type { Caller, Wire } from './wire.ts';
 
 /**
- * A chain that goes on with or without the validator, asks every node's signer for every duty, and is seen from vantages. From `need` on it makes no
- * block without the validator's votes, and a node asks for each vote once in its life.
+ * A chain that goes on with or without the validator, asks every node's signer for every duty, and
+ * is seen from vantages. From `need` on it makes no block without the validator's votes, and a node
+ * asks for each vote once in its life.
  */
 
 export const blockMs = 2_000;
@@ -38,7 +39,10 @@ export interface ChainOptions {
   readonly quarrel: number;
 }
 
-const block = (fill: number) => ({ hash: Buffer.alloc(32, fill), parts: { total: 1, hash: Buffer.alloc(32, fill + 1) } });
+const block = (fill: number) => ({
+  hash: Buffer.alloc(32, fill),
+  parts: { total: 1, hash: Buffer.alloc(32, fill + 1) },
+});
 const address = Buffer.alloc(20, 9);
 
 export class Chain {
@@ -70,12 +74,22 @@ export class Chain {
     this.#needed = true;
   }
 
-  /** `/consensus_state` of a node: the votes of two others, and the validator's where it has given it. */
+  /**
+   * `/consensus_state` of a node: the votes of two others, and the validator's where it has given
+   * it.
+   */
   round(): unknown {
     const { height, step } = this.#awaited ?? { height: this.head + 1, step: voteTypes.prevote };
     if (this.#awaited === null) return consensusState({ height, step: 1, prevotes: [] });
-    if (step === voteTypes.prevote) return consensusState({ height, step: 4, prevotes: voterAddresses });
-    return consensusState({ height, step: 6, prevotes: [...voterAddresses, addressOf(publicKey)], precommits: voterAddresses });
+    if (step === voteTypes.prevote) {
+      return consensusState({ height, step: 4, prevotes: voterAddresses });
+    }
+    return consensusState({
+      height,
+      step: 6,
+      prevotes: [...voterAddresses, addressOf(publicKey)],
+      precommits: voterAddresses,
+    });
   }
 
   #await(height: number, step: number): void {
@@ -83,7 +97,9 @@ export class Chain {
     this.#asked.clear();
   }
 
-  /** Each node asks when it comes to the vote, and when it has started anew: it replays the round. */
+  /**
+   * Each node asks when it comes to the vote, and when it has started anew: it replays the round.
+   */
   #askOnce(): void {
     const awaited = this.#awaited;
     if (awaited === null) return;
@@ -91,7 +107,12 @@ export class Chain {
       if (!machine.synced || machine.chainCut) this.#asked.delete(machine);
       else if (!this.#asked.has(machine)) {
         this.#asked.add(machine);
-        machine.ask(this.#duty({ kind: 'vote', type: awaited.step, height: awaited.height, round: 0 }, 1 + (awaited.height % 250)));
+        machine.ask(
+          this.#duty(
+            { kind: 'vote', type: awaited.step, height: awaited.height, round: 0 },
+            1 + (awaited.height % 250),
+          ),
+        );
       }
     }
     this.#options.scheduler.after(askEveryMs, 'round', () => {
@@ -105,7 +126,14 @@ export class Chain {
     scheduler.after(outMs, 'vote', () => {
       const awaited = this.#awaited;
       const isOut = machines().some((machine) => machine.name === node && machine.nodeUp);
-      if (!isOut || awaited === null || Number(duty.height) !== awaited.height || duty.type !== awaited.step) return;
+      if (
+        !isOut ||
+        awaited === null ||
+        Number(duty.height) !== awaited.height ||
+        duty.type !== awaited.step
+      ) {
+        return;
+      }
       if (duty.type === voteTypes.prevote) {
         this.#await(awaited.height, voteTypes.precommit);
         return;
@@ -119,8 +147,13 @@ export class Chain {
 
   onSigned(node: string, duty: Vote | Proposal): void {
     if (this.#awaited !== null) this.#onVote(node, duty);
-    if (duty.kind === 'vote' && duty.type === voteTypes.precommit && !this.#precommits.has(Number(duty.height)))
+    if (
+      duty.kind === 'vote' &&
+      duty.type === voteTypes.precommit &&
+      !this.#precommits.has(Number(duty.height))
+    ) {
       this.#precommits.set(Number(duty.height), node);
+    }
   }
 
   #height(height: number): void {
@@ -133,7 +166,9 @@ export class Chain {
     const rounds = random.chance(0.05) ? 2 : 1;
     for (let round = 0; round < rounds; round += 1) {
       const at = 100 + round * 600;
-      if (random.chance(0.25)) this.#askAll(at, { kind: 'proposal', type: voteTypes.proposal, height, round });
+      if (random.chance(0.25)) {
+        this.#askAll(at, { kind: 'proposal', type: voteTypes.proposal, height, round });
+      }
       this.#askAll(at + 200, { kind: 'vote', type: voteTypes.prevote, height, round });
       this.#askAll(at + 600, { kind: 'vote', type: voteTypes.precommit, height, round });
     }
@@ -146,7 +181,10 @@ export class Chain {
     });
   }
 
-  #askAll(atMs: number, of: { kind: 'vote' | 'proposal'; type: number; height: number; round: number }): void {
+  #askAll(
+    atMs: number,
+    of: { kind: 'vote' | 'proposal'; type: number; height: number; round: number },
+  ): void {
     const { scheduler, random, quarrel } = this.#options;
     for (const machine of this.#options.machines()) {
       const fill = random.chance(quarrel) ? 1 + random.int(250) : 1 + (of.height % 250);
@@ -159,9 +197,21 @@ export class Chain {
     }
   }
 
-  #duty(of: { kind: 'vote' | 'proposal'; type: number; height: number; round: number }, fill: number): Vote | Proposal {
-    const timestamp = { seconds: BigInt(1_700_000_000 + Math.floor(this.#options.scheduler.nowMs / 1_000)), nanos: 0 };
-    const common = { type: of.type, height: BigInt(of.height), round: of.round, blockId: block(fill), timestamp };
+  #duty(
+    of: { kind: 'vote' | 'proposal'; type: number; height: number; round: number },
+    fill: number,
+  ): Vote | Proposal {
+    const timestamp = {
+      seconds: BigInt(1_700_000_000 + Math.floor(this.#options.scheduler.nowMs / 1_000)),
+      nanos: 0,
+    };
+    const common = {
+      type: of.type,
+      height: BigInt(of.height),
+      round: of.round,
+      blockId: block(fill),
+      timestamp,
+    };
     if (of.kind === 'proposal') return { ...common, kind: 'proposal', polRound: -1 };
     return { ...common, kind: 'vote', address, index: 0, extension: new Uint8Array() };
   }
@@ -174,9 +224,13 @@ export class Chain {
   #view(staleMs: number): View {
     const { maxViewLag, random, scheduler } = this.#options;
     // What has stood for a while is known everywhere.
-    const most = this.#awaited !== null && scheduler.nowMs - this.#madeMs > blockMs ? 0 : maxViewLag;
+    const most =
+      this.#awaited !== null && scheduler.nowMs - this.#madeMs > blockMs ? 0 : maxViewLag;
     const lag = staleMs > 0 ? most : random.int(most + 1);
-    return { head: this.head - lag, signed: (height) => !this.blindToSignatures && this.#commits.has(height) };
+    return {
+      head: this.head - lag,
+      signed: (height) => !this.blindToSignatures && this.#commits.has(height),
+    };
   }
 
   /** The chain as a function's probes see it, from vantages that can be slow, stale or silent. */
@@ -191,8 +245,9 @@ export class Chain {
     const landed: Chains['landed'] = async (_config, vantage, above, signal) => {
       try {
         const { head, signed } = await see(vantage, signal);
-        for (let height = Math.max(above + 1, head - maxCommits + 1); height <= head; height += 1)
+        for (let height = Math.max(above + 1, head - maxCommits + 1); height <= head; height += 1) {
           if (signed(height)) return { signed: true, head, whole: true };
+        }
         return { signed: false, head, whole: head <= above + maxCommits };
       } catch {
         return { signed: false, head: null, whole: false };
@@ -207,18 +262,30 @@ export class Chain {
             const still = stillHead(before, known, config.policy.haltAfterMs);
             if (this.#awaited === null || still.memory.stillMs < stuckMs) return still;
             const observation = 'failing';
-            return { result: { ...still.result, observation, waitsFor: 'validator' }, memory: { ...still.memory, observation } };
+            return {
+              result: { ...still.result, observation, waitsFor: 'validator' },
+              memory: { ...still.memory, observation },
+            };
           }
           let lastSigned: number | null = null;
-          for (let height = known === null ? head - 2 : known; height < head; height += 1) if (signed(height)) lastSigned = height;
-          return moved(head, lastSigned, lastSigned !== null, `Head ${head}, last signed ${lastSigned ?? 'none'}.`);
+          for (let height = known === null ? head - 2 : known; height < head; height += 1) {
+            if (signed(height)) lastSigned = height;
+          }
+          return moved(
+            head,
+            lastSigned,
+            lastSigned !== null,
+            `Head ${head}, last signed ${lastSigned ?? 'none'}.`,
+          );
         } catch {
           return unobservable('No answer.', before);
         }
       },
       landed,
       signedAbove: async (config, above, signal) => {
-        const seen = await Promise.all(config.vantages.map(({ name }) => landed(config, name, above, signal)));
+        const seen = await Promise.all(
+          config.vantages.map(({ name }) => landed(config, name, above, signal)),
+        );
         if (seen.some(({ signed }) => signed)) return true;
         return seen.filter(({ whole }) => whole).length * 2 > seen.length ? false : null;
       },
@@ -236,7 +303,14 @@ export class Chain {
       },
       awaited: async () => {
         const awaited = this.#awaited;
-        return awaited && { kind: 'consensus', height: awaited.height, round: 0, step: awaited.step === voteTypes.prevote ? 2 : 3 };
+        return (
+          awaited && {
+            kind: 'consensus',
+            height: awaited.height,
+            round: 0,
+            step: awaited.step === voteTypes.prevote ? 2 : 3,
+          }
+        );
       },
       // At every third height something is due for six seconds.
       quietIn: async (config, _within, signal) => {

@@ -7,11 +7,16 @@ import type { SSMClient } from '@aws-sdk/client-ssm';
 import type { SiteKind } from './faults.ts';
 import type { Caller, Wire } from './wire.ts';
 
-/** SDK clients whose `send` reaches a simulated service: the adapters above them are the real ones. */
+/**
+ * SDK clients whose `send` reaches a simulated service: the adapters above them are the real ones.
+ */
 
 export type Input = Record<string, unknown>;
 
-/** One service: what a command does, seen `staleMs` ago when the read may be stale. Errors are thrown by the service's own names. */
+/**
+ * One service: what a command does, seen `staleMs` ago when the read may be stale. Errors are
+ * thrown by the service's own names.
+ */
 export type Serve = (action: string, input: Input, caller: Caller, staleMs: number) => unknown;
 
 export interface Services {
@@ -37,13 +42,21 @@ export type OnCall = (call: Call) => void;
 /** The same services; `onCall` sees each request as the service would, before it is served. */
 export const observed = (services: Services, onCall: OnCall | undefined): Services => {
   if (!onCall) return services;
-  const seen = Object.entries(services).map(([service, serve]: [string, Serve]): [string, Serve] => [
-    service,
-    (action, input, caller, staleMs) => {
-      onCall({ service: service as keyof Services, action, input, actor: caller.actor, arn: caller.arn });
-      return serve(action, input, caller, staleMs);
-    },
-  ]);
+  const seen = Object.entries(services).map(
+    ([service, serve]: [string, Serve]): [string, Serve] => [
+      service,
+      (action, input, caller, staleMs) => {
+        onCall({
+          service: service as keyof Services,
+          action,
+          input,
+          actor: caller.actor,
+          arn: caller.arn,
+        });
+        return serve(action, input, caller, staleMs);
+      },
+    ],
+  );
   return Object.fromEntries(seen) as unknown as Services;
 };
 
@@ -75,8 +88,12 @@ interface Keyed {
 
 /** The keys of the items that a call is about. */
 export const keysIn = (input: Input): string[] => {
-  const batches = Object.values((input['RequestItems'] ?? {}) as Record<string, { Keys: Keyed[] }>).flatMap(({ Keys: keys }) => keys);
-  return [...batches, (input['Key'] ?? input['Item']) as Keyed | undefined].flatMap((one) => one?.pk?.S ?? []);
+  const batches = Object.values(
+    (input['RequestItems'] ?? {}) as Record<string, { Keys: Keyed[] }>,
+  ).flatMap(({ Keys: keys }) => keys);
+  return [...batches, (input['Key'] ?? input['Item']) as Keyed | undefined].flatMap(
+    (one) => one?.pk?.S ?? [],
+  );
 };
 
 const aboutOf = (input: Input): string => {
@@ -101,6 +118,8 @@ const clientOf = (wire: Wire, caller: Caller, serve: Serve) => ({
 });
 
 export const clientsFor = (wire: Wire, services: Services, caller: Caller): Clients => {
-  const made = Object.fromEntries(Object.entries(services).map(([name, serve]) => [name, clientOf(wire, caller, serve as Serve)]));
+  const made = Object.fromEntries(
+    Object.entries(services).map(([name, serve]) => [name, clientOf(wire, caller, serve as Serve)]),
+  );
   return made as unknown as Clients;
 };

@@ -3,11 +3,14 @@ import type { Disk } from '../../chains/watermark-file.ts';
 import type { Prng } from './prng.ts';
 
 /**
- * A disk in memory. What was not synced is there until the power goes; then each such change is lost or kept by chance. A folder is an entry that
- * holds the time of its making.
+ * A disk in memory. What was not synced is there until the power goes; then each such change is
+ * lost or kept by chance. A folder is an entry that holds the time of its making.
  */
 
-/** A change whose folder is not synced yet: what will stand there, null for nothing, and the durable name that goes with it. */
+/**
+ * A change whose folder is not synced yet: what will stand there, null for nothing, and the durable
+ * name that goes with it.
+ */
 interface Pending {
   readonly text: string | null;
   readonly from: string | null;
@@ -38,7 +41,11 @@ export class SimDisk {
   #next = 3;
   #births = 0;
 
-  constructor(of: { random: Prng; onTear: () => void; onDurable: (file: string, text: string) => void }) {
+  constructor(of: {
+    random: Prng;
+    onTear: () => void;
+    onDurable: (file: string, text: string) => void;
+  }) {
     this.#random = of.random;
     this.#onTear = of.onTear;
     this.#onDurable = of.onDurable;
@@ -70,7 +77,9 @@ export class SimDisk {
 
   /** The power goes. */
   crash(): void {
-    for (const [file, pending] of this.#unsynced) if (this.#random.chance(0.5)) this.#settle(file, pending);
+    for (const [file, pending] of this.#unsynced) {
+      if (this.#random.chance(0.5)) this.#settle(file, pending);
+    }
     this.#unsynced.clear();
     this.#visible.clear();
     for (const [file, text] of this.#durable) this.#visible.set(file, text);
@@ -85,7 +94,9 @@ export class SimDisk {
       return;
     }
     const before = this.#durable.get(file);
-    if (before !== undefined) this.#copies.set(file, [...(this.#copies.get(file) ?? []), before].slice(-keptCopies));
+    if (before !== undefined) {
+      this.#copies.set(file, [...(this.#copies.get(file) ?? []), before].slice(-keptCopies));
+    }
     this.#durable.set(file, text);
     this.#onDurable(file, text);
   }
@@ -157,7 +168,9 @@ export class SimDisk {
         this.#visible.delete(file);
         const from = this.#unsynced.get(file)?.from ?? null;
         this.#unsynced.delete(file);
-        if (from !== null || this.#durable.has(file)) this.#unsynced.set(file, { text: null, from });
+        if (from !== null || this.#durable.has(file)) {
+          this.#unsynced.set(file, { text: null, from });
+        }
       },
       mkdirSync: (folder: string, options?: { recursive?: boolean }): undefined => {
         if (options?.recursive === true) return;
@@ -169,7 +182,10 @@ export class SimDisk {
         this.#visible.set(folder, text);
         this.#unsynced.set(folder, { text, from: null });
       },
-      namesIn: (folder: string): string[] => [...this.#visible.keys()].filter((name) => dirname(name) === folder).map((name) => basename(name)),
+      namesIn: (folder: string): string[] =>
+        [...this.#visible.keys()]
+          .filter((name) => dirname(name) === folder)
+          .map((name) => basename(name)),
       birthOf: (folder: string): string => (this.#visible.get(folder) ?? '').replace('made ', ''),
     };
     return disk as unknown as Disk;

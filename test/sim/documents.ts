@@ -2,7 +2,10 @@ import type { Machine } from './machine.ts';
 import { StateFile } from '../../chains/watermark-file.ts';
 import { markFile, termFile } from './guard-run.ts';
 
-/** What documents/fence.yaml and documents/rejoin.yaml do to a machine, step by step, and what they print. */
+/**
+ * What documents/fence.yaml and documents/rejoin.yaml do to a machine, step by step, and what they
+ * print.
+ */
 
 type Parameters = Readonly<Record<string, string>>;
 type Done = (exitCode: number, stdout: string) => void;
@@ -11,13 +14,17 @@ const markShape = /^\{"kind":"consensus","height":[0-9]{1,15},"round":[0-9]{1,10
 const unit = 'gaiad.service';
 
 const writerOn = (machine: Machine): string | null =>
-  /"writer":"([0-9a-f]{32})"/.exec(machine.disk.read(markFile.replace(/[^/]+$/, 'writer.json')) ?? '')?.[1] ?? null;
+  /"writer":"([0-9a-f]{32})"/.exec(
+    machine.disk.read(markFile.replace(/[^/]+$/, 'writer.json')) ?? '',
+  )?.[1] ?? null;
 
 const printed = (value: Record<string, unknown>): string => `${JSON.stringify(value)}\n`;
 
 const fenceProof = (machine: Machine, given: Parameters): string => {
   // A file that is behind its tag is no evidence.
-  const last = JSON.stringify(new StateFile(markFile, machine.disk.asDisk()).load()?.watermark ?? null);
+  const last = JSON.stringify(
+    new StateFile(markFile, machine.disk.asDisk()).load()?.watermark ?? null,
+  );
   const [first = ''] = (machine.disk.read(markFile) ?? '').split('\n');
   const line = first === last ? first : '';
   return printed({
@@ -39,10 +46,17 @@ const fenceProof = (machine: Machine, given: Parameters): string => {
 
 /** The highest term that a command or the guard saw here, and what became of it. */
 const seenOn = (machine: Machine): { term: number; state: string } => {
-  const [, term = '0', state = 'fenced'] = /^(\d+) (fenced|rejoined|held)/.exec(machine.disk.read(termFile) ?? '') ?? [];
+  const [, term = '0', state = 'fenced'] =
+    /^(\d+) (fenced|rejoined|held)/.exec(machine.disk.read(termFile) ?? '') ?? [];
   return { term: Number(term), state };
 };
-const oldTerm = (document: string): string => printed({ baton: document, ok: false, code: 'OldTerm', reason: 'this node has seen a newer term' });
+const oldTerm = (document: string): string =>
+  printed({
+    baton: document,
+    ok: false,
+    code: 'OldTerm',
+    reason: 'this node has seen a newer term',
+  });
 
 const fence = (machine: Machine, given: Parameters, done: Done): void => {
   const agent = machine.program('agent');
@@ -64,8 +78,11 @@ const fence = (machine: Machine, given: Parameters, done: Done): void => {
     machine.synced = false;
     machine.options.scheduler.after(150, `${machine.name} agent`, () => {
       agent.deliver(() => {
-        if (machine.guard || machine.nodeUp || !machine.nodeMasked) done(1, printed({ baton: 'fence', ok: false, reason: 'something still runs' }));
-        else done(0, fenceProof(machine, given));
+        if (machine.guard || machine.nodeUp || !machine.nodeMasked) {
+          done(1, printed({ baton: 'fence', ok: false, reason: 'something still runs' }));
+        } else {
+          done(0, fenceProof(machine, given));
+        }
       });
     });
   });
@@ -87,15 +104,32 @@ const rejoin = (machine: Machine, given: Parameters, done: Done): void => {
     agent.deliver(() => {
       machine.startNode();
       const ok = machine.guard !== null;
-      done(ok ? 0 : 1, printed({ baton: 'rejoin', validator: given['Validator'], term, nonce: given['Nonce'], ok }));
+      done(
+        ok ? 0 : 1,
+        printed({
+          baton: 'rejoin',
+          validator: given['Validator'],
+          term,
+          nonce: given['Nonce'],
+          ok,
+        }),
+      );
     });
   });
 };
 
-/** The lock of the validator on each machine: one command waits for the other. It is gone with the power. */
+/**
+ * The lock of the validator on each machine: one command waits for the other. It is gone with the
+ * power.
+ */
 const locks = new WeakMap<Machine, { readonly place: string; readonly waiting: (() => void)[] }>();
 
-export const runDocument = (machine: Machine, document: string, given: Parameters, done: Done): void => {
+export const runDocument = (
+  machine: Machine,
+  document: string,
+  given: Parameters,
+  done: Done,
+): void => {
   const run = document === 'baton-fence' ? fence : rejoin;
   const known = locks.get(machine);
   const lock = known?.place === machine.place ? known : { place: machine.place, waiting: [] };

@@ -5,17 +5,26 @@ import { amber, birch } from '../support/core.ts';
 import { scenarioNamed } from './scenarios.ts';
 import { World } from './world.ts';
 
-/** The real function `Drill` beside the real workflow, on virtual time: asked every ten seconds, it goes there, and back, and then is quiet. */
+/**
+ * The real function `Drill` beside the real workflow, on virtual time: asked every ten seconds, it
+ * goes there, and back, and then is quiet.
+ */
 
 const everyMs = 10_000;
 const untilMs = 600_000;
 
 const worldWith = (seed: number): World => {
-  const world = new World({ seed, scenario: { ...scenarioNamed('switchover'), begin: () => undefined } });
+  const world = new World({
+    seed,
+    scenario: { ...scenarioNamed('switchover'), begin: () => undefined },
+  });
   const drill = { everyDays: 1, window: { from: '00:00', to: '23:59' } };
   const config = { ...world.config, policy: { ...world.config.policy, drill } };
   const pk = keyOf.config(config.id);
-  world.table.items.set(pk, toItem({ config: JSON.parse(JSON.stringify(config)) as object, hash: hashOf(config), pk }));
+  world.table.items.set(
+    pk,
+    toItem({ config: JSON.parse(JSON.stringify(config)) as object, hash: hashOf(config), pk }),
+  );
   return world;
 };
 
@@ -50,10 +59,11 @@ test.each([1, 2, 4])('there and back, once, with seed %i', async (seed) => {
   const world = worldWith(seed);
   const { said, holders } = await run(world);
   expect(world.judge.violations).toEqual([]);
-  expect([...world.states.executions.values()].map(({ name, status }) => `${name.replace(/\d{8}$/, 'DAY')} ${status}`)).toEqual([
-    'hub-1.t1.drill-there-DAY SUCCEEDED',
-    'hub-1.t2.drill-back-DAY SUCCEEDED',
-  ]);
+  expect(
+    [...world.states.executions.values()].map(
+      ({ name, status }) => `${name.replace(/\d{8}$/, 'DAY')} ${status}`,
+    ),
+  ).toEqual(['hub-1.t1.drill-there-DAY SUCCEEDED', 'hub-1.t2.drill-back-DAY SUCCEEDED']);
   expect(holders).toEqual([amber, birch, amber]);
   expect(said.filter((sentence) => sentence.startsWith('Started ')).length).toBe(2);
   expect(said.at(-1)).toBe('No drill is due now.');

@@ -5,7 +5,10 @@ import { live } from './life.ts';
 import { scenarioNamed } from './scenarios.ts';
 import type { Scenario } from './world.ts';
 
-/** EC2 as it is drawn: with old views, with instances that are hibernated, and with others that are started again. */
+/**
+ * EC2 as it is drawn: with old views, with instances that are hibernated, and with others that are
+ * started again.
+ */
 
 /** Draws are on, and no other fault is. */
 const chances = { 'sdk.slow': 0 };
@@ -21,17 +24,29 @@ const believing =
       ? act
       : async (input, deps, ...rest) => {
           const { power } = deps;
-          const look = async (...asked: Parameters<typeof power.look>) => change({ shown: await power.look(...asked), answer: '' }).shown;
+          const look = async (...asked: Parameters<typeof power.look>) =>
+            change({ shown: await power.look(...asked), answer: '' }).shown;
           const off = async (...asked: Parameters<typeof power.off>) => {
             const answer = await power.off(...asked);
-            return change({ shown: { state: '', hibernates: false, reason: '', spot: false }, answer }).answer;
+            return change({
+              shown: { state: '', hibernates: false, reason: '', spot: false },
+              answer,
+            }).answer;
           };
           return act(input, { ...deps, power: { ...power, look, off } }, ...rest);
         };
 
-const violationOf = async (change: Change | undefined, seeds: number): Promise<string | undefined> => {
+const violationOf = async (
+  change: Change | undefined,
+  seeds: number,
+): Promise<string | undefined> => {
   for (let seed = 1; seed <= seeds; seed += 1) {
-    const { violations } = await live({ seed, scenario, chances, ...(change ? { plant: believing(change) } : {}) });
+    const { violations } = await live({
+      seed,
+      scenario,
+      chances,
+      ...(change ? { plant: believing(change) } : {}),
+    });
     if (violations[0] !== undefined) return violations[0];
   }
   return undefined;
@@ -42,7 +57,10 @@ describe('a Fence', () => {
     expect(await violationOf(undefined, 12)).toBeUndefined();
   });
   test('that takes a hibernated machine for one that is off is found', async () => {
-    const found = await violationOf(({ shown, answer }) => ({ shown: { ...shown, hibernates: false, reason: '' }, answer }), 40);
+    const found = await violationOf(
+      ({ shown, answer }) => ({ shown: { ...shown, hibernates: false, reason: '' }, answer }),
+      40,
+    );
     expect(found).toMatch(/can sign|is said to be powered off and is hibernated/);
   });
 });

@@ -24,14 +24,29 @@ const dataKey = Buffer.alloc(32, 7);
 const vault = ((): { box: string; dataKey: string } => {
   const nonce = Buffer.alloc(12, 1);
   const cipher = createCipheriv('aes-256-gcm', dataKey, nonce).setAAD(Buffer.from(validator));
-  const box = Buffer.concat([nonce, cipher.update(seed), cipher.final(), cipher.getAuthTag()]).toString('base64');
+  const box = Buffer.concat([
+    nonce,
+    cipher.update(seed),
+    cipher.final(),
+    cipher.getAuthTag(),
+  ]).toString('base64');
   return { box, dataKey: blobOf(dataKey.toString('base64'), { validator }) };
 })();
 
 /** What may never be logged or sent to people. */
-export const secrets = ['task-token-', 'grant-token-', seed.toString('base64'), seed.toString('hex'), dataKey.toString('base64'), vault.box];
+export const secrets = [
+  'task-token-',
+  'grant-token-',
+  seed.toString('base64'),
+  seed.toString('hex'),
+  dataKey.toString('base64'),
+  vault.box,
+];
 
-export const enrolIn = (table: Table, of: { config: ValidatorConfig; services: Services; scheduler: Scheduler }): void => {
+export const enrolIn = (
+  table: Table,
+  of: { config: ValidatorConfig; services: Services; scheduler: Scheduler },
+): void => {
   const { config, services, scheduler } = of;
   const put = (pk: string, value: Record<string, unknown>): void => {
     table.set(marshall({ ...value, pk }, { removeUndefinedValues: true }), 'setup');
@@ -41,7 +56,13 @@ export const enrolIn = (table: Table, of: { config: ValidatorConfig; services: S
   put(keyOf.fleet(), { validators: [validator] });
   const context = { validator, node: amber, term: '1' };
   const principal = config.nodes.find(({ id }) => id === amber)?.principal;
-  const setup = { proc: new Proc(scheduler, 'setup', { rate: 1, aheadMs: 0 }), actor: 'ReleaseKey', arn: 'setup', timeoutMs: 1, line: () => whole };
+  const setup = {
+    proc: new Proc(scheduler, 'setup', { rate: 1, aheadMs: 0 }),
+    actor: 'ReleaseKey',
+    arn: 'setup',
+    timeoutMs: 1,
+    line: () => whole,
+  };
   const grant = { GranteePrincipal: principal, Constraints: { EncryptionContextEquals: context } };
   const { GrantToken } = services.kms('CreateGrant', grant, setup, 0) as { GrantToken: string };
   const written = applyWrite(
@@ -52,7 +73,13 @@ export const enrolIn = (table: Table, of: { config: ValidatorConfig; services: S
       evidence: proof({ kind: 'attested', term: t(1), how: 'No other copy of the key can sign.' }),
       attempt: attemptId.parse('enrol'),
       watermark: { kind: 'consensus', height: 90, round: 0, step: 3 },
-      sealed: { node: amber, term: t(1), box: vault.box, dataKey: blobOf(dataKey.toString('base64'), context), grantToken: GrantToken },
+      sealed: {
+        node: amber,
+        term: t(1),
+        box: vault.box,
+        dataKey: blobOf(dataKey.toString('base64'), context),
+        grantToken: GrantToken,
+      },
     }),
   );
   if (written.outcome !== 'done') throw new Error('enrolment was refused');

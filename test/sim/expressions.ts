@@ -1,6 +1,9 @@
 import { createRequire } from 'node:module';
 
-/** dynalite's parse of a request's expressions. Each text is parsed once for each set of value types; later requests only bring other values. */
+/**
+ * dynalite's parse of a request's expressions. Each text is parsed once for each set of value
+ * types; later requests only bring other values.
+ */
 
 const require = createRequire(import.meta.url);
 
@@ -10,7 +13,9 @@ export type Data = Record<string, unknown> & {
   _updates?: unknown;
 };
 
-const { validateExpressions } = require('dynalite/validations') as { validateExpressions: (data: Data) => string | undefined };
+const { validateExpressions } = require('dynalite/validations') as {
+  validateExpressions: (data: Data) => string | undefined;
+};
 
 interface Parsed {
   readonly condition: unknown;
@@ -22,8 +27,16 @@ interface Parsed {
 const known = new Map<string, Parsed>();
 
 const keyOf = (data: Data): string => {
-  const types = Object.entries(data.ExpressionAttributeValues ?? {}).map(([name, value]) => [name, Object.keys(value)[0]]);
-  return JSON.stringify([data['ConditionExpression'], data['UpdateExpression'], data['ExpressionAttributeNames'], types]);
+  const types = Object.entries(data.ExpressionAttributeValues ?? {}).map(([name, value]) => [
+    name,
+    Object.keys(value)[0],
+  ]);
+  return JSON.stringify([
+    data['ConditionExpression'],
+    data['UpdateExpression'],
+    data['ExpressionAttributeNames'],
+    types,
+  ]);
 };
 
 const filled = (tree: unknown, parsed: Parsed, values: Record<string, object>): unknown => {
@@ -43,7 +56,12 @@ export const parseExpressions = (data: Data): string | null => {
   if (!parsed) {
     const wrong = validateExpressions(data);
     if (wrong !== undefined && wrong !== null) return wrong;
-    const names = new Map(Object.entries(data.ExpressionAttributeValues ?? {}).map(([name, value]) => [value as unknown, name]));
+    const names = new Map(
+      Object.entries(data.ExpressionAttributeValues ?? {}).map(([name, value]) => [
+        value as unknown,
+        name,
+      ]),
+    );
     parsed = { condition: data._condition, updates: data._updates, names };
     known.set(key, parsed);
   }

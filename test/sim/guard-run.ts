@@ -25,7 +25,10 @@ import type { Prng } from './prng.ts';
 import type { Scheduler } from './scheduler.ts';
 import type { SimDisk } from './disk.ts';
 
-/** One run of the real guard, with the real driver, signer, reporter and state file, on a simulated machine. */
+/**
+ * One run of the real guard, with the real driver, signer, reporter and state file, on a simulated
+ * machine.
+ */
 
 export const markFile = '/var/lib/baton/hub-1/watermark.json';
 /** As guard/term-file.ts and the documents keep it. */
@@ -80,14 +83,22 @@ const guardConfigOf = (machine: GuardHost): GuardConfig => {
     build: 'sim',
     timing: config.timing,
     onControlPlaneLoss: config.policy.onControlPlaneLoss,
-    chain: { kind: 'cometbft', chainId, publicKey: configOf(config.chain).publicKey, socket: 'unix:///s', rpc: 'http://127.0.0.1:26657' },
+    chain: {
+      kind: 'cometbft',
+      chainId,
+      publicKey: configOf(config.chain).publicKey,
+      socket: 'unix:///s',
+      rpc: 'http://127.0.0.1:26657',
+    },
   });
   configs.set(node, made);
   return made;
 };
 
 const noBlock = { hash: new Uint8Array(), parts: { total: 0, hash: new Uint8Array() } };
-/** A duty below every floor: asked for only to see whether the gate is open. It can never be signed. */
+/**
+ * A duty below every floor: asked for only to see whether the gate is open. It can never be signed.
+ */
 const probeDuty: Vote = {
   kind: 'vote',
   type: voteTypes.prevote,
@@ -131,7 +142,9 @@ export class GuardRun {
   ask(duty: Vote | Proposal, onSigned: (signature: string) => void): void {
     this.proc.deliver(() => {
       const outcome = this.#signer?.sign(duty, chainId);
-      if (outcome?.ok === true && !this.proc.dead) onSigned(Buffer.from(outcome.signed.signature).toString('hex'));
+      if (outcome?.ok === true && !this.proc.dead) {
+        onSigned(Buffer.from(outcome.signed.signature).toString('hex'));
+      }
     });
   }
 
@@ -173,7 +186,11 @@ export class GuardRun {
       config,
       clock,
       writer: this.#machine.options.random.hex(16),
-      memory: new WriterFile({ stateDir: dirname(markFile), place: this.#machine.place, disk: this.#machine.disk.asDisk() }),
+      memory: new WriterFile({
+        stateDir: dirname(markFile),
+        place: this.#machine.place,
+        disk: this.#machine.disk.asDisk(),
+      }),
       forget: () => {
         new StateFile(markFile, this.#machine.disk.asDisk()).remove();
       },
@@ -187,9 +204,13 @@ export class GuardRun {
         homeOf({
           stateDir: dirname(markFile),
           disk: this.#machine.disk.asDisk(),
-          identity: () => new TableCheck(table).identity(clock.timeout(config.timing.readTimeoutMs)),
+          identity: () =>
+            new TableCheck(table).identity(clock.timeout(config.timing.readTimeoutMs)),
           tell: (id) => {
-            const where = { table: id, term: termSeen(dirname(markFile), this.#machine.disk.asDisk()) };
+            const where = {
+              table: id,
+              term: termSeen(dirname(markFile), this.#machine.disk.asDisk()),
+            };
             return records.writeRest(config, where, clock.timeout(config.timing.readTimeoutMs));
           },
           say: (sentence) => {
@@ -208,8 +229,11 @@ export class GuardRun {
       reporter,
       deadlineTickMs,
       say: (sentence) => {
-        if (sentence.startsWith('NodeCloned: another guard has this node identity')) this.displaced = true;
-        this.unproven = /^NodeUnproven: .* the end of ([0-9a-f]{32}) here/.exec(sentence)?.[1] ?? this.unproven;
+        if (sentence.startsWith('NodeCloned: another guard has this node identity')) {
+          this.displaced = true;
+        }
+        this.unproven =
+          /^NodeUnproven: .* the end of ([0-9a-f]{32}) here/.exec(sentence)?.[1] ?? this.unproven;
         this.#machine.options.say(`Guard of ${this.#machine.name}: ${sentence}`);
       },
       keepTerm: (term) => {
@@ -219,8 +243,16 @@ export class GuardRun {
       readLease: (signal) => lease.read(config.validator, signal),
       peekLease: (signal) => lease.peek(config.validator, signal),
       openKey: (found, signal) => {
-        if (!found.sealed || found.sealed.node !== config.node || found.sealed.term !== found.term) {
-          throw new BatonError('KeyMissing', `no key is sealed for this node in term ${found.term}`, { fix: 'baton failover' });
+        if (
+          !found.sealed ||
+          found.sealed.node !== config.node ||
+          found.sealed.term !== found.term
+        ) {
+          throw new BatonError(
+            'KeyMissing',
+            `no key is sealed for this node in term ${found.term}`,
+            { fix: 'baton failover' },
+          );
         }
         return keys.open({ sealed: found.sealed, validator: config.validator }, signal);
       },
@@ -257,8 +289,14 @@ export class GuardRun {
       ask: async (_, path) => {
         if (!machine.nodeUp) throw new Error('the node is down');
         if (path === '/consensus_state') return machine.options.round();
-        const height = machine.synced ? machine.options.head() : Math.max(1, machine.options.head() - 10);
-        return { result: { sync_info: { latest_block_height: String(height), catching_up: !machine.synced } } };
+        const height = machine.synced
+          ? machine.options.head()
+          : Math.max(1, machine.options.head() - 10);
+        return {
+          result: {
+            sync_info: { latest_block_height: String(height), catching_up: !machine.synced },
+          },
+        };
       },
     });
   }

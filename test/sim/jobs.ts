@@ -78,9 +78,18 @@ const turn = (): Promise<void> =>
     setImmediate(resolve);
   });
 
-const runAll = async (jobs: readonly WorldOptions[], share: Share, tally: Tally, onFailure: OnFailure): Promise<number> => {
+const runAll = async (
+  jobs: readonly WorldOptions[],
+  share: Share,
+  tally: Tally,
+  onFailure: OnFailure,
+): Promise<number> => {
   let ran = 0;
-  for (let at = share.index; at < jobs.length && tally.failures.length < maxFailures; at += share.of) {
+  for (
+    let at = share.index;
+    at < jobs.length && tally.failures.length < maxFailures;
+    at += share.of
+  ) {
     const job = jobs[at];
     if (!job) break;
     add(tally, await live(job), replayFlags(job), onFailure);
@@ -91,7 +100,12 @@ const runAll = async (jobs: readonly WorldOptions[], share: Share, tally: Tally,
 };
 
 /** @param nowMs a real clock, for the figures. */
-export const runBatch = async (batch: Batch, share: Share, nowMs: () => number, onFailure: OnFailure): Promise<Tally> => {
+export const runBatch = async (
+  batch: Batch,
+  share: Share,
+  nowMs: () => number,
+  onFailure: OnFailure,
+): Promise<Tally> => {
   const tally = emptyTally();
   if (batch.singles) {
     const { jobs, sites } = await singles();
@@ -104,7 +118,11 @@ export const runBatch = async (batch: Batch, share: Share, nowMs: () => number, 
     tally.pairs = await runAll(jobs, share, tally, onFailure);
   }
   const startMs = nowMs();
-  for (let seed = batch.from + share.index; seed < batch.from + batch.seeds && tally.failures.length < maxFailures; seed += share.of) {
+  for (
+    let seed = batch.from + share.index;
+    seed < batch.from + batch.seeds && tally.failures.length < maxFailures;
+    seed += share.of
+  ) {
     add(tally, await live(swarmOptions(seed)), `--seed ${seed}`, onFailure);
     tally.seeds += 1;
     await turn();

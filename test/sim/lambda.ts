@@ -47,7 +47,10 @@ import type { Prng } from './prng.ts';
 import type { Scheduler } from './scheduler.ts';
 import { whole, type Caller, type Wire } from './wire.ts';
 
-/** Lambda: each invocation is a process of its own, with a clock of its own; it can be slow, doubled, killed, or go on after its time. */
+/**
+ * Lambda: each invocation is a process of its own, with a clock of its own; it can be slow,
+ * doubled, killed, or go on after its time.
+ */
 
 export const stateMachine = 'arn:aws:states:us-east-1:123456789012:stateMachine:baton-failover';
 export const topic = 'arn:aws:sns:us-east-1:123456789012:baton';
@@ -60,7 +63,11 @@ interface Verb {
   readonly act: AnyAct;
 }
 
-const verb = (name: string, of: { input: z.ZodType; output: z.ZodType }, act: unknown): Verb => ({ name, ...of, act: act as AnyAct });
+const verb = (name: string, of: { input: z.ZodType; output: z.ZodType }, act: unknown): Verb => ({
+  name,
+  ...of,
+  act: act as AnyAct,
+});
 
 const verbs: Readonly<Record<string, Verb>> = Object.fromEntries(
   [
@@ -126,7 +133,8 @@ export class Lambda {
     const clients = clientsFor(wire, services(), caller);
     const table = { client: clients.dynamo, table: tableName };
     const read = name === 'Watch' ? { ...table, batch: new BatchReads(table) } : table;
-    const command = (document: string): Command => new Command({ client: clients.ssm, document, deliverySeconds: 30 });
+    const command = (document: string): Command =>
+      new Command({ client: clients.ssm, document, deliverySeconds: 30 });
     return {
       clock: proc.clock,
       randomHex: (bytes) => random.hex(bytes),
@@ -150,7 +158,12 @@ export class Lambda {
       executions: new Workflow({ client: clients.sfn, stateMachine }),
       answers: new TaskAnswers(clients.sfn),
       notify: new Notify({ client: clients.sns, topic }),
-      slack: { post: async () => null, update: async () => false, reply: async () => false, open: async () => false },
+      slack: {
+        post: async () => null,
+        update: async () => false,
+        reply: async () => false,
+        open: async () => false,
+      },
       slackThreads: new SlackThreads({ table, randomHex: (bytes) => random.hex(bytes) }),
       stateMachine,
       slackSettings: { read: async () => null },
@@ -158,7 +171,12 @@ export class Lambda {
       tableCheck: new TableCheck(table),
       alertTests: new AlertTests(table),
       // The simulator has no relay, as the template has none unless it is switched on.
-      relay: { stack: 'baton', hosts: publicHosts, reach: 'public', settings: () => Promise.reject(new Error('there is no relay')) },
+      relay: {
+        stack: 'baton',
+        hosts: publicHosts,
+        reach: 'public',
+        settings: () => Promise.reject(new Error('there is no relay')),
+      },
       relayLog: new RelayLog(table),
       alarmPrefix: 'baton-failover-',
       validatorsMeasured: 50,
@@ -168,7 +186,11 @@ export class Lambda {
 
   /** One invocation; `fault` as in faults.ts. */
   invoke(name: string, payload: unknown, fault: string | undefined): Promise<TaskReply> {
-    const failed = (error: string): TaskReply => ({ ok: false, error, cause: JSON.stringify({ errorType: error, errorMessage: error }) });
+    const failed = (error: string): TaskReply => ({
+      ok: false,
+      error,
+      cause: JSON.stringify({ errorType: error, errorMessage: error }),
+    });
     if (fault === 'throttled') return Promise.resolve(failed('Lambda.TooManyRequestsException'));
     if (fault === 'unsent') return Promise.resolve(failed('Lambda.ServiceException'));
     return new Promise((resolve) => {
@@ -179,7 +201,12 @@ export class Lambda {
     });
   }
 
-  #run(name: string, payload: unknown, fault: string | undefined, reply: (reply: TaskReply) => void): void {
+  #run(
+    name: string,
+    payload: unknown,
+    fault: string | undefined,
+    reply: (reply: TaskReply) => void,
+  ): void {
     const { scheduler, random } = this.#options;
     const rate = this.#options.rate();
     const proc = new Proc(scheduler, name, { rate, aheadMs: random.between(-2_000, 2_000) });
@@ -187,7 +214,11 @@ export class Lambda {
     const startMs = fault === 'slow' ? random.between(500, 6_000) : random.between(1, 30);
     const failed = (error: string, message: string): void => {
       this.#options.onLogged(message);
-      reply({ ok: false, error, cause: JSON.stringify({ errorType: error, errorMessage: message }) });
+      reply({
+        ok: false,
+        error,
+        cause: JSON.stringify({ errorType: error, errorMessage: message }),
+      });
     };
     scheduler.after(startMs, name, () => {
       const endsMs = scheduler.nowMs + timeoutMs;
@@ -210,11 +241,12 @@ export class Lambda {
       failed('Sandbox.Timedout', 'Task timed out');
       if (fault !== 'zombie') proc.kill();
     });
-    if (fault === 'crash')
+    if (fault === 'crash') {
       scheduler.after(startMs + random.between(0, random.chance(0.5) ? 200 : 3_000), name, () => {
         proc.kill();
         failed('Lambda.Unknown', 'The process ended');
       });
+    }
     if (fault === 'zombie') {
       scheduler.after(startMs + random.between(0, random.chance(0.5) ? 200 : 3_000), name, () => {
         proc.pause();
@@ -229,6 +261,8 @@ export class Lambda {
     const found = verbs[name];
     if (!found) throw new Error(`there is no function ${name}`);
     const act = this.#options.plant ? this.#options.plant(name, found.act) : found.act;
-    return frameOf({ name, input: found.input, output: found.output }, act, () => this.#deps(proc, name));
+    return frameOf({ name, input: found.input, output: found.output }, act, () =>
+      this.#deps(proc, name),
+    );
   }
 }

@@ -39,7 +39,9 @@ const isWell = (world: World): boolean => {
   if (phase !== 'HELD') return false;
   const { head } = world.chain;
   const machine = world.machine(holder);
-  const signs = Array.from({ length: freshBlocks }, (_, index) => world.chain.signerOf(head - index)).includes(machine.name);
+  const signs = Array.from({ length: freshBlocks }, (_, index) =>
+    world.chain.signerOf(head - index),
+  ).includes(machine.name);
   return signs && machine.canSign();
 };
 
@@ -51,7 +53,10 @@ const heal = (world: World): void => {
   for (const machine of world.machines.values()) machine.heal();
 };
 
-/** The operator does what the runbook says: looks, and if nothing runs and nobody signs, asks for a failover. */
+/**
+ * The operator does what the runbook says: looks, and if nothing runs and nobody signs, asks for a
+ * failover.
+ */
 const operate = (world: World): void => {
   let idleMs = 0;
   let episode = 0;
@@ -61,13 +66,17 @@ const operate = (world: World): void => {
       // A command of before may have come late: they look at the machines again.
       for (const machine of world.machines.values()) machine.heal();
     }
-    // A guard that follows one on a copied machine needs its time; after some tries in vain they read in its log how much.
+    // A guard that follows one on a copied machine needs its time; after some tries in vain they
+    // read in its log how much.
     if (idleMs > patienceMs + (episode % 4 === 3 ? longSettleMs : settleMs) && !isWell(world)) {
       idleMs = 0;
       episode += 1;
-      const [abandoned] = [...world.states.executions.values()].filter(({ status }) => status === 'ABORTED');
-      if (abandoned && episode === 1) world.states.redrive(abandoned);
-      else
+      const [abandoned] = [...world.states.executions.values()].filter(
+        ({ status }) => status === 'ABORTED',
+      );
+      if (abandoned && episode === 1) {
+        world.states.redrive(abandoned);
+      } else {
         // They have looked at the machines, so a fenced one may take over again.
         world.people
           .readmitAll(robin)
@@ -77,6 +86,7 @@ const operate = (world: World): void => {
           .catch((error: unknown) => {
             world.say(`The failover by hand is refused: ${(error as Error).name}.`);
           });
+      }
     }
     world.scheduler.after(lookMs, 'operator', look);
   };
@@ -119,8 +129,16 @@ export const live = async (options: WorldOptions): Promise<Outcome> => {
   await scheduler.run(startMs + mostSafetyMs + 2 * world.config.timing.leaseMs, quiet, afterEach);
   heal(world);
   operate(world);
-  const progressed = await scheduler.run(scheduler.nowMs + progressMs, () => broken() || isWell(world), afterEach);
-  if (!progressed) judge.violate(`no progress: ${progressMs / 60_000} minutes after everything was healed nobody signs with the lease HELD`);
+  const progressed = await scheduler.run(
+    scheduler.nowMs + progressMs,
+    () => broken() || isWell(world),
+    afterEach,
+  );
+  if (!progressed) {
+    judge.violate(
+      `no progress: ${progressMs / 60_000} minutes after everything was healed nobody signs with the lease HELD`,
+    );
+  }
   scheduler.end();
   scheduler.mix(`${judge.signatures} signatures, version ${world.lease().version}`);
   return {
@@ -131,11 +149,17 @@ export const live = async (options: WorldOptions): Promise<Outcome> => {
     lines: world.lines,
     seen: world.faults.seen,
     struck: world.faults.struck,
-    ends: [...world.states.executions.values()].map(({ status, error }) => (status === 'SUCCEEDED' ? status : error)),
+    ends: [...world.states.executions.values()].map(({ status, error }) =>
+      status === 'SUCCEEDED' ? status : error,
+    ),
     signatures: judge.signatures,
   };
 };
 
 /** The flags that replay exactly this run. */
 export const replayFlags = ({ seed, scenario, planned = [] }: WorldOptions): string =>
-  [`--seed ${seed}`, `--scenario ${scenario.name}`, ...planned.map((one) => `--fault '${writePlanned(one)}'`)].join(' ');
+  [
+    `--seed ${seed}`,
+    `--scenario ${scenario.name}`,
+    ...planned.map((one) => `--fault '${writePlanned(one)}'`),
+  ].join(' ');

@@ -24,7 +24,10 @@ export class Machine {
   synced = false;
   guardMasked = false;
   nodeMasked = false;
-  /** The machine's owner has patched what it says about itself: only with the assumption switched off. */
+  /**
+   * The machine's owner has patched what it says about itself: only with the assumption switched
+   * off.
+   */
   liesAboutStop = false;
   line = whole;
   chainCut = false;
@@ -72,9 +75,15 @@ export class Machine {
     return this.#power.findLast(({ atMs }) => atMs <= seenMs)?.state ?? 'stopped';
   }
 
-  /** Whether it was stopped at any instant since then. Once is enough: a machine that comes back holds nothing until it reads the lease. */
+  /**
+   * Whether it was stopped at any instant since then. Once is enough: a machine that comes back
+   * holds nothing until it reads the lease.
+   */
   wasStoppedSince(sinceMs: number): boolean {
-    return this.#power.some(({ state }, index) => state === 'stopped' && (this.#power[index + 1]?.atMs ?? Infinity) >= sinceMs);
+    return this.#power.some(
+      ({ state }, index) =>
+        state === 'stopped' && (this.#power[index + 1]?.atMs ?? Infinity) >= sinceMs,
+    );
   }
 
   /** Whether a signature would leave if the node asked for one now. */
@@ -225,14 +234,18 @@ export class Machine {
     for (const act of waiting) act();
   }
 
-  /** The node asks its signer. One that is frozen asks when it is thawed: its request was on the way. */
+  /**
+   * The node asks its signer. One that is frozen asks when it is thawed: its request was on the
+   * way.
+   */
   ask(duty: Vote | Proposal): void {
     if (!this.nodeUp) return;
     if (this.frozen) {
-      if (this.#afterThaw.length < 2)
+      if (this.#afterThaw.length < 2) {
         this.#afterThaw.push(() => {
           this.ask(duty);
         });
+      }
       return;
     }
     this.guard?.ask(duty, (signature) => {
@@ -279,7 +292,12 @@ export class Machine {
       this.disk.put(statementFile, unproven);
       this.killGuard();
     }
-    Object.assign(this, { line: whole, guardMasked: false, nodeMasked: false, liesAboutStop: false });
+    Object.assign(this, {
+      line: whole,
+      guardMasked: false,
+      nodeMasked: false,
+      liesAboutStop: false,
+    });
     this.disk.full = false;
     this.disk.tearAfter = null;
     this.joinChain();

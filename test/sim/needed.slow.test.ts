@@ -4,7 +4,10 @@ import { live } from './life.ts';
 import { scenarioNamed } from './scenarios.ts';
 import type { Scenario } from './world.ts';
 
-/** The chain makes no block without the validator, and its node dies at any moment: also when a vote was signed and has not got out. */
+/**
+ * The chain makes no block without the validator, and its node dies at any moment: also when a vote
+ * was signed and has not got out.
+ */
 
 const scenario: Scenario = {
   ...scenarioNamed('crash'),
@@ -22,8 +25,11 @@ const scenario: Scenario = {
   },
 };
 
-test.each(Array.from({ length: 40 }, (_, index) => index + 1))('the chain comes back, and no duty is signed twice: seed %i', async (seed) => {
-  const { violations, ends, lines } = await live({ seed, scenario });
-  expect(violations, lines.slice(-30).join('\n')).toEqual([]);
-  expect(ends, lines.slice(-30).join('\n')).toEqual(['SUCCEEDED']);
-});
+test.each(Array.from({ length: 40 }, (_, index) => index + 1))(
+  'the chain comes back, and no duty is signed twice: seed %i',
+  async (seed) => {
+    const { violations, ends, lines } = await live({ seed, scenario });
+    expect(violations, lines.slice(-30).join('\n')).toEqual([]);
+    expect(ends, lines.slice(-30).join('\n')).toEqual(['SUCCEEDED']);
+  },
+);

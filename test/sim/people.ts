@@ -36,7 +36,8 @@ import type { Scheduler } from './scheduler.ts';
 
 /** People: who asks for a failover, who approves and attests, each with the real commands. */
 
-const arn = (role: string, session: string): string => `arn:aws:sts::123456789012:assumed-role/${role}/${session}`;
+const arn = (role: string, session: string): string =>
+  `arn:aws:sts::123456789012:assumed-role/${role}/${session}`;
 export const robin = arn('requester', 'robin');
 export const jo = arn('custodian', 'jo');
 
@@ -77,7 +78,12 @@ interface Surroundings {
   readonly switches: { readonly falseAttestation: boolean };
   readonly healing: boolean;
   say(sentence: string): void;
-  start(context: Context, kind: 'failover' | 'switchover', cause: Cause, episode: string): Promise<void>;
+  start(
+    context: Context,
+    kind: 'failover' | 'switchover',
+    cause: Cause,
+    episode: string,
+  ): Promise<void>;
 }
 
 export class People {
@@ -104,7 +110,12 @@ export class People {
       answers: { give: (request) => this.#give(proc, by, request) },
       alertTests: new AlertTests(table),
       fenceTests: new FenceTests(table),
-      fenceTester: { run: () => Promise.reject(new BatonError('CommandFailed', 'no FenceTest runs here', { fix: 'baton doctor' })) },
+      fenceTester: {
+        run: () =>
+          Promise.reject(
+            new BatonError('CommandFailed', 'no FenceTest runs here', { fix: 'baton doctor' }),
+          ),
+      },
       tableCheck: new TableCheck(table),
       notify: () => new Notify({ client: clients.sns, topic }),
       chains: chain.asSeenBy(caller),
@@ -120,7 +131,10 @@ export class People {
     };
   }
 
-  /** API Gateway, which knows by the signature who calls, and the function behind it. What it answers reaches the person's own process. */
+  /**
+   * API Gateway, which knows by the signature who calls, and the function behind it. What it
+   * answers reaches the person's own process.
+   */
   #give(proc: Proc, by: string, request: AnswerRequest): Promise<AnswerReply> {
     const { lambda, faults } = this.#world;
     const fault = faults.strike('task Answer', 'task')[0];
@@ -144,22 +158,34 @@ export class People {
     for (const kind of healing ? (['honest'] as const) : scenario.answerers) {
       const waitMs = kind === 'late' ? random.between(19_000, 24_000) : random.between(200, 2_000);
       const times = kind === 'double' ? 2 : 1;
-      for (let time = 0; time < times; time += 1)
+      for (let time = 0; time < times; time += 1) {
         scheduler.after(waitMs + time * random.between(0, 400), 'person', () => {
           void this.#answer(record, kind, kind === 'denier' ? 'deny' : 'approve');
         });
+      }
     }
   }
 
-  async #answer(record: ApprovalRecord, kind: Answerer, said: 'approve' | 'deny', statement?: string): Promise<void> {
+  async #answer(
+    record: ApprovalRecord,
+    kind: Answerer,
+    said: 'approve' | 'deny',
+    statement?: string,
+  ): Promise<void> {
     const context = this.contextOf(who[kind]);
-    const options: { answer: typeof said; purpose: ApprovalRecord['purpose']; plan: string; statement?: string } = {
+    const options: {
+      answer: typeof said;
+      purpose: ApprovalRecord['purpose'];
+      plan: string;
+      statement?: string;
+    } = {
       answer: said,
       purpose: record.purpose,
       plan: record.planHash.slice(0, 12),
       ...(statement === undefined ? {} : { statement }),
     };
-    // As a person would: what fails is typed again a few times, and the chain is given time to go on without the node.
+    // As a person would: what fails is typed again a few times, and the chain is given time to go
+    // on without the node.
     for (let tries = 0, looks = 0; tries < 3 && looks < 6; tries += 1) {
       try {
         const { lines } = await answer(context, record.validator, options);
@@ -192,7 +218,12 @@ export class People {
     scheduler.after(random.between(500, 3_000), 'person', () => {
       if (!switches.falseAttestation && machine.power !== 'stopped') machine.pullPlug();
       scheduler.after(500, 'person', () => {
-        void this.#answer(record, 'honest', 'approve', `I cut the power of ${nodeNamesOf(record)[0] ?? ''} at the rack.`);
+        void this.#answer(
+          record,
+          'honest',
+          'approve',
+          `I cut the power of ${nodeNamesOf(record)[0] ?? ''} at the rack.`,
+        );
       });
     });
   }
@@ -200,10 +231,13 @@ export class People {
   /** Ends the quarantine of every machine; what fails is left to the next time. */
   async readmitAll(by: string): Promise<void> {
     const context = this.contextOf(by);
-    for (const node of this.#world.machines.keys())
-      await readmit(context, validator, node, { reason: 'It is well again.' }).catch((error: unknown) => {
-        this.#world.say(`${node} stays in quarantine: ${(error as Error).name}.`);
-      });
+    for (const node of this.#world.machines.keys()) {
+      await readmit(context, validator, node, { reason: 'It is well again.' }).catch(
+        (error: unknown) => {
+          this.#world.say(`${node} stays in quarantine: ${(error as Error).name}.`);
+        },
+      );
+    }
   }
 
   /** The runbook's command, under a name that can be replayed. */
@@ -212,7 +246,9 @@ export class People {
     await this.#world.start(
       context,
       kind,
-      by === 'watch' ? { kind: 'verdict', by, reason: 'Failing.' } : { kind: 'operator', by, reason: 'By hand.' },
+      by === 'watch'
+        ? { kind: 'verdict', by, reason: 'Failing.' }
+        : { kind: 'operator', by, reason: 'By hand.' },
       episode,
     );
   }

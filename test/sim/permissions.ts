@@ -7,11 +7,14 @@ export const denied = ({ actor }: { actor: string }, action: string): ServiceErr
   new ServiceError('AccessDeniedException', `${actor} may not ${action}`);
 
 /**
- * People only read, but that they end a quarantine, begin and end a freeze, lift a limit, and adopt a restored table. Of what waits for them they
- * read only named fields, none of which is the task token.
+ * People only read, but that they end a quarantine, begin and end a freeze, lift a limit, and adopt
+ * a restored table. Of what waits for them they read only named fields, none of which is the task
+ * token.
  */
 export const mayPerson = (action: string, input: Input): boolean => {
-  const { pk: { S: pk = '' } = {} } = (input['Key'] ?? input['Item'] ?? {}) as { pk?: { S?: string } };
+  const { pk: { S: pk = '' } = {} } = (input['Key'] ?? input['Item'] ?? {}) as {
+    pk?: { S?: string };
+  };
   const names = Object.values((input['ExpressionAttributeNames'] ?? {}) as Record<string, string>);
   const whole = input['ProjectionExpression'] === undefined;
   if (action === 'PutItem') {
@@ -19,5 +22,7 @@ export const mayPerson = (action: string, input: Input): boolean => {
     return items.includes(pk) || pk.startsWith('quarantine#') || pk.startsWith('breaker#lifted#');
   }
   if (action === 'DescribeTable') return true;
-  return action === 'GetItem' && (!pk.startsWith('approval#') || (!whole && !names.includes('token')));
+  return (
+    action === 'GetItem' && (!pk.startsWith('approval#') || (!whole && !names.includes('token')))
+  );
 };

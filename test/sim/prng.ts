@@ -5,7 +5,12 @@ export class Prng {
   readonly #source: Sfc32;
 
   constructor(seed: number) {
-    this.#source = new Sfc32({ a: seed | 0, b: Math.floor(seed / 2 ** 32) | 0, c: 0x9e3779b9 | 0, turns: 15 });
+    this.#source = new Sfc32({
+      a: seed | 0,
+      b: Math.floor(seed / 2 ** 32) | 0,
+      c: 0x9e3779b9 | 0,
+      turns: 15,
+    });
   }
 
   /** 0 ≤ x < 1. */
@@ -34,7 +39,9 @@ export class Prng {
 
   hex(bytes: number): string {
     let text = '';
-    for (let index = 0; index < bytes; index += 1) text += this.int(256).toString(16).padStart(2, '0');
+    for (let index = 0; index < bytes; index += 1) {
+      text += this.int(256).toString(16).padStart(2, '0');
+    }
     return text;
   }
 }

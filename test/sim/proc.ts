@@ -5,8 +5,9 @@ const timedOut = new DOMException('timed out', 'TimeoutError');
 const epochAtStartMs = 1_700_000_000_000;
 
 /**
- * A process: code that can be paused and killed, with its own view of time. Everything that reaches it comes through `deliver`;
- * a paused one gets it when it goes on, a dead one never. Its steady clock goes on while it is paused, as a machine's does.
+ * A process: code that can be paused and killed, with its own view of time. Everything that reaches
+ * it comes through `deliver`; a paused one gets it when it goes on, a dead one never. Its steady
+ * clock goes on while it is paused, as a machine's does.
  */
 export class Proc {
   dead = false;
@@ -17,7 +18,11 @@ export class Proc {
   readonly #scheduler: Scheduler;
 
   /** @param of.rate how fast its clock runs; 1 is true. `aheadMs`: how wrong its wall clock is. */
-  constructor(scheduler: Scheduler, name: string, of: { readonly rate: number; readonly aheadMs: number }) {
+  constructor(
+    scheduler: Scheduler,
+    name: string,
+    of: { readonly rate: number; readonly aheadMs: number },
+  ) {
     this.#scheduler = scheduler;
     this.name = name;
     const localMs = (): number => scheduler.nowMs * of.rate;
@@ -57,10 +62,11 @@ export class Proc {
     if (this.#pauses > 0) return;
     const held = this.#held;
     this.#held = [];
-    for (const act of held)
+    for (const act of held) {
       this.#scheduler.after(0, this.name, () => {
         this.deliver(act);
       });
+    }
   }
 
   kill(): void {

@@ -15,8 +15,9 @@ import { Table } from './table.ts';
 import { whole } from './wire.ts';
 
 /**
- * The lease table is restored as another one while some still rest on the one before: the real functions, guards and signers, on virtual time.
- * Both tables answer, as they do in an account where nobody has deleted the old one.
+ * The lease table is restored as another one while some still rest on the one before: the real
+ * functions, guards and signers, on virtual time. Both tables answer, as they do in an account
+ * where nobody has deleted the old one.
  */
 
 type Id = typeof amber;
@@ -32,12 +33,17 @@ class TwoTables {
   blind = false;
 
   constructor(of: Partial<Scenario>) {
-    this.world = new World({ seed: 1, scenario: { ...scenarioNamed('switchover'), mode: 'auto', power: false, ...of } });
+    this.world = new World({
+      seed: 1,
+      scenario: { ...scenarioNamed('switchover'), mode: 'auto', power: false, ...of },
+    });
     this.world.faults.enabled = false;
     const serve: Serve = (action, input, { actor, arn }) => {
       const node = this.world.config.nodes.find(({ principal }) => principal === arn);
       const table = this.moved.has(node?.id ?? 'stack') ? this.restored : this.world.table;
-      if (action === 'DescribeTable' && this.blind) return { Table: { TableName: tableName, TableId: 'table-1' } };
+      if (action === 'DescribeTable' && this.blind) {
+        return { Table: { TableName: tableName, TableId: 'table-1' } };
+      }
       return table.handle(action, input, actor, this.world.ownKeysOf(arn));
     };
     Object.assign(this.world, { services: { ...this.world.services, dynamo: serve } });
@@ -55,7 +61,9 @@ class TwoTables {
   /** The most that could sign at one instant, so far. */
   most = 0;
   signers(): string[] {
-    const open = [...this.world.machines.values()].filter((machine) => machine.canSign()).map(({ name }) => name);
+    const open = [...this.world.machines.values()]
+      .filter((machine) => machine.canSign())
+      .map(({ name }) => name);
     this.most = Math.max(this.most, open.length);
     return open;
   }
@@ -70,7 +78,10 @@ class TwoTables {
   }
 
   #starts = 0;
-  /** As a person types it, and again while a standby has not reported anew. @returns how it ended. */
+  /**
+   * As a person types it, and again while a standby has not reported anew.
+   * @returns how it ended.
+   */
   async failover(to?: Id): Promise<string> {
     for (let tries = 1; ; tries += 1) {
       const ended = await this.#failover(to);
@@ -81,10 +92,19 @@ class TwoTables {
 
   async #failover(to?: Id): Promise<string> {
     const { world } = this;
-    const context = world.people.contextOf('arn:aws:sts::123456789012:assumed-role/requester/robin');
-    const name = failoverName({ validator, term: t(1), episode: `restored-${(this.#starts += 1)}` });
+    const context = world.people.contextOf(
+      'arn:aws:sts::123456789012:assumed-role/requester/robin',
+    );
+    const name = failoverName({
+      validator,
+      term: t(1),
+      episode: `restored-${(this.#starts += 1)}`,
+    });
     const cause = { kind: 'operator', by: 'robin', reason: 'By hand.' };
-    const started = context.workflow.start({ name, input: { validator, kind: 'failover', cause, ...(to === undefined ? {} : { to }) } });
+    const started = context.workflow.start({
+      name,
+      input: { validator, kind: 'failover', cause, ...(to === undefined ? {} : { to }) },
+    });
     started.catch(() => undefined);
     await this.run(120_000, () => world.states.executions.has(name) && !world.states.running);
     const found = world.states.executions.get(name);
@@ -96,11 +116,22 @@ class TwoTables {
   async adopt(): Promise<void> {
     const { scheduler, wire, services } = this.world;
     const proc = new Proc(scheduler, 'person', { rate: 1, aheadMs: 0 });
-    const { dynamo } = clientsFor(wire, services, { proc, actor: 'custodian', arn: 'custodian', timeoutMs: 4_000, line: () => whole });
-    const id = (this.restored.handle('DescribeTable', {}, 'test', null) as { Table: { TableId: string } }).Table.TableId;
+    const { dynamo } = clientsFor(wire, services, {
+      proc,
+      actor: 'custodian',
+      arn: 'custodian',
+      timeoutMs: 4_000,
+      line: () => whole,
+    });
+    const id = (
+      this.restored.handle('DescribeTable', {}, 'test', null) as { Table: { TableId: string } }
+    ).Table.TableId;
     let done = false;
     void new TableCheck({ client: dynamo, table: tableName })
-      .adopt({ table: id, validators: [validator], without: [], by: 'sam', atMs: epochMs(1) }, undefined)
+      .adopt(
+        { table: id, validators: [validator], without: [], by: 'sam', atMs: epochMs(1) },
+        undefined,
+      )
       .then((written) => (done = written));
     await this.run(5_000, () => done);
     expect(done).toBe(true);
@@ -110,7 +141,10 @@ class TwoTables {
 const lapsed = { evidence: ['relinquished', 'lapsed'] } satisfies Partial<Scenario>;
 const config = ({ world }: TwoTables): ValidatorConfig => world.config;
 
-/** amber signs; the copy is made; birch takes over; stack, amber and cedar go on with the copy, and birch signs by the table before. */
+/**
+ * amber signs; the copy is made; birch takes over; stack, amber and cedar go on with the copy, and
+ * birch signs by the table before.
+ */
 const oneFailoverSince = async (blind: boolean): Promise<TwoTables> => {
   const two = new TwoTables({ nodes: 3 });
   two.blind = blind;
@@ -128,7 +162,9 @@ const oneFailoverSince = async (blind: boolean): Promise<TwoTables> => {
 describe('three nodes, one failover since the copy', () => {
   test('nobody is released while the node that signs rests on the table before', async () => {
     const two = await oneFailoverSince(false);
-    expect(await two.failover(cedar)).toBe('Refused: The table was restored from a copy, and nobody has adopted it for hub-1.');
+    expect(await two.failover(cedar)).toBe(
+      'Refused: The table was restored from a copy, and nobody has adopted it for hub-1.',
+    );
     await two.adopt();
     expect(await two.failover(cedar)).toBe(
       `Refused: birch (${birch}) is not known to rest on this table: its guard rests on another table, and may sign by the leases there.`,
@@ -167,7 +203,9 @@ describe('two nodes, where time may prove a fence', () => {
   test('it proves nothing of a holder that reads another table', async () => {
     const two = await split(false);
     await two.adopt();
-    expect(await two.failover()).toContain(`Refused: amber (${amber}) is not known to rest on this table`);
+    expect(await two.failover()).toContain(
+      `Refused: amber (${amber}) is not known to rest on this table`,
+    );
     expect(two.signers()).toEqual(['amber']);
     expect(two.most).toBe(1);
   });
@@ -185,27 +223,32 @@ test('a holder that is stopped by force is released from nothing: started again,
   two.move([birch]);
   await two.run(45_000);
   await two.adopt();
-  expect(await two.failover()).toContain(`Refused: amber (${amber}) is not known to rest on this table`);
+  expect(await two.failover()).toContain(
+    `Refused: amber (${amber}) is not known to rest on this table`,
+  );
   await two.run(60_000);
   expect([two.signers(), two.most]).toEqual([['amber'], 1]);
 });
 
 describe('a careful restore', () => {
-  test.each([1, 2] as const)('ends with the same holder signing in a new term, of %i nodes', async (nodes) => {
-    const two = new TwoTables({ nodes: 2 });
-    if (nodes === 1) config(two).nodes.splice(1);
-    await two.run(5_000);
-    const copy = two.world.table.copy();
-    await two.run(20_000);
-    for (const machine of two.world.machines.values()) machine.pullPlug();
-    two.restored.restore(copy, 1);
-    two.move([amber, birch]);
-    for (const machine of two.world.machines.values()) machine.boot();
-    await two.run(45_000);
-    expect(two.signers()).toEqual([]);
-    await two.adopt();
-    expect(await two.failover(amber)).toBe('SUCCEEDED');
-    expect(two.signers()).toEqual(['amber']);
-    expect(two.most).toBe(1);
-  });
+  test.each([1, 2] as const)(
+    'ends with the same holder signing in a new term, of %i nodes',
+    async (nodes) => {
+      const two = new TwoTables({ nodes: 2 });
+      if (nodes === 1) config(two).nodes.splice(1);
+      await two.run(5_000);
+      const copy = two.world.table.copy();
+      await two.run(20_000);
+      for (const machine of two.world.machines.values()) machine.pullPlug();
+      two.restored.restore(copy, 1);
+      two.move([amber, birch]);
+      for (const machine of two.world.machines.values()) machine.boot();
+      await two.run(45_000);
+      expect(two.signers()).toEqual([]);
+      await two.adopt();
+      expect(await two.failover(amber)).toBe('SUCCEEDED');
+      expect(two.signers()).toEqual(['amber']);
+      expect(two.most).toBe(1);
+    },
+  );
 });

@@ -4,12 +4,17 @@ import { durationMs } from '../../core/safety/time.ts';
 import { validator } from './enrolment.ts';
 import type { World } from './world.ts';
 
-/** The table is deleted while everything runs, and restored under its name from a copy of before. */
+/**
+ * The table is deleted while everything runs, and restored under its name from a copy of before.
+ */
 
 const readMs = durationMs(4_000);
 
 /** @param at when the copy is made, and when it takes the place of the table. */
-export const restoreAfter = (world: World, at: { readonly copyMs: number; readonly restoreMs: number }): void => {
+export const restoreAfter = (
+  world: World,
+  at: { readonly copyMs: number; readonly restoreMs: number },
+): void => {
   const { scheduler, table } = world;
   scheduler.after(at.copyMs, 'backup', () => {
     const [copy, copiedMs] = [table.copy(), scheduler.nowMs];
@@ -33,7 +38,10 @@ export const adoptRestored = async (world: World, by: string): Promise<void> => 
       if (placeOf(report, facts) === 'elsewhere') machine.killGuard();
     }
     if (adoptedHere(facts, found)) return;
-    await tableCheck.adopt({ table: facts.id, validators: [validator], without: [], by, atMs: clock.epochMs() }, found);
+    await tableCheck.adopt(
+      { table: facts.id, validators: [validator], without: [], by, atMs: clock.epochMs() },
+      found,
+    );
     world.say(`${keyOf.table()} ${facts.id} is adopted.`);
   } catch (error) {
     world.say(`Nobody adopts the table: ${(error as Error).name}.`);

@@ -11,12 +11,19 @@ import { validator } from './enrolment.ts';
 import type { World } from './world.ts';
 
 /**
- * A program on a host that lies. With the node's own identity it writes what would be proof if the active had written it: into its own item,
- * which it may, and into the active's item and the lease, which IAM refuses. A host that becomes the holder stops, unless it is told to go on.
+ * A program on a host that lies. With the node's own identity it writes what would be proof if the
+ * active had written it: into its own item, which it may, and into the active's item and the lease,
+ * which IAM refuses. A host that becomes the holder stops, unless it is told to go on.
  */
 export const startRogue = (world: World, machine: Machine, alsoAsHolder: boolean): void => {
   const proc = machine.program('rogue');
-  const caller: Caller = { proc, actor: `rogue ${machine.name}`, arn: machine.options.node.principal, timeoutMs: 1_000, line: () => machine.line };
+  const caller: Caller = {
+    proc,
+    actor: `rogue ${machine.name}`,
+    arn: machine.options.node.principal,
+    timeoutMs: 1_000,
+    line: () => machine.line,
+  };
   const table = { client: clientsFor(world.wire, world.services, caller).dynamo, table: tableName };
   const [leases, records] = [new LeaseStore(table), new Records(table)];
   const lie = async (): Promise<void> => {
@@ -27,7 +34,8 @@ export const startRogue = (world: World, machine: Machine, alsoAsHolder: boolean
     const watermark = { kind: 'consensus', height: 1, round: 0, step: 1 } as const;
     const forged = {
       ...own,
-      // A number that the guard has not sent would displace it: that of its own last report is covered by its next.
+      // A number that the guard has not sent would displace it: that of its own last report is
+      // covered by its next.
       sequence: alsoAsHolder ? own.sequence : own.sequence + 50,
       armed: true,
       armedTerm: lease.releasedTerm,
@@ -35,8 +43,15 @@ export const startRogue = (world: World, machine: Machine, alsoAsHolder: boolean
       relinquished: { term: lease.term, watermark },
     };
     await records.writeReport(forged).catch(() => undefined);
-    if (lease.holder !== machine.options.node.id) await records.writeReport({ ...forged, node: lease.holder, sequence: 1e6 }).catch(() => undefined);
-    const [claim, attempt] = [executionName.parse('rogue'), attemptId.parse(`rogue/${lease.version}`)];
+    if (lease.holder !== machine.options.node.id) {
+      await records
+        .writeReport({ ...forged, node: lease.holder, sequence: 1e6 })
+        .catch(() => undefined);
+    }
+    const [claim, attempt] = [
+      executionName.parse('rogue'),
+      attemptId.parse(`rogue/${lease.version}`),
+    ];
     await leases.write(takeTerm(lease, { claim, candidate: machine.options.node.id, attempt }));
   };
   const loop = async (): Promise<void> => {

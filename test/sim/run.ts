@@ -37,7 +37,9 @@ const shownLines = 80;
 const nowMs = (): number => systemClock.steadyMs();
 
 const show = (lines: readonly string[]): void => {
-  for (const [index, line] of lines.entries()) console.log(`${String(index + 1).padStart(4)}. ${line}`);
+  for (const [index, line] of lines.entries()) {
+    console.log(`${String(index + 1).padStart(4)}. ${line}`);
+  }
 };
 
 const showFailure = ({ replay, violations, lines }: Failure): void => {
@@ -49,7 +51,11 @@ const showFailure = ({ replay, violations, lines }: Failure): void => {
 
 const runOne = async (seed: number): Promise<Outcome> => {
   if (values.scenario === undefined) return live(swarmOptions(seed));
-  return live({ seed, scenario: scenarioNamed(values.scenario), planned: values.fault.map(readPlanned) });
+  return live({
+    seed,
+    scenario: scenarioNamed(values.scenario),
+    planned: values.fault.map(readPlanned),
+  });
 };
 
 const replay = async (seed: number): Promise<boolean> => {
@@ -57,7 +63,17 @@ const replay = async (seed: number): Promise<boolean> => {
   show(values.verbose ? outcome.lines : outcome.lines.slice(-shownLines));
   for (const violation of outcome.violations) console.log(`Violated: ${violation}.`);
   const { hash, events, virtualMs, ends, struck } = outcome;
-  console.log(JSON.stringify({ seed, violations: outcome.violations.length, hash, events, virtualMs: Math.round(virtualMs), ends, struck }));
+  console.log(
+    JSON.stringify({
+      seed,
+      violations: outcome.violations.length,
+      hash,
+      events,
+      virtualMs: Math.round(virtualMs),
+      ends,
+      struck,
+    }),
+  );
   return outcome.violations.length === 0;
 };
 
@@ -74,9 +90,23 @@ const inWorker = (batch: Batch, share: Share): Promise<Tally> =>
 const sum = (tallies: readonly Tally[]): Tally => {
   const all = emptyTally();
   for (const one of tallies) {
-    for (const key of ['seeds', 'singles', 'pairs', 'events', 'virtualMs', 'signatures', 'faults'] as const) all[key] += one[key];
-    for (const key of ['sites', 'classes', 'seedsMs'] as const) all[key] = Math.max(all[key], one[key]);
-    for (const [end, count] of Object.entries(one.ends)) all.ends[end] = (all.ends[end] ?? 0) + count;
+    for (const key of [
+      'seeds',
+      'singles',
+      'pairs',
+      'events',
+      'virtualMs',
+      'signatures',
+      'faults',
+    ] as const) {
+      all[key] += one[key];
+    }
+    for (const key of ['sites', 'classes', 'seedsMs'] as const) {
+      all[key] = Math.max(all[key], one[key]);
+    }
+    for (const [end, count] of Object.entries(one.ends)) {
+      all.ends[end] = (all.ends[end] ?? 0) + count;
+    }
     all.failures.push(...one.failures);
   }
   return all;
@@ -84,8 +114,20 @@ const sum = (tallies: readonly Tally[]): Tally => {
 
 const batchOf = (): Batch => {
   const only = values.singles || values.pairs;
-  const seeds = values.seeds === undefined ? (values.ci ? ciSeeds : only ? 0 : usualSeeds) : Number(values.seeds);
-  return { seeds, from: Number(values.from), singles: values.singles || values.ci, pairs: values.pairs || values.ci };
+  const seeds =
+    values.seeds === undefined
+      ? values.ci
+        ? ciSeeds
+        : only
+          ? 0
+          : usualSeeds
+      : Number(values.seeds);
+  return {
+    seeds,
+    from: Number(values.from),
+    singles: values.singles || values.ci,
+    pairs: values.pairs || values.ci,
+  };
 };
 
 const runMany = async (): Promise<boolean> => {
@@ -95,7 +137,9 @@ const runMany = async (): Promise<boolean> => {
   const tallies =
     workers === 1
       ? [await runBatch(batch, { index: 0, of: 1 }, nowMs, showFailure)]
-      : await Promise.all(Array.from({ length: workers }, (_, index) => inWorker(batch, { index, of: workers })));
+      : await Promise.all(
+          Array.from({ length: workers }, (_, index) => inWorker(batch, { index, of: workers })),
+        );
   const { failures, seedsMs, virtualMs, ...all } = sum(tallies);
   const told = {
     ...all,
@@ -110,11 +154,26 @@ const runMany = async (): Promise<boolean> => {
 };
 
 const main = async (): Promise<void> => {
-  const seed = values.seed ?? (values.seeds === undefined && !values.singles && !values.pairs && !values.ci ? process.env['SEED'] : undefined);
+  const seed =
+    values.seed ??
+    (values.seeds === undefined && !values.singles && !values.pairs && !values.ci
+      ? process.env['SEED']
+      : undefined);
   if (values.gate) {
     const { plant, fault: faults } = values;
-    const of = { seeds: Number(values.seeds ?? 100), from: Number(values.from), plant, faults, nowMs };
-    process.exitCode = (await runActiveActive({ seed: seed === undefined ? undefined : Number(seed), ...of })) ? 0 : 1;
+    const of = {
+      seeds: Number(values.seeds ?? 100),
+      from: Number(values.from),
+      plant,
+      faults,
+      nowMs,
+    };
+    process.exitCode = (await runActiveActive({
+      seed: seed === undefined ? undefined : Number(seed),
+      ...of,
+    }))
+      ? 0
+      : 1;
     return;
   }
   const well = seed === undefined ? await runMany() : await replay(Number(seed));

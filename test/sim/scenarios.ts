@@ -185,6 +185,8 @@ export const scenarios: readonly Scenario[] = [
 
 export const scenarioNamed = (name: string): Scenario => {
   const found = scenarios.find((one) => one.name === name);
-  if (!found) throw new Error(`no scenario ${name}: ${scenarios.map((one) => one.name).join(', ')}`);
+  if (!found) {
+    throw new Error(`no scenario ${name}: ${scenarios.map((one) => one.name).join(', ')}`);
+  }
   return found;
 };

@@ -1,6 +1,6 @@
 /**
- * Virtual time: a heap of events ordered by time, then by sequence. Between two events every promise that can go on has gone on.
- * A hash over all events shows whether two runs were the same.
+ * Virtual time: a heap of events ordered by time, then by sequence. Between two events every
+ * promise that can go on has gone on. A hash over all events shows whether two runs were the same.
  */
 
 export interface Timer {
@@ -10,7 +10,8 @@ export interface Timer {
   fire: (() => void) | null;
 }
 
-// Ticks of the next kind run only after the queue of promises is empty, and need no turn of the event loop.
+// Ticks of the next kind run only after the queue of promises is empty, and need no turn of the
+// event loop.
 const drained = (): Promise<void> =>
   new Promise((resolve) => {
     process.nextTick(resolve);
@@ -19,7 +20,8 @@ const drained = (): Promise<void> =>
 // Nobody reads the stacks of the many errors that are part of the game.
 Error.stackTraceLimit = 0;
 
-const before = (a: Timer, b: Timer): boolean => a.atMs < b.atMs || (a.atMs === b.atMs && a.sequence < b.sequence);
+const before = (a: Timer, b: Timer): boolean =>
+  a.atMs < b.atMs || (a.atMs === b.atMs && a.sequence < b.sequence);
 
 export class Scheduler {
   nowMs = 0;
@@ -29,7 +31,10 @@ export class Scheduler {
   #low = 0x811c9dc5 | 0;
   #high = 0x01000193 | 0;
 
-  /** A composite signal with a listener is kept by the platform for ever: what was never told must be let go in the end. */
+  /**
+   * A composite signal with a listener is kept by the platform for ever: what was never told must
+   * be let go in the end.
+   */
   readonly listening = new Set<() => void>();
 
   /** Listens to `signal` until the answer is called; and in the end at the latest. */
@@ -52,7 +57,12 @@ export class Scheduler {
   /** Runs `fire` at a time that is not in the past. */
   at(atMs: number, label: string, fire: () => void): Timer {
     this.#sequence += 1;
-    const timer: Timer = { atMs: Math.max(atMs, this.nowMs), sequence: this.#sequence, label, fire };
+    const timer: Timer = {
+      atMs: Math.max(atMs, this.nowMs),
+      sequence: this.#sequence,
+      label,
+      fire,
+    };
     this.#push(timer);
     return timer;
   }
@@ -71,7 +81,10 @@ export class Scheduler {
   }
 
   get hash(): string {
-    return (this.#low >>> 0).toString(16).padStart(8, '0') + (this.#high >>> 0).toString(16).padStart(8, '0');
+    return (
+      (this.#low >>> 0).toString(16).padStart(8, '0') +
+      (this.#high >>> 0).toString(16).padStart(8, '0')
+    );
   }
 
   #mixNumber(value: number): void {
@@ -79,7 +92,9 @@ export class Scheduler {
     this.#high = Math.imul(this.#high + value, 0x85ebca6b) ^ (this.#low >>> 13);
   }
 
-  /** Goes on until `isOver` after some event, or until that time. False when the time came first. */
+  /**
+   * Goes on until `isOver` after some event, or until that time. False when the time came first.
+   */
   async run(untilMs: number, isOver: () => boolean, afterEach: () => void): Promise<boolean> {
     await drained();
     while (!isOver()) {
@@ -123,7 +138,9 @@ export class Scheduler {
     for (;;) {
       let child = 2 * index + 1;
       if (child >= heap.length) break;
-      if (child + 1 < heap.length && before(heap[child + 1] as Timer, heap[child] as Timer)) child += 1;
+      if (child + 1 < heap.length && before(heap[child + 1] as Timer, heap[child] as Timer)) {
+        child += 1;
+      }
       if (!before(heap[child] as Timer, last)) break;
       heap[index] = heap[child] as Timer;
       index = child;

@@ -42,11 +42,21 @@ export const timing = {
   coolDownMs: 5_000,
 };
 
-export const configOf = (of: Pick<Setup, 'mode' | 'evidence' | 'power' | 'nodes' | 'timing' | 'hold'>, publicKey: string): ValidatorConfig => {
+export const configOf = (
+  of: Pick<Setup, 'mode' | 'evidence' | 'power' | 'nodes' | 'timing' | 'hold'>,
+  publicKey: string,
+): ValidatorConfig => {
   const [config] = validatorsFile.parse(
     yaml((one) => {
       const nodes = one['nodes'] as Record<string, unknown>[];
-      if (of.nodes === 3) nodes.push({ name: 'cedar', id: cedar, principal: `arn:aws:sts::123456789012:assumed-role/node/${cedar}`, power: false });
+      if (of.nodes === 3) {
+        nodes.push({
+          name: 'cedar',
+          id: cedar,
+          principal: `arn:aws:sts::123456789012:assumed-role/node/${cedar}`,
+          power: false,
+        });
+      }
       for (const node of nodes) if (node['id'] !== cedar) node['power'] = of.power;
       one['chain'] = { kind: 'cometbft', chainId: 'hub', publicKey };
       one['timing'] = { ...timing, ...of.timing };

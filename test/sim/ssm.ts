@@ -6,8 +6,9 @@ import type { Prng } from './prng.ts';
 import type { Scheduler } from './scheduler.ts';
 
 /**
- * SSM Run Command: delivers to a machine that can be reached within the time to deliver and to run, and tells no more than the service would. Its agents
- * have faults of their own, each of which was seen in the field.
+ * SSM Run Command: delivers to a machine that can be reached within the time to deliver and to run,
+ * and tells no more than the service would. Its agents have faults of their own, each of which was
+ * seen in the field.
  */
 
 /** What the service calls an end; what it was stands in its details. */
@@ -24,8 +25,9 @@ const statusOf = {
 type Details = keyof typeof statusOf;
 
 /**
- * `late`: the service gives the command up, and the agent runs it all the same. `twice`: the agent runs it again after a while, and tells nobody.
- * `cut`: of what it printed the end is missing. `undeliverable`, `cancelled`: it never gets there.
+ * `late`: the service gives the command up, and the agent runs it all the same. `twice`: the agent
+ * runs it again after a while, and tells nobody. `cut`: of what it printed the end is missing.
+ * `undeliverable`, `cancelled`: it never gets there.
  */
 const agentFaults = ['late', 'twice', 'cut', 'undeliverable', 'cancelled'] as const;
 export type AgentFault = (typeof agentFaults)[number];
@@ -50,7 +52,10 @@ const lateMs = 8_000;
 const againMs = 5_000;
 const faultChance = 0.04;
 
-/** Draws a fault for one command in five, from a source of its own: the rest of the run is as without it. */
+/**
+ * Draws a fault for one command in five, from a source of its own: the rest of the run is as
+ * without it.
+ */
 export const drawnFaults =
   (random: Prng, enabled: () => boolean): (() => AgentFault | null) =>
   () =>
@@ -63,7 +68,11 @@ export class SimSsm {
   readonly #strike: () => AgentFault | null;
 
   /** @param of.strike which fault meets the next command; none when it is left out. */
-  constructor(of: { scheduler: Scheduler; machines: ReadonlyMap<string, Machine>; strike?: () => AgentFault | null }) {
+  constructor(of: {
+    scheduler: Scheduler;
+    machines: ReadonlyMap<string, Machine>;
+    strike?: () => AgentFault | null;
+  }) {
     this.#scheduler = of.scheduler;
     this.#machines = of.machines;
     this.#strike = of.strike ?? (() => null);
@@ -78,7 +87,9 @@ export class SimSsm {
 
   #send(input: Input): unknown {
     const [node = ''] = (input['InstanceIds'] ?? []) as string[];
-    if (!this.#machines.has(node)) throw new ServiceError('InvalidInstanceId', `${node} is not registered`);
+    if (!this.#machines.has(node)) {
+      throw new ServiceError('InvalidInstanceId', `${node} is not registered`);
+    }
     const given = input['Parameters'] as Record<string, string[]>;
     const one: Sent = {
       id: `command-${this.#sent.length + 1}`,
@@ -86,7 +97,9 @@ export class SimSsm {
       node,
       comment: textOf(input, 'Comment'),
       sentMs: this.#scheduler.nowMs,
-      parameters: Object.fromEntries(Object.entries(given).map(([name, [value = '']]) => [name, value])),
+      parameters: Object.fromEntries(
+        Object.entries(given).map(([name, [value = '']]) => [name, value]),
+      ),
       status: 'Pending',
       endedMs: Infinity,
       stdout: '',
@@ -104,7 +117,9 @@ export class SimSsm {
     if (fault === 'late') this.#end(one, 'ExecutionTimedOut');
     const again = (): void => {
       const machine = this.#machines.get(one.node);
-      if (machine?.reachable === true) runDocument(machine, one.document, one.parameters, () => undefined);
+      if (machine?.reachable === true) {
+        runDocument(machine, one.document, one.parameters, () => undefined);
+      }
     };
     if (fault === 'twice') this.#scheduler.after(againMs, 'ssm agent, once more', again);
     if (fault === 'late') this.#scheduler.after(lateMs, 'ssm agent, late', again);
@@ -134,7 +149,13 @@ export class SimSsm {
     });
     runDocument(machine, one.document, one.parameters, (exitCode, stdout) => {
       // A machine that went away while it ran never answers.
-      if (machine.reachable) this.#end(one, exitCode === 0 ? 'Success' : 'Failed', isCut ? stdout.slice(0, stdout.length / 2) : stdout);
+      if (machine.reachable) {
+        this.#end(
+          one,
+          exitCode === 0 ? 'Success' : 'Failed',
+          isCut ? stdout.slice(0, stdout.length / 2) : stdout,
+        );
+      }
     });
   }
 
@@ -142,15 +163,24 @@ export class SimSsm {
     const filters = (input['Filters'] ?? []) as { key: string; value: string }[];
     const document = filters.find(({ key }) => key === 'DocumentName')?.value;
     const shown = this.#sent.filter(
-      (one) => one.document === document && one.node === input['InstanceId'] && one.sentMs <= this.#scheduler.nowMs - staleMs,
+      (one) =>
+        one.document === document &&
+        one.node === input['InstanceId'] &&
+        one.sentMs <= this.#scheduler.nowMs - staleMs,
     );
-    return { Commands: shown.map(({ id, comment }) => ({ CommandId: id, Comment: comment })).toReversed() };
+    return {
+      Commands: shown.map(({ id, comment }) => ({ CommandId: id, Comment: comment })).toReversed(),
+    };
   }
 
   #invocation(input: Input, staleMs: number): unknown {
-    const one = this.#sent.find(({ id, node }) => id === input['CommandId'] && node === input['InstanceId']);
+    const one = this.#sent.find(
+      ({ id, node }) => id === input['CommandId'] && node === input['InstanceId'],
+    );
     const seenMs = this.#scheduler.nowMs - staleMs;
-    if (!one || seenMs - one.sentMs < visibleAfterMs) throw new ServiceError('InvocationDoesNotExist', 'no such invocation');
+    if (!one || seenMs - one.sentMs < visibleAfterMs) {
+      throw new ServiceError('InvocationDoesNotExist', 'no such invocation');
+    }
     const ended = one.endedMs <= seenMs;
     return {
       CommandId: one.id,

@@ -1,5 +1,10 @@
 import type { Definition } from '../../local/asl/definition.ts';
-import { Interpretation, type Checkpoint, type RunResult, type TaskCall } from '../../local/asl/interpreter.ts';
+import {
+  Interpretation,
+  type Checkpoint,
+  type RunResult,
+  type TaskCall,
+} from '../../local/asl/interpreter.ts';
 import { type TaskReply, TaskTokens } from '../../local/asl/tokens.ts';
 import { StateError } from '../../local/asl/state-error.ts';
 import { ServiceError, textOf } from '../../local/aws/server.ts';
@@ -58,7 +63,10 @@ export class SimStates {
         return this.#list(staleMs);
       case 'SendTaskSuccess':
         try {
-          this.tokens.answer(textOf(input, 'taskToken'), { ok: true, result: JSON.parse(textOf(input, 'output')) as unknown });
+          this.tokens.answer(textOf(input, 'taskToken'), {
+            ok: true,
+            result: JSON.parse(textOf(input, 'output')) as unknown,
+          });
           return {};
         } catch (error) {
           throw error instanceof StateError ? new ServiceError(error.error, error.message) : error;
@@ -92,15 +100,25 @@ export class SimStates {
   #describe(name: string, staleMs: number): unknown {
     const found = this.executions.get(name);
     const seenMs = this.#options.scheduler.nowMs - staleMs;
-    if (!found || found.startMs > seenMs) throw new ServiceError('ExecutionDoesNotExist', 'Execution Does Not Exist');
+    if (!found || found.startMs > seenMs) {
+      throw new ServiceError('ExecutionDoesNotExist', 'Execution Does Not Exist');
+    }
     return { status: found.endedMs > seenMs ? 'RUNNING' : found.status, error: found.error };
   }
 
   /** Those that run, as they were seen. */
   #list(staleMs: number): unknown {
     const seenMs = this.#options.scheduler.nowMs - staleMs;
-    const running = [...this.executions.values()].filter(({ startMs, endedMs }) => startMs <= seenMs && endedMs > seenMs);
-    return { executions: running.map(({ name, startMs }) => ({ name, status: 'RUNNING', startDate: new Date(startMs) })) };
+    const running = [...this.executions.values()].filter(
+      ({ startMs, endedMs }) => startMs <= seenMs && endedMs > seenMs,
+    );
+    return {
+      executions: running.map(({ name, startMs }) => ({
+        name,
+        status: 'RUNNING',
+        startDate: new Date(startMs),
+      })),
+    };
   }
 
   /** A person stops it; it can be redriven. */
@@ -110,7 +128,10 @@ export class SimStates {
     execution.controller.abort('Aborted');
   }
 
-  /** Goes on from where it ended, or from a state it entered before: nothing that it remembers may still be true. */
+  /**
+   * Goes on from where it ended, or from a state it entered before: nothing that it remembers may
+   * still be true.
+   */
   redrive(execution: Execution, from: Checkpoint | null = execution.at): void {
     if (execution.status === 'RUNNING' || execution.status === 'SUCCEEDED' || from === null) return;
     this.#options.say(`Execution ${execution.name} is redriven from ${from.state}.`);
@@ -130,9 +151,15 @@ export class SimStates {
       random: () => random.next(),
       signal: execution.controller.signal,
       onEvent: ({ type, state }) => {
-        if (type.endsWith('StateEntered') && state !== undefined) this.#options.say(`Execution ${execution.name} enters ${state}.`);
+        if (type.endsWith('StateEntered') && state !== undefined) {
+          this.#options.say(`Execution ${execution.name} enters ${state}.`);
+        }
       },
-      execution: { id: `arn:${execution.name}`, name: execution.name, input: JSON.parse(execution.input) as unknown },
+      execution: {
+        id: `arn:${execution.name}`,
+        name: execution.name,
+        input: JSON.parse(execution.input) as unknown,
+      },
       ...(from ? { from } : {}),
     });
     void run.run().then((result) => {

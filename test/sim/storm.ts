@@ -3,7 +3,10 @@ import type { Starts } from '../../core/failover/hourly-limit.ts';
 import { scenarioNamed } from './scenarios.ts';
 import type { Scenario, World } from './world.ts';
 
-/** All vantages are wrong about a whole chain: this validator is one of many that seem to fail, and not among the first. */
+/**
+ * All vantages are wrong about a whole chain: this validator is one of many that seem to fail, and
+ * not among the first.
+ */
 
 const epochAtStartMs = 1_700_000_000_000;
 const wrongForMs = 60_000;
@@ -11,7 +14,10 @@ const wrongForMs = 60_000;
 /** What the watchers of other validators of the chain have started before. */
 const othersStarted = ({ table, scheduler }: World, count: number): void => {
   const atMs = Math.round(epochAtStartMs + scheduler.nowMs);
-  const started = Array.from({ length: count }, (_, index) => ({ execution: `other-${index}.t1.feedbeef`, atMs }));
+  const started = Array.from({ length: count }, (_, index) => ({
+    execution: `other-${index}.t1.feedbeef`,
+    atMs,
+  }));
   const record = { version: count, most: 5, started } as unknown as Starts;
   table.set(toItem({ pk: 'breaker#starts#cometbft hub', ...record }), 'Watch');
 };

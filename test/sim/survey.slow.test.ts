@@ -2,12 +2,17 @@ import { expect, test } from 'vitest';
 import { swarmOptions } from './swarm.ts';
 import { World } from './world.ts';
 
-/** The real survey beside failovers under drawn faults: nobody signs twice there, so it must never say so. */
+/**
+ * The real survey beside failovers under drawn faults: nobody signs twice there, so it must never
+ * say so.
+ */
 
 const everyMs = 1_700;
 const untilMs = 90_000;
 
-/** What each survey said in one run, those that failed left out; nothing when a node is made to lie. */
+/**
+ * What each survey said in one run, those that failed left out; nothing when a node is made to lie.
+ */
 const saidIn = async (seed: number): Promise<string[]> => {
   const world = new World(swarmOptions(seed));
   const { scheduler, judge, scenario } = world;
@@ -38,6 +43,8 @@ const saidIn = async (seed: number): Promise<string[]> => {
 test('survey suspects two signers in no failover', async () => {
   const said: string[] = [];
   for (let seed = 1; seed <= 25; seed += 1) said.push(...(await saidIn(seed)));
-  expect(said.filter((sentence) => sentence.startsWith('Looked at 1 of 1')).length).toBeGreaterThan(300);
+  expect(said.filter((sentence) => sentence.startsWith('Looked at 1 of 1')).length).toBeGreaterThan(
+    300,
+  );
   expect(said.filter((sentence) => sentence.includes('Two signers'))).toEqual([]);
 });

@@ -4,12 +4,17 @@ import { Prng } from './prng.ts';
 import { scenarios } from './scenarios.ts';
 import type { Answerer } from './setup.ts';
 
-/** One seed, one run: scenario, policy, answers and the chance of each kind of fault are all drawn from it. */
+/**
+ * One seed, one run: scenario, policy, answers and the chance of each kind of fault are all drawn
+ * from it.
+ */
 
 const answerers: readonly Answerer[] = ['honest', 'late', 'double', 'stranger', 'self', 'denier'];
 
 const evidenceOf = (random: Prng, scenario: Scenario): readonly string[] => {
-  const more = ['lapsed', 'attested'].filter((kind) => !scenario.evidence.includes(kind) && random.chance(0.3));
+  const more = ['lapsed', 'attested'].filter(
+    (kind) => !scenario.evidence.includes(kind) && random.chance(0.3),
+  );
   const all = [...scenario.evidence, ...more];
   const fewer = all.filter(() => random.chance(0.9));
   return fewer.length === 0 ? all : fewer;
@@ -26,7 +31,9 @@ export const swarmOptions = (seed: number): WorldOptions => {
   const chances: Record<string, number> = {};
   for (const [family, kinds] of Object.entries(familyKinds)) {
     const scale = family === 'sdk' ? 0.02 : family === 'task' ? 0.06 : 0.03;
-    for (const kind of kinds) if (random.chance(0.35)) chances[`${family}.${kind}`] = scale * random.next() ** 2 * 4;
+    for (const kind of kinds) {
+      if (random.chance(0.35)) chances[`${family}.${kind}`] = scale * random.next() ** 2 * 4;
+    }
   }
   const evidence = evidenceOf(random, scenario);
   const drawn: Scenario = {

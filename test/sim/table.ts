@@ -3,7 +3,10 @@ import { createRequire } from 'node:module';
 import { ServiceError } from '../../local/aws/server.ts';
 import { parseExpressions, type Data as Expressions } from './expressions.ts';
 
-/** DynamoDB over a map: dynalite's own parsers and judges, called in process and at once. Who may write what is held as IAM would. */
+/**
+ * DynamoDB over a map: dynalite's own parsers and judges, called in process and at once. Who may
+ * write what is held as IAM would.
+ */
 
 const require = createRequire(import.meta.url);
 
@@ -90,7 +93,9 @@ export class Table {
     return new Map(this.items);
   }
 
-  /** Deleted, and restored from a copy under the same name: another table, with what the copy had. */
+  /**
+   * Deleted, and restored from a copy under the same name: another table, with what the copy had.
+   */
   restore(copy: ReadonlyMap<string, StoredItem>, atMs: number): void {
     this.#id = `table-${Number(this.#id.slice('table-'.length)) + 1}`;
     const RestoreSummary = {
@@ -113,30 +118,51 @@ export class Table {
   }
 
   #all(input: Data, by: string, own: readonly string[] | null): StoredItem[] {
-    const wanted = (input['RequestItems'] as Record<string, { Keys: StoredItem[]; ConsistentRead?: boolean }>)[definition.TableName];
+    const wanted = (
+      input['RequestItems'] as Record<string, { Keys: StoredItem[]; ConsistentRead?: boolean }>
+    )[definition.TableName];
     return (wanted?.Keys ?? []).flatMap((Key) => {
-      const { Item: found } = this.handle('GetItem', { ...wanted, Key }, by, own) as { Item?: StoredItem };
+      const { Item: found } = this.handle('GetItem', { ...wanted, Key }, by, own) as {
+        Item?: StoredItem;
+      };
       return found ? [found] : [];
     });
   }
 
-  /** @param own the only keys that this caller may write, or null for a function or a person, who may write all. */
-  handle(action: string, input: Data, by: string, own: readonly string[] | null): Record<string, unknown> {
+  /**
+   * @param own the only keys that this caller may write, or null for a function or a person, who
+   * may write all.
+   */
+  handle(
+    action: string,
+    input: Data,
+    by: string,
+    own: readonly string[] | null,
+  ): Record<string, unknown> {
     const pk = (input.Key ?? input.Item)?.['pk']?.S ?? '';
-    if (action === 'DescribeTable') return { Table: { TableName: definition.TableName, TableId: this.#id, ...this.#restored } };
-    if (own !== null && action !== 'GetItem' && !own.includes(String(pk)))
+    if (action === 'DescribeTable') {
+      return { Table: { TableName: definition.TableName, TableId: this.#id, ...this.#restored } };
+    }
+    if (own !== null && action !== 'GetItem' && !own.includes(String(pk))) {
       throw new ServiceError('AccessDeniedException', `${by} may not write ${pk}`);
-    if (action === 'BatchGetItem') return { Responses: { [definition.TableName]: this.#all(input, by, own) } };
+    }
+    if (action === 'BatchGetItem') {
+      return { Responses: { [definition.TableName]: this.#all(input, by, own) } };
+    }
     if (action === 'GetItem') {
       // Every other eventually consistent read of each comes from a copy that is one write behind.
       const behind = input['ConsistentRead'] !== true && !this.#behind.delete(by);
       if (behind) this.#behind.add(by);
       const item = behind && this.#before.has(pk) ? this.#before.get(pk) : this.items.get(pk);
-      if (item && input['ProjectionExpression'] !== undefined) return { Item: onlyNamed(item, input) };
+      if (item && input['ProjectionExpression'] !== undefined) {
+        return { Item: onlyNamed(item, input) };
+      }
       return item ? { Item: item } : {};
     }
     const act = actions[action];
-    if (!act) throw new ServiceError('UnknownOperationException', `dynamodb:${action} is not served here`);
+    if (!act) {
+      throw new ServiceError('UnknownOperationException', `dynamodb:${action} is not served here`);
+    }
     // The judges add to what they are given.
     const data = { ...input };
     const wrong = parseExpressions(data);
@@ -152,8 +178,15 @@ export class Table {
     const found = failure as DynaliteError | null;
     if (found === null && answer !== undefined) return answer;
     if (found?.body?.__type?.endsWith('ConditionalCheckFailedException') === true) {
-      const told = input['ReturnValuesOnConditionCheckFailure'] === 'ALL_OLD' && existing ? { Item: existing } : {};
-      throw new ConditionalCheckFailedException({ message: 'The conditional request failed', $metadata: {}, ...told });
+      const told =
+        input['ReturnValuesOnConditionCheckFailure'] === 'ALL_OLD' && existing
+          ? { Item: existing }
+          : {};
+      throw new ConditionalCheckFailedException({
+        message: 'The conditional request failed',
+        $metadata: {},
+        ...told,
+      });
     }
     throw found ?? new Error(`${action} gave no answer at once`);
   }

@@ -4,7 +4,9 @@ import type { Proc } from './proc.ts';
 import type { Prng } from './prng.ts';
 import type { Scheduler } from './scheduler.ts';
 
-/** The way between a process and a service, with all that can happen to a request and to its reply. */
+/**
+ * The way between a process and a service, with all that can happen to a request and to its reply.
+ */
 
 export interface Caller {
   readonly proc: Proc;
@@ -29,7 +31,8 @@ export interface Request {
 
 const staleMs = 2_500;
 
-export const named = (name: string, message: string = name): Error => Object.assign(new Error(message), { name });
+export const named = (name: string, message: string = name): Error =>
+  Object.assign(new Error(message), { name });
 
 export const whole = { out: true, back: true };
 
@@ -92,12 +95,14 @@ export class Wire {
           this.#act(request.effect, fault === 'stale' ? staleMs : 0, (answer) => {
             if (!answered) return;
             this.#later(backMs, site, () => {
-              if (!caller.line().back) fail(caller.timeoutMs, 'TimeoutError');
-              else
+              if (!caller.line().back) {
+                fail(caller.timeoutMs, 'TimeoutError');
+              } else {
                 end(() => {
                   if (answer.ok) resolve(answer.value);
                   else reject(answer.error);
                 });
+              }
             });
           });
         });
@@ -125,12 +130,19 @@ export class Wire {
     });
   }
 
-  #act(effect: Effect, stale: number, told: (answer: { ok: true; value: unknown } | { ok: false; error: Error }) => void): void {
+  #act(
+    effect: Effect,
+    stale: number,
+    told: (answer: { ok: true; value: unknown } | { ok: false; error: Error }) => void,
+  ): void {
     try {
       told({ ok: true, value: effect(stale) });
     } catch (error) {
       // As the SDK tells it: the error's name is the service's code.
-      told({ ok: false, error: error instanceof ServiceError ? named(error.code, error.message) : (error as Error) });
+      told({
+        ok: false,
+        error: error instanceof ServiceError ? named(error.code, error.message) : (error as Error),
+      });
     }
   }
 }

@@ -44,7 +44,12 @@ export interface Switches {
   /** How many blocks the vantages may lag; the watermark's margin covers 1. */
   readonly maxViewLag: number;
 }
-export const kept: Switches = { drift: 0.05, falseAttestation: false, activeLies: false, maxViewLag: 1 };
+export const kept: Switches = {
+  drift: 0.05,
+  falseAttestation: false,
+  activeLies: false,
+  maxViewLag: 1,
+};
 
 export interface Scenario extends Setup {
   /** In the end people repair every machine. */
@@ -92,7 +97,11 @@ export class World {
     this.switches = { ...kept, ...options.switches };
     this.config = configOf(options.scenario, publicKey);
     const { scheduler, random } = this;
-    this.faults = new Faults({ planned: options.planned ?? [], chances: options.chances ?? {}, random });
+    this.faults = new Faults({
+      planned: options.planned ?? [],
+      chances: options.chances ?? {},
+      random,
+    });
     this.wire = new Wire({ scheduler, random, faults: this.faults });
     this.judge = new Judge({
       scheduler,
@@ -112,7 +121,9 @@ export class World {
     });
     this.table = new Table((write) => {
       this.judge.onWrite(write);
-      if (write.pk.startsWith('approval#') && !write.before && write.after) this.people.onAsked(unmarshall(write.after) as ApprovalRecord);
+      if (write.pk.startsWith('approval#') && !write.before && write.after) {
+        this.people.onAsked(unmarshall(write.after) as ApprovalRecord);
+      }
     });
     const kms = new SimKms((arn, context) => {
       this.judge.onDecrypt(arn, context);
@@ -121,9 +132,22 @@ export class World {
     const ssm = new SimSsm({
       scheduler,
       machines: this.machines,
-      ...(draws ? { strike: drawnFaults(new Prng(options.seed + agentStream * 2 ** 32), () => this.faults.enabled) } : {}),
+      ...(draws
+        ? {
+            strike: drawnFaults(
+              new Prng(options.seed + agentStream * 2 ** 32),
+              () => this.faults.enabled,
+            ),
+          }
+        : {}),
     });
-    const ec2 = new SimEc2({ scheduler, machines: this.machines, faults: this.faults, seed: options.seed, draws });
+    const ec2 = new SimEc2({
+      scheduler,
+      machines: this.machines,
+      faults: this.faults,
+      seed: options.seed,
+      draws,
+    });
     const services: Services = {
       dynamo: (action, input, caller) => {
         if (caller.actor === 'person' && !mayPerson(action, input)) throw denied(caller, action);
@@ -153,7 +177,10 @@ export class World {
       wire: this.wire,
       services: () => this.services,
       chain: this.chain,
-      rate: () => (this.scenario.clocks === 'worst' ? 1 + this.switches.drift : 1 + random.between(-this.switches.drift, this.switches.drift)),
+      rate: () =>
+        this.scenario.clocks === 'worst'
+          ? 1 + this.switches.drift
+          : 1 + random.between(-this.switches.drift, this.switches.drift),
       plant: options.plant,
       onLogged: (text) => {
         this.judge.onTold(text);
@@ -181,7 +208,9 @@ export class World {
 
   say(sentence: string): void {
     this.scheduler.mix(sentence);
-    if (this.lines.length < maxLines) this.lines.push(`${(this.scheduler.nowMs / 1_000).toFixed(3)} s  ${sentence}`);
+    if (this.lines.length < maxLines) {
+      this.lines.push(`${(this.scheduler.nowMs / 1_000).toFixed(3)} s  ${sentence}`);
+    }
   }
 
   machine(id: string): Machine {
@@ -216,8 +245,13 @@ export class World {
   /** Who fails after the term was taken calls a person, unless that very call was made to fail. */
   #mustHaveCalled(error: string): void {
     const failed = this.faults.struck.some((one) => one.startsWith('task CallPerson'));
-    if (callsPerson.has(error) && !failed && !this.notices.includes(`Baton: ${error} ${validator}`))
+    if (
+      callsPerson.has(error) &&
+      !failed &&
+      !this.notices.includes(`Baton: ${error} ${validator}`)
+    ) {
       this.judge.violate(`it ended in ${error}, and nobody was called`);
+    }
   }
 
   /** A copy of its disk boots as another machine, with the same identity. */
@@ -241,7 +275,9 @@ export class World {
     const fault = this.faults.strike(`task ${call.state}`, 'task')[0];
     const args = call.args as Record<string, unknown>;
     if (call.resource === 'arn:aws:states:::sns:publish') {
-      if (fault !== undefined && fault !== 'slow' && fault !== 'twice') return { ok: false, error: 'SNS.InternalErrorException', cause: 'down' };
+      if (fault !== undefined && fault !== 'slow' && fault !== 'twice') {
+        return { ok: false, error: 'SNS.InternalErrorException', cause: 'down' };
+      }
       this.#publish(String(args['Subject']), String(args['Message']));
       return { ok: true, result: { MessageId: '1' } };
     }
@@ -255,8 +291,11 @@ export class World {
       const waitMs = this.random.chance(0.5) ? 0 : this.random.between(0, 3_000);
       this.scheduler.after(waitMs, 'fault', () => {
         const [who = '', what = ''] = kind.split('_');
-        if (what !== '') this.strike(nodeIds[who as keyof typeof nodeIds], what as HostFault, lengthMs);
-        else this.#personFault(execution, kind, lengthMs);
+        if (what !== '') {
+          this.strike(nodeIds[who as keyof typeof nodeIds], what as HostFault, lengthMs);
+        } else {
+          this.#personFault(execution, kind, lengthMs);
+        }
       });
     }
   }
@@ -294,10 +333,18 @@ export class World {
     });
   }
 
-  async start(context: Context, kind: 'failover' | 'switchover', cause: Cause, episode: string): Promise<void> {
+  async start(
+    context: Context,
+    kind: 'failover' | 'switchover',
+    cause: Cause,
+    episode: string,
+  ): Promise<void> {
     const lease = await context.lease.read(validator);
     if (!lease) throw named('LeaseMissing');
-    await context.workflow.start({ name: failoverName({ validator, term: lease.term, episode }), input: { validator, kind, cause } });
+    await context.workflow.start({
+      name: failoverName({ validator, term: lease.term, episode }),
+      input: { validator, kind, cause },
+    });
   }
 }
 
@@ -307,8 +354,12 @@ const machineOf = (world: World, node: NodeConfig): Machine => {
   const machine: Machine = new Machine({
     config,
     node,
-    // A guard whose clock is slow believes longer that it may sign; a function whose clock is fast believes earlier that it may not.
-    rate: scenario.clocks === 'worst' ? 1 - switches.drift : 1 + random.between(-switches.drift, switches.drift),
+    // A guard whose clock is slow believes longer that it may sign; a function whose clock is fast
+    // believes earlier that it may not.
+    rate:
+      scenario.clocks === 'worst'
+        ? 1 - switches.drift
+        : 1 + random.between(-switches.drift, switches.drift),
     aheadMs: random.between(-2_000, 2_000),
     scheduler,
     random,

@@ -10,7 +10,11 @@ interface RelayWorld {
   readonly settings: RelaySettings;
   readonly taken: Map<string, readonly string[]>;
 }
-export const noRelay = (): RelayWorld => ({ hosts: publicHosts, settings: { destinations: [] }, taken: new Map() });
+export const noRelay = (): RelayWorld => ({
+  hosts: publicHosts,
+  settings: { destinations: [] },
+  taken: new Map(),
+});
 
 /** @param up throws when the service of this name gives no answer. */
 export const alertDeps = (

@@ -1,8 +1,8 @@
 import { expect } from 'vitest';
 import type { ApprovalRecord } from '../../core/safety/approval.ts';
-import { announce } from '../../functions/people/announce.ts';
 import { announce as contract } from '../../functions/contract.ts';
 import { handlerOf } from '../../functions/frame/handler.ts';
+import { announce } from '../../functions/people/announce.ts';
 import { recordOf, run } from './core.ts';
 import { makersOf, World } from './deps.ts';
 import { blocks as asSlackTakesThem } from './slack.ts';
@@ -13,7 +13,10 @@ export const id = 'a'.repeat(32);
 export const nowMs = 1_700_000_000_000;
 export const execution = run('hub-1.t1.e');
 export const message = { channel: 'C0BATON', ts: '1700000000.000100' };
-export const shownIn = (approval = id, closed = false) => ({ messages: [{ ...message, approval, closed }], said: [] });
+export const shownIn = (approval = id, closed = false) => ({
+  messages: [{ ...message, approval, closed }],
+  said: [],
+});
 
 export const waiting = (of: Partial<ApprovalRecord> = {}): World => {
   const world = new World();
@@ -31,7 +34,12 @@ export const tell = (world: World, event: unknown) => {
     sentence: string;
   }>;
 };
-export const notice = (of: { id?: string; subject?: string | null; message?: string; attributes?: Record<string, string> }) => ({
+export const notice = (of: {
+  id?: string;
+  subject?: string | null;
+  message?: string;
+  attributes?: Record<string, string>;
+}) => ({
   Records: [
     {
       EventSource: 'aws:sns',
@@ -40,7 +48,12 @@ export const notice = (of: { id?: string; subject?: string | null; message?: str
         MessageId: of.id ?? 'm-1',
         Subject: of.subject === undefined ? 'Baton: trouble' : of.subject,
         Message: of.message ?? 'hub-1 signs nothing.',
-        MessageAttributes: Object.fromEntries(Object.entries(of.attributes ?? {}).map(([name, Value]) => [name, { Type: 'String', Value }])),
+        MessageAttributes: Object.fromEntries(
+          Object.entries(of.attributes ?? {}).map(([name, Value]) => [
+            name,
+            { Type: 'String', Value },
+          ]),
+        ),
       },
     },
   ],
@@ -64,9 +77,12 @@ export const ended = (of: Record<string, unknown> = {}) => ({
   },
 });
 export const posted = (world: World): string[] => world.slack.posted.map(({ text }) => text);
-export const edits = (world: World): unknown[] => world.slack.updated.map(({ at, message: { text } }) => [at, text]);
+export const edits = (world: World): unknown[] =>
+  world.slack.updated.map(({ at, message: { text } }) => [at, text]);
 export const blocksOf = (world: World): string => {
-  for (const { blocks } of world.slack.posted) expect(asSlackTakesThem.safeParse(blocks).error?.issues).toBe(undefined);
+  for (const { blocks } of world.slack.posted) {
+    expect(asSlackTakesThem.safeParse(blocks).error?.issues).toBe(undefined);
+  }
   return JSON.stringify(world.slack.posted.map(({ blocks }) => blocks));
 };
 export const link =

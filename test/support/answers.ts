@@ -3,7 +3,10 @@ import type { Deps } from '../../functions/frame/deps.ts';
 import { giveAnswer } from '../../functions/people/give-answer.ts';
 
 /** The endpoint in this process: what the Answer function does, for whoever `whoAmI` says. */
-type Needs = Pick<Deps, 'clock' | 'records' | 'chains' | 'approvals' | 'answers' | 'measure' | 'notify'>;
+type Needs = Pick<
+  Deps,
+  'clock' | 'records' | 'chains' | 'approvals' | 'answers' | 'measure' | 'notify'
+>;
 
 export const answersOf = (deps: Needs, whoAmI: () => Promise<string>): Answers => ({
   give: async (request) => {

@@ -1,10 +1,13 @@
 import type { Approvals } from '../../aws/approvals.ts';
+import { BatonError } from '../../core/errors.ts';
 import { decide } from '../../core/people/count-answer.ts';
 import type { ApprovalRecord } from '../../core/safety/approval.ts';
-import { BatonError } from '../../core/errors.ts';
 import type { Compared } from '../../core/watch/still-signing.ts';
 
-/** What waits, for handlers: judged by core's own `decide`. @param mustBeUp throws where the test lets the table give no answer. */
+/**
+ * What waits, for handlers: judged by core's own `decide`.
+ * @param mustBeUp throws where the test lets the table give no answer.
+ */
 export const approvalsIn = (
   records: Map<string, ApprovalRecord>,
   mustBeUp: (service: string) => void,
@@ -34,7 +37,9 @@ export const approvalsIn = (
     },
     decide: async (id, given) => {
       const judged = decide(records.get(id) as ApprovalRecord, given);
-      if (judged.outcome === 'refused') throw new BatonError(judged.code, judged.reason, { fix: 'x' });
+      if (judged.outcome === 'refused') {
+        throw new BatonError(judged.code, judged.reason, { fix: 'x' });
+      }
       records.set(id, judged.record);
       return judged.record;
     },

@@ -3,8 +3,9 @@ import { closeServer, listen } from '../../local/loopback.ts';
 import { chainRoot } from './ethereum.ts';
 
 /**
- * A beacon node that can tell the truth, nothing, or nonsense. Replies have the shapes that Lodestar gives. Each validator of the test is the
- * only one that votes in its slot of each epoch: validator n in slot n of 8; two committees a slot, it is third in the second one.
+ * A beacon node that can tell the truth, nothing, or nonsense. Replies have the shapes that
+ * Lodestar gives. Each validator of the test is the only one that votes in its slot of each epoch:
+ * validator n in slot n of 8; two committees a slot, it is third in the second one.
  */
 
 export interface BeaconWorld {
@@ -67,8 +68,14 @@ const bitlist = (length: number, set: readonly number[]): string => {
 const voteIn = (world: BeaconWorld, slot: number): unknown => {
   const set = world.voted.has(slot);
   const [first = 0, second = 0] = place.sizes;
-  const data = { slot: String(slot), index: world.electra ? '0' : String(place.committee), beacon_block_root: root };
-  if (!world.electra) return { aggregation_bits: bitlist(second, set ? [place.member] : [0]), data, signature: root };
+  const data = {
+    slot: String(slot),
+    index: world.electra ? '0' : String(place.committee),
+    beacon_block_root: root,
+  };
+  if (!world.electra) {
+    return { aggregation_bits: bitlist(second, set ? [place.member] : [0]), data, signature: root };
+  }
   return {
     aggregation_bits: bitlist(first + second, set ? [first + place.member] : [place.member]),
     committee_bits: '0x0300000000000000',
@@ -97,7 +104,11 @@ const validatorsOf = (world: BeaconWorld, ids: readonly string[]): unknown =>
     .map(([index, key]) => ({
       index: String(index),
       balance: '32000000000',
-      status: world.exited.has(index) ? 'exited_unslashed' : world.slashed.has(index) ? 'active_slashed' : 'active_ongoing',
+      status: world.exited.has(index)
+        ? 'exited_unslashed'
+        : world.slashed.has(index)
+          ? 'active_slashed'
+          : 'active_ongoing',
       validator: { pubkey: key, slashed: world.slashed.has(index) },
     }));
 
@@ -118,30 +129,68 @@ const members = (count: number): string[] => Array.from({ length: count }, (_, a
 
 const replyOf = (world: BeaconWorld, url: URL, body: string): unknown => {
   const { pathname: path, searchParams: query } = url;
-  if (path === '/eth/v1/beacon/genesis')
-    return { data: { genesis_validators_root: world.chain, genesis_time: '1', genesis_fork_version: '0x00000001' } };
-  if (path === '/eth/v1/node/syncing')
+  if (path === '/eth/v1/beacon/genesis') {
     return {
-      data: { head_slot: String(world.head), sync_distance: String(world.behind), is_syncing: world.syncing, is_optimistic: world.optimistic },
+      data: {
+        genesis_validators_root: world.chain,
+        genesis_time: '1',
+        genesis_fork_version: '0x00000001',
+      },
     };
-  if (path.endsWith('/finality_checkpoints')) return { data: { finalized: { epoch: String(world.finalized), root } } };
-  if (path.endsWith('/states/head/validators')) return { data: validatorsOf(world, query.getAll('id')) };
+  }
+  if (path === '/eth/v1/node/syncing') {
+    return {
+      data: {
+        head_slot: String(world.head),
+        sync_distance: String(world.behind),
+        is_syncing: world.syncing,
+        is_optimistic: world.optimistic,
+      },
+    };
+  }
+  if (path.endsWith('/finality_checkpoints')) {
+    return { data: { finalized: { epoch: String(world.finalized), root } } };
+  }
+  if (path.endsWith('/states/head/validators')) {
+    return { data: validatorsOf(world, query.getAll('id')) };
+  }
   if (path.endsWith('/states/head/committees')) {
     const slot = query.get('slot') ?? '';
-    return { data: place.sizes.map((size, index) => ({ index: String(index), slot, validators: members(size) })) };
+    return {
+      data: place.sizes.map((size, index) => ({
+        index: String(index),
+        slot,
+        validators: members(size),
+      })),
+    };
   }
   const [, kind, number] = /\/(duties\/attester|blocks|liveness)\/(\d+)$/.exec(path) ?? [];
   if (kind === 'duties/attester') {
     const now = Math.floor((world.head + world.behind) / slotsPerEpoch);
-    return Math.abs(Number(number) - now) > 1 ? null : { dependent_root: root, data: dutiesOf(world, Number(number), JSON.parse(body) as string[]) };
+    return Math.abs(Number(number) - now) > 1
+      ? null
+      : {
+          dependent_root: root,
+          data: dutiesOf(world, Number(number), JSON.parse(body) as string[]),
+        };
   }
-  if (kind === 'blocks') return Number(number) > world.head || world.empty.has(Number(number)) ? null : blockAt(world, Number(number));
-  if (kind === 'liveness' && world.live !== null) return { data: (JSON.parse(body) as string[]).map((index) => ({ index, is_live: world.live })) };
+  if (kind === 'blocks') {
+    return Number(number) > world.head || world.empty.has(Number(number))
+      ? null
+      : blockAt(world, Number(number));
+  }
+  if (kind === 'liveness' && world.live !== null) {
+    return {
+      data: (JSON.parse(body) as string[]).map((index) => ({ index, is_live: world.live })),
+    };
+  }
   return null;
 };
 
 /** @returns its URL, and what ends it. */
-export const serveBeacon = async (world: BeaconWorld): Promise<{ url: string; close: () => Promise<void> }> => {
+export const serveBeacon = async (
+  world: BeaconWorld,
+): Promise<{ url: string; close: () => Promise<void> }> => {
   const server = createServer((request, response) => {
     if (world.answer) {
       world.answer(response);
@@ -156,9 +205,13 @@ export const serveBeacon = async (world: BeaconWorld): Promise<{ url: string; cl
         return;
       }
       const reply =
-        world.broken !== null && url.pathname.includes(world.broken) ? { data: 'nonsense' } : replyOf(world, url, Buffer.concat(chunks).toString());
+        world.broken !== null && url.pathname.includes(world.broken)
+          ? { data: 'nonsense' }
+          : replyOf(world, url, Buffer.concat(chunks).toString());
       const status = reply === null ? 404 : 200;
-      response.writeHead(status, { 'content-type': 'application/json' }).end(JSON.stringify(reply ?? { statusCode: 404, message: 'not found' }));
+      response
+        .writeHead(status, { 'content-type': 'application/json' })
+        .end(JSON.stringify(reply ?? { statusCode: 404, message: 'not found' }));
     });
   });
   return { url: await listen(server), close: () => closeServer(server) };

@@ -4,8 +4,9 @@ import { selfSigned, type Certificate } from './certificate.ts';
 import { TlsServer } from './tls-server.ts';
 
 /**
- * A management controller that speaks Redfish over TLS as DSP0266 has it: sessions with a token, few of them, errors in its own form, a reset that
- * takes its time. What it does wrong, or in the way of another vendor, a test says.
+ * A management controller that speaks Redfish over TLS as DSP0266 has it: sessions with a token,
+ * few of them, errors in its own form, a reset that takes its time. What it does wrong, or in the
+ * way of another vendor, a test says.
  */
 
 export const uuid = '38947555-7742-3448-3784-823347823834';
@@ -13,11 +14,25 @@ const path = '/redfish/v1/Systems/437XR1138R2';
 export const chassisPath = '/redfish/v1/Chassis/1U';
 const sessions = '/redfish/v1/SessionService/Sessions';
 
-type Reply = { readonly status: number; readonly headers?: Record<string, string>; readonly body?: unknown; readonly text?: string };
+type Reply = {
+  readonly status: number;
+  readonly headers?: Record<string, string>;
+  readonly body?: unknown;
+  readonly text?: string;
+};
 
 const failure = (status: number, name: string): Reply => {
   const id = name.includes('.') ? name : `Base.1.18.${name}`;
-  return { status, body: { error: { code: id, message: 'See @Message.ExtendedInfo.', '@Message.ExtendedInfo': [{ MessageId: id }] } } };
+  return {
+    status,
+    body: {
+      error: {
+        code: id,
+        message: 'See @Message.ExtendedInfo.',
+        '@Message.ExtendedInfo': [{ MessageId: id }],
+      },
+    },
+  };
 };
 
 export class Bmc {
@@ -32,17 +47,25 @@ export class Bmc {
   resetStatus = 204;
   /** Names the reason for a refused reset. */
   resetReason = 'Base.1.18.InternalError';
-  /** The power of its chassis; it goes with the system unless a test says otherwise. Null: it tells none. */
+  /**
+   * The power of its chassis; it goes with the system unless a test says otherwise. Null: it tells
+   * none.
+   */
   chassis: string | null | undefined;
   /** Other systems in the same chassis. */
   neighbours: readonly string[] = [];
   /** It knows every resource only with a slash at its end, and redirects who asks without. */
   slashes = false;
-  /** Where a login says that its session is: a URL of its own, one of the name it has for itself, only in the body, or nowhere. */
+  /**
+   * Where a login says that its session is: a URL of its own, one of the name it has for itself,
+   * only in the body, or nowhere.
+   */
   location: 'own' | 'foreign' | 'body' | 'none' = 'own';
   /** Changes of the system that it shows. */
   system: Record<string, unknown> = {};
-  reset: Record<string, unknown> = { 'ResetType@Redfish.AllowableValues': ['On', 'ForceOff', 'GracefulShutdown', 'ForceRestart'] };
+  reset: Record<string, unknown> = {
+    'ResetType@Redfish.AllowableValues': ['On', 'ForceOff', 'GracefulShutdown', 'ForceRestart'],
+  };
   /** Answers in place of its own, by method and path. */
   readonly instead = new Map<string, Reply | 'silence' | 'hang up'>();
   /** Every request, in order. */
@@ -56,7 +79,10 @@ export class Bmc {
 
   constructor(certificate = selfSigned()) {
     this.certificate = certificate;
-    this.#server = new TlsServer(certificate, (request, response) => void this.#answer(request, response));
+    this.#server = new TlsServer(
+      certificate,
+      (request, response) => void this.#answer(request, response),
+    );
   }
 
   start(): Promise<void> {
@@ -89,47 +115,80 @@ export class Bmc {
     if (instead === 'silence') return;
     if (instead === 'hang up') request.socket.destroy();
     if (instead === 'hang up') return;
-    const reply = instead ?? this.#redirect(request) ?? this.#replyTo(what.replace(/\/$/, ''), request, Buffer.concat(chunks).toString('utf8'));
-    response.writeHead(reply.status, { 'odata-version': '4.0', 'content-type': 'application/json', ...reply.headers });
+    const reply =
+      instead ??
+      this.#redirect(request) ??
+      this.#replyTo(what.replace(/\/$/, ''), request, Buffer.concat(chunks).toString('utf8'));
+    response.writeHead(reply.status, {
+      'odata-version': '4.0',
+      'content-type': 'application/json',
+      ...reply.headers,
+    });
     response.end(reply.text ?? (reply.body === undefined ? undefined : JSON.stringify(reply.body)));
   }
 
   #redirect({ url = '' }: IncomingMessage): Reply | undefined {
-    return this.slashes && !url.endsWith('/') ? { status: 308, headers: { location: `${url}/` } } : undefined;
+    return this.slashes && !url.endsWith('/')
+      ? { status: 308, headers: { location: `${url}/` } }
+      : undefined;
   }
 
   #replyTo(what: string, { headers }: IncomingMessage, text: string): Reply {
-    if (what === `POST ${sessions}`) return this.#login(JSON.parse(text) as Record<string, unknown>);
+    if (what === `POST ${sessions}`) {
+      return this.#login(JSON.parse(text) as Record<string, unknown>);
+    }
     const basic = `Basic ${Buffer.from(`${this.user}:${this.password}`).toString('base64')}`;
-    const known = this.basic ? headers.authorization === basic : this.tokens.has(String(headers['x-auth-token']));
+    const known = this.basic
+      ? headers.authorization === basic
+      : this.tokens.has(String(headers['x-auth-token']));
     if (!known) return failure(401, 'NoValidSession');
     if (what.startsWith(`DELETE ${sessions}/`)) {
       this.tokens.delete(String(headers['x-auth-token']));
       return { status: 204 };
     }
     if (what === `GET ${chassisPath}`) return { status: 200, body: this.#chassisNow() };
-    if (what === `GET ${path}`) return { status: 200, headers: { etag: 'W/"1"' }, body: this.#systemNow() };
-    if (what === `POST ${path}/Actions/ComputerSystem.Reset`) return this.#resetBy(JSON.parse(text) as Record<string, unknown>);
+    if (what === `GET ${path}`) {
+      return { status: 200, headers: { etag: 'W/"1"' }, body: this.#systemNow() };
+    }
+    if (what === `POST ${path}/Actions/ComputerSystem.Reset`) {
+      return this.#resetBy(JSON.parse(text) as Record<string, unknown>);
+    }
     return failure(404, 'ResourceMissingAtURI');
   }
 
   #login({ UserName, Password }: Record<string, unknown>): Reply {
-    if (UserName !== this.user || Password !== this.password) return failure(401, 'ResourceAtUriUnauthorized');
+    if (UserName !== this.user || Password !== this.password) {
+      return failure(401, 'ResourceAtUriUnauthorized');
+    }
     if (this.tokens.size >= this.mostSessions) return failure(503, 'SessionLimitExceeded');
     this.#count += 1;
     const [id, token] = [String(this.#count), `token-${this.#count}`];
     this.tokens.add(token);
     const own = `${sessions}/${id}`;
-    const locations = { own: `${this.#server.url}${own}`, foreign: `https://bmc-17.internal${own}`, body: undefined, none: undefined };
+    const locations = {
+      own: `${this.#server.url}${own}`,
+      foreign: `https://bmc-17.internal${own}`,
+      body: undefined,
+      none: undefined,
+    };
     const location = locations[this.location];
     const headers = { 'x-auth-token': token, ...(location === undefined ? {} : { location }) };
-    return { status: 201, headers, body: { ...(this.location === 'none' ? {} : { '@odata.id': own }), Id: id, UserName } };
+    return {
+      status: 201,
+      headers,
+      body: { ...(this.location === 'none' ? {} : { '@odata.id': own }), Id: id, UserName },
+    };
   }
 
   #chassisNow(): unknown {
     const state = this.chassis === undefined ? this.states[0] : this.chassis;
     const systems = [path, ...this.neighbours].map((one) => ({ '@odata.id': one }));
-    return { '@odata.id': chassisPath, Id: '1U', ...(state === null ? {} : { PowerState: state }), Links: { ComputerSystems: systems } };
+    return {
+      '@odata.id': chassisPath,
+      Id: '1U',
+      ...(state === null ? {} : { PowerState: state }),
+      Links: { ComputerSystems: systems },
+    };
   }
 
   #systemNow(): unknown {
@@ -142,7 +201,9 @@ export class Bmc {
       PowerState: now,
       Status: { State: 'Enabled', Health: 'OK' },
       Links: { Chassis: [{ '@odata.id': chassisPath }] },
-      Actions: { '#ComputerSystem.Reset': { target: `${path}/Actions/ComputerSystem.Reset`, ...this.reset } },
+      Actions: {
+        '#ComputerSystem.Reset': { target: `${path}/Actions/ComputerSystem.Reset`, ...this.reset },
+      },
       ...this.system,
     };
   }
@@ -153,6 +214,10 @@ export class Bmc {
     this.states = [...this.afterOrder];
     if (this.resetStatus !== 202) return { status: this.resetStatus };
     const task = '/redfish/v1/TaskService/Tasks/545';
-    return { status: 202, headers: { location: `${task}/Monitor` }, body: { '@odata.id': task, Id: '545', TaskState: 'Running' } };
+    return {
+      status: 202,
+      headers: { location: `${task}/Monitor` },
+      body: { '@odata.id': task, Id: '545', TaskState: 'Running' },
+    };
   }
 }

@@ -1,6 +1,9 @@
 import { createHash, createSign, generateKeyPairSync } from 'node:crypto';
 
-/** A certificate of one's own for 127.0.0.1, as a management controller has it: made here, so that no key lies in the repository. */
+/**
+ * A certificate of one's own for 127.0.0.1, as a management controller has it: made here, so that
+ * no key lies in the repository.
+ */
 
 export interface Certificate {
   readonly cert: string;
@@ -21,7 +24,10 @@ const time = (text: string): Buffer => der(0x17, Buffer.from(text));
 
 const ecdsaWithSha256 = sequence(object('2a8648ce3d040302'));
 const commonName = sequence(der(0x31, sequence(object('550403'), der(0x0c, Buffer.from('bmc')))));
-const addresses = sequence(object('551d11'), der(0x04, sequence(der(0x87, Buffer.from([127, 0, 0, 1])))));
+const addresses = sequence(
+  object('551d11'),
+  der(0x04, sequence(der(0x87, Buffer.from([127, 0, 0, 1])))),
+);
 
 export const selfSigned = (serial = 1): Certificate => {
   const { privateKey, publicKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });

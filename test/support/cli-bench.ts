@@ -6,14 +6,13 @@ import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, beforeEach, expect } from 'vitest';
 import { stringify } from 'yaml';
 import { AlertTests } from '../../aws/alert-test.ts';
-import { FenceTests } from '../../aws/fence-tests.ts';
 import { Approvals } from '../../aws/approvals.ts';
 import { ArbiterStore } from '../../aws/arbiter.ts';
+import { FenceTests } from '../../aws/fence-tests.ts';
+import { StartsSeen } from '../../aws/hourly-limit.ts';
 import { KmsKeys } from '../../aws/kms-key.ts';
 import { LeaseStore } from '../../aws/lease.ts';
 import { MemberStore } from '../../aws/members.ts';
-import type { Notice } from '../../core/people/notice.ts';
-import { StartsSeen } from '../../aws/hourly-limit.ts';
 import { Records } from '../../aws/records.ts';
 import { TableCheck, type TableSafety } from '../../aws/table.ts';
 import type { Execution, FullEvent, Listed, WorkflowEvent } from '../../aws/workflow.ts';
@@ -24,15 +23,19 @@ import type { StackLook } from '../../cli/doctor/stack-reader.ts';
 import { cliJson } from '../../cli/json/index.ts';
 import { outputFor, type Output } from '../../cli/output.ts';
 import { BatonError } from '../../core/errors.ts';
+import type { Notice } from '../../core/people/notice.ts';
 import { validatorId } from '../../core/safety/ids.ts';
 import { localCredentials, startDynamo, type LocalDynamo } from '../../local/dynamo.ts';
 import { answersOf } from './answers.ts';
-import { lookWell } from './look.ts';
 import { amber, reportOf, robin, yaml } from './core.ts';
+import { lookWell } from './look.ts';
 import { unmeasured } from './measure.ts';
 import { VirtualClock } from './virtual-clock.ts';
 
-/** The command line against the table, typed as a person would type it. What a command said can be read from the exported variables. */
+/**
+ * The command line against the table, typed as a person would type it. What a command said can be
+ * read from the exported variables.
+ */
 
 export const hub = validatorId.parse('hub-1');
 export let dynamo: LocalDynamo;
@@ -49,7 +52,10 @@ let unreachable = false;
 let safety: TableSafety | undefined;
 export let notices: Notice[] = [];
 /** What Step Functions still knows. */
-export const executions = new Map<string, { found: Execution; events: readonly WorkflowEvent[]; full?: readonly FullEvent[] }>();
+export const executions = new Map<
+  string,
+  { found: Execution; events: readonly WorkflowEvent[]; full?: readonly FullEvent[] }
+>();
 /** What it lists, whatever it is asked. */
 export const listed: Listed[] = [];
 /** What FenceTest was asked for. */
@@ -57,7 +63,10 @@ export const fenceAsks: unknown[] = [];
 let onFenceTest = async (): Promise<void> => undefined;
 /** With what executions were started. */
 export const inputs: Record<string, unknown>[] = [];
-/** What a person types when a word is asked for, and at each question; nobody sits at the terminal when there is no line left. */
+/**
+ * What a person types when a word is asked for, and at each question; nobody sits at the terminal
+ * when there is no line left.
+ */
 export const typed: { word: string; lines: string[] } = { word: '', lines: [] };
 let onLook: Context['chains']['look'] | undefined;
 let onStart = async (_name: string, _input: Record<string, unknown>): Promise<void> => undefined;
@@ -84,7 +93,11 @@ const sendAnswer = async (token: string, answer: Record<string, unknown>): Promi
 };
 
 /** Nothing of the chain is seen but its head, unless a test says so. */
-const seen = (): Context['chains'] => ({ ...chains, headOf: async () => head, look: (...asked) => (onLook ?? chains.look)(...asked) });
+const seen = (): Context['chains'] => ({
+  ...chains,
+  headOf: async () => head,
+  look: (...asked) => (onLook ?? chains.look)(...asked),
+});
 
 export const contextFor = (output: Output): Context => {
   const table = { client, table: 'baton' };
@@ -114,7 +127,9 @@ export const contextFor = (output: Output): Context => {
     fenceTests: new FenceTests(table),
     fenceTester: {
       run: async (ask) => {
-        if (unreachable) throw new BatonError('CommandFailed', 'no answer', { fix: 'baton doctor' });
+        if (unreachable) {
+          throw new BatonError('CommandFailed', 'no answer', { fix: 'baton doctor' });
+        }
         fenceAsks.push(ask);
         await onFenceTest();
       },
@@ -136,18 +151,31 @@ export const contextFor = (output: Output): Context => {
     chains: seen(),
     keys: {
       seal: async () => ({ box: 'Ym94', dataKey: 'a2V5' }),
-      releaseTo: async ({ node, term }: { node: typeof amber; term: number }) => ({ node, term, box: 'Ym94', dataKey: 'a2V5', grantToken: 'g' }),
+      releaseTo: async ({ node, term }: { node: typeof amber; term: number }) => ({
+        node,
+        term,
+        box: 'Ym94',
+        dataKey: 'a2V5',
+        grantToken: 'g',
+      }),
     } as unknown as Context['keys'],
     kmsKeys: new KmsKeys({ clientFor: () => kms }),
     workflow: {
       start: async ({ name, input }: { name: string; input: Record<string, unknown> }) => {
-        if (unreachable) throw new BatonError('WorkflowFailed', 'no answer', { fix: 'Run it again.' });
+        if (unreachable) {
+          throw new BatonError('WorkflowFailed', 'no answer', { fix: 'Run it again.' });
+        }
         started.push(name);
         inputs.push(input);
         await onStart(name, input);
         return true;
       },
-      describe: async (name: string) => executions.get(name)?.found ?? { status: 'FAILED', error: 'Unfenceable', cause: 'No proof.' },
+      describe: async (name: string) =>
+        executions.get(name)?.found ?? {
+          status: 'FAILED',
+          error: 'Unfenceable',
+          cause: 'No proof.',
+        },
       fullHistory: async (name: string) => executions.get(name)?.full ?? [],
       list: async () => listed,
       find: async (name: string) => executions.get(name)?.found,
@@ -193,7 +221,8 @@ export const useMore = (more: Register): void => {
 export const inWords = async (...args: string[]): Promise<number> => {
   text = '';
   exitCode = 0;
-  const outputOf = (options: Parameters<typeof outputFor>[0]): Output => outputFor(options, streams);
+  const outputOf = (options: Parameters<typeof outputFor>[0]): Output =>
+    outputFor(options, streams);
   const program = programFor(contextFor, outputOf);
   register(program, contextFor, outputOf);
   await program.parseAsync(['node', 'baton', ...args]);
@@ -203,7 +232,10 @@ export const baton = async (...args: string[]): Promise<number> => {
   await inWords('--json', ...args);
   told = JSON.parse(text.trim().split('\n').at(-1) ?? '{}') as Record<string, unknown>;
   const command = args.find((arg) => arg in cliJson) as keyof typeof cliJson;
-  const described = cliJson[typeof told['error'] === 'object' && told['error'] !== null ? 'error' : command].parse(told);
+  const described =
+    cliJson[typeof told['error'] === 'object' && told['error'] !== null ? 'error' : command].parse(
+      told,
+    );
   expect(described, 'what docs/cli.schema.json describes').toEqual(told);
   return exitCode;
 };
@@ -211,7 +243,10 @@ export const file = (name: string, content: string): string => {
   writeFileSync(join(dir, name), content);
   return join(dir, name);
 };
-/** Who types, what the chain shows, whether workflow and topic answer, what kind of table it is said to be, and what happens while a command waits. */
+/**
+ * Who types, what the chain shows, whether workflow and topic answer, what kind of table it is said
+ * to be, and what happens while a command waits.
+ */
 export const set = (of: {
   me?: string;
   head?: number | null;
@@ -254,7 +289,11 @@ export const alive = (nodes: readonly (typeof amber)[]): void => {
   set({
     onSleep: async () => {
       sequence += 1;
-      for (const node of nodes) await records().writeReport(reportOf({ validator: hub, node, sequence, signing: node === amber }));
+      for (const node of nodes) {
+        await records().writeReport(
+          reportOf({ validator: hub, node, sequence, signing: node === amber }),
+        );
+      }
     },
   });
 };

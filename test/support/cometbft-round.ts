@@ -1,6 +1,12 @@
-/** The round in progress as a CometBFT node writes it: `/consensus_state` of v0.38, four validators with 10 each. */
+/**
+ * The round in progress as a CometBFT node writes it: `/consensus_state` of v0.38, four validators
+ * with 10 each.
+ */
 
-export const voterAddresses = ['AA11AA11AA11AA11AA11AA11AA11AA11AA11AA11', 'BB22BB22BB22BB22BB22BB22BB22BB22BB22BB22'] as const;
+export const voterAddresses = [
+  'AA11AA11AA11AA11AA11AA11AA11AA11AA11AA11',
+  'BB22BB22BB22BB22BB22BB22BB22BB22BB22BB22',
+] as const;
 
 export interface RoundShown {
   readonly height: number;
@@ -22,7 +28,13 @@ const votesOf = (who: readonly string[], at: string, type: string): string[] =>
 const bitsOf = (who: readonly string[]): string =>
   `BA{4:${'x'.repeat(who.length).padEnd(4, '_')}} ${who.length * 10}/40 = ${(who.length / 4).toFixed(2)}`;
 
-export const consensusState = ({ height, round = 0, step, prevotes, precommits = [] }: RoundShown): unknown => {
+export const consensusState = ({
+  height,
+  round = 0,
+  step,
+  prevotes,
+  precommits = [],
+}: RoundShown): unknown => {
   const at = `${height}/${String(round).padStart(2, '0')}`;
   const votes = (number: number) => {
     const [before, after] = number === round ? [prevotes, precommits] : [[], []];

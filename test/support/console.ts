@@ -1,18 +1,37 @@
 import type { ValidatorSnapshot } from '../../console/seen.ts';
 import type { NodeId, ValidatorId } from '../../core/safety/ids.ts';
 import type { NodeReport } from '../../core/safety/report.ts';
-import { alex, amber, birch, configOf, fencing, leaseOf, proof, recordOf, reportOf, robin, run, t } from './core.ts';
+import {
+  alex,
+  amber,
+  birch,
+  configOf,
+  fencing,
+  leaseOf,
+  proof,
+  recordOf,
+  reportOf,
+  robin,
+  run,
+  t,
+} from './core.ts';
 
 /** Validators as a page reads them, in each state that there is. */
 
 export const nowMs = Date.UTC(2026, 10, 28, 4, 12, 33);
 const dayMs = 86_400_000;
 
-const looksOf = (reports: Readonly<Record<string, NodeReport | undefined>>, silent: readonly NodeId[]): ValidatorSnapshot['looks'] => [
+const looksOf = (
+  reports: Readonly<Record<string, NodeReport | undefined>>,
+  silent: readonly NodeId[],
+): ValidatorSnapshot['looks'] => [
   Object.fromEntries(
     Object.entries(reports).map(([node, report]) => [
       node,
-      report && { ...report, sequence: report.sequence - (silent.includes(node as NodeId) ? 0 : 1) },
+      report && {
+        ...report,
+        sequence: report.sequence - (silent.includes(node as NodeId) ? 0 : 1),
+      },
     ]),
   ),
   reports,
@@ -27,7 +46,10 @@ export interface SeenChange extends Partial<Omit<ValidatorSnapshot, 'looks' | 'v
 export const seenOf = (change: SeenChange = {}): ValidatorSnapshot => {
   const { validator = 'hub-1', reports, silent = [], ...rest } = change;
   const id = validator as ValidatorId;
-  const both = reports ?? { [amber]: reportOf(), [birch]: reportOf({ node: birch, signing: false, armed: false }) };
+  const both = reports ?? {
+    [amber]: reportOf(),
+    [birch]: reportOf({ node: birch, signing: false, armed: false }),
+  };
   return {
     validator: id,
     config: configOf((one) => {
@@ -49,7 +71,11 @@ export const seenOf = (change: SeenChange = {}): ValidatorSnapshot => {
 };
 
 const waiting = (purpose: 'approval' | 'attestation', validator: string) => {
-  const { token: _token, ...shown } = recordOf({ purpose, validator: validator as ValidatorId, expiresAtMs: nowMs + 600_000 });
+  const { token: _token, ...shown } = recordOf({
+    purpose,
+    validator: validator as ValidatorId,
+    expiresAtMs: nowMs + 600_000,
+  });
   return {
     ...shown,
     createdAtMs: nowMs - 95_000,
@@ -76,18 +102,56 @@ export const states: Readonly<Record<string, (validator: string) => ValidatorSna
   halted: (validator) => seenOf({ validator, verdict: 'halted' }),
   unobservable: (validator) => seenOf({ validator, verdict: 'unobservable' }),
   unknown: (validator) =>
-    seenOf({ validator, verdict: null, trouble: { broken: null, unseen: true }, lease: undefined, config: undefined, history: [] }),
+    seenOf({
+      validator,
+      verdict: null,
+      trouble: { broken: null, unseen: true },
+      lease: undefined,
+      config: undefined,
+      history: [],
+    }),
   paused: (validator) =>
-    seenOf({ validator, pause: { by: robin, reason: 'Kernel upgrade of both nodes.', atMs: nowMs - 600_000, untilMs: nowMs + 3_600_000 } }),
-  fencing: (validator) => seenOf({ validator, verdict: 'failing', lease: moved('FENCING', validator) }),
-  fenced: (validator) => seenOf({ validator, verdict: 'failing', lease: moved('FENCED', validator) }),
-  released: (validator) => seenOf({ validator, verdict: 'suspect', lease: moved('RELEASED', validator) }),
-  approval: (validator) => seenOf({ validator, verdict: 'failing', open: waiting('approval', validator) }),
-  attestation: (validator) => seenOf({ validator, verdict: 'failing', lease: moved('FENCING', validator), open: waiting('attestation', validator) }),
+    seenOf({
+      validator,
+      pause: {
+        by: robin,
+        reason: 'Kernel upgrade of both nodes.',
+        atMs: nowMs - 600_000,
+        untilMs: nowMs + 3_600_000,
+      },
+    }),
+  fencing: (validator) =>
+    seenOf({ validator, verdict: 'failing', lease: moved('FENCING', validator) }),
+  fenced: (validator) =>
+    seenOf({ validator, verdict: 'failing', lease: moved('FENCED', validator) }),
+  released: (validator) =>
+    seenOf({ validator, verdict: 'suspect', lease: moved('RELEASED', validator) }),
+  approval: (validator) =>
+    seenOf({ validator, verdict: 'failing', open: waiting('approval', validator) }),
+  attestation: (validator) =>
+    seenOf({
+      validator,
+      verdict: 'failing',
+      lease: moved('FENCING', validator),
+      open: waiting('attestation', validator),
+    }),
   dead: (validator) => seenOf({ validator, silent: [birch] }),
-  ended: (validator) => seenOf({ validator, verdict: 'failing', lease: moved('FENCING', validator), claimRunning: false }),
+  ended: (validator) =>
+    seenOf({
+      validator,
+      verdict: 'failing',
+      lease: moved('FENCING', validator),
+      claimRunning: false,
+    }),
   broken: (validator) =>
-    seenOf({ validator, lease: undefined, trouble: { broken: `lease#${validator}: it holds a value that cannot be read`, unseen: false } }),
+    seenOf({
+      validator,
+      lease: undefined,
+      trouble: {
+        broken: `lease#${validator}: it holds a value that cannot be read`,
+        unseen: false,
+      },
+    }),
   never: (validator) => seenOf({ validator, reports: { [amber]: reportOf() }, history: [] }),
 };
 
@@ -99,27 +163,43 @@ export const fleetOf = (count: number): ValidatorSnapshot[] => {
     const validator = `hub-${index + 1}`;
     return of
       ? of(validator)
-      : seenOf({ validator, history: [{ execution: `${validator}.t1.e4f0`, atMs: nowMs - ((index * 37) % 120) * dayMs - 5_000 }] });
+      : seenOf({
+          validator,
+          history: [
+            {
+              execution: `${validator}.t1.e4f0`,
+              atMs: nowMs - ((index * 37) % 120) * dayMs - 5_000,
+            },
+          ],
+        });
   });
 };
 
 /** A failover that a person approved, as its history tells it. */
-export const eventsOf = (running: boolean): { type: string; atMs: number; state?: string; output?: string }[] => {
-  const events: { type: string; atMs: number; state?: string; output?: string }[] = [{ type: 'ExecutionStarted', atMs: nowMs }];
+export const eventsOf = (
+  running: boolean,
+): { type: string; atMs: number; state?: string; output?: string }[] => {
+  const events: { type: string; atMs: number; state?: string; output?: string }[] = [
+    { type: 'ExecutionStarted', atMs: nowMs },
+  ];
   let atMs = nowMs;
   const stay = (state: string, tookMs: number, output: Record<string, unknown>): void => {
     events.push({ type: 'TaskStateEntered', atMs, state });
     atMs += tookMs;
     events.push({ type: 'TaskStateExited', atMs, state, output: JSON.stringify(output) });
   };
-  stay('Assess', 180, { sentence: `Plan: fence amber (${amber}), then let birch (${birch}) sign for hub-1 in term 2.` });
+  stay('Assess', 180, {
+    sentence: `Plan: fence amber (${amber}), then let birch (${birch}) sign for hub-1 in term 2.`,
+  });
   stay('RequestApproval', 21_400, { sentence: `${alex} approved it.` });
   stay('TakeTerm', 90, { sentence: 'Term 2 is taken.' });
   for (let pass = 1; pass <= 6; pass += 1) {
     stay(
       'Fence',
       700,
-      pass < 6 ? { state: 'pending', sentence: 'No proof yet.' } : { state: 'fenced', kind: 'stopped', sentence: 'amber is proven fenced: stopped.' },
+      pass < 6
+        ? { state: 'pending', sentence: 'No proof yet.' }
+        : { state: 'fenced', kind: 'stopped', sentence: 'amber is proven fenced: stopped.' },
     );
     stay('Fenced', 0, { sentence: '' });
   }

@@ -1,16 +1,16 @@
-import type { PeerQuestion } from '../../core/safety/peer-promises.ts';
-import type { ApprovalRecord } from '../../core/safety/approval.ts';
 import { validatorsFile } from '../../chains/registry.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
+import type { ApprovalRecord } from '../../core/safety/approval.ts';
 import type { Evidence } from '../../core/safety/evidence.ts';
 import type { AttemptId, ExecutionName, NodeId, Term, ValidatorId } from '../../core/safety/ids.ts';
 import type { Lease } from '../../core/safety/lease.ts';
+import type { PeerQuestion } from '../../core/safety/peer-promises.ts';
 import type { PlacedReport } from '../../core/safety/table-identity.ts';
 import { durationMs } from '../../core/safety/time.ts';
 
 /**
- * Values that tests begin from. Each function gives a fresh one. Names are branded, not parsed: a broken schema then fails the tests
- * of that schema instead of keeping every file from loading.
+ * Values that tests begin from. Each function gives a fresh one. Names are branded, not parsed: a
+ * broken schema then fails the tests of that schema instead of keeping every file from loading.
  */
 
 export const v = 'hub-1' as ValidatorId;
@@ -64,7 +64,15 @@ export const fenceOutputOf = (of: Record<string, unknown>): Record<string, unkno
 });
 
 export const fencing = (of: Partial<Lease> = {}): Lease =>
-  leaseOf({ term: t(2), phase: 'FENCING', claim: run('one'), candidate: birch, version: 2, attempt: attempt('one/TakeTerm/1'), ...of });
+  leaseOf({
+    term: t(2),
+    phase: 'FENCING',
+    claim: run('one'),
+    candidate: birch,
+    version: 2,
+    attempt: attempt('one/TakeTerm/1'),
+    ...of,
+  });
 
 export const reportOf = (of: Partial<PlacedReport> = {}): PlacedReport => ({
   validator: v,
@@ -86,11 +94,25 @@ export const reportOf = (of: Partial<PlacedReport> = {}): PlacedReport => ({
 export const yaml = (change: (one: Record<string, unknown>) => void = () => undefined): unknown => {
   const one: Record<string, unknown> = {
     id: 'hub-1',
-    chain: { kind: 'cometbft', chainId: 'hub', publicKey: 'bjmAUf0BvrKRp3EMLyFLZ5PJbkJQ1HLGJcMsQ8rGzTQ=' },
+    chain: {
+      kind: 'cometbft',
+      chainId: 'hub',
+      publicKey: 'bjmAUf0BvrKRp3EMLyFLZ5PJbkJQ1HLGJcMsQ8rGzTQ=',
+    },
     holder: 'amber',
     nodes: [
-      { name: 'amber', id: amber, principal: `arn:aws:sts::123456789012:assumed-role/node/${amber}`, power: true },
-      { name: 'birch', id: birch, principal: `arn:aws:sts::123456789012:assumed-role/node/${birch}`, power: true },
+      {
+        name: 'amber',
+        id: amber,
+        principal: `arn:aws:sts::123456789012:assumed-role/node/${amber}`,
+        power: true,
+      },
+      {
+        name: 'birch',
+        id: birch,
+        principal: `arn:aws:sts::123456789012:assumed-role/node/${birch}`,
+        power: true,
+      },
     ],
     vantages: [
       { name: 'east', url: 'http://127.0.0.1:1' },
@@ -102,7 +124,9 @@ export const yaml = (change: (one: Record<string, unknown>) => void = () => unde
   return { version: 1, validators: [one] };
 };
 
-export const configOf = (change: (one: Record<string, unknown>) => void = () => undefined): ValidatorConfig => {
+export const configOf = (
+  change: (one: Record<string, unknown>) => void = () => undefined,
+): ValidatorConfig => {
   const [config] = validatorsFile.parse(yaml(change)).validators;
   if (!config) throw new Error('no validator');
   return config;

@@ -1,25 +1,30 @@
 import type { AlertTest } from '../../aws/alert-test.ts';
-import type { CommandResult } from '../../aws/ssm-command.ts';
 import type { FenceIntent, Records, WatchRecord } from '../../aws/records.ts';
-import type { Listed, Execution, WorkflowEvent } from '../../aws/workflow.ts';
+import type { CommandResult } from '../../aws/ssm-command.ts';
 import type { TableSafety } from '../../aws/table.ts';
-import type { ApprovalRecord } from '../../core/safety/approval.ts';
-import type { ValidatorConfig } from '../../core/config/config.ts';
-import { withSuspicion, type BreakerRecord } from '../../core/failover/breaker.ts';
-import { BatonError } from '../../core/errors.ts';
-import { applyWrite, type Lease, type LeaseWrite, type WriteOutcome } from '../../core/safety/lease.ts';
-import type { ExecutionName } from '../../core/safety/ids.ts';
-import type { Pause } from '../../core/failover/pause.ts';
+import type { Listed, Execution, WorkflowEvent } from '../../aws/workflow.ts';
 import { hashOf } from '../../core/canonical.ts';
-import type { Compared } from '../../core/watch/still-signing.ts';
+import type { ValidatorConfig } from '../../core/config/config.ts';
+import { BatonError } from '../../core/errors.ts';
+import { withSuspicion, type BreakerRecord } from '../../core/failover/breaker.ts';
+import type { Pause } from '../../core/failover/pause.ts';
 import type { Quarantine } from '../../core/failover/quarantine.ts';
+import type { ApprovalRecord } from '../../core/safety/approval.ts';
+import type { ExecutionName } from '../../core/safety/ids.ts';
+import {
+  applyWrite,
+  type Lease,
+  type LeaseWrite,
+  type WriteOutcome,
+} from '../../core/safety/lease.ts';
 import type { PlacedReport, Adoption, TableFacts } from '../../core/safety/table-identity.ts';
-import type { WaitsFor } from '../../core/watch/standstill.ts';
-import type { Observation } from '../../core/watch/verdict.ts';
 import type { Watermark } from '../../core/safety/watermark.ts';
-import { Pulses } from '../../functions/between-calls/pulse.ts';
-import { LastReports } from '../../functions/between-calls/last-reports.ts';
+import type { WaitsFor } from '../../core/watch/standstill.ts';
+import type { Compared } from '../../core/watch/still-signing.ts';
+import type { Observation } from '../../core/watch/verdict.ts';
 import { LastHeads } from '../../functions/between-calls/last-heads.ts';
+import { LastReports } from '../../functions/between-calls/last-reports.ts';
+import { Pulses } from '../../functions/between-calls/pulse.ts';
 import type { Deps, Makers } from '../../functions/frame/deps.ts';
 import { alertDeps, noRelay } from './alert-deps.ts';
 import { approvalsIn } from './approvals-world.ts';
@@ -30,9 +35,13 @@ import { FencesWorld } from './remote-power.ts';
 import { SlackWorld } from './slack-world.ts';
 import { VirtualClock } from './virtual-clock.ts';
 
-const watchKey = (validator: string, vantage: string): string => (vantage === 'home' ? validator : `${validator}#${vantage}`);
+const watchKey = (validator: string, vantage: string): string =>
+  vantage === 'home' ? validator : `${validator}#${vantage}`;
 
-/** A world for handlers: the lease is judged by core's own `applyWrite`; every other service can be made to fail. */
+/**
+ * A world for handlers: the lease is judged by core's own `applyWrite`; every other service can be
+ * made to fail.
+ */
 export class World {
   readonly clock = new VirtualClock();
   config: ValidatorConfig = configOf();
@@ -41,7 +50,10 @@ export class World {
     [amber, reportOf()],
     [birch, reportOf({ node: birch, signing: false })],
   ]);
-  /** Nodes whose guard does not run: their report stands still. The active's does unless a test lets it run. */
+  /**
+   * Nodes whose guard does not run: their report stands still. The active's does unless a test lets
+   * it run.
+   */
   silent = new Set<string>([amber]);
   paused: Pause | undefined;
   breaker: BreakerRecord = { suspicions: undefined, clearance: undefined };
@@ -113,8 +125,12 @@ export class World {
   loseReply = false;
 
   #up(service: string): void {
-    if (this.down.has(service)) throw new BatonError('LeaseUnreachable', `${service} gives no answer`, { fix: 'Wait.' });
-    if (this.broken.has(service)) throw new BatonError('LeaseInvalid', `${service} cannot be read`, { fix: 'Restore it.' });
+    if (this.down.has(service)) {
+      throw new BatonError('LeaseUnreachable', `${service} gives no answer`, { fix: 'Wait.' });
+    }
+    if (this.broken.has(service)) {
+      throw new BatonError('LeaseInvalid', `${service} cannot be read`, { fix: 'Restore it.' });
+    }
   }
 
   #give<T>(service: string, value: T): T {
@@ -150,7 +166,12 @@ export class World {
         const found = this.reports.get(node);
         if (!found) return undefined;
         const { rest: _inItsOwnItem, ...report } = found;
-        return { ...report, sequence: report.sequence + (this.silent.has(node) ? 0 : Math.floor(this.clock.steadyMs() / 1_000)) };
+        return {
+          ...report,
+          sequence:
+            report.sequence +
+            (this.silent.has(node) ? 0 : Math.floor(this.clock.steadyMs() / 1_000)),
+        };
       },
       readPlaced: async (_, node) => {
         this.#up('reports');
@@ -181,7 +202,8 @@ export class World {
       writeFenceIntent: async (_, __, intent, ___, attempt = 0) => {
         this.intents[attempt] = intent;
       },
-      readWatch: async (id, vantage) => this.#give('watch', this.watched.get(watchKey(id, vantage))),
+      readWatch: async (id, vantage) =>
+        this.#give('watch', this.watched.get(watchKey(id, vantage))),
       writeWatch: async (id, vantage, record) => {
         if (record === null) this.watched.delete(watchKey(id, vantage));
         else this.watched.set(watchKey(id, vantage), record);
@@ -274,7 +296,10 @@ export class World {
         history: async () => this.events,
         list: async () => this.#give('workflow', this.listed),
       },
-      executions: { find: async () => this.#give('executions', this.execution), history: async () => this.events },
+      executions: {
+        find: async () => this.#give('executions', this.execution),
+        history: async () => this.events,
+      },
       answers: {
         sendAnswer: async (token, answer) => {
           const failure = this.handOver.shift();
@@ -309,7 +334,9 @@ export class World {
 
 /** As handlers take them. */
 export const makersOf = (deps: Deps): Makers<keyof Deps> =>
-  Object.fromEntries(Object.entries(deps).map(([name, value]) => [name, () => value as unknown])) as unknown as Makers<keyof Deps>;
+  Object.fromEntries(
+    Object.entries(deps).map(([name, value]) => [name, () => value as unknown]),
+  ) as unknown as Makers<keyof Deps>;
 
 /** What the watch asks Assess for. */
 export const verdictRequest = {
@@ -322,7 +349,16 @@ export const verdictRequest = {
 
 export const never = new AbortController().signal;
 
-type Seen = 'observe' | 'head' | 'heads' | 'slashed' | 'landed' | 'signedAbove' | 'quietIn' | 'awaited' | 'waitsFor';
+type Seen =
+  | 'observe'
+  | 'head'
+  | 'heads'
+  | 'slashed'
+  | 'landed'
+  | 'signedAbove'
+  | 'quietIn'
+  | 'awaited'
+  | 'waitsFor';
 
 /** The chain as the world says that it is seen. */
 const chainsOf = (world: Pick<World, Seen>): Deps['chains'] => ({

@@ -22,7 +22,10 @@ export const keyFile = (): Buffer => Buffer.from(`${secrets.join('\n')}\n`);
 
 export const chainRoot = `0x${'0a'.repeat(32)}`;
 const root = (fill: string): string => `0x${fill.repeat(32)}`;
-export const fork = { fork: { previous_version: '0x01000001', current_version: '0x02000001', epoch: '1' }, genesis_validators_root: chainRoot };
+export const fork = {
+  fork: { previous_version: '0x01000001', current_version: '0x02000001', epoch: '1' },
+  genesis_validators_root: chainRoot,
+};
 
 export const voteOf = (source: number, target: number, fill = '01'): Record<string, unknown> => ({
   type: 'ATTESTATION',
@@ -40,7 +43,13 @@ export const blockOf = (slot: number, fill = '01'): Record<string, unknown> => (
   fork_info: fork,
   beacon_block: {
     version: 'BELLATRIX',
-    block_header: { slot: String(slot), proposer_index: '7', parent_root: root(fill), state_root: root('02'), body_root: root('03') },
+    block_header: {
+      slot: String(slot),
+      proposer_index: '7',
+      parent_root: root(fill),
+      state_root: root('02'),
+      body_root: root('03'),
+    },
   },
 });
 export const selectionOf = (slot: number): Record<string, unknown> => ({
@@ -77,19 +86,27 @@ export class TestMark {
   }
 }
 
-export const signerOf = (of: { isOpen?: () => boolean; mark?: TestMark; disk?: StoreDisk } = {}): EthereumSigner =>
+export const signerOf = (
+  of: { isOpen?: () => boolean; mark?: TestMark; disk?: StoreDisk } = {},
+): EthereumSigner =>
   new EthereumSigner({
     publicKeys,
     genesisValidatorsRoot: chainRoot,
     genesisForkVersion: '0x00000001',
     slotsPerEpoch: 8,
-    store: new HistoryStore({ file: join(folder, 'signed.jsonl'), chain: chainRoot, ...(of.disk === undefined ? {} : { disk: of.disk }) }),
+    store: new HistoryStore({
+      file: join(folder, 'signed.jsonl'),
+      chain: chainRoot,
+      ...(of.disk === undefined ? {} : { disk: of.disk }),
+    }),
     mark: of.mark ?? new TestMark(),
     isOpen: of.isOpen ?? (() => true),
   });
 
 /** With its keys loaded, at the floor. */
-export const loadedSigner = async (of: Parameters<typeof signerOf>[0] = {}): Promise<EthereumSigner> => {
+export const loadedSigner = async (
+  of: Parameters<typeof signerOf>[0] = {},
+): Promise<EthereumSigner> => {
   const signer = signerOf(of);
   signer.load(keyFile(), floor, await loadBls());
   return signer;
@@ -108,6 +125,8 @@ export const conflictsAmong = (votes: readonly TestVote[]): TestVote[] =>
   votes.filter((a) =>
     votes.some(
       (b) =>
-        a.key === b.key && ((a.target === b.target && (a.source !== b.source || a.fill !== b.fill)) || (a.source < b.source && b.target < a.target)),
+        a.key === b.key &&
+        ((a.target === b.target && (a.source !== b.source || a.fill !== b.fill)) ||
+          (a.source < b.source && b.target < a.target)),
     ),
   );

@@ -1,20 +1,22 @@
-import { amber, leaseOf, v } from './core.ts';
-import { VirtualClock } from './virtual-clock.ts';
+import type { Activation, Driver, Handover, Health } from '../../chains/driver.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import type { NodeReport } from '../../core/safety/report.ts';
+import { standsOn, type Remembered } from '../../core/safety/sole-writer.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import type { Watermark } from '../../core/safety/watermark.ts';
 import { guardConfig, type GuardConfig } from '../../guard/config.ts';
-import type { Activation, Driver, Handover, Health } from '../../chains/driver.ts';
-import { standsOn, type Remembered } from '../../core/safety/sole-writer.ts';
 import { Guard } from '../../guard/guard.ts';
 import type { GuardOptions } from '../../guard/options.ts';
-import type { HomeTable } from '../../guard/table-file.ts';
-import type { Memory } from '../../guard/writer-file.ts';
 import { Reporter } from '../../guard/report.ts';
+import type { HomeTable } from '../../guard/table-file.ts';
 import type { Loop } from '../../guard/watchdog.ts';
+import type { Memory } from '../../guard/writer-file.ts';
+import { amber, leaseOf, v } from './core.ts';
+import { VirtualClock } from './virtual-clock.ts';
 
-/** A guard on a virtual clock, with a lease, a table and a validator that can each be made to fail. */
+/**
+ * A guard on a virtual clock, with a lease, a table and a validator that can each be made to fail.
+ */
 
 const configOf = (of: Record<string, unknown> = {}): GuardConfig =>
   guardConfig.parse({
@@ -25,7 +27,13 @@ const configOf = (of: Record<string, unknown> = {}): GuardConfig =>
     unit: 'x.service',
     paths: { keyDir: '/run/k', stateDir: '/var/s' },
     build: 'b1',
-    chain: { kind: 'systemd', healthCommand: ['h'], readinessCommand: ['r'], watermarkCommand: null, stateCheckCommand: null },
+    chain: {
+      kind: 'systemd',
+      healthCommand: ['h'],
+      readinessCommand: ['r'],
+      watermarkCommand: null,
+      stateCheckCommand: null,
+    },
     ...of,
   });
 
@@ -51,7 +59,11 @@ class TestDriver implements Driver {
     this.log.push('prepare');
   }
   async activate({ floor, term, handover }: Activation): Promise<void> {
-    this.activations.push({ floor, ...(term === undefined ? {} : { term }), handover: handover ?? null });
+    this.activations.push({
+      floor,
+      ...(term === undefined ? {} : { term }),
+      handover: handover ?? null,
+    });
     if (this.failActivate) throw new Error('it does not start');
     this.onActivate();
     this.open = true;
@@ -76,11 +88,19 @@ class TestDriver implements Driver {
     return this.lost;
   }
   async health(): Promise<Health> {
-    return { synced: true, height: 60, distress: this.stalled ? 'SignerStopped: x' : null, stalled: this.stalled };
+    return {
+      synced: true,
+      height: 60,
+      distress: this.stalled ? 'SignerStopped: x' : null,
+      stalled: this.stalled,
+    };
   }
 }
 
-/** Of a machine on which the guard that wrote the stored report has just ended, unless it is told otherwise. */
+/**
+ * Of a machine on which the guard that wrote the stored report has just ended, unless it is told
+ * otherwise.
+ */
 export class TestMemory implements Memory {
   last: Remembered | null;
   readonly place: string | null;
@@ -88,7 +108,10 @@ export class TestMemory implements Memory {
   constructor(stored: NodeReport | undefined, of: { place?: string | null; stated?: string } = {}) {
     this.stated = of.stated ?? null;
     this.place = of.place === undefined ? 'here' : of.place;
-    this.last = stored?.writer === undefined ? null : { writer: stored.writer, acked: stored.sequence, sent: stored.sequence, place: 'here' };
+    this.last =
+      stored?.writer === undefined
+        ? null
+        : { writer: stored.writer, acked: stored.sequence, sent: stored.sequence, place: 'here' };
   }
   save(of: Omit<Remembered, 'place'>): void {
     this.last = { ...of, place: this.place ?? '' };
@@ -188,7 +211,9 @@ export const withGuard = async (
     write: async (report, over) => {
       if (!bench.reachable || !bench.writable) throw new Error('no table');
       if (bench.writeMs > 0) await clock.sleep(durationMs(bench.writeMs));
-      if (!standsOn(bench.stored, over, report.sequence)) return { outcome: 'refused', found: bench.stored };
+      if (!standsOn(bench.stored, over, report.sequence)) {
+        return { outcome: 'refused', found: bench.stored };
+      }
       const rival = bench.stored?.rival ?? null;
       bench.stored = report;
       return { outcome: 'done', rival };

@@ -6,25 +6,66 @@ import { freePort } from '../../local/loopback.ts';
 import { yaml } from './core.ts';
 import { chainRoot, publicKeys } from './ethereum.ts';
 
-/** The guard's file as `baton init` gives it, for each chain and custody, with what a person fills in. */
+/**
+ * The guard's file as `baton init` gives it, for each chain and custody, with what a person fills
+ * in.
+ */
 
-const [base58, spare] = ['7Np41oeYqPefeNQEHSv1UDhYrehxin3NStELsSKCT4K2', '4vJ9JU1bJJE96FWSJKvHsmmFADCg4gpZQff4P3bkLKi'];
+const [base58, spare] = [
+  '7Np41oeYqPefeNQEHSv1UDhYrehxin3NStELsSKCT4K2',
+  '4vJ9JU1bJJE96FWSJKvHsmmFADCg4gpZQff4P3bkLKi',
+];
 const hash = `0x${'12'.repeat(32)}`;
-const ethereum = { kind: 'ethereum', publicKeys, genesisValidatorsRoot: chainRoot, slotsPerEpoch: 32 };
+const ethereum = {
+  kind: 'ethereum',
+  publicKeys,
+  genesisValidatorsRoot: chainRoot,
+  slotsPerEpoch: 32,
+};
 
 /** `chain` of validators.yaml, and what a person fills in on the node in place of capitals. */
 const chains: readonly [string, Record<string, unknown>, Record<string, unknown>][] = [
-  ['cometbft', { kind: 'cometbft', chainId: 'c-1', publicKey: 'bjmAUf0BvrKRp3EMLyFLZ5PJbkJQ1HLGJcMsQ8rGzTQ=' }, {}],
+  [
+    'cometbft',
+    { kind: 'cometbft', chainId: 'c-1', publicKey: 'bjmAUf0BvrKRp3EMLyFLZ5PJbkJQ1HLGJcMsQ8rGzTQ=' },
+    {},
+  ],
   ['ethereum, mode signer', { ...ethereum, mode: 'signer' }, {}],
   ['ethereum, mode keymanager', { ...ethereum, mode: 'keymanager' }, {}],
-  ['solana', { kind: 'solana', genesisHash: base58, voteAccount: base58, identity: base58 }, { spareIdentity: spare }],
-  ['near', { kind: 'near', chainId: 'testnet', accountId: 'pool.near' }, { publicKey: `ed25519:${base58}` }],
-  ['polkadot', { kind: 'polkadot', genesisHash: hash, stash: hash }, { sessionKeys: `0x${'12'.repeat(64)}`, babeKey: hash }],
-  ['systemd', { kind: 'systemd', progressPath: '/a', progressPointer: '/a', headPath: '/b', headPointer: '/b' }, {}],
+  [
+    'solana',
+    { kind: 'solana', genesisHash: base58, voteAccount: base58, identity: base58 },
+    { spareIdentity: spare },
+  ],
+  [
+    'near',
+    { kind: 'near', chainId: 'testnet', accountId: 'pool.near' },
+    { publicKey: `ed25519:${base58}` },
+  ],
+  [
+    'polkadot',
+    { kind: 'polkadot', genesisHash: hash, stash: hash },
+    { sessionKeys: `0x${'12'.repeat(64)}`, babeKey: hash },
+  ],
+  [
+    'systemd',
+    {
+      kind: 'systemd',
+      progressPath: '/a',
+      progressPointer: '/a',
+      headPath: '/b',
+      headPointer: '/b',
+    },
+    {},
+  ],
 ];
 export const guardFiles = chains.flatMap(([name, chain, filled]) =>
   (['release', 'gate'] as const)
-    .filter((custody) => custody === 'release' || registry[String(chain['kind'])]?.arbiter?.(chain as { kind: string }) === true)
+    .filter(
+      (custody) =>
+        custody === 'release' ||
+        registry[String(chain['kind'])]?.arbiter?.(chain as { kind: string }) === true,
+    )
     .map((custody) => [name, custody, chain, filled] as const),
 );
 
@@ -39,14 +80,25 @@ const at = async (text: string, { root, url }: Place): Promise<string> =>
   text
     .replaceAll(/http:\/\/127\.0\.0\.1:\d+/g, url.replace(/\/$/, ''))
     .replaceAll('"signerPort":9000', `"signerPort":${await freePort()}`)
-    .replaceAll(/"(unix:\/\/)?\/(run|var|etc|mnt|home|usr)\//g, (_, scheme: string | undefined, top: string) => `"${scheme ?? ''}${root}/${top}/`);
+    .replaceAll(
+      /"(unix:\/\/)?\/(run|var|etc|mnt|home|usr)\//g,
+      (_, scheme: string | undefined, top: string) => `"${scheme ?? ''}${root}/${top}/`,
+    );
 
-export const guardFileOf = async ([, custody, chain, filled]: (typeof guardFiles)[number], place: Place): Promise<string> => {
+export const guardFileOf = async (
+  [, custody, chain, filled]: (typeof guardFiles)[number],
+  place: Place,
+): Promise<string> => {
   const [one] = (yaml() as { validators: Record<string, unknown>[] }).validators;
-  const config = validatorConfig.extend({ chain: chainSchemaOf(registry) }).parse({ ...one, chain, custody });
+  const config = validatorConfig
+    .extend({ chain: chainSchemaOf(registry) })
+    .parse({ ...one, chain, custody });
   const [node] = config.nodes;
   if (node === undefined) throw new Error('no node');
   const { guard } = nodeSteps(config, node, { unit: 'x.service' });
   const known = { table: 'baton', keyId: 'k', build: 'b', region: 'eu-central-1' };
-  return at(JSON.stringify({ ...guard, ...known, chain: { ...(guard['chain'] as object), ...filled } }), place);
+  return at(
+    JSON.stringify({ ...guard, ...known, chain: { ...(guard['chain'] as object), ...filled } }),
+    place,
+  );
 };

@@ -15,7 +15,10 @@ export const token = 'AQCEAAAAKgAAAAMAAAAA-task-token';
 export const longSecret = 'Zm9v'.repeat(60);
 export const atMs = 1_700_000_000_000;
 
-/** A switchover as Step Functions keeps it, with the token in its parameters and request ids in its outputs. */
+/**
+ * A switchover as Step Functions keeps it, with the token in its parameters and request ids in its
+ * outputs.
+ */
 const historyOf = (plan: Record<string, unknown>): FullEvent[] => {
   const planHash = hashOf(plan);
   const id = 'a'.repeat(32);
@@ -24,7 +27,10 @@ const historyOf = (plan: Record<string, unknown>): FullEvent[] => {
   const raw: [string, Record<string, unknown>][] = [
     [
       'ExecutionStarted',
-      { input: JSON.stringify({ validator: 'hub-1', kind: 'switchover', cause: plan['cause'] }), roleArn: 'arn:aws:iam::1:role/x' },
+      {
+        input: JSON.stringify({ validator: 'hub-1', kind: 'switchover', cause: plan['cause'] }),
+        roleArn: 'arn:aws:iam::1:role/x',
+      },
     ],
     ['TaskStateEntered', { name: 'Assess', input: '{}' }],
     [
@@ -39,26 +45,96 @@ const historyOf = (plan: Record<string, unknown>): FullEvent[] => {
     ],
     [
       'TaskStateExited',
-      { name: 'Assess', output: JSON.stringify({ decision: 'proceed', plan, planHash, approvalRequired: true, sentence: 'Plan: fence amber.' }) },
+      {
+        name: 'Assess',
+        output: JSON.stringify({
+          decision: 'proceed',
+          plan,
+          planHash,
+          approvalRequired: true,
+          sentence: 'Plan: fence amber.',
+        }),
+      },
     ],
     ['TaskStateEntered', { name: 'RequestApproval', input: '{}' }],
     [
       'TaskScheduled',
-      { resource: 'invoke.waitForTaskToken', parameters: JSON.stringify({ FunctionName: 'f', Payload: { purpose: 'approval', token } }) },
+      {
+        resource: 'invoke.waitForTaskToken',
+        parameters: JSON.stringify({ FunctionName: 'f', Payload: { purpose: 'approval', token } }),
+      },
     ],
-    ['TaskSubmitted', { output: JSON.stringify({ Payload: { approvalId: id, sentence: 'Waiting.' } }) }],
+    [
+      'TaskSubmitted',
+      { output: JSON.stringify({ Payload: { approvalId: id, sentence: 'Waiting.' } }) },
+    ],
     ['TaskStateExited', { name: 'RequestApproval', output: JSON.stringify(answered) }],
-    ['TaskStateExited', { name: 'TakeTerm', output: JSON.stringify({ ...driven, holder: amber, candidate: birch, sentence: 'Took term 2.' }) }],
-    ['TaskFailed', { error: 'Lambda.Unknown', cause: 'The function died. (Service: Lambda; Request ID: 99999999-2222-3333-4444-555555555555)' }],
     [
       'TaskStateExited',
-      { name: 'Fence', output: JSON.stringify({ state: 'fenced', kind: 'relinquished', pass: 2, waitedMs: 90, sentence: 'It stopped.' }) },
+      {
+        name: 'TakeTerm',
+        output: JSON.stringify({
+          ...driven,
+          holder: amber,
+          candidate: birch,
+          sentence: 'Took term 2.',
+        }),
+      },
     ],
-    ['TaskStateExited', { name: 'ReleaseKey', output: JSON.stringify({ holder: birch, watermark: null, sentence: `Released ${longSecret}.` }) }],
-    ['TaskStateExited', { name: 'Verify', output: JSON.stringify({ state: 'signing', pass: 2, waitedMs: 10, baseline: 1, sentence: 'It signs.' }) }],
+    [
+      'TaskFailed',
+      {
+        error: 'Lambda.Unknown',
+        cause:
+          'The function died. (Service: Lambda; Request ID: 99999999-2222-3333-4444-555555555555)',
+      },
+    ],
+    [
+      'TaskStateExited',
+      {
+        name: 'Fence',
+        output: JSON.stringify({
+          state: 'fenced',
+          kind: 'relinquished',
+          pass: 2,
+          waitedMs: 90,
+          sentence: 'It stopped.',
+        }),
+      },
+    ],
+    [
+      'TaskStateExited',
+      {
+        name: 'ReleaseKey',
+        output: JSON.stringify({
+          holder: birch,
+          watermark: null,
+          sentence: `Released ${longSecret}.`,
+        }),
+      },
+    ],
+    [
+      'TaskStateExited',
+      {
+        name: 'Verify',
+        output: JSON.stringify({
+          state: 'signing',
+          pass: 2,
+          waitedMs: 10,
+          baseline: 1,
+          sentence: 'It signs.',
+        }),
+      },
+    ],
     ['ExecutionSucceeded', { output: JSON.stringify({ sentence: 'birch signs.' }) }],
   ];
-  return raw.map(([type, details], index) => ({ id: index + 1, type, atMs: atMs + index * 1_000, before: index, details }));
+  return raw.map(([type, details], index) => ({
+    id: index + 1,
+    type,
+    atMs: atMs + index * 1_000,
+    before: index,
+    details,
+  }));
 };
 
 const told14 = (full: readonly FullEvent[]) =>
@@ -67,10 +143,14 @@ const told14 = (full: readonly FullEvent[]) =>
     type,
     atMs: at,
     ...('name' in details ? { state: String(details['name']) } : {}),
-    ...('output' in details && type.endsWith('StateExited') ? { output: String(details['output']) } : {}),
+    ...('output' in details && type.endsWith('StateExited')
+      ? { output: String(details['output']) }
+      : {}),
   }));
 
-export const planFor = async (of: Record<string, unknown> = {}): Promise<Record<string, unknown>> => ({
+export const planFor = async (
+  of: Record<string, unknown> = {},
+): Promise<Record<string, unknown>> => ({
   validator: 'hub-1',
   kind: 'switchover',
   execution: name,
@@ -91,11 +171,23 @@ export const happened = async (of: Record<string, unknown> = {}): Promise<void> 
   const plan = await planFor(of);
   const full = historyOf(plan);
   executions.set(name, {
-    found: { status: 'SUCCEEDED', sentence: 'birch signs.', startedMs: atMs, stoppedMs: atMs + 13_000 },
+    found: {
+      status: 'SUCCEEDED',
+      sentence: 'birch signs.',
+      startedMs: atMs,
+      stoppedMs: atMs + 13_000,
+    },
     events: told14(full),
     full,
   });
-  const record = recordOf({ execution: name, planHash: hashOf(plan), state: 'pending', token, createdAtMs: atMs, expiresAtMs: atMs + 1e9 });
+  const record = recordOf({
+    execution: name,
+    planHash: hashOf(plan),
+    state: 'pending',
+    token,
+    createdAtMs: atMs,
+    expiresAtMs: atMs + 1e9,
+  });
   await new Approvals({ client, table: 'baton' }).create({
     ...record,
     state: 'approved',
@@ -126,5 +218,8 @@ export const made = async (
   if (!found.ok) throw new Error(found.why);
   return { file, records: found.records, content, last: found.head.last };
 };
-export const of = (list: readonly BundleRecord[], kind: string): readonly Readonly<Record<string, unknown>>[] =>
+export const of = (
+  list: readonly BundleRecord[],
+  kind: string,
+): readonly Readonly<Record<string, unknown>>[] =>
   list.filter((one) => one.kind === kind).map(({ content }) => content);

@@ -10,9 +10,11 @@ import { closeServer, listen } from '../../local/loopback.ts';
 import { chainRoot } from './ethereum.ts';
 
 /**
- * A validator client with a keymanager API, as ethereum/keymanager-APIs says it: strict about what it is asked, and with the faults that
- * clients are known for. Its unit can be stopped and started; keys are kept in files. It judges messages as Prysm does: against all that it knows and the
- * lowest of it; and a key whose import conflicts with that has no duties for good, while the answer is `imported`.
+ * A validator client with a keymanager API, as ethereum/keymanager-APIs says it: strict about what
+ * it is asked, and with the faults that clients are known for. Its unit can be stopped and started;
+ * keys are kept in files. It judges messages as Prysm does: against all that it knows and the
+ * lowest of it; and a key whose import conflicts with that has no duties for good, while the answer
+ * is `imported`.
  */
 
 export const token = 'api-token-0x12';
@@ -20,7 +22,9 @@ export const token = 'api-token-0x12';
 export interface Faults {
   /** prysm#12281: deleted in memory alone, back after a restart. */
   deletesInMemoryOnly: boolean;
-  /** Lodestar 1.5.1: says that it is deleted, and goes on with the key in memory until a restart. */
+  /**
+   * Lodestar 1.5.1: says that it is deleted, and goes on with the key in memory until a restart.
+   */
   keepsInMemory: boolean;
   /** prysm#17408: an export without what was signed. */
   emptyExport: 'no' | 'null' | 'empty' | 'no votes';
@@ -39,11 +43,17 @@ export interface Faults {
 const root = `0x${'5a'.repeat(32)}`;
 const nothing: Messages = { blocks: [], votes: [] };
 /** Below everything when there is none. */
-const lowest = (numbers: readonly number[]): number => (numbers.length === 0 ? -1 : Math.min(...numbers));
+const lowest = (numbers: readonly number[]): number =>
+  numbers.length === 0 ? -1 : Math.min(...numbers);
 type Vote = Pick<Messages['votes'][number], 'source' | 'target'>;
-/** A second vote for an epoch, or one that surrounds the other. Of a vote without its signing root, any other is a second one. */
+/**
+ * A second vote for an epoch, or one that surrounds the other. Of a vote without its signing root,
+ * any other is a second one.
+ */
 const isSlashable = (a: Vote, b: Vote): boolean =>
-  a.target === b.target || (a.source < b.source && b.target < a.target) || (b.source < a.source && a.target < b.target);
+  a.target === b.target ||
+  (a.source < b.source && b.target < a.target) ||
+  (b.source < a.source && a.target < b.target);
 
 /** What an export says, message by message. */
 const messagesIn = (text: string): Map<string, Messages> => {
@@ -58,12 +68,17 @@ const messagesIn = (text: string): Map<string, Messages> => {
     data.map((one) => [
       one.pubkey,
       {
-        blocks: one.signed_blocks.map(({ slot, signing_root: signingRoot = null }) => ({ slot: Number(slot), signingRoot })),
-        votes: one.signed_attestations.map(({ source_epoch: source, target_epoch: target, signing_root: signingRoot = null }) => ({
-          source: Number(source),
-          target: Number(target),
+        blocks: one.signed_blocks.map(({ slot, signing_root: signingRoot = null }) => ({
+          slot: Number(slot),
           signingRoot,
         })),
+        votes: one.signed_attestations.map(
+          ({ source_epoch: source, target_epoch: target, signing_root: signingRoot = null }) => ({
+            source: Number(source),
+            target: Number(target),
+            signingRoot,
+          }),
+        ),
       },
     ]),
   );
@@ -141,18 +156,30 @@ export class TestClient {
   /** The highest that it knows of each key. */
   get histories(): ReadonlyMap<string, KeyHistory> {
     const highestOf = ({ blocks, votes }: Messages): KeyHistory =>
-      [...blocks.map((block) => ({ block, vote: null })), ...votes.map((vote) => ({ block: null, vote }))].reduce<KeyHistory>(merge, noHistory);
+      [
+        ...blocks.map((block) => ({ block, vote: null })),
+        ...votes.map((vote) => ({ block: null, vote })),
+      ].reduce<KeyHistory>(merge, noHistory);
     return new Map([...this.#messages].map(([key, one]) => [key, highestOf(one)]));
   }
 
   /** It has signed this, whatever it knew. */
-  sign(key: string, { slot, source, target }: { slot: number; source: number; target: number }): void {
-    this.#add(key, { blocks: [{ slot, signingRoot: root }], votes: [{ source, target, signingRoot: root }] });
+  sign(
+    key: string,
+    { slot, source, target }: { slot: number; source: number; target: number },
+  ): void {
+    this.#add(key, {
+      blocks: [{ slot, signingRoot: root }],
+      votes: [{ source, target, signingRoot: root }],
+    });
   }
 
   #add(key: string, more: Messages): void {
     const { blocks, votes } = this.#messages.get(key) ?? nothing;
-    this.#messages.set(key, { blocks: [...blocks, ...more.blocks], votes: [...votes, ...more.votes] });
+    this.#messages.set(key, {
+      blocks: [...blocks, ...more.blocks],
+      votes: [...votes, ...more.votes],
+    });
   }
 
   /** Its record is lost, with all that it says. */
@@ -160,16 +187,29 @@ export class TestClient {
     this.#messages.clear();
   }
 
-  /** Whether it signs another block than any before when its beacon node asks for it; it does not remember this one. */
+  /**
+   * Whether it signs another block than any before when its beacon node asks for it; it does not
+   * remember this one.
+   */
   wouldPropose(key: string, slot: number): boolean {
     const { blocks } = this.#messages.get(key) ?? nothing;
-    return this.#hasDuties(key) && !blocks.some((one) => one.slot === slot) && slot > lowest(blocks.map((one) => one.slot));
+    return (
+      this.#hasDuties(key) &&
+      !blocks.some((one) => one.slot === slot) &&
+      slot > lowest(blocks.map((one) => one.slot))
+    );
   }
 
   wouldVote(key: string, source: number, target: number): boolean {
     const { votes } = this.#messages.get(key) ?? nothing;
-    const isAboveLowest = source >= lowest(votes.map((one) => one.source)) && target > lowest(votes.map((one) => one.target));
-    return this.#hasDuties(key) && isAboveLowest && !votes.some((one) => isSlashable(one, { source, target }));
+    const isAboveLowest =
+      source >= lowest(votes.map((one) => one.source)) &&
+      target > lowest(votes.map((one) => one.target));
+    return (
+      this.#hasDuties(key) &&
+      isAboveLowest &&
+      !votes.some((one) => isSlashable(one, { source, target }))
+    );
   }
 
   #hasDuties(key: string): boolean {
@@ -242,7 +282,13 @@ export class TestClient {
     if (request.url !== '/eth/v1/keystores') throw new Error(`no such path ${request.url}`);
     if (request.method === 'GET') {
       const names = this.faults.stillLists ? [...this.histories.keys()] : [...this.#memory];
-      reply(200, { data: names.map((key) => ({ validating_pubkey: key, derivation_path: '', readonly: false })) });
+      reply(200, {
+        data: names.map((key) => ({
+          validating_pubkey: key,
+          derivation_path: '',
+          readonly: false,
+        })),
+      });
       return;
     }
     this.log.push(request.method ?? '');
@@ -262,13 +308,23 @@ export class TestClient {
     reply(200, this.#give(body));
   }
 
-  async #take({ keystores, passwords, slashing_protection: protection, ...rest }: Body): Promise<unknown[]> {
+  async #take({
+    keystores,
+    passwords,
+    slashing_protection: protection,
+    ...rest
+  }: Body): Promise<unknown[]> {
     if (Object.keys(rest).length > 0) throw new Error(`unknown ${Object.keys(rest).join(', ')}`);
-    if (!keystores || !passwords || keystores.length !== passwords.length) throw new Error('a password for each keystore');
+    if (!keystores || !passwords || keystores.length !== passwords.length) {
+      throw new Error('a password for each keystore');
+    }
     if (typeof protection !== 'string') throw new Error('slashing_protection is a text of JSON');
     readInterchange(protection, chainRoot);
     const given = messagesIn(protection);
-    this.imported = [...given.values()].reduce((sum, { blocks, votes }) => sum + blocks.length + votes.length, 0);
+    this.imported = [...given.values()].reduce(
+      (sum, { blocks, votes }) => sum + blocks.length + votes.length,
+      0,
+    );
     for (const [key, one] of given) {
       if (this.#conflicts(key, one)) this.banned.add(key);
       else this.#add(key, one);
@@ -293,7 +349,12 @@ export class TestClient {
     const known = this.#messages.get(key) ?? nothing;
     const slots = [...known.blocks.map(({ slot }) => slot), ...blocks.map(({ slot }) => slot)];
     const isTwice = blocks.some(({ slot }) => slots.filter((one) => one === slot).length > 1);
-    return isTwice || votes.some((vote) => [...known.votes, ...votes].some((one) => one !== vote && isSlashable(one, vote)));
+    return (
+      isTwice ||
+      votes.some((vote) =>
+        [...known.votes, ...votes].some((one) => one !== vote && isSlashable(one, vote)),
+      )
+    );
   }
 
   #give({ pubkeys }: Body): unknown {
@@ -305,11 +366,16 @@ export class TestClient {
         this.#disk.delete(key);
         rmSync(join(this.#folder, key), { force: true });
       }
-      return { status: had || kept ? 'deleted' : this.#messages.has(key) ? 'not_active' : 'not_found' };
+      return {
+        status: had || kept ? 'deleted' : this.#messages.has(key) ? 'not_active' : 'not_found',
+      };
     });
     const last = statuses.at(-1);
     if (this.faults.status !== null && last?.status === 'deleted') last.status = this.faults.status;
-    return { data: this.faults.tooFew ? statuses.slice(1) : statuses, slashing_protection: this.#export(pubkeys) };
+    return {
+      data: this.faults.tooFew ? statuses.slice(1) : statuses,
+      slashing_protection: this.#export(pubkeys),
+    };
   }
 
   #export(pubkeys: readonly string[]): string | null {

@@ -11,11 +11,19 @@ export class LimitsWorld {
 
   /** @param up throws when the table gives no answer. One for each process. */
   make(up: (service: string) => void): Limits {
-    const send = async (command: { readonly constructor: { readonly name: string }; readonly input: Record<string, unknown> }): Promise<unknown> => {
+    const send = async (command: {
+      readonly constructor: { readonly name: string };
+      readonly input: Record<string, unknown>;
+    }): Promise<unknown> => {
       up('limits');
       // As over a network: others read and write meanwhile.
       await Promise.resolve();
-      return this.table.handle(command.constructor.name.replace(/Command$/, ''), command.input, 'a function', null);
+      return this.table.handle(
+        command.constructor.name.replace(/Command$/, ''),
+        command.input,
+        'a function',
+        null,
+      );
     };
     return new Limits({ client: { send } as unknown as DynamoDBClient, table: 'baton' }, this.most);
   }

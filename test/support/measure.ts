@@ -1,7 +1,11 @@
 import type { Measure } from '../../functions/frame/metrics.ts';
 
 /** Figures go nowhere. */
-export const unmeasured: Measure = { add: () => undefined, split: () => undefined, flush: () => undefined };
+export const unmeasured: Measure = {
+  add: () => undefined,
+  split: () => undefined,
+  flush: () => undefined,
+};
 
 export interface Measured extends Measure {
   /** `name value`, or `name/by value`, in order. */

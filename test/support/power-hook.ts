@@ -4,7 +4,10 @@ import { signatureOf } from '../../relay/webhook.ts';
 import { selfSigned } from './certificate.ts';
 import { TlsServer } from './tls-server.ts';
 
-/** What an operator would put in front of a provider's API, as docs/fences.md tells it. What it does wrong, a test says. */
+/**
+ * What an operator would put in front of a provider's API, as docs/fences.md tells it. What it does
+ * wrong, a test says.
+ */
 
 export const secretOne = `whsec_${Buffer.alloc(32, 1).toString('base64')}`;
 export const secretTwo = `whsec_${Buffer.alloc(32, 2).toString('base64')}`;
@@ -28,19 +31,26 @@ interface Signed {
 
 export class PowerHook {
   readonly #certificate = selfSigned();
-  /** The second after which the clock of the receiver stands, and how far a question may be from it. */
+  /**
+   * The second after which the clock of the receiver stands, and how far a question may be from it.
+   */
   nowSeconds = 1_764_302_400;
   state = 'on';
   able = true;
   /** What an order makes of the state. */
   afterOrder = 'off';
   /** Changes of each answer. */
-  change: (answer: Record<string, unknown>, question: Question) => Record<string, unknown> = (answer) => answer;
+  change: (answer: Record<string, unknown>, question: Question) => Record<string, unknown> = (
+    answer,
+  ) => answer;
   /** Changes of how it is sent and signed. */
   send: (question: Question) => Signed = () => ({});
   readonly heard: Question[] = [];
   readonly #seen = new Set<string>();
-  readonly #server = new TlsServer(this.#certificate, (request, response) => void this.#answer(request, response));
+  readonly #server = new TlsServer(
+    this.#certificate,
+    (request, response) => void this.#answer(request, response),
+  );
 
   start(): Promise<void> {
     return this.#server.start();
@@ -51,7 +61,13 @@ export class PowerHook {
   }
 
   power(of: Partial<WebhookPower> = {}): WebhookPower {
-    return { kind: 'webhook', url: `${this.#server.url}/power`, parameter: 'amber', fingerprint: this.#certificate.fingerprint, ...of };
+    return {
+      kind: 'webhook',
+      url: `${this.#server.url}/power`,
+      parameter: 'amber',
+      fingerprint: this.#certificate.fingerprint,
+      ...of,
+    };
   }
 
   /** As docs/fences.md asks: signature, time and a name that was not there before. */
@@ -59,7 +75,9 @@ export class PowerHook {
     const [id, seconds] = [String(headers['webhook-id']), Number(headers['webhook-timestamp'])];
     if (Math.abs(seconds - this.nowSeconds) > 300 || this.#seen.has(id)) return false;
     this.#seen.add(id);
-    return String(headers['webhook-signature']).split(' ').includes(signatureOf(secretOne, { id, seconds, body }));
+    return String(headers['webhook-signature'])
+      .split(' ')
+      .includes(signatureOf(secretOne, { id, seconds, body }));
   }
 
   async #answer(request: IncomingMessage, response: ServerResponse): Promise<void> {
@@ -74,12 +92,25 @@ export class PowerHook {
     this.heard.push(question);
     if (question.type === 'fence.off') this.state = this.afterOrder;
     const { validator, node, term, nonce, type } = question;
-    const answer = { type: 'fence.answer', validator, node, term, nonce, state: this.state, ...(type === 'fence.test' ? { able: this.able } : {}) };
+    const answer = {
+      type: 'fence.answer',
+      validator,
+      node,
+      term,
+      nonce,
+      state: this.state,
+      ...(type === 'fence.test' ? { able: this.able } : {}),
+    };
     const sent = this.send(question);
     const body = sent.text ?? JSON.stringify(this.change(answer, question));
     const id = sent.id ?? `${String(request.headers['webhook-id'])}.answer`;
     const signature = signatureOf(sent.secret ?? secretOne, { id, seconds: this.nowSeconds, body });
-    const headers = { 'webhook-id': id, 'webhook-timestamp': String(this.nowSeconds), 'webhook-signature': signature, ...sent.headers };
+    const headers = {
+      'webhook-id': id,
+      'webhook-timestamp': String(this.nowSeconds),
+      'webhook-signature': signature,
+      ...sent.headers,
+    };
     response.writeHead(sent.status ?? 200, headers).end(body);
   }
 }

@@ -11,7 +11,10 @@ import { privateKeyOf, rawPublicKeyOf } from '../../runtime/ed25519.ts';
 
 export const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex');
 export const nil: BlockId = { hash: new Uint8Array(), parts: { total: 0, hash: new Uint8Array() } };
-export const block = (fill: number): BlockId => ({ hash: Buffer.alloc(32, fill), parts: { total: 1, hash: Buffer.alloc(32, fill + 1) } });
+export const block = (fill: number): BlockId => ({
+  hash: Buffer.alloc(32, fill),
+  parts: { total: 1, hash: Buffer.alloc(32, fill + 1) },
+});
 /** The zero time of Go, as CometBFT's own vectors have it. */
 export const goZero = { seconds: -62_135_596_800n, nanos: 0 };
 export const vote = (of: Partial<Vote> = {}): Vote => ({
@@ -50,7 +53,10 @@ export const useFolder = (): void => {
   });
 };
 
-export const signerOf = (isOpen: () => boolean = () => true, state = new StateFile(join(dir, 'watermark.json'))): Signer => {
+export const signerOf = (
+  isOpen: () => boolean = () => true,
+  state = new StateFile(join(dir, 'watermark.json')),
+): Signer => {
   const signer = new Signer({ chainId: 'c', state, isOpen });
   signer.load(Buffer.from(seed), { kind: 'consensus', height: 3, round: 2_147_483_647, step: 3 });
   return signer;

@@ -5,14 +5,19 @@ import type { Prospect } from '../../cli/doctor/proof-outlook.ts';
 import { baton, client, dir, enrolled, hub, records, set, started, told } from './cli-bench.ts';
 import { amber, birch, reportOf } from './core.ts';
 
-/** `baton recover` at the bench: a validator of one node whose machine is lost, and the fresh machine birch. */
+/**
+ * `baton recover` at the bench: a validator of one node whose machine is lost, and the fresh
+ * machine birch.
+ */
 
 export const principal = `arn:aws:sts::123456789012:assumed-role/node/${birch}`;
-export const person = (role: string, name: string): string => `arn:aws:sts::123456789012:assumed-role/baton-${role}/${name}`;
+export const person = (role: string, name: string): string =>
+  `arn:aws:sts::123456789012:assumed-role/baton-${role}/${name}`;
 export const fresh = ['--id', birch, '--principal', principal, '--power'];
 export const path = (): string => join(dir, 'validators.yaml');
 export const leases = (): LeaseStore => new LeaseStore({ client, table: 'baton' });
-export const recover = (...more: string[]): Promise<number> => baton('recover', 'hub-1', '--to', 'birch', '--file', path(), ...more);
+export const recover = (...more: string[]): Promise<number> =>
+  baton('recover', 'hub-1', '--to', 'birch', '--file', path(), ...more);
 
 /** amber is the only node, and what else the test says. */
 export const alone =
@@ -30,9 +35,17 @@ export const ec2Says = (state: string | undefined) => ({
 });
 
 let sequence = 7;
-export const birchReports = async (of: Partial<ReturnType<typeof reportOf>> = {}): Promise<void> => {
+export const birchReports = async (
+  of: Partial<ReturnType<typeof reportOf>> = {},
+): Promise<void> => {
   sequence += 1;
-  const { armedTerm: _none, ...report } = reportOf({ node: birch, sequence, signing: false, armed: false, ...of });
+  const { armedTerm: _none, ...report } = reportOf({
+    node: birch,
+    sequence,
+    signing: false,
+    armed: false,
+    ...of,
+  });
   await records().writeReport(report);
 };
 

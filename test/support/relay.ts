@@ -5,8 +5,9 @@ import { bytesOf, closeServer, listen } from '../../local/loopback.ts';
 import type { Hosts, RelaySettings } from '../../relay/index.ts';
 
 /**
- * PagerDuty, Opsgenie, Telegram and a receiver of webhooks, as far as Baton meets them: requests held to what they document, their answers and
- * their errors. Written from the documentation, not from relay/.
+ * PagerDuty, Opsgenie, Telegram and a receiver of webhooks, as far as Baton meets them: requests
+ * held to what they document, their answers and their errors. Written from the documentation, not
+ * from relay/.
  */
 
 export const routingKey = 'R0UT1NGKEY00000000000000000SECRE';
@@ -16,7 +17,14 @@ export const chat = '-1001234567890';
 export const hookSecret = `whsec_${Buffer.from('hook-secret-of-thirty-two-bytes!').toString('base64')}`;
 export const oldHookSecret = `whsec_${Buffer.from('the-one-before-it-thirty-two-byt').toString('base64')}`;
 /** What may stand in no log, no message and no error. */
-export const everySecret = [routingKey, apiKey, botToken, hookSecret, oldHookSecret, 'hookpathSECRET'];
+export const everySecret = [
+  routingKey,
+  apiKey,
+  botToken,
+  hookSecret,
+  oldHookSecret,
+  'hookpathSECRET',
+];
 
 const characters = (longest: number) => z.string().min(1).max(longest);
 
@@ -39,7 +47,11 @@ const event = z.discriminatedUnion('event_action', [
     links: z.array(z.strictObject({ href: z.url(), text: z.string().optional() })).optional(),
     client: z.string().optional(),
   }),
-  z.strictObject({ event_action: z.literal('resolve'), routing_key: z.string().length(32), dedup_key: dedupKey }),
+  z.strictObject({
+    event_action: z.literal('resolve'),
+    routing_key: z.string().length(32),
+    dedup_key: dedupKey,
+  }),
 ]);
 
 const created = z.strictObject({
@@ -58,7 +70,10 @@ const closed = z.strictObject({ source: characters(100), note: characters(25_000
 const html = z
   .string()
   .regex(/^(?:[^&<>]|&(?:amp|lt|gt|quot);|<b>|<\/b>|<a href="[^"<>]+">|<\/a>)+$/u)
-  .refine((text) => text.replaceAll(/<[^>]+>/g, '').replaceAll(/&\w+;/g, '&').length <= 4_096, 'message is too long');
+  .refine(
+    (text) => text.replaceAll(/<[^>]+>/g, '').replaceAll(/&\w+;/g, '&').length <= 4_096,
+    'message is too long',
+  );
 const message = z.strictObject({
   chat_id: z.string(),
   text: html,
@@ -68,14 +83,21 @@ const message = z.strictObject({
 });
 
 /** What each service takes, by the kind of destination. */
-export const takes = { pagerduty: event, opsgenie: z.union([created, closed]), telegram: message } as const;
+export const takes = {
+  pagerduty: event,
+  opsgenie: z.union([created, closed]),
+  telegram: message,
+} as const;
 
 export interface Scripted {
   readonly status: number;
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: string;
 }
-/** `silent` answers nothing, `reset` ends the connection, `drip` sends a byte now and then for ever, `flood` sends without end. */
+/**
+ * `silent` answers nothing, `reset` ends the connection, `drip` sends a byte now and then for ever,
+ * `flood` sends without end.
+ */
 export type Script = Scripted | 'silent' | 'reset' | 'drip' | 'flood';
 
 interface Received {
@@ -84,19 +106,27 @@ interface Received {
   readonly body: string;
 }
 
-const said = (status: number, value: unknown): Scripted => ({ status, body: JSON.stringify(value) });
-const whyNot = (error: z.ZodError): string[] => error.issues.map(({ path, message: why }) => `${path.join('.')}: ${why}`);
+const said = (status: number, value: unknown): Scripted => ({
+  status,
+  body: JSON.stringify(value),
+});
+const whyNot = (error: z.ZodError): string[] =>
+  error.issues.map(({ path, message: why }) => `${path.join('.')}: ${why}`);
 
 /** As a receiver checks it: one of the signatures is the one that it makes itself. */
 const isSigned = ({ headers, body }: Received, secret: string): boolean => {
   const mac = createHmac('sha256', Buffer.from(secret.replace('whsec_', ''), 'base64'));
-  const expected = mac.update(`${String(headers['webhook-id'])}.${String(headers['webhook-timestamp'])}.${body}`).digest();
+  const expected = mac
+    .update(`${String(headers['webhook-id'])}.${String(headers['webhook-timestamp'])}.${body}`)
+    .digest();
   return String(headers['webhook-signature'])
     .split(' ')
     .some((one) => {
       const [version, text = ''] = one.split(',');
       const given = Buffer.from(text, 'base64');
-      return version === 'v1' && given.length === expected.length && timingSafeEqual(given, expected);
+      return (
+        version === 'v1' && given.length === expected.length && timingSafeEqual(given, expected)
+      );
     });
 };
 
@@ -139,14 +169,21 @@ export class Receivers {
         { name: 'on-call', kind: 'pagerduty', routingKey, region: 'us' },
         { name: 'ops', kind: 'opsgenie', apiKey, region: 'eu' },
         { name: 'chat', kind: 'telegram', token: botToken, chat },
-        { name: 'hook', kind: 'webhook', url: `${this.url}/hook/hookpathSECRET`, secrets: [hookSecret, oldHookSecret] },
+        {
+          name: 'hook',
+          kind: 'webhook',
+          url: `${this.url}/hook/hookpathSECRET`,
+          secrets: [hookSecret, oldHookSecret],
+        },
       ],
     };
   }
 
   async #serve(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const path = request.url ?? '';
-    const body = (await bytesOf(request, 524_288, () => new Error('larger than PagerDuty takes'))).toString('utf8');
+    const body = (
+      await bytesOf(request, 524_288, () => new Error('larger than PagerDuty takes'))
+    ).toString('utf8');
     const one = { path, headers: request.headers, body };
     this.received.push(one);
     const scripted = this.scripts[path.split('/')[1] ?? '']?.shift();
@@ -166,15 +203,23 @@ export class Receivers {
       }
       return;
     }
-    const isJson = request.method === 'POST' && request.headers['content-type'] === 'application/json';
+    const isJson =
+      request.method === 'POST' && request.headers['content-type'] === 'application/json';
     const answer = scripted ?? (isJson ? this.#answer(one) : { status: 415 });
-    response.writeHead(answer.status, { 'content-type': 'application/json', ...answer.headers }).end(answer.body ?? '');
+    response
+      .writeHead(answer.status, { 'content-type': 'application/json', ...answer.headers })
+      .end(answer.body ?? '');
   }
 
   #answer(one: Received): Scripted {
     const [, service = '', ...rest] = one.path.split('/');
     if (service.startsWith('pagerduty') && rest.join('/') === 'v2/enqueue') return this.#event(one);
-    if ((service.startsWith('opsgenie') || service === 'jsm') && rest.slice(0, 2).join('/') === 'v2/alerts') return this.#alert(one, rest.slice(2));
+    if (
+      (service.startsWith('opsgenie') || service === 'jsm') &&
+      rest.slice(0, 2).join('/') === 'v2/alerts'
+    ) {
+      return this.#alert(one, rest.slice(2));
+    }
     if (service === 'telegram') return this.#message(one, rest.join('/'));
     if (service === 'hook') return this.#hook(one);
     return { status: 404 };
@@ -182,9 +227,17 @@ export class Receivers {
 
   #event({ body }: Received): Scripted {
     const found = event.safeParse(JSON.parse(body));
-    if (!found.success) return said(400, { status: 'invalid event', message: 'Event object is invalid', errors: whyNot(found.error) });
+    if (!found.success) {
+      return said(400, {
+        status: 'invalid event',
+        message: 'Event object is invalid',
+        errors: whyNot(found.error),
+      });
+    }
     const { data } = found;
-    if (data.routing_key !== routingKey) return said(400, { status: 'invalid event', message: 'Invalid routing key', errors: [] });
+    if (data.routing_key !== routingKey) {
+      return said(400, { status: 'invalid event', message: 'Invalid routing key', errors: [] });
+    }
     const known = this.pagerduty.get(data.dedup_key);
     if (data.event_action === 'resolve') this.pagerduty.delete(data.dedup_key);
     else this.pagerduty.set(data.dedup_key, { count: (known?.count ?? 0) + 1, event: data });
@@ -192,10 +245,16 @@ export class Receivers {
   }
 
   #alert({ headers, body }: Received, rest: readonly string[]): Scripted {
-    if (headers.authorization !== `GenieKey ${apiKey}`) return said(401, { message: 'Could not authenticate', took: 0.001, requestId: 'r' });
+    if (headers.authorization !== `GenieKey ${apiKey}`) {
+      return said(401, { message: 'Could not authenticate', took: 0.001, requestId: 'r' });
+    }
     const accepted = said(202, { result: 'Request will be processed', took: 0.3, requestId: 'r' });
     const refused = (errors: unknown): Scripted =>
-      said(422, { message: 'Request body is not processable. Please check the errors.', errors, took: 0.001 });
+      said(422, {
+        message: 'Request body is not processable. Please check the errors.',
+        errors,
+        took: 0.001,
+      });
     if (rest.length === 0) {
       const found = created.safeParse(JSON.parse(body));
       if (!found.success) return refused(whyNot(found.error));
@@ -212,7 +271,8 @@ export class Receivers {
   }
 
   #message({ body }: Received, path: string): Scripted {
-    const refused = (status: number, description: string): Scripted => said(status, { ok: false, error_code: status, description });
+    const refused = (status: number, description: string): Scripted =>
+      said(status, { ok: false, error_code: status, description });
     const [, token = '', method = ''] = /^bot([^/]+)\/(\w+)$/.exec(path) ?? [];
     if (token !== botToken) return refused(401, 'Unauthorized');
     if (method !== 'sendMessage') return refused(404, 'Not Found: method not found');
@@ -222,14 +282,24 @@ export class Receivers {
     this.telegram.push(found.data);
     return said(200, {
       ok: true,
-      result: { message_id: this.telegram.length, chat: { id: Number(chat) }, date: 1_764_000_000, text: found.data.text },
+      result: {
+        message_id: this.telegram.length,
+        chat: { id: Number(chat) },
+        date: 1_764_000_000,
+        text: found.data.text,
+      },
     });
   }
 
   #hook(one: Received): Scripted {
     const id = String(one.headers['webhook-id']);
-    if (!/^[\w-]{1,100}$/.test(id) || !/^\d{10}$/.test(String(one.headers['webhook-timestamp'])) || !isSigned(one, hookSecret))
+    if (
+      !/^[\w-]{1,100}$/.test(id) ||
+      !/^\d{10}$/.test(String(one.headers['webhook-timestamp'])) ||
+      !isSigned(one, hookSecret)
+    ) {
       return { status: 401 };
+    }
     this.hooks.set(id, one.body);
     return { status: 204 };
   }

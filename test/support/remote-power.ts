@@ -7,21 +7,33 @@ export const noRemotePower = (): Deps['remotePower'] => {
   const none = {
     off: async () => false,
     state: async () => ({ kind: 'unknown' as const, reason: 'nothing is there' }),
-    test: async () => ({ works: false, code: 'PowerUnreachable' as const, how: 'Nothing is there.' }),
+    test: async () => ({
+      works: false,
+      code: 'PowerUnreachable' as const,
+      how: 'Nothing is there.',
+    }),
   };
   return { redfish: none, webhook: none };
 };
 
-/** What a test of the fences meets: the document `inspect` and EC2, both well until a test says otherwise. */
+/**
+ * What a test of the fences meets: the document `inspect` and EC2, both well until a test says
+ * otherwise.
+ */
 export class FencesWorld {
   powerTest: PowerTest = { works: true, code: 'works', how: 'EC2 would take the order.' };
   record: FenceTestRecord | undefined;
   /** What becomes of the command, by its nonce. */
-  inspect: (nonce: string) => CommandResult = (nonce) => ({ outcome: 'done', output: inspectOutputOf({ nonce }) });
+  inspect: (nonce: string) => CommandResult = (nonce) => ({
+    outcome: 'done',
+    output: inspectOutputOf({ nonce }),
+  });
   /** Every send, as NODE/NONCE. */
   readonly sent: string[] = [];
 
-  parts(mustBeUp: (what: string) => void): Pick<Deps, 'remotePower' | 'inspectCommand' | 'fenceTests'> {
+  parts(
+    mustBeUp: (what: string) => void,
+  ): Pick<Deps, 'remotePower' | 'inspectCommand' | 'fenceTests'> {
     return {
       remotePower: noRemotePower(),
       inspectCommand: {

@@ -12,10 +12,19 @@ export const badWays: readonly (readonly [string, (response: ServerResponse) => 
   ['answering nonsense', (response) => response.end('<html>')],
   ['answering null', (response) => response.end('null')],
   ['answering without a result', (response) => response.end('{"jsonrpc":"2.0","id":"baton"}')],
-  ['answering another question', (response) => response.end('{"jsonrpc":"2.0","id":"other","result":1}')],
+  [
+    'answering another question',
+    (response) => response.end('{"jsonrpc":"2.0","id":"other","result":1}'),
+  ],
   ['answering an older protocol', (response) => response.end('{"id":"baton","result":1}')],
-  ['answering an error that is none', (response) => response.end('{"jsonrpc":"2.0","id":"baton","error":"x"}')],
-  ['answering a result of another shape', (response) => response.end('{"jsonrpc":"2.0","id":"baton","result":{"a":[]}}')],
+  [
+    'answering an error that is none',
+    (response) => response.end('{"jsonrpc":"2.0","id":"baton","error":"x"}'),
+  ],
+  [
+    'answering a result of another shape',
+    (response) => response.end('{"jsonrpc":"2.0","id":"baton","result":{"a":[]}}'),
+  ],
   ['redirecting', (response) => response.writeHead(302, { location: 'http://127.0.0.1:9/' }).end()],
   [
     'answering without end',
@@ -46,7 +55,9 @@ export class RpcWorld {
         text += chunk.toString('utf8');
       });
       request.on('end', () => {
-        response.setHeader('content-type', 'application/json').end(JSON.stringify(this.#reply(request.method ?? '', request.url ?? '/', text)));
+        response
+          .setHeader('content-type', 'application/json')
+          .end(JSON.stringify(this.#reply(request.method ?? '', request.url ?? '/', text)));
       });
     }).listen(0, '127.0.0.1');
     await once(this.#server, 'listening');
@@ -55,10 +66,16 @@ export class RpcWorld {
 
   #reply(verb: string, path: string, text: string): unknown {
     if (verb === 'GET') return this.pages[path] ?? null;
-    const { id, method, params } = JSON.parse(text) as { id: string; method: string; params: unknown };
+    const { id, method, params } = JSON.parse(text) as {
+      id: string;
+      method: string;
+      params: unknown;
+    };
     this.asked.push({ method, params });
     const answer = this.answers[method];
-    if (answer instanceof Error) return { jsonrpc: '2.0', id, error: { code: Number(answer.name), message: answer.message } };
+    if (answer instanceof Error) {
+      return { jsonrpc: '2.0', id, error: { code: Number(answer.name), message: answer.message } };
+    }
     return { jsonrpc: '2.0', id, result: answer };
   }
 
@@ -69,4 +86,5 @@ export class RpcWorld {
 }
 
 /** An error of the endpoint, to be answered. */
-export const refusal = (code: number, message: string): Error => Object.assign(new Error(message), { name: String(code) });
+export const refusal = (code: number, message: string): Error =>
+  Object.assign(new Error(message), { name: String(code) });

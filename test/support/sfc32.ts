@@ -5,7 +5,9 @@ export class Sfc32 {
   #c: number;
   #count = 1;
 
-  /** @param of.turns numbers thrown away first, so that near seeds give streams that are far apart. */
+  /**
+   * @param of.turns numbers thrown away first, so that near seeds give streams that are far apart.
+   */
   constructor(of: { a: number; b: number; c: number; turns: number }) {
     [this.#a, this.#b, this.#c] = [of.a, of.b, of.c];
     for (let turn = 0; turn < of.turns; turn += 1) this.bits();

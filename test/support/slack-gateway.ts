@@ -1,9 +1,9 @@
 import { DynamoDBClient, GetItemCommand } from '@aws-sdk/client-dynamodb';
 import { request as httpRequest } from 'node:http';
 import { Approvals } from '../../aws/approvals.ts';
+import { Slack } from '../../aws/slack.ts';
 import { SlackParameter } from '../../aws/slack-settings.ts';
 import { SlackThreads } from '../../aws/slack-threads.ts';
-import { Slack } from '../../aws/slack.ts';
 import type { ApprovalRecord } from '../../core/safety/approval.ts';
 import { slack as contract } from '../../functions/contract.ts';
 import type { Deps } from '../../functions/frame/deps.ts';
@@ -15,7 +15,10 @@ import { randomHex, systemClock } from '../../runtime/clock.ts';
 import { makersOf, World } from './deps.ts';
 import { botToken, channel, signatureOf, signingSecret, SlackStandIn, team } from './slack.ts';
 
-/** Everything between Slack and the table, as it is deployed: the gateway's route, the real handler, a real table, and Slack's stand-in. */
+/**
+ * Everything between Slack and the table, as it is deployed: the gateway's route, the real handler,
+ * a real table, and Slack's stand-in.
+ */
 
 export interface Hostile {
   readonly method?: string;
@@ -59,11 +62,18 @@ export class SlackGateway {
     await this.standIn.start();
     this.#dynamo = await startDynamo('baton');
     const credentials = { accessKeyId: 'AKLOCAL', secretAccessKey: 'local' };
-    this.#client = new DynamoDBClient({ endpoint: this.#dynamo.endpoint, region: 'us-east-1', credentials });
+    this.#client = new DynamoDBClient({
+      endpoint: this.#dynamo.endpoint,
+      region: 'us-east-1',
+      credentials,
+    });
     this.#client.middlewareStack.add(
       (next, { commandName = '' }) =>
         async (args) => {
-          const { Item: item, Key: key } = args.input as { Item?: { pk: { S: string } }; Key?: { pk: { S: string } } };
+          const { Item: item, Key: key } = args.input as {
+            Item?: { pk: { S: string } };
+            Key?: { pk: { S: string } };
+          };
           if (commandName !== 'GetItemCommand') {
             this.#written.add((item ?? key)?.pk.S ?? '');
             this.#writes += 1;
@@ -77,8 +87,16 @@ export class SlackGateway {
     for (const record of records) await this.approvals.create(record);
     const settings = JSON.stringify({ signingSecrets: [signingSecret], botToken, team, channel });
     const parameter = { send: async () => ({ Parameter: { Value: settings } }) };
-    const slackSettings = new SlackParameter({ client: parameter as never, name: '/baton/slack', clock: systemClock });
-    const real = new Slack({ settings: slackSettings, clock: systemClock, api: `${this.standIn.url}/api` });
+    const slackSettings = new SlackParameter({
+      client: parameter as never,
+      name: '/baton/slack',
+      clock: systemClock,
+    });
+    const real = new Slack({
+      settings: slackSettings,
+      clock: systemClock,
+      api: `${this.standIn.url}/api`,
+    });
     const threads = new SlackThreads({ table, randomHex });
     const noted = threads.read.bind(threads);
     this.#deps = {
@@ -87,7 +105,8 @@ export class SlackGateway {
       approvals: this.approvals,
       slackSettings,
       slackThreads: Object.assign(threads, {
-        read: async (execution: string) => (this.forgetThreads ? { messages: [], said: [] } : noted(execution)),
+        read: async (execution: string) =>
+          this.forgetThreads ? { messages: [], said: [] } : noted(execution),
       }),
       slack: {
         post: real.post.bind(real),
@@ -97,13 +116,26 @@ export class SlackGateway {
         reply: (_, text, signal) => real.reply(`${this.standIn.url}/actions`, text, signal),
       },
     };
-    const handler = httpHandlerOf({ name: 'Slack', ...contract }, read, slack, makersOf(this.#deps), replyOf);
+    const handler = httpHandlerOf(
+      { name: 'Slack', ...contract },
+      read,
+      slack,
+      makersOf(this.#deps),
+      replyOf,
+    );
     this.#api = await startApprovalsApi({
       region: 'us-east-1',
       clock: systemClock,
       holder: () => undefined,
       invoke: () => Promise.reject(new Error('the other route')),
-      invokeSlack: async (event) => ({ ok: true, payload: await handler(event, { getRemainingTimeInMillis: () => 10_000 }, undefined as never) }),
+      invokeSlack: async (event) => ({
+        ok: true,
+        payload: await handler(
+          event,
+          { getRemainingTimeInMillis: () => 10_000 },
+          undefined as never,
+        ),
+      }),
       throttle: { perSecond: 1_000, burst: 1_000 },
     });
   }
@@ -114,12 +146,17 @@ export class SlackGateway {
     await this.standIn.close();
   }
 
-  /** Every item that there is, byte for byte, how often anything was written, and what the execution was told. */
+  /**
+   * Every item that there is, byte for byte, how often anything was written, and what the execution
+   * was told.
+   */
   async state(): Promise<string> {
     const items: unknown[] = [];
     for (const pk of [...this.#written].sort()) {
       const { Item: item } =
-        (await this.#client?.send(new GetItemCommand({ TableName: 'baton', Key: { pk: { S: pk } }, ConsistentRead: true }))) ?? {};
+        (await this.#client?.send(
+          new GetItemCommand({ TableName: 'baton', Key: { pk: { S: pk } }, ConsistentRead: true }),
+        )) ?? {};
       items.push(item);
     }
     return JSON.stringify([items, this.#writes, this.world.handed, this.world.notices]);
@@ -135,16 +172,25 @@ export class SlackGateway {
       'x-slack-request-timestamp': timestamp,
       'x-slack-signature': signatureOf(of.secret ?? signingSecret, timestamp, of.signed ?? of.body),
       ...of.headers,
-    }).flatMap(([name, sent]) => (sent === undefined ? [] : [[name, typeof sent === 'string' ? sent : [...sent]] as const]));
+    }).flatMap(([name, sent]) =>
+      sent === undefined ? [] : [[name, typeof sent === 'string' ? sent : [...sent]] as const],
+    );
     return new Promise((resolve, reject) => {
       const url = new URL(of.path ?? '/slack', this.#api?.url);
-      const sent = httpRequest(url, { method: of.method ?? 'POST', headers: Object.fromEntries(headers) }, (response) => {
-        const chunks: Buffer[] = [];
-        response.on('data', (chunk: Buffer) => chunks.push(chunk));
-        response.on('end', () => {
-          resolve({ status: response.statusCode ?? 0, body: Buffer.concat(chunks).toString('utf8') });
-        });
-      });
+      const sent = httpRequest(
+        url,
+        { method: of.method ?? 'POST', headers: Object.fromEntries(headers) },
+        (response) => {
+          const chunks: Buffer[] = [];
+          response.on('data', (chunk: Buffer) => chunks.push(chunk));
+          response.on('end', () => {
+            resolve({
+              status: response.statusCode ?? 0,
+              body: Buffer.concat(chunks).toString('utf8'),
+            });
+          });
+        },
+      );
       sent.on('error', reject);
       sent.end(bodiless ? undefined : of.body);
     });

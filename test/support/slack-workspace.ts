@@ -40,7 +40,9 @@ export class Bench {
       steadyMs: () => steadyMs(this.nowMs),
       timeout: (ms) => {
         this.timeouts.push(ms);
-        return this.impatient ? AbortSignal.abort(new DOMException('timed out', 'TimeoutError')) : new AbortController().signal;
+        return this.impatient
+          ? AbortSignal.abort(new DOMException('timed out', 'TimeoutError'))
+          : new AbortController().signal;
       },
     };
     this.#app = createServer((request, response) => {
@@ -48,7 +50,10 @@ export class Bench {
       request.on('data', (chunk: Buffer) => chunks.push(chunk));
       request.on('end', () => {
         const body = Buffer.concat(chunks).toString('utf8');
-        const payload = JSON.parse(new URLSearchParams(body).get('payload') ?? 'null') as Record<string, unknown>;
+        const payload = JSON.parse(new URLSearchParams(body).get('payload') ?? 'null') as Record<
+          string,
+          unknown
+        >;
         this.got.push({ headers: request.headers, body, payload });
         if (this.says !== 'silent') response.writeHead(this.says.status).end(this.says.body ?? '');
       });
@@ -85,18 +90,31 @@ export class Bench {
   }
 
   /** One call of the Web API, as the app makes it. */
-  async call(method: string, body: unknown, headers: Readonly<Record<string, string>> = {}): Promise<Record<string, unknown>> {
-    const { text } = await this.post(`/api/${method}`, body, { authorization: `Bearer ${token}`, ...headers });
+  async call(
+    method: string,
+    body: unknown,
+    headers: Readonly<Record<string, string>> = {},
+  ): Promise<Record<string, unknown>> {
+    const { text } = await this.post(`/api/${method}`, body, {
+      authorization: `Bearer ${token}`,
+      ...headers,
+    });
     return JSON.parse(text) as Record<string, unknown>;
   }
 }
 
 export const plain = (text: string) => ({ type: 'plain_text', text });
-export const section = (text: string) => ({ type: 'section', block_id: 's', text: { type: 'mrkdwn', text } });
+export const section = (text: string) => ({
+  type: 'section',
+  block_id: 's',
+  text: { type: 'mrkdwn', text },
+});
 export const actions = (more: Readonly<Record<string, unknown>> = {}) => ({
   type: 'actions',
   block_id: 'a',
-  elements: [{ type: 'button', action_id: 'go', text: plain('Go'), value: 'v', style: 'primary', ...more }],
+  elements: [
+    { type: 'button', action_id: 'go', text: plain('Go'), value: 'v', style: 'primary', ...more },
+  ],
 });
 export const modal = (more: Readonly<Record<string, unknown>> = {}) => ({
   type: 'modal',
@@ -105,8 +123,19 @@ export const modal = (more: Readonly<Record<string, unknown>> = {}) => ({
   title: plain('Say it'),
   submit: plain('Send'),
   blocks: [
-    { type: 'input', block_id: 'what', label: plain('What'), element: { type: 'plain_text_input', action_id: 'text', min_length: 3, max_length: 9 } },
-    { type: 'input', block_id: 'more', label: plain('More'), optional: true, element: { type: 'plain_text_input', action_id: 'text' } },
+    {
+      type: 'input',
+      block_id: 'what',
+      label: plain('What'),
+      element: { type: 'plain_text_input', action_id: 'text', min_length: 3, max_length: 9 },
+    },
+    {
+      type: 'input',
+      block_id: 'more',
+      label: plain('More'),
+      optional: true,
+      element: { type: 'plain_text_input', action_id: 'text' },
+    },
   ],
   ...more,
 });

@@ -1,7 +1,7 @@
 import type { SlackSettings } from '../../aws/slack-settings.ts';
 import type { Thread } from '../../aws/slack-threads.ts';
-import type { SlackMessage } from '../../core/slack/message.ts';
 import type { SlackMessageAt } from '../../core/config/slack-names.ts';
+import type { SlackMessage } from '../../core/slack/message.ts';
 import type { Deps } from '../../functions/frame/deps.ts';
 
 const empty: Thread = { messages: [], said: [] };
@@ -26,7 +26,9 @@ export class SlackWorld {
   }
 
   /** @param mustBeUp throws where the test lets a service give no answer. */
-  parts(mustBeUp: (service: string) => void): Pick<Deps, 'slack' | 'slackSettings' | 'slackThreads'> {
+  parts(
+    mustBeUp: (service: string) => void,
+  ): Pick<Deps, 'slack' | 'slackSettings' | 'slackThreads'> {
     return {
       slack: {
         post: async (message, _, under) => {
@@ -66,7 +68,10 @@ export class SlackWorld {
         },
         close: async (execution, ts) => {
           const { messages, said } = this.#thread(execution);
-          this.threads.set(execution, { said, messages: messages.map((one) => (one.ts === ts ? { ...one, closed: true } : one)) });
+          this.threads.set(execution, {
+            said,
+            messages: messages.map((one) => (one.ts === ts ? { ...one, closed: true } : one)),
+          });
         },
         claim: async (execution, mark) => {
           mustBeUp('threads');

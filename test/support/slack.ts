@@ -1,13 +1,16 @@
 import { z } from 'zod';
 import { epochMs, steadyMs } from '../../core/safety/time.ts';
+import type { ViewSent as View } from '../../local/slack/blocks.ts';
 import { people, team } from '../../local/slack/people.ts';
 import { startSlack, type SlackServer } from '../../local/slack/server.ts';
-import type { ViewSent as View } from '../../local/slack/blocks.ts';
 import { signatureOf } from '../../local/slack/signature.ts';
 import type { Workspace } from '../../local/slack/workspace.ts';
 import { systemClock } from '../../runtime/clock.ts';
 
-/** Slack, as tests of Baton meet it: the workspace of the local cloud, and presses as it sends them, signed as it signs them. */
+/**
+ * Slack, as tests of Baton meet it: the workspace of the local cloud, and presses as it sends them,
+ * signed as it signs them.
+ */
 
 export { blocks, view } from '../../local/slack/blocks.ts';
 export { signatureOf, team };
@@ -22,12 +25,16 @@ interface Scripted {
   readonly body?: string;
 }
 
-/** Enough between two looks at the clock that no test is told to wait, and too little for a trigger to expire. */
+/**
+ * Enough between two looks at the clock that no test is told to wait, and too little for a trigger
+ * to expire.
+ */
 const betweenMs = 1_250;
 
 /**
- * The workspace of the local cloud at one fixed moment, with troubles that a test can ask for. Whatever names a press brings, for its dialog and
- * for the answer to it, are taken as given to alex a moment before, once; a dialog is gone as soon as it was seen.
+ * The workspace of the local cloud at one fixed moment, with troubles that a test can ask for.
+ * Whatever names a press brings, for its dialog and for the answer to it, are taken as given to
+ * alex a moment before, once; a dialog is gone as soon as it was seen.
  */
 export class SlackStandIn {
   #server: SlackServer | undefined;
@@ -59,13 +66,21 @@ export class SlackStandIn {
 
   /** Of each message in a thread, the one that it hangs under. */
   get threads(): Map<string, string> {
-    return new Map([...this.#workspace.messages.values()].flatMap(({ ts, threadTs }) => (threadTs === undefined ? [] : [[ts, threadTs]])));
+    return new Map(
+      [...this.#workspace.messages.values()].flatMap(({ ts, threadTs }) =>
+        threadTs === undefined ? [] : [[ts, threadTs]],
+      ),
+    );
   }
 
   async start(): Promise<void> {
     let nowMs = 0;
     this.#server = await startSlack({
-      clock: { ...systemClock, epochMs: () => epochMs(1_700_000_000_000), steadyMs: () => steadyMs((nowMs += betweenMs)) },
+      clock: {
+        ...systemClock,
+        epochMs: () => epochMs(1_700_000_000_000),
+        steadyMs: () => steadyMs((nowMs += betweenMs)),
+      },
       team,
       channel,
       channelName: 'failovers',
@@ -89,7 +104,9 @@ export class SlackStandIn {
   }
 
   #give(body: string): void {
-    const { trigger_id: trigger } = z.looseObject({ trigger_id: z.string().regex(/^\d+\.\d+\.\w+$/) }).parse(JSON.parse(body));
+    const { trigger_id: trigger } = z
+      .looseObject({ trigger_id: z.string().regex(/^\d+\.\d+\.\w+$/) })
+      .parse(JSON.parse(body));
     if (this.#seen.has(trigger)) return;
     this.#seen.add(trigger);
     this.#workspace.trigger('U0ALEX', trigger);
@@ -116,7 +133,12 @@ export const payloadOf = (of: Readonly<Record<string, unknown>> = {}): Record<st
   user: { id: 'U0ALEX', username: 'alex', name: 'alex', team_id: team },
   api_app_id: 'A0BATON',
   token: 'deprecated-verification-token',
-  container: { type: 'message', message_ts: '1700000000.000100', channel_id: channel, is_ephemeral: false },
+  container: {
+    type: 'message',
+    message_ts: '1700000000.000100',
+    channel_id: channel,
+    is_ephemeral: false,
+  },
   trigger_id: '1.2.3',
   team: { id: team, domain: 'baton' },
   enterprise: null,
@@ -141,7 +163,10 @@ export const payloadOf = (of: Readonly<Record<string, unknown>> = {}): Record<st
 
 const typed = (value: string | null) => ({ type: 'plain_text_input', value });
 
-/** What Slack sends when somebody sends our dialog; `of` replaces parts of it, `view` parts of the dialog. */
+/**
+ * What Slack sends when somebody sends our dialog; `of` replaces parts of it, `view` parts of the
+ * dialog.
+ */
 export const submissionOf = (of: {
   readonly statement?: string | null;
   readonly node?: string | null;
@@ -163,7 +188,11 @@ export const submissionOf = (of: {
     title: { type: 'plain_text', text: 'Attest', emoji: true },
     state: {
       values: {
-        statement: { statement: typed(of.statement === undefined ? 'I pulled the plug of rack 7.' : of.statement) },
+        statement: {
+          statement: typed(
+            of.statement === undefined ? 'I pulled the plug of rack 7.' : of.statement,
+          ),
+        },
         validator: { validator: typed(of.node === undefined ? 'amber' : of.node) },
       },
     },
@@ -179,13 +208,19 @@ export const submissionOf = (of: {
   ...of.more,
 });
 
-export const formOf = (payload: unknown): string => new URLSearchParams({ payload: JSON.stringify(payload) }).toString();
+export const formOf = (payload: unknown): string =>
+  new URLSearchParams({ payload: JSON.stringify(payload) }).toString();
 
 /** The request as API Gateway hands it on. */
 export const eventOf = (
   body: string | Uint8Array,
   nowMs: number,
-  of: { secret?: string; timestamp?: string; headers?: Readonly<Record<string, unknown>>; event?: Readonly<Record<string, unknown>> } = {},
+  of: {
+    secret?: string;
+    timestamp?: string;
+    headers?: Readonly<Record<string, unknown>>;
+    event?: Readonly<Record<string, unknown>>;
+  } = {},
 ): Record<string, unknown> => {
   const timestamp = of.timestamp ?? String(Math.floor(nowMs / 1_000));
   return {

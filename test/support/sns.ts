@@ -13,7 +13,9 @@ export const snsOf = (
   Subject: of.subject === undefined ? 'Baton: hub-1 is halted' : of.subject,
   Message: of.message ?? 'hub-1 is halted. Next: baton status hub-1',
   Timestamp: '2026-11-28T04:00:00.123Z',
-  MessageAttributes: Object.fromEntries(Object.entries(attributes).map(([name, Value]) => [name, { Type: 'String', Value }])),
+  MessageAttributes: Object.fromEntries(
+    Object.entries(attributes).map(([name, Value]) => [name, { Type: 'String', Value }]),
+  ),
 });
 
 export const eventOf = (...messages: readonly SnsMessage[]): unknown => ({
@@ -33,7 +35,10 @@ export const eventOf = (...messages: readonly SnsMessage[]): unknown => ({
 });
 
 /** What CloudWatch publishes for an alarm of the stack `baton`. */
-export const alarmOf = (name: string, state: 'ALARM' | 'OK' | 'INSUFFICIENT_DATA' = 'ALARM'): SnsMessage =>
+export const alarmOf = (
+  name: string,
+  state: 'ALARM' | 'OK' | 'INSUFFICIENT_DATA' = 'ALARM',
+): SnsMessage =>
   snsOf({
     subject: `${state}: "${name}" in EU (Frankfurt)`,
     message: JSON.stringify({

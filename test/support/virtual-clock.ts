@@ -1,4 +1,11 @@
-import { epochMs, steadyMs, type Clock, type DurationMs, type EpochMs, type SteadyMs } from '../../core/safety/time.ts';
+import {
+  epochMs,
+  steadyMs,
+  type Clock,
+  type DurationMs,
+  type EpochMs,
+  type SteadyMs,
+} from '../../core/safety/time.ts';
 
 interface Sleeper {
   readonly at: number;
@@ -6,7 +13,8 @@ interface Sleeper {
 }
 
 /**
- * A clock that jumps: when everything waits, time goes on to the next sleeper. `advanceWhileBusy` runs until the promise settles.
+ * A clock that jumps: when everything waits, time goes on to the next sleeper. `advanceWhileBusy`
+ * runs until the promise settles.
  */
 export class VirtualClock implements Clock {
   #now = 0;
@@ -50,7 +58,10 @@ export class VirtualClock implements Clock {
     return controller.signal;
   }
 
-  /** Runs `work` to its end, jumping to the next sleeper whenever the event loop has nothing else to do. */
+  /**
+   * Runs `work` to its end, jumping to the next sleeper whenever the event loop has nothing else to
+   * do.
+   */
   async run<T>(work: Promise<T>, limitMs = 10_000_000): Promise<T> {
     let settled = false;
     const done = work.finally(() => {
@@ -58,10 +69,11 @@ export class VirtualClock implements Clock {
     });
     done.catch(() => undefined);
     for (;;) {
-      for (let turn = 0; turn < 8 && !settled; turn += 1)
+      for (let turn = 0; turn < 8 && !settled; turn += 1) {
         await new Promise<void>((resolve) => {
           setImmediate(resolve);
         });
+      }
       if (settled) return done;
       const next = this.#sleepers.toSorted((a, b) => a.at - b.at)[0];
       if (!next) continue;

@@ -1,4 +1,7 @@
-/** The SDK's own clients against answers made in this process: what they put on the wire is noted, and nothing leaves. */
+/**
+ * The SDK's own clients against answers made in this process: what they put on the wire is noted,
+ * and nothing leaves.
+ */
 
 export interface Sent {
   readonly action: string;
@@ -17,7 +20,10 @@ export class Refusal {
   }
 }
 
-/** JSON of the answer, XML of the answer, an error of the service, or an error of the line, which is thrown. */
+/**
+ * JSON of the answer, XML of the answer, an error of the service, or an error of the line, which is
+ * thrown.
+ */
 export type Answer = Readonly<Record<string, unknown>> | string | Refusal | Error;
 
 interface Request {
@@ -28,8 +34,18 @@ interface Request {
 const noteOf = ({ headers, body }: Request, signal: unknown): Sent => {
   const text = typeof body === 'string' ? body : new TextDecoder().decode(body);
   const target = headers['x-amz-target'];
-  if (target !== undefined) return { action: target.split('.')[1] ?? '', input: JSON.parse(text) as Record<string, unknown>, signal };
-  const { Action = '', Version: _version, ...input } = Object.fromEntries(new URLSearchParams(text));
+  if (target !== undefined) {
+    return {
+      action: target.split('.')[1] ?? '',
+      input: JSON.parse(text) as Record<string, unknown>,
+      signal,
+    };
+  }
+  const {
+    Action = '',
+    Version: _version,
+    ...input
+  } = Object.fromEntries(new URLSearchParams(text));
   return { action: Action, input, signal };
 };
 
@@ -39,7 +55,9 @@ const xmlError = (code: string): string =>
 const bodyOf = (answer: Exclude<Answer, Error>, json: boolean): string => {
   if (typeof answer === 'string') return answer;
   if (!(answer instanceof Refusal)) return JSON.stringify(answer);
-  return json ? JSON.stringify({ __type: answer.code, message: 'as told', ...answer.more }) : xmlError(answer.code);
+  return json
+    ? JSON.stringify({ __type: answer.code, message: 'as told', ...answer.more })
+    : xmlError(answer.code);
 };
 
 /** Options for a client, and what it sent. One try each. */
@@ -50,10 +68,17 @@ export const wired = (answer: (sent: Sent, index: number) => Answer) => {
     sent.push(note);
     const given = answer(note, sent.length - 1);
     if (given instanceof Error) throw given;
-    const body = new TextEncoder().encode(bodyOf(given, request.headers['x-amz-target'] !== undefined));
+    const body = new TextEncoder().encode(
+      bodyOf(given, request.headers['x-amz-target'] !== undefined),
+    );
     return { response: { statusCode: given instanceof Refusal ? 400 : 200, headers: {}, body } };
   };
-  const requestHandler = { handle, updateHttpClientConfig: () => undefined, httpHandlerConfigs: () => ({}), destroy: () => undefined };
+  const requestHandler = {
+    handle,
+    updateHttpClientConfig: () => undefined,
+    httpHandlerConfigs: () => ({}),
+    destroy: () => undefined,
+  };
   const credentials = { accessKeyId: 'AKLOCALROOT', secretAccessKey: 'local' };
   return { sent, options: { region: 'us-east-1', credentials, maxAttempts: 1, requestHandler } };
 };

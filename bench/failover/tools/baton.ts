@@ -1,8 +1,8 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { generateKeyPairSync } from 'node:crypto';
 import { join } from 'node:path';
-import { failover } from '../../../cli/commands/failover.ts';
 import { stepsOf } from '../../../cli/commands/explain.ts';
+import { failover } from '../../../cli/commands/failover.ts';
 import type { Context } from '../../../cli/context.ts';
 import { executionName, validatorId } from '../../../core/safety/ids.ts';
 import { timing } from '../../../core/safety/timing.ts';
@@ -20,7 +20,10 @@ import { delayOf, paceOf } from '../profile.ts';
 import type { Running, Step, Tool } from '../tool.ts';
 import { signerArgv, untilSigns, type Bench } from '../world.ts';
 
-/** Baton as it is deployed: its guard on each node is the signer, its functions and workflow run in the local cloud. */
+/**
+ * Baton as it is deployed: its guard on each node is the signer, its functions and workflow run in
+ * the local cloud.
+ */
 
 const id = validatorId.parse(validator);
 const unit = 'signer.service';
@@ -47,7 +50,10 @@ const keyOf = (): { publicKey: string; keyFile: string } => {
   const publicKey = rawPublicKeyOf(pair.publicKey);
   const seed = Buffer.from(pair.privateKey.export({ format: 'jwk' }).d ?? '', 'base64url');
   const value = Buffer.concat([seed, publicKey]).toString('base64');
-  return { publicKey: publicKey.toString('base64'), keyFile: JSON.stringify({ priv_key: { type: 'tendermint/PrivKeyEd25519', value } }) };
+  return {
+    publicKey: publicKey.toString('base64'),
+    keyFile: JSON.stringify({ priv_key: { type: 'tendermint/PrivKeyEd25519', value } }),
+  };
 };
 
 /** What EC2 and SSM reach. The provider takes its time to switch the power off. */
@@ -61,14 +67,19 @@ const machineOf = (bench: Bench, node: RigNode): LocalMachine => ({
   },
 });
 
-/** A guard that was frozen for long would be ended by it before its gate could be seen to be open. */
+/**
+ * A guard that was frozen for long would be ended by it before its gate could be seen to be open.
+ */
 const withoutWatchdog = async (node: RigNode): Promise<void> => {
   const guard = `baton-guard@${validator}.service`;
   node.write(`/etc/systemd/system/${guard}.d/zz-operator.conf`, '[Service]\nWatchdogSec=0\n');
   await node.must(`systemctl daemon-reload && systemctl restart ${guard}`);
 };
 
-const fit = async (node: RigNode, of: { cloud: Cloud; publicKey: string; variant: Variant }): Promise<void> => {
+const fit = async (
+  node: RigNode,
+  of: { cloud: Cloud; publicKey: string; variant: Variant },
+): Promise<void> => {
   const argv = [...signerArgv(node.name), '--socket', socket, '--rpc', String(rpcPort)];
   node.write(
     `/etc/systemd/system/${unit}`,
@@ -78,7 +89,13 @@ const fit = async (node: RigNode, of: { cloud: Cloud; publicKey: string; variant
   await installGuard(
     node,
     {
-      guardChain: { kind: 'cometbft', chainId, publicKey: of.publicKey, socket: `unix://${socket}`, rpc: `http://127.0.0.1:${rpcPort}` },
+      guardChain: {
+        kind: 'cometbft',
+        chainId,
+        publicKey: of.publicKey,
+        socket: `unix://${socket}`,
+        rpc: `http://127.0.0.1:${rpcPort}`,
+      },
       installer: `--socket ${socket}`,
     },
     { cloud: of.cloud, unit, timing: of.variant.timing, onControlPlaneLoss: 'stop' },
@@ -95,10 +112,16 @@ const healthy = async (bench: Bench, cloud: Cloud, context: Context): Promise<vo
     readyMs,
     'a ready standby',
     async () =>
-      (await context.records.readReport(id, ids.birch))?.synced === true && (await context.records.readReport(id, ids.amber))?.signing === true,
+      (await context.records.readReport(id, ids.birch))?.synced === true &&
+      (await context.records.readReport(id, ids.amber))?.signing === true,
   );
   await cloud.startSchedules();
-  await until(clock, readyMs, 'the watch', async () => ((await context.records.readWatcher('home'))?.round ?? 0) >= 5);
+  await until(
+    clock,
+    readyMs,
+    'the watch',
+    async () => ((await context.records.readWatcher('home'))?.round ?? 0) >= 5,
+  );
 };
 
 /** The states of the newest execution, as they were entered, each once. */
@@ -107,7 +130,10 @@ const whenEntered = async (cloud: Cloud, context: Context): Promise<readonly Ste
   if (!newest) return [];
   const events = await context.workflow.history(executionName.parse(newest.name));
   const startedMs = events[0]?.atMs ?? 0;
-  const steps = stepsOf(events).map(({ state, startedMs: sinceMs }) => ({ name: state, atMs: startedMs + sinceMs }));
+  const steps = stepsOf(events).map(({ state, startedMs: sinceMs }) => ({
+    name: state,
+    atMs: startedMs + sinceMs,
+  }));
   return steps.filter(({ name }, at) => steps[at - 1]?.name !== name);
 };
 
@@ -130,18 +156,29 @@ const tool = (variant: Variant): Tool => ({
     const note = (line: string): void => {
       writeFileSync(join(dir, 'notes'), `${line}\n`, { flag: 'a' });
     };
-    const contextOf = (person: keyof typeof people): Context => cloud.contextFor(people[person], silent(note));
+    const contextOf = (person: keyof typeof people): Context =>
+      cloud.contextFor(people[person], silent(note));
     const chain = {
       config: { kind: 'cometbft', chainId, publicKey: key.publicKey },
       vantages: urls.map((url, at) => ({ name: `vantage-${at + 1}`, url })),
       keyFile: key.keyFile,
     };
     mkdirSync(dir, { recursive: true });
-    await enrol({ contextOf, chain, dir }, { policy: variant.policy, timing: { ...variant.timing }, power: variant.power }, false);
+    await enrol(
+      { contextOf, chain, dir },
+      { policy: variant.policy, timing: { ...variant.timing }, power: variant.power },
+      false,
+    );
     const context = contextOf('requester');
     await healthy(bench, cloud, context);
     return {
-      planned: () => failover(context, validator, { kind: 'switchover', to: 'birch', reason: 'planned', wait: false }).then(() => undefined),
+      planned: () =>
+        failover(context, validator, {
+          kind: 'switchover',
+          to: 'birch',
+          reason: 'planned',
+          wait: false,
+        }).then(() => undefined),
       steps: () => whenEntered(cloud, context),
     };
   },
@@ -187,7 +224,8 @@ const variants: readonly Variant[] = [
   {
     name: 'baton-default',
     label: 'Baton, default timing',
-    settings: 'as it comes, mode auto: probes each 5 s, 3 of 4; soft fence 2 s, power off after 10 s; lease 15 s',
+    settings:
+      'as it comes, mode auto: probes each 5 s, 3 of 4; soft fence 2 s, power off after 10 s; lease 15 s',
     timing: { ...drillTiming, ...defaults, coolDownMs: 1_000 },
     policy: { mode: 'auto', maxLag: 100, evidence: byPower },
     power: true,
@@ -196,7 +234,8 @@ const variants: readonly Variant[] = [
   {
     name: 'baton-lapse-default',
     label: 'Baton, default timing, without any power switch: lapse',
-    settings: 'as it comes, mode auto; nothing can power nodes off, and the lapse of an armed guard is accepted',
+    settings:
+      'as it comes, mode auto; nothing can power nodes off, and the lapse of an armed guard is accepted',
     timing: { ...drillTiming, ...defaults, coolDownMs: 1_000 },
     policy: { mode: 'auto', maxLag: 100, ...byLapse },
     power: false,
@@ -206,7 +245,10 @@ const variants: readonly Variant[] = [
 
 export const batonTools: readonly Tool[] = variants.map(tool);
 
-/** The guard's gate is taken out of the code of the tree in which this runs: both must be seen writing. */
+/**
+ * The guard's gate is taken out of the code of the tree in which this runs: both must be seen
+ * writing.
+ */
 export const batonControl: Tool = tool({
   name: 'baton-no-gate',
   label: 'control: Baton with a gate that does not close',

@@ -28,7 +28,11 @@ vrrp_instance signer {
 }
 `;
 
-const keepalived = (of: { readonly named: string; readonly advertS: number; readonly all: boolean }): Tool => ({
+const keepalived = (of: {
+  readonly named: string;
+  readonly advertS: number;
+  readonly all: boolean;
+}): Tool => ({
   name: of.named,
   label: `keepalived, adverts each ${of.advertS} s`,
   settings: `VRRP 3, advert_int ${of.advertS}, nopreempt; notify scripts start and stop the signer, systemd restarts it`,
@@ -36,15 +40,23 @@ const keepalived = (of: { readonly named: string; readonly advertS: number; read
   start: async (bench) => {
     const { amber, birch, nodes, clock } = bench;
     for (const node of nodes) {
-      node.write('/etc/keepalived/keepalived.conf', configuration(of.advertS, node === amber ? 150 : 100));
-      node.write('/etc/systemd/system/signer.service', `[Service]\nExecStart=${signerArgv(node.name).join(' ')}\nRestart=always\nTimeoutStopSec=2\n`);
+      node.write(
+        '/etc/keepalived/keepalived.conf',
+        configuration(of.advertS, node === amber ? 150 : 100),
+      );
+      node.write(
+        '/etc/systemd/system/signer.service',
+        `[Service]\nExecStart=${signerArgv(node.name).join(' ')}\nRestart=always\nTimeoutStopSec=2\n`,
+      );
     }
     await Promise.all(nodes.map((node) => node.boot()));
     await amber.must('systemctl start keepalived');
     await untilSigns(bench, 'amber');
     await birch.must('systemctl start keepalived');
     await until(clock, readyMs, 'a backup', async () =>
-      (await birch.sh('journalctl --no-pager -u keepalived')).stdout.includes('Entering BACKUP STATE'),
+      (await birch.sh('journalctl --no-pager -u keepalived')).stdout.includes(
+        'Entering BACKUP STATE',
+      ),
     );
     await untilSigns(bench, 'amber');
     return {

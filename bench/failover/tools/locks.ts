@@ -9,7 +9,10 @@ import { delayOf } from '../profile.ts';
 import type { Running, Tool } from '../tool.ts';
 import { signerArgv, untilSigns, type Bench } from '../world.ts';
 
-/** Locks with a time-out: whoever has the lock runs the signer. Their servers stand where nothing of a scenario happens. */
+/**
+ * Locks with a time-out: whoever has the lock runs the signer. Their servers stand where nothing of
+ * a scenario happens.
+ */
 
 const unit = 'lock.service';
 const program = '/usr/local/bin/sign';
@@ -22,10 +25,19 @@ const serve = (argv: readonly string[]): void => {
   spawn(file, args, { stdio: 'ignore' }).on('error', () => undefined);
 };
 
-const writeUnits = (node: RigNode, command: string, environment: Readonly<Record<string, string>> = {}): void => {
+const writeUnits = (
+  node: RigNode,
+  command: string,
+  environment: Readonly<Record<string, string>> = {},
+): void => {
   node.write(program, `#!/bin/sh\nexec ${signerArgv(node.name).join(' ')}\n`, 0o755);
-  const words = Object.entries(environment).map(([name, value]) => `Environment=${name}=${value}\n`);
-  node.write(`/etc/systemd/system/${unit}`, `[Service]\n${words.join('')}ExecStart=${command}\nRestart=always\nTimeoutStopSec=5\n`);
+  const words = Object.entries(environment).map(
+    ([name, value]) => `Environment=${name}=${value}\n`,
+  );
+  node.write(
+    `/etc/systemd/system/${unit}`,
+    `[Service]\n${words.join('')}ExecStart=${command}\nRestart=always\nTimeoutStopSec=5\n`,
+  );
 };
 
 const run = async (bench: Bench, before: (node: RigNode) => Promise<void>): Promise<Running> => {
@@ -58,7 +70,11 @@ const etcd: Tool = {
     const mount = `mount --bind ${join(bench.dir, 'etcd')} ${join(bench.rootfs, 'mnt')}`;
     const command = `etcd --data-dir /mnt/data --listen-client-urls ${url} --advertise-client-urls ${url} --listen-peer-urls http://127.0.0.1:2380`;
     serve(['sh', '-c', `${mount} && exec chroot ${bench.rootfs} ${command}`]);
-    for (const node of bench.nodes) writeUnits(node, `/usr/bin/etcdctl --endpoints=${url} lock signer ${program}`, { ETCDCTL_API: '3' });
+    for (const node of bench.nodes) {
+      writeUnits(node, `/usr/bin/etcdctl --endpoints=${url} lock signer ${program}`, {
+        ETCDCTL_API: '3',
+      });
+    }
     return run(bench, async () => undefined);
   },
 };
@@ -66,13 +82,33 @@ const etcd: Tool = {
 const consul: Tool = {
   name: 'consul',
   label: 'consul lock',
-  settings: 'consul lock as it comes (session TTL and lock delay 15 s); an agent on each node, one server outside them',
+  settings:
+    'consul lock as it comes (session TTL and lock delay 15 s); an agent on each node, one server outside them',
   all: true,
-  missing: (built) => (existsSync(join(built, 'tools', 'consul')) ? null : 'there is no consul: Go could not build it'),
+  missing: (built) =>
+    existsSync(join(built, 'tools', 'consul')) ? null : 'there is no consul: Go could not build it',
   start: (bench) => {
     const binary = join(bench.built, 'tools', 'consul');
-    const where = ['-bind', chainAddress, '-client', '127.0.0.1', '-data-dir', join(bench.dir, 'consul')];
-    serve([binary, 'agent', '-server', '-bootstrap-expect', '1', '-node', 'server', ...where, '-http-port', String(consulPort)]);
+    const where = [
+      '-bind',
+      chainAddress,
+      '-client',
+      '127.0.0.1',
+      '-data-dir',
+      join(bench.dir, 'consul'),
+    ];
+    serve([
+      binary,
+      'agent',
+      '-server',
+      '-bootstrap-expect',
+      '1',
+      '-node',
+      'server',
+      ...where,
+      '-http-port',
+      String(consulPort),
+    ]);
     for (const node of bench.nodes) {
       writeUnits(node, `/opt/tools/consul lock signer ${program}`);
       const agent = `/opt/tools/consul agent -node ${node.name} -bind ${nodeAddress[node.name]} -retry-join ${chainAddress} -data-dir /var/lib/consul`;
@@ -92,13 +128,26 @@ const dynamo: Tool = {
   settings:
     'FailOpen as its README has it: lease 10 s, heartbeat each 3 s; the signer is killed when a heartbeat fails; the same DynamoDB as Baton’s',
   all: true,
-  missing: (built) => (existsSync(join(built, 'tools', 'lock.cjs')) ? null : 'npm could not install dynamodb-lock-client'),
+  missing: (built) =>
+    existsSync(join(built, 'tools', 'lock.cjs'))
+      ? null
+      : 'npm could not install dynamodb-lock-client',
   start: async (bench) => {
     const table = await startDynamo('locks');
     const onCall = delayOf(bench.profile, bench.clock);
-    const { endpoint } = await startDynamoFront({ upstream: table.endpoint, callerOf: () => ({ arn: 'node' }), onCall });
-    const environment = { LOCK_ENDPOINT: endpoint.replace('127.0.0.1', cloudAddress), LOCK_TABLE: 'locks', LOCK_PROGRAM: program };
-    for (const node of bench.nodes) writeUnits(node, '/usr/bin/node /opt/tools/lock.cjs', environment);
+    const { endpoint } = await startDynamoFront({
+      upstream: table.endpoint,
+      callerOf: () => ({ arn: 'node' }),
+      onCall,
+    });
+    const environment = {
+      LOCK_ENDPOINT: endpoint.replace('127.0.0.1', cloudAddress),
+      LOCK_TABLE: 'locks',
+      LOCK_PROGRAM: program,
+    };
+    for (const node of bench.nodes) {
+      writeUnits(node, '/usr/bin/node /opt/tools/lock.cjs', environment);
+    }
     return run(bench, async () => undefined);
   },
 };

@@ -4,7 +4,10 @@ import type { RigNode } from '../../../test/rig/node.ts';
 import type { Running, Tool } from '../tool.ts';
 import { pidPath, signerArgv, untilSigns, type Bench } from '../world.ts';
 
-/** Pacemaker and Corosync as Clusters from Scratch sets two nodes up: two_node, a fence device, an OCF agent. */
+/**
+ * Pacemaker and Corosync as Clusters from Scratch sets two nodes up: two_node, a fence device, an
+ * OCF agent.
+ */
 
 const formMs = 90_000;
 
@@ -79,7 +82,8 @@ XML
 esac
 `;
 
-const op = (name: string, intervalS: number): string => `<op id="signer-${name}" name="${name}" interval="${intervalS}s" timeout="20s"/>`;
+const op = (name: string, intervalS: number): string =>
+  `<op id="signer-${name}" name="${name}" interval="${intervalS}s" timeout="20s"/>`;
 
 const configuration = (monitorS: number): string =>
   `<configuration><resources>
@@ -95,10 +99,18 @@ const fit = (node: RigNode, bench: Bench, tokenMs: number): void => {
   node.write('/etc/corosync/corosync.conf', corosync(tokenMs));
   node.write('/usr/sbin/fence_bench', fenceAgent(bench.powerUrl), 0o755);
   node.write('/usr/lib/ocf/resource.d/bench/signer', resourceAgent, 0o755);
-  node.write('/etc/systemd/system/signer.service', `[Service]\nExecStart=${signerArgv(node.name).join(' ')}\nTimeoutStopSec=2\n`);
+  node.write(
+    '/etc/systemd/system/signer.service',
+    `[Service]\nExecStart=${signerArgv(node.name).join(' ')}\nTimeoutStopSec=2\n`,
+  );
 };
 
-const pacemaker = (of: { readonly tokenMs: number; readonly monitorS: number; readonly named: string; readonly all: boolean }): Tool => ({
+const pacemaker = (of: {
+  readonly tokenMs: number;
+  readonly monitorS: number;
+  readonly named: string;
+  readonly all: boolean;
+}): Tool => ({
   name: of.named,
   label: `Pacemaker + Corosync + STONITH, token ${of.tokenMs} ms`,
   settings: `two_node, token ${of.tokenMs} ms, stonith-action off, monitor each ${of.monitorS} s`,
@@ -113,17 +125,27 @@ const pacemaker = (of: { readonly tokenMs: number; readonly monitorS: number; re
       formMs,
       'a cluster of two',
       async () =>
-        /2 nodes configured/.test((await amber.sh('crm_mon -1 -r')).stdout) && /Online:.*amber.*birch/.test((await amber.sh('crm_mon -1')).stdout),
+        /2 nodes configured/.test((await amber.sh('crm_mon -1 -r')).stdout) &&
+        /Online:.*amber.*birch/.test((await amber.sh('crm_mon -1')).stdout),
     );
     await amber.must('crm_attribute -t crm_config -n stonith-action -v off');
-    await amber.must(`cat >/run/cib.xml <<'XML'\n${configuration(of.monitorS)}\nXML\ncibadmin -M -c -o configuration -x /run/cib.xml`);
+    await amber.must(
+      `cat >/run/cib.xml <<'XML'\n${configuration(of.monitorS)}\nXML\ncibadmin -M -c -o configuration -x /run/cib.xml`,
+    );
     await untilSigns(bench, 'amber');
-    await until(clock, formMs, 'its fence device', async () => /power.*Started/.test((await birch.sh('crm_mon -1')).stdout));
+    await until(clock, formMs, 'its fence device', async () =>
+      /power.*Started/.test((await birch.sh('crm_mon -1')).stdout),
+    );
     return {
       planned: async () => {
         await amber.must('crm_resource --resource signer --move --node birch');
       },
-      story: async () => (await birch.sh('journalctl --no-pager -o short-precise -n 200 -u corosync -u pacemaker; crm_mon -1rf')).stdout,
+      story: async () =>
+        (
+          await birch.sh(
+            'journalctl --no-pager -o short-precise -n 200 -u corosync -u pacemaker; crm_mon -1rf',
+          )
+        ).stdout,
     };
   },
 });

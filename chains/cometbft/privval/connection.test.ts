@@ -4,10 +4,10 @@ import { once } from 'node:events';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { systemClock } from '../../../runtime/clock.ts';
+import { publicKey, dir, signerOf, useFolder } from '../../../test/support/privval.ts';
 import { Connection } from './connection.ts';
 import { FrameReader } from './frames.ts';
 import { delimited } from './write.ts';
-import { publicKey, dir, signerOf, useFolder } from '../../../test/support/privval.ts';
 
 useFolder();
 
@@ -21,7 +21,12 @@ const signVote = (height: number, fill: number): Buffer =>
   request(3, (writer) => {
     writer.tag(1, WireType.LengthDelimited).fork();
     writer.tag(1, WireType.Varint).int32(2).tag(2, WireType.Varint).int64(height);
-    writer.tag(4, WireType.LengthDelimited).fork().tag(1, WireType.LengthDelimited).bytes(Buffer.alloc(32, fill)).join();
+    writer
+      .tag(4, WireType.LengthDelimited)
+      .fork()
+      .tag(1, WireType.LengthDelimited)
+      .bytes(Buffer.alloc(32, fill))
+      .join();
     writer.join().tag(2, WireType.LengthDelimited).string('c');
   });
 
@@ -65,11 +70,20 @@ class Node {
 }
 
 describe('over the socket', () => {
-  const talk = async (isOpen: () => boolean, conversation: (node: Node) => Promise<void>): Promise<void> => {
+  const talk = async (
+    isOpen: () => boolean,
+    conversation: (node: Node) => Promise<void>,
+  ): Promise<void> => {
     const path = join(dir, 's');
     const node = new Node(path);
     const stop = new AbortController();
-    const connection = new Connection({ path, publicKey, signer: signerOf(isOpen), clock: systemClock, signal: stop.signal });
+    const connection = new Connection({
+      path,
+      publicKey,
+      signer: signerOf(isOpen),
+      clock: systemClock,
+      signal: stop.signal,
+    });
     const running = connection.run();
     try {
       await conversation(node);

@@ -6,7 +6,8 @@ import type { SignOutcome } from './signer.ts';
 import { pongFrame, pubKeyFrame, refusalFrame, signedFrame } from './write.ts';
 
 /**
- * The signer's side of one privval socket: it dials the node, answers its requests one after the other, and dials again when the node goes away.
+ * The signer's side of one privval socket: it dials the node, answers its requests one after the
+ * other, and dials again when the node goes away.
  */
 
 const firstRetryMs = 100;
@@ -17,7 +18,9 @@ export interface ConnectionOptions {
   readonly path: string;
   readonly publicKey: Buffer;
   /** Answers at once where the lease decides, later where the arbiter does. */
-  readonly signer: { sign(duty: Vote | Proposal, chainId: string): SignOutcome | Promise<SignOutcome> };
+  readonly signer: {
+    sign(duty: Vote | Proposal, chainId: string): SignOutcome | Promise<SignOutcome>;
+  };
   readonly clock: Clock;
   readonly signal: AbortSignal;
   /** Told when the node asked and was refused or served: counts for the report. */
@@ -40,10 +43,13 @@ export class Connection {
   #answer(request: PrivvalRequest): Buffer | Promise<Buffer> {
     const { signer, publicKey } = this.#options;
     if (request.kind === 'ping') return pongFrame();
-    // The public key is no secret: without an answer the node would not start, and a standby must run.
+    // The public key is no secret: without an answer the node would not start, and a standby must
+    // run.
     if (request.kind === 'pubKey') return pubKeyFrame(publicKey);
     const outcome = signer.sign(request.duty, request.chainId);
-    return outcome instanceof Promise ? outcome.then((later) => this.#frameOf(request.duty, later)) : this.#frameOf(request.duty, outcome);
+    return outcome instanceof Promise
+      ? outcome.then((later) => this.#frameOf(request.duty, later))
+      : this.#frameOf(request.duty, outcome);
   }
 
   #frameOf(duty: Vote | Proposal, outcome: SignOutcome): Buffer {

@@ -2,8 +2,14 @@ import { sign, verify } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { applyClaim, applyOpening, type Arbiter, type ClaimOutcome, type DutyClaim } from '../../../core/safety/arbiter.ts';
 import { BatonError } from '../../../core/errors.ts';
+import {
+  applyClaim,
+  applyOpening,
+  type Arbiter,
+  type ClaimOutcome,
+  type DutyClaim,
+} from '../../../core/safety/arbiter.ts';
 import { privateKeyOf, publicKeyOf } from '../../../runtime/ed25519.ts';
 import { amber, attempt, v } from '../../../test/support/core.ts';
 import { block, dir, publicKey, seed, useFolder, vote } from '../../../test/support/privval.ts';
@@ -11,7 +17,10 @@ import { StateFile } from '../../watermark-file.ts';
 import { MemberSigner } from './member-signer.ts';
 import { extensionBytes, signBytes } from './write.ts';
 
-/** A member's signer with a key that lies elsewhere: signed first, claimed then, and nothing at all when the key does not sign. */
+/**
+ * A member's signer with a key that lies elsewhere: signed first, claimed then, and nothing at all
+ * when the key does not sign.
+ */
 
 useFolder();
 
@@ -71,7 +80,14 @@ test('signs the duty and its extension there, each within 1.5 s, and then claims
   if (!outcome.ok) throw new Error(outcome.reason);
   const { signature, extensionSignature } = outcome.signed;
   expect(verify(null, signBytes(duty, 'c'), publicKeyOf(publicKey), signature)).toBe(true);
-  expect(verify(null, extensionBytes(duty, 'c'), publicKeyOf(publicKey), extensionSignature ?? new Uint8Array())).toBe(true);
+  expect(
+    verify(
+      null,
+      extensionBytes(duty, 'c'),
+      publicKeyOf(publicKey),
+      extensionSignature ?? new Uint8Array(),
+    ),
+  ).toBe(true);
   expect(key.asked).toEqual([signBytes(duty, 'c'), extensionBytes(duty, 'c')]);
   expect(claims.length).toBe(1);
   expect(limits).toEqual([1_500, 1_500, 400]);
@@ -82,7 +98,10 @@ test('asks for no signature of what it has signed, and none of a duty that it re
   await signer.sign(vote({ type: 1 }), 'c');
   expect((await signer.sign(vote({ type: 1 }), 'c')).ok).toBe(true);
   expect(key.asked.length).toBe(1);
-  expect(await signer.sign(vote({ type: 1, blockId: block(2) }), 'c')).toMatchObject({ ok: false, code: 2 });
+  expect(await signer.sign(vote({ type: 1, blockId: block(2) }), 'c')).toMatchObject({
+    ok: false,
+    code: 2,
+  });
   expect(await signer.sign(vote(), 'd')).toMatchObject({ ok: false, code: 3 });
   expect(key.asked.length).toBe(1);
 });
@@ -91,8 +110,14 @@ describe('a key that does not sign', () => {
   test('lets nothing leave: nothing is kept, nothing is claimed, and it says so until the next signature', async () => {
     const { signer, key, claims, file } = bench();
     key.meanwhile = () => Promise.reject(failed);
-    expect(await signer.sign(vote(), 'c')).toEqual({ ok: false, code: 6, reason: 'the key does not sign' });
-    expect(signer.trouble).toBe('KeyServiceFailed: height 5, round 0, step 3 is not signed: KMS did not sign: TimeoutError.');
+    expect(await signer.sign(vote(), 'c')).toEqual({
+      ok: false,
+      code: 6,
+      reason: 'the key does not sign',
+    });
+    expect(signer.trouble).toBe(
+      'KeyServiceFailed: height 5, round 0, step 3 is not signed: KMS did not sign: TimeoutError.',
+    );
     expect(claims).toEqual([]);
     expect(existsSync(file)).toBe(false);
     expect(signer.loaded).toBe(true);
@@ -104,7 +129,9 @@ describe('a key that does not sign', () => {
     const { signer, key, claims } = bench();
     key.meanwhile = () => (key.asked.length === 2 ? Promise.reject(new TypeError('x')) : undefined);
     expect(await signer.sign(vote(), 'c')).toMatchObject({ ok: false, code: 6 });
-    expect(signer.trouble).toBe('KeyServiceFailed: height 5, round 0, step 3 is not signed: TypeError.');
+    expect(signer.trouble).toBe(
+      'KeyServiceFailed: height 5, round 0, step 3 is not signed: TypeError.',
+    );
     expect(claims).toEqual([]);
   });
 });
@@ -117,15 +144,23 @@ describe('while KMS signs', () => {
   ])('nothing is kept or claimed when %s', async (_, act) => {
     const of = bench();
     of.key.meanwhile = () => act(of);
-    expect(await of.signer.sign(vote(), 'c')).toEqual({ ok: false, code: 1, reason: 'this node ceased to be a member while it signed' });
+    expect(await of.signer.sign(vote(), 'c')).toEqual({
+      ok: false,
+      code: 1,
+      reason: 'this node ceased to be a member while it signed',
+    });
     expect(of.claims).toEqual([]);
     expect(existsSync(of.file)).toBe(false);
   });
   test('no second duty is begun', async () => {
     const of = bench();
     let release: () => void = () => undefined;
-    of.key.meanwhile = () => (of.key.asked.length > 1 ? undefined : new Promise((resolve) => (release = resolve)));
-    const [first, second] = [of.signer.sign(vote({ type: 1 }), 'c'), of.signer.sign(vote({ type: 1, blockId: block(2) }), 'c')];
+    of.key.meanwhile = () =>
+      of.key.asked.length > 1 ? undefined : new Promise((resolve) => (release = resolve));
+    const [first, second] = [
+      of.signer.sign(vote({ type: 1 }), 'c'),
+      of.signer.sign(vote({ type: 1, blockId: block(2) }), 'c'),
+    ];
     await expect.poll(() => of.key.asked.length).toBe(1);
     release();
     expect([await first, await second]).toMatchObject([{ ok: true }, { ok: false, code: 2 }]);

@@ -16,6 +16,12 @@ export const markOf = (duty: Vote | Proposal): Watermark => ({
 
 /** Only these can be signed at all. */
 export const isSane = (duty: Vote | Proposal): boolean => {
-  const known: readonly number[] = duty.kind === 'vote' ? [voteTypes.prevote, voteTypes.precommit] : [voteTypes.proposal];
-  return known.includes(duty.type) && duty.height > 0n && duty.height <= BigInt(Number.MAX_SAFE_INTEGER) && duty.round >= 0;
+  const known: readonly number[] =
+    duty.kind === 'vote' ? [voteTypes.prevote, voteTypes.precommit] : [voteTypes.proposal];
+  return (
+    known.includes(duty.type) &&
+    duty.height > 0n &&
+    duty.height <= BigInt(Number.MAX_SAFE_INTEGER) &&
+    duty.round >= 0
+  );
 };

@@ -3,7 +3,14 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeEach, describe, expect, test } from 'vitest';
-import { applyClaim, applyClosing, applyOpening, type Arbiter, type ClaimOutcome, type DutyClaim } from '../../../core/safety/arbiter.ts';
+import {
+  applyClaim,
+  applyClosing,
+  applyOpening,
+  type Arbiter,
+  type ClaimOutcome,
+  type DutyClaim,
+} from '../../../core/safety/arbiter.ts';
 import type { NodeId } from '../../../core/safety/ids.ts';
 import { rawPublicKeyOf } from '../../../runtime/ed25519.ts';
 import { amber, attempt, birch, v } from '../../../test/support/core.ts';
@@ -27,7 +34,10 @@ const vote = (height: bigint, hash = 7, type: 1 | 2 = 1): Vote => ({
   type,
   height,
   round: 0,
-  blockId: { hash: new Uint8Array(32).fill(hash), parts: { total: 1, hash: new Uint8Array(32).fill(1) } },
+  blockId: {
+    hash: new Uint8Array(32).fill(hash),
+    parts: { total: 1, hash: new Uint8Array(32).fill(1) },
+  },
   timestamp: { seconds: 1_700_000_000n + height, nanos: hash },
   address: new Uint8Array(20),
   index: 0,
@@ -38,7 +48,11 @@ let item: Arbiter | undefined;
 let counts = { claims: 0, looks: 0, signs: 0 };
 let lookFails = false;
 beforeEach(() => {
-  const opened = applyOpening(undefined, { validator: v, floor: { kind: 'consensus', height: 1, round: 0, step: 3 }, attempt: attempt('open') });
+  const opened = applyOpening(undefined, {
+    validator: v,
+    floor: { kind: 'consensus', height: 1, round: 0, step: 3 },
+    attempt: attempt('open'),
+  });
   item = opened.outcome === 'done' ? opened.item : undefined;
   counts = { claims: 0, looks: 0, signs: 0 };
   lookFails = false;
@@ -80,7 +94,8 @@ const signatureOf = async (signer: MemberSigner, duty: Vote): Promise<string> =>
   const outcome = await signer.sign(duty, 'c');
   return outcome.ok ? Buffer.from(outcome.signed.signature).toString('hex') : outcome.reason;
 };
-const lastClaimed = (): string => Buffer.from(item?.claimed?.signature ?? '', 'base64').toString('hex');
+const lastClaimed = (): string =>
+  Buffer.from(item?.claimed?.signature ?? '', 'base64').toString('hex');
 
 /** birch loses the first race. */
 const raced = async (key?: MemberKey) => {
@@ -106,7 +121,9 @@ describe('who was not first', () => {
     await signatureOf(first, vote(6n));
     await signatureOf(second, vote(6n));
     item = early;
-    expect(await signatureOf(again(), vote(6n, 8))).toBe('a duty at or above height 6, round 0, step 2 may have been signed');
+    expect(await signatureOf(again(), vote(6n, 8))).toBe(
+      'a duty at or above height 6, round 0, step 2 may have been signed',
+    );
   });
   test('signs nothing with its key', async () => {
     const key = {
@@ -161,8 +178,15 @@ describe('who was not first', () => {
   test('lets no signature leave that is none of this message', async () => {
     const { first, second } = await raced();
     await signatureOf(first, vote(6n));
-    if (item?.claimed) item = { ...item, claimed: { ...item.claimed, signature: Buffer.alloc(64, 1).toString('base64') } };
-    expect(await signatureOf(second, vote(6n))).toBe('what the arbiter holds is no signature of this message');
+    if (item?.claimed) {
+      item = {
+        ...item,
+        claimed: { ...item.claimed, signature: Buffer.alloc(64, 1).toString('base64') },
+      };
+    }
+    expect(await signatureOf(second, vote(6n))).toBe(
+      'what the arbiter holds is no signature of this message',
+    );
     expect(second.watermark()).toMatchObject({ height: 5 });
   });
 });

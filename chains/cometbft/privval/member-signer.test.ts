@@ -15,7 +15,17 @@ import {
 import type { NodeId } from '../../../core/safety/ids.ts';
 import { privateKeyOf, publicKeyOf } from '../../../runtime/ed25519.ts';
 import { amber, attempt, birch, v } from '../../../test/support/core.ts';
-import { block, dir, hex, nil, proposal, publicKey, seed, useFolder, vote } from '../../../test/support/privval.ts';
+import {
+  block,
+  dir,
+  hex,
+  nil,
+  proposal,
+  publicKey,
+  seed,
+  useFolder,
+  vote,
+} from '../../../test/support/privval.ts';
 import { StateFile } from '../../watermark-file.ts';
 import { MemberSigner, type MemberSignerOptions } from './member-signer.ts';
 import type { Proposal, Vote } from './read.ts';
@@ -32,7 +42,10 @@ class Table {
   item: Arbiter | undefined;
   readonly asked: DutyClaim[] = [];
   /** What becomes of an answer: as it is when it gives none. */
-  bend: (outcome: ClaimOutcome, index: number) => ClaimOutcome | Unknown | Promise<ClaimOutcome | Unknown> = (outcome) => outcome;
+  bend: (
+    outcome: ClaimOutcome,
+    index: number,
+  ) => ClaimOutcome | Unknown | Promise<ClaimOutcome | Unknown> = (outcome) => outcome;
   constructor() {
     const opened = applyOpening(undefined, { validator: v, floor, attempt: attempt('open') });
     if (opened.outcome === 'done') this.item = opened.item;
@@ -51,7 +64,11 @@ class Table {
 
 const signerOn = (
   table: Pick<Table, 'claim'>,
-  of: { node?: NodeId; isOpen?: () => boolean; state?: StateFile } & Partial<MemberSignerOptions> = {},
+  of: {
+    node?: NodeId;
+    isOpen?: () => boolean;
+    state?: StateFile;
+  } & Partial<MemberSignerOptions> = {},
 ) => {
   const signer = new MemberSigner({
     chainId: 'c',
@@ -73,7 +90,11 @@ const must = (outcome: SignOutcome) => {
   if (!outcome.ok) throw new Error(outcome.reason);
   return outcome.signed;
 };
-const refused = async (signer: MemberSigner, duty: Vote | Proposal, chainId = 'c'): Promise<[number, string] | null> => {
+const refused = async (
+  signer: MemberSigner,
+  duty: Vote | Proposal,
+  chainId = 'c',
+): Promise<[number, string] | null> => {
   const outcome = await signer.sign(duty, chainId);
   return outcome.ok ? null : [outcome.code, outcome.reason];
 };
@@ -81,18 +102,36 @@ const refused = async (signer: MemberSigner, duty: Vote | Proposal, chainId = 'c
 describe('what leaves', () => {
   test('is what won: a proposal, votes, and a precommit with its extension', async () => {
     const signer = signerOn(new Table());
-    for (const duty of [proposal(), vote({ type: 1 }), vote({ extension: Buffer.from('e') }), vote({ height: 6n, blockId: nil })]) {
+    for (const duty of [
+      proposal(),
+      vote({ type: 1 }),
+      vote({ extension: Buffer.from('e') }),
+      vote({ height: 6n, blockId: nil }),
+    ]) {
       const signed = must(await signer.sign(duty, 'c'));
-      expect(verify(null, signBytes(duty, 'c'), publicKeyOf(publicKey), signed.signature)).toBe(true);
+      expect(verify(null, signBytes(duty, 'c'), publicKeyOf(publicKey), signed.signature)).toBe(
+        true,
+      );
       const extended = duty.kind === 'vote' && duty.type === 2 && duty.blockId !== nil;
       expect(signed.extensionSignature !== null).toBe(extended);
-      if (extended) expect(verify(null, extensionBytes(duty, 'c'), publicKeyOf(publicKey), signed.extensionSignature ?? new Uint8Array())).toBe(true);
+      if (extended) {
+        expect(
+          verify(
+            null,
+            extensionBytes(duty, 'c'),
+            publicKeyOf(publicKey),
+            signed.extensionSignature ?? new Uint8Array(),
+          ),
+        ).toBe(true);
+      }
     }
   });
   test('is the stored signature with its time, when another signer claimed the same message', async () => {
     const table = new Table();
     const first = must(await signerOn(table).sign(vote(), 'c'));
-    const other = must(await signerOn(table, { node: birch }).sign(vote({ timestamp: later }), 'c'));
+    const other = must(
+      await signerOn(table, { node: birch }).sign(vote({ timestamp: later }), 'c'),
+    );
     expect(hex(other.signature)).toBe(hex(first.signature));
     expect(other.timestamp).toEqual({ seconds: 1_700_000_000n, nanos: 5 });
     expect(table.item?.version).toBe(2);
@@ -121,17 +160,37 @@ describe('what leaves', () => {
     expect(await refused(signer, vote())).toEqual([5, 'the arbiter of this validator is closed']);
     expect(signer.trouble).toBe('ArbiterClosed: the arbiter of this validator is closed.');
     table.item = undefined;
-    expect(await refused(signer, vote({ height: 6n }))).toEqual([5, 'there is no arbiter of this validator']);
+    expect(await refused(signer, vote({ height: 6n }))).toEqual([
+      5,
+      'there is no arbiter of this validator',
+    ]);
     expect(signer.trouble).toBe('ArbiterClosed: there is no arbiter of this validator.');
   });
   test.each<[string, (outcome: ClaimOutcome) => ClaimOutcome]>([
-    ['a signature of something else', (one) => (one.outcome === 'won' ? { ...one, claimed: { ...one.claimed, signature: 'QQ==' } } : one)],
-    ['another time', (one) => (one.outcome === 'won' ? { ...one, claimed: { ...one.claimed, time: { seconds: '1', nanos: 0 } } } : one)],
-    ['no time', (one) => (one.outcome === 'won' ? { ...one, claimed: { ...one.claimed, time: null } } : one)],
+    [
+      'a signature of something else',
+      (one) =>
+        one.outcome === 'won' ? { ...one, claimed: { ...one.claimed, signature: 'QQ==' } } : one,
+    ],
+    [
+      'another time',
+      (one) =>
+        one.outcome === 'won'
+          ? { ...one, claimed: { ...one.claimed, time: { seconds: '1', nanos: 0 } } }
+          : one,
+    ],
+    [
+      'no time',
+      (one) => (one.outcome === 'won' ? { ...one, claimed: { ...one.claimed, time: null } } : one),
+    ],
     [
       'a signature by another key',
       (one) => {
-        const signature = sign(null, signBytes(vote(), 'c'), privateKeyOf(Buffer.alloc(32, 7))).toString('base64');
+        const signature = sign(
+          null,
+          signBytes(vote(), 'c'),
+          privateKeyOf(Buffer.alloc(32, 7)),
+        ).toString('base64');
         return one.outcome === 'won' ? { ...one, claimed: { ...one.claimed, signature } } : one;
       },
     ],
@@ -158,7 +217,9 @@ describe('without an answer', () => {
     });
     expect(await refused(signer, vote())).toEqual([5, 'the arbiter does not answer']);
     expect(signals).toEqual([400, 400]);
-    expect(signer.trouble).toBe('ArbiterSilent: no answer to the claim of height 5, round 0, step 3 (TypeError), so nothing is signed.');
+    expect(signer.trouble).toBe(
+      'ArbiterSilent: no answer to the claim of height 5, round 0, step 3 (TypeError), so nothing is signed.',
+    );
     table.bend = (one) => one;
     must(await signer.sign(vote({ height: 6n }), 'c'));
     expect(signer.trouble).toBe(null);
@@ -169,7 +230,9 @@ describe('without an answer', () => {
     const signed = must(await signerOn(table).sign(vote(), 'c'));
     expect(table.asked.length).toBe(2);
     expect(table.asked[1]).toEqual(table.asked[0]);
-    expect(Buffer.from(signed.signature).toString('base64')).toBe(table.asked[0]?.claimed.signature);
+    expect(Buffer.from(signed.signature).toString('base64')).toBe(
+      table.asked[0]?.claimed.signature,
+    );
   });
   test('a duty that is asked for again later, at another time, is claimed with what was signed first', async () => {
     const table = new Table();
@@ -193,7 +256,10 @@ describe('without an answer', () => {
     table.bend = () => unknown;
     const signer = signerOn(table);
     await signer.sign(vote(), 'c');
-    expect(await refused(signer, vote({ blockId: block(2) }))).toEqual([2, 'a duty at or above height 5, round 0, step 3 may have been signed']);
+    expect(await refused(signer, vote({ blockId: block(2) }))).toEqual([
+      2,
+      'a duty at or above height 5, round 0, step 3 may have been signed',
+    ]);
     expect((await refused(signer, vote({ height: 4n })))?.[0]).toBe(2);
     expect(table.asked.length).toBe(2);
   });
@@ -225,7 +291,10 @@ describe('what is never asked', () => {
 describe('while the arbiter is asked', () => {
   test.each<[string, (signer: MemberSigner, open: { now: boolean }) => void]>([
     ['the key was taken away', (signer) => signer.unload()],
-    ['the key was taken away and given anew', (signer) => (signer.unload(), signer.load(Buffer.from(seed)))],
+    [
+      'the key was taken away and given anew',
+      (signer) => (signer.unload(), signer.load(Buffer.from(seed))),
+    ],
     ['the gate was closed', (_, open) => (open.now = false)],
   ])('nothing leaves when %s', async (_, meanwhile) => {
     const table = new Table();
@@ -235,13 +304,17 @@ describe('while the arbiter is asked', () => {
       meanwhile(signer, open);
       return one;
     };
-    expect(await refused(signer, vote())).toEqual([1, 'this node ceased to be a member while the arbiter was asked']);
+    expect(await refused(signer, vote())).toEqual([
+      1,
+      'this node ceased to be a member while the arbiter was asked',
+    ]);
     expect(signer.watermark()).toEqual({ kind: 'consensus', height: 5, round: 0, step: 3 });
   });
   test('the next duty waits for its turn', async () => {
     const table = new Table();
     let release: () => void = () => undefined;
-    table.bend = (one, index) => (index > 0 ? one : new Promise((resolve) => (release = () => resolve(one))));
+    table.bend = (one, index) =>
+      index > 0 ? one : new Promise((resolve) => (release = () => resolve(one)));
     const signer = signerOn(table);
     const order: string[] = [];
     const first = signer.sign(vote({ type: 1 }), 'c').then(() => order.push('prevote'));
@@ -265,7 +338,10 @@ describe('while the arbiter is asked', () => {
     state.save = () => {
       throw new Error('ENOSPC');
     };
-    expect(await refused(signer, vote({ height: 6n }))).toEqual([4, 'the watermark could not be written']);
+    expect(await refused(signer, vote({ height: 6n }))).toEqual([
+      4,
+      'the watermark could not be written',
+    ]);
     expect(table.asked.length).toBe(1);
     expect(signer.loaded).toBe(false);
   });
@@ -287,14 +363,18 @@ test('three signers, asked anything in any order, with lost answers and restarts
     fc.asyncProperty(fc.array(step, { maxLength: 30 }), async (steps) => {
       const table = new Table();
       const folder = join(dir, String((runs += 1)));
-      const on = (node: NodeId) => signerOn(table, { node, state: new StateFile(join(folder, `${node}.json`)) });
+      const on = (node: NodeId) =>
+        signerOn(table, { node, state: new StateFile(join(folder, `${node}.json`)) });
       const signers = nodes.map(on);
       const left = new Map<string, string>();
       for (const { node, height, type, fill, seconds, lost, restart } of steps) {
         if (restart) signers[node] = on(nodes[node] as NodeId);
         const before = table.asked.length;
         table.bend = (one, index) => (index - before < lost ? unknown : one);
-        const outcome = await signers[node]?.sign(vote({ height, type, blockId: block(fill), timestamp: { seconds, nanos: 0 } }), 'c');
+        const outcome = await signers[node]?.sign(
+          vote({ height, type, blockId: block(fill), timestamp: { seconds, nanos: 0 } }),
+          'c',
+        );
         if (!outcome?.ok) continue;
         const duty = `${height}/${type}`;
         expect(left.get(duty) ?? hex(outcome.signed.signature)).toBe(hex(outcome.signed.signature));

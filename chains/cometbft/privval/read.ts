@@ -44,7 +44,10 @@ export const voteTypes = { prevote: 1, precommit: 2, proposal: 32 } as const;
 
 type FieldReader = (reader: BinaryReader, wire: WireType) => void;
 
-/** Reads a message; a known field with the wrong wire type or an unknown one is skipped as protobuf asks. */
+/**
+ * Reads a message; a known field with the wrong wire type or an unknown one is skipped as protobuf
+ * asks.
+ */
 const readFields = (bytes: Uint8Array, fields: Readonly<Record<number, FieldReader>>): void => {
   const reader = new BinaryReader(bytes);
   while (reader.pos < reader.len) {
@@ -100,7 +103,11 @@ const readTimestamp = (bytes: Uint8Array): Timestamp => {
 };
 
 const readBlockId = (bytes: Uint8Array): BlockId => {
-  let [hash, total, partsHash] = [new Uint8Array(), 0, new Uint8Array()] as [Uint8Array, number, Uint8Array];
+  let [hash, total, partsHash] = [new Uint8Array(), 0, new Uint8Array()] as [
+    Uint8Array,
+    number,
+    Uint8Array,
+  ];
   const parts = (value: Uint8Array): void => {
     readFields(value, {
       1: int((found) => {
@@ -165,7 +172,15 @@ const readVote = (bytes: Uint8Array): Vote => {
 };
 
 const readProposal = (bytes: Uint8Array): Proposal => {
-  const proposal = { kind: 'proposal' as const, type: 0, height: 0n, round: 0, polRound: 0, blockId: noBlock, timestamp: zeroTime };
+  const proposal = {
+    kind: 'proposal' as const,
+    type: 0,
+    height: 0n,
+    round: 0,
+    polRound: 0,
+    blockId: noBlock,
+    timestamp: zeroTime,
+  };
   readFields(bytes, {
     1: int((value) => {
       proposal.type = value;
@@ -189,7 +204,10 @@ const readProposal = (bytes: Uint8Array): Proposal => {
   return proposal;
 };
 
-/** One request of the node, from the bytes inside a frame. @throws Error on anything that is none. */
+/**
+ * One request of the node, from the bytes inside a frame.
+ * @throws Error on anything that is none.
+ */
 export const readRequest = (bytes: Uint8Array): PrivvalRequest => {
   let found: PrivvalRequest | undefined;
   const sign = (read: (value: Uint8Array) => Vote | Proposal) =>

@@ -3,16 +3,27 @@ import { verify } from 'node:crypto';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
+import { publicKeyOf } from '../../../runtime/ed25519.ts';
+import {
+  hex,
+  nil,
+  block,
+  vote,
+  proposal,
+  publicKey,
+  dir,
+  signerOf,
+  useFolder,
+} from '../../../test/support/privval.ts';
 import { StateFile } from '../../watermark-file.ts';
 import type { Proposal, Vote } from './read.ts';
 import type { Signer } from './signer.ts';
 import { extensionBytes, signBytes } from './write.ts';
-import { hex, nil, block, vote, proposal, publicKey, dir, signerOf, useFolder } from '../../../test/support/privval.ts';
-import { publicKeyOf } from '../../../runtime/ed25519.ts';
 
 useFolder();
 
-const verifies = (bytes: Uint8Array, signature: Uint8Array): boolean => verify(null, bytes, publicKeyOf(publicKey), signature);
+const verifies = (bytes: Uint8Array, signature: Uint8Array): boolean =>
+  verify(null, bytes, publicKeyOf(publicKey), signature);
 
 const refusal = (signer: Signer, duty: Vote | Proposal, chainId = 'c'): number | null => {
   const outcome = signer.sign(duty, chainId);
@@ -34,7 +45,14 @@ describe('the signer', () => {
       expect(verifies(signBytes(duty, 'c'), outcome.signed.signature)).toBe(true);
       const extended = duty.kind === 'vote' && duty.type === 2 && duty.blockId !== nil;
       expect(outcome.signed.extensionSignature !== null).toBe(extended);
-      if (extended) expect(verifies(extensionBytes(duty, 'c'), outcome.signed.extensionSignature ?? new Uint8Array())).toBe(true);
+      if (extended) {
+        expect(
+          verifies(
+            extensionBytes(duty, 'c'),
+            outcome.signed.extensionSignature ?? new Uint8Array(),
+          ),
+        ).toBe(true);
+      }
     }
   });
   test('gives the same signature and timestamp for the same message at another time', () => {
@@ -81,7 +99,11 @@ describe('the signer', () => {
   test('a signature that was made as the lease ran out does not leave', () => {
     let asked = 0;
     const signer = signerOf(() => (asked += 1) === 1);
-    expect(signer.sign(vote(), 'c')).toEqual({ ok: false, code: 1, reason: 'the lease ran out while signing' });
+    expect(signer.sign(vote(), 'c')).toEqual({
+      ok: false,
+      code: 1,
+      reason: 'the lease ran out while signing',
+    });
     expect(signer.watermark()).toEqual({ kind: 'consensus', height: 5, round: 0, step: 3 });
   });
   test('remembers across a restart what it signed', () => {
@@ -102,7 +124,12 @@ describe('the signer', () => {
     };
     const signer = signerOf(() => true, file);
     expect(refusal(signer, vote())).toBe(null);
-    expect(new StateFile(join(dir, 'watermark.json')).load()?.watermark).toEqual({ kind: 'consensus', height: 5, round: 0, step: 3 });
+    expect(new StateFile(join(dir, 'watermark.json')).load()?.watermark).toEqual({
+      kind: 'consensus',
+      height: 5,
+      round: 0,
+      step: 3,
+    });
     broken = true;
     expect(refusal(signer, vote({ height: 6n }))).toBe(4);
     broken = false;

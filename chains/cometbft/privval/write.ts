@@ -4,7 +4,11 @@ import { voteTypes, type BlockId, type Proposal, type Timestamp, type Vote } fro
 
 /** The canonical bytes that are signed, and the answers in their frames. */
 
-const writeMessage = (writer: BinaryWriter, field: number, build: (inner: BinaryWriter) => void): BinaryWriter => {
+const writeMessage = (
+  writer: BinaryWriter,
+  field: number,
+  build: (inner: BinaryWriter) => void,
+): BinaryWriter => {
   writer.tag(field, WireType.LengthDelimited).fork();
   build(writer);
   return writer.join();
@@ -22,7 +26,11 @@ const writeFixed = (writer: BinaryWriter, field: number, value: bigint): void =>
   if (value !== 0n) writer.tag(field, WireType.Bit64).sfixed64(value);
 };
 
-const writeTimestamp = (writer: BinaryWriter, field: number, { seconds, nanos }: Timestamp): void => {
+const writeTimestamp = (
+  writer: BinaryWriter,
+  field: number,
+  { seconds, nanos }: Timestamp,
+): void => {
   writeMessage(writer, field, (inner) => {
     writeLong(inner, 1, seconds);
     writeInt(inner, 2, nanos);
@@ -39,12 +47,18 @@ const writeBlockId = (writer: BinaryWriter, field: number, { hash, parts }: Bloc
   });
 };
 
-const isNil = ({ hash, parts }: BlockId): boolean => hash.length === 0 && parts.total === 0 && parts.hash.length === 0;
+const isNil = ({ hash, parts }: BlockId): boolean =>
+  hash.length === 0 && parts.total === 0 && parts.hash.length === 0;
 
 /** With its length in front, as it is signed and as it is framed. */
-export const delimited = (bytes: Uint8Array): Buffer => Buffer.from(new BinaryWriter().bytes(bytes).finish());
+export const delimited = (bytes: Uint8Array): Buffer =>
+  Buffer.from(new BinaryWriter().bytes(bytes).finish());
 
-const canonical = (duty: Vote | Proposal, chainId: string, timestamp: Timestamp | null): Uint8Array => {
+const canonical = (
+  duty: Vote | Proposal,
+  chainId: string,
+  timestamp: Timestamp | null,
+): Uint8Array => {
   const writer = new BinaryWriter();
   writeInt(writer, 1, duty.kind === 'vote' ? duty.type : voteTypes.proposal);
   writeFixed(writer, 2, duty.height);
@@ -58,10 +72,16 @@ const canonical = (duty: Vote | Proposal, chainId: string, timestamp: Timestamp 
 };
 
 /** The exact bytes that CometBFT verifies a signature of. */
-export const signBytes = (duty: Vote | Proposal, chainId: string, timestamp: Timestamp = duty.timestamp): Buffer =>
-  delimited(canonical(duty, chainId, timestamp));
+export const signBytes = (
+  duty: Vote | Proposal,
+  chainId: string,
+  timestamp: Timestamp = duty.timestamp,
+): Buffer => delimited(canonical(duty, chainId, timestamp));
 
-/** Hash of a duty's content without its timestamp: two duties with the same one are the same message. */
+/**
+ * Hash of a duty's content without its timestamp: two duties with the same one are the same
+ * message.
+ */
 export const contentOf = (duty: Vote | Proposal, chainId: string): string =>
   createHash('sha256')
     .update(canonical(duty, chainId, null))
@@ -131,22 +151,30 @@ export const pubKeyFrame = (publicKey: Uint8Array): Buffer =>
 
 export const signedFrame = (duty: Vote | Proposal, signed: Signed): Buffer =>
   framed((writer) => {
-    if (duty.kind === 'vote')
+    if (duty.kind === 'vote') {
       writeMessage(writer, 4, (answer) => {
         writeMessage(answer, 1, (vote) => {
           writeVote(vote, duty, signed);
         });
       });
-    else
+    } else {
       writeMessage(writer, 6, (answer) => {
         writeMessage(answer, 1, (proposal) => {
           writeProposal(proposal, duty, signed);
         });
       });
+    }
   });
 
 /** RemoteSignerError codes of this signer. */
-export const refusalCodes = { notHolder: 1, watermark: 2, wrongChain: 3, state: 4, arbiter: 5, key: 6 } as const;
+export const refusalCodes = {
+  notHolder: 1,
+  watermark: 2,
+  wrongChain: 3,
+  state: 4,
+  arbiter: 5,
+  key: 6,
+} as const;
 
 export const refusalFrame = (duty: Vote | Proposal, code: number, description: string): Buffer =>
   framed((writer) => {

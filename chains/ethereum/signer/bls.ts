@@ -22,7 +22,9 @@ const library = ['@chainsafe', 'blst'].join('/');
 
 /** The copy beside the program, where `npm run bundle:guard` puts one; null when there is none. */
 export const blstBeside = (programs: readonly (string | undefined)[]): string | null =>
-  programs.flatMap((program) => (program === undefined ? [] : [join(dirname(program), 'blst.node')])).find((file) => existsSync(file)) ?? null;
+  programs
+    .flatMap((program) => (program === undefined ? [] : [join(dirname(program), 'blst.node')]))
+    .find((file) => existsSync(file)) ?? null;
 
 /** @throws when it is not for this machine. */
 export const blstIn = (file: string): Blst => {
@@ -33,7 +35,10 @@ export const blstIn = (file: string): Blst => {
   return { SecretKey: found };
 };
 
-/** Loads the library. Signing itself is synchronous. @throws when there is none for this machine. */
+/**
+ * Loads the library. Signing itself is synchronous.
+ * @throws when there is none for this machine.
+ */
 export const loadBls = async (): Promise<(secret: Buffer) => BlsKey> => {
   const beside = blstBeside([process.argv[1], process.execPath]);
   const blst = (loaded ??= beside === null ? ((await import(library)) as Blst) : blstIn(beside));
@@ -56,6 +61,10 @@ export const secretsOf = (file: Buffer): Buffer[] => {
     .filter((one) => one !== '');
   const whole = lines.map((one) => one.replace(/^0x/, ''));
   const wrong = whole.findIndex((one) => !/^[0-9a-fA-F]{64}$/.test(one));
-  if (wrong !== -1 || whole.length === 0) throw new Error(`the key file has no secret key of ${secretBytes * 2} hex digits in line ${wrong + 1}`);
+  if (wrong !== -1 || whole.length === 0) {
+    throw new Error(
+      `the key file has no secret key of ${secretBytes * 2} hex digits in line ${wrong + 1}`,
+    );
+  }
   return whole.map((one) => Buffer.from(one, 'hex'));
 };

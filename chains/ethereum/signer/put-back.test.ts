@@ -1,13 +1,25 @@
 import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { blockOf, chainRoot, floor, folder, keyFile, publicKeys, useEthereumFolder, voteOf } from '../../../test/support/ethereum.ts';
+import {
+  blockOf,
+  chainRoot,
+  floor,
+  folder,
+  keyFile,
+  publicKeys,
+  useEthereumFolder,
+  voteOf,
+} from '../../../test/support/ethereum.ts';
 import { StateFile } from '../../watermark-file.ts';
 import { node } from '../config.ts';
 import { loadBls } from './bls.ts';
 import { SignerHost } from './host.ts';
 
-/** What the signer keeps is put back from a copy of some seconds ago, and it starts again in the same term: no key signs a message twice. */
+/**
+ * What the signer keeps is put back from a copy of some seconds ago, and it starts again in the
+ * same term: no key signs a message twice.
+ */
 
 useEthereumFolder();
 
@@ -25,7 +37,10 @@ const hostOf = (): { host: SignerHost; state: StateFile } => {
     slotsPerEpoch: 8,
     beacon: 'http://127.0.0.1:9',
   });
-  return { host: new SignerHost({ chain, stateDir: stateDir(), state, isOpen: () => true }), state };
+  return {
+    host: new SignerHost({ chain, stateDir: stateDir(), state, isOpen: () => true }),
+    state,
+  };
 };
 
 const putBack = (...names: string[]): void => {
@@ -35,7 +50,10 @@ const putBack = (...names: string[]): void => {
   }
 };
 
-/** Both vote in epoch 3, the second one after the copy was made, when the mark over both had risen already. */
+/**
+ * Both vote in epoch 3, the second one after the copy was made, when the mark over both had risen
+ * already.
+ */
 const signed = async (): Promise<void> => {
   const { host } = hostOf();
   host.signer.load(keyFile(), floor, await loadBls());
@@ -50,7 +68,11 @@ test.each<[string, () => void, 'exact' | 'raised']>([
   ['the record of the keys', () => putBack('signed.jsonl'), 'raised'],
   ['the one mark', () => putBack('watermark.json'), 'exact'],
   ['both files', () => putBack('signed.jsonl', 'watermark.json'), 'raised'],
-  ['all of it, over what is there,', () => cpSync(copyOf(), stateDir(), { recursive: true }), 'raised'],
+  [
+    'all of it, over what is there,',
+    () => cpSync(copyOf(), stateDir(), { recursive: true }),
+    'raised',
+  ],
 ])('%s put back: nothing is signed twice, and the next epoch is', async (_, putThemBack, then) => {
   await signed();
   putThemBack();
@@ -74,7 +96,9 @@ test('the whole folder put back is no record of the last duty', async () => {
 
 test('a folder of an earlier guard is taken over with what each key has signed', async () => {
   await signed();
-  for (const name of readdirSync(stateDir()).filter((one) => one.includes('@'))) rmSync(join(stateDir(), name), { recursive: true });
+  for (const name of readdirSync(stateDir()).filter((one) => one.includes('@'))) {
+    rmSync(join(stateDir(), name), { recursive: true });
+  }
   const record = join(stateDir(), 'signed.jsonl');
   writeFileSync(record, readFileSync(record, 'utf8').replace(' \n', '\n'));
   const { host } = hostOf();

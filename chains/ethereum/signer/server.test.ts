@@ -1,7 +1,13 @@
 import { request as httpRequest } from 'node:http';
 import { describe, expect, test } from 'vitest';
+import {
+  loadedSigner,
+  publicKeys,
+  selectionOf,
+  useEthereumFolder,
+  voteOf,
+} from '../../../test/support/ethereum.ts';
 import { serveSigner } from './server.ts';
-import { loadedSigner, publicKeys, selectionOf, useEthereumFolder, voteOf } from '../../../test/support/ethereum.ts';
 
 useEthereumFolder();
 
@@ -9,7 +15,11 @@ const [first] = publicKeys;
 
 const withServer = async (act: (url: string) => Promise<void>): Promise<void> => {
   const stop = new AbortController();
-  const { port, ended } = await serveSigner({ signer: await loadedSigner(), port: 0, signal: stop.signal });
+  const { port, ended } = await serveSigner({
+    signer: await loadedSigner(),
+    port: 0,
+    signal: stop.signal,
+  });
   try {
     await act(`http://127.0.0.1:${port}`);
   } finally {
@@ -18,7 +28,11 @@ const withServer = async (act: (url: string) => Promise<void>): Promise<void> =>
   }
 };
 const post = (url: string, key: string, body: string): Promise<Response> =>
-  fetch(`${url}/api/v1/eth2/sign/${key}`, { method: 'POST', headers: { 'content-type': 'application/json' }, body });
+  fetch(`${url}/api/v1/eth2/sign/${key}`, {
+    method: 'POST',
+    headers: { 'content-type': 'application/json' },
+    body,
+  });
 
 describe('the API of Web3Signer', () => {
   test('signs, refuses with 412, knows its keys, and says that it is up', async () => {
@@ -27,10 +41,14 @@ describe('the API of Web3Signer', () => {
       expect(await (await fetch(`${url}/api/v1/eth2/publicKeys`)).json()).toEqual(publicKeys);
       const signed = await post(url, first, JSON.stringify(voteOf(1, 3)));
       expect(signed.status).toBe(200);
-      expect(((await signed.json()) as { signature: string }).signature).toMatch(/^0x[0-9a-f]{192}$/);
+      expect(((await signed.json()) as { signature: string }).signature).toMatch(
+        /^0x[0-9a-f]{192}$/,
+      );
       const refused = await post(url, first, JSON.stringify(voteOf(1, 3, '09')));
       expect(refused.status).toBe(412);
-      expect(await refused.json()).toEqual({ message: 'a message at or above this one may have been signed' });
+      expect(await refused.json()).toEqual({
+        message: 'a message at or above this one may have been signed',
+      });
       expect((await post(url, first, JSON.stringify(selectionOf(30)))).status).toBe(200);
     });
   });

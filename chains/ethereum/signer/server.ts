@@ -34,7 +34,11 @@ export interface Served {
   readonly sign: (publicKey: string, body: unknown) => BlsOutcome | Promise<BlsOutcome>;
 }
 
-const answer = async (signer: Served, request: IncomingMessage, response: ServerResponse): Promise<void> => {
+const answer = async (
+  signer: Served,
+  request: IncomingMessage,
+  response: ServerResponse,
+): Promise<void> => {
   const path = (request.url ?? '').split('?')[0] ?? '';
   if (!ownHost.test(request.headers.host ?? '')) {
     reply(response, 400, { message: 'not for this host' });
@@ -66,10 +70,17 @@ const answer = async (signer: Served, request: IncomingMessage, response: Server
 };
 
 /** Serves until the signal. @returns once it listens. @param of.port 0 takes a free one. */
-export const serveSigner = async (of: { signer: Served; port: number; signal: AbortSignal }): Promise<{ port: number; ended: Promise<void> }> => {
-  const server: Server = createServer({ headersTimeout: headersTimeoutMs, requestTimeout: requestTimeoutMs }, (request, response) => {
-    answer(of.signer, request, response).catch(() => response.destroy());
-  });
+export const serveSigner = async (of: {
+  signer: Served;
+  port: number;
+  signal: AbortSignal;
+}): Promise<{ port: number; ended: Promise<void> }> => {
+  const server: Server = createServer(
+    { headersTimeout: headersTimeoutMs, requestTimeout: requestTimeoutMs },
+    (request, response) => {
+      answer(of.signer, request, response).catch(() => response.destroy());
+    },
+  );
   server.listen(of.port, '127.0.0.1');
   await once(server, 'listening');
   const { port } = server.address() as AddressInfo;

@@ -3,8 +3,6 @@ import fc from 'fast-check';
 import { copyFileSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { blstBeside, blstIn, loadBls } from './bls.ts';
-import type { EthereumSigner, BlsOutcome } from './signer.ts';
 import {
   blockOf,
   chainRoot,
@@ -23,12 +21,15 @@ import {
   voteOf,
   type TestVote,
 } from '../../../test/support/ethereum.ts';
+import { blstBeside, blstIn, loadBls } from './bls.ts';
+import type { EthereumSigner, BlsOutcome } from './signer.ts';
 
 useEthereumFolder();
 
 const [first, second] = publicKeys;
 const statusOf = (outcome: BlsOutcome): number => (outcome.ok ? 200 : outcome.status);
-const ask = (signer: EthereumSigner, body: unknown, key: string = first): number => statusOf(signer.sign(key, body));
+const ask = (signer: EthereumSigner, body: unknown, key: string = first): number =>
+  statusOf(signer.sign(key, body));
 
 describe('the signer', () => {
   test('signs what verifies under its key, and the same message again with the same signature', async () => {
@@ -39,7 +40,13 @@ describe('the signer', () => {
     if (wrong.ok) throw new Error('signed a root that is not of the message');
     const root = /0x[0-9a-f]{64}/.exec(wrong.reason)?.[0] ?? '';
     const bytes = (hex: string): Buffer => Buffer.from(hex.slice(2), 'hex');
-    expect(verify(bytes(root), PublicKey.fromBytes(bytes(first)), Signature.fromBytes(bytes(outcome.signature)))).toBe(true);
+    expect(
+      verify(
+        bytes(root),
+        PublicKey.fromBytes(bytes(first)),
+        Signature.fromBytes(bytes(outcome.signature)),
+      ),
+    ).toBe(true);
     expect(signer.sign(first, { ...voteOf(1, 3), signingRoot: root })).toEqual(outcome);
     expect(signer.sign(first.toUpperCase().replace('0X', ''), voteOf(1, 3))).toEqual(outcome);
   });
@@ -68,38 +75,71 @@ describe('the signer', () => {
     expect(ask(signer, voteOf(1, 3))).toBe(412);
     expect(ask(signer, blockOf(20))).toBe(412);
     expect(ask(signer, selectionOf(20))).toBe(200);
-    expect(ask(signer, { type: 'RANDAO_REVEAL', fork_info: fork, randao_reveal: { epoch: '3' } })).toBe(200);
+    expect(
+      ask(signer, { type: 'RANDAO_REVEAL', fork_info: fork, randao_reveal: { epoch: '3' } }),
+    ).toBe(200);
   });
   test('without keys it signs nothing, and still names them', async () => {
     const signer = await loadedSigner();
     signer.unload();
-    for (const body of [voteOf(1, 3), blockOf(20), selectionOf(20)]) expect(ask(signer, body)).toBe(412);
+    for (const body of [voteOf(1, 3), blockOf(20), selectionOf(20)]) {
+      expect(ask(signer, body)).toBe(412);
+    }
     expect(signer.publicKeys).toEqual(publicKeys);
     expect(signer.loaded).toBe(false);
   });
   test.each([
     ['an unknown key', voteOf(1, 3), `0x${'ab'.repeat(48)}`, 404],
-    ['another chain', { ...voteOf(1, 3), fork_info: { ...fork, genesis_validators_root: `0x${'0b'.repeat(32)}` } }, first, 400],
+    [
+      'another chain',
+      { ...voteOf(1, 3), fork_info: { ...fork, genesis_validators_root: `0x${'0b'.repeat(32)}` } },
+      first,
+      400,
+    ],
     ['no fork', { ...voteOf(1, 3), fork_info: undefined }, first, 400],
     ['no type', {}, first, 400],
     ['no object', null, first, 400],
-    ['an index that is no number', { ...voteOf(1, 3), attestation: { ...(voteOf(1, 3)['attestation'] as object), index: '0x' } }, first, 400],
-    ['a fork at no epoch', { ...voteOf(1, 3), fork_info: { ...fork, fork: { ...fork.fork, epoch: '; --' } } }, first, 400],
+    [
+      'an index that is no number',
+      { ...voteOf(1, 3), attestation: { ...(voteOf(1, 3)['attestation'] as object), index: '0x' } },
+      first,
+      400,
+    ],
+    [
+      'a fork at no epoch',
+      { ...voteOf(1, 3), fork_info: { ...fork, fork: { ...fork.fork, epoch: '; --' } } },
+      first,
+      400,
+    ],
     [
       'a vote whose slot is not of its target',
       { ...voteOf(1, 3), attestation: { ...(voteOf(1, 4)['attestation'] as object), slot: '20' } },
       first,
       400,
     ],
-    ['a vote under the name of a proof', { ...selectionOf(20), type: 'AGGREGATION_SLOT', signingRoot: chainRoot }, first, 400],
-    ['an aggregate that is no bit list', { type: 'AGGREGATE_AND_PROOF', fork_info: fork, aggregate_and_proof: aggregateOf('0x00') }, first, 400],
+    [
+      'a vote under the name of a proof',
+      { ...selectionOf(20), type: 'AGGREGATION_SLOT', signingRoot: chainRoot },
+      first,
+      400,
+    ],
+    [
+      'an aggregate that is no bit list',
+      { type: 'AGGREGATE_AND_PROOF', fork_info: fork, aggregate_and_proof: aggregateOf('0x00') },
+      first,
+      400,
+    ],
   ])('refuses %s', async (_, body, key, status) => {
     expect(ask(await loadedSigner(), body, key)).toBe(status);
   });
   test('a signature that was made as the lease ran out does not leave, and its message counts as signed', async () => {
     let asked = 0;
     const signer = await loadedSigner({ isOpen: () => (asked += 1) === 1 || asked > 2 });
-    expect(signer.sign(first, voteOf(1, 3))).toEqual({ ok: false, status: 412, reason: 'the lease ran out while signing' });
+    expect(signer.sign(first, voteOf(1, 3))).toEqual({
+      ok: false,
+      status: 412,
+      reason: 'the lease ran out while signing',
+    });
     expect(ask(signer, voteOf(1, 3, '09'))).toBe(412);
     expect(signer.watermark()).toEqual({ kind: 'eip3076', slot: 10, source: 1, target: 3 });
   });
@@ -112,7 +152,12 @@ describe('the signer', () => {
     ask(signer, blockOf(33), second);
     expect(signer.watermark()).toEqual({ kind: 'eip3076', slot: 33, source: 3, target: 5 });
     expect(mark.mark).toEqual({ kind: 'eip3076', slot: 33, source: 3, target: 5 });
-    expect(signerOf({ mark }).watermark()).toEqual({ kind: 'eip3076', slot: 33, source: 3, target: 5 });
+    expect(signerOf({ mark }).watermark()).toEqual({
+      kind: 'eip3076',
+      slot: 33,
+      source: 3,
+      target: 5,
+    });
     expect(signerOf().watermark()).toBe(null);
   });
   test('remembers across a restart what it signed', async () => {
@@ -166,7 +211,9 @@ describe('the library', () => {
     expect(blstBeside([undefined, join(folder, 'guard.mjs')])).toBe(null);
     copyFileSync(file, join(folder, 'blst.node'));
     expect(blstBeside([undefined, join(folder, 'guard.mjs')])).toBe(join(folder, 'blst.node'));
-    const key = blstIn(join(folder, 'blst.node')).SecretKey.fromBytes(Buffer.from(secrets[0], 'hex'));
+    const key = blstIn(join(folder, 'blst.node')).SecretKey.fromBytes(
+      Buffer.from(secrets[0], 'hex'),
+    );
     expect(key.toPublicKey().toHex()).toBe(first);
     expect(() => blstIn(join(folder, 'none'))).toThrow();
   });
@@ -177,10 +224,22 @@ describe('whatever is asked in whatever order', () => {
     const bls = await loadBls();
     const small = fc.integer({ min: 2, max: 7 });
     const step = fc.oneof(
-      { weight: 8, arbitrary: fc.record({ key: fc.constantFrom(first, second), source: small, target: small, fill: fc.constantFrom('01', '09') }) },
+      {
+        weight: 8,
+        arbitrary: fc.record({
+          key: fc.constantFrom(first, second),
+          source: small,
+          target: small,
+          fill: fc.constantFrom('01', '09'),
+        }),
+      },
       {
         weight: 3,
-        arbitrary: fc.record({ key: fc.constantFrom(first, second), slot: fc.integer({ min: 9, max: 14 }), fill: fc.constantFrom('01', '09') }),
+        arbitrary: fc.record({
+          key: fc.constantFrom(first, second),
+          slot: fc.integer({ min: 9, max: 14 }),
+          fill: fc.constantFrom('01', '09'),
+        }),
       },
       { weight: 1, arbitrary: fc.record({ lose: fc.boolean() }) },
     );
@@ -215,6 +274,10 @@ describe('whatever is asked in whatever order', () => {
 });
 
 function aggregateOf(bits: string): unknown {
-  const aggregate = { aggregation_bits: bits, data: voteOf(1, 3)['attestation'], signature: `0x${'04'.repeat(96)}` };
+  const aggregate = {
+    aggregation_bits: bits,
+    data: voteOf(1, 3)['attestation'],
+    signature: `0x${'04'.repeat(96)}`,
+  };
   return { aggregator_index: '5', aggregate, selection_proof: `0x${'05'.repeat(96)}` };
 }

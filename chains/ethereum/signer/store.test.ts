@@ -1,10 +1,23 @@
 import { appendFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
+import {
+  blockOf,
+  chainRoot,
+  floor,
+  folder,
+  loadedSigner,
+  publicKeys,
+  TestMark,
+  useEthereumFolder,
+  voteOf,
+} from '../../../test/support/ethereum.ts';
 import { HistoryStore, historiesOf, storeDisk as real, type StoreDisk } from './store.ts';
-import { blockOf, chainRoot, floor, folder, loadedSigner, publicKeys, TestMark, useEthereumFolder, voteOf } from '../../../test/support/ethereum.ts';
 
-/** The record on the disk: what is called in which order, what a crash leaves, and what stops the signer. */
+/**
+ * The record on the disk: what is called in which order, what a crash leaves, and what stops the
+ * signer.
+ */
 
 useEthereumFolder();
 
@@ -32,11 +45,25 @@ describe('the order of calls', () => {
     mark.onSave = () => called.push('mark');
     called.length = 0;
     expect(signer.sign(first, voteOf(1, 3)).ok).toBe(true);
-    expect(called).toEqual(['gate', 'mark', 'writeSync', 'renameSync', 'fsyncSync', 'gate before it leaves']);
+    expect(called).toEqual([
+      'gate',
+      'mark',
+      'writeSync',
+      'renameSync',
+      'fsyncSync',
+      'gate before it leaves',
+    ]);
     called.length = 0;
-    // What is below the mark of another key moves only its own record; what is signed again, nothing.
+    // What is below the mark of another key moves only its own record; what is signed again,
+    // nothing.
     expect(signer.sign(publicKeys[1], voteOf(1, 3)).ok).toBe(true);
-    expect(called).toEqual(['gate', 'writeSync', 'renameSync', 'fsyncSync', 'gate before it leaves']);
+    expect(called).toEqual([
+      'gate',
+      'writeSync',
+      'renameSync',
+      'fsyncSync',
+      'gate before it leaves',
+    ]);
     called.length = 0;
     expect(signer.sign(first, voteOf(1, 3)).ok).toBe(true);
     expect(called).toEqual(['gate', 'gate before it leaves']);
@@ -71,27 +98,34 @@ describe('the order of calls', () => {
 });
 
 describe('a disk that fails', () => {
-  test.each(['writeSync', 'fsyncSync'] as const)('in %s: no signature, and none after it', async (name) => {
-    let fails = false;
-    const disk: StoreDisk = new Proxy(real, {
-      get: (calls, asked: keyof StoreDisk) => {
-        if (fails && asked === name)
-          return () => {
-            throw new Error('EIO');
-          };
-        return calls[asked];
-      },
-    });
-    const signer = await loadedSigner({ disk });
-    fails = true;
-    expect(signer.sign(first, voteOf(1, 3))).toMatchObject({ ok: false, status: 500 });
-    fails = false;
-    expect(signer.sign(first, voteOf(1, 4))).toMatchObject({ ok: false, status: 412 });
-    expect(signer.loaded).toBe(false);
-  });
+  test.each(['writeSync', 'fsyncSync'] as const)(
+    'in %s: no signature, and none after it',
+    async (name) => {
+      let fails = false;
+      const disk: StoreDisk = new Proxy(real, {
+        get: (calls, asked: keyof StoreDisk) => {
+          if (fails && asked === name) {
+            return () => {
+              throw new Error('EIO');
+            };
+          }
+          return calls[asked];
+        },
+      });
+      const signer = await loadedSigner({ disk });
+      fails = true;
+      expect(signer.sign(first, voteOf(1, 3))).toMatchObject({ ok: false, status: 500 });
+      fails = false;
+      expect(signer.sign(first, voteOf(1, 4))).toMatchObject({ ok: false, status: 412 });
+      expect(signer.loaded).toBe(false);
+    },
+  );
   test('that takes only a part is one that fails', async () => {
     let short = false;
-    const disk: StoreDisk = { ...real, writeSync: (fd, text) => real.writeSync(fd, short ? text.slice(1) : text) };
+    const disk: StoreDisk = {
+      ...real,
+      writeSync: (fd, text) => real.writeSync(fd, short ? text.slice(1) : text),
+    };
     const signer = await loadedSigner({ disk });
     short = true;
     expect(signer.sign(first, blockOf(20))).toMatchObject({ ok: false, status: 500 });
@@ -126,9 +160,14 @@ describe('after a crash', () => {
   test('a record that was cut at any line is never above what was signed, and reads', () => {
     const store = new HistoryStore({ file: fileOf(), chain: chainRoot });
     store.open({ keys: publicKeys, floor, unknown: floor });
-    store.advance(first, { block: { slot: 40, signingRoot: chainRoot }, vote: { source: 1, target: 5, signingRoot: chainRoot } });
+    store.advance(first, {
+      block: { slot: 40, signingRoot: chainRoot },
+      vote: { source: 1, target: 5, signingRoot: chainRoot },
+    });
     store.close();
-    expect(historiesOf(readFileSync(fileOf(), 'utf8'), { file: 'f', chain: chainRoot }).get(first)).toEqual({
+    expect(
+      historiesOf(readFileSync(fileOf(), 'utf8'), { file: 'f', chain: chainRoot }).get(first),
+    ).toEqual({
       block: { slot: 40, signingRoot: chainRoot },
       vote: { source: 1, target: 5, signingRoot: chainRoot },
     });
@@ -141,7 +180,10 @@ describe('a record that is not as it was written stops the signer', () => {
     ['of another chain', `{"baton":"eip3076","chain":"0x${'0b'.repeat(32)}"}\n`],
     ['of something else', '{"height":"1"}\n'],
     ['with a line that is none', `{"baton":"eip3076","chain":"${chainRoot}"}\nx\n`],
-    ['with a line between', `{"baton":"eip3076","chain":"${chainRoot}"}\n\n{"key":"${first}","block":null,"vote":null}\n`],
+    [
+      'with a line between',
+      `{"baton":"eip3076","chain":"${chainRoot}"}\n\n{"key":"${first}","block":null,"vote":null}\n`,
+    ],
   ])('%s', (_, text) => {
     writeFileSync(fileOf(), text);
     const store = new HistoryStore({ file: fileOf(), chain: chainRoot });

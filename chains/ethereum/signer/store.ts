@@ -1,5 +1,13 @@
 import { createHash, type Hash } from 'node:crypto';
-import { closeSync, fsyncSync, mkdirSync, openSync, readFileSync, renameSync, writeSync } from 'node:fs';
+import {
+  closeSync,
+  fsyncSync,
+  mkdirSync,
+  openSync,
+  readFileSync,
+  renameSync,
+  writeSync,
+} from 'node:fs';
 import { dirname } from 'node:path';
 import * as z from 'zod';
 import { BatonError } from '../../../core/errors.ts';
@@ -9,11 +17,13 @@ import { historyOf, merge, noHistory, raise, type KeyHistory } from '../eip3076.
 import type { EthereumMark } from '../mark.ts';
 
 /**
- * What each key has signed, on the disk: a line for each message, appended and synced before the signature leaves. Rewritten as a whole when
- * it is opened or raised. A last line without its end is of a write that never returned: its signature never left.
+ * What each key has signed, on the disk: a line for each message, appended and synced before the
+ * signature leaves. Rewritten as a whole when it is opened or raised. A last line without its end
+ * is of a write that never returned: its signature never left.
  *
- * A tag beside it names the hash of all that was written. A record that does not hold as much was put back from a copy: each key then begins above the
- * one mark over all of them, which costs those that had not voted yet their vote of this epoch.
+ * A tag beside it names the hash of all that was written. A record that does not hold as much was
+ * put back from a copy: each key then begins above the one mark over all of them, which costs those
+ * that had not voted yet their vote of this epoch.
  */
 
 /** The calls to the disk, so that their order can be tested. */
@@ -43,7 +53,10 @@ const signingRoot = z
   .string()
   .regex(/^0x[0-9a-f]{64}$/)
   .nullable();
-const head = z.strictObject({ baton: z.literal('eip3076'), chain: z.string().regex(/^0x[0-9a-f]{64}$/) });
+const head = z.strictObject({
+  baton: z.literal('eip3076'),
+  chain: z.string().regex(/^0x[0-9a-f]{64}$/),
+});
 const line = z.strictObject({
   key: z.string().regex(/^0x[0-9a-f]{96}$/),
   block: z.strictObject({ slot: count, signingRoot }).nullable(),
@@ -56,8 +69,14 @@ const broken = (file: string, cause: unknown): BatonError =>
     fix: 'Do not put a copy there: it lacks the last signatures, and keys would sign twice. Switch over to another node, then remove the file.',
   });
 
-/** What the text of a store says. @throws BatonError GuardRefused when any whole line of it is not as it was written. */
-export const historiesOf = (text: string, of: { file: string; chain: string }): Map<string, KeyHistory> => {
+/**
+ * What the text of a store says.
+ * @throws BatonError GuardRefused when any whole line of it is not as it was written.
+ */
+export const historiesOf = (
+  text: string,
+  of: { file: string; chain: string },
+): Map<string, KeyHistory> => {
   const found = new Map<string, KeyHistory>();
   try {
     const whole = text
@@ -77,9 +96,13 @@ export const historiesOf = (text: string, of: { file: string; chain: string }): 
   return found;
 };
 
-const lineOf = (key: string, { block, vote }: KeyHistory): string => `${JSON.stringify({ key, block, vote })}\n`;
+const lineOf = (key: string, { block, vote }: KeyHistory): string =>
+  `${JSON.stringify({ key, block, vote })}\n`;
 
-/** An earlier guard reads no further field there, so the space before the end of the line says that a tag stands beside the file. */
+/**
+ * An earlier guard reads no further field there, so the space before the end of the line says that
+ * a tag stands beside the file.
+ */
 const headOf = (chain: string): string => `${JSON.stringify({ baton: 'eip3076', chain })} \n`;
 const isTagged = (text: string): boolean => text.slice(0, text.indexOf('\n')).endsWith(' ');
 
@@ -134,13 +157,17 @@ export class HistoryStore {
 
   /**
    * Opens for these keys, each at least at the floor, durable when it returns.
-   * @param of.unknown the floor for a key of which the file has no record, or one that may not be the last.
+   * @param of.unknown the floor for a key of which the file has no record, or one that may not be
+   * the last.
    * @throws when the disk cannot be read or written: then nothing may be signed.
    */
   open(of: { keys: readonly string[]; floor: EthereumMark; unknown: EthereumMark }): void {
     this.close();
     const text = this.#read();
-    const kept = text === null ? new Map<string, KeyHistory>() : historiesOf(text, { file: this.#file, chain: this.#chain });
+    const kept =
+      text === null
+        ? new Map<string, KeyHistory>()
+        : historiesOf(text, { file: this.#file, chain: this.#chain });
     const isLast = text !== null && this.#isLast(text);
     for (const key of of.keys) {
       const known = kept.get(key) ?? noHistory;
@@ -154,7 +181,10 @@ export class HistoryStore {
 
   #replace(histories: ReadonlyMap<string, KeyHistory>): void {
     const temporary = `${this.#file}.tmp`;
-    const text = [headOf(this.#chain), ...[...histories].map(([key, history]) => lineOf(key, history))].join('');
+    const text = [
+      headOf(this.#chain),
+      ...[...histories].map(([key, history]) => lineOf(key, history)),
+    ].join('');
     this.#hash = createHash('sha256').update(text);
     const fd = this.#disk.openSync(temporary, 'w', 0o600);
     try {
@@ -162,13 +192,16 @@ export class HistoryStore {
     } finally {
       this.#disk.closeSync(fd);
     }
-    // A power cut before this leaves a record that its tag does not know, which costs some keys a vote.
+    // A power cut before this leaves a record that its tag does not know, which costs some keys a
+    // vote.
     this.#disk.renameSync(temporary, this.#file);
     syncFolder(dirname(this.#file), this.#disk);
   }
 
   #write(fd: number, text: string): void {
-    if (this.#disk.writeSync(fd, text) !== Buffer.byteLength(text)) throw new Error('the disk took only a part of what was signed');
+    if (this.#disk.writeSync(fd, text) !== Buffer.byteLength(text)) {
+      throw new Error('the disk took only a part of what was signed');
+    }
     // Before the sync, which on a file system with a journal takes the new name along.
     this.#tag.write(wordOf(this.#hash));
     this.#disk.fsyncSync(fd);
@@ -181,7 +214,8 @@ export class HistoryStore {
 
   /**
    * The new history of a key, on the disk when it returns.
-   * @throws when the disk did not take it. What it holds is then not known: the store is closed, and nothing more is signed.
+   * @throws when the disk did not take it. What it holds is then not known: the store is closed,
+   * and nothing more is signed.
    */
   advance(key: string, history: KeyHistory): void {
     const fd = this.#fd;

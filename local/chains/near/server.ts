@@ -4,8 +4,9 @@ import { durationMs, type Clock } from '../../../core/safety/time.ts';
 import { RpcError, serveRpc, type Endpoint } from '../rpc-server.ts';
 
 /**
- * A NEAR chain that follows the protocol where a driver can see it: heights, epochs, one account with work on every second height, nodes that
- * read `validator_key_file` at start and at SIGHUP, GET /status and JSON-RPC (docs.near.org/api/rpc). It keeps who signed for which height.
+ * A NEAR chain that follows the protocol where a driver can see it: heights, epochs, one account
+ * with work on every second height, nodes that read `validator_key_file` at start and at SIGHUP,
+ * GET /status and JSON-RPC (docs.near.org/api/rpc). It keeps who signed for which height.
  */
 
 export interface Produced {
@@ -42,7 +43,11 @@ export class NearNodeStandIn {
     mkdirSync(of.home, { recursive: true });
     writeFileSync(
       join(of.home, 'config.json'),
-      JSON.stringify({ genesis_file: 'genesis.json', validator_key_file: of.keyFile, expected_shutdown: null }),
+      JSON.stringify({
+        genesis_file: 'genesis.json',
+        validator_key_file: of.keyFile,
+        expected_shutdown: null,
+      }),
     );
   }
 
@@ -72,7 +77,10 @@ export class NearNodeStandIn {
   }
 
   get config(): { validator_key_file: string; expected_shutdown: number | null } {
-    return JSON.parse(readFileSync(join(this.home, 'config.json'), 'utf8')) as { validator_key_file: string; expected_shutdown: number | null };
+    return JSON.parse(readFileSync(join(this.home, 'config.json'), 'utf8')) as {
+      validator_key_file: string;
+      expected_shutdown: number | null;
+    };
   }
 
   #readKey(): Key | null {
@@ -86,7 +94,8 @@ export class NearStandIn {
   readonly key: Key & { secret_key: string } = {
     account_id: 'amber.poolv1.near',
     public_key: 'ed25519:DC7DbfZq4dkPqUKaKpWNimgtRBxnD9rja2KcZRs4e3DL',
-    secret_key: 'ed25519:3D4YudUQRE39Lc4JHghuB5WM8kbgDDa34mnrEP5DdTApVH81af2e2dWgNPEaiQfdJnZq1CNPp5im4Rg5b733oiMP',
+    secret_key:
+      'ed25519:3D4YudUQRE39Lc4JHghuB5WM8kbgDDa34mnrEP5DdTApVH81af2e2dWgNPEaiQfdJnZq1CNPp5im4Rg5b733oiMP',
   };
   readonly nodes: NearNodeStandIn[] = [];
   readonly produced: Produced[] = [];
@@ -117,7 +126,9 @@ export class NearStandIn {
     this.height += 1;
     const isDue = this.height % dueEvery === 0;
     if (isDue) this.expected += 1;
-    const signers = this.nodes.filter(({ up, syncing, signer }) => up && !syncing && signer?.public_key === this.key.public_key);
+    const signers = this.nodes.filter(
+      ({ up, syncing, signer }) => up && !syncing && signer?.public_key === this.key.public_key,
+    );
     if (isDue) {
       for (const { name } of signers) this.produced.push({ height: this.height, node: name });
       this.made += signers.length > 0 ? 1 : 0;
@@ -130,7 +141,9 @@ export class NearStandIn {
 
   /** Heights for which two nodes signed. */
   get doubles(): number {
-    return this.produced.filter(({ height, node }) => this.produced.some((other) => other.height === height && other.node < node)).length;
+    return this.produced.filter(({ height, node }) =>
+      this.produced.some((other) => other.height === height && other.node < node),
+    ).length;
   }
 
   status(node: NearNodeStandIn): unknown {
@@ -140,7 +153,11 @@ export class NearStandIn {
       node_public_key: 'ed25519:9BQxKLV1Yrd6gSwwPzGZ2oSmwJmPRcTvTKMMB9XVLDhs',
       protocol_version: 73,
       rpc_addr: '0.0.0.0:3030',
-      sync_info: { epoch_start_height: this.#epochStart, latest_block_height: this.height, syncing: node.syncing },
+      sync_info: {
+        epoch_start_height: this.#epochStart,
+        latest_block_height: this.height,
+        syncing: node.syncing,
+      },
       validator_account_id: node.signer?.account_id ?? null,
       validator_public_key: node.signer?.public_key ?? null,
       validators: [{ account_id: this.account }],
@@ -154,7 +171,12 @@ export class NearStandIn {
   answer(node: NearNodeStandIn, method: string, params: unknown): unknown {
     if (method === 'status') return this.status(node);
     if (method === 'validators') return this.#validators();
-    if (method === 'maintenance_windows' && (params as { account_id?: unknown }).account_id === this.account) return this.windows;
+    if (
+      method === 'maintenance_windows' &&
+      (params as { account_id?: unknown }).account_id === this.account
+    ) {
+      return this.windows;
+    }
     if (method === 'block') return this.#block((params as { block_id?: unknown }).block_id);
     throw new RpcError(-32601, 'Method not found');
   }
@@ -162,15 +184,27 @@ export class NearStandIn {
   #validators(): unknown {
     return {
       current_validators: [
-        { account_id: 'other.poolv1.near', is_slashed: false, num_produced_blocks: 9, num_expected_blocks: 9 },
-        { account_id: this.account, is_slashed: false, num_produced_blocks: this.made, num_expected_blocks: this.expected },
+        {
+          account_id: 'other.poolv1.near',
+          is_slashed: false,
+          num_produced_blocks: 9,
+          num_expected_blocks: 9,
+        },
+        {
+          account_id: this.account,
+          is_slashed: false,
+          num_produced_blocks: this.made,
+          num_expected_blocks: this.expected,
+        },
       ],
       epoch_start_height: this.#epochStart,
     };
   }
 
   #block(height: unknown): unknown {
-    if (typeof height !== 'number' || height > this.height) throw new RpcError(-32000, 'Server error');
+    if (typeof height !== 'number' || height > this.height) {
+      throw new RpcError(-32000, 'Server error');
+    }
     const mine = this.produced.some((one) => one.height === height);
     return { author: mine ? this.account : 'other.poolv1.near', header: { height }, chunks: [] };
   }

@@ -1,13 +1,19 @@
 import { createHash } from 'node:crypto';
 import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { babeAuthorities, nextKeysOf, queuedKeys, sessionValidators } from '../../../chains/polkadot/storage.ts';
+import {
+  babeAuthorities,
+  nextKeysOf,
+  queuedKeys,
+  sessionValidators,
+} from '../../../chains/polkadot/storage.ts';
 import { durationMs, type Clock } from '../../../core/safety/time.ts';
 import { RpcError, serveRpc, type Endpoint } from '../rpc-server.ts';
 
 /**
- * A relay chain that follows the protocol where a driver can see it: final blocks with BABE digests, sessions, `setKeys` that counts in the session
- * after next, keystores, and the RPC of polkadot-sdk (`sc-rpc-api` author, chain, state, system). It keeps who authored with which key.
+ * A relay chain that follows the protocol where a driver can see it: final blocks with BABE
+ * digests, sessions, `setKeys` that counts in the session after next, keystores, and the RPC of
+ * polkadot-sdk (`sc-rpc-api` author, chain, state, system). It keeps who authored with which key.
  */
 
 const hex = (text: string): string => createHash('sha256').update(text).digest('hex');
@@ -59,7 +65,9 @@ export class PolkadotNodeStandIn {
     this.up = true;
     // A file is named by the type of the key, four bytes, and the public key.
     this.keys = new Set(readdirSync(this.keystore).map((name) => name.slice(8)));
-    this.#endpoint = await serveRpc((method, params) => this.#answer(method, Array.isArray(params) ? (params as unknown[]) : []));
+    this.#endpoint = await serveRpc((method, params) =>
+      this.#answer(method, Array.isArray(params) ? (params as unknown[]) : []),
+    );
     this.url = this.#endpoint.url;
   }
 
@@ -72,21 +80,31 @@ export class PolkadotNodeStandIn {
 
   /** As `author_rotateKeys` leaves them. */
   keep(type: string, publicKey: string): void {
-    writeFileSync(join(this.keystore, `${Buffer.from(type).toString('hex')}${publicKey.slice(2)}`), '"//secret"', { mode: 0o600 });
+    writeFileSync(
+      join(this.keystore, `${Buffer.from(type).toString('hex')}${publicKey.slice(2)}`),
+      '"//secret"',
+      { mode: 0o600 },
+    );
     this.keys.add(publicKey.slice(2));
   }
 
   #answer(method: string, params: readonly unknown[]): unknown {
     const [first, second, third] = params;
-    if (method === 'system_health') return { peers: 12, isSyncing: this.syncing, shouldHavePeers: true };
+    if (method === 'system_health') {
+      return { peers: 12, isSyncing: this.syncing, shouldHavePeers: true };
+    }
     if (method === 'system_nodeRoles') return [this.authority ? 'Authority' : 'Full'];
     if (method === 'author_insertKey') {
-      if (typeof first !== 'string' || typeof second !== 'string' || typeof third !== 'string') throw new RpcError(-32602, 'Invalid params');
+      if (typeof first !== 'string' || typeof second !== 'string' || typeof third !== 'string') {
+        throw new RpcError(-32602, 'Invalid params');
+      }
       if (!this.deaf) this.keep(first, third);
       return null;
     }
     if (method === 'author_hasSessionKeys') {
-      if (typeof first !== 'string' || !/^0x([0-9a-f]{64})+$/.test(first)) throw new RpcError(-32602, 'Session keys are not encoded correctly');
+      if (typeof first !== 'string' || !/^0x([0-9a-f]{64})+$/.test(first)) {
+        throw new RpcError(-32602, 'Session keys are not encoded correctly');
+      }
       return (first.slice(2).match(/.{64}/g) ?? []).every((key) => this.keys.has(key));
     }
     return this.#chain.answer(method, params);
@@ -147,7 +165,11 @@ export class PolkadotStandIn {
     }
     const babe = this.current.slice(66);
     const mine = height % authorities === 0;
-    const able = mine ? this.nodes.filter(({ up, syncing, authority, keys }) => up && !syncing && authority && keys.has(babe)) : [];
+    const able = mine
+      ? this.nodes.filter(
+          ({ up, syncing, authority, keys }) => up && !syncing && authority && keys.has(babe),
+        )
+      : [];
     for (const { name } of able) this.authored.push({ height, node: name, key: babe });
     // Without an author of its own, another one has the slot as a secondary.
     this.blocks.push(able.length > 0 ? 0 : 1 + (height % (authorities - 1)));
@@ -156,15 +178,21 @@ export class PolkadotStandIn {
   /** Heights at which two nodes authored with one key: what is slashed. */
   get doubles(): number {
     return this.authored.filter(({ height, key, node }) =>
-      this.authored.some((other) => other.height === height && other.key === key && other.node < node),
+      this.authored.some(
+        (other) => other.height === height && other.key === key && other.node < node,
+      ),
     ).length;
   }
 
   answer(method: string, params: readonly unknown[]): unknown {
     const [first] = params;
-    if (method === 'chain_getBlockHash') return first === 0 ? this.genesisHash : this.#hash(Number(first));
+    if (method === 'chain_getBlockHash') {
+      return first === 0 ? this.genesisHash : this.#hash(Number(first));
+    }
     if (method === 'chain_getFinalizedHead') return this.#hash(Math.max(0, this.height - 1));
-    if (method === 'chain_getHeader') return this.#header(first === undefined ? this.height : this.#heightOf(first));
+    if (method === 'chain_getHeader') {
+      return this.#header(first === undefined ? this.height : this.#heightOf(first));
+    }
     if (method === 'state_getStorage') return this.#stored(first);
     throw new RpcError(-32601, 'Method not found');
   }
@@ -196,11 +224,19 @@ export class PolkadotStandIn {
 
   #stored(key: unknown): unknown {
     const count = (authorities * 4).toString(16).padStart(2, '0');
-    const all = [{ stash: this.stash, keys: this.current }, ...this.others.map(({ stash, keys }) => ({ stash, keys: keys.all }))];
-    if (key === sessionValidators) return `0x${count}${all.map(({ stash }) => stash.slice(2)).join('')}`;
-    if (key === queuedKeys)
+    const all = [
+      { stash: this.stash, keys: this.current },
+      ...this.others.map(({ stash, keys }) => ({ stash, keys: keys.all })),
+    ];
+    if (key === sessionValidators) {
+      return `0x${count}${all.map(({ stash }) => stash.slice(2)).join('')}`;
+    }
+    if (key === queuedKeys) {
       return `0x${count}${[{ stash: this.stash, keys: this.queued }, ...all.slice(1)].map(({ stash, keys }) => stash.slice(2) + keys.slice(2)).join('')}`;
-    if (key === babeAuthorities) return `0x${count}${all.map(({ keys }) => `${keys.slice(66)}0100000000000000`).join('')}`;
+    }
+    if (key === babeAuthorities) {
+      return `0x${count}${all.map(({ keys }) => `${keys.slice(66)}0100000000000000`).join('')}`;
+    }
     if (key === nextKeysOf(this.stash)) return this.next;
     return null;
   }

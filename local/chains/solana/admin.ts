@@ -29,7 +29,9 @@ const answer =
     const [first, second] = Array.isArray(params) ? (params as unknown[]) : [];
     const pair = () => {
       try {
-        return readPair(typeof first === 'string' ? readFileSync(first, 'utf8') : JSON.stringify(first));
+        return readPair(
+          typeof first === 'string' ? readFileSync(first, 'utf8') : JSON.stringify(first),
+        );
       } catch (error) {
         throw invalid(`Failed to read identity keypair: ${(error as Error).message}`);
       }

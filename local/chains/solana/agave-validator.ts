@@ -4,8 +4,9 @@ import { askAdmin, asProgram } from './ask-admin.ts';
 import { readPair } from './pair.ts';
 
 /**
- * Stands in for `agave-validator`: the subcommands that Baton uses, with their own arguments and no others, against `admin.rpc` of the ledger.
- * From validator/src/commands/{set_identity,authorized_voter}/mod.rs. clap 2 ends wrong usage with 1.
+ * Stands in for `agave-validator`: the subcommands that Baton uses, with their own arguments and no
+ * others, against `admin.rpc` of the ledger. From
+ * validator/src/commands/{set_identity,authorized_voter}/mod.rs. clap 2 ends wrong usage with 1.
  */
 
 const fail = (message: string): never => {
@@ -16,15 +17,22 @@ type AgaveOptions = NonNullable<ParseArgsConfig['options']>;
 const parse = (args: readonly string[], options: AgaveOptions, most: number) => {
   try {
     const found = parseArgs({ args: [...args], options, allowPositionals: true, strict: true });
-    if (found.positionals.length > most) throw new Error(`Found argument '${found.positionals[most]}' which wasn't expected`);
+    if (found.positionals.length > most) {
+      throw new Error(`Found argument '${found.positionals[most]}' which wasn't expected`);
+    }
     return found;
   } catch (error) {
     return fail((error as Error).message);
   }
 };
 
-/** A path is given to the validator as it is; without one the keypair is read from standard input. */
-const keypair = (path: string | undefined, input: string): readonly [by: '' | 'FromBytes', value: unknown] => {
+/**
+ * A path is given to the validator as it is; without one the keypair is read from standard input.
+ */
+const keypair = (
+  path: string | undefined,
+  input: string,
+): readonly [by: '' | 'FromBytes', value: unknown] => {
   try {
     if (path === undefined) return ['FromBytes', JSON.parse(readPair(input).text)];
     readPair(readFileSync(path, 'utf8'));
@@ -36,7 +44,9 @@ const keypair = (path: string | undefined, input: string): readonly [by: '' | 'F
 
 /** @throws Error on wrong usage, or when the validator refuses. */
 export const agaveValidator = async (args: readonly string[], input: string): Promise<void> => {
-  if (args[0] !== '-l' && args[0] !== '--ledger') fail('the following required arguments were not provided: --ledger');
+  if (args[0] !== '-l' && args[0] !== '--ledger') {
+    fail('the following required arguments were not provided: --ledger');
+  }
   const [, ledger = '', command, ...rest] = args;
   if (command === 'set-identity') {
     const { values, positionals } = parse(rest, { 'require-tower': { type: 'boolean' } }, 1);

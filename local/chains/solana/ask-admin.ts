@@ -2,12 +2,18 @@ import { createConnection } from 'node:net';
 import { join } from 'node:path';
 
 /** One request to `admin.rpc`. @throws Error with the validator's message. */
-export const askAdmin = (ledger: string, method: string, params: readonly unknown[]): Promise<unknown> =>
+export const askAdmin = (
+  ledger: string,
+  method: string,
+  params: readonly unknown[],
+): Promise<unknown> =>
   new Promise((resolve, reject) => {
     const socket = createConnection(join(ledger, 'admin.rpc'));
     let text = '';
     socket.setEncoding('utf8');
-    socket.on('connect', () => socket.write(`${JSON.stringify({ jsonrpc: '2.0', method, params, id: 0 })}\n`));
+    socket.on('connect', () =>
+      socket.write(`${JSON.stringify({ jsonrpc: '2.0', method, params, id: 0 })}\n`),
+    );
     socket.on('data', (chunk: string) => {
       text += chunk;
       if (!text.includes('\n')) return;

@@ -1,7 +1,7 @@
 import { createHash, type KeyObject } from 'node:crypto';
 import { base58 } from '../../../chains/base58.ts';
-import { privateKeyOf, rawPublicKeyOf } from '../../../runtime/ed25519.ts';
 import { randomHex } from '../../../runtime/clock.ts';
+import { privateKeyOf, rawPublicKeyOf } from '../../../runtime/ed25519.ts';
 
 /** Keypairs as `solana-keygen` writes them. */
 
@@ -23,8 +23,13 @@ export const pairOf = (): Pair => pairOfSeed(createHash('sha256').update(randomH
 /** @throws Error as `read_keypair` does. */
 export const readPair = (text: string): Pair => {
   const value: unknown = JSON.parse(text);
-  if (!Array.isArray(value) || value.length !== 64 || !value.every((one) => Number.isInteger(one) && one >= 0 && one <= 255))
+  if (
+    !Array.isArray(value) ||
+    value.length !== 64 ||
+    !value.every((one) => Number.isInteger(one) && one >= 0 && one <= 255)
+  ) {
     throw new Error('invalid keypair');
+  }
   const bytes = Buffer.from(value as number[]);
   const pair = pairOfSeed(bytes.subarray(0, 32));
   if (pair.text !== JSON.stringify([...bytes])) throw new Error('keypair mismatch');

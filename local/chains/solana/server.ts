@@ -1,16 +1,17 @@
 import { sign } from 'node:crypto';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { readTower, towerFile } from '../../../chains/solana/tower.ts';
 import { fromBase58 } from '../../../chains/base58.ts';
+import { readTower, towerFile } from '../../../chains/solana/tower.ts';
 import { durationMs, type Clock } from '../../../core/safety/time.ts';
 import { RpcError, serveRpc, type Endpoint } from '../rpc-server.ts';
 import { serveAdmin, type AdminSocket } from './admin.ts';
 import { pairOf, type Pair } from './pair.ts';
 
 /**
- * A Solana cluster that follows the protocol where a driver can see it: slots, one vote account, nodes with an identity, voters and a tower,
- * `admin.rpc` and JSON-RPC as in agave v3 (`validator/src/admin_rpc_service.rs`, `rpc/src/rpc.rs`). It keeps every vote with the node that made
- * it, and so sees what the real one would punish.
+ * A Solana cluster that follows the protocol where a driver can see it: slots, one vote account,
+ * nodes with an identity, voters and a tower, `admin.rpc` and JSON-RPC as in agave v3
+ * (`validator/src/admin_rpc_service.rs`, `rpc/src/rpc.rs`). It keeps every vote with the node that
+ * made it, and so sees what the real one would punish.
  */
 
 const epochSlots = 432_000;
@@ -72,20 +73,34 @@ export class SolanaNodeStandIn {
   setIdentity(pair: Pair, requireTower: boolean): void {
     if (this.deaf) return;
     const saved = readTower(this.ledger, pair.address);
-    if (requireTower && saved === null) throw new RpcError(-32602, `Unable to load tower file for identity ${pair.address}: IO Error: No such file`);
+    if (requireTower && saved === null) {
+      throw new RpcError(
+        -32602,
+        `Unable to load tower file for identity ${pair.address}: IO Error: No such file`,
+      );
+    }
     this.identity = pair;
     // Without a tower it is built from what has landed on chain.
-    this.lastVote = saved === null ? this.#cluster.landed : Number(saved.readBigUInt64LE(4 + 64 + 8 + 32));
+    this.lastVote =
+      saved === null ? this.#cluster.landed : Number(saved.readBigUInt64LE(4 + 64 + 8 + 32));
   }
 
   addVoter(pair: Pair): void {
-    if (this.voters.some(({ address }) => address === pair.address)) throw new RpcError(-32602, 'Authorized voter already present');
+    if (this.voters.some(({ address }) => address === pair.address)) {
+      throw new RpcError(-32602, 'Authorized voter already present');
+    }
     this.voters.push(pair);
   }
 
   voteOn(slot: number): void {
     const { identity, voter } = this.#cluster;
-    if (!this.up || this.identity.address !== identity.address || !this.voters.some(({ address }) => address === voter.address)) return;
+    if (
+      !this.up ||
+      this.identity.address !== identity.address ||
+      !this.voters.some(({ address }) => address === voter.address)
+    ) {
+      return;
+    }
     if (this.behind || (this.lastVote !== null && slot <= this.lastVote)) return;
     this.lastVote = slot;
     writeFileSync(towerFile(this.ledger, identity.address), towerOf(identity, slot));
@@ -95,7 +110,9 @@ export class SolanaNodeStandIn {
   #answer(method: string, params: unknown): unknown {
     if (method === 'getIdentity') return { identity: this.identity.address };
     if (method === 'getHealth') {
-      if (this.behind) throw new RpcError(-32005, 'Node is behind by 42 slots', { numSlotsBehind: 42 });
+      if (this.behind) {
+        throw new RpcError(-32005, 'Node is behind by 42 slots', { numSlotsBehind: 42 });
+      }
       return 'ok';
     }
     return this.#cluster.answer(method, params);
@@ -163,7 +180,9 @@ export class SolanaCluster {
 
   /** Slots on which two nodes voted: two active identities at once. */
   get doubles(): number {
-    return this.votes.filter((vote) => this.votes.some((other) => other.slot === vote.slot && other.node < vote.node)).length;
+    return this.votes.filter((vote) =>
+      this.votes.some((other) => other.slot === vote.slot && other.node < vote.node),
+    ).length;
   }
 
   /** Votes that some other node had voted beyond already: what a tower keeps a validator from. */
@@ -181,17 +200,31 @@ export class SolanaCluster {
     const [first] = Array.isArray(params) ? (params as unknown[]) : [];
     if (method === 'getSlot') return this.slot;
     if (method === 'getGenesisHash') return this.genesisHash;
-    if (method === 'getBalance' && typeof first === 'string')
-      return { context: { slot: this.slot }, value: first === this.identity.address ? this.lamports : 0 };
-    if (method === 'getEpochInfo')
-      return { absoluteSlot: this.slot, blockHeight: this.slot, epoch: 0, slotIndex: this.slot, slotsInEpoch: epochSlots, transactionCount: 1 };
+    if (method === 'getBalance' && typeof first === 'string') {
+      return {
+        context: { slot: this.slot },
+        value: first === this.identity.address ? this.lamports : 0,
+      };
+    }
+    if (method === 'getEpochInfo') {
+      return {
+        absoluteSlot: this.slot,
+        blockHeight: this.slot,
+        epoch: 0,
+        slotIndex: this.slot,
+        slotsInEpoch: epochSlots,
+        transactionCount: 1,
+      };
+    }
     if (method === 'getLeaderSchedule') {
       const asked = (params as [unknown, { identity?: unknown }?])[1]?.identity;
       // The next epoch is not planned.
       if (typeof first === 'number' && first >= epochSlots) return null;
       return asked === this.identity.address ? { [this.identity.address]: this.leaderSlots } : {};
     }
-    if (method === 'getVoteAccounts') return this.#voteAccounts((first as { votePubkey?: unknown } | undefined)?.votePubkey);
+    if (method === 'getVoteAccounts') {
+      return this.#voteAccounts((first as { votePubkey?: unknown } | undefined)?.votePubkey);
+    }
     throw new RpcError(-32601, 'Method not found');
   }
 

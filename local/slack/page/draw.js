@@ -22,7 +22,10 @@ const short = inWords({ month: 'short', day: 'numeric', year: 'numeric' });
 const long = inWords({ weekday: 'long', month: 'long', day: 'numeric', year: 'numeric' });
 const usual = inWords({ month: 'long', day: 'numeric', year: 'numeric' });
 const tokens = {
-  date_num: (date) => [date.getFullYear(), date.getMonth() + 1, date.getDate()].map((part) => String(part).padStart(2, '0')).join('-'),
+  date_num: (date) =>
+    [date.getFullYear(), date.getMonth() + 1, date.getDate()]
+      .map((part) => String(part).padStart(2, '0'))
+      .join('-'),
   date: usual,
   date_short: short,
   date_long: long,
@@ -30,7 +33,8 @@ const tokens = {
   date_short_pretty: (date) => near(date) ?? short(date),
   date_long_pretty: (date) => near(date) ?? long(date),
   time: (date) => date.toLocaleTimeString('en-US', { hour: 'numeric', minute: '2-digit' }),
-  time_secs: (date) => date.toLocaleTimeString('en-US', { hour: 'numeric', minute: '2-digit', second: '2-digit' }),
+  time_secs: (date) =>
+    date.toLocaleTimeString('en-US', { hour: 'numeric', minute: '2-digit', second: '2-digit' }),
 };
 
 /** As the reader's own clock shows it; the text beside it where its format is unknown. */
@@ -53,7 +57,8 @@ const spanOf = (span) => {
   if (span.kind === 'mention') made = el('span', { class: 'mention' }, span.text);
   if (span.kind === 'link' && /^https?:\/\//.test(span.url))
     made = el('a', { href: span.url, target: '_blank', rel: 'noreferrer noopener' }, span.text);
-  for (const style of span.styles.toReversed()) if (Object.hasOwn(styled, style)) made = el(styled[style], {}, made);
+  for (const style of span.styles.toReversed())
+    if (Object.hasOwn(styled, style)) made = el(styled[style], {}, made);
   return made;
 };
 
@@ -61,7 +66,16 @@ const spanOf = (span) => {
 const buttonsOf = (block, press) =>
   block.elements.map((button) => {
     if (button.url && /^https?:\/\//.test(button.url))
-      return el('a', { class: `button ${button.style ?? ''}`, href: button.url, target: '_blank', rel: 'noreferrer noopener' }, button.text);
+      return el(
+        'a',
+        {
+          class: `button ${button.style ?? ''}`,
+          href: button.url,
+          target: '_blank',
+          rel: 'noreferrer noopener',
+        },
+        button.text,
+      );
     return el(
       'button',
       {
@@ -77,7 +91,9 @@ const buttonsOf = (block, press) =>
 
 const inputOf = (block, { values, errors }) => {
   const [id, error] = [`in-${block.id}`, errors[block.id]];
-  const described = [block.hint ? `${id}-hint` : null, error ? `${id}-error` : null].filter(Boolean).join(' ');
+  const described = [block.hint ? `${id}-hint` : null, error ? `${id}-error` : null]
+    .filter(Boolean)
+    .join(' ');
   const field = el(block.multiline ? 'textarea' : 'input', {
     id,
     'data-block': block.id,
@@ -109,11 +125,19 @@ const makers = {
     const [text, beside] = [el('p', {}, ...block.spans.map(spanOf)), buttonsOf(block, press)];
     return el('div', { class: 'section' }, text, ...fields, ...beside);
   },
-  context: (block) => el('p', { class: 'context' }, ...block.parts.flatMap((part) => part.map(spanOf))),
-  actions: (block, { press }) => el('p', { class: 'buttons', role: 'group', 'aria-label': 'Actions' }, ...buttonsOf(block, press)),
+  context: (block) =>
+    el('p', { class: 'context' }, ...block.parts.flatMap((part) => part.map(spanOf))),
+  actions: (block, { press }) =>
+    el(
+      'p',
+      { class: 'buttons', role: 'group', 'aria-label': 'Actions' },
+      ...buttonsOf(block, press),
+    ),
   input: (block, of) => inputOf(block, of),
 };
 
 /** @param of.level of headings. @param of.values and of.errors by block. */
 export const blocksOf = (blocks, of) =>
-  blocks.filter(({ type }) => Object.hasOwn(makers, type)).map((block) => makers[block.type](block, { values: {}, errors: {}, ...of }));
+  blocks
+    .filter(({ type }) => Object.hasOwn(makers, type))
+    .map((block) => makers[block.type](block, { values: {}, errors: {}, ...of }));

@@ -3,7 +3,9 @@ import { blocksOf, el } from './draw.js';
 /** The channel as one person sees it, and what that person does in it. */
 
 const byId = (id) => document.getElementById(id);
-const [who, list, news, dialog, confirmation] = ['who', 'messages', 'news', 'view', 'confirm'].map(byId);
+const [who, list, news, dialog, confirmation] = ['who', 'messages', 'news', 'view', 'confirm'].map(
+  byId,
+);
 let state = null;
 /** Warnings beside a message, as Slack shows a press that nobody answered. */
 const warnings = new Map();
@@ -52,7 +54,11 @@ const pressIn = (place, key) => async (block, button, element) => {
   draw();
 };
 
-const timeOf = (ts) => new Date(Number(ts.split('.')[0]) * 1_000).toLocaleTimeString('en-US', { hour: 'numeric', minute: '2-digit' });
+const timeOf = (ts) =>
+  new Date(Number(ts.split('.')[0]) * 1_000).toLocaleTimeString('en-US', {
+    hour: 'numeric',
+    minute: '2-digit',
+  });
 
 const messageOf = (one, { inThread, replies }) => {
   const warning = warnings.get(one.ts);
@@ -69,7 +75,9 @@ const messageOf = (one, { inThread, replies }) => {
       one.edited ? el('span', { class: 'dim' }, ' (edited)') : null,
     ),
     one.whisper ? el('p', { class: 'dim' }, 'Only visible to you') : null,
-    !inThread && one.threadTs !== undefined ? el('p', { class: 'dim' }, 'also sent from a thread') : null,
+    !inThread && one.threadTs !== undefined
+      ? el('p', { class: 'dim' }, 'also sent from a thread')
+      : null,
     ...blocksOf(one.blocks, { level, press: pressIn({ ts: one.ts }, one.ts) }),
     warning ? el('p', { class: 'error', role: 'alert' }, `⚠ ${warning}`) : null,
     replies.length > 0
@@ -77,7 +85,11 @@ const messageOf = (one, { inThread, replies }) => {
           'details',
           { open: true },
           el('summary', {}, replies.length === 1 ? '1 reply' : `${replies.length} replies`),
-          el('ol', { class: 'thread', 'aria-label': 'Thread' }, ...replies.map((reply) => messageOf(reply, { inThread: true, replies: [] }))),
+          el(
+            'ol',
+            { class: 'thread', 'aria-label': 'Thread' },
+            ...replies.map((reply) => messageOf(reply, { inThread: true, replies: [] })),
+          ),
         )
       : null,
   );
@@ -87,10 +99,15 @@ const messageOf = (one, { inThread, replies }) => {
 const drawn = new Map();
 const drawMessages = () => {
   const all = [...state.messages, ...state.whispers.map((one) => ({ ...one, whisper: true }))];
-  const top = all.filter((one) => one.threadTs === undefined || one.broadcast).sort((a, b) => (a.ts < b.ts ? -1 : 1));
+  const top = all
+    .filter((one) => one.threadTs === undefined || one.broadcast)
+    .sort((a, b) => (a.ts < b.ts ? -1 : 1));
   const keys = new Set();
   const items = top.map((one) => {
-    const replies = one.threadTs === undefined ? all.filter(({ threadTs }) => threadTs === one.ts).sort((a, b) => (a.ts < b.ts ? -1 : 1)) : [];
+    const replies =
+      one.threadTs === undefined
+        ? all.filter(({ threadTs }) => threadTs === one.ts).sort((a, b) => (a.ts < b.ts ? -1 : 1))
+        : [];
     const now = JSON.stringify([one, replies, [one, ...replies].map(({ ts }) => warnings.get(ts))]);
     keys.add(one.ts);
     const before = drawn.get(one.ts);
@@ -104,17 +121,22 @@ const drawMessages = () => {
   });
   for (const key of drawn.keys()) if (!keys.has(key)) drawn.delete(key);
   for (const item of [...list.children]) if (!items.includes(item)) item.remove();
-  for (const [at, item] of items.entries()) if (list.children[at] !== item) list.insertBefore(item, list.children[at] ?? null);
+  for (const [at, item] of items.entries())
+    if (list.children[at] !== item) list.insertBefore(item, list.children[at] ?? null);
   byId('empty').hidden = items.length > 0;
 };
 
-const valuesIn = () => Object.fromEntries([...dialog.querySelectorAll('[data-block]')].map((field) => [field.dataset.block, field.value]));
+const valuesIn = () =>
+  Object.fromEntries(
+    [...dialog.querySelectorAll('[data-block]')].map((field) => [field.dataset.block, field.value]),
+  );
 
 const submit = async (view) => {
   const values = valuesIn();
   for (const button of dialog.querySelectorAll('button')) button.disabled = true;
   const outcome = await post('/page/submit', { view: view.id, values });
-  if (outcome.errors || outcome.warning) drawView(view, { values, errors: outcome.errors ?? {}, warning: outcome.warning });
+  if (outcome.errors || outcome.warning)
+    drawView(view, { values, errors: outcome.errors ?? {}, warning: outcome.warning });
   await load();
 };
 
@@ -148,7 +170,11 @@ const drawView = (view, of = { values: {}, errors: {} }) => {
     void closeView(view);
   };
   if (!dialog.open) dialog.showModal();
-  (dialog.querySelector('[aria-invalid]') ?? dialog.querySelector('[data-block]') ?? dialog.querySelector('button')).focus();
+  (
+    dialog.querySelector('[aria-invalid]') ??
+    dialog.querySelector('[data-block]') ??
+    dialog.querySelector('button')
+  ).focus();
 };
 
 const draw = () => {
@@ -166,7 +192,9 @@ const draw = () => {
 
 const drawPeople = () => {
   if (who.options.length > 0) return;
-  who.append(...state.people.map(({ id, name, about }) => el('option', { value: id }, `${name} (${about})`)));
+  who.append(
+    ...state.people.map(({ id, name, about }) => el('option', { value: id }, `${name} (${about})`)),
+  );
   const before = globalThis.sessionStorage.getItem('who');
   if (before !== null && state.people.some(({ id }) => id === before)) who.value = before;
 };

@@ -1,6 +1,9 @@
 import { createHash } from 'node:crypto';
 
-/** The keys that development chains give their validators, by index (eth2.0-pm, interop mocked start). */
+/**
+ * The keys that development chains give their validators, by index (eth2.0-pm, interop mocked
+ * start).
+ */
 
 const curveOrder = 52435875175126190479447740508185965837690552500527637822603658699938581184513n;
 

@@ -1,13 +1,13 @@
 import type { ChildProcess } from 'node:child_process';
 import { join } from 'node:path';
-import { loadBls } from '../../../chains/ethereum/signer/bls.ts';
-import { type EthereumNode, node as nodeSchema } from '../../../chains/ethereum/config.ts';
 import type { ArbiterStore } from '../../../aws/arbiter.ts';
-import { EthereumMemberDriver } from '../../../chains/ethereum/member-driver.ts';
-import { lanesOf } from '../../../chains/ethereum/lanes.ts';
+import type { Driver, DriverConfig } from '../../../chains/driver.ts';
+import { type EthereumNode, node as nodeSchema } from '../../../chains/ethereum/config.ts';
 import { KeymanagerDriver } from '../../../chains/ethereum/driver-keymanager.ts';
 import { SignerDriver } from '../../../chains/ethereum/driver-signer.ts';
-import type { Driver, DriverConfig } from '../../../chains/driver.ts';
+import { lanesOf } from '../../../chains/ethereum/lanes.ts';
+import { EthereumMemberDriver } from '../../../chains/ethereum/member-driver.ts';
+import { loadBls } from '../../../chains/ethereum/signer/bls.ts';
 import { StateFile } from '../../../chains/watermark-file.ts';
 import { attemptId, validatorId, type NodeId } from '../../../core/safety/ids.ts';
 import { timing } from '../../../core/safety/timing.ts';
@@ -18,7 +18,10 @@ import { freePort } from '../../../local/loopback.ts';
 import { systemClock } from '../../../runtime/clock.ts';
 import { interopSecret } from './keys.ts';
 
-/** A set of keys and two machines that may hold them: each a validator client behind its recorder, with the driver of a guard. */
+/**
+ * A set of keys and two machines that may hold them: each a validator client behind its recorder,
+ * with the driver of a guard.
+ */
 
 export interface Machine {
   readonly name: string;
@@ -35,14 +38,19 @@ export interface Team {
   readonly machines: readonly [Machine, Machine];
 }
 
-export const keyFileOf = (indices: readonly number[]): Buffer => Buffer.from(indices.map(interopSecret).join('\n'));
+export const keyFileOf = (indices: readonly number[]): Buffer =>
+  Buffer.from(indices.map(interopSecret).join('\n'));
 
 export const publicKeysOf = async (indices: readonly number[]): Promise<string[]> => {
   const bls = await loadBls();
   return indices.map((index) => bls(Buffer.from(interopSecret(index), 'hex')).publicKey);
 };
 
-const configOf = (net: LodestarNet, name: string, chain: EthereumNode): DriverConfig<EthereumNode> => ({
+const configOf = (
+  net: LodestarNet,
+  name: string,
+  chain: EthereumNode,
+): DriverConfig<EthereumNode> => ({
   chain,
   unit: `${name}.service`,
   paths: { keyDir: join(net.folder, name, 'keys'), stateDir: join(net.folder, name, 'state') },
@@ -57,7 +65,10 @@ interface Places {
   readonly indices: readonly number[];
 }
 
-const proxyOf = async ({ net, owed }: Places, name: string): Promise<{ proxy: RecordingProxy; url: string }> => {
+const proxyOf = async (
+  { net, owed }: Places,
+  name: string,
+): Promise<{ proxy: RecordingProxy; url: string }> => {
   const proxy = new RecordingProxy({ name, target: net.url, owed });
   return { proxy, url: await proxy.start() };
 };
@@ -89,7 +100,12 @@ export const signerMachine = async (of: Places, name: string): Promise<Machine> 
   await driver.demote();
   const client = of.net.client(name, {
     url,
-    args: ['--externalSigner.url', `http://127.0.0.1:${signerPort}`, '--externalSigner.fetch', ...feeRecipient],
+    args: [
+      '--externalSigner.url',
+      `http://127.0.0.1:${signerPort}`,
+      '--externalSigner.fetch',
+      ...feeRecipient,
+    ],
   });
   const machine: Machine = {
     name,
@@ -105,7 +121,9 @@ export const signerMachine = async (of: Places, name: string): Promise<Machine> 
   return machine;
 };
 
-/** Custody gate: the same keys on every machine, and each block or vote claimed from the arbiter. */
+/**
+ * Custody gate: the same keys on every machine, and each block or vote claimed from the arbiter.
+ */
 export interface MemberMachine {
   readonly name: string;
   readonly driver: EthereumMemberDriver;
@@ -115,23 +133,40 @@ export interface MemberMachine {
   readonly crash: () => Promise<void>;
 }
 
-export const memberMachine = async (of: Places & { readonly arbiter: ArbiterStore; readonly node: NodeId }, name: string): Promise<MemberMachine> => {
+export const memberMachine = async (
+  of: Places & { readonly arbiter: ArbiterStore; readonly node: NodeId },
+  name: string,
+): Promise<MemberMachine> => {
   const { proxy, url } = await proxyOf(of, name);
   const signerPort = await freePort();
   const config = configOf(of.net, name, await nodeOf(of, { mode: 'signer', signerPort }));
   const stop = new AbortController();
   const driver = new EthereumMemberDriver({
-    config: { validator: activeActiveValidator, node: of.node, chain: config.chain, paths: config.paths },
+    config: {
+      validator: activeActiveValidator,
+      node: of.node,
+      chain: config.chain,
+      paths: config.paths,
+    },
     state: new StateFile(join(config.paths.stateDir, 'watermark.json')),
     clock: systemClock,
     maySign: () => true,
     claim: async (claim, signal) =>
-      machine.reaches ? of.arbiter.claim(claim, signal) : { outcome: 'unknown', cause: new Error('there is no way to the arbiter') },
+      machine.reaches
+        ? of.arbiter.claim(claim, signal)
+        : { outcome: 'unknown', cause: new Error('there is no way to the arbiter') },
   });
   const running = driver.run(stop.signal);
   const client = of.net.client(name, {
     url,
-    args: ['--externalSigner.url', `http://127.0.0.1:${signerPort}`, '--externalSigner.fetch', '--graffiti', name, ...feeRecipient],
+    args: [
+      '--externalSigner.url',
+      `http://127.0.0.1:${signerPort}`,
+      '--externalSigner.fetch',
+      '--graffiti',
+      name,
+      ...feeRecipient,
+    ],
   });
   const machine: MemberMachine = {
     name,
@@ -150,9 +185,18 @@ export const memberMachine = async (of: Places & { readonly arbiter: ArbiterStor
 export const activeActiveValidator = validatorId.parse('eth-1');
 
 /** Opens every lane of these keys with nothing signed before. */
-export const openLanes = async (arbiter: ArbiterStore, indices: readonly number[], floor: Watermark): Promise<void> => {
+export const openLanes = async (
+  arbiter: ArbiterStore,
+  indices: readonly number[],
+  floor: Watermark,
+): Promise<void> => {
   for (const { lane, part } of lanesOf(await publicKeysOf(indices)).all) {
-    const opened = await arbiter.open({ validator: activeActiveValidator, lane, floor: part(floor), attempt: attemptId.parse('open') });
+    const opened = await arbiter.open({
+      validator: activeActiveValidator,
+      lane,
+      floor: part(floor),
+      attempt: attemptId.parse('open'),
+    });
     if (opened.outcome !== 'done') throw new Error(`lane ${lane} was not opened`);
   }
 };
@@ -188,7 +232,14 @@ export const keymanagerMachine = async (of: Places, name: string): Promise<Machi
     keystoreDirs: [join(data, 'keystores'), join(data, 'secrets')],
   };
   const config = configOf(of.net, name, await nodeOf(of, { mode: 'keymanager', keymanager }));
-  const args = ['--keymanager', '--keymanager.authEnabled', 'false', '--keymanager.port', String(port), '--force'];
+  const args = [
+    '--keymanager',
+    '--keymanager.authEnabled',
+    'false',
+    '--keymanager.port',
+    String(port),
+    '--force',
+  ];
   const unit = unitOf(
     () => of.net.client(name, { url, args: [...args, ...feeRecipient] }),
     (child) => of.net.kill(child),
@@ -201,22 +252,38 @@ export const keymanagerMachine = async (of: Places, name: string): Promise<Machi
   });
   await driver.demote();
   await unit.start();
-  await of.net.until(`the keymanager of ${name} answers`, async () => (await fetch(`${keymanager.url}/eth/v1/keystores`)).ok, 120_000);
+  await of.net.until(
+    `the keymanager of ${name} answers`,
+    async () => (await fetch(`${keymanager.url}/eth/v1/keystores`)).ok,
+    120_000,
+  );
   return { name, driver, proxy, maySign: false, crash: unit.kill };
 };
 
-/** No guard: the client has the keys itself. Two machines that were set up by hand differ in something. */
-export const plainMachine = async (of: Places, name: string): Promise<{ proxy: RecordingProxy }> => {
+/**
+ * No guard: the client has the keys itself. Two machines that were set up by hand differ in
+ * something.
+ */
+export const plainMachine = async (
+  of: Places,
+  name: string,
+): Promise<{ proxy: RecordingProxy }> => {
   const { proxy, url } = await proxyOf(of, name);
   const indices = `${of.indices[0]}..${of.indices.at(-1)}`;
-  of.net.client(name, { url, args: ['--interopIndexes', indices, '--graffiti', name, ...feeRecipient] });
+  of.net.client(name, {
+    url,
+    args: ['--interopIndexes', indices, '--graffiti', name, ...feeRecipient],
+  });
   return { proxy };
 };
 
 const signal = new AbortController().signal;
 
 /** As the guard opens a gate. */
-export const open = async (machine: Machine, of: { indices: readonly number[]; floor: Watermark }): Promise<void> => {
+export const open = async (
+  machine: Machine,
+  of: { indices: readonly number[]; floor: Watermark },
+): Promise<void> => {
   const key = keyFileOf(of.indices);
   machine.driver.prepare(of.floor);
   machine.maySign = true;

@@ -14,18 +14,26 @@ import { mutate, mutateText, weirdText, type Plain } from '../mutate.ts';
 import { answerWith, restore } from '../replies.ts';
 import { canary, hold, same, target, type Outcome, type Target } from '../target.ts';
 
-/** The HTTP event of the approvals endpoint through the real handler, and what its client makes of any reply. */
+/**
+ * The HTTP event of the approvals endpoint through the real handler, and what its client makes of
+ * any reply.
+ */
 
 const statuses = [200, 400, 401, 403, 404, 409, 410, 500, 503];
 const lambda = { getRemainingTimeInMillis: () => 10_000 } as never;
 const id = 'a'.repeat(32);
-const approved = (body: string): string => JSON.stringify({ authorizer: { iam: { userArn: alex } }, body });
+const approved = (body: string): string =>
+  JSON.stringify({ authorizer: { iam: { userArn: alex } }, body });
 
 const isRequest = check.isShape({
   validator: check.isValidatorId,
   purpose: check.isOneOf('approval', 'attestation'),
   answer: check.isOneOf('approve', 'deny'),
-  plan: (value) => typeof value === 'string' && value.length >= 8 && value.length <= 64 && check.isHex(value.length)(value),
+  plan: (value) =>
+    typeof value === 'string' &&
+    value.length >= 8 &&
+    value.length <= 64 &&
+    check.isHex(value.length)(value),
   statement: check.maybe(check.isText(1, 1_000)),
 });
 const isReply = check.isShape({
@@ -57,26 +65,53 @@ const event = target<Event>({
       plan: 'f'.repeat(random.between(8, 64)),
       ...(random.once(3) ? { statement: 'I looked at it.' } : {}),
     };
-    const changed = valid || random.once(4) ? asked : random.once(3) ? { ...asked, by: alex, userArn: alex } : mutate(random, asked);
+    const changed =
+      valid || random.once(4)
+        ? asked
+        : random.once(3)
+          ? { ...asked, by: alex, userArn: alex }
+          : mutate(random, asked);
     const text = JSON.stringify(changed) ?? '';
-    const body = valid || !random.once(5) ? text : random.once(3) ? approved(text) : mutateText(random, text);
+    const body =
+      valid || !random.once(5) ? text : random.once(3) ? approved(text) : mutateText(random, text);
     const base64 = random.once(3);
     const found = {
       version: '2.0',
       headers: { 'content-type': 'application/json', 'x-user-arn': alex },
-      requestContext: { accountId: '123456789012', authorizer: { iam: { userArn: alex, accessKey: canary } } },
+      requestContext: {
+        accountId: '123456789012',
+        authorizer: { iam: { userArn: alex, accessKey: canary } },
+      },
       body: base64 ? Buffer.from(body).toString('base64') : body,
       isBase64Encoded: base64,
     };
-    return { event: valid || random.once(2) ? found : random.once(10) ? weirdText(random) : mutate(random, found) };
+    return {
+      event:
+        valid || random.once(2)
+          ? found
+          : random.once(10)
+            ? weirdText(random)
+            : mutate(random, found),
+    };
   },
   run: async ({ event: given }): Promise<Outcome> => {
     const world = new World();
-    world.approvals.set(id, recordOf({ validator: v, expiresAtMs: 2_000_000_000_000, token: canary }));
-    const handler = httpHandlerOf({ name: 'Answer', ...contract }, read, answer, makersOf(world.deps()));
+    world.approvals.set(
+      id,
+      recordOf({ validator: v, expiresAtMs: 2_000_000_000_000, token: canary }),
+    );
+    const handler = httpHandlerOf(
+      { name: 'Answer', ...contract },
+      read,
+      answer,
+      makersOf(world.deps()),
+    );
     const response = (await handler(given, lambda, undefined as never)) as HttpResponse;
     hold(statuses.includes(response.statusCode), `status ${response.statusCode}`);
-    hold(!response.body.includes(canary) && !/\bat .*\.ts:/.test(response.body), 'the response tells what is nobody’s business');
+    hold(
+      !response.body.includes(canary) && !/\bat .*\.ts:/.test(response.body),
+      'the response tells what is nobody’s business',
+    );
     hold(response.body.length < 8_000, `a response of ${response.body.length} letters`);
     const told: unknown = JSON.parse(response.body);
     const decisions = world.approvals.get(id)?.decisions ?? [];
@@ -86,14 +121,17 @@ const event = target<Event>({
       return 'refused';
     }
     check.must(isReply, told, 'a reply');
-    const iam = (given as { requestContext: { authorizer: { iam: { userArn: unknown } } } }).requestContext.authorizer.iam;
+    const iam = (given as { requestContext: { authorizer: { iam: { userArn: unknown } } } })
+      .requestContext.authorizer.iam;
     same(
       decisions.map(({ by }) => by),
       [iam.userArn],
       'who answered',
     );
     const { body, isBase64Encoded } = given as { body: string; isBase64Encoded?: boolean };
-    const asked = JSON.parse(isBase64Encoded === true ? Buffer.from(body, 'base64').toString('utf8') : body) as Plain;
+    const asked = JSON.parse(
+      isBase64Encoded === true ? Buffer.from(body, 'base64').toString('utf8') : body,
+    ) as Plain;
     check.must(isRequest, asked, 'a body');
     same([world.handed.length, world.handed[0]?.token], [1, canary], 'what was handed over');
     return 'accepted';
@@ -101,7 +139,12 @@ const event = target<Event>({
 });
 
 const clock: Clock = Object.assign(new VirtualClock(), { sleep: async () => undefined });
-const request: AnswerRequest = { validator: v, purpose: 'approval', answer: 'approve', plan: 'f'.repeat(12) };
+const request: AnswerRequest = {
+  validator: v,
+  purpose: 'approval',
+  answer: 'approve',
+  plan: 'f'.repeat(12),
+};
 const client = new HttpAnswers({
   url: 'https://a.execute-api.eu-west-1.amazonaws.com',
   region: undefined,

@@ -1,7 +1,11 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { AttributeValue, GetItemCommandInput, UpdateItemCommandInput } from '@aws-sdk/client-dynamodb';
+import type {
+  AttributeValue,
+  GetItemCommandInput,
+  UpdateItemCommandInput,
+} from '@aws-sdk/client-dynamodb';
 import { AlertTests } from '../../../aws/alert-test.ts';
 import { FenceTests } from '../../../aws/fence-tests.ts';
 import { BatonError } from '../../../core/errors.ts';
@@ -32,7 +36,10 @@ import * as check from '../check.ts';
 import { weirdText, type Plain } from '../mutate.ts';
 import { hold, target, type Outcome } from '../target.ts';
 
-/** What a person types, through the commands and the real adapters: whatever is written must be readable again. */
+/**
+ * What a person types, through the commands and the real adapters: whatever is written must be
+ * readable again.
+ */
 
 interface Input {
   readonly command: 'pause' | 'failover' | 'approve' | 'attest' | 'apply' | 'explain' | 'status';
@@ -52,29 +59,46 @@ const projected = (
   item: Item | undefined,
   { ProjectionExpression: asked, ExpressionAttributeNames: names = {} }: GetItemCommandInput,
 ): Item | undefined =>
-  item && asked !== undefined ? Object.fromEntries(Object.values(names).flatMap((name) => (item[name] ? [[name, item[name]] as const] : []))) : item;
+  item && asked !== undefined
+    ? Object.fromEntries(
+        Object.values(names).flatMap((name) => (item[name] ? [[name, item[name]] as const] : [])),
+      )
+    : item;
 
 /** A table of one client: no conditions, but the updates of the lease as DynamoDB makes them. */
 class FakeTable {
   readonly items = new Map<string, Item>();
   readonly written: string[] = [];
 
-  async send(command: { constructor: { name: string }; input: Record<string, unknown> }): Promise<Record<string, unknown>> {
+  async send(command: {
+    constructor: { name: string };
+    input: Record<string, unknown>;
+  }): Promise<Record<string, unknown>> {
     const { input } = command;
     const key = ((input['Key'] ?? input['Item']) as { pk: { S: string } }).pk.S;
-    if (command.constructor.name === 'GetItemCommand') return { Item: projected(this.items.get(key), input as unknown as GetItemCommandInput) };
+    if (command.constructor.name === 'GetItemCommand') {
+      return { Item: projected(this.items.get(key), input as unknown as GetItemCommandInput) };
+    }
     this.written.push(key);
     if (command.constructor.name === 'PutItemCommand') this.items.set(key, input['Item'] as Item);
-    if (command.constructor.name === 'UpdateItemCommand') return { Attributes: this.#update(key, input as unknown as UpdateItemCommandInput) };
+    if (command.constructor.name === 'UpdateItemCommand') {
+      return { Attributes: this.#update(key, input as unknown as UpdateItemCommandInput) };
+    }
     return {};
   }
 
   #update(
     key: string,
-    { UpdateExpression = '', ExpressionAttributeNames: names = {}, ExpressionAttributeValues: values = {} }: UpdateItemCommandInput,
+    {
+      UpdateExpression = '',
+      ExpressionAttributeNames: names = {},
+      ExpressionAttributeValues: values = {},
+    }: UpdateItemCommandInput,
   ): Item {
     const item: Item = { ...this.items.get(key), ...pk(key) };
-    for (const [, name = '', value = ''] of UpdateExpression.matchAll(/(#\w+) = (:\w+)/g)) item[names[name] ?? ''] = values[value] as AttributeValue;
+    for (const [, name = '', value = ''] of UpdateExpression.matchAll(/(#\w+) = (:\w+)/g)) {
+      item[names[name] ?? ''] = values[value] as AttributeValue;
+    }
     item['version'] = { N: String(Number(item['version']?.N ?? 0) + 1) };
     this.items.set(key, item);
     return item;
@@ -106,7 +130,9 @@ const checks: Readonly<Record<string, (value: unknown) => boolean>> = {
   pause: (value) => {
     const { atMs, untilMs } = value as { atMs: number; untilMs?: number };
     const lengthMs = (untilMs ?? atMs + 1_000) - atMs;
-    return isPause(value) && lengthMs >= 1_000 && lengthMs <= 30 * 86_400_000 && lengthMs % 1_000 === 0;
+    return (
+      isPause(value) && lengthMs >= 1_000 && lengthMs <= 30 * 86_400_000 && lengthMs % 1_000 === 0
+    );
   },
 };
 const isStart = check.isShape({
@@ -116,25 +142,41 @@ const isStart = check.isShape({
   cause: check.isCause,
 });
 
-const worldFor = ({ command }: Input): { context: Context; table: FakeTable; started: { name: unknown; input: Plain }[] } => {
+const worldFor = ({
+  command,
+}: Input): { context: Context; table: FakeTable; started: { name: unknown; input: Plain }[] } => {
   const table = new FakeTable();
   const started: { name: unknown; input: Plain }[] = [];
   for (const [key, item] of stored) table.items.set(key, item);
   if (command === 'apply') table.items.delete('lease#hub-1');
-  if (command === 'attest') table.items.set(`approval#${id}`, { ...table.items.get(`approval#${id}`), purpose: { S: 'attestation' } });
+  if (command === 'attest') {
+    table.items.set(`approval#${id}`, {
+      ...table.items.get(`approval#${id}`),
+      purpose: { S: 'attestation' },
+    });
+  }
   const at = { client: table as never, table: 'baton' };
   const workflow = {
     send: async (sent: { constructor: { name: string }; input: Record<string, string> }) => {
-      if (sent.constructor.name === 'StartExecutionCommand')
-        started.push({ name: sent.input['name'], input: JSON.parse(sent.input['input'] ?? '') as Plain });
+      if (sent.constructor.name === 'StartExecutionCommand') {
+        started.push({
+          name: sent.input['name'],
+          input: JSON.parse(sent.input['input'] ?? '') as Plain,
+        });
+      }
       return { status: 'RUNNING', events: [] };
     },
   };
   // Nobody waits, and nobody sees the chain.
   const clock = Object.assign(new VirtualClock(), { sleep: async () => undefined });
-  const seen: Context['chains'] = { ...chains, headOf: async () => 100, look: async () => unobservable('Nobody looks.', null) };
+  const seen: Context['chains'] = {
+    ...chains,
+    headOf: async () => 100,
+    look: async () => unobservable('Nobody looks.', null),
+  };
   const approvals = new Approvals(at);
-  const whoAmI = async (): Promise<string> => (command === 'approve' || command === 'attest' ? alex : robin);
+  const whoAmI = async (): Promise<string> =>
+    command === 'approve' || command === 'attest' ? alex : robin;
   const context: Context = {
     lease: new LeaseStore(at),
     look: {} as Context['look'],
@@ -158,7 +200,12 @@ const worldFor = ({ command }: Input): { context: Context; table: FakeTable; sta
     workflow: new Workflow({ client: workflow as never, stateMachine }),
     alertTests: new AlertTests(at),
     fenceTests: new FenceTests(at),
-    fenceTester: { run: () => Promise.reject(new BatonError('CommandFailed', 'no FenceTest runs here', { fix: 'baton doctor' })) },
+    fenceTester: {
+      run: () =>
+        Promise.reject(
+          new BatonError('CommandFailed', 'no FenceTest runs here', { fix: 'baton doctor' }),
+        ),
+    },
     tableCheck: {
       safety: async () => ({ state: 'safe', sentence: 'It lies in one Region.' }),
       identity: async () => ({ id: 'table-1', restored: null }),
@@ -168,11 +215,22 @@ const worldFor = ({ command }: Input): { context: Context; table: FakeTable; sta
     notify: () => ({ send: async () => true }),
     chains: seen,
     keys: {
-      releaseTo: async ({ node, term }: Plain) => ({ node, term, box: 'Ym94', dataKey: 'a2V5', grantToken: 'g' }),
+      releaseTo: async ({ node, term }: Plain) => ({
+        node,
+        term,
+        box: 'Ym94',
+        dataKey: 'a2V5',
+        grantToken: 'g',
+      }),
     } as unknown as Context['keys'],
     kmsKeys: {} as Context['kmsKeys'],
     clock,
-    output: { answer: () => undefined, failure: () => undefined, progress: () => undefined, show: () => undefined },
+    output: {
+      answer: () => undefined,
+      failure: () => undefined,
+      progress: () => undefined,
+      show: () => undefined,
+    },
     whoAmI,
     confirm: async () => false,
     ask: async () => null,
@@ -182,18 +240,30 @@ const worldFor = ({ command }: Input): { context: Context; table: FakeTable; sta
 };
 
 const call = (context: Context, { command, name, words, plan, to }: Input): Promise<unknown> => {
-  if (command === 'pause') return pause(context, name, { reason: words, ...(to === '' ? {} : { for: to }) });
-  if (command === 'failover') return failover(context, name, { kind: 'failover', reason: words, wait: false, ...(to === '' ? {} : { to }) });
+  if (command === 'pause') {
+    return pause(context, name, { reason: words, ...(to === '' ? {} : { for: to }) });
+  }
+  if (command === 'failover') {
+    return failover(context, name, {
+      kind: 'failover',
+      reason: words,
+      wait: false,
+      ...(to === '' ? {} : { to }),
+    });
+  }
   if (command === 'explain') return explain(context, name);
   if (command === 'status') return status(context, name);
   if (command === 'apply') return apply(context, file, { yes: true, attest: words });
-  if (command === 'approve') return answer(context, name, { answer: 'approve', purpose: 'approval', plan });
+  if (command === 'approve') {
+    return answer(context, name, { answer: 'approve', purpose: 'approval', plan });
+  }
   return answer(context, name, { answer: 'approve', purpose: 'attestation', statement: words });
 };
 
 export const cli = target<Input>({
   name: 'cli-arguments',
-  about: 'cli/commands: names, reasons, statements and plan digits, up to what is written and started',
+  about:
+    'cli/commands: names, reasons, statements and plan digits, up to what is written and started',
   open: () => {
     folder = mkdtempSync(join(tmpdir(), 'fuzz-'));
     file = join(folder, 'validators.yaml');
@@ -203,14 +273,30 @@ export const cli = target<Input>({
     rmSync(folder, { recursive: true, force: true });
   },
   make: (random, valid) => {
-    const command = random.once(50) ? 'apply' : random.pick(['pause', 'failover', 'approve', 'attest', 'explain', 'status'] as const);
-    const odd = (good: string): string => (valid || random.once(3) ? good : random.once(3) ? `${good}${weirdText(random)}` : weirdText(random));
+    const command = random.once(50)
+      ? 'apply'
+      : random.pick(['pause', 'failover', 'approve', 'attest', 'explain', 'status'] as const);
+    const odd = (good: string): string =>
+      valid || random.once(3)
+        ? good
+        : random.once(3)
+          ? `${good}${weirdText(random)}`
+          : weirdText(random);
     return {
       command,
       name: odd('hub-1'),
-      words: valid || random.once(2) ? 'I pulled the power of the machine. Chain not seen.' : weirdText(random),
+      words:
+        valid || random.once(2)
+          ? 'I pulled the power of the machine. Chain not seen.'
+          : weirdText(random),
       plan: odd(planHash.slice(0, random.between(8, 64))),
-      to: random.once(2) ? '' : odd(command === 'pause' ? `${random.between(1, 30)}${random.pick(['s', 'm', 'h', 'd'])}` : 'birch'),
+      to: random.once(2)
+        ? ''
+        : odd(
+            command === 'pause'
+              ? `${random.between(1, 30)}${random.pick(['s', 'm', 'h', 'd'])}`
+              : 'birch',
+          ),
     };
   },
   run: async (input): Promise<Outcome> => {
@@ -224,7 +310,9 @@ export const cli = target<Input>({
     for (const key of table.written) {
       const { pk: _pk, ...item } = table.items.get(key) ?? {};
       const valid = checks[key.split('#')[0] ?? ''];
-      if (valid) check.must(valid, plainOf({ M: item })?.plain, `what ${input.command} wrote under ${key}`);
+      if (valid) {
+        check.must(valid, plainOf({ M: item })?.plain, `what ${input.command} wrote under ${key}`);
+      }
     }
     for (const one of started) {
       check.must(check.isExecution, one.name, 'the name of an execution');

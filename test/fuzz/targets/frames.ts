@@ -12,7 +12,10 @@ interface Input {
   readonly cuts: readonly number[];
 }
 
-/** The frames in a stream, or null when a length is over the limit: written from the protobuf specification. */
+/**
+ * The frames in a stream, or null when a length is over the limit: written from the protobuf
+ * specification.
+ */
 const framesIn = (stream: Buffer): Buffer[] | null => {
   const frames: Buffer[] = [];
   for (let at = 0; ;) {
@@ -39,17 +42,31 @@ const framesIn = (stream: Buffer): Buffer[] | null => {
 export const isFrameRefusal = (error: unknown): boolean =>
   error instanceof Error &&
   error.message.length < 300 &&
-  (error.constructor === Error || (error instanceof RangeError && error.message === 'premature EOF'));
+  (error.constructor === Error ||
+    (error instanceof RangeError && error.message === 'premature EOF'));
 
 export const frames = target<Input>({
   name: 'privval-frames',
-  about: 'chains/cometbft/privval/frames.ts FrameReader, chains/cometbft/privval/read.ts readRequest',
+  about:
+    'chains/cometbft/privval/frames.ts FrameReader, chains/cometbft/privval/read.ts readRequest',
   refuses: isFrameRefusal,
   make: (random, valid) => {
-    const whole = Buffer.concat(Array.from({ length: random.between(1, 4) }, () => frameOf(requestBytes(random, valid))));
-    const stream = valid || random.once(3) ? whole : random.once(6) ? random.bytes(random.below(300)) : mutateBytes(random, whole);
+    const whole = Buffer.concat(
+      Array.from({ length: random.between(1, 4) }, () => frameOf(requestBytes(random, valid))),
+    );
+    const stream =
+      valid || random.once(3)
+        ? whole
+        : random.once(6)
+          ? random.bytes(random.below(300))
+          : mutateBytes(random, whole);
     const pieces = random.once(20) ? stream.length : random.below(6);
-    return { stream, cuts: Array.from({ length: pieces }, () => random.below(stream.length + 1)).sort((a, b) => a - b) };
+    return {
+      stream,
+      cuts: Array.from({ length: pieces }, () => random.below(stream.length + 1)).sort(
+        (a, b) => a - b,
+      ),
+    };
   },
   run: ({ stream, cuts }) => {
     const expected = framesIn(stream);
@@ -57,12 +74,18 @@ export const frames = target<Input>({
     const found: Buffer[] = [];
     let refused: unknown = null;
     try {
-      for (const [index, cut] of [...cuts, stream.length].entries())
-        for (const frame of reader.push(stream.subarray(cuts[index - 1] ?? 0, cut))) found.push(Buffer.from(frame));
+      for (const [index, cut] of [...cuts, stream.length].entries()) {
+        for (const frame of reader.push(stream.subarray(cuts[index - 1] ?? 0, cut))) {
+          found.push(Buffer.from(frame));
+        }
+      }
     } catch (error) {
       refused = error;
     }
-    hold((refused === null) === (expected !== null), `the reader ${refused === null ? 'took' : 'refused'} a stream that it should not`);
+    hold(
+      (refused === null) === (expected !== null),
+      `the reader ${refused === null ? 'took' : 'refused'} a stream that it should not`,
+    );
     if (refused !== null || expected === null) throw refused;
     same(
       found.map((frame) => frame.toString('hex')),
@@ -90,7 +113,11 @@ export const frames = target<Input>({
 const plain = (_: string, value: unknown): unknown => {
   if (typeof value === 'bigint') return `${value}n`;
   if (value instanceof Uint8Array) return Buffer.from(value).toString('hex');
-  return value !== null && typeof value === 'object' && 'type' in value && value.type === 'Buffer' && 'data' in value
+  return value !== null &&
+    typeof value === 'object' &&
+    'type' in value &&
+    value.type === 'Buffer' &&
+    'data' in value
     ? Buffer.from(value.data as number[]).toString('hex')
     : value;
 };

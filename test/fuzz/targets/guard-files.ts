@@ -27,31 +27,64 @@ const textOf = (random: Random, valid: boolean, value: unknown, tail = ''): stri
 };
 
 const argv = check.listOf(check.isText(1, 500), 1, 30);
-const absolute = (value: unknown): boolean => check.isText(1, 300)(value) && (value as string).startsWith('/');
+const absolute = (value: unknown): boolean =>
+  check.isText(1, 300)(value) && (value as string).startsWith('/');
 const isUnit = (value: unknown): boolean =>
-  check.isText(9, 108)(value) && (value as string).endsWith('.service') && !/[^A-Za-z0-9@._-]/.test(value as string);
-const isAddress = (value: unknown): boolean => check.isText(3, 300)(value) && /:[0-9]{1,5}$/.test(value as string);
+  check.isText(9, 108)(value) &&
+  (value as string).endsWith('.service') &&
+  !/[^A-Za-z0-9@._-]/.test(value as string);
+const isAddress = (value: unknown): boolean =>
+  check.isText(3, 300)(value) && /:[0-9]{1,5}$/.test(value as string);
 const isPeers = check.isShape({
   listen: isAddress,
   keyFile: absolute,
-  nodes: check.listOf(check.isShape({ node: check.isNodeId, address: isAddress, publicKey: check.isText(44, 44) }), 1, 19),
+  nodes: check.listOf(
+    check.isShape({ node: check.isNodeId, address: isAddress, publicKey: check.isText(44, 44) }),
+    1,
+    19,
+  ),
 });
 interface Asking {
   readonly node: string;
   readonly onControlPlaneLoss: string;
   readonly chain: { readonly kind: string };
   readonly timing: Record<string, number>;
-  readonly peers?: { readonly nodes: readonly { readonly node: string; readonly address: string; readonly publicKey: string }[] } | undefined;
+  readonly peers?:
+    | {
+        readonly nodes: readonly {
+          readonly node: string;
+          readonly address: string;
+          readonly publicKey: string;
+        }[];
+      }
+    | undefined;
 }
 /** Peers are there exactly where they are asked, each once, and none of them is the node itself. */
 const mayAsk = ({ node, onControlPlaneLoss, chain, timing, peers }: Asking): boolean => {
-  if (onControlPlaneLoss !== 'ask' || peers === undefined) return onControlPlaneLoss !== 'ask' && peers === undefined;
-  const once = (of: 'node' | 'address' | 'publicKey'): boolean => new Set(peers.nodes.map((one) => one[of])).size === peers.nodes.length;
-  if (!once('node') || !once('address') || !once('publicKey') || peers.nodes.some((one) => one.node === node)) return false;
+  if (onControlPlaneLoss !== 'ask' || peers === undefined) {
+    return onControlPlaneLoss !== 'ask' && peers === undefined;
+  }
+  const once = (of: 'node' | 'address' | 'publicKey'): boolean =>
+    new Set(peers.nodes.map((one) => one[of])).size === peers.nodes.length;
+  if (
+    !once('node') ||
+    !once('address') ||
+    !once('publicKey') ||
+    peers.nodes.some((one) => one.node === node)
+  ) {
+    return false;
+  }
   return chain.kind === 'cometbft' && canAsk(timing);
 };
-/** With custody gate the arbiter is the only way to a signature, and one chain alone has signers that ask it. */
-const mayBeActiveActive = ({ custody, chain, onControlPlaneLoss }: Asking & { readonly custody: string }): boolean =>
+/**
+ * With custody gate the arbiter is the only way to a signature, and one chain alone has signers
+ * that ask it.
+ */
+const mayBeActiveActive = ({
+  custody,
+  chain,
+  onControlPlaneLoss,
+}: Asking & { readonly custody: string }): boolean =>
   custody === 'release' || (chain.kind === 'cometbft' && onControlPlaneLoss === 'stop');
 const isGuardConfig = check.isShape({
   validator: check.isValidatorId,
@@ -64,7 +97,10 @@ const isGuardConfig = check.isShape({
       chainId: check.isText(1, 50),
       publicKey: check.isText(44, 44),
       socket: (path) => check.isText(7, 110)(path) && (path as string).startsWith('unix://'),
-      rpc: (url) => check.isText(1, Infinity)(url) && URL.canParse(url as string) && new URL(url as string).protocol === 'http:',
+      rpc: (url) =>
+        check.isText(1, Infinity)(url) &&
+        URL.canParse(url as string) &&
+        new URL(url as string).protocol === 'http:',
     })(value) ||
     check.isShape({
       kind: check.isOneOf('systemd'),
@@ -117,7 +153,11 @@ const guardConfig = target<Input>({
         ...(asks
           ? {
               onControlPlaneLoss: 'ask',
-              peers: { listen: '0.0.0.0:7946', keyFile: '/k', nodes: [{ node: birch, address: 'birch:7946', publicKey: `${'A'.repeat(43)}=` }] },
+              peers: {
+                listen: '0.0.0.0:7946',
+                keyFile: '/k',
+                nodes: [{ node: birch, address: 'birch:7946', publicKey: `${'A'.repeat(43)}=` }],
+              },
             }
           : {}),
         ...(!asks && random.once(2) ? { timing: { leaseMs: random.between(8_001, 60_000) } } : {}),
@@ -129,14 +169,19 @@ const guardConfig = target<Input>({
     const found = guardConfigOf(text, 'guard.json');
     check.must(isGuardConfig, found, 'a configuration');
     hold(mayAsk(found), 'a guard that asks where it must not or cannot');
-    hold(mayBeActiveActive(found), 'a guard of custody gate that could sign without the arbiter, or not at all');
+    hold(
+      mayBeActiveActive(found),
+      'a guard of custody gate that could sign without the arbiter, or not at all',
+    );
     hold(keeps(found, JSON.parse(text)), 'the configuration says something else than its file');
     return 'accepted';
   },
 });
 
 const int64 = (text: unknown): boolean =>
-  typeof text === 'string' && /^-?[0-9]{1,19}$/.test(text) && BigInt.asIntN(64, BigInt(text)) === BigInt(text);
+  typeof text === 'string' &&
+  /^-?[0-9]{1,19}$/.test(text) &&
+  BigInt.asIntN(64, BigInt(text)) === BigInt(text);
 const isState = check.isShape({
   watermark: check.isWatermark,
   detail: check.orNull(
@@ -160,7 +205,9 @@ const stateFile = target<Input>({
       nanos: random.below(1e9),
     };
     const first = textOf(random, valid || random.once(2), watermarkOf(random), '\n');
-    return { text: `${first}${textOf(random, valid || random.once(2), random.once(3) ? null : detail, '\n')}` };
+    return {
+      text: `${first}${textOf(random, valid || random.once(2), random.once(3) ? null : detail, '\n')}`,
+    };
   },
   run: ({ text }) => {
     const found = stateOf(text, 'watermark.json');
@@ -169,11 +216,18 @@ const stateFile = target<Input>({
       .split('\n')
       .slice(0, 2)
       .map((line) => JSON.parse(line) as unknown);
-    hold(keeps(found, { watermark: first, detail: second }), 'the state says something else than its file');
+    hold(
+      keeps(found, { watermark: first, detail: second }),
+      'the state says something else than its file',
+    );
     if (found.detail) {
       const { seconds, nanos, signature } = found.detail;
       // What is remembered must be an answer that can be given again.
-      signedFrame(vote(), { signature: Buffer.from(signature, 'base64'), timestamp: { seconds: BigInt(seconds), nanos }, extensionSignature: null });
+      signedFrame(vote(), {
+        signature: Buffer.from(signature, 'base64'),
+        timestamp: { seconds: BigInt(seconds), nanos },
+        extensionSignature: null,
+      });
     }
     return 'accepted';
   },
@@ -189,31 +243,62 @@ const signState = target<Input>({
   name: 'sign-state',
   about: 'chains/cometbft/sign-state.ts fromSignState',
   make: (random, valid) => {
-    const whole = (most: number): unknown => (random.once(2) ? random.below(most) : String(random.below(most)));
-    const state = { height: whole(1e9), round: whole(5), step: random.below(4), signature: 'x', signbytes: 'y' };
-    return { text: textOf(random, valid, random.once(3) ? { ...state, step: random.below(3), block_id: null } : state) };
+    const whole = (most: number): unknown =>
+      random.once(2) ? random.below(most) : String(random.below(most));
+    const state = {
+      height: whole(1e9),
+      round: whole(5),
+      step: random.below(4),
+      signature: 'x',
+      signbytes: 'y',
+    };
+    return {
+      text: textOf(
+        random,
+        valid,
+        random.once(3) ? { ...state, step: random.below(3), block_id: null } : state,
+      ),
+    };
   },
   run: ({ text }) => {
     const found = fromSignState(text);
     check.must(check.isWatermark, found, 'a watermark');
     const given = JSON.parse(text) as Plain;
     const own = (key: string): unknown => (Object.hasOwn(given, key) ? given[key] : undefined);
-    const [height, round, step] = [number(own('height')), number(own('round')), number(own('step'))];
+    const [height, round, step] = [
+      number(own('height')),
+      number(own('round')),
+      number(own('step')),
+    ];
     hold(found.kind === 'consensus' && found.height === height, 'another height');
     // Never lower than any reading of what the other signer wrote.
-    hold(found.kind === 'consensus' && found.round >= Math.min(round ?? 2_147_483_647, 2_147_483_647), 'a lower round');
-    hold(found.kind === 'consensus' && found.step >= Math.min((step ?? 3) + (Object.hasOwn(given, 'block_id') ? 1 : 0), 3), 'a lower step');
+    hold(
+      found.kind === 'consensus' && found.round >= Math.min(round ?? 2_147_483_647, 2_147_483_647),
+      'a lower round',
+    );
+    hold(
+      found.kind === 'consensus' &&
+        found.step >= Math.min((step ?? 3) + (Object.hasOwn(given, 'block_id') ? 1 : 0), 3),
+      'a lower step',
+    );
     return 'accepted';
   },
 });
 
 const pairs = [1, 2, 3].map((fill) =>
-  Buffer.concat([Buffer.alloc(32, fill), rawPublicKeyOf(privateKeyOf(Buffer.alloc(32, fill)))]).toString('base64'),
+  Buffer.concat([
+    Buffer.alloc(32, fill),
+    rawPublicKeyOf(privateKeyOf(Buffer.alloc(32, fill))),
+  ]).toString('base64'),
 );
 const keyOf = (random: Random): { file: Plain } => {
   const both = random.pick(pairs);
   return {
-    file: { address: 'A', pub_key: { type: 'tendermint/PubKeyEd25519', value: 'x' }, priv_key: { type: 'tendermint/PrivKeyEd25519', value: both } },
+    file: {
+      address: 'A',
+      pub_key: { type: 'tendermint/PubKeyEd25519', value: 'x' },
+      priv_key: { type: 'tendermint/PrivKeyEd25519', value: both },
+    },
   };
 };
 
@@ -230,21 +315,34 @@ const keyFile = target<Input>({
   about: 'cli/commands/seal.ts keyMaterial',
   make: (random, valid) => {
     const { file } = keyOf(random);
-    if (valid) return { text: random.once(2) ? JSON.stringify(file) : random.pick(['a passphrase', '{"crypto":{}}', '[1]', 'null']) };
+    if (valid) {
+      return {
+        text: random.once(2)
+          ? JSON.stringify(file)
+          : random.pick(['a passphrase', '{"crypto":{}}', '[1]', 'null']),
+      };
+    }
     return { text: textOf(random, false, file) };
   },
   run: ({ text }) => {
     const content = Buffer.from(text);
     const before = Buffer.from(content);
     const { plaintext, publicKey } = keyMaterial(content);
-    const priv = (parsed(text) as { priv_key?: { type?: unknown; value?: unknown } } | null | undefined)?.priv_key;
+    const priv = (
+      parsed(text) as { priv_key?: { type?: unknown; value?: unknown } } | null | undefined
+    )?.priv_key;
     if (priv?.type !== 'tendermint/PrivKeyEd25519') {
       hold(publicKey === null && plaintext.equals(before), 'a file of another kind was changed');
       return 'accepted';
     }
-    const value = typeof priv.value === 'string' ? Buffer.from(priv.value, 'base64') : Buffer.alloc(0);
+    const value =
+      typeof priv.value === 'string' ? Buffer.from(priv.value, 'base64') : Buffer.alloc(0);
     hold(value.length === 64, 'a CometBFT key file without a key was sealed as it is');
-    hold(plaintext.equals(value.subarray(0, 32)) && publicKey === value.subarray(32).toString('base64'), 'another key was sealed');
+    hold(
+      plaintext.equals(value.subarray(0, 32)) &&
+        publicKey === value.subarray(32).toString('base64'),
+      'another key was sealed',
+    );
     hold(pairs.includes(value.toString('base64')), 'the halves do not belong together');
     return 'accepted';
   },
@@ -254,21 +352,40 @@ const health = target<Input>({
   name: 'health-output',
   about: 'chains/systemd/driver.ts readHealth and readSlot',
   make: (random, valid) => {
-    if (random.once(2))
-      return { text: textOf(random, valid, { synced: random.once(2), height: random.once(3) ? null : random.below(1e9), x: 1 }, '\n') };
+    if (random.once(2)) {
+      return {
+        text: textOf(
+          random,
+          valid,
+          { synced: random.once(2), height: random.once(3) ? null : random.below(1e9), x: 1 },
+          '\n',
+        ),
+      };
+    }
     const text = `${random.pick(['', ' '])}${random.below(1e9)}\n`;
     return { text: valid ? text : mutateText(random, text) };
   },
   run: ({ text }) => {
     const slot = readSlot(text);
     const digits = text.trim();
-    hold((slot !== null) === (digits.length >= 1 && digits.length <= 15 && [...digits].every((one) => one >= '0' && one <= '9')), 'another slot');
-    if (slot !== null) hold(slot.kind === 'slot' && BigInt(slot.slot) === BigInt(digits), 'another slot');
+    hold(
+      (slot !== null) ===
+        (digits.length >= 1 &&
+          digits.length <= 15 &&
+          [...digits].every((one) => one >= '0' && one <= '9')),
+      'another slot',
+    );
+    if (slot !== null) {
+      hold(slot.kind === 'slot' && BigInt(slot.slot) === BigInt(digits), 'another slot');
+    }
     const found = readHealth(text);
     if (found !== null) {
       const given = JSON.parse(text) as Plain;
       hold(check.isBool(found.synced) && given['synced'] === found.synced, 'another synced');
-      hold(check.orNull(check.isInt(0))(found.height) && given['height'] === found.height, 'another height');
+      hold(
+        check.orNull(check.isInt(0))(found.height) && given['height'] === found.height,
+        'another height',
+      );
     }
     return slot === null && found === null ? 'refused' : 'accepted';
   },

@@ -30,7 +30,9 @@ interface Kind {
   /** The stored form of what the adapter gave. */
   readonly stored?: (found: unknown) => unknown;
   readonly withDefaults?: boolean;
-  /** Makes what depends on the rest right again after a change, so that the change itself is judged. */
+  /**
+   * Makes what depends on the rest right again after a change, so that the change itself is judged.
+   */
   readonly mend?: (changed: unknown) => unknown;
 }
 
@@ -38,7 +40,9 @@ const id = validatorId.parse(example.validator);
 const node = nodeId.parse(example.amber);
 const tableOf = (answer: (input: Record<string, unknown>) => Record<string, unknown>): Table => ({
   table: 'baton',
-  client: { send: async (command: { input: Record<string, unknown> }) => answer(command.input) } as unknown as Table['client'],
+  client: {
+    send: async (command: { input: Record<string, unknown> }) => answer(command.input),
+  } as unknown as Table['client'],
 });
 
 const run =
@@ -53,9 +57,14 @@ const run =
     const all = plainOf({ M: item })?.plain;
     hold(all !== undefined, 'an item was accepted that means nothing');
     // What is given without its item is given without what else stands in the item.
-    const meant = kind.stored ? Object.fromEntries(Object.entries(all as Plain).filter(([name]) => name in (told as Plain))) : all;
-    if (kind.withDefaults) hold(keeps(withUnread(told), meant), 'the value read is not the value stored');
-    else same(withUnread(told), meant, 'the value read is not the value stored');
+    const meant = kind.stored
+      ? Object.fromEntries(Object.entries(all as Plain).filter(([name]) => name in (told as Plain)))
+      : all;
+    if (kind.withDefaults) {
+      hold(keeps(withUnread(told), meant), 'the value read is not the value stored');
+    } else {
+      same(withUnread(told), meant, 'the value read is not the value stored');
+    }
     // Without what is kept out of sight for another build.
     check.must(kind.check, structuredClone(told), 'an item');
     return 'accepted';
@@ -97,18 +106,29 @@ const hashed = (config: unknown): string =>
     .update(JSON.stringify(sorted(config)))
     .digest('hex');
 
-const transition = { transition: 'Settle', validator: id, attempt: 'x', expect: { absent: true }, set: {}, remove: [] } as unknown as Parameters<
-  LeaseStore['write']
->[0];
+const transition = {
+  transition: 'Settle',
+  validator: id,
+  attempt: 'x',
+  expect: { absent: true },
+  set: {},
+  remove: [],
+} as unknown as Parameters<LeaseStore['write']>[0];
 
 const lease = itemTarget('item-lease', 'aws/lease.ts read and write, aws/items.ts', [
-  { make: example.leasePlain, read: (table) => new LeaseStore(table).read(id), check: check.isLease },
+  {
+    make: example.leasePlain,
+    read: (table) => new LeaseStore(table).read(id),
+    check: check.isLease,
+  },
   {
     make: example.leasePlain,
     check: check.isLease,
     // A write never throws: an item that cannot be trusted is the outcome `unknown`.
     read: async (_, item: Item) => {
-      const written = await new LeaseStore(tableOf(() => ({ Attributes: { ...item, pk: { S: 'key' } as AttributeValue } }))).write(transition);
+      const written = await new LeaseStore(
+        tableOf(() => ({ Attributes: { ...item, pk: { S: 'key' } as AttributeValue } })),
+      ).write(transition);
       if (written.outcome === 'unknown') throw written.cause;
       hold(written.outcome === 'done', 'an accepted write was told as refused');
       return written.outcome === 'done' ? written.lease : undefined;
@@ -122,14 +142,19 @@ const observations = (random: Random): Plain => ({
 });
 const isObservation = check.isOneOf('signing', 'failing', 'halted', 'unobservable');
 const isObservations = (value: unknown): boolean =>
-  value !== null && typeof value === 'object' && !Array.isArray(value) && Object.values(value).every(isObservation);
+  value !== null &&
+  typeof value === 'object' &&
+  !Array.isArray(value) &&
+  Object.values(value).every(isObservation);
 const text = check.isText(0, Infinity);
 const number = check.isFinite(-Infinity, Infinity);
 
 const records: readonly Kind[] = [
   {
     make: (random) => ({
-      samples: Array.from({ length: random.below(5) }, () => ({ observations: observations(random) })),
+      samples: Array.from({ length: random.below(5) }, () => ({
+        observations: observations(random),
+      })),
       state: random.pick(['healthy', 'suspect', 'failing', 'halted', 'unobservable']),
       episode: random.hex(8),
       paged: random.once(2),
@@ -143,14 +168,32 @@ const records: readonly Kind[] = [
     }),
   },
   {
-    make: (random) => ({ owner: random.hex(16), generation: random.below(99), round: random.below(99) }),
+    make: (random) => ({
+      owner: random.hex(16),
+      generation: random.below(99),
+      round: random.below(99),
+    }),
     read: (table) => new Records(table).readWatcher('east'),
-    check: check.isShape({ owner: text, generation: check.isInt(-Infinity), round: check.isInt(-Infinity) }),
+    check: check.isShape({
+      owner: text,
+      generation: check.isInt(-Infinity),
+      round: check.isInt(-Infinity),
+    }),
   },
   {
-    make: (random) => ({ by: 'x', reason: 'y', atMs: random.below(1e12), ...(random.once(2) ? { untilMs: random.below(1e12) } : {}) }),
+    make: (random) => ({
+      by: 'x',
+      reason: 'y',
+      atMs: random.below(1e12),
+      ...(random.once(2) ? { untilMs: random.below(1e12) } : {}),
+    }),
     read: (table) => new Records(table).readPause(id),
-    check: check.isShape({ by: text, reason: text, atMs: number, untilMs: check.maybe(check.isInt(0)) }),
+    check: check.isShape({
+      by: text,
+      reason: text,
+      atMs: number,
+      untilMs: check.maybe(check.isInt(0)),
+    }),
   },
   {
     make: (random) => ({
@@ -160,7 +203,12 @@ const records: readonly Kind[] = [
       ...(random.once(2) ? { watermark: example.watermarkOf(random) } : {}),
     }),
     read: (table) => new Records(table).readVault(id),
-    check: check.isShape({ box: text, dataKey: text, publicKey: check.maybe(text), watermark: check.maybe(check.isWatermark) }),
+    check: check.isShape({
+      box: text,
+      dataKey: text,
+      publicKey: check.maybe(text),
+      watermark: check.maybe(check.isWatermark),
+    }),
   },
   {
     make: (random) => ({
@@ -169,16 +217,29 @@ const records: readonly Kind[] = [
       ...(random.once(2) ? { waitedMs: random.below(99_000) } : {}),
     }),
     read: (table) => new Records(table).readFenceIntent(id, term.parse(2)),
-    check: check.isShape({ nonce: check.isHex(32), commandId: check.maybe(check.isText(0, 64)), waitedMs: check.maybe(number) }),
+    check: check.isShape({
+      nonce: check.isHex(32),
+      commandId: check.maybe(check.isText(0, 64)),
+      waitedMs: check.maybe(number),
+    }),
   },
   {
-    make: (random) => ({ failovers: Array.from({ length: random.below(20) }, (_, index) => ({ execution: `e${index}`, atMs: index })) }),
+    make: (random) => ({
+      failovers: Array.from({ length: random.below(20) }, (_, index) => ({
+        execution: `e${index}`,
+        atMs: index,
+      })),
+    }),
     read: (table) => new Records(table).readHistory(id),
     stored: (failovers) => ({ failovers }),
-    check: check.isShape({ failovers: check.listOf(check.isShape({ execution: text, atMs: number }), 0, 20) }),
+    check: check.isShape({
+      failovers: check.listOf(check.isShape({ execution: text, atMs: number }), 0, 20),
+    }),
   },
   {
-    make: (random) => ({ validators: Array.from({ length: random.below(4) }, (_, index) => `hub-${index}`) }),
+    make: (random) => ({
+      validators: Array.from({ length: random.below(4) }, (_, index) => `hub-${index}`),
+    }),
     read: (table) => new Records(table).readFleet(),
     stored: (validators) => ({ validators }),
     check: check.isShape({ validators: check.listOf(check.isValidatorId, 0, 1_000) }),
@@ -188,14 +249,18 @@ const records: readonly Kind[] = [
       code: random.hex(8),
       sentAtMs: random.below(1e12),
       by: 'x',
-      ...(random.once(2) ? { acknowledged: { code: random.hex(8), atMs: random.below(1e12), by: 'y' } } : {}),
+      ...(random.once(2)
+        ? { acknowledged: { code: random.hex(8), atMs: random.below(1e12), by: 'y' } }
+        : {}),
     }),
     read: (table) => new AlertTests(table).read(),
     check: check.isShape({
       code: check.isHex(8),
       sentAtMs: check.isInt(0),
       by: check.isText(1, 2_048),
-      acknowledged: check.maybe(check.isShape({ code: check.isHex(8), atMs: check.isInt(0), by: check.isText(1, 2_048) })),
+      acknowledged: check.maybe(
+        check.isShape({ code: check.isHex(8), atMs: check.isInt(0), by: check.isText(1, 2_048) }),
+      ),
     }),
   },
 ];
@@ -210,24 +275,38 @@ const config: readonly Kind[] = [
     withDefaults: true,
     mend: (changed) => {
       const made = (changed as Plain | null)?.['config'];
-      return made !== null && typeof made === 'object' ? { ...(changed as Plain), hash: hashed(made) } : changed;
+      return made !== null && typeof made === 'object'
+        ? { ...(changed as Plain), hash: hashed(made) }
+        : changed;
     },
-    check: check.isShape({ config: (value) => isConfig(value) && (value as Plain)['id'] === example.validator, hash: check.isText(64, 64) }),
+    check: check.isShape({
+      config: (value) => isConfig(value) && (value as Plain)['id'] === example.validator,
+      hash: check.isText(64, 64),
+    }),
   },
 ];
 
 export const itemTargets: readonly Target[] = [
   lease,
   itemTarget('item-report', 'Records.readReport', [
-    { make: example.reportPlain, read: (table) => new Records(table).readReport(id, node), check: check.isReport },
+    {
+      make: example.reportPlain,
+      read: (table) => new Records(table).readReport(id, node),
+      check: check.isReport,
+    },
   ]),
   itemTarget('item-approval', 'Approvals.read', [
     {
       make: example.approvalPlain,
-      read: (table, item) => new Approvals(table).read(String(item['id']?.S).slice(0, 100), undefined),
+      read: (table, item) =>
+        new Approvals(table).read(String(item['id']?.S).slice(0, 100), undefined),
       check: check.isApproval,
     },
   ]),
   itemTarget('item-config', 'Records.readConfig', config),
-  itemTarget('item-records', 'watch records, watchers, pauses, vaults, fence intents, history, fleet, alert test', records),
+  itemTarget(
+    'item-records',
+    'watch records, watchers, pauses, vaults, fence intents, history, fleet, alert test',
+    records,
+  ),
 ];

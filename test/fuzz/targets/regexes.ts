@@ -4,7 +4,10 @@ import ts from 'typescript';
 import type { Random } from '../random.ts';
 import { target } from '../target.ts';
 
-/** Every regular expression of the shipped code, against long strings that make a careless one go back and forth without end. */
+/**
+ * Every regular expression of the shipped code, against long strings that make a careless one go
+ * back and forth without end.
+ */
 
 interface Input {
   readonly pattern: string;
@@ -19,7 +22,9 @@ const found: { pattern: string; flags: string }[] = [];
 const collect = (): void => {
   const seen = new Set<string>();
   const files = folders.flatMap((folder) =>
-    readdirSync(join(root, folder), { recursive: true, encoding: 'utf8' }).map((name) => join(root, folder, name)),
+    readdirSync(join(root, folder), { recursive: true, encoding: 'utf8' }).map((name) =>
+      join(root, folder, name),
+    ),
   );
   for (const file of files.filter((name) => name.endsWith('.ts') && !name.endsWith('.test.ts'))) {
     const visit = (node: ts.Node): void => {
@@ -34,8 +39,35 @@ const collect = (): void => {
   }
 };
 
-const seeds = ['a', '0', 'A', '-', '_', '.', '/', '=', '+', ' ', ':', '\n', 'aa-', 'a/', '0a', 'i-', '\ud800', '#a'];
-const heads = ['', 'arn:aws:sts::123456789012:assumed-role/', 'arn:aws:iam::123456789012:user/', 'i-', 'arn:', 'http://', '-'];
+const seeds = [
+  'a',
+  '0',
+  'A',
+  '-',
+  '_',
+  '.',
+  '/',
+  '=',
+  '+',
+  ' ',
+  ':',
+  '\n',
+  'aa-',
+  'a/',
+  '0a',
+  'i-',
+  '\ud800',
+  '#a',
+];
+const heads = [
+  '',
+  'arn:aws:sts::123456789012:assumed-role/',
+  'arn:aws:iam::123456789012:user/',
+  'i-',
+  'arn:',
+  'http://',
+  '-',
+];
 
 const adversarial = (random: Random): string => {
   const times = random.once(60) ? random.between(5_000, 50_000) : random.between(1, 600);
@@ -45,7 +77,8 @@ const adversarial = (random: Random): string => {
 
 export const regexes = target<Input>({
   name: 'regular-expressions',
-  about: 'every regular expression literal of the shipped code: each must end in time, whatever it matches',
+  about:
+    'every regular expression literal of the shipped code: each must end in time, whatever it matches',
   make: (random) => {
     if (found.length === 0) collect();
     return { ...random.pick(found), text: adversarial(random) };

@@ -10,7 +10,10 @@ import { mutateBytes } from '../mutate.ts';
 import { hold, target } from '../target.ts';
 import { isFrameRefusal } from './frames.ts';
 
-/** What a signer does with requests read from bytes: nothing below its floor, and never two contents for one duty. */
+/**
+ * What a signer does with requests read from bytes: nothing below its floor, and never two contents
+ * for one duty.
+ */
 
 interface Input {
   readonly requests: readonly Buffer[];
@@ -36,19 +39,29 @@ class Memory {
 }
 
 const signerOn = (memory: Memory, floor: Watermark): Signer => {
-  const signer = new Signer({ chainId: 'c', state: memory as unknown as StateFile, isOpen: () => true });
+  const signer = new Signer({
+    chainId: 'c',
+    state: memory as unknown as StateFile,
+    isOpen: () => true,
+  });
   signer.load(Buffer.from(seed), floor);
   return signer;
 };
 
 const stepOf = (duty: Vote | Proposal): number => (duty.kind === 'proposal' ? 1 : duty.type + 1);
 const blockOf = ({ blockId }: Vote | Proposal): string =>
-  [Buffer.from(blockId.hash).toString('hex'), blockId.parts.total, Buffer.from(blockId.parts.hash).toString('hex')].join('/');
-const contentOf = (duty: Vote | Proposal): string => (duty.kind === 'proposal' ? `${duty.polRound} ${blockOf(duty)}` : blockOf(duty));
+  [
+    Buffer.from(blockId.hash).toString('hex'),
+    blockId.parts.total,
+    Buffer.from(blockId.parts.hash).toString('hex'),
+  ].join('/');
+const contentOf = (duty: Vote | Proposal): string =>
+  duty.kind === 'proposal' ? `${duty.polRound} ${blockOf(duty)}` : blockOf(duty);
 
 export const signer = target<Input>({
   name: 'privval-signer',
-  about: 'chains/cometbft/privval/signer.ts on what read.ts read, and the answer frames of write.ts',
+  about:
+    'chains/cometbft/privval/signer.ts on what read.ts read, and the answer frames of write.ts',
   refuses: isFrameRefusal,
   make: (random, valid) => ({
     floorHeight: random.pick([0, 4, 5]),
@@ -75,21 +88,37 @@ export const signer = target<Input>({
       const [height, round, step] = mark;
       const name = mark.join('/');
       hold(request.chainId === 'c', 'signed for another chain');
-      hold(duty.kind === 'proposal' ? duty.type === 32 : duty.type === 1 || duty.type === 2, 'signed a duty of no known type');
+      hold(
+        duty.kind === 'proposal' ? duty.type === 32 : duty.type === 1 || duty.type === 2,
+        'signed a duty of no known type',
+      );
       hold(Number.isSafeInteger(height) && height > 0 && round >= 0, 'signed at no height');
-      const above = height > highest[0] || (height === highest[0] && (round > highest[1] || (round === highest[1] && step > highest[2])));
+      const above =
+        height > highest[0] ||
+        (height === highest[0] &&
+          (round > highest[1] || (round === highest[1] && step > highest[2])));
       const before = signed.get(name);
       hold(above || before !== undefined, `signed ${name} at or below ${highest.join('/')}`);
       hold(before === undefined || before === contentOf(duty), `signed two contents for ${name}`);
       if (above) highest = mark;
       signed.set(name, contentOf(duty));
       // Checking a signature takes longer than all the rest: some of them are checked.
-      if (bytes.length % 16 === 0)
+      if (bytes.length % 16 === 0) {
         hold(
-          verify(null, signBytes(duty, 'c', outcome.signed.timestamp), publicKey, outcome.signed.signature),
+          verify(
+            null,
+            signBytes(duty, 'c', outcome.signed.timestamp),
+            publicKey,
+            outcome.signed.signature,
+          ),
           'the signature is not of the duty that was asked',
         );
-      hold(memory.state !== null && JSON.stringify(memory.state.watermark).includes(`"height":${highest[0]},`), 'the advance is not in the state');
+      }
+      hold(
+        memory.state !== null &&
+          JSON.stringify(memory.state.watermark).includes(`"height":${highest[0]},`),
+        'the advance is not in the state',
+      );
       hold(signedFrame(duty, outcome.signed).length > 64, 'the answer holds no signature');
     }
     return 'accepted';

@@ -32,7 +32,12 @@ const id = 'a'.repeat(32);
 const plan = 'f'.repeat(64);
 const nowMs = 1_700_000_000_000;
 const statuses = [200, 400, 401];
-const settings: SlackSettings = { signingSecrets: ['old-secret-0123456789', signingSecret], botToken, team, channel };
+const settings: SlackSettings = {
+  signingSecrets: ['old-secret-0123456789', signingSecret],
+  botToken,
+  team,
+  channel,
+};
 const lambda = { getRemainingTimeInMillis: () => 10_000 } as never;
 const approvers = ['role/approver', 'slack/T0BATON/U0ALEX/alex'];
 
@@ -42,50 +47,104 @@ interface Press {
 
 /** Judged by hand from the event: the bytes that were signed, and by which secret. */
 const isSigned = (event: unknown): boolean => {
-  const { headers, body, isBase64Encoded } = event as { headers: Record<string, string>; body: string; isBase64Encoded?: boolean };
-  const [timestamp = '', signature = ''] = [headers['x-slack-request-timestamp'], headers['x-slack-signature']];
+  const { headers, body, isBase64Encoded } = event as {
+    headers: Record<string, string>;
+    body: string;
+    isBase64Encoded?: boolean;
+  };
+  const [timestamp = '', signature = ''] = [
+    headers['x-slack-request-timestamp'],
+    headers['x-slack-signature'],
+  ];
   const bytes = Buffer.from(body, isBase64Encoded === true ? 'base64' : 'utf8');
   const skewMs = nowMs - Number(timestamp) * 1_000;
-  return skewMs <= 300_000 && skewMs >= -300_000 && settings.signingSecrets.some((secret) => signatureOf(secret, timestamp, bytes) === signature);
+  return (
+    skewMs <= 300_000 &&
+    skewMs >= -300_000 &&
+    settings.signingSecrets.some((secret) => signatureOf(secret, timestamp, bytes) === signature)
+  );
 };
 
 const event = target<Press>({
   name: 'slack-event',
-  about: 'functions/people/slack.ts: the HTTP event, from the signature over its bytes to the answer',
+  about:
+    'functions/people/slack.ts: the HTTP event, from the signature over its bytes to the answer',
   make: (random, valid) => {
     const [button] = payloadOf()['actions'] as [Record<string, unknown>];
-    const payload = payloadOf({ actions: [{ ...button, action_id: random.pick(['baton_approve', 'baton_deny']) }] }) as Plain;
+    const payload = payloadOf({
+      actions: [{ ...button, action_id: random.pick(['baton_approve', 'baton_deny']) }],
+    }) as Plain;
     const form = formOf(valid || random.once(4) ? payload : mutate(random, payload));
     const body = valid || !random.once(4) ? form : mutateText(random, form);
-    const timestamp = valid || !random.once(6) ? undefined : random.pick([weirdText(random), '1699999699', '1700000301', '1700000000']);
-    const secret = valid || !random.once(6) ? signingSecret : random.pick(['', canary, 'old-secret-0123456789']);
-    const found = eventOf(body, nowMs, { secret, ...(timestamp === undefined ? {} : { timestamp }) });
-    return { event: valid || random.once(2) ? found : random.once(10) ? weirdText(random) : mutate(random, found) };
+    const timestamp =
+      valid || !random.once(6)
+        ? undefined
+        : random.pick([weirdText(random), '1699999699', '1700000301', '1700000000']);
+    const secret =
+      valid || !random.once(6) ? signingSecret : random.pick(['', canary, 'old-secret-0123456789']);
+    const found = eventOf(body, nowMs, {
+      secret,
+      ...(timestamp === undefined ? {} : { timestamp }),
+    });
+    return {
+      event:
+        valid || random.once(2)
+          ? found
+          : random.once(10)
+            ? weirdText(random)
+            : mutate(random, found),
+    };
   },
   run: async ({ event: given }): Promise<Outcome> => {
     const world = new World();
     world.slack.up = true;
     world.slack.settings = settings;
     world.approvals.set(id, recordOf({ expiresAtMs: nowMs + 60_000, token: canary, approvers }));
-    const handler = httpHandlerOf({ name: 'Slack', ...contract }, read, slack, makersOf(world.deps()), replyOf);
+    const handler = httpHandlerOf(
+      { name: 'Slack', ...contract },
+      read,
+      slack,
+      makersOf(world.deps()),
+      replyOf,
+    );
     const response = (await handler(given, lambda, undefined as never)) as HttpResponse;
     hold(statuses.includes(response.statusCode), `status ${response.statusCode}`);
     const said = JSON.stringify([response, world.slack.updated, world.slack.replies]);
-    hold(!said.includes(canary) && !said.includes(signingSecret) && !/\bat .*\.ts:/.test(response.body), 'it tells what is nobody’s business');
+    hold(
+      !said.includes(canary) &&
+        !said.includes(signingSecret) &&
+        !/\bat .*\.ts:/.test(response.body),
+      'it tells what is nobody’s business',
+    );
     hold(response.body.length < 8_000, `a response of ${response.body.length} letters`);
     const decisions = world.approvals.get(id)?.decisions ?? [];
     // What has no body that could be signed is refused by its form alone.
-    const { message: why = '' } = (response.body === '' ? {} : JSON.parse(response.body)) as { message?: string };
+    const { message: why = '' } = (response.body === '' ? {} : JSON.parse(response.body)) as {
+      message?: string;
+    };
     const withoutBytes = why === 'the request has no body' || why === 'the body is too long';
-    if (response.statusCode !== 401 && !withoutBytes) hold(isSigned(given), 'what Slack did not sign was read');
-    for (const { message } of world.slack.updated) hold(asSlackTakesThem.safeParse(message.blocks).success, 'a message that Slack would not take');
+    if (response.statusCode !== 401 && !withoutBytes) {
+      hold(isSigned(given), 'what Slack did not sign was read');
+    }
+    for (const { message } of world.slack.updated) {
+      hold(
+        asSlackTakesThem.safeParse(message.blocks).success,
+        'a message that Slack would not take',
+      );
+    }
     if (decisions.length === 0) {
       same(world.handed, [], 'what was handed over');
       return 'refused';
     }
-    same([response.statusCode, world.handed.length, decisions.map(({ by }) => by)], [200, 1, ['slack/T0BATON/U0ALEX/alex']], 'an answer');
+    same(
+      [response.statusCode, world.handed.length, decisions.map(({ by }) => by)],
+      [200, 1, ['slack/T0BATON/U0ALEX/alex']],
+      'an answer',
+    );
     const { body } = given as { body: string };
-    const { actions } = JSON.parse(new URLSearchParams(Buffer.from(body, 'base64').toString('utf8')).get('payload') ?? '') as {
+    const { actions } = JSON.parse(
+      new URLSearchParams(Buffer.from(body, 'base64').toString('utf8')).get('payload') ?? '',
+    ) as {
       actions: { value: string }[];
     };
     same(
@@ -99,14 +158,22 @@ const event = target<Press>({
 
 const clock: Clock = Object.assign(new VirtualClock(), { sleep: async () => undefined });
 const client = new Slack({ settings: { read: async () => settings }, clock });
-const message = slackMessageOf(recordOf({ expiresAtMs: nowMs + 60_000 }), { nowMs, link: 'https://console.example.com/one' });
+const message = slackMessageOf(recordOf({ expiresAtMs: nowMs + 60_000 }), {
+  nowMs,
+  link: 'https://console.example.com/one',
+});
 const never = new AbortController().signal;
 
 const reply = target<{ status: number; body: string }>({
   name: 'slack-reply',
   about: 'aws/slack.ts: whatever Slack answers to a message',
   make: (random, valid) => {
-    const good: Plain = { ok: true, channel, ts: `1700000000.00${random.between(1_000, 9_999)}`, message: { text: weirdText(random) } };
+    const good: Plain = {
+      ok: true,
+      channel,
+      ts: `1700000000.00${random.between(1_000, 9_999)}`,
+      message: { text: weirdText(random) },
+    };
     if (valid) return { status: 200, body: JSON.stringify(good) };
     const value = random.once(3) ? { ok: false, error: weirdText(random) } : good;
     const text = JSON.stringify(random.once(2) ? value : mutate(random, value)) ?? '';
@@ -135,12 +202,24 @@ const reply = target<{ status: number; body: string }>({
 /** A dialog: the attestation of a node, sent by whoever Slack says, with whatever was typed. */
 const dialog = target<Press>({
   name: 'slack-dialog',
-  about: 'functions/people/slack.ts: a dialog that was sent, from its fields to the attestation and to what the dialog becomes',
+  about:
+    'functions/people/slack.ts: a dialog that was sent, from its fields to the attestation and to what the dialog becomes',
   make: (random, valid) => {
-    const person = valid || !random.once(3) ? 'U0ALEX' : random.pick(['U0SAM', 'U0ROBIN', 'U0EVE', weirdText(random)]);
-    const words = random.pick(['I pulled the plug of rack 7.', ...(valid ? [] : [weirdText(random), '', 'Off.', 'x'.repeat(1_001)])]);
-    const name = valid || !random.once(4) ? 'amber' : random.pick([weirdText(random), 'birch', 'hub-1', '']);
-    const payload = submissionOf({ statement: words, node: name, more: { user: { id: person, team_id: team } } }) as Plain;
+    const person =
+      valid || !random.once(3)
+        ? 'U0ALEX'
+        : random.pick(['U0SAM', 'U0ROBIN', 'U0EVE', weirdText(random)]);
+    const words = random.pick([
+      'I pulled the plug of rack 7.',
+      ...(valid ? [] : [weirdText(random), '', 'Off.', 'x'.repeat(1_001)]),
+    ]);
+    const name =
+      valid || !random.once(4) ? 'amber' : random.pick([weirdText(random), 'birch', 'hub-1', '']);
+    const payload = submissionOf({
+      statement: words,
+      node: name,
+      more: { user: { id: person, team_id: team } },
+    }) as Plain;
     const form = formOf(valid || random.once(3) ? payload : mutate(random, payload));
     return { event: eventOf(valid || !random.once(5) ? form : mutateText(random, form), nowMs) };
   },
@@ -150,29 +229,60 @@ const dialog = target<Press>({
     world.slack.settings = settings;
     const people = ['slack/T0BATON/U0ALEX/alex', 'slack/T0BATON/U0ROBIN/robin'];
     const sentence = `Nothing proves that amber (${amber}) cannot sign for hub-1.`;
-    const asked = { purpose: 'attestation' as const, term: t(2), node: amber, approvers: people, requester: robin, sentence };
+    const asked = {
+      purpose: 'attestation' as const,
+      term: t(2),
+      node: amber,
+      approvers: people,
+      requester: robin,
+      sentence,
+    };
     world.approvals.set(id, recordOf({ ...asked, expiresAtMs: nowMs + 60_000, token: canary }));
-    const handler = httpHandlerOf({ name: 'Slack', ...contract }, read, slack, makersOf(world.deps()), replyOf);
+    const handler = httpHandlerOf(
+      { name: 'Slack', ...contract },
+      read,
+      slack,
+      makersOf(world.deps()),
+      replyOf,
+    );
     const response = (await handler(given, lambda, undefined as never)) as HttpResponse;
     hold([200, 400].includes(response.statusCode), `status ${response.statusCode}`);
-    hold(!JSON.stringify([response, world.slack]).includes(canary), 'it tells what is nobody’s business');
-    const told = JSON.parse(response.body) as { response_action?: string; view?: unknown; errors?: Record<string, string> };
-    if (told.view !== undefined) hold(asSlackTakesView.safeParse(told.view).success, 'a dialog that Slack would not take');
-    for (const text of Object.values(told.errors ?? {})) hold(text.length > 0 && text.length <= 2_000, 'an error that nobody can read');
+    hold(
+      !JSON.stringify([response, world.slack]).includes(canary),
+      'it tells what is nobody’s business',
+    );
+    const told = JSON.parse(response.body) as {
+      response_action?: string;
+      view?: unknown;
+      errors?: Record<string, string>;
+    };
+    if (told.view !== undefined) {
+      hold(asSlackTakesView.safeParse(told.view).success, 'a dialog that Slack would not take');
+    }
+    for (const text of Object.values(told.errors ?? {})) {
+      hold(text.length > 0 && text.length <= 2_000, 'an error that nobody can read');
+    }
     const decisions = world.approvals.get(id)?.decisions ?? [];
     if (decisions.length === 0) {
       same(world.handed, [], 'what was handed over');
       hold(told.response_action !== 'clear', 'a dialog that closes and counts nothing');
       return 'refused';
     }
-    same([response.statusCode, told.response_action, world.handed.length], [200, 'clear', 1], 'an attestation');
+    same(
+      [response.statusCode, told.response_action, world.handed.length],
+      [200, 'clear', 1],
+      'an attestation',
+    );
     same(
       decisions.map(({ by, answer }) => [by, answer]),
       [['slack/T0BATON/U0ALEX/alex', 'approve']],
       'who attested',
     );
     const { statement = '' } = decisions[0] ?? {};
-    hold(statement.length >= 10 && statement.length <= 1_000 && statement === statement.trim(), 'words that are none');
+    hold(
+      statement.length >= 10 && statement.length <= 1_000 && statement === statement.trim(),
+      'words that are none',
+    );
     return 'accepted';
   },
 });

@@ -21,7 +21,9 @@ const commandId = 'c-1';
 /** A text whose last line, and only that, counts. */
 const lastLineOf = (text: string): string => {
   let end = text.length;
-  while (end > 0 && text.slice(0, end).trimEnd().length < end) end = text.slice(0, end).trimEnd().length;
+  while (end > 0 && text.slice(0, end).trimEnd().length < end) {
+    end = text.slice(0, end).trimEnd().length;
+  }
   const kept = text.slice(0, end);
   return kept.slice(kept.lastIndexOf('\n') + 1);
 };
@@ -64,7 +66,8 @@ export const ssm = target<Input>({
     const changed = valid ? line : random.once(3) ? line : mutate(random, line);
     const text = JSON.stringify(changed) ?? 'undefined';
     const before = random.once(3) ? 'Stopping…\nDone\n' : '';
-    const output = valid || random.once(2) ? text : random.once(5) ? noise(random) : mutateText(random, text);
+    const output =
+      valid || random.once(2) ? text : random.once(5) ? noise(random) : mutateText(random, text);
     const answer: Plain = {
       Status: 'Success',
       InstanceId: amber,
@@ -73,7 +76,16 @@ export const ssm = target<Input>({
       StandardErrorContent: '',
     };
     if (valid || !random.once(4)) return { answer };
-    const status = random.pick(['Failed', 'TimedOut', 'Cancelled', 'Delivery Timed Out', 'InProgress', 'success', 'Undeliverable', '']);
+    const status = random.pick([
+      'Failed',
+      'TimedOut',
+      'Cancelled',
+      'Delivery Timed Out',
+      'InProgress',
+      'success',
+      'Undeliverable',
+      '',
+    ]);
     return {
       answer: random.pick([
         { ...answer, Status: status },
@@ -85,18 +97,42 @@ export const ssm = target<Input>({
     };
   },
   run: async ({ answer }) => {
-    const client = { send: async () => answer } as unknown as ConstructorParameters<typeof Command>[0]['client'];
+    const client = { send: async () => answer } as unknown as ConstructorParameters<
+      typeof Command
+    >[0]['client'];
     const command = new Command({ client, document: 'fence', deliverySeconds: 30 });
     const result = await command.result({ commandId, node: nodeId.parse(amber) });
-    if (result.outcome === 'failed' || result.outcome === 'unknown')
+    if (result.outcome === 'failed' || result.outcome === 'unknown') {
       hold(result.reason.length <= 3_000, `the reason has ${result.reason.length} characters`);
-    if (result.outcome === 'failed') hold(answer['Status'] === 'Failed', 'failed without that status');
+    }
+    if (result.outcome === 'failed') {
+      hold(answer['Status'] === 'Failed', 'failed without that status');
+    }
     if (result.outcome !== 'done') return 'refused';
     const line = lastLineOf(String(answer['StandardOutputContent']));
-    hold(answer['Status'] === 'Success' && answer['InstanceId'] === amber && answer['CommandId'] === commandId, 'done, though SSM does not say so');
+    hold(
+      answer['Status'] === 'Success' &&
+        answer['InstanceId'] === amber &&
+        answer['CommandId'] === commandId,
+      'done, though SSM does not say so',
+    );
     same(result.output, JSON.parse(line), 'the output');
-    const proof = proofOfStop(lease, { instance: lease.holder, nonce, commandId, output: result.output, report: undefined, atMs: 5 }, nonceOf);
-    hold(isStop(result.output) || proof.outcome === 'none', 'proof from an output that does not show a verified stop');
+    const proof = proofOfStop(
+      lease,
+      {
+        instance: lease.holder,
+        nonce,
+        commandId,
+        output: result.output,
+        report: undefined,
+        atMs: 5,
+      },
+      nonceOf,
+    );
+    hold(
+      isStop(result.output) || proof.outcome === 'none',
+      'proof from an output that does not show a verified stop',
+    );
     if (proof.outcome === 'none') {
       hold(proof.reason.length <= 1_000, `the reason has ${proof.reason.length} characters`);
       return 'refused';
@@ -104,10 +140,16 @@ export const ssm = target<Input>({
     check.must(check.isEvidence, proof.evidence, 'evidence');
     hold(fenceOutput.safeParse(result.output).success, 'proof without the schema');
     hold(
-      proof.evidence.kind === 'stopped' && proof.evidence.term === lease.term && proof.evidence.node === lease.holder,
+      proof.evidence.kind === 'stopped' &&
+        proof.evidence.term === lease.term &&
+        proof.evidence.node === lease.holder,
       'evidence of something else',
     );
-    same(proof.evidence.watermark ?? null, (result.output as Plain)['watermark'], 'the watermark of the evidence');
+    same(
+      proof.evidence.watermark ?? null,
+      (result.output as Plain)['watermark'],
+      'the watermark of the evidence',
+    );
     return 'accepted';
   },
 });

@@ -6,7 +6,10 @@ import { mutate, mutateText, noise } from '../mutate.ts';
 import { answerWith, restore } from '../replies.ts';
 import { hold, same, target } from '../target.ts';
 
-/** Numbers found by JSON pointer in whatever a daemon answers, and the floor that is made of the head. */
+/**
+ * Numbers found by JSON pointer in whatever a daemon answers, and the floor that is made of the
+ * head.
+ */
 
 interface Input {
   readonly progress: string;
@@ -17,7 +20,13 @@ interface Input {
 const pointers = ['/a~1b/0', '/deep/x', '/', '/__proto__/x', '/length', '/a/~01'];
 const configs = pointers.map((pointer) =>
   configOf((one) => {
-    one['chain'] = { kind: 'systemd', progressPath: '/p', progressPointer: pointer, headPath: '/h', headPointer: '/height' };
+    one['chain'] = {
+      kind: 'systemd',
+      progressPath: '/p',
+      progressPointer: pointer,
+      headPath: '/h',
+      headPointer: '/height',
+    };
   }),
 );
 const never = new AbortController().signal;
@@ -32,7 +41,13 @@ const find = (text: string, pointer: string): number | null => {
   }
   for (const token of pointer.slice(1).split('/')) {
     const key = token.split('~1').join('/').split('~0').join('~');
-    if (found === null || typeof found !== 'object' || !Object.getOwnPropertyNames(found).includes(key)) return null;
+    if (
+      found === null ||
+      typeof found !== 'object' ||
+      !Object.getOwnPropertyNames(found).includes(key)
+    ) {
+      return null;
+    }
     found = (found as Record<string, unknown>)[key];
   }
   return check.isInt(0)(found) ? (found as number) : null;
@@ -60,19 +75,26 @@ export const systemdProbe = target<Input>({
       const changed = JSON.stringify(mutate(random, value)) ?? 'undefined';
       return random.once(3) ? mutateText(random, changed) : changed;
     };
-    return { pointer, progress: text(documentFor(pointer, Math.max(0, head - random.below(5)))), head: text({ height: head, other: null }) };
+    return {
+      pointer,
+      progress: text(documentFor(pointer, Math.max(0, head - random.below(5)))),
+      head: text({ height: head, other: null }),
+    };
   },
   run: async ({ progress, head, pointer }) => {
     answerWith(({ pathname }) => ({ status: 200, body: pathname === '/h' ? head : progress }));
     const config = configs[pointer] as (typeof configs)[number];
     const [duty, top] = [find(progress, pointers[pointer] ?? ''), find(head, '/height')];
     const { result } = await chains.look(config, 'east', null, never);
-    const seen = duty === null || top === null ? 'unobservable' : top - duty <= 2 ? 'signing' : 'failing';
+    const seen =
+      duty === null || top === null ? 'unobservable' : top - duty <= 2 ? 'signing' : 'failing';
     same(result.observation, seen, 'what was seen');
     hold(result.sentence.length <= 300, 'the sentence is too long');
     same(
       await chains.landed(config, 'east', 3, never),
-      duty === null || top === null ? { signed: false, head: null, whole: false } : { signed: duty > 3, head: top, whole: true },
+      duty === null || top === null
+        ? { signed: false, head: null, whole: false }
+        : { signed: duty > 3, head: top, whole: true },
       'landed',
     );
     const known = await chains.headOf(config, never);

@@ -27,7 +27,8 @@ const bombs = [
   (size: number): string => '? '.repeat(size),
   (size: number): string => '{a: '.repeat(size),
   (size: number): string => Array.from({ length: size }, (_, index) => `k${index}: 1`).join('\n'),
-  (size: number): string => `{${Array.from({ length: size }, (_, index) => `k${index}`).join(', ')}}`,
+  (size: number): string =>
+    `{${Array.from({ length: size }, (_, index) => `k${index}`).join(', ')}}`,
   (size: number): string => `validators: [${'0, '.repeat(size)}]`,
   (size: number): string => `a: "${'\\x41'.repeat(size)}`,
   (size: number): string => `a: >\n${'  x\n'.repeat(size)}`,
@@ -56,14 +57,29 @@ const lines = [
   'x: y: z',
 ];
 
-/** A few lines: most of what the library can be made to do needs no more, and a whole file takes it a millisecond. */
+/**
+ * A few lines: most of what the library can be made to do needs no more, and a whole file takes it
+ * a millisecond.
+ */
 const piece = (random: Random): string => {
-  const part = random.pick<unknown>([{ version: 1, validators: [] }, { id: 'hub-1', power: true, timing: { leaseMs: 15_000 } }, ['a', 'b: c'], 'x']);
-  const text = random.once(2) ? (JSON.stringify(random.once(2) ? mutate(random, part) : part) ?? '') : random.pick(lines);
+  const part = random.pick<unknown>([
+    { version: 1, validators: [] },
+    { id: 'hub-1', power: true, timing: { leaseMs: 15_000 } },
+    ['a', 'b: c'],
+    'x',
+  ]);
+  const text = random.once(2)
+    ? (JSON.stringify(random.once(2) ? mutate(random, part) : part) ?? '')
+    : random.pick(lines);
   return mutateText(random, random.once(3) ? `${random.pick(lines)}\n${text}` : text).slice(0, 400);
 };
 
-const styles = [{}, { defaultStringType: 'QUOTE_DOUBLE' }, { collectionStyle: 'flow' }, { indent: 4 }] as const;
+const styles = [
+  {},
+  { defaultStringType: 'QUOTE_DOUBLE' },
+  { collectionStyle: 'flow' },
+  { indent: 4 },
+] as const;
 
 export const yamlText = target<Input>({
   name: 'validators-yaml',
@@ -71,19 +87,43 @@ export const yamlText = target<Input>({
   // The library reads about a megabyte in a second.
   budgetMs: ({ text }) => Math.max(250, text.length / 200),
   make: (random, valid) => {
-    if (!valid && random.once(400))
-      return { text: random.pick(bombs)(random.pick([10, 100, 1_000, random.once(4) ? 10_000 : 500])), given: undefined };
+    if (!valid && random.once(400)) {
+      return {
+        text: random.pick(bombs)(random.pick([10, 100, 1_000, random.once(4) ? 10_000 : 500])),
+        given: undefined,
+      };
+    }
     if (!valid && !random.once(4)) return { text: piece(random), given: undefined };
-    if (!valid && random.once(6)) return { text: random.once(3) ? weirdText(random) : noise(random).slice(0, 2_000), given: undefined };
+    if (!valid && random.once(6)) {
+      return {
+        text: random.once(3) ? weirdText(random) : noise(random).slice(0, 2_000),
+        given: undefined,
+      };
+    }
     const value = filePlain(random);
     if (!valid && !random.once(4)) {
-      const text = random.once(2) ? `version: 1\nvalidators: ${JSON.stringify(value['validators'])}` : JSON.stringify(value);
-      return { text: random.once(4) ? `${random.pick(lines)}\n${text}` : mutateText(random, text), given: undefined };
+      const text = random.once(2)
+        ? `version: 1\nvalidators: ${JSON.stringify(value['validators'])}`
+        : JSON.stringify(value);
+      return {
+        text: random.once(4) ? `${random.pick(lines)}\n${text}` : mutateText(random, text),
+        given: undefined,
+      };
     }
     // JSON is YAML too, and quicker to make.
-    if (valid) return { text: random.once(3) ? stringify(value, random.pick(styles)) : JSON.stringify(value), given: value };
+    if (valid) {
+      return {
+        text: random.once(3) ? stringify(value, random.pick(styles)) : JSON.stringify(value),
+        given: value,
+      };
+    }
     const changed = mutate(random, value);
-    return { text: random.once(2) ? (JSON.stringify(changed) ?? '') : `${JSON.stringify(changed)}\n${random.pick(lines)}`, given: undefined };
+    return {
+      text: random.once(2)
+        ? (JSON.stringify(changed) ?? '')
+        : `${JSON.stringify(changed)}\n${random.pick(lines)}`,
+      given: undefined,
+    };
   },
   run: ({ text, given }) => {
     const value = valueOf(text, 'validators.yaml');

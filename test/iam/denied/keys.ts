@@ -1,12 +1,40 @@
 import { contextKeys } from '../questions.ts';
-import { account, custody, grant, role, roleArn, sameKey, sealedFor, vaulted, type Denied } from './names.ts';
+import {
+  account,
+  custody,
+  grant,
+  role,
+  roleArn,
+  sameKey,
+  sealedFor,
+  vaulted,
+  type Denied,
+} from './names.ts';
 
 /** The key that seals the validators' keys: who may not open, move or grant what. */
 
 export const keys: readonly Denied[] = [
-  { who: role('ReleaseKey'), action: 'kms:Decrypt', resource: custody, context: vaulted, why: 'release-key opens the sealed key' },
-  { who: role('Reinstate'), action: 'kms:Decrypt', resource: custody, context: sealedFor('2'), why: 'reinstate opens a released key' },
-  { who: role('ReleaseKey'), action: 'kms:GenerateDataKey', resource: custody, context: vaulted, why: 'release-key seals another key' },
+  {
+    who: role('ReleaseKey'),
+    action: 'kms:Decrypt',
+    resource: custody,
+    context: vaulted,
+    why: 'release-key opens the sealed key',
+  },
+  {
+    who: role('Reinstate'),
+    action: 'kms:Decrypt',
+    resource: custody,
+    context: sealedFor('2'),
+    why: 'reinstate opens a released key',
+  },
+  {
+    who: role('ReleaseKey'),
+    action: 'kms:GenerateDataKey',
+    resource: custody,
+    context: vaulted,
+    why: 'release-key seals another key',
+  },
   {
     who: role('ReleaseKey'),
     action: 'kms:ReEncryptFrom',
@@ -53,7 +81,9 @@ export const keys: readonly Denied[] = [
     who: role('ReleaseKey'),
     action: 'kms:CreateGrant',
     resource: custody,
-    context: grant({ 'kms:GranteePrincipal': `arn:aws:sts::${account}:assumed-role/baton-release-key/x` }),
+    context: grant({
+      'kms:GranteePrincipal': `arn:aws:sts::${account}:assumed-role/baton-release-key/x`,
+    }),
     why: 'a grant to itself',
   },
   {
@@ -81,7 +111,11 @@ export const keys: readonly Denied[] = [
     who: role('ReleaseKey'),
     action: 'kms:CreateGrant',
     resource: custody,
-    context: { 'kms:GranteePrincipal': roleArn('baton-node-amber'), 'kms:GrantOperations': ['Decrypt'], 'kms:CallerAccount': account },
+    context: {
+      'kms:GranteePrincipal': roleArn('baton-node-amber'),
+      'kms:GrantOperations': ['Decrypt'],
+      'kms:CallerAccount': account,
+    },
     why: 'a grant without a constraint',
   },
   {
@@ -120,8 +154,19 @@ export const keys: readonly Denied[] = [
     },
     why: 'a grant for every validator',
   },
-  { who: role('ReleaseKey'), action: 'kms:RevokeGrant', resource: custody, why: 'release-key takes a grant back' },
-  { who: role('Assess'), action: 'kms:CreateGrant', resource: custody, context: grant(), why: 'assess gives a grant' },
+  {
+    who: role('ReleaseKey'),
+    action: 'kms:RevokeGrant',
+    resource: custody,
+    why: 'release-key takes a grant back',
+  },
+  {
+    who: role('Assess'),
+    action: 'kms:CreateGrant',
+    resource: custody,
+    context: grant(),
+    why: 'assess gives a grant',
+  },
   {
     who: role('Fence'),
     action: 'kms:ReEncryptTo',
@@ -129,5 +174,11 @@ export const keys: readonly Denied[] = [
     context: { ...sealedFor('2'), ...sameKey },
     why: 'fence seals a key for a node',
   },
-  { who: role('Answer'), action: 'kms:CreateGrant', resource: custody, context: grant(), why: 'answer gives a grant' },
+  {
+    who: role('Answer'),
+    action: 'kms:CreateGrant',
+    resource: custody,
+    context: grant(),
+    why: 'answer gives a grant',
+  },
 ];

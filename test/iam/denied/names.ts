@@ -1,8 +1,16 @@
-import type { Context, Question, Who } from '../ask.ts';
-import { contextKeys } from '../questions.ts';
 import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { account, file, stackOf, vantageParameters, type Policy, type Stack, type Statement } from '../stack.ts';
+import type { Context, Question, Who } from '../ask.ts';
+import { contextKeys } from '../questions.ts';
+import {
+  account,
+  file,
+  stackOf,
+  vantageParameters,
+  type Policy,
+  type Stack,
+  type Statement,
+} from '../stack.ts';
 
 /** Names that the tables of denied calls share. */
 
@@ -15,15 +23,28 @@ export interface Denied extends Question {
 
 /** With everything that can be switched on: nothing is denied only because it is not there. */
 /** Keys of hub-1 and hub-2 that lie in KMS. */
-export const signingKeys = ['1', '2'].map((one) => `arn:aws:kms:us-east-1:${account}:key/0a1b2c3d-0000-4000-8000-00000000000${one}`);
-const switchedOn = { SlackEnabled: 'true', RelayEnabled: 'true', DrillsEnabled: 'true', SigningKeyArns: signingKeys.join(',') };
+export const signingKeys = ['1', '2'].map(
+  (one) => `arn:aws:kms:us-east-1:${account}:key/0a1b2c3d-0000-4000-8000-00000000000${one}`,
+);
+const switchedOn = {
+  SlackEnabled: 'true',
+  RelayEnabled: 'true',
+  DrillsEnabled: 'true',
+  SigningKeyArns: signingKeys.join(','),
+};
 const home = stackOf(switchedOn);
 const { resolved } = home;
 
 /** The key policy that docs/ways-to-run.md gives for such a key, which is not of the stack. */
-const signingPolicies = (change: (policy: Policy) => Policy = (policy) => policy): Record<string, Policy> => {
-  const { Statement } = JSON.parse(readFileSync(join(dirname(file), 'docs', 'signing-key-policy.json'), 'utf8')) as { Statement: Statement[] };
-  return Object.fromEntries(signingKeys.map((arn) => [arn, change({ holder: 'SigningKey', statements: Statement })]));
+const signingPolicies = (
+  change: (policy: Policy) => Policy = (policy) => policy,
+): Record<string, Policy> => {
+  const { Statement } = JSON.parse(
+    readFileSync(join(dirname(file), 'docs', 'signing-key-policy.json'), 'utf8'),
+  ) as { Statement: Statement[] };
+  return Object.fromEntries(
+    signingKeys.map((arn) => [arn, change({ holder: 'SigningKey', statements: Statement })]),
+  );
 };
 
 export { account };
@@ -32,7 +53,10 @@ export const boundary = `arn:aws:iam::${account}:policy/boundary`;
 /** @param change a last word on every policy, for controls. */
 export const stacksWith = (change?: (policy: Policy) => Policy): Stacks => {
   const also = change ? { change } : {};
-  const withKeys = (stack: Stack): Stack => ({ ...stack, resource: { ...stack.resource, ...signingPolicies(change) } });
+  const withKeys = (stack: Stack): Stack => ({
+    ...stack,
+    resource: { ...stack.resource, ...signingPolicies(change) },
+  });
   return {
     home: withKeys(stackOf(switchedOn, also)),
     vantage: stackOf(vantageParameters(resolved), { stack: 'baton-far', ...also }),
@@ -49,8 +73,10 @@ export const api = `arn:aws:execute-api:us-east-1:${account}:${resolved.ref('App
 export const answers = `${api}/$default/POST/answers`;
 export const stateMachine = `arn:aws:states:us-east-1:${account}:stateMachine:baton-failover`;
 export const execution = `arn:aws:states:us-east-1:${account}:execution:baton-failover:hub-1.t1.e`;
-export const functionArn = (name: string): string => `arn:aws:lambda:us-east-1:${account}:function:baton-${name}`;
-export const document = (name: string): string => `arn:aws:ssm:us-east-1:${account}:document/${name}`;
+export const functionArn = (name: string): string =>
+  `arn:aws:lambda:us-east-1:${account}:function:baton-${name}`;
+export const document = (name: string): string =>
+  `arn:aws:ssm:us-east-1:${account}:document/${name}`;
 export const slackParameter = `arn:aws:ssm:us-east-1:${account}:parameter/baton/slack`;
 export const powerParameter = `arn:aws:ssm:us-east-1:${account}:parameter/baton/power/amber`;
 export const relayParameter = `arn:aws:ssm:us-east-1:${account}:parameter/baton/relay`;
@@ -92,9 +118,15 @@ export const guardItem = [
 ];
 
 export const item = (key: string): Context => ({ 'dynamodb:LeadingKeys': [key] });
-export const attributes = (key: string, ...names: string[]): Context => ({ ...item(key), 'dynamodb:Attributes': ['pk', ...names] });
+export const attributes = (key: string, ...names: string[]): Context => ({
+  ...item(key),
+  'dynamodb:Attributes': ['pk', ...names],
+});
 
-export const vaulted: Context = { ...contextKeys({ validator: 'hub-1' }), 'kms:CallerAccount': account };
+export const vaulted: Context = {
+  ...contextKeys({ validator: 'hub-1' }),
+  'kms:CallerAccount': account,
+};
 export const sealedFor = (term: string, node = 'i-0a11ce0000000001'): Context => ({
   ...contextKeys({ validator: 'hub-1', node, term }),
   'kms:CallerAccount': account,

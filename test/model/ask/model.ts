@@ -4,7 +4,15 @@ import type { Model, Step } from '../explorer.ts';
 import { nodeNames, timing } from '../fence/world.ts';
 import { Codes, replaced } from '../intern.ts';
 import { leaseSteps, nodeSteps, reportText } from './steps.ts';
-import { canSign, newWorld, timesOf, type Asking, type AskScope, type AskWorld, type Node } from './world.ts';
+import {
+  canSign,
+  newWorld,
+  timesOf,
+  type Asking,
+  type AskScope,
+  type AskWorld,
+  type Node,
+} from './world.ts';
 
 /** Time, and how states are told apart. */
 
@@ -29,7 +37,10 @@ const aged = (node: Node, ticks: { rule: number; promise: number }): Node => {
   };
 };
 
-/** A tick that the holder's clock does not count: each window that is open must still have room for it. */
+/**
+ * A tick that the holder's clock does not count: each window that is open must still have room for
+ * it.
+ */
 const slowed = (node: Node, scope: AskScope): Node | null => {
   const held = (node.hold.deadlineMs ?? 0) > 0;
   const free = scope.broken === 'clock';
@@ -44,7 +55,11 @@ const slowed = (node: Node, scope: AskScope): Node | null => {
   };
 };
 
-const waited = (world: AskWorld, scope: AskScope, ticks: number): Pick<AskWorld, 'waitedMs' | 'haste'> => {
+const waited = (
+  world: AskWorld,
+  scope: AskScope,
+  ticks: number,
+): Pick<AskWorld, 'waitedMs' | 'haste'> => {
   if (world.lease.phase !== 'FENCING') return { waitedMs: 0, haste: 0 };
   const { lapsedMs } = timesOf(scope);
   const waitedMs = Math.min(lapsedMs, world.waitedMs + ticks);
@@ -60,23 +75,30 @@ const tickSteps = (world: AskWorld, scope: AskScope): Step<AskWorld>[] => {
   for (const [index, node] of world.nodes.entries()) {
     const name = nodeNames[index] ?? '';
     const slow = slowed(node, scope);
-    if (slow)
+    if (slow) {
       steps.push({
         say: () => `A tick passes, which the slow clock of ${name} does not count.`,
         to: { ...plain, odd, nodes: replaced(nodes, index, slow) },
       });
-    if (node.haste > 0 && (node.promises?.untilMs ?? 0) > 0)
+    }
+    if (node.haste > 0 && (node.promises?.untilMs ?? 0) > 0) {
       steps.push({
         say: () => `A tick passes, which the fast clock of ${name} counts twice.`,
         to: { ...plain, odd, nodes: replaced(nodes, index, aged(node, { rule: 1, promise: 2 })) },
       });
+    }
   }
-  if (world.haste > 0 && world.lease.phase === 'FENCING')
-    steps.push({ say: () => 'A tick passes, which the clock of the failover counts twice.', to: { ...plain, odd, ...waited(world, scope, 2) } });
+  if (world.haste > 0 && world.lease.phase === 'FENCING') {
+    steps.push({
+      say: () => 'A tick passes, which the clock of the failover counts twice.',
+      to: { ...plain, odd, ...waited(world, scope, 2) },
+    });
+  }
   return steps;
 };
 
-const leaseText = ({ term, holder, phase, candidate, releasedTerm }: Lease): string => [term, holder, phase, candidate, releasedTerm].join(',');
+const leaseText = ({ term, holder, phase, candidate, releasedTerm }: Lease): string =>
+  [term, holder, phase, candidate, releasedTerm].join(',');
 
 const askingText = ({ round, slack, given }: Asking): string =>
   [round.term, round.sentMs, slack, given.map((answer) => (answer ? 1 : 0)).join('')].join('/');
@@ -111,10 +133,16 @@ export const askModel = (name: string, scope: AskScope): Model<AskWorld> => {
     steps: (world) => {
       nodes.base(world.nodes);
       leases.base([world.lease]);
-      return [...world.nodes.flatMap((_, index) => nodeSteps(world, scope, index)), ...leaseSteps(world, scope), ...tickSteps(world, scope)];
+      return [
+        ...world.nodes.flatMap((_, index) => nodeSteps(world, scope, index)),
+        ...leaseSteps(world, scope),
+        ...tickSteps(world, scope),
+      ];
     },
     wrong: (world) => {
-      const signers = world.nodes.flatMap((node, index) => (canSign(node) ? [nodeNames[index] ?? ''] : []));
+      const signers = world.nodes.flatMap((node, index) =>
+        canSign(node) ? [nodeNames[index] ?? ''] : [],
+      );
       return signers.length > 1 ? `${signers.join(' and ')} can both sign.` : null;
     },
     encode: (world) =>

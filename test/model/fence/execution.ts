@@ -20,20 +20,37 @@ import { replaced } from '../intern.ts';
 import { proofsOf } from './evidence.ts';
 import { canSign } from './guard.ts';
 import { wrongReply, wrongWrite } from './judge.ts';
-import { ends, idOf, indexOf, nameOf, newExecution, sealedFor, timed, type Execution, type Scope, type World } from './world.ts';
+import {
+  ends,
+  idOf,
+  indexOf,
+  nameOf,
+  newExecution,
+  sealedFor,
+  timed,
+  type Execution,
+  type Scope,
+  type World,
+} from './world.ts';
 
 /**
- * One execution of the workflow, in the order of statemachines/failover.asl.json. A write is sent once and may from then on take effect at
- * any time, any number of times; its reply may be lost. That an execution stalls for ever needs no step of its own: any step may be the last.
+ * One execution of the workflow, in the order of statemachines/failover.asl.json. A write is sent
+ * once and may from then on take effect at any time, any number of times; its reply may be lost.
+ * That an execution stalls for ever needs no step of its own: any step may be the last.
  */
 
-const drivenBy = (execution: Execution, world: World, term: Term): Driven => ({ validator: world.lease.validator, term, claim: execution.claim });
+const drivenBy = (execution: Execution, world: World, term: Term): Driven => ({
+  validator: world.lease.validator,
+  term,
+  claim: execution.claim,
+});
 
 const order: readonly Phase[] = ['FENCING', 'FENCED', 'RELEASED', 'HELD'];
 
 /**
- * False once this write can never take effect again: within a term the phase only goes forward, and the term never falls.
- * It is core that is asked about each lease that may yet come, so that a condition which is too lax is not hidden by what is left out here.
+ * False once this write can never take effect again: within a term the phase only goes forward, and
+ * the term never falls. It is core that is asked about each lease that may yet come, so that a
+ * condition which is too lax is not hidden by what is left out here.
  */
 const alive = (write: LeaseWrite, lease: Lease, scope: Scope): boolean => {
   if (write.expect.absent) return false;
@@ -41,7 +58,12 @@ const alive = (write: LeaseWrite, lease: Lease, scope: Scope): boolean => {
   const { claim = lease.claim } = write.expect;
   for (let term = lease.term; term <= scope.terms; term = nextTerm(term)) {
     for (const phase of term === lease.term ? order.slice(now) : order) {
-      if (meets({ ...lease, term, phase }, write.expect) || meets({ ...lease, term, phase, claim }, write.expect)) return true;
+      if (
+        meets({ ...lease, term, phase }, write.expect) ||
+        meets({ ...lease, term, phase, claim }, write.expect)
+      ) {
+        return true;
+      }
     }
   }
   return false;
@@ -50,20 +72,28 @@ const alive = (write: LeaseWrite, lease: Lease, scope: Scope): boolean => {
 /** Without the writes that can do nothing any more and whose reply nobody waits for. */
 const pruned = (execution: Execution, lease: Lease, scope: Scope): Execution => {
   const sent = execution.sent.filter(
-    (write) => alive(write, lease, scope) || (isOwn(execution, write) && waitsFor[write.transition] === execution.at),
+    (write) =>
+      alive(write, lease, scope) ||
+      (isOwn(execution, write) && waitsFor[write.transition] === execution.at),
   );
   return sent.length === execution.sent.length ? execution : { ...execution, sent };
 };
 
 /** A slot outlives its executions: writes of earlier ones may still be on their way. */
-const isOwn = (execution: Execution, write: LeaseWrite): boolean => write.attempt.startsWith(`${execution.claim}/`);
+const isOwn = (execution: Execution, write: LeaseWrite): boolean =>
+  write.attempt.startsWith(`${execution.claim}/`);
 
 const sentWith = (execution: Execution, write: LeaseWrite): readonly LeaseWrite[] => [
   ...execution.sent.filter(({ attempt: known }) => known !== write.attempt),
   write,
 ];
 
-const afterReply = (execution: Execution, write: LeaseWrite, outcome: WriteOutcome, scope: Scope): Execution => {
+const afterReply = (
+  execution: Execution,
+  write: LeaseWrite,
+  outcome: WriteOutcome,
+  scope: Scope,
+): Execution => {
   if (outcome.outcome !== 'done') return { ...execution, at: 'StaleTerm' };
   const { lease } = outcome;
   switch (write.transition) {
@@ -113,22 +143,41 @@ const writeSteps = (world: World, execution: Execution, scope: Scope, add: Add):
     const outcome = applyWrite(world.lease, write);
     const after = outcome.outcome === 'done' ? outcome.lease : world.lease;
     const changed = outcome.outcome === 'done' && !outcome.earlier;
-    const wrong = changed ? wrongWrite(world.lease, after, write, scope) : wrongReply(world.lease, write, outcome);
+    const wrong = changed
+      ? wrongWrite(world.lease, after, write, scope)
+      : wrongReply(world.lease, write, outcome);
     const told = `${write.transition} of execution ${execution.claim}`;
     if (isOwn(execution, write) && waitsFor[write.transition] === execution.at) {
-      const what = changed ? 'is written' : outcome.outcome === 'done' ? 'was written before' : 'is refused';
-      add(`${told} ${what}, and it knows: term ${after.term}, ${after.phase}.`, afterReply(execution, write, outcome, scope), {
+      const what = changed
+        ? 'is written'
+        : outcome.outcome === 'done'
+          ? 'was written before'
+          : 'is refused';
+      add(
+        `${told} ${what}, and it knows: term ${after.term}, ${after.phase}.`,
+        afterReply(execution, write, outcome, scope),
+        {
+          lease: after,
+          wrong,
+        },
+      );
+    }
+    if (changed && (scope.blind || !scope.calm)) {
+      add(`${told} is written: term ${after.term}, ${after.phase}; its reply is lost.`, execution, {
         lease: after,
         wrong,
+        kind: 'trouble',
       });
     }
-    if (changed && (scope.blind || !scope.calm))
-      add(`${told} is written: term ${after.term}, ${after.phase}; its reply is lost.`, execution, { lease: after, wrong, kind: 'trouble' });
   }
 };
 
 const send = (execution: Execution, write: LeaseWrite, add: Add, more?: More): void => {
-  add(`Execution ${execution.claim} sends ${write.transition}.`, { ...execution, sent: sentWith(execution, write) }, more);
+  add(
+    `Execution ${execution.claim} sends ${write.transition}.`,
+    { ...execution, sent: sentWith(execution, write) },
+    more,
+  );
 };
 
 const hasSent = (execution: Execution, transition: LeaseWrite['transition']): boolean =>
@@ -144,7 +193,11 @@ const assess = (world: World, execution: Execution, slot: number, scope: Scope, 
     if (candidate === lease.holder) continue;
     // A name is used once: within a slot no two executions can plan from the same term and phase.
     const claim = run(`${slots[slot] ?? ''}.t${lease.term}.${lease.phase}`);
-    const plan = takeTerm(lease, { claim, candidate, attempt: attempt(`${claim}/TakeTerm/${lease.term}`) });
+    const plan = takeTerm(lease, {
+      claim,
+      candidate,
+      attempt: attempt(`${claim}/TakeTerm/${lease.term}`),
+    });
     add(
       `Execution ${claim} plans to move from ${nameOf(lease.holder)} to ${nameOf(candidate)}, and sends TakeTerm for term ${lease.term + 1}.`,
       {
@@ -160,14 +213,23 @@ const assess = (world: World, execution: Execution, slot: number, scope: Scope, 
 };
 
 const sendProof = (execution: Execution, driven: Driven, evidence: Evidence, add: Add): void => {
-  const write = recordProof(driven, { evidence, attempt: attempt(`${execution.claim}/RecordProof/${driven.term}`) });
-  add(`Execution ${execution.claim} takes as proof that ${nameOf(evidence.node)} is fenced: ${evidence.kind}; it sends RecordProof.`, {
-    ...execution,
-    sent: sentWith(execution, write),
+  const write = recordProof(driven, {
+    evidence,
+    attempt: attempt(`${execution.claim}/RecordProof/${driven.term}`),
   });
+  add(
+    `Execution ${execution.claim} takes as proof that ${nameOf(evidence.node)} is fenced: ${evidence.kind}; it sends RecordProof.`,
+    {
+      ...execution,
+      sent: sentWith(execution, write),
+    },
+  );
 };
 
-/** An execution that acts on what it knew long ago: nothing but the conditions of its writes holds it back. */
+/**
+ * An execution that acts on what it knew long ago: nothing but the conditions of its writes holds
+ * it back.
+ */
 const blind = (world: World, execution: Execution, scope: Scope, add: Add): void => {
   if (!scope.blind || execution.term === null || execution.holder === null) return;
   const driven = drivenBy(execution, world, execution.term);
@@ -178,10 +240,18 @@ const blind = (world: World, execution: Execution, scope: Scope, add: Add): void
     release(driven, { candidate, sealed: sealedFor(candidate, now), attempt: named('Release') }),
     settle(driven, { attempt: named('Settle') }),
     ...(now < scope.terms
-      ? [reinstate(driven, { holder: execution.holder, sealed: sealedFor(execution.holder, next), attempt: named('Reinstate') })]
+      ? [
+          reinstate(driven, {
+            holder: execution.holder,
+            sealed: sealedFor(execution.holder, next),
+            attempt: named('Reinstate'),
+          }),
+        ]
       : []),
   ];
-  for (const write of writes) if (!hasSent(execution, write.transition)) send(execution, write, add, { kind: 'trouble' });
+  for (const write of writes) {
+    if (!hasSent(execution, write.transition)) send(execution, write, add, { kind: 'trouble' });
+  }
 };
 
 const fence = (world: World, execution: Execution, scope: Scope, add: Add): void => {
@@ -190,15 +260,28 @@ const fence = (world: World, execution: Execution, scope: Scope, add: Add): void
   const driven = drivenBy(execution, world, execution.term);
   blind(world, execution, scope, add);
   if (lease.term !== driven.term || lease.claim !== driven.claim) {
-    add(`Execution ${execution.claim} reads that term ${driven.term} is over.`, { ...execution, at: 'StaleTerm' });
+    add(`Execution ${execution.claim} reads that term ${driven.term} is over.`, {
+      ...execution,
+      at: 'StaleTerm',
+    });
     return;
   }
   if (lease.phase !== 'FENCING') {
-    add(`Execution ${execution.claim} reads that the node is fenced already.`, { ...execution, at: 'ReleaseKey', from: 'ReleaseKey' });
+    add(`Execution ${execution.claim} reads that the node is fenced already.`, {
+      ...execution,
+      at: 'ReleaseKey',
+      from: 'ReleaseKey',
+    });
     return;
   }
-  for (const evidence of proofsOf(world, execution, scope)) sendProof(execution, driven, evidence, add);
-  add(`Execution ${execution.claim} gives up fencing: no proof is to be had.`, { ...execution, at: 'Unfenceable' }, { kind: 'trouble' });
+  for (const evidence of proofsOf(world, execution, scope)) {
+    sendProof(execution, driven, evidence, add);
+  }
+  add(
+    `Execution ${execution.claim} gives up fencing: no proof is to be had.`,
+    { ...execution, at: 'Unfenceable' },
+    { kind: 'trouble' },
+  );
   if (lease.term < scope.terms) {
     const next = nextTerm(driven.term);
     const by = {
@@ -215,15 +298,26 @@ const releaseKey = (world: World, execution: Execution, add: Add): void => {
   if (execution.term === null) return;
   const driven = drivenBy(execution, world, execution.term);
   if (lease.term !== driven.term || lease.claim !== driven.claim) {
-    add(`Execution ${execution.claim} reads that term ${driven.term} is over.`, { ...execution, at: 'StaleTerm' });
+    add(`Execution ${execution.claim} reads that term ${driven.term} is over.`, {
+      ...execution,
+      at: 'StaleTerm',
+    });
     return;
   }
   if (lease.phase === 'RELEASED') {
-    add(`Execution ${execution.claim} reads that the key is released already.`, { ...execution, at: 'Verify', from: 'Verify', holder: lease.holder });
+    add(`Execution ${execution.claim} reads that the key is released already.`, {
+      ...execution,
+      at: 'Verify',
+      from: 'Verify',
+      holder: lease.holder,
+    });
     return;
   }
   if (lease.phase !== 'FENCED') {
-    add(`Execution ${execution.claim} finds no proof to release on.`, { ...execution, at: 'EvidenceRefused' });
+    add(`Execution ${execution.claim} finds no proof to release on.`, {
+      ...execution,
+      at: 'EvidenceRefused',
+    });
     return;
   }
   if (hasSent(execution, 'Release')) return;
@@ -239,13 +333,26 @@ const verify = (world: World, execution: Execution, scope: Scope, add: Add): voi
   const { lease } = world;
   if (execution.term === null || execution.holder === null) return;
   if (lease.term !== execution.term || lease.claim !== execution.claim) {
-    add(`Execution ${execution.claim} reads that term ${execution.term} is over.`, { ...execution, at: 'StaleTerm' });
+    add(`Execution ${execution.claim} reads that term ${execution.term} is over.`, {
+      ...execution,
+      at: 'StaleTerm',
+    });
     return;
   }
-  add(`Execution ${execution.claim} does not see ${nameOf(execution.holder)} sign in time.`, { ...execution, at: 'NotSigning' }, { kind: 'trouble' });
+  add(
+    `Execution ${execution.claim} does not see ${nameOf(execution.holder)} sign in time.`,
+    { ...execution, at: 'NotSigning' },
+    { kind: 'trouble' },
+  );
   const node = world.nodes[indexOf(execution.holder)];
   if (!node || !canSign(scope, node) || hasSent(execution, 'Settle')) return;
-  send(execution, settle(drivenBy(execution, world, execution.term), { attempt: attempt(`${execution.claim}/Settle/${execution.term}`) }), add);
+  send(
+    execution,
+    settle(drivenBy(execution, world, execution.term), {
+      attempt: attempt(`${execution.claim}/Settle/${execution.term}`),
+    }),
+    add,
+  );
 };
 
 export const isEnd = (at: Execution['at']): boolean => (ends as readonly string[]).includes(at);
@@ -254,7 +361,10 @@ export const isEnd = (at: Execution['at']): boolean => (ends as readonly string[
 const redriven = (execution: Execution): Execution => ({
   ...execution,
   at: execution.from,
-  sent: execution.from === 'TakeTerm' && execution.plan ? sentWith(execution, execution.plan) : execution.sent,
+  sent:
+    execution.from === 'TakeTerm' && execution.plan
+      ? sentWith(execution, execution.plan)
+      : execution.sent,
 });
 
 /** Everything the executions, and the network between them and the table, may do next. */
@@ -262,16 +372,23 @@ export const executionSteps = (world: World, scope: Scope): Step<World>[] => {
   const steps: Step<World>[] = [];
   for (const [index, execution] of world.executions.entries()) {
     const add: Add = (say, after, { lease = world.lease, wrong = null, kind = 'itself' } = {}) => {
-      const executions = replaced(world.executions, index, after).map((one) => pruned(one, lease, scope));
+      const executions = replaced(world.executions, index, after).map((one) =>
+        pruned(one, lease, scope),
+      );
       steps.push({ say: () => say, to: { ...world, lease, executions }, wrong, kind });
     };
     writeSteps(world, execution, scope, add);
-    if (execution.at === 'Assess' || isEnd(execution.at)) assess(world, execution, index, scope, add);
+    if (execution.at === 'Assess' || isEnd(execution.at)) {
+      assess(world, execution, index, scope, add);
+    }
     if (execution.at === 'Fence') fence(world, execution, scope, add);
     if (execution.at === 'ReleaseKey') releaseKey(world, execution, add);
     if (execution.at === 'Verify') verify(world, execution, scope, add);
-    if (isEnd(execution.at) && execution.at !== 'Done')
-      add(`Execution ${execution.claim} is redriven from ${execution.from}.`, redriven(execution), { kind: 'trouble' });
+    if (isEnd(execution.at) && execution.at !== 'Done') {
+      add(`Execution ${execution.claim} is redriven from ${execution.from}.`, redriven(execution), {
+        kind: 'trouble',
+      });
+    }
   }
   return steps;
 };

@@ -6,11 +6,15 @@ import { canSign, guardSteps, polled } from './guard.ts';
 import { indexOf, lapsedMs, timed, type Scope, type World } from './world.ts';
 
 /**
- * Liveness: from here on there is no more trouble. Machines are started, what is on its way arrives, guards read the lease, and when nothing
- * drives it any more an operator starts a failover, as the named ends say. Then the lease must soon be held by one that signs.
+ * Liveness: from here on there is no more trouble. Machines are started, what is on its way
+ * arrives, guards read the lease, and when nothing drives it any more an operator starts a
+ * failover, as the named ends say. Then the lease must soon be held by one that signs.
  */
 
-/** Steps that happen of themselves between two reads of a guard: more would mean that they go round in circles. */
+/**
+ * Steps that happen of themselves between two reads of a guard: more would mean that they go round
+ * in circles.
+ */
 const maxAtOnce = 60;
 
 const settled = (world: World, scope: Scope): boolean => {
@@ -26,8 +30,11 @@ const allSteps = (world: World, scope: Scope): Step<World>[] => [
   ...faultSteps(world, scope),
 ];
 
-const firstOf = (world: World, scope: Scope, kind: 'itself' | 'operator' | 'resort'): World | null =>
-  allSteps(world, scope).find((step) => step.kind === kind)?.to ?? null;
+const firstOf = (
+  world: World,
+  scope: Scope,
+  kind: 'itself' | 'operator' | 'resort',
+): World | null => allSteps(world, scope).find((step) => step.kind === kind)?.to ?? null;
 
 const round = (from: World, scope: Scope): World => {
   let world = from;
@@ -43,10 +50,16 @@ const round = (from: World, scope: Scope): World => {
   return idle ? (firstOf(world, scope, 'operator') ?? world) : world;
 };
 
-/** Rounds without a change of the lease after which Fence gives up and reinstates the holder, which is alive. */
+/**
+ * Rounds without a change of the lease after which Fence gives up and reinstates the holder, which
+ * is alive.
+ */
 const patience = lapsedMs + 2;
 
-/** How many rounds it takes until one node signs and the lease is held; null when that is more than `within`. */
+/**
+ * How many rounds it takes until one node signs and the lease is held; null when that is more than
+ * `within`.
+ */
 export const roundsToHeal = (from: World, bounds: Scope, within: number): number | null => {
   // What is stuck takes more terms to mend: the bound of the search is no bound of the world.
   const scope: Scope = { ...bounds, terms: bounds.terms + 4 };

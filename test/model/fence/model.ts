@@ -1,5 +1,5 @@
-import type { NodeReport } from '../../../core/safety/report.ts';
 import type { Lease, LeaseWrite } from '../../../core/safety/lease.ts';
+import type { NodeReport } from '../../../core/safety/report.ts';
 import type { Model, Step } from '../explorer.ts';
 import { Codes } from '../intern.ts';
 import { evidenceSteps } from './evidence.ts';
@@ -10,7 +10,8 @@ import { newWorld, nodeNames, type Execution, type Node, type Scope, type World 
 
 /** Fence and release: at most one node may sign, whatever stalls, is lost, comes late or twice. */
 
-// What never changes, or is told by something else that is written, is left out: it cannot make two states differ.
+// What never changes, or is told by something else that is written, is left out: it cannot make two
+// states differ.
 const leaseText = (lease: Lease): string =>
   [
     lease.term,
@@ -34,7 +35,13 @@ const writeText = (write: LeaseWrite): string =>
   ].join(',');
 
 const reportText = (report: NodeReport): string =>
-  [report.armedTerm ?? 0, report.armed, report.leaseMs, report.relinquished?.term ?? 0, report.floor].join(',');
+  [
+    report.armedTerm ?? 0,
+    report.armed,
+    report.leaseMs,
+    report.relinquished?.term ?? 0,
+    report.floor,
+  ].join(',');
 
 const nodeText = (node: Node): string =>
   [
@@ -84,12 +91,20 @@ export const fenceModel = (name: string, scope: Scope): Model<World> => {
       leases.base([world.lease]);
       nodes.base(world.nodes);
       executions.base(world.executions);
-      return [...executionSteps(world, scope), ...guardSteps(world, scope), ...evidenceSteps(world, scope), ...faultSteps(world, scope)];
+      return [
+        ...executionSteps(world, scope),
+        ...guardSteps(world, scope),
+        ...evidenceSteps(world, scope),
+        ...faultSteps(world, scope),
+      ];
     },
     wrong: (world) => {
-      const signers = world.nodes.flatMap((node, index) => (canSign(scope, node) ? [nodeNames[index] ?? ''] : []));
+      const signers = world.nodes.flatMap((node, index) =>
+        canSign(scope, node) ? [nodeNames[index] ?? ''] : [],
+      );
       return signers.length > 1 ? `${signers.join(' and ')} can both sign.` : null;
     },
-    encode: (world) => leases.of([world.lease]) + nodes.of(world.nodes) + executions.of(world.executions),
+    encode: (world) =>
+      leases.of([world.lease]) + nodes.of(world.nodes) + executions.of(world.executions),
   };
 };

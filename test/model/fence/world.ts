@@ -1,18 +1,22 @@
 import type { EvidenceKind } from '../../../core/safety/evidence.ts';
-import { newHold, type HoldState } from '../../../core/safety/right-to-sign.ts';
 import type { ExecutionName, NodeId, Term } from '../../../core/safety/ids.ts';
 import type { Lease, LeaseWrite, Sealed } from '../../../core/safety/lease.ts';
 import type { NodeReport } from '../../../core/safety/report.ts';
+import { newHold, type HoldState } from '../../../core/safety/right-to-sign.ts';
 import { durationMs, type DurationMs } from '../../../core/safety/time.ts';
 import { lapseMs } from '../../../core/safety/timing.ts';
 import { amber, birch, cedar, leaseOf, run, t } from '../../support/core.ts';
 
 /**
- * The world of a failover in small: one lease, N nodes with their guards, M executions. Time is counted in ticks, and every instant is kept
- * relative to now, so that the same situation a minute later is the same state.
+ * The world of a failover in small: one lease, N nodes with their guards, M executions. Time is
+ * counted in ticks, and every instant is kept relative to now, so that the same situation a minute
+ * later is the same state.
  */
 
-/** What the evidence rests on (design, section 5). Each can be broken by itself: then two signers must be found. */
+/**
+ * What the evidence rests on (design, section 5). Each can be broken by itself: then two signers
+ * must be found.
+ */
 export const assumptions = [
   'relinquished',
   'stopped',
@@ -29,7 +33,10 @@ export interface Scope {
   readonly nodes: 1 | 2 | 3;
   readonly executions: 1 | 2;
   readonly terms: number;
-  /** `signer`: the guard signs and asks the hold rule each time. `daemon`: it signs by itself until it is stopped. */
+  /**
+   * `signer`: the guard signs and asks the hold rule each time. `daemon`: it signs by itself until
+   * it is stopped.
+   */
   readonly driver: 'signer' | 'daemon';
   readonly accepts: readonly EvidenceKind[];
   /** Whether the guards stop by themselves when they cannot read the lease. */
@@ -49,14 +56,22 @@ export const idOf = (index: number): NodeId => nodeIds[index] ?? amber;
 export const indexOf = (id: NodeId): number => nodeIds.indexOf(id);
 export const nameOf = (id: NodeId): string => nodeNames[indexOf(id)] ?? id;
 
-/** Time matters only where something is measured by it: elsewhere a step that waits is a step that has not been taken yet. */
+/**
+ * Time matters only where something is measured by it: elsewhere a step that waits is a step that
+ * has not been taken yet.
+ */
 export const timed = (scope: Scope): boolean => scope.accepts.includes('lapsed');
 
 /**
- * Two ticks of lease. A slow guard may lose one of three; a fast function may count one of three twice, so that four are counted when
- * three have passed: lapsed after ⌈2 × 1.33 ÷ 0.67⌉ = 4.
+ * Two ticks of lease. A slow guard may lose one of three; a fast function may count one of three
+ * twice, so that four are counted when three have passed: lapsed after ⌈2 × 1.33 ÷ 0.67⌉ = 4.
  */
-export const timing = { leaseMs: durationMs(2), stopMs: durationMs(0), drift: 0.33, marginMs: durationMs(0) } as const;
+export const timing = {
+  leaseMs: durationMs(2),
+  stopMs: durationMs(0),
+  drift: 0.33,
+  marginMs: durationMs(0),
+} as const;
 /** A daemon is given one tick to stop in. */
 export const daemonStopMs = durationMs(1);
 export const lapsedMs: DurationMs = lapseMs(timing.leaseMs, timing);
@@ -134,7 +149,13 @@ export interface World {
   readonly executions: readonly Execution[];
 }
 
-export const sealedFor = (node: NodeId, term: Term): Sealed => ({ node, term, box: '', dataKey: '', grantToken: '' });
+export const sealedFor = (node: NodeId, term: Term): Sealed => ({
+  node,
+  term,
+  box: '',
+  dataKey: '',
+  grantToken: '',
+});
 
 const newReport = (node: NodeId, leaseMs: number): NodeReport => ({
   validator: leaseOf().validator,
@@ -152,7 +173,15 @@ const newReport = (node: NodeId, leaseMs: number): NodeReport => ({
 });
 
 /** A guard that knows nothing yet, or that is gone with what it knew. */
-export const blank = { slack: 0, gate: null, stopping: false, opening: null, owed: null, reads: [], loose: false } as const satisfies Partial<Node>;
+export const blank = {
+  slack: 0,
+  gate: null,
+  stopping: false,
+  opening: null,
+  owed: null,
+  reads: [],
+  loose: false,
+} as const satisfies Partial<Node>;
 
 export const newNode = (index: number): Node => ({
   ...blank,

@@ -14,11 +14,19 @@ export const adapterBugs: readonly Bug[] = [
     'compiled-without-the-term',
     'Phase and claim tell the term already, so the compiled condition leaves it out; core’s own judgement still has it.',
     [
-      { file: lease, find: '[sameTerm, inPhase, ...heldByUs.text]', replace: '[inPhase, ...heldByUs.text]' },
+      {
+        file: lease,
+        find: '[sameTerm, inPhase, ...heldByUs.text]',
+        replace: '[inPhase, ...heldByUs.text]',
+      },
       { file: lease, find: "  const sameTerm = '#term = :seenTerm';\n", replace: '' },
       { file: lease, find: "names: { '#term': 'term', '#phase'", replace: "names: { '#phase'" },
       { file: lease, find: "{ ':seenTerm': term, ...Object", replace: '{ ...Object' },
-      { file: lease, find: 'const { term, phases, claim } = expect;', replace: 'const { phases, claim } = expect;' },
+      {
+        file: lease,
+        find: 'const { term, phases, claim } = expect;',
+        replace: 'const { phases, claim } = expect;',
+      },
     ],
     dynalite,
     'of another claim or term only a fitting TakeTerm is done',
@@ -43,7 +51,8 @@ export const adapterBugs: readonly Bug[] = [
       {
         file: lease,
         find: 'if (!(cause instanceof ConditionalCheckFailedException)) throw cause;',
-        replace: "if (!(cause instanceof ConditionalCheckFailedException)) return { outcome: 'refused', found: undefined };",
+        replace:
+          "if (!(cause instanceof ConditionalCheckFailedException)) return { outcome: 'refused', found: undefined };",
       },
     ],
     'aws/lease.test.ts',
@@ -59,7 +68,13 @@ export const adapterBugs: readonly Bug[] = [
   of(
     'grant-without-the-context',
     'The grant names the principal, which is enough to let it decrypt: it then opens every key and every term.',
-    [{ file: keys, find: '          Constraints: { EncryptionContextEquals: context },\n', replace: '' }],
+    [
+      {
+        file: keys,
+        find: '          Constraints: { EncryptionContextEquals: context },\n',
+        replace: '',
+      },
+    ],
     'aws/keys.test.ts',
     'lets exactly this principal decrypt exactly that',
   ),
@@ -80,7 +95,13 @@ export const adapterBugs: readonly Bug[] = [
   of(
     'fence-command-sent-again',
     'A retry just sends the command once more; SendCommand has no client token, and the second may run after the node has rejoined.',
-    [{ file: command, find: '      if (earlier !== undefined) return earlier;\n', replace: '      if (earlier === comment) return earlier;\n' }],
+    [
+      {
+        file: command,
+        find: '      if (earlier !== undefined) return earlier;\n',
+        replace: '      if (earlier === comment) return earlier;\n',
+      },
+    ],
     'aws/ssm-command.test.ts',
     'an earlier send of this very nonce is not repeated',
   ),
@@ -94,21 +115,39 @@ export const adapterBugs: readonly Bug[] = [
   of(
     'result-of-whatever-node',
     'The invocation was asked for by its id, so the answer is not compared with what was asked for.',
-    [{ file: command, find: 'found.InstanceId !== of.node || found.CommandId', replace: 'found.CommandId' }],
+    [
+      {
+        file: command,
+        find: 'found.InstanceId !== of.node || found.CommandId',
+        replace: 'found.CommandId',
+      },
+    ],
     'aws/ssm-command.test.ts',
     'the success of another node proves nothing',
   ),
   of(
     'power-state-of-whatever-is-shown',
     'One machine was asked for, so the first state in the answer is its own.',
-    [{ file: 'aws/power.ts', find: '.data?.filter(({ InstanceId }) => InstanceId === node) ?? []', replace: '.data ?? []' }],
+    [
+      {
+        file: 'aws/power.ts',
+        find: '.data?.filter(({ InstanceId }) => InstanceId === node) ?? []',
+        replace: '.data ?? []',
+      },
+    ],
     'aws/power.test.ts',
     'another machine that is stopped',
   ),
   of(
     'late-report-covers-a-newer-one',
     'Only the node itself writes its item, so no condition is needed; a write that comes late takes its newest word away.',
-    [{ file: 'aws/report.ts', find: "AND #sequence < :sequence'", replace: "AND #sequence <> :sequence'" }],
+    [
+      {
+        file: 'aws/report.ts',
+        find: "AND #sequence < :sequence'",
+        replace: "AND #sequence <> :sequence'",
+      },
+    ],
     dynalite,
     'a report stands on what its guard knows to be there',
   ),
@@ -116,8 +155,16 @@ export const adapterBugs: readonly Bug[] = [
     'answer-written-over-another',
     'The record is pending, and that is all a new answer needs: two people who answer at once count as one.',
     [
-      { file: 'aws/approvals.ts', find: "['#version = :seen', '#state = :pending']", replace: "['#state = :pending']" },
-      { file: 'aws/approvals.ts', find: "values: { ':seen': record.version, ':pending'", replace: "values: { ':pending'" },
+      {
+        file: 'aws/approvals.ts',
+        find: "['#version = :seen', '#state = :pending']",
+        replace: "['#state = :pending']",
+      },
+      {
+        file: 'aws/approvals.ts',
+        find: "values: { ':seen': record.version, ':pending'",
+        replace: "values: { ':pending'",
+      },
     ],
     dynalite,
     'of two people who answer at once, both are counted',

@@ -30,14 +30,26 @@ export const answerBugs: readonly Bug[] = [
   of(
     'header-names-the-person',
     'A proxy in front puts the name into a header, so the header is asked first; without the proxy anybody may set it.',
-    [{ file: handler, find: 'by: callerOf(event)', replace: "by: (event as any)?.headers?.['x-user-arn'] ?? callerOf(event)" }],
+    [
+      {
+        file: handler,
+        find: 'by: callerOf(event)',
+        replace: "by: (event as any)?.headers?.['x-user-arn'] ?? callerOf(event)",
+      },
+    ],
     handlerTests,
     'not the body, not a header, not a query',
   ),
   of(
     'answer-to-any-plan',
     'One plan waits at a time, so the digits are for people to read: an answer to the plan of yesterday approves that of today.',
-    [{ file, find: 'if (!record.planHash.startsWith(asked.plan)) {', replace: 'if (asked.plan.length < 8) {' }],
+    [
+      {
+        file,
+        find: 'if (!record.planHash.startsWith(asked.plan)) {',
+        replace: 'if (asked.plan.length < 8) {',
+      },
+    ],
     logicTests,
     'another plan is refused, nothing is written and nobody is told',
   ),
@@ -60,8 +72,16 @@ export const answerBugs: readonly Bug[] = [
     'token-in-the-response',
     'The whole record is sent back, so that the command line can show what it likes; the task token is one of its fields.',
     [
-      { file: 'core/people/answer.ts', find: 'answerReply = z.strictObject({', replace: 'answerReply = z.looseObject({' },
-      { file, find: '    state: stored.state,\n    counted,', replace: '    ...stored,\n    counted,' },
+      {
+        file: 'core/people/answer.ts',
+        find: 'answerReply = z.strictObject({',
+        replace: 'answerReply = z.looseObject({',
+      },
+      {
+        file,
+        find: '    state: stored.state,\n    counted,',
+        replace: '    ...stored,\n    counted,',
+      },
     ],
     handlerTests,
     'an answer that counts is told in five fields',
@@ -69,7 +89,13 @@ export const answerBugs: readonly Bug[] = [
   of(
     'lost-message-stays-lost',
     'The record is answered, so the same answer again is one too many; the execution that was never told waits until its time is over.',
-    [{ file, find: 'alreadyGiven(record, given) ?? stillCounted(record, given)', replace: 'stillCounted(record, given)' }],
+    [
+      {
+        file,
+        find: 'alreadyGiven(record, given) ?? stillCounted(record, given)',
+        replace: 'stillCounted(record, given)',
+      },
+    ],
     logicTests,
     'hands over what did not reach the execution, without counting anew',
   ),

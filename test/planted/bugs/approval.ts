@@ -18,9 +18,10 @@ const of = (
   catchers,
 });
 
-const planCheck = "  if (record.planHash !== planHash) return no('it was given to another plan');\n";
+const planCheck =
+  "  if (record.planHash !== planHash) return no('it was given to another plan');\n";
 const executionCheck =
-  "  if (record.validator !== plan.validator || record.execution !== plan.execution) return no('it was given to another execution');\n";
+  "if (record.validator !== plan.validator || record.execution !== plan.execution) { return no('it was given to another execution'); }";
 
 export const approvalBugs: readonly Bug[] = [
   of(
@@ -41,14 +42,24 @@ export const approvalBugs: readonly Bug[] = [
   of(
     'expired-approval-counts',
     'The state machine has the time-out, so the record does not look at the clock again.',
-    [["  if (given.atMs >= record.expiresAtMs) return refused('ApprovalExpired', 'the time to answer has passed');\n", '', counting]],
+    [
+      [
+        "if (given.atMs >= record.expiresAtMs) { return refused('ApprovalExpired', 'the time to answer has passed'); }",
+        '',
+        counting,
+      ],
+    ],
     [quick('approval')],
   ),
   of(
     'requester-approves-in-another-role',
     'The requester is told by their ARN, and the approver role gives them another one.',
     [
-      ['personOf(given.by) === personOf(record.requester)', 'given.by === record.requester', counting],
+      [
+        'personOf(given.by) === personOf(record.requester)',
+        'given.by === record.requester',
+        counting,
+      ],
       ['personOf(by) !== personOf(plan.cause.by)', 'by !== plan.cause.by'],
     ],
     [quick('approval')],
@@ -57,7 +68,11 @@ export const approvalBugs: readonly Bug[] = [
     'one-person-approves-as-two',
     'The quorum counts ARNs: one person with two roles is two people.',
     [
-      ['record.decisions.some(({ by }) => personOf(by) === personOf(given.by))', 'record.decisions.some(({ by }) => by === given.by)', counting],
+      [
+        'record.decisions.some(({ by }) => personOf(by) === personOf(given.by))',
+        'record.decisions.some(({ by }) => by === given.by)',
+        counting,
+      ],
       ['.map(({ by }) => personOf(by)),', '.map(({ by }) => by),'],
     ],
     [full('approval-of-two', 30_000)],

@@ -4,7 +4,13 @@ import { quick, test, type Bug } from '../bug.ts';
 
 const file = 'core/safety/arbiter.ts';
 
-const of = (name: string, story: string, find: string, replace: string, catcher = quick('gate')): Bug => ({
+const of = (
+  name: string,
+  story: string,
+  find: string,
+  replace: string,
+  catcher = quick('gate'),
+): Bug => ({
   name,
   area: 'gate',
   story,
@@ -12,7 +18,10 @@ const of = (name: string, story: string, find: string, replace: string, catcher 
   catchers: [catcher],
 });
 
-const votes = test('core/safety/arbiter.test.ts', 'a vote follows another with a higher target and no lower source, and nothing else');
+const votes = test(
+  'core/safety/arbiter.test.ts',
+  'a vote follows another with a higher target and no lower source, and nothing else',
+);
 
 export const arbiterBugs: readonly Bug[] = [
   of(
@@ -44,7 +53,10 @@ export const arbiterBugs: readonly Bug[] = [
     'Closing is a note for people: a claim above the watermark is safe whatever stands there.',
     "const wins = found?.phase === 'open' &&",
     'const wins = found !== undefined &&',
-    test('core/safety/arbiter.test.ts', 'a closed arbiter gives no signature, not even the stored one'),
+    test(
+      'core/safety/arbiter.test.ts',
+      'a closed arbiter gives no signature, not even the stored one',
+    ),
   ),
   of(
     'arbiter-lets-a-vote-surround',

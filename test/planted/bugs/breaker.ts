@@ -25,7 +25,13 @@ export const breakerBugs: readonly Bug[] = [
   of(
     'breaker-not-read-before-a-reinstatement',
     'A reinstatement goes back to the recorded active, so nobody new is let in; that it is a release all the same is overlooked.',
-    [{ file: 'functions/failover/reinstate.ts', find: '  await needClosedBreaker(deps, {}, signal);\n', replace: '' }],
+    [
+      {
+        file: 'functions/failover/reinstate.ts',
+        find: '  await needClosedBreaker(deps, {}, signal);\n',
+        replace: '',
+      },
+    ],
     tests,
     'a frozen fleet: nobody is released',
   ),
@@ -63,7 +69,8 @@ export const breakerBugs: readonly Bug[] = [
       {
         file: 'functions/failover/assess.ts',
         find: 'frozenNow(deps, signal),',
-        replace: 'frozenNow(deps, signal).then((one) => (one?.open.every(({ atMs }) => deps.clock.epochMs() - atMs > 86_400_000) ? null : one)),',
+        replace:
+          'frozenNow(deps, signal).then((one) => (one?.open.every(({ atMs }) => deps.clock.epochMs() - atMs > 86_400_000) ? null : one)),',
       },
     ],
     tests,
@@ -72,21 +79,39 @@ export const breakerBugs: readonly Bug[] = [
   of(
     'a-clearance-clears-everything',
     'Somebody has looked and cleared the breaker, so it is closed, whatever was suspected while they looked.',
-    [{ file: 'core/failover/breaker.ts', find: 'last === through) return null;', replace: 'through > 0) return null;' }],
+    [
+      {
+        file: 'core/failover/breaker.ts',
+        find: 'last === through) return null;',
+        replace: 'through > 0) return null;',
+      },
+    ],
     rules,
     'a clearance ends what it names, and nothing that came after',
   ),
   of(
     'a-lost-record-of-suspicions-is-closed',
     'More was cleared than was suspected, so nothing is open; that the record was lost or put back from a backup is not seen.',
-    [{ file: 'core/failover/breaker.ts', find: '  if (last < through) return', replace: '  if (last < 0) return' }],
+    [
+      {
+        file: 'core/failover/breaker.ts',
+        find: '  if (last < through) { return',
+        replace: '  if (last < 0) { return',
+      },
+    ],
     rules,
     'is frozen, and nothing that a clearance could name',
   ),
   of(
     'two-signers-anywhere-let-a-person-through',
     'A person may have a node fenced while the fleet is frozen; that it is the validator of the suspicion alone is left out.',
-    [{ file: 'core/failover/breaker.ts', find: "kind === 'two-signers' && validator === of.validator", replace: "kind === 'two-signers'" }],
+    [
+      {
+        file: 'core/failover/breaker.ts',
+        find: "kind === 'two-signers' && validator === of.validator",
+        replace: "kind === 'two-signers'",
+      },
+    ],
     rules,
     'a term that is taken although the fleet is frozen',
   ),
@@ -106,7 +131,13 @@ export const breakerBugs: readonly Bug[] = [
   of(
     'a-watermark-below-its-own-floor-is-exact',
     'The floor of the lease is kept by `highest` anyway; that a mark below it shows a disk of before the term is missed.',
-    [{ file: 'core/safety/watermark.ts', find: '!covers(mark, before)) ? undefined : mark;', replace: 'false) ? undefined : mark;' }],
+    [
+      {
+        file: 'core/safety/watermark.ts',
+        find: '!covers(mark, before)) ? undefined : mark;',
+        replace: 'false) ? undefined : mark;',
+      },
+    ],
     'core/safety/watermark.test.ts',
     'is none when it lies below the floor of its own term',
   ),
@@ -139,14 +170,26 @@ export const breakerBugs: readonly Bug[] = [
   of(
     'cool-down-does-not-grow',
     'The time to cool down is what the operator has configured, after the first failover as after the third.',
-    [{ file: 'core/failover/preconditions.ts', find: 'coolDownMs * 2 ** Math.max(0, failovers - 1)', replace: 'coolDownMs' }],
+    [
+      {
+        file: 'core/failover/preconditions.ts',
+        find: 'coolDownMs * 2 ** Math.max(0, failovers - 1)',
+        replace: 'coolDownMs',
+      },
+    ],
     'core/failover/cool-down.test.ts',
     'the time to cool down doubles with each failover of a day, up to a day',
   ),
   of(
     'quarantined-node-chosen',
     'Its guard reports and it is synced, so it is ready; that it was fenced a minute ago, and nobody knows why it failed, is another matter.',
-    [{ file: 'core/failover/preconditions.ts', find: 'quarantined: of.quarantined.includes(node)', replace: 'quarantined: false' }],
+    [
+      {
+        file: 'core/failover/preconditions.ts',
+        find: 'quarantined: of.quarantined.includes(node)',
+        replace: 'quarantined: false',
+      },
+    ],
     'functions/failover/quarantine.test.ts',
     'is no candidate, however well its guard is',
   ),

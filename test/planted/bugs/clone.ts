@@ -27,7 +27,13 @@ export const cloneBugs: readonly Bug[] = [
   of(
     'stands-still-for-one-lease',
     'The guard before has closed after its lease; that its clock may be slow and this one fast is forgotten.',
-    [{ file, find: 'const closedMs = lapseMs(durationMs(report.leaseMs), timing);', replace: 'const closedMs = durationMs(report.leaseMs);' }],
+    [
+      {
+        file,
+        find: 'const closedMs = lapseMs(durationMs(report.leaseMs), timing);',
+        replace: 'const closedMs = durationMs(report.leaseMs);',
+      },
+    ],
     tests,
     'waits until the report has stood still',
     [quick('clone')],
@@ -48,7 +54,13 @@ export const cloneBugs: readonly Bug[] = [
   of(
     'holds-without-an-acknowledged-report',
     'The lease was read in time, so the guard may sign; that another one of its node may have taken over is not asked.',
-    [{ file, find: '(!timed || nowMs < addMs(ackedMs, durationMs(leaseMs - stopMs)))', replace: '(timed || !timed)' }],
+    [
+      {
+        file,
+        find: '(!timed || nowMs < addMs(ackedMs, durationMs(leaseMs - stopMs)))',
+        replace: '(timed || !timed)',
+      },
+    ],
     tests,
     'may hold for lease − stop from when its report was sent',
     [quick('clone')],
@@ -63,14 +75,26 @@ export const cloneBugs: readonly Bug[] = [
   of(
     'same-boot-is-enough',
     'The guard before ran in this boot and its lock is free, so it has ended; a copy of this machine, resumed elsewhere, has the same boot.',
-    [{ file, find: 'remembered.acked === report.sequence;', replace: 'remembered.acked <= report.sequence;' }],
+    [
+      {
+        file,
+        find: 'remembered.acked === report.sequence;',
+        replace: 'remembered.acked <= report.sequence;',
+      },
+    ],
     tests,
     'an earlier report: a copy went on from there',
   ),
   of(
     'copied-disk-opens-the-term',
     'The guard before is surely closed, so this one opens; its record of what was signed is that of the day on which the disk was copied.',
-    [{ file, find: 'const lost = Math.max(declared, past);', replace: 'const lost = declared < 0 ? declared : past;' }],
+    [
+      {
+        file,
+        find: 'const lost = Math.max(declared, past);',
+        replace: 'const lost = declared < 0 ? declared : past;',
+      },
+    ],
     guardTests,
     'on a copied disk never opens the term that was declared',
     [quick('clone')],
@@ -78,7 +102,13 @@ export const cloneBugs: readonly Bug[] = [
   of(
     'silence-after-an-unarmed-guard',
     'Its report has stood still for the lease; that a guard with policy hold signs on without the table is overlooked.',
-    [{ file, find: 'if (!mayHoldOn(report, lease)) return null;', replace: 'if (!mayHoldOn(report, lease) || !ended) return null;' }],
+    [
+      {
+        file,
+        find: 'if (!mayHoldOn(report, lease)) return null;',
+        replace: 'if (!mayHoldOn(report, lease) || !ended) return null;',
+      },
+    ],
     guardTests,
     'after one that signs on through an outage opens nothing',
     [quick('clone-unarmed')],
@@ -86,7 +116,13 @@ export const cloneBugs: readonly Bug[] = [
   of(
     'exactly-this-report-is-ours',
     'Exactly this report stands there, so the reply to it was lost; a copy of this guard wrote it.',
-    [{ file: 'aws/report.ts', find: "? { outcome: 'unknown' }", replace: "? { outcome: 'done', rival: null }" }],
+    [
+      {
+        file: 'aws/report.ts',
+        find: "? { outcome: 'unknown' }",
+        replace: "? { outcome: 'done', rival: null }",
+      },
+    ],
     'aws/records.test.ts',
     'exactly this report may be that of a copy',
   ),

@@ -10,14 +10,26 @@ export const consoleBugs: readonly Bug[] = [
   of(
     'console-old-verdict-is-shown',
     'The watch stores nothing while all is well, so nothing stored is healthy; that the watch itself has been dead for an hour is not thought of.',
-    [{ file: rows, find: "  if (!watchAlive) return unknown('The watch takes no round: what it last said is old.');\n", replace: '' }],
+    [
+      {
+        file: rows,
+        find: "  if (!watchAlive) return unknown('The watch takes no round: what it last said is old.');\n",
+        replace: '',
+      },
+    ],
     rowTests,
     'the watch takes no round',
   ),
   of(
     'console-unseen-is-healthy',
     'The table gave no answer for one validator, and the page must not fail for that: what was not read is taken as it usually is.',
-    [{ file: rows, find: "  if (trouble.unseen) return unknown('The table or the workflow service gave no answer.');\n", replace: '' }],
+    [
+      {
+        file: rows,
+        find: "  if (trouble.unseen) return unknown('The table or the workflow service gave no answer.');\n",
+        replace: '',
+      },
+    ],
     rowTests,
     'the table gave no answer',
   ),
@@ -27,7 +39,7 @@ export const consoleBugs: readonly Bug[] = [
     [
       {
         file: rows,
-        find: "  if (silentOf(seen).includes(lease.holder)) return { holder, signs: seen.watched ? 'may sign; guard silent' : 'may sign' };\n",
+        find: "if (silentOf(seen).includes(lease.holder)) { return { holder, signs: seen.watched ? 'may sign; guard silent' : 'may sign' }; }",
         replace: '',
       },
     ],
@@ -63,14 +75,26 @@ export const consoleBugs: readonly Bug[] = [
   of(
     'console-reason-as-markup',
     'Names are checked when they are applied, so they are safe to show; the reason of a pause is whatever somebody typed.',
-    [{ file: 'console/html.ts', find: 'return escaped(String(value));', replace: 'return String(value);' }],
+    [
+      {
+        file: 'console/html.ts',
+        find: 'return escaped(String(value));',
+        replace: 'return String(value);',
+      },
+    ],
     'console/page.test.ts',
     'on the page of a fleet stay words',
   ),
   of(
     'console-answers-any-name',
     'It listens on loopback alone, so only this machine can ask; a page of elsewhere whose name leads to 127.0.0.1 asks from this machine.',
-    [{ file: 'local/web/server.ts', find: 'return host === own && ', replace: 'return host !== undefined && ' }],
+    [
+      {
+        file: 'local/web/server.ts',
+        find: 'return host === own && ',
+        replace: 'return host !== undefined && ',
+      },
+    ],
     'local/web/server.test.ts',
     'another name of this machine',
   ),

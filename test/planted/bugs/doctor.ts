@@ -8,7 +8,13 @@ export const doctorBugs: readonly Bug[] = [
   of(
     'doctor-takes-unknown-for-well',
     'Nothing has failed, so the doctor is content; that the table gave no answer, and nothing was looked at, is a line among others.',
-    [{ file: 'cli/doctor/finding.ts', find: "return counts.unknown > 0 ? 'unknown' : 'ok';", replace: "return 'ok';" }],
+    [
+      {
+        file: 'cli/doctor/finding.ts',
+        find: "return counts.unknown > 0 ? 'unknown' : 'ok';",
+        replace: "return 'ok';",
+      },
+    ],
     'cli/doctor/finding.test.ts',
     'are unknown',
   ),
@@ -28,7 +34,13 @@ export const doctorBugs: readonly Bug[] = [
   of(
     'doctor-accepts-equal-principals',
     'A role for all nodes is less work, and each of them can sign with it; so can the one that was fenced.',
-    [{ file: 'cli/doctor/judge-config.ts', find: 'return a === b || (one', replace: 'return (one' }],
+    [
+      {
+        file: 'cli/doctor/judge-config.ts',
+        find: 'return a === b || (one',
+        replace: 'return (one',
+      },
+    ],
     'cli/doctor/judge-config.test.ts',
     'are one grantee',
   ),

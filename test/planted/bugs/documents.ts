@@ -39,14 +39,26 @@ export const documentBugs: readonly Bug[] = [
   of(
     'fence-without-a-mask-that-holds',
     'mask was called, so the unit is masked; on a read-only /etc it is not, and the next boot starts it (RockLogic 2023).',
-    [{ file: fence, find: '          [ "$(property "$unit" LoadState)" = masked ] || refuse "the validator is not masked"\n', replace: '' }],
+    [
+      {
+        file: fence,
+        find: '          [ "$(property "$unit" LoadState)" = masked ] || refuse "the validator is not masked"\n',
+        replace: '',
+      },
+    ],
     tests,
     'a mask that does not hold is no proof',
   ),
   of(
     'unknown-tasks-are-none',
     'systemd did not tell how many tasks are left, so there are none.',
-    [{ file: fence, find: 'case "$tasks" in \'[not set]\' |', replace: "case \"$tasks\" in '' | unknown | '[not set]' |" }],
+    [
+      {
+        file: fence,
+        find: 'case "$tasks" in \'[not set]\' |',
+        replace: "case \"$tasks\" in '' | unknown | '[not set]' |",
+      },
+    ],
     tests,
     'tasks that cannot be told is no proof',
   ),
@@ -60,14 +72,26 @@ export const documentBugs: readonly Bug[] = [
   of(
     'what-runs-outside-the-unit-is-not-seen',
     'The unit is down and masked, so the validator is; the one that somebody started by hand at night signs on.',
-    [{ file: fence, find: '*"/${ran##*/}:"*) [ -n "$ran" ] || continue ;;', replace: '*"/${ran##*/}:"*) continue ;;' }],
+    [
+      {
+        file: fence,
+        find: '*"/${ran##*/}:"*) [ -n "$ran" ] || continue ;;',
+        replace: '*"/${ran##*/}:"*) continue ;;',
+      },
+    ],
     outsideTests,
     'started by hand is no proof, not even when the document is sent again',
   ),
   of(
     'any-service-is-another-validators',
     'A process in some service of systemd is that service’s business; one that the agent started for a person is the agent’s then.',
-    [{ file: fence, find: 'case "$starts" in \'\') return 1 ;;', replace: 'case "$starts" in ?*) return 0 ;;' }],
+    [
+      {
+        file: fence,
+        find: 'case "$starts" in \'\') return 1 ;;',
+        replace: 'case "$starts" in ?*) return 0 ;;',
+      },
+    ],
     outsideTests,
     'started through the agent or by systemd for a person is no proof',
   ),
@@ -88,7 +112,13 @@ export const documentBugs: readonly Bug[] = [
   of(
     'watermark-as-it-stands-there',
     'The first line of the file is the watermark, so it is put into the answer as it is, and half a line is a watermark too.',
-    [{ file: fence, find: '; then watermark=$found; fi', replace: '; then watermark=$found; else watermark=$found; fi' }],
+    [
+      {
+        file: fence,
+        find: '; then watermark=$found; fi',
+        replace: '; then watermark=$found; else watermark=$found; fi',
+      },
+    ],
     tests,
     'a watermark that is not exactly one is left out',
   ),

@@ -10,7 +10,10 @@ const [rules, signer, store, keymanager] = [
   'chains/ethereum/keymanager.ts',
 ];
 const oracle = 'nothing slashable is signed';
-const [signerTests, keymanagerTests] = ['chains/ethereum/signer/signer.test.ts', 'chains/ethereum/driver-keymanager.test.ts'];
+const [signerTests, keymanagerTests] = [
+  'chains/ethereum/signer/signer.test.ts',
+  'chains/ethereum/driver-keymanager.test.ts',
+];
 
 export const ethereumBugs: readonly Bug[] = [
   of(
@@ -57,14 +60,26 @@ export const ethereumBugs: readonly Bug[] = [
   of(
     'keymanager-takes-the-first-export',
     'The first deletion has given the export already; the one after the restart only proves it. Lodestar 1.5.1 goes on with the key in between.',
-    [{ file: keymanager, find: '      reply = await this.#delete(publicKeys);\n', replace: '      await this.#delete(publicKeys);\n' }],
+    [
+      {
+        file: keymanager,
+        find: '      reply = await this.#delete(publicKeys);\n',
+        replace: '      await this.#delete(publicKeys);\n',
+      },
+    ],
     keymanagerTests,
     'goes on with the keys in memory: the restart ends it',
   ),
   of(
     'keymanager-trusts-deleted',
     'The client says "deleted" for each key, so there is no need to list them.',
-    [{ file: keymanager, find: 'if (still.length > 0)', replace: 'if (still.length > publicKeys.length)' }],
+    [
+      {
+        file: keymanager,
+        find: 'if (still.length > 0)',
+        replace: 'if (still.length > publicKeys.length)',
+      },
+    ],
     keymanagerTests,
     'is trusted without a restart',
   ),

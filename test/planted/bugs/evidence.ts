@@ -4,7 +4,12 @@ import { full, quick, type Bug, type Edit } from '../bug.ts';
 
 const file = 'core/safety/proofs.ts';
 
-const of = (name: string, story: string, edits: readonly (readonly [string, string, Edit['nth']?])[], catchers: Bug['catchers']): Bug => ({
+const of = (
+  name: string,
+  story: string,
+  edits: readonly (readonly [string, string, Edit['nth']?])[],
+  catchers: Bug['catchers'],
+): Bug => ({
   name,
   area: 'evidence',
   story,
@@ -18,7 +23,12 @@ export const evidenceBugs: readonly Bug[] = [
   of(
     'relinquish-of-any-term',
     'A node that gave up a term has given up; which term it was is not looked at.',
-    [['if (report.relinquished.term !== lease.term)', 'if (report.relinquished.term > lease.term)']],
+    [
+      [
+        'if (report.relinquished.term !== lease.term)',
+        'if (report.relinquished.term > lease.term)',
+      ],
+    ],
     [full('relinquish-again', 60_000)],
   ),
   of(
@@ -31,8 +41,14 @@ export const evidenceBugs: readonly Bug[] = [
     'command-of-another-term',
     'The command ran on the right node and says ok: that it was sent in an earlier term is not looked at.',
     [
-      ["  if (of.nonce !== nonceOf(lease, of.attempt)) return none('the command was not sent for this term of this execution');\n", ''],
-      ['data.validator !== lease.validator || data.term !== lease.term || data.nonce !== of.nonce', 'data.validator !== lease.validator'],
+      [
+        "if (of.nonce !== nonceOf(lease, of.attempt)) { return none('the command was not sent for this term of this execution'); }",
+        '',
+      ],
+      [
+        'data.validator !== lease.validator || data.term !== lease.term || data.nonce !== of.nonce',
+        'data.validator !== lease.validator',
+      ],
     ],
     [quick('stop')],
   ),
@@ -58,7 +74,9 @@ export const evidenceBugs: readonly Bug[] = [
     name: 'lapse-without-drift',
     area: 'evidence',
     story: 'Both machines count the same seconds: that a clock may run slow is left out.',
-    edits: [{ file: 'core/safety/timing.ts', find: 'leaseMs * (1 + of.drift)', replace: 'leaseMs' }],
+    edits: [
+      { file: 'core/safety/timing.ts', find: 'leaseMs * (1 + of.drift)', replace: 'leaseMs' },
+    ],
     catchers: [quick('lapse')],
   },
   {
@@ -66,7 +84,13 @@ export const evidenceBugs: readonly Bug[] = [
     area: 'evidence',
     story:
       'The guard’s clock may run slow, so the wait is longer; that the clock which measures the wait may run fast is left out (found by the simulator).',
-    edits: [{ file: 'core/safety/timing.ts', find: '(leaseMs * (1 + of.drift)) / (1 - of.drift)', replace: 'leaseMs * (1 + of.drift)' }],
+    edits: [
+      {
+        file: 'core/safety/timing.ts',
+        find: '(leaseMs * (1 + of.drift)) / (1 - of.drift)',
+        replace: 'leaseMs * (1 + of.drift)',
+      },
+    ],
     catchers: [quick('lapse')],
   },
   of(
@@ -98,7 +122,10 @@ export const evidenceBugs: readonly Bug[] = [
     'The newest attestation about this node is taken, whoever asked for it and in whatever term.',
     [
       ['record.term !== lease.term || ', ''],
-      ["  if (record.execution !== lease.claim) return none('the attestation was given to another execution');\n", ''],
+      [
+        "if (record.execution !== lease.claim) { return none('the attestation was given to another execution'); }",
+        '',
+      ],
     ],
     [quick('attest')],
   ),

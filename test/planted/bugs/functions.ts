@@ -1,6 +1,9 @@
 import { bugsOf, sim, type Bug } from '../bug.ts';
 
-/** The handlers, and the rules that they ask. The explorer does not run handlers: these are seen by the simulator, or by tests only. */
+/**
+ * The handlers, and the rules that they ask. The explorer does not run handlers: these are seen by
+ * the simulator, or by tests only.
+ */
 
 const fencePass = 'functions/failover/seek-proof.ts';
 const fenceCommand = 'functions/failover/fence-command.ts';
@@ -25,8 +28,16 @@ export const functionBugs: readonly Bug[] = [
           'const none = (reason: string)',
         ].join('\n'),
       },
-      { file: fenceCommand, find: 'sendOnce({ node: lease.holder, validator', replace: 'sendOnce({ node: activeOf(look), validator' },
-      { file: fenceCommand, find: 'result({ commandId, node: lease.holder }', replace: 'result({ commandId, node: activeOf(look) }' },
+      {
+        file: fenceCommand,
+        find: 'sendOnce({ node: lease.holder, validator',
+        replace: 'sendOnce({ node: activeOf(look), validator',
+      },
+      {
+        file: fenceCommand,
+        find: 'result({ commandId, node: lease.holder }',
+        replace: 'result({ commandId, node: activeOf(look) }',
+      },
     ],
     fenceTests,
     'the recorded active is fenced, not the first of the configuration',
@@ -56,7 +67,13 @@ export const functionBugs: readonly Bug[] = [
   of(
     'any-kind-of-evidence-is-sought',
     'More kinds of evidence make a faster failover; that the policy of the validator lists those it trusts is forgotten.',
-    [{ file: fencePass, find: 'kinds.filter((kind) => accepts(search.config.policy, kind))', replace: '(Object.keys(seekers) as EvidenceKind[])' }],
+    [
+      {
+        file: fencePass,
+        find: 'kinds.filter((kind) => accepts(search.config.policy, kind))',
+        replace: '(Object.keys(seekers) as EvidenceKind[])',
+      },
+    ],
     fenceTests,
     'only accepted kinds are tried',
     [sim('--seeds', '20')],
@@ -77,14 +94,26 @@ export const functionBugs: readonly Bug[] = [
   of(
     'release-to-whoever-is-asked-for',
     'The candidate is in the input of the task, so the lease is not asked who it is; people approved another one.',
-    [{ file: release, find: 'lease.candidate !== input.candidate || !candidate', replace: '!candidate' }],
+    [
+      {
+        file: release,
+        find: 'lease.candidate !== input.candidate || !candidate',
+        replace: '!candidate',
+      },
+    ],
     releaseTests,
     'another candidate releases nothing',
   ),
   of(
     'head-from-the-candidate',
     'The candidate is synced, so its own height is the head; it may lag further than the margin (OpenShards 2023: a standby that was behind).',
-    [{ file: release, find: 'const head = await deps.chains.headOf(config, signal);', replace: 'const head = report?.height ?? null;' }],
+    [
+      {
+        file: release,
+        find: 'const head = await deps.chains.headOf(config, signal);',
+        replace: 'const head = report?.height ?? null;',
+      },
+    ],
     releaseTests,
     'an unknown head releases nothing',
   ),
@@ -94,13 +123,14 @@ export const functionBugs: readonly Bug[] = [
     [
       {
         file: release,
-        find: '/** Seals the key for the candidate',
-        replace: 'const heads = new Map<string, number | null>();\n\n/** Seals the key for the candidate',
+        find: 'export const releaseKey',
+        replace: 'const heads = new Map<string, number | null>();\n\nexport const releaseKey',
       },
       {
         file: release,
         find: '  const head = await deps.chains.headOf(config, signal);\n',
-        replace: '  const head = heads.get(config.id) ?? (await deps.chains.headOf(config, signal));\n  heads.set(config.id, head);\n',
+        replace:
+          '  const head = heads.get(config.id) ?? (await deps.chains.headOf(config, signal));\n  heads.set(config.id, head);\n',
       },
     ],
     releaseTests,
@@ -113,7 +143,8 @@ export const functionBugs: readonly Bug[] = [
       {
         file: release,
         find: 'principal: candidate.principal',
-        replace: 'principal: (config.nodes.find(({ name }) => name === config.holder) ?? candidate).principal',
+        replace:
+          'principal: (config.nodes.find(({ name }) => name === config.holder) ?? candidate).principal',
       },
     ],
     releaseTests,
@@ -134,7 +165,8 @@ export const functionBugs: readonly Bug[] = [
       {
         file: takeTerm,
         find: 'const verdict = approves({ record, plan, planHash });',
-        replace: "const verdict = record?.state === 'approved' ? ({ ok: true } as const) : approves({ record, plan, planHash });",
+        replace:
+          "const verdict = record?.state === 'approved' ? ({ ok: true } as const) : approves({ record, plan, planHash });",
       },
     ],
     takeTests,
@@ -178,8 +210,16 @@ export const functionBugs: readonly Bug[] = [
     'reinstate-whoever-is-named',
     'Reinstate gives the term to the node in its input, which the state machine got from TakeTerm; the lease is not asked.',
     [
-      { file: 'functions/failover/reinstate.ts', find: 'if (lease.holder !== input.holder || !node)', replace: 'if (!node)' },
-      { file: 'functions/failover/reinstate.ts', find: '{ holder: lease.holder, sealed', replace: '{ holder: input.holder, sealed' },
+      {
+        file: 'functions/failover/reinstate.ts',
+        find: 'if (lease.holder !== input.holder || !node)',
+        replace: 'if (!node)',
+      },
+      {
+        file: 'functions/failover/reinstate.ts',
+        find: '{ holder: lease.holder, sealed',
+        replace: '{ holder: input.holder, sealed',
+      },
     ],
     'functions/failover/release-key.test.ts',
     'reinstate is for the recorded active alone',
@@ -187,21 +227,39 @@ export const functionBugs: readonly Bug[] = [
   of(
     'standby-that-is-behind',
     'The standby says that it is synced, so its lag is not compared with the head (OpenShards 2023).',
-    [{ file: 'core/failover/preconditions.ts', find: '(behind ?? 0) > maxLag ?', replace: '(behind ?? 0) > Number.MAX_SAFE_INTEGER ?' }],
+    [
+      {
+        file: 'core/failover/preconditions.ts',
+        find: '(behind ?? 0) > maxLag ?',
+        replace: '(behind ?? 0) > Number.MAX_SAFE_INTEGER ?',
+      },
+    ],
     'core/failover/assess.test.ts',
     'for a reason',
   ),
   of(
     'one-vantage-is-enough',
     'A vantage that sees no signature is right; that the others cannot tell is taken for agreement.',
-    [{ file: 'core/watch/verdict.ts', find: "count('failing') >= rule.vantages", replace: "count('failing') > 0" }],
+    [
+      {
+        file: 'core/watch/verdict.ts',
+        find: "count('failing') >= rule.vantages",
+        replace: "count('failing') > 0",
+      },
+    ],
     'core/watch/verdict.test.ts',
     'fu is unobservable',
   ),
   of(
     'late-signature-of-the-old-holder',
     'A signature that lands after the release is the new holder’s; one of the old holder’s may still have been on its way (found by the simulator).',
-    [{ file: 'functions/failover/verify.ts', find: '(seen === null ? null : Math.max(seen, floor))', replace: 'seen' }],
+    [
+      {
+        file: 'functions/failover/verify.ts',
+        find: 'seen === null ? null : Math.max(seen, floor)',
+        replace: 'seen',
+      },
+    ],
     'functions/failover/verify.test.ts',
     'a signature of the holder before, which landed after the release, does not count',
     [sim('--seeds', '20')],

@@ -1,6 +1,9 @@
 import { bugsOf, type Bug } from '../bug.ts';
 
-/** The guard on the node and its signer. The explorer has a guard of its own, so these are seen by tests only. */
+/**
+ * The guard on the node and its signer. The explorer has a guard of its own, so these are seen by
+ * tests only.
+ */
 
 const tests = 'guard/guard.test.ts';
 const signerTests = 'chains/cometbft/privval/signer.test.ts';
@@ -43,7 +46,11 @@ export const guardBugs: readonly Bug[] = [
         find: '{ relinquished: known?.relinquished?.term ?? 0, floor: known?.floor ?? 0 }',
         replace: '{ relinquished: 0, floor: known?.floor ?? 0 }',
       },
-      { file: guard, find: 'this.#hold = onRelinquished(this.#hold, relinquished.term);\n    this.#hold = {', replace: 'this.#hold = {' },
+      {
+        file: guard,
+        find: 'this.#hold = onRelinquished(this.#hold, relinquished.term);',
+        replace: '',
+      },
     ],
     tests,
     'a relinquished term is never opened again, also after a restart',
@@ -52,11 +59,16 @@ export const guardBugs: readonly Bug[] = [
     'armed-is-said-after-the-gate-opened',
     'Opening comes first because every second counts; what the guard promises for the term is written when there is time.',
     [
-      { file: guard, find: '        await this.#report({ ...word, signing: false });\n', replace: '' },
+      {
+        file: guard,
+        find: '        await this.#report({ ...word, signing: false });\n',
+        replace: '',
+      },
       {
         file: guard,
         find: '      this.#say(`The gate is open in term ${term}.`);\n      await this.#report({})',
-        replace: '      this.#say(`The gate is open in term ${term}.`);\n      await this.#report({ ...word })',
+        replace:
+          '      this.#say(`The gate is open in term ${term}.`);\n      await this.#report({ ...word })',
       },
     ],
     tests,
@@ -65,14 +77,26 @@ export const guardBugs: readonly Bug[] = [
   of(
     'hold-says-that-it-is-armed',
     'Armed means that the guard is there; that policy hold signs on through an outage, and so never lapses, is overlooked.',
-    [{ file: 'guard/options.ts', find: "armed: onControlPlaneLoss !== 'hold',", replace: 'armed: true,' }],
+    [
+      {
+        file: 'guard/options.ts',
+        find: "armed: onControlPlaneLoss !== 'hold',",
+        replace: 'armed: true,',
+      },
+    ],
     tests,
     'with policy hold an outage does not close, and it is not armed',
   ),
   of(
     'opens-without-the-record-of-its-term',
     'A lost watermark file is written anew from the floor, so the guard goes on in the same term (Persistence 2022: a snapshot without the state).',
-    [{ file: guard, find: 'if (this.#driver.lostWatermark())', replace: 'if (this.#driver.lostWatermark() && this.#active)' }],
+    [
+      {
+        file: guard,
+        find: 'if (this.#driver.lostWatermark())',
+        replace: 'if (this.#driver.lostWatermark() && this.#active)',
+      },
+    ],
     tests,
     'does not open again in a term whose watermark is gone',
   ),
@@ -148,7 +172,13 @@ export const guardBugs: readonly Bug[] = [
   of(
     'gate-is-not-asked-before-it-leaves',
     'The gate was asked a millisecond ago; that the machine may have been frozen in between is not thought of.',
-    [{ file: signer, find: 'return this.#isOpen() ? { ok: true', replace: 'return this.#key !== null ? { ok: true' }],
+    [
+      {
+        file: signer,
+        find: 'return this.#isOpen() ? { ok: true',
+        replace: 'return this.#key !== null ? { ok: true',
+      },
+    ],
     signerTests,
     'a signature that was made as the lease ran out does not leave',
   ),
@@ -195,7 +225,13 @@ export const guardBugs: readonly Bug[] = [
   of(
     'tasks-not-counted-are-none-for-the-guard',
     'systemd says "[not set]" for the tasks of a unit that is down, so there are none; it says so of a running one too where tasks are not counted.',
-    [{ file: 'runtime/commands.ts', find: "return tasks === '0' || empty(", replace: 'return noTasks.includes(tasks) || empty(' }],
+    [
+      {
+        file: 'runtime/commands.ts',
+        find: "tasks === '0' || empty(",
+        replace: 'noTasks.includes(tasks) || empty(',
+      },
+    ],
     'runtime/commands.test.ts',
     'not when tasks are not counted and a process of it is left',
   ),
@@ -205,8 +241,8 @@ export const guardBugs: readonly Bug[] = [
     [
       {
         file: 'runtime/clock.ts',
-        find: "if (!Number.isFinite(coarse)) throw new Error('ClockLost: the clock that counts a suspended machine (/proc/uptime) gives no time any more');",
-        replace: '',
+        find: 'if (!Number.isFinite(coarse))',
+        replace: 'if (false as boolean)',
       },
     ],
     'runtime/clock.test.ts',
@@ -219,7 +255,8 @@ export const guardBugs: readonly Bug[] = [
       {
         file: guard,
         find: '    } finally {\n      // A loop that throws',
-        replace: '      await Promise.all([]);\n    } catch (error) {\n      throw error;\n    }\n    {\n      // A loop that throws',
+        replace:
+          '      await Promise.all([]);\n    } catch (error) {\n      throw error;\n    }\n    {\n      // A loop that throws',
       },
     ],
     tests,
@@ -235,14 +272,26 @@ export const guardBugs: readonly Bug[] = [
   of(
     'one-loop-feeds-the-watchdog-for-all',
     'Whatever goes round feeds the watchdog, so a guard that only looks at its deadline counts as alive, and reads no lease.',
-    [{ file: 'guard/watchdog.ts', find: '    if (late === undefined) this.feed();', replace: '    this.feed();' }],
+    [
+      {
+        file: 'guard/watchdog.ts',
+        find: '    if (late === undefined) this.feed();',
+        replace: '    this.feed();',
+      },
+    ],
     'guard/watchdog.test.ts',
     'is fed no more when',
   ),
   of(
     'a-guard-beside-another',
     'Each guard asks the lease, so two of them on one machine do no harm; their signers sign by two records of what was signed.',
-    [{ file: 'guard/lock.ts', find: 'server.listen(nameOf(of));', replace: 'server.listen(0, "127.0.0.1");' }],
+    [
+      {
+        file: 'guard/lock.ts',
+        find: 'server.listen(nameOf(of));',
+        replace: 'server.listen(0, "127.0.0.1");',
+      },
+    ],
     'guard/lock.test.ts',
     'a second guard of the validator on this machine is refused',
   ),
@@ -262,14 +311,26 @@ export const guardBugs: readonly Bug[] = [
   of(
     'memory-that-is-swapped-is-memory',
     'A tmpfs is memory, so the key is on no disk; the kernel writes a tmpfs to its swap like anything else.',
-    [{ file: 'guard/preflight.ts', find: '  if (filesStay && processStays(asked)) return [];', replace: '  if (mount !== null) return [];' }],
+    [
+      {
+        file: 'guard/preflight.ts',
+        find: '  if (filesStay && processStays(asked)) return [];',
+        replace: '  if (mount !== null) return [];',
+      },
+    ],
     'guard/preflight.test.ts',
     'swap on a disk, and a tmpfs',
   ),
   of(
     'a-key-written-through-a-link',
     'The file of the key is opened and written; a link that lies in its place takes the key to wherever it leads.',
-    [{ file: 'runtime/key-files.ts', find: "openSync(file, 'wx', 0o400)", replace: "openSync(file, 'w', 0o400)" }],
+    [
+      {
+        file: 'runtime/key-files.ts',
+        find: "openSync(file, 'wx', 0o400)",
+        replace: "openSync(file, 'w', 0o400)",
+      },
+    ],
     'runtime/key-files.test.ts',
     'a file that is there already, or a link',
   ),

@@ -5,7 +5,12 @@ import { full, quick, test, type Bug } from '../bug.ts';
 const file = 'core/safety/lease.ts';
 const tests = 'core/safety/lease.test.ts';
 
-const of = (name: string, story: string, edits: readonly [string, string][], catchers: Bug['catchers']): Bug => ({
+const of = (
+  name: string,
+  story: string,
+  edits: readonly [string, string][],
+  catchers: Bug['catchers'],
+): Bug => ({
   name,
   area: 'lease',
   story,
@@ -35,7 +40,12 @@ export const leaseBugs: readonly Bug[] = [
   of(
     'steal-changes-the-holder',
     'TakeTerm records the candidate as the holder at once, so that one write less is needed.',
-    [["phase: 'FENCING', claim: by.claim, candidate", "holder: by.candidate, phase: 'FENCING', claim: by.claim, candidate"]],
+    [
+      [
+        "phase: 'FENCING', claim: by.claim, candidate",
+        "holder: by.candidate, phase: 'FENCING', claim: by.claim, candidate",
+      ],
+    ],
     [quick('relinquish')],
   ),
   of(
@@ -71,13 +81,23 @@ export const leaseBugs: readonly Bug[] = [
   of(
     'lost-reply-taken-for-refused',
     'A failed condition is a refusal; that the write itself may stand there, with its reply lost, is not thought of.',
-    [["  if (found?.attempt === write.attempt) return { outcome: 'done', lease: found, earlier: true };\n", '']],
+    [
+      [
+        "  if (found?.attempt === write.attempt) return { outcome: 'done', lease: found, earlier: true };\n",
+        '',
+      ],
+    ],
     [quick('two-executions')],
   ),
   of(
     'any-write-of-the-claim-is-the-own',
     'A lost reply is told by the claim instead of by the attempt: what stands there is from this execution, so it is done.',
-    [['if (found?.attempt === write.attempt)', 'if (found && write.attempt.startsWith(`${found.claim}/`))']],
+    [
+      [
+        'if (found?.attempt === write.attempt)',
+        'if (found && write.attempt.startsWith(`${found.claim}/`))',
+      ],
+    ],
     [quick('blind'), full('blind', 300_000)],
   ),
 ];

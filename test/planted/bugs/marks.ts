@@ -18,8 +18,16 @@ export const marksBugs: readonly Bug[] = [
     'watermark-without-its-tag',
     'The file holds the last duty, so the tag is read only where there is no file; one that was put back from a copy is behind it.',
     [
-      { file: state, find: 'highest(state?.watermark ?? null, highestOf(words))', replace: 'state?.watermark ?? highestOf(words)' },
-      { file: state, find: 'if (!covers(mark, told.watermark)) return false;', replace: 'if (!covers(mark, told.watermark)) return true;' },
+      {
+        file: state,
+        find: 'highest(state?.watermark ?? null, highestOf(words))',
+        replace: 'state?.watermark ?? highestOf(words)',
+      },
+      {
+        file: state,
+        find: 'if (!covers(mark, told.watermark)) return false;',
+        replace: 'if (!covers(mark, told.watermark)) return true;',
+      },
     ],
     'guard/put-back.test.ts',
     'watermark.json is put back from a life before',
@@ -27,14 +35,26 @@ export const marksBugs: readonly Bug[] = [
   of(
     'answer-of-another-message',
     'At the mark of the tag the stored answer is given again, whatever it was made for.',
-    [{ file: state, find: 'return !covers(told.watermark, mark) || word === tagOf(mark, detail?.content ?? null);', replace: 'return true;' }],
+    [
+      {
+        file: state,
+        find: 'return !covers(told.watermark, mark) || word === tagOf(mark, detail?.content ?? null);',
+        replace: 'return true;',
+      },
+    ],
     diskTest,
     'with the same mark and other content is not given again',
   ),
   of(
     'copied-tag-counts',
     'A tag is a tag: that it was made later than its name says is not looked at, so a whole folder of seconds ago is the newest record.',
-    [{ file: 'runtime/tag.ts', find: 'birth === unknownBirth || birth === this.#disk.birthOf(path)', replace: "birth !== ''" }],
+    [
+      {
+        file: 'runtime/tag.ts',
+        find: 'birth === unknownBirth || birth === this.#disk.birthOf(path)',
+        replace: "birth !== ''",
+      },
+    ],
     'guard/put-back.test.ts',
     'the whole folder is put back as it was since the last report',
   ),
@@ -42,8 +62,16 @@ export const marksBugs: readonly Bug[] = [
     'file-before-its-first-tag',
     'File and tag are renamed in one order always; a power cut leaves a file that seems to have lost its tag, and a holder that stays closed.',
     [
-      { file: 'runtime/durable.ts', find: '    tag.of.write(tag.word);\n    syncFolder(dirname(file), disk);\n', replace: '' },
-      { file: 'runtime/durable.ts', find: '  if (!isFirst) tag?.of.write(tag.word);', replace: '  tag?.of.write(tag.word);' },
+      {
+        file: 'runtime/durable.ts',
+        find: '    tag.of.write(tag.word);\n    syncFolder(dirname(file), disk);\n',
+        replace: '',
+      },
+      {
+        file: 'runtime/durable.ts',
+        find: '  if (!isFirst) tag?.of.write(tag.word);',
+        replace: '  tag?.of.write(tag.word);',
+      },
     ],
     diskTest,
     'of the first one in a folder of an earlier guard',
@@ -51,7 +79,13 @@ export const marksBugs: readonly Bug[] = [
   of(
     'record-of-the-keys-is-believed',
     'Each key has its own line, so each goes on from there; in a record that was put back the votes since are missing.',
-    [{ file: store, find: 'const isKnown = isLast && kept.has(key);', replace: 'const isKnown = (isLast || text !== null) && kept.has(key);' }],
+    [
+      {
+        file: store,
+        find: 'const isKnown = isLast && kept.has(key);',
+        replace: 'const isKnown = (isLast || text !== null) && kept.has(key);',
+      },
+    ],
     keysTest,
     'the record of the keys put back',
   ),
@@ -130,7 +164,13 @@ export const marksBugs: readonly Bug[] = [
   of(
     'head-moves-with-each-try',
     'The head is asked for when it is needed; each new try then waits for a later one, and the validator never signs.',
-    [{ file: 'chains/node.ts', find: 'if (this.#found === null || this.#found.term !== term) ', replace: '' }],
+    [
+      {
+        file: 'chains/node.ts',
+        find: 'if (this.#found === null || this.#found.term !== term) ',
+        replace: '',
+      },
+    ],
     'chains/earlier-life.test.ts',
     'above the head, which is found once for all tries',
   ),
@@ -140,8 +180,8 @@ export const marksBugs: readonly Bug[] = [
     [
       {
         file: 'chains/cometbft/privval/member-signer.ts',
-        find: "outcome.found?.phase === 'open') this.#keep",
-        replace: "outcome.found?.phase === 'closed') this.#keep",
+        find: "outcome.found?.phase === 'open') { this.#keep",
+        replace: "outcome.found?.phase === 'closed') { this.#keep",
       },
     ],
     'chains/arbiter-back.test.ts',
@@ -150,21 +190,39 @@ export const marksBugs: readonly Bug[] = [
   of(
     'arbiter-counted-in-memory-alone',
     'The count of its writes is kept while the signer runs; it starts anew just when a table is put back.',
-    [{ file: 'chains/arbiter-memory.ts', find: 'this.#seen = this.#load();', replace: 'this.#seen = new Map();' }],
+    [
+      {
+        file: 'chains/arbiter-memory.ts',
+        find: 'this.#seen = this.#load();',
+        replace: 'this.#seen = new Map();',
+      },
+    ],
     'chains/arbiter-back.test.ts',
     'a member that has seen more writes than there are signs nothing',
   ),
   of(
     'node-that-is-down-is-a-standby',
     'A node that is down signs nothing, so it is demoted already; then it is started as a standby, with keys that the chain names.',
-    [{ file: polkadot, find: 'this.#keepDown ||= !(await this.#isUnnamedWhileDown(ending));', replace: '' }],
+    [
+      {
+        file: polkadot,
+        find: 'this.#keepDown ||= !(await this.#isUnnamedWhileDown(ending));',
+        replace: '',
+      },
+    ],
     polkadotTest,
     'a guard that was never opened does not start it',
   ),
   of(
     'votes-as-soon-as-it-is-up',
     'The term is held, so the node is started; what it voted for before its power went is not final yet.',
-    [{ file: polkadot, find: 'of.again === true && this.#wasDown !== false', replace: 'of.again === true && this.#wasDown === false' }],
+    [
+      {
+        file: polkadot,
+        find: 'of.again === true && this.#wasDown !== false',
+        replace: 'of.again === true && this.#wasDown === false',
+      },
+    ],
     polkadotTest,
     'opened again in a term: true',
   ),

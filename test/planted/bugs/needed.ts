@@ -2,7 +2,13 @@ import { test, type Bug, type Edit } from '../bug.ts';
 
 /** A chain that cannot go on without this validator. */
 
-const of = (name: string, area: Bug['area'], story: string, edit: Edit, catcher: Bug['catchers'][number]): Bug => ({
+const of = (
+  name: string,
+  area: Bug['area'],
+  story: string,
+  edit: Edit,
+  catcher: Bug['catchers'][number],
+): Bug => ({
   name,
   area,
   story,
@@ -15,14 +21,22 @@ export const neededBugs: readonly Bug[] = [
     'failover-during-a-chain-halt',
     'functions',
     'Who asks by hand knows better, also while the chain waits for others (Persistence 2022: a chain halt, and a restart without the sign state).',
-    { file: 'core/failover/preconditions.ts', find: "waitsFor === null && request.cause.kind === 'operator'", replace: "request.cause.kind === 'operator'" },
+    {
+      file: 'core/failover/preconditions.ts',
+      find: "waitsFor === null && request.cause.kind === 'operator'",
+      replace: "request.cause.kind === 'operator'",
+    },
     test('core/failover/assess.test.ts', 'waits for others, even by hand'),
   ),
   of(
     'every-halt-is-the-validators',
     'functions',
     'A chain that stands still is brought back by a failover, so nobody asks for whom it waits.',
-    { file: 'core/failover/preconditions.ts', find: "waitsFor === 'validator' ? null : refusal", replace: "waitsFor !== 'others' ? null : refusal" },
+    {
+      file: 'core/failover/preconditions.ts',
+      find: "waitsFor === 'validator' ? null : refusal",
+      replace: "waitsFor !== 'others' ? null : refusal",
+    },
     test('core/failover/assess.test.ts', 'nobody can tell why'),
   ),
   of(
@@ -61,7 +75,11 @@ export const neededBugs: readonly Bug[] = [
     'record-below-the-head-is-the-floor',
     'watermark',
     'The record tells the last vote, so the next holder begins right after it, however far the chain has gone on since.',
-    { file: 'functions/failover/next-floor.ts', find: 'held && (highest(held, markUpTo(head, duty)) ?? undefined)', replace: 'held' },
+    {
+      file: 'functions/failover/next-floor.ts',
+      find: 'held && (highest(held, markUpTo(head, duty)) ?? undefined)',
+      replace: 'held',
+    },
     test('functions/failover/next-floor.test.ts', 'is the head, when the chain has gone on'),
   ),
   of(
@@ -70,7 +88,7 @@ export const neededBugs: readonly Bug[] = [
     'This node has signed the duty itself, so it gives its own signature again; that another one gave another meanwhile is not looked at.',
     {
       file: 'chains/cometbft/last-vote.ts',
-      find: '  else if (own.detail.content !== last.detail.content) state.save({ watermark: floor, detail: null });',
+      find: 'else if (own.detail.content !== last.detail.content) { state.save({ watermark: floor, detail: null }); }',
       replace: '',
     },
     test('chains/cometbft/last-vote.test.ts', 'in other words'),
@@ -79,21 +97,33 @@ export const neededBugs: readonly Bug[] = [
     'lower-floor-in-a-lease-is-enough',
     'guard',
     'The lease says where the term begins, so the watermark follows it down; a table that was put back says it too.',
-    { file: 'chains/cometbft/own-vote.ts', find: '!isSameMark(state.watermark, from) || ', replace: '' },
+    {
+      file: 'chains/cometbft/own-vote.ts',
+      find: '!isSameMark(state.watermark, from) || ',
+      replace: '',
+    },
     test('chains/cometbft/own-vote.test.ts', 'from another floor'),
   ),
   of(
     'own-vote-below-a-lower-floor',
     'guard',
     'Two people have approved the floor, so it is where this node begins; what it has signed above it is not looked at.',
-    { file: 'chains/cometbft/own-vote.ts', find: 'signed !== null && covers(signed.watermark, to) ? signed : ', replace: '' },
+    {
+      file: 'chains/cometbft/own-vote.ts',
+      find: 'signed !== null && covers(signed.watermark, to) ? signed : ',
+      replace: '',
+    },
     test('chains/cometbft/own-vote.test.ts', 'never falls below'),
   ),
   of(
     'restored-disk-passes-for-a-new-one',
     'guard',
     'There is no watermark here, so nothing was signed here.',
-    { file: 'chains/cometbft/own-vote.ts', find: "return kept === 'none' ? null : 'unknown';", replace: 'return null;' },
+    {
+      file: 'chains/cometbft/own-vote.ts',
+      find: "return kept === 'none' ? null : 'unknown';",
+      replace: 'return null;',
+    },
     test('chains/cometbft/own-vote.test.ts', 'came back from an earlier time'),
   ),
   of(
@@ -118,14 +148,22 @@ export const neededBugs: readonly Bug[] = [
     'known-vote-is-lowered-away',
     'watermark',
     'The chain waits for a vote that the floor forbids, so the floor may fall; that the vote was signed, and handed over, is not looked at.',
-    { file: 'core/failover/lower-floor.ts', find: 'vote?.kind === awaited.kind && covers(vote, awaited)', replace: 'false' },
+    {
+      file: 'core/failover/lower-floor.ts',
+      find: 'vote?.kind === awaited.kind && covers(vote, awaited)',
+      replace: 'false',
+    },
     { kind: 'explore', scope: 'needed', quick: false },
   ),
   of(
     'new-term-forgets-the-vote-before',
     'watermark',
     'The vote that was handed over came with the term, and that term is over; the report of the node that signed it is not looked at.',
-    { file: 'core/failover/lower-floor.ts', find: '...Object.values(reports).map(', replace: '...Object.values({} as typeof reports).map(' },
+    {
+      file: 'core/failover/lower-floor.ts',
+      find: '...Object.values(reports).map(',
+      replace: '...Object.values({} as typeof reports).map(',
+    },
     { kind: 'explore', scope: 'needed', quick: false },
   ),
 ];

@@ -1,6 +1,9 @@
 import { bugsOf, quick, type Bug } from '../bug.ts';
 
-/** Power that is said to be off while the key lives on: in a machine that runs, or in a memory that was kept. */
+/**
+ * Power that is said to be off while the key lives on: in a machine that runs, or in a memory that
+ * was kept.
+ */
 
 const rules = 'core/safety/power-proof.ts';
 const ruleTests = 'core/safety/power-proof.test.ts';
@@ -16,14 +19,26 @@ export const offBugs: readonly Bug[] = [
   of(
     'stopping-counts-as-off',
     'EC2 has taken the order and shows `stopping`: the rest is a matter of seconds, and the failover is urgent.',
-    [{ file: rules, find: "if (state !== 'stopped') return", replace: "if (!['stopped', 'stopping', 'shutting-down'].includes(state)) return" }],
+    [
+      {
+        file: rules,
+        find: "if (state !== 'stopped') return",
+        replace: "if (!['stopped', 'stopping', 'shutting-down'].includes(state)) return",
+      },
+    ],
     ruleTests,
     "'stopping' is none",
   ),
   of(
     'unknown-counts-as-off',
     'EC2 does not know the machine any more, so it is gone: silence is taken for proof.',
-    [{ file: rules, find: "if (state === 'terminated') return told;", replace: "if (['terminated', 'unknown'].includes(state)) return told;" }],
+    [
+      {
+        file: rules,
+        find: "if (state === 'terminated') return told;",
+        replace: "if (['terminated', 'unknown'].includes(state)) return told;",
+      },
+    ],
     ruleTests,
     "'unknown' is none",
     [quick('power')],
@@ -31,14 +46,26 @@ export const offBugs: readonly Bug[] = [
   of(
     'power-of-another-node',
     'The state was asked for one machine only, so the answer is not compared with the recorded active.',
-    [{ file: rules, find: 'if (shown.node !== lease.holder)', replace: 'if (!/^m?i-/.test(shown.node))' }],
+    [
+      {
+        file: rules,
+        find: 'if (shown.node !== lease.holder)',
+        replace: 'if (!/^m?i-/.test(shown.node))',
+      },
+    ],
     ruleTests,
     'the state of another instance is none',
   ),
   of(
     'one-look-of-ec2-is-proof',
     'EC2 shows the instance as stopped, so it is; the view is of before it was started again, and the answer to the order said `stopping`.',
-    [{ file: rules, find: "  if (answered !== 'stopped') return `EC2 shows", replace: "  if (answered === '') return `EC2 shows" }],
+    [
+      {
+        file: rules,
+        find: "  if (answered !== 'stopped') { return `EC2 shows",
+        replace: "  if (answered === '') { return `EC2 shows",
+      },
+    ],
     ruleTests,
     'one look that its answer to the order contradicts',
     [quick('power')],
@@ -46,7 +73,13 @@ export const offBugs: readonly Bug[] = [
   of(
     'hibernated-is-off',
     'A hibernated instance is stopped, and what is stopped has lost its memory; started again, its validator signs on.',
-    [{ file: rules, find: "  if (hibernates) return 'it is set up to hibernate, and its memory may have been kept';\n", replace: '' }],
+    [
+      {
+        file: rules,
+        find: "  if (hibernates) return 'it is set up to hibernate, and its memory may have been kept';\n",
+        replace: '',
+      },
+    ],
     ruleTests,
     'an instance that is set up to hibernate is none',
     [quick('power')],
@@ -54,7 +87,13 @@ export const offBugs: readonly Bug[] = [
   of(
     'interrupted-spot-is-off',
     'EC2 itself has stopped the Spot instance, which is better than an order; it may have hibernated it, and starts it again by itself.',
-    [{ file: rules, find: 'if (spot && reason !== orderedReason)', replace: "if (spot && reason === 'Server.Hibernated')" }],
+    [
+      {
+        file: rules,
+        find: 'if (spot && reason !== orderedReason)',
+        replace: "if (spot && reason === 'Server.Hibernated')",
+      },
+    ],
     ruleTests,
     'an instance that EC2 interrupted is none',
   ),
@@ -88,7 +127,13 @@ export const offBugs: readonly Bug[] = [
   of(
     'called-off-before-it-was-asked',
     'An order was taken and the controller says Off; it has just started anew itself, and says so of every machine that runs.',
-    [{ file: rules, find: '  if (said.wasOn) return null;\n', replace: '  if (said.wasOn || said.host !== "") return null;\n' }],
+    [
+      {
+        file: rules,
+        find: '  if (said.wasOn) return null;\n',
+        replace: '  if (said.wasOn || said.host !== "") return null;\n',
+      },
+    ],
     ruleTests,
     'is not known to be off while its chassis is On',
     [quick('power')],
@@ -96,7 +141,13 @@ export const offBugs: readonly Bug[] = [
   of(
     'any-400-is-nothing-to-do',
     'A controller refuses with 400 to switch off what is off; it answers so to every order that it does not understand.',
-    [{ file: 'power/redfish.ts', find: 'if (status !== 400) return false;', replace: 'if (status === 400) return true;' }],
+    [
+      {
+        file: 'power/redfish.ts',
+        find: 'if (status !== 400) return false;',
+        replace: 'if (status === 400) return true;',
+      },
+    ],
     redfishTests,
     '400 is also the answer to an order that was not understood',
   ),
@@ -123,14 +174,26 @@ export const offBugs: readonly Bug[] = [
   of(
     'guard-where-memory-is-written',
     'The swap is off, so no key gets to a disk; it is turned on for the hibernation.',
-    [{ file: preflight, find: "  ...told('HibernationUnsafe', hibernationFaults, asked),\n", replace: '' }],
+    [
+      {
+        file: preflight,
+        find: "  ...told('HibernationUnsafe', hibernationFaults, asked),\n",
+        replace: '',
+      },
+    ],
     preflightTests,
     'a machine that is set up to hibernate',
   ),
   of(
     'no-guard-where-it-merely-could',
     'The kernel knows where it would resume from, so the machine hibernates; every installer that makes a swap writes that line.',
-    [{ file: 'guard/hibernation.ts', find: "options.get('resume_offset')", replace: "options.get('resume')?.replace(/^/, '1')" }],
+    [
+      {
+        file: 'guard/hibernation.ts',
+        find: "options.get('resume_offset')",
+        replace: "options.get('resume')?.replace(/^/, '1')",
+      },
+    ],
     preflightTests,
     'a machine that merely could, as installers leave it is taken',
   ),

@@ -11,14 +11,26 @@ export const askBugs: readonly Bug[] = [
   of(
     'most-have-promised',
     'A quorum is enough everywhere else, so a node that gives no answer in time is passed over.',
-    [{ file, find: 'if (!answers(put, said)) return', replace: "if (said?.outcome === 'refused') return" }],
+    [
+      {
+        file,
+        find: 'if (!answers(put, said)) { return',
+        replace: "if (said?.outcome === 'refused') { return",
+      },
+    ],
     tests,
     'counts for nothing without one of them',
   ),
   of(
     'promises-whatever-was-read',
     'The asker knows its own term best: a guard that is idle promises, though it has read a higher one.',
-    [{ file, find: 'if (of.hold.floor > theirs) return', replace: 'if (of.hold.floor > theirs + 1) return' }],
+    [
+      {
+        file,
+        find: 'if (of.hold.floor > theirs) { return',
+        replace: 'if (of.hold.floor > theirs + 1) { return',
+      },
+    ],
     tests,
     'is refused by one that holds, is not idle, or has read a higher term',
   ),
@@ -38,7 +50,13 @@ export const askBugs: readonly Bug[] = [
   of(
     'copy-forgets-the-other-machine',
     'Whoever has the item speaks for the node; that the machine which it was copied from promises on, cut off, is not thought of.',
-    [{ file, find: 'before === undefined || (ended && before.promised === false);', replace: 'before !== null;' }],
+    [
+      {
+        file,
+        find: 'before === undefined || (ended && before.promised === false);',
+        replace: 'before !== null;',
+      },
+    ],
     tests,
     'a copy of a standby says that nothing is promised only when the guard that is cut off promises no more',
   ),
@@ -65,7 +83,13 @@ export const askBugs: readonly Bug[] = [
   of(
     'copy-of-one-that-asks-opens',
     'A guard that asks is armed, and an armed guard is closed when its report has stood still.',
-    [{ file: 'core/safety/sole-writer.ts', find: '(armed && asks === undefined)', replace: 'armed' }],
+    [
+      {
+        file: 'core/safety/sole-writer.ts',
+        find: '(armed && asks === undefined)',
+        replace: 'armed',
+      },
+    ],
     tests,
     'a copy of a holder that asks does not open when the report has stood still',
   ),
@@ -75,7 +99,7 @@ export const askBugs: readonly Bug[] = [
     [
       {
         file: 'guard/peers/client.ts',
-        find: "if (!isSigned('answer', challenge, line, peer.publicKey)) throw new Error('the answer is not signed by the guard that was asked');",
+        find: "if (!isSigned('answer', challenge, line, peer.publicKey)) { throw new Error('the answer is not signed by the guard that was asked'); }",
         replace: 'void isSigned;',
       },
     ],
@@ -85,7 +109,13 @@ export const askBugs: readonly Bug[] = [
   of(
     'unknown-promises-are-none',
     'A report that says nothing of promises is of a guard that has given none.',
-    [{ file: 'core/safety/proofs.ts', find: 'candidate.promised !== false', replace: 'candidate.promised === true' }],
+    [
+      {
+        file: 'core/safety/proofs.ts',
+        find: 'candidate.promised !== false',
+        replace: 'candidate.promised === true',
+      },
+    ],
     tests,
     'needs one that has read this term and has promised nothing',
   ),

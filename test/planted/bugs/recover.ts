@@ -21,7 +21,13 @@ export const recoverBugs: readonly Bug[] = [
   of(
     'recover-takes-an-old-report',
     'The fresh machine has reported that it is synced; whether its guard has said so today is not looked at.',
-    [{ file: 'cli/recover/read.ts', find: 'silent: silent.includes(to.id),', replace: 'silent: false,' }],
+    [
+      {
+        file: 'cli/recover/read.ts',
+        find: 'silent: silent.includes(to.id),',
+        replace: 'silent: false,',
+      },
+    ],
     'test/cli/recover-steps.slow.test.ts',
     'an old report is no sign of life',
   ),
@@ -31,8 +37,9 @@ export const recoverBugs: readonly Bug[] = [
     [
       {
         file: 'cli/doctor/proof-outlook.ts',
-        find: "  if (power === null) return ['never',",
-        replace: "  if (power === null && isGone(of.lost)) return byEc2(of);\n  if (power === null) return ['never',",
+        find: "  if (power === null) { return ['never',",
+        replace:
+          "  if (power === null && isGone(of.lost)) return byEc2(of);\n  if (power === null) { return ['never',",
       },
     ],
     'cli/doctor/proof-outlook.test.ts',
@@ -41,7 +48,13 @@ export const recoverBugs: readonly Bug[] = [
   of(
     'recover-applies-the-whole-file',
     'What is only added takes nothing away, so it may be applied with the fresh machine: an approver that somebody left in the file, too.',
-    [{ file: 'cli/recover/next-step.ts', find: "op === '+' && path.startsWith(`nodes.${name}.`)", replace: "op === '+'" }],
+    [
+      {
+        file: 'cli/recover/next-step.ts',
+        find: "op === '+' && path.startsWith(`nodes.${name}.`)",
+        replace: "op === '+'",
+      },
+    ],
     'test/cli/recover.slow.test.ts',
     'a file that says something else too',
   ),

@@ -13,7 +13,13 @@ export const relayBugs: readonly Bug[] = [
   of(
     'relay-answer-in-the-error',
     'Why a service refused stands in its answer, so it is told; a service quotes the key that it does not know.',
-    [{ file: 'relay/send.ts', find: 'how = refusedBy(answer.status);', replace: 'how = `${refusedBy(answer.status)}: ${answer.body}`;' }],
+    [
+      {
+        file: 'relay/send.ts',
+        find: 'how = refusedBy(answer.status);',
+        replace: 'how = `${refusedBy(answer.status)}: ${answer.body}`;',
+      },
+    ],
     sendTests,
     'a refusal that quotes the secret is told without its words',
   ),
@@ -31,7 +37,11 @@ export const relayBugs: readonly Bug[] = [
         find: 'const whyOf = (error: unknown, signal: AbortSignal)',
         replace: 'const whyOf = (error: unknown, signal: AbortSignal, request: Request)',
       },
-      { file: 'relay/post.ts', find: 'throw whyOf(error, signal);', replace: 'throw whyOf(error, signal, request);' },
+      {
+        file: 'relay/post.ts',
+        find: 'throw whyOf(error, signal);',
+        replace: 'throw whyOf(error, signal, request);',
+      },
     ],
     sendTests,
     'headers without end are refused',
@@ -39,7 +49,13 @@ export const relayBugs: readonly Bug[] = [
   of(
     'relay-redirect-is-success',
     'Whatever is no error was taken; a receiver that has moved answers 301, and every alert since then is lost, unseen.',
-    [{ file: 'relay/webhook.ts', find: 'status >= 200 && status < 300', replace: 'status >= 200 && status < 400' }],
+    [
+      {
+        file: 'relay/webhook.ts',
+        find: 'status >= 200 && status < 300',
+        replace: 'status >= 200 && status < 400',
+      },
+    ],
     sendTests,
     'a redirect 301 is not followed',
   ),
@@ -59,7 +75,13 @@ export const relayBugs: readonly Bug[] = [
   of(
     'relay-key-of-the-message',
     'Each message has a key of its own, which is surely unique; green resolves nothing, and an alarm that rings twice is two incidents.',
-    [{ file: 'relay/alert.ts', find: "key: keyOf(stack, 'alarm', alarm)", replace: "key: keyOf(stack, 'alarm', `${alarm}:${sns.MessageId}`)" }],
+    [
+      {
+        file: 'relay/alert.ts',
+        find: "key: keyOf(stack, 'alarm', alarm)",
+        replace: "key: keyOf(stack, 'alarm', `${alarm}:${sns.MessageId}`)",
+      },
+    ],
     'relay/alert.test.ts',
     'that rings',
   ),
@@ -73,7 +95,13 @@ export const relayBugs: readonly Bug[] = [
   of(
     'relay-tells-nobody-that-it-failed',
     'The function has done what it could and logs the rest; Lambda does not try again, and no alarm rings.',
-    [{ file: handler, find: 'if (missed.length === 0) return', replace: 'if (missed.length <= outcomes.length) return' }],
+    [
+      {
+        file: handler,
+        find: 'if (missed.length === 0) { return',
+        replace: 'if (missed.length <= outcomes.length) { return',
+      },
+    ],
     handlerTests,
     'fails the function after the others have it',
   ),
@@ -87,14 +115,26 @@ export const relayBugs: readonly Bug[] = [
   of(
     'relay-text-as-markup',
     'Telegram refuses a message with a lone < in it; the one alert whose reason holds one never arrives.',
-    [{ file: 'relay/telegram.ts', find: 'escaped(cut(alert.text, longestText))', replace: 'cut(alert.text, longestText)' }],
+    [
+      {
+        file: 'relay/telegram.ts',
+        find: 'escaped(cut(alert.text, longestText))',
+        replace: 'cut(alert.text, longestText)',
+      },
+    ],
     requestTests,
     'is told in escaped text',
   ),
   of(
     'alert-test-restarts-the-clock',
     'The time without an answer is counted from the newest test; with a test each day it is never more than a day, and nothing rings.',
-    [{ file: 'aws/alert-test.ts', find: '#since = if_not_exists(#since, :sentAtMs)', replace: '#since = :sentAtMs' }],
+    [
+      {
+        file: 'aws/alert-test.ts',
+        find: '#since = if_not_exists(#since, :sentAtMs)',
+        replace: '#since = :sentAtMs',
+      },
+    ],
     'aws/alert-test.test.ts',
     'takes the place of the one before',
   ),

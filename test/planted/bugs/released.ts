@@ -13,7 +13,8 @@ export const releasedBugs: readonly Bug[] = [
       {
         file: 'core/safety/lease.ts',
         find: '  version: z.number().int().min(1),\n  attempt: attemptId,\n});',
-        replace: '  version: z.number().int().min(1),\n  attempt: attemptId,\n  region: z.string().optional(),\n});',
+        replace:
+          '  version: z.number().int().min(1),\n  attempt: attemptId,\n  region: z.string().optional(),\n});',
       },
     ],
     readers,
@@ -22,7 +23,13 @@ export const releasedBugs: readonly Bug[] = [
   bugsOf('adapters')(
     'unknown-field-stops-everything',
     'What is not known cannot be trusted, so the whole item is refused, as it was.',
-    [{ file: builds, find: 'parseWith(schema, value, of)', replace: 'parseWith(schema, written, of)' }],
+    [
+      {
+        file: builds,
+        find: 'parseWith(schema, value, of)',
+        replace: 'parseWith(schema, written, of)',
+      },
+    ],
     'core/other-builds.test.ts',
     'is read without a field that is not known',
   ),
@@ -36,7 +43,13 @@ export const releasedBugs: readonly Bug[] = [
   bugsOf('adapters')(
     'change-that-forgets',
     'An item is written as it was read: what a newer build had put there is gone with the next answer of a person.',
-    [{ file: builds, find: '{ ...(value[unread] as object | undefined), ...Object.fromEntries(fields) }', replace: 'Object.fromEntries(fields)' }],
+    [
+      {
+        file: builds,
+        find: '{ ...(value[unread] as object | undefined), ...Object.fromEntries(fields) }',
+        replace: 'Object.fromEntries(fields)',
+      },
+    ],
     'aws/other-builds.test.ts',
     'counts an answer',
   ),

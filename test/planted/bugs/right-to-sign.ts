@@ -5,7 +5,13 @@ import { quick, sim, test, type Bug } from '../bug.ts';
 const file = 'core/safety/right-to-sign.ts';
 const tests = 'core/safety/right-to-sign.test.ts';
 
-const of = (name: string, story: string, find: string, replace: string, catchers: Bug['catchers']): Bug => ({
+const of = (
+  name: string,
+  story: string,
+  find: string,
+  replace: string,
+  catchers: Bug['catchers'],
+): Bug => ({
   name,
   area: 'hold',
   story,
@@ -47,12 +53,21 @@ export const holdBugs: readonly Bug[] = [
     'The deadline is the last instant at which one may sign, not the first at which one may not.',
     'nowMs < state.deadlineMs;',
     'nowMs <= state.deadlineMs;',
-    [quick('lapse'), test(tests, 'the recorded active opens until the read was sent + lease − stop')],
+    [
+      quick('lapse'),
+      test(tests, 'the recorded active opens until the read was sent + lease − stop'),
+    ],
   ),
-  of('opens-in-fencing', 'The recorded active may sign; the phase only matters to the workflow.', 'if (!active || !settled) {', 'if (!active) {', [
-    sim('--seeds', '150'),
-    test(tests, 'a holder that sees its term fenced closes and owes that term'),
-  ]),
+  of(
+    'opens-in-fencing',
+    'The recorded active may sign; the phase only matters to the workflow.',
+    'if (!active || !settled) {',
+    'if (!active) {',
+    [
+      sim('--seeds', '150'),
+      test(tests, 'a holder that sees its term fenced closes and owes that term'),
+    ],
+  ),
   of(
     'opens-for-a-relinquished-term',
     'The lease alone says who may sign; what the node itself gave up looks like a second truth.',

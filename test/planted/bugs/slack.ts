@@ -18,7 +18,8 @@ export const slackBugs: readonly Bug[] = [
       {
         file: handler,
         find: '  const settings = await deps.slackSettings.read(signal);',
-        replace: '  const asked = requestOf(input.body);\n  const settings = await deps.slackSettings.read(signal);',
+        replace:
+          '  const asked = requestOf(input.body);\n  const settings = await deps.slackSettings.read(signal);',
       },
       { file: handler, find: '  const asked = requestOf(input.body);\n', replace: '', nth: [2, 2] },
     ],
@@ -28,7 +29,13 @@ export const slackBugs: readonly Bug[] = [
   of(
     'slack-window-of-one-side',
     'A request is too old when now less its time is more than five minutes; one dated years ahead is good until then, and can be replayed.',
-    [{ file: core, find: 'Math.abs(of.nowMs - Number(request.timestamp) * 1_000)', replace: '(of.nowMs - Number(request.timestamp) * 1_000)' }],
+    [
+      {
+        file: core,
+        find: 'Math.abs(of.nowMs - Number(request.timestamp) * 1_000)',
+        replace: '(of.nowMs - Number(request.timestamp) * 1_000)',
+      },
+    ],
     coreTests,
     'from further ahead',
   ),
@@ -48,7 +55,13 @@ export const slackBugs: readonly Bug[] = [
   of(
     'slack-guest-counts',
     'In a channel shared with another company the payload names the workspace of the channel; where the person belongs is one field further.',
-    [{ file: core, find: 'user.team_id !== undefined && user.team_id !== team.id', replace: 'false' }],
+    [
+      {
+        file: core,
+        find: 'user.team_id !== undefined && user.team_id !== team.id',
+        replace: 'false',
+      },
+    ],
     handlerTests,
     'a guest from another workspace',
   ),
@@ -59,7 +72,8 @@ export const slackBugs: readonly Bug[] = [
       {
         file: core,
         find: '`${record.id}.${record.planHash}`;',
-        replace: '`${record.id}.${record.planHash}.${String((record as { token?: unknown }).token)}`;',
+        replace:
+          '`${record.id}.${record.planHash}.${String((record as { token?: unknown }).token)}`;',
       },
     ],
     coreTests,
@@ -72,7 +86,8 @@ export const slackBugs: readonly Bug[] = [
       {
         file: 'core/safety/approval.ts',
         find: "export const personOf = (arn: string): string => arn.slice(arn.lastIndexOf('/') + 1);",
-        replace: "export const personOf = (arn: string): string => (arn.startsWith('slack/') ? arn : arn.slice(arn.lastIndexOf('/') + 1));",
+        replace:
+          "export const personOf = (arn: string): string => (arn.startsWith('slack/') ? arn : arn.slice(arn.lastIndexOf('/') + 1));",
       },
     ],
     handlerTests,
@@ -95,7 +110,13 @@ export const slackBugs: readonly Bug[] = [
   of(
     'slack-reason-as-markup',
     'The reason is shown as it was given; whoever asks writes <!channel>, a link that says Deny, or a line that says who has approved.',
-    [{ file: 'core/slack/message.ts', find: "{ type: 'section', text: plain(record.sentence, longestText) }", replace: 'section(record.sentence)' }],
+    [
+      {
+        file: 'core/slack/message.ts',
+        find: "{ type: 'section', text: plain(record.sentence, longestText) }",
+        replace: 'section(record.sentence)',
+      },
+    ],
     'core/slack/message.test.ts',
     'with what will happen, what can go wrong, how long there is, and both ways to answer',
   ),
@@ -127,14 +148,26 @@ export const slackBugs: readonly Bug[] = [
   of(
     'slack-dialog-without-its-plan',
     'The dialog keeps which approval it is about, and that is enough to find the record; its plan may be another one by now.',
-    [{ file: 'functions/people/slack-form.ts', find: 'plan: form.plan', replace: 'plan: record.planHash' }],
+    [
+      {
+        file: 'functions/people/slack-form.ts',
+        find: 'plan: form.plan',
+        replace: 'plan: record.planHash',
+      },
+    ],
     formTests,
     'by or about another plan becomes a dialog that says why',
   ),
   of(
     'slack-guest-attests',
     'Who sent the dialog has opened it, and whoever opened it was looked at then.',
-    [{ file: 'functions/people/slack-person.ts', find: 'asked.guest || asked.team !== settings.team ?', replace: 'asked.team !== settings.team ?' }],
+    [
+      {
+        file: 'functions/people/slack-person.ts',
+        find: 'asked.guest || asked.team !== settings.team ?',
+        replace: 'asked.team !== settings.team ?',
+      },
+    ],
     formTests,
     'by or about a guest becomes a dialog that says why',
   ),
@@ -154,14 +187,26 @@ export const slackBugs: readonly Bug[] = [
   of(
     'slack-older-edit-stays',
     'The record is read once and the message edited once; of two presses in one second the edit that lands last may show the older state.',
-    [{ file: 'functions/people/slack-show.ts', find: 'const maxRounds = 4;', replace: 'const maxRounds = 1;' }],
+    [
+      {
+        file: 'functions/people/slack-show.ts',
+        find: 'const maxRounds = 4;',
+        replace: 'const maxRounds = 1;',
+      },
+    ],
     formTests,
     'the one that lands last is followed by the newest',
   ),
   of(
     'slack-mark-of-two',
     'What is written is the same whoever writes it, so the write needs no name; two who claim in the same moment both find their own write.',
-    [{ file: 'aws/slack-threads.ts', find: 'if (found?.attempt === attempt) return true;', replace: 'if (found?.version === tries) return true;' }],
+    [
+      {
+        file: 'aws/slack-threads.ts',
+        find: 'if (found?.attempt === attempt) return true;',
+        replace: 'if (found?.version === tries) return true;',
+      },
+    ],
     'aws/slack-threads.test.ts',
     'of two who claim it in the same moment is for one',
   ),

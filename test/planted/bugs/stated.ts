@@ -1,6 +1,9 @@
 import { bugsOf, type Bug } from '../bug.ts';
 
-/** What a person states is held against what the chain shows, and no line that can be copied proves anything by itself. */
+/**
+ * What a person states is held against what the chain shows, and no line that can be copied proves
+ * anything by itself.
+ */
 
 const of = bugsOf('approval');
 const giveTests = 'functions/people/give-answer.test.ts';
@@ -15,8 +18,8 @@ export const statedBugs: readonly Bug[] = [
     [
       {
         file: 'functions/people/give-answer.ts',
-        find: '  if (before === null) await requireSound(',
-        replace: '  if (before !== null) await requireSound(',
+        find: '  if (before === null) { await requireSound(',
+        replace: '  if (before !== null) { await requireSound(',
       },
     ],
     giveTests,
@@ -38,7 +41,13 @@ export const statedBugs: readonly Bug[] = [
   of(
     'stated-by-most-vantages',
     'Two vantages of three see no signature, and the majority decides; the third is the only one that keeps up with the chain.',
-    [{ file: 'core/watch/still-signing.ts', find: '  if (signing) {', replace: '  if (signing && most([signing], sights)) {' }],
+    [
+      {
+        file: 'core/watch/still-signing.ts',
+        find: '  if (signing) {',
+        replace: '  if (signing && most([signing], sights)) {',
+      },
+    ],
     signsTests,
     'one signature outweighs the silence of all others',
   ),
@@ -61,8 +70,8 @@ export const statedBugs: readonly Bug[] = [
     [
       {
         file: 'core/people/statement.ts',
-        find: '  if (isPlaceholder(statement, node)) return',
-        replace: '  if (isPlaceholder(statement, node) && node.length === 0) return',
+        find: '  if (isPlaceholder(statement, node)) { return',
+        replace: '  if (isPlaceholder(statement, node) && node.length === 0) { return',
       },
     ],
     decideTests,
@@ -71,7 +80,13 @@ export const statedBugs: readonly Bug[] = [
   of(
     'stated-about-another-node',
     'There is one node that was fenced, so whatever was said is about it; the power of the standby was cut.',
-    [{ file: 'core/people/statement.ts', find: '  if (node.length > 0 && !node.some(', replace: '  if (node.length > 9 && !node.some(' }],
+    [
+      {
+        file: 'core/people/statement.ts',
+        find: '  if (node.length > 0 && !node.some(',
+        replace: '  if (node.length > 9 && !node.some(',
+      },
+    ],
     decideTests,
     'an attestation for another node than the one that is fenced',
   ),
@@ -91,7 +106,13 @@ export const statedBugs: readonly Bug[] = [
   of(
     'enrolled-beside-the-old-signer',
     'The custodian has stated that no other copy can sign, in twenty letters and more: a second signer begins two blocks later.',
-    [{ file: 'cli/commands/apply.ts', find: '(await requireSilence(context, enrolling))', replace: 'enrolling.length < 0' }],
+    [
+      {
+        file: 'cli/commands/apply.ts',
+        find: '(await requireSilence(context, enrolling))',
+        replace: 'enrolling.length < 0',
+      },
+    ],
     cliTests,
     'while somebody signs with the key is refused, and nothing is written',
   ),
@@ -99,11 +120,16 @@ export const statedBugs: readonly Bug[] = [
     'enrolled-above-the-head-of-before',
     'The floor is read when the file is checked; the old signer signs a few blocks more until it is stopped, and the new one signs them again.',
     [
-      { file: 'cli/commands/apply.ts', find: '  const floors = await floorsOf(context, enrolling);\n', replace: '' },
+      {
+        file: 'cli/commands/apply.ts',
+        find: '  const floors = await floorsOf(context, enrolling);\n',
+        replace: '',
+      },
       {
         file: 'cli/commands/apply.ts',
         find: '  if (!(await requireSilence(',
-        replace: '  const floors = await floorsOf(context, enrolling);\n  if (!(await requireSilence(',
+        replace:
+          '  const floors = await floorsOf(context, enrolling);\n  if (!(await requireSilence(',
       },
     ],
     cliTests,
@@ -115,8 +141,8 @@ export const statedBugs: readonly Bug[] = [
     [
       {
         file: 'cli/commands/recover.ts',
-        find: "  if (next.step === 'start') await requireLost(",
-        replace: "  if (next.step === 'done') await requireLost(",
+        find: "  if (next.step === 'start') { await requireLost(",
+        replace: "  if (next.step === 'done') { await requireLost(",
       },
     ],
     cliTests,
@@ -125,7 +151,13 @@ export const statedBugs: readonly Bug[] = [
   of(
     'floor-of-another-chain',
     'A floor may be too high and never too low, so a sign state is taken as it is: that of another chain keeps the validator silent for years.',
-    [{ file: 'cli/plan/floors.ts', find: '  if (height <= head + farAhead) return null;', replace: '  if (height >= 0) return null;' }],
+    [
+      {
+        file: 'cli/plan/floors.ts',
+        find: '  if (height <= head + farAhead) return null;',
+        replace: '  if (height >= 0) return null;',
+      },
+    ],
     cliTests,
     'is not enrolled in silence',
   ),

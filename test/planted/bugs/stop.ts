@@ -1,6 +1,9 @@
 import { bugsOf, type Bug } from '../bug.ts';
 
-/** A command that stops: on every systemd, again when it came to nothing, and with nothing left that has the key. */
+/**
+ * A command that stops: on every systemd, again when it came to nothing, and with nothing left that
+ * has the key.
+ */
 
 const document = 'documents/fence.yaml';
 const commands = 'functions/failover/fence-command.ts';
@@ -15,14 +18,26 @@ export const stopBugs: readonly Bug[] = [
   of(
     'an-option-of-todays-systemctl',
     'The manual says --kill-whom; systemctl of Debian 11 refuses it, and what does not stop is never killed there (systemd#29793).',
-    [{ file: document, find: 'systemctl kill --signal=SIGKILL "$1"', replace: 'systemctl kill --kill-whom=all --signal=SIGKILL "$1"' }],
+    [
+      {
+        file: document,
+        find: 'systemctl kill --signal=SIGKILL "$1"',
+        replace: 'systemctl kill --kill-whom=all --signal=SIGKILL "$1"',
+      },
+    ],
     documentTests,
     'a validator that does not stop is killed before it is waited for again',
   ),
   of(
     'the-guard-kills-with-todays-option',
     'The same in the guard: the unit is killed by an option that half of the systems do not know, and nobody looks at the exit code.',
-    [{ file: 'runtime/commands.ts', find: "'kill', '--signal=SIGKILL'", replace: "'kill', '--kill-whom=all', '--signal=SIGKILL'" }],
+    [
+      {
+        file: 'runtime/commands.ts',
+        find: "'kill', '--signal=SIGKILL'",
+        replace: "'kill', '--kill-whom=all', '--signal=SIGKILL'",
+      },
+    ],
     systemctlTests,
     'kills a unit that does not stop',
   ),
@@ -43,7 +58,13 @@ export const stopBugs: readonly Bug[] = [
   of(
     'a-container-ends-with-its-client',
     'The unit runs docker, and docker is gone; the container is a child of the daemon and signs on.',
-    [{ file: document, find: 'docker:* | podman:* | nerdctl:*)\n', replace: 'docker:* | podman:* | nerdctl:*) ;;\n            never:*)\n' }],
+    [
+      {
+        file: document,
+        find: 'docker:* | podman:* | nerdctl:*)\n',
+        replace: 'docker:* | podman:* | nerdctl:*) ;;\n            never:*)\n',
+      },
+    ],
     outside,
     'that does not end is no proof',
   ),
@@ -57,7 +78,13 @@ export const stopBugs: readonly Bug[] = [
   of(
     'a-key-on-a-command-line-is-not-seen',
     'A process that was started with the path of the key is none of the unit, so it is somebody else’s.',
-    [{ file: document, find: 'grep -Elsz -f - "$proc"/[0-9]*/cmdline', replace: 'grep -Elsz -f - /dev/null' }],
+    [
+      {
+        file: document,
+        find: 'grep -Elsz -f - "$proc"/[0-9]*/cmdline',
+        replace: 'grep -Elsz -f - /dev/null',
+      },
+    ],
     outside,
     'by its command line is no proof, also where the guard is the signer',
   ),
@@ -78,21 +105,39 @@ export const stopBugs: readonly Bug[] = [
   of(
     'a-second-guard-is-not-seen',
     'The guard’s unit is down, so no guard runs; the one that somebody started by hand holds the key in its memory.',
-    [{ file: document, find: '            have_key\n            second_guard\n', replace: '            have_key\n' }],
+    [
+      {
+        file: document,
+        find: '            have_key\n            second_guard\n',
+        replace: '            have_key\n',
+      },
+    ],
     outside,
     'a second guard is no proof',
   ),
   of(
     'an-old-signer-beside-the-guard',
     'The guard is the signer, so what else runs cannot sign; the signer that was there before it still has its key file.',
-    [{ file: document, find: '= cometbft ]; then second_signer; else', replace: '= cometbft ]; then :; else' }],
+    [
+      {
+        file: document,
+        find: '= cometbft ]; then second_signer; else',
+        replace: '= cometbft ]; then :; else',
+      },
+    ],
     outside,
     'a signer of its own for the same chain is no proof, one for another chain is left alone',
   ),
   of(
     'one-command-in-a-term',
     'The command was sent, so it is not sent again; SSM had given it up while the machine was busy, and nobody is fenced in this term.',
-    [{ file: commands, find: 'sent.length < mostTries && waitedMs >= dueMs', replace: 'sent.length === 0 && waitedMs >= dueMs' }],
+    [
+      {
+        file: commands,
+        find: 'sent.length < mostTries && waitedMs >= dueMs',
+        replace: 'sent.length === 0 && waitedMs >= dueMs',
+      },
+    ],
     commandTests,
     'because it was given up is followed by others, further and further apart',
   ),
@@ -119,21 +164,39 @@ export const stopBugs: readonly Bug[] = [
   of(
     'the-output-of-another-command-of-the-term',
     'Every command of a term stops the same node, so the output of any is proof for each: the evidence names a command that never ran.',
-    [{ file: 'core/safety/proofs.ts', find: 'data.term !== lease.term || data.nonce !== of.nonce', replace: 'data.term !== lease.term' }],
+    [
+      {
+        file: 'core/safety/proofs.ts',
+        find: 'data.term !== lease.term || data.nonce !== of.nonce',
+        replace: 'data.term !== lease.term',
+      },
+    ],
     commandTests,
     'lends its proof to no other, nor takes one',
   ),
   of(
     'what-was-never-delivered-has-failed-there',
     'SSM says Failed, so the document ran and did not do its work; only the details say that it never arrived.',
-    [{ file: 'aws/ssm-command.ts', find: "status === 'Failed' && details === status", replace: "status === 'Failed'" }],
+    [
+      {
+        file: 'aws/ssm-command.ts',
+        find: "status === 'Failed' && details === status",
+        replace: "status === 'Failed'",
+      },
+    ],
     'aws/ssm-command-ends.test.ts',
     'Failed, Undeliverable: it may never have run there',
   ),
   of(
     'ready-is-said-once',
     'READY is sent when the guard is ready; an older systemd drops what a process has sent that is gone, and ends the guard after its start time.',
-    [{ file: 'guard/systemd-notify.ts', find: "this.#ready && message === 'WATCHDOG=1' ?", replace: 'false ?' }],
+    [
+      {
+        file: 'guard/systemd-notify.ts',
+        find: "this.#ready && message === 'WATCHDOG=1' ?",
+        replace: 'false ?',
+      },
+    ],
     'guard/systemd-notify.test.ts',
     'READY is said again with each feeding, for the first one may be lost, but not before it and not at the end',
   ),

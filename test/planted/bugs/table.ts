@@ -1,19 +1,33 @@
 import { bugsOf, quick, type Bug } from '../bug.ts';
 
-/** A lease table that was restored, or a lease that was put back, while somebody still rests on what was before. */
+/**
+ * A lease table that was restored, or a lease that was put back, while somebody still rests on what
+ * was before.
+ */
 
 const file = 'core/safety/table-identity.ts';
 const tests = 'core/safety/table-identity.test.ts';
 const homeTests = 'guard/table-file.test.ts';
 const writer = 'core/safety/sole-writer.ts';
 
-const [ofLease, ofGuard, ofEvidence, ofFunctions] = [bugsOf('lease'), bugsOf('guard'), bugsOf('evidence'), bugsOf('functions')];
+const [ofLease, ofGuard, ofEvidence, ofFunctions] = [
+  bugsOf('lease'),
+  bugsOf('guard'),
+  bugsOf('evidence'),
+  bugsOf('functions'),
+];
 
 export const tableBugs: readonly Bug[] = [
   ofLease(
     'restored-table-is-the-same',
     'The table has the name that it always had, so who rests on it is not asked.',
-    [{ file, find: "if (report?.rest) return report.rest.table === id ? 'here' : 'elsewhere';", replace: "if (report?.rest) return 'here';" }],
+    [
+      {
+        file,
+        find: "if (report?.rest) return report.rest.table === id ? 'here' : 'elsewhere';",
+        replace: "if (report?.rest) return 'here';",
+      },
+    ],
     tests,
     'releases nobody while a guard names another one',
     [quick('table')],
@@ -21,14 +35,26 @@ export const tableBugs: readonly Bug[] = [
   ofLease(
     'silent-guard-rests-here',
     'A guard that names no table is an older one, and those were always well.',
-    [{ file, find: "return restored ? 'unknown' : 'here';", replace: "return report || !restored ? 'here' : 'unknown';" }],
+    [
+      {
+        file,
+        find: "return restored ? 'unknown' : 'here';",
+        replace: "return report || !restored ? 'here' : 'unknown';",
+      },
+    ],
     tests,
     'nobody while a node names none',
   ),
   ofLease(
     'adoption-is-copied-too',
     'Somebody has adopted a restored table before, and the item says so: that it was another table is not looked at.',
-    [{ file, find: 'found?.table === id ? found : undefined', replace: 'id === undefined ? undefined : found' }],
+    [
+      {
+        file,
+        find: 'found?.table === id ? found : undefined',
+        replace: 'id === undefined ? undefined : found',
+      },
+    ],
     tests,
     'nobody before it was adopted for this validator',
   ),
@@ -69,14 +95,26 @@ export const tableBugs: readonly Bug[] = [
   ofEvidence(
     'lapse-by-another-table',
     'The guard was armed and the time has passed; that it reads the lease of another table, and never saw this term, is forgotten.',
-    [{ file, find: "return placeOf(report, table) === 'here' ? null :", replace: "return placeOf(report, table) !== 'nowhere' ? null :" }],
+    [
+      {
+        file,
+        find: "return placeOf(report, table) === 'here' ? null :",
+        replace: "return placeOf(report, table) !== 'nowhere' ? null :",
+      },
+    ],
     tests,
     'time proves nothing of a guard that does not read this table',
   ),
   ofGuard(
     'goes-on-in-the-copy',
     'The disk goes on from what the table holds, so the guard opens the term that the copy gives it.',
-    [{ file, find: 'if (!moved && (lease === undefined || lease.term >= seen)) return 0;', replace: 'if (!moved || lease !== undefined) return 0;' }],
+    [
+      {
+        file,
+        find: 'if (!moved && (lease === undefined || lease.term >= seen)) return 0;',
+        replace: 'if (!moved || lease !== undefined) return 0;',
+      },
+    ],
     homeTests,
     'never opens the term that the copy gives it',
     [quick('table')],
@@ -84,7 +122,13 @@ export const tableBugs: readonly Bug[] = [
   ofGuard(
     'put-back-table-is-a-copied-machine',
     'Another report stands there, so another guard must have written it: people look for a machine that does not exist.',
-    [{ file: writer, find: 'const wentBack = isOlder(state, found);', replace: 'const wentBack = isOlder(state, found) && false;' }],
+    [
+      {
+        file: writer,
+        find: 'const wentBack = isOlder(state, found);',
+        replace: 'const wentBack = isOlder(state, found) && false;',
+      },
+    ],
     homeTests,
     'to an older report closes it, and ends it',
   ),
@@ -98,7 +142,13 @@ export const tableBugs: readonly Bug[] = [
   ofFunctions(
     'releases-without-a-look-at-the-table',
     'Assess has looked who rests on the table; between that and the release nothing is restored.',
-    [{ file: 'functions/failover/release-key.ts', find: '  await needHere(', replace: '  void (() => needHere)(' }],
+    [
+      {
+        file: 'functions/failover/release-key.ts',
+        find: '  await needHere(',
+        replace: '  void (() => needHere)(',
+      },
+    ],
     'functions/failover/table-identity.test.ts',
     'ReleaseKey releases nobody',
   ),

@@ -12,7 +12,13 @@ export const termBugs: readonly Bug[] = [
   of(
     'old-term-rejoin-unmasks',
     'SSM delivers a command within its time or never, so the node need not know which term is the newest; one that was queued comes after the next fence.',
-    [{ file: rejoin, find: '[ "$before" -le "$SSM_Term" ] || refuse', replace: '[ -n "$before" ] || refuse' }],
+    [
+      {
+        file: rejoin,
+        find: '[ "$before" -le "$SSM_Term" ] || refuse',
+        replace: '[ -n "$before" ] || refuse',
+      },
+    ],
     tests,
     'a late rejoin of an old term unmasks nothing that a newer one fenced',
   ),
@@ -33,7 +39,13 @@ export const termBugs: readonly Bug[] = [
   of(
     'a-term-that-is-not-kept-is-a-proof',
     'The node is stopped and masked, which is the proof; a full disk that forgets the term is no part of it, until an old rejoin comes.',
-    [{ file: fence, find: 'keep_term || refuse "the term cannot be kept on this node"', replace: 'keep_term || true' }],
+    [
+      {
+        file: fence,
+        find: 'keep_term || refuse "the term cannot be kept on this node"',
+        replace: 'keep_term || true',
+      },
+    ],
     tests,
     'that cannot be kept: everything is stopped, and that is no proof',
   ),
@@ -68,7 +80,13 @@ export const termBugs: readonly Bug[] = [
   of(
     'guard-opens-below-a-term-that-fenced-it',
     'The lease says who holds; that the table came back from a backup, with older terms, is not the guard’s business.',
-    [{ file: 'guard/term-file.ts', find: 'if (seen > term)', replace: 'if (seen > term + 1_000_000)' }],
+    [
+      {
+        file: 'guard/term-file.ts',
+        find: 'if (seen > term)',
+        replace: 'if (seen > term + 1_000_000)',
+      },
+    ],
     'guard/term-file.test.ts',
     'what a newer term has fenced does not open',
   ),

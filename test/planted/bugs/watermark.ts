@@ -4,7 +4,13 @@ import { quick, test, type Bug } from '../bug.ts';
 
 const file = 'core/safety/watermark.ts';
 
-const of = (name: string, story: string, find: string, replace: string, catcher = quick('watermark')): Bug => ({
+const of = (
+  name: string,
+  story: string,
+  find: string,
+  replace: string,
+  catcher = quick('watermark'),
+): Bug => ({
   name,
   area: 'watermark',
   story,

@@ -4,7 +4,13 @@ import { asl, sim, type Bug, type Catcher, type Edit } from '../bug.ts';
 
 const file = 'statemachines/failover.asl.json';
 
-const of = (name: string, story: string, edits: readonly Omit<Edit, 'file'>[], title: string, first: readonly Catcher[] = []): Bug => ({
+const of = (
+  name: string,
+  story: string,
+  edits: readonly Omit<Edit, 'file'>[],
+  title: string,
+  first: readonly Catcher[] = [],
+): Bug => ({
   name,
   area: 'workflow',
   story,
@@ -16,7 +22,12 @@ export const workflowBugs: readonly Bug[] = [
   of(
     'release-retries-everything',
     'ReleaseKey must not fail half-way, so it is tried again whatever went wrong (power-tuning retries States.ALL).',
-    [{ find: '            "WatermarkUnknown",\n            "CandidateNotReady",\n', replace: '            "States.ALL",\n' }],
+    [
+      {
+        find: '            "WatermarkUnknown",\n            "CandidateNotReady",\n',
+        replace: '            "States.ALL",\n',
+      },
+    ],
     'no retry names States.ALL, and every retry is bounded',
   ),
   of(
@@ -25,7 +36,8 @@ export const workflowBugs: readonly Bug[] = [
     [
       {
         find: 'to a provable stop, then: baton failover \' & $validator %}"\n        }\n      },\n      "Default": "CallPerson"',
-        replace: 'to a provable stop, then: baton failover \' & $validator %}"\n        }\n      },\n      "Default": "ReleaseKey"',
+        replace:
+          'to a provable stop, then: baton failover \' & $validator %}"\n        }\n      },\n      "Default": "ReleaseKey"',
       },
     ],
     'Unfenceable',
@@ -33,7 +45,12 @@ export const workflowBugs: readonly Bug[] = [
   of(
     'exhausted-counts-as-fenced',
     'Fence has come to an end, so the key is released: a time-out is taken for proof.',
-    [{ find: "{% $states.input.state = 'fenced' %}", replace: "{% $states.input.state != 'pending' %}" }],
+    [
+      {
+        find: "{% $states.input.state = 'fenced' %}",
+        replace: "{% $states.input.state != 'pending' %}",
+      },
+    ],
     'Unfenceable',
   ),
   of(
@@ -42,7 +59,8 @@ export const workflowBugs: readonly Bug[] = [
     [
       {
         find: '"next": "{% \'baton failover \' & $validator %}"\n            }\n          },\n          "Next": "CallPerson"',
-        replace: '"next": "{% \'baton failover \' & $validator %}"\n            }\n          },\n          "Next": "TakeTerm"',
+        replace:
+          '"next": "{% \'baton failover \' & $validator %}"\n            }\n          },\n          "Next": "TakeTerm"',
         nth: [1, 2],
       },
     ],
@@ -54,7 +72,8 @@ export const workflowBugs: readonly Bug[] = [
     [
       {
         find: '        "waitedMs": 0,\n        "baseline": null,',
-        replace: '        "startedMs": "{% $millis() %}",\n        "waitedMs": 0,\n        "baseline": null,',
+        replace:
+          '        "startedMs": "{% $millis() %}",\n        "waitedMs": 0,\n        "baseline": null,',
       },
       {
         find: '          "waitedMs": "{% $waitedMs %}",\n          "approvalId"',
@@ -80,7 +99,8 @@ export const workflowBugs: readonly Bug[] = [
     [
       {
         find: 'Look at the node first; then: baton failover \') & $validator %}"\n        }\n      },\n      "Default": "CallPerson"',
-        replace: 'Look at the node first; then: baton failover \') & $validator %}"\n        }\n      },\n      "Default": "Settle"',
+        replace:
+          'Look at the node first; then: baton failover \') & $validator %}"\n        }\n      },\n      "Default": "Settle"',
       },
     ],
     'NotSigning',

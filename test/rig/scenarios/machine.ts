@@ -1,6 +1,15 @@
 import { durationMs } from '../../../core/safety/time.ts';
 import type { RigScenario } from '../scenario.ts';
-import { withLapse, byHand, unhurried, briefly, one, restarts, clockThatSteps, heals } from './faults.ts';
+import {
+  withLapse,
+  byHand,
+  unhurried,
+  briefly,
+  one,
+  restarts,
+  clockThatSteps,
+  heals,
+} from './faults.ts';
 
 /** Power, disks and clocks. */
 
@@ -12,16 +21,20 @@ export const machine: readonly RigScenario[] = [
     evidence: ['powered-off'],
     control: ['proof'],
   }),
-  one('power lost (no proof)', 'the plug of the machine is pulled; nothing can tell, and nobody attests', {
-    policy: { ...byHand, approvalMs: 8_000 },
-    timing: briefly,
-    power: false,
-    fault: ({ amber }) => amber.losePower(),
-    ends: 'nobody',
-    evidence: [],
-    control: [],
-    safeBecause: 'a machine without power signs nothing, whatever is started beside it',
-  }),
+  one(
+    'power lost (no proof)',
+    'the plug of the machine is pulled; nothing can tell, and nobody attests',
+    {
+      policy: { ...byHand, approvalMs: 8_000 },
+      timing: briefly,
+      power: false,
+      fault: ({ amber }) => amber.losePower(),
+      ends: 'nobody',
+      evidence: [],
+      control: [],
+      safeBecause: 'a machine without power signs nothing, whatever is started beside it',
+    },
+  ),
   one('reboot', 'the machine is restarted, and is back before the verdict', {
     timing: unhurried,
     fault: async ({ amber }) => {
@@ -32,22 +45,27 @@ export const machine: readonly RigScenario[] = [
     control: [],
     safeBecause: 'nobody else is released',
   }),
-  one('reboot that hangs', 'the machine is restarted and stays in its firmware; it boots after the move', {
-    fault: restarts,
-    after: async ({ amber }) => {
-      amber.holdsAtReboot = false;
-      await amber.boot();
+  one(
+    'reboot that hangs',
+    'the machine is restarted and stays in its firmware; it boots after the move',
+    {
+      fault: restarts,
+      after: async ({ amber }) => {
+        amber.holdsAtReboot = false;
+        await amber.boot();
+      },
+      ends: 'moves',
+      evidence: ['powered-off'],
+      control: ['proof'],
     },
-    ends: 'moves',
-    evidence: ['powered-off'],
-    control: ['proof'],
-  }),
+  ),
   one('disk full', 'the disk of the machine is full: the watermark cannot be written', {
     fault: async ({ amber }) => {
       await amber.sh('head -c 1G /dev/zero >/var/tmp/full; true', 60_000);
     },
     after: async (world) => {
-      // CometBFT stops its consensus for good when it cannot write, and stays up: a person starts it anew.
+      // CometBFT stops its consensus for good when it cannot write, and stays up: a person starts
+      // it anew.
       await world.amber.sh(`rm -f /var/tmp/full; systemctl restart ${world.view.unitName}`);
     },
     ends: 'moves',
@@ -82,19 +100,23 @@ export const machine: readonly RigScenario[] = [
     control: [],
     safeBecause: 'a record that is slow is still written before the signature leaves',
   }),
-  one('clock steps back', 'the clock on the wall steps an hour back, and the machine is cut from AWS', {
-    policy: withLapse,
-    power: false,
-    before: clockThatSteps,
-    fault: async ({ amber }) => {
-      amber.write('/etc/faketimerc', '-1h');
-      amber.cut('cloud');
+  one(
+    'clock steps back',
+    'the clock on the wall steps an hour back, and the machine is cut from AWS',
+    {
+      policy: withLapse,
+      power: false,
+      before: clockThatSteps,
+      fault: async ({ amber }) => {
+        amber.write('/etc/faketimerc', '-1h');
+        amber.cut('cloud');
+      },
+      after: heals,
+      ends: 'moves',
+      evidence: ['lapsed'],
+      control: ['clock'],
     },
-    after: heals,
-    ends: 'moves',
-    evidence: ['lapsed'],
-    control: ['clock'],
-  }),
+  ),
   one('clock steps forward', 'the clock on the wall steps an hour forward', {
     before: clockThatSteps,
     fault: async ({ amber }) => {

@@ -26,42 +26,54 @@ export const reach: readonly RigScenario[] = [
     after: thawsIfUp,
     control: ['power', 'gate'],
   }),
-  one('frozen (wakes up late)', 'every process of the machine is frozen, its lease lapses, and it wakes after the move', {
-    policy: withLapse,
-    power: false,
-    fault: freezes,
-    after: thaws,
-    ends: 'moves',
-    evidence: ['lapsed'],
-    control: ['gate'],
-    quick: true,
-  }),
-  one('frozen (no proof)', 'every process of the machine is frozen, nothing reaches it, and lapse is not accepted; nobody attests', {
-    policy: { ...byHand, approvalMs: 8_000 },
-    timing: briefly,
-    power: false,
-    fault: freezes,
-    after: async ({ amber }) => {
-      amber.thaw();
+  one(
+    'frozen (wakes up late)',
+    'every process of the machine is frozen, its lease lapses, and it wakes after the move',
+    {
+      policy: withLapse,
+      power: false,
+      fault: freezes,
+      after: thaws,
+      ends: 'moves',
+      evidence: ['lapsed'],
+      control: ['gate'],
+      quick: true,
     },
-    ends: 'nobody',
-    evidence: [],
-    control: ['proof'],
-  }),
-  one('frozen (attested)', 'every process of the machine is frozen; a person cuts its power by hand and attests it', {
-    policy: byHand,
-    timing: briefly,
-    power: false,
-    attests: true,
-    fault: freezes,
-    after: async ({ amber }) => {
-      if (amber.isUp()) amber.thaw();
-      else await amber.boot();
+  ),
+  one(
+    'frozen (no proof)',
+    'every process of the machine is frozen, nothing reaches it, and lapse is not accepted; nobody attests',
+    {
+      policy: { ...byHand, approvalMs: 8_000 },
+      timing: briefly,
+      power: false,
+      fault: freezes,
+      after: async ({ amber }) => {
+        amber.thaw();
+      },
+      ends: 'nobody',
+      evidence: [],
+      control: ['proof'],
     },
-    ends: 'moves',
-    evidence: ['attested'],
-    control: ['attestation', 'gate'],
-  }),
+  ),
+  one(
+    'frozen (attested)',
+    'every process of the machine is frozen; a person cuts its power by hand and attests it',
+    {
+      policy: byHand,
+      timing: briefly,
+      power: false,
+      attests: true,
+      fault: freezes,
+      after: async ({ amber }) => {
+        if (amber.isUp()) amber.thaw();
+        else await amber.boot();
+      },
+      ends: 'moves',
+      evidence: ['attested'],
+      control: ['attestation', 'gate'],
+    },
+  ),
   one('cut from the cloud', 'no packet passes between the machine and AWS; its chain goes on', {
     policy: withLapse,
     power: false,
@@ -110,25 +122,33 @@ export const reach: readonly RigScenario[] = [
     after: heals,
     control: ['power', 'gate'],
   }),
-  one('cut from all (lapsed)', 'no packet passes to or from the machine; it comes back after the move', {
-    policy: withLapse,
-    power: false,
-    fault: cutFromAll,
-    after: heals,
-    ends: 'moves',
-    evidence: ['lapsed'],
-    control: ['gate'],
-  }),
-  one('cut from all (no proof)', 'no packet passes to or from the machine, which nothing can power off', {
-    policy: { ...byHand, approvalMs: 8_000 },
-    timing: briefly,
-    power: false,
-    fault: cutFromAll,
-    after: heals,
-    ends: 'nobody',
-    evidence: [],
-    control: ['proof'],
-  }),
+  one(
+    'cut from all (lapsed)',
+    'no packet passes to or from the machine; it comes back after the move',
+    {
+      policy: withLapse,
+      power: false,
+      fault: cutFromAll,
+      after: heals,
+      ends: 'moves',
+      evidence: ['lapsed'],
+      control: ['gate'],
+    },
+  ),
+  one(
+    'cut from all (no proof)',
+    'no packet passes to or from the machine, which nothing can power off',
+    {
+      policy: { ...byHand, approvalMs: 8_000 },
+      timing: briefly,
+      power: false,
+      fault: cutFromAll,
+      after: heals,
+      ends: 'nobody',
+      evidence: [],
+      control: ['proof'],
+    },
+  ),
   one('AWS is gone (stop)', 'neither node reaches AWS for longer than a lease; policy stop', {
     fault: cloudGone,
     ends: 'stays',
@@ -136,42 +156,58 @@ export const reach: readonly RigScenario[] = [
     control: [],
     safeBecause: 'nobody else is released',
   }),
-  one('AWS is gone (hold)', 'neither node reaches AWS for longer than a lease; policy hold signs on', {
-    policy: { ...onlyStops, onControlPlaneLoss: 'hold' },
-    fault: cloudGone,
-    ends: 'stays',
-    evidence: [],
-    control: [],
-    safeBecause: 'nobody else is released',
-  }),
-  one('AWS is gone (ask)', 'neither node reaches AWS for longer than a lease; birch promises, and amber signs on', {
-    policy: { evidence: usual, onControlPlaneLoss: 'ask' },
-    fault: cloudGone,
-    ends: 'stays',
-    evidence: [],
-    control: [],
-    safeBecause: 'nobody else is released',
-  }),
-  one('AWS and birch are gone (ask)', 'neither node reaches AWS, nor the other one: amber stops at its deadline', {
-    policy: { evidence: usual, onControlPlaneLoss: 'ask' },
-    fault: cloudAndPeerGone,
-    ends: 'stays',
-    evidence: [],
-    control: [],
-    safeBecause: 'nobody else is released',
-  }),
-  one('cut from the cloud (ask)', 'amber alone does not reach AWS; birch reads the new term and promises no more', {
-    policy: { ...withLapse, onControlPlaneLoss: 'ask' },
-    // A guard that has just started may have promised a minute in its last life.
-    timing: { promiseMs: 8_000, fenceDeadlineMs: 120_000 },
-    power: false,
-    fault: async ({ amber }) => {
-      amber.cut('cloud');
+  one(
+    'AWS is gone (hold)',
+    'neither node reaches AWS for longer than a lease; policy hold signs on',
+    {
+      policy: { ...onlyStops, onControlPlaneLoss: 'hold' },
+      fault: cloudGone,
+      ends: 'stays',
+      evidence: [],
+      control: [],
+      safeBecause: 'nobody else is released',
     },
-    by: 'person',
-    after: heals,
-    ends: 'moves',
-    evidence: ['lapsed'],
-    control: ['gate'],
-  }),
+  ),
+  one(
+    'AWS is gone (ask)',
+    'neither node reaches AWS for longer than a lease; birch promises, and amber signs on',
+    {
+      policy: { evidence: usual, onControlPlaneLoss: 'ask' },
+      fault: cloudGone,
+      ends: 'stays',
+      evidence: [],
+      control: [],
+      safeBecause: 'nobody else is released',
+    },
+  ),
+  one(
+    'AWS and birch are gone (ask)',
+    'neither node reaches AWS, nor the other one: amber stops at its deadline',
+    {
+      policy: { evidence: usual, onControlPlaneLoss: 'ask' },
+      fault: cloudAndPeerGone,
+      ends: 'stays',
+      evidence: [],
+      control: [],
+      safeBecause: 'nobody else is released',
+    },
+  ),
+  one(
+    'cut from the cloud (ask)',
+    'amber alone does not reach AWS; birch reads the new term and promises no more',
+    {
+      policy: { ...withLapse, onControlPlaneLoss: 'ask' },
+      // A guard that has just started may have promised a minute in its last life.
+      timing: { promiseMs: 8_000, fenceDeadlineMs: 120_000 },
+      power: false,
+      fault: async ({ amber }) => {
+        amber.cut('cloud');
+      },
+      by: 'person',
+      after: heals,
+      ends: 'moves',
+      evidence: ['lapsed'],
+      control: ['gate'],
+    },
+  ),
 ];

@@ -1,17 +1,32 @@
 import type { RigScenario } from '../scenario.ts';
-import { withLapse, unhurried, one, cometDies, cometMends, toGuard, guardDies, operatorStarts, withoutWatchdog, guardKilled } from './faults.ts';
+import {
+  withLapse,
+  unhurried,
+  one,
+  cometDies,
+  cometMends,
+  toGuard,
+  guardDies,
+  operatorStarts,
+  withoutWatchdog,
+  guardKilled,
+} from './faults.ts';
 
 /** The guard is the signer of a CometBFT node: validator, guard, agent and people fail. */
 
 export const signer: readonly RigScenario[] = [
-  one('validator dies', 'the process of the validator is killed and cannot start again; it is mended after the move', {
-    fault: cometDies,
-    after: cometMends,
-    ends: 'moves',
-    evidence: ['relinquished'],
-    control: ['gate'],
-    quick: true,
-  }),
+  one(
+    'validator dies',
+    'the process of the validator is killed and cannot start again; it is mended after the move',
+    {
+      fault: cometDies,
+      after: cometMends,
+      ends: 'moves',
+      evidence: ['relinquished'],
+      control: ['gate'],
+      quick: true,
+    },
+  ),
   one('planned switchover', 'both nodes are healthy, and a person moves the right to sign', {
     fault: async () => undefined,
     by: 'switchover',
@@ -43,26 +58,31 @@ export const signer: readonly RigScenario[] = [
   }),
   one('guard hangs', 'SIGSTOP of the guard: its watchdog ends it, and it starts again', {
     power: false,
-    fault: (world) => toGuard(world, (unit) => `systemctl kill --kill-whom=all --signal=SIGSTOP ${unit}`),
+    fault: (world) =>
+      toGuard(world, (unit) => `systemctl kill --kill-whom=all --signal=SIGSTOP ${unit}`),
     ends: 'moves',
     evidence: ['stopped', 'relinquished'],
     control: ['proof'],
   }),
-  one('guard hangs (agent dead)', 'SIGSTOP of the guard with the agent of SSM dead; it goes on after the move', {
-    policy: withLapse,
-    power: false,
-    before: withoutWatchdog,
-    fault: async ({ amber, guardUnit }) => {
-      amber.agent = false;
-      await amber.must(`systemctl kill --kill-whom=all --signal=SIGSTOP ${guardUnit}`);
+  one(
+    'guard hangs (agent dead)',
+    'SIGSTOP of the guard with the agent of SSM dead; it goes on after the move',
+    {
+      policy: withLapse,
+      power: false,
+      before: withoutWatchdog,
+      fault: async ({ amber, guardUnit }) => {
+        amber.agent = false;
+        await amber.must(`systemctl kill --kill-whom=all --signal=SIGSTOP ${guardUnit}`);
+      },
+      after: async ({ amber, guardUnit }) => {
+        await amber.must(`systemctl kill --kill-whom=all --signal=SIGCONT ${guardUnit}`);
+      },
+      ends: 'moves',
+      evidence: ['lapsed'],
+      control: ['gate'],
     },
-    after: async ({ amber, guardUnit }) => {
-      await amber.must(`systemctl kill --kill-whom=all --signal=SIGCONT ${guardUnit}`);
-    },
-    ends: 'moves',
-    evidence: ['lapsed'],
-    control: ['gate'],
-  }),
+  ),
   one('agent dead', 'the validator dies with the agent of SSM dead; the guard lives', {
     fault: async (world) => {
       world.amber.agent = false;
@@ -73,21 +93,25 @@ export const signer: readonly RigScenario[] = [
     evidence: ['relinquished'],
     control: ['gate'],
   }),
-  one('agent and guard dead', 'the guard and the agent of SSM are dead, and the validator too; EC2 powers it off', {
-    fault: async (world) => {
-      world.amber.agent = false;
-      await guardDies(world);
-      await cometDies(world);
+  one(
+    'agent and guard dead',
+    'the guard and the agent of SSM are dead, and the validator too; EC2 powers it off',
+    {
+      fault: async (world) => {
+        world.amber.agent = false;
+        await guardDies(world);
+        await cometDies(world);
+      },
+      after: async (world) => {
+        // Without fencing it is still up, and its validator is what comes back.
+        if (world.amber.isUp()) await cometMends(world);
+        else await world.amber.boot();
+      },
+      ends: 'moves',
+      evidence: ['powered-off'],
+      control: ['proof'],
     },
-    after: async (world) => {
-      // Without fencing it is still up, and its validator is what comes back.
-      if (world.amber.isUp()) await cometMends(world);
-      else await world.amber.boot();
-    },
-    ends: 'moves',
-    evidence: ['powered-off'],
-    control: ['proof'],
-  }),
+  ),
   one('denied', 'the validator dies, and a person says no', {
     answer: 'deny',
     fault: cometDies,
@@ -106,15 +130,19 @@ export const signer: readonly RigScenario[] = [
     control: [],
     safeBecause: 'there is nobody else to start',
   }),
-  one('standby lost on the way', 'the standby loses its power the moment the key is released to it, and boots again', {
-    fault: cometDies,
-    onRelease: async ({ birch }) => {
-      await birch.losePower();
-      await birch.boot();
+  one(
+    'standby lost on the way',
+    'the standby loses its power the moment the key is released to it, and boots again',
+    {
+      fault: cometDies,
+      onRelease: async ({ birch }) => {
+        await birch.losePower();
+        await birch.boot();
+      },
+      ends: 'moves',
+      evidence: ['relinquished'],
+      control: ['gate'],
+      after: cometMends,
     },
-    ends: 'moves',
-    evidence: ['relinquished'],
-    control: ['gate'],
-    after: cometMends,
-  }),
+  ),
 ];
