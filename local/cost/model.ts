@@ -76,7 +76,7 @@ export const stackLines = (resolved: Resolved, minute: Minute, of: Prices): Line
 };
 
 /** Each signature of custody gate: one signer's claim wins, and the others find it by a look. */
-const preconditionLines = (
+const arbiterLines = (
   config: ValidatorConfig,
   { prices }: Prices,
   of: { readonly chains: ChainTable; readonly blockMs: number | undefined },
@@ -129,7 +129,7 @@ export const validatorLines = (
     },
     { what: 'the guards report', usd: usd(guards.writes, write.usd) },
     { what: 'watch and survey read', usd: usd(watchReads, read.usd) },
-    ...preconditionLines(config, prices, of),
+    ...arbiterLines(config, prices, of),
   ];
 };
 
