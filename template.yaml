@@ -3796,6 +3796,10 @@ Resources:
             Effect: Allow
             Action: [ssm:DescribeInstanceInformation, ec2:DescribeInstances, cloudwatch:DescribeAlarms]
             Resource: '*'
+          - Sid: FindStack
+            Effect: Allow
+            Action: cloudformation:DescribeStacks
+            Resource: !Sub arn:${AWS::Partition}:cloudformation:${AWS::Region}:${AWS::AccountId}:stack/${AWS::StackName}/*
           - Sid: SeeSchedules
             Effect: Allow
             Action: scheduler:ListSchedules

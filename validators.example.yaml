@@ -11,12 +11,12 @@ validators:
     nodes:
       - name: amber
         id: i-0a1b2c3d4e5f60718
-        principal: arn:aws:sts::123456789012:assumed-role/validator-node/i-0a1b2c3d4e5f60718
+        principal: arn:aws:sts::123456789012:assumed-role/baton-node-amber/i-0a1b2c3d4e5f60718
         power: true          # EC2 may power it off when nothing else proves that it stopped
         url: http://10.0.1.10:26657
       - name: birch
         id: mi-0123456789abcdef0
-        principal: arn:aws:sts::123456789012:assumed-role/hybrid-node/mi-0123456789abcdef0
+        principal: arn:aws:sts::123456789012:assumed-role/baton-node-birch/mi-0123456789abcdef0
         power:               # bare metal, by its own controller; or kind: webhook (docs/fences.md)
           kind: redfish
           url: https://bmc-birch.example.com
@@ -29,7 +29,7 @@ validators:
       - {name: sentry-2, url: 'http://10.0.4.10:26657'}
     policy:
       mode: approve          # watch | approve | auto
-      approvers: ['role/validator-approver']
+      approvers: ['role/baton-approver']
       quorum: 1
       evidence: [relinquished, stopped, powered-off]
       # drill: {everyDays: 30, window: {from: '03:00', to: '05:00'}}   # UTC; moved there and back by the stack's schedule (DrillsEnabled)

@@ -11,7 +11,7 @@ import { atPointer } from './systemd/probe.ts';
 
 /** Probes against a real HTTP server that can tell the truth, nothing, or nonsense. */
 
-const publicKey = 'bjmAUf0BvrKRp3EMLyFLZ5PJbkJQ1HLGJcMsQ8rGzTQ=';
+const publicKey = 'YqYRtHLYmw5fyTwGm59wC0xVLVW8Doe1YAjvF7ayvr4=';
 const me = addressOf(publicKey);
 const signal = new AbortController().signal;
 const world = {

@@ -15,7 +15,7 @@ import { chains } from './index.ts';
  * each block, and one that shows progress alone.
  */
 
-const me = addressOf('bjmAUf0BvrKRp3EMLyFLZ5PJbkJQ1HLGJcMsQ8rGzTQ=');
+const me = addressOf('YqYRtHLYmw5fyTwGm59wC0xVLVW8Doe1YAjvF7ayvr4=');
 const world = { head: 10, until: 9, progress: 10 };
 const replies: Readonly<Record<string, (height: number) => unknown>> = {
   '/status': () => ({

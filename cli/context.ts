@@ -1,4 +1,3 @@
-import { createInterface } from 'node:readline/promises';
 import { z } from 'zod';
 import { AlertTests } from '../aws/alert-test.ts';
 import { Approvals } from '../aws/approvals.ts';
@@ -29,6 +28,9 @@ import { cloudwatch, lambda, scheduler } from './doctor/clients.ts';
 import type { StackLook } from './doctor/stack-reader.ts';
 import { lookBySdk } from './doctor/stack-reader-aws.ts';
 import type { Output } from './output.ts';
+import type { GlobalOptions } from './program/action.ts';
+import { loadSettings } from './settings.ts';
+import { askAtTerminal, confirmAtTerminal } from './terminal.ts';
 
 /** What every command works with. Tests build their own. */
 export interface Context {
@@ -87,27 +89,6 @@ const notSet = (field: string): BatonError =>
       fix: `export ${field}=… (see the outputs of the deployed stack)`,
     },
   );
-
-const confirmAtTerminal = async (question: string, word?: string): Promise<boolean> => {
-  if (!process.stdin.isTTY) return false;
-  const terminal = createInterface({ input: process.stdin, output: process.stderr });
-  try {
-    if (word !== undefined) return (await terminal.question(`${question} `)).trim() === word;
-    return /^y(es)?$/i.test(await terminal.question(`${question} [y/N] `));
-  } finally {
-    terminal.close();
-  }
-};
-
-const askAtTerminal = async (question: string): Promise<string | null> => {
-  if (!process.stdin.isTTY) return null;
-  const terminal = createInterface({ input: process.stdin, output: process.stderr });
-  try {
-    return (await terminal.question(`${question} `)).trim();
-  } finally {
-    terminal.close();
-  }
-};
 
 const interrupted = (): AbortSignal => {
   const controller = new AbortController();
@@ -205,6 +186,12 @@ export const contextFromEnvironment = (output: Output): Context => {
     ask: askAtTerminal,
     interrupted,
   };
+};
+
+/** @throws BatonError InputInvalid when credentials, Region or stack are missing. */
+export const connect = async (output: Output, options: GlobalOptions): Promise<Context> => {
+  await loadSettings(options);
+  return contextFromEnvironment(output);
 };
 
 export const parseValidator = (text: string): ValidatorId =>

@@ -26,7 +26,10 @@ const moment = z
     /^\d{4}-\d{2}-\d{2}T\d{2}:\d{2}(:\d{2})?(Z|[+-]\d{2}:\d{2})$/,
     'expected HH:MM, or a moment like 2026-11-28T02:00:00Z',
   )
-  .refine((text) => !Number.isNaN(Date.parse(text)), 'expected a moment that there is');
+  .refine(
+    (text) => !Number.isNaN(Date.parse(text)) && z.iso.date().safeParse(text.slice(0, 10)).success,
+    'expected a moment that there is',
+  );
 
 const wrong = (field: string, message: string): BatonError =>
   new BatonError('InputInvalid', `${field}: ${message}`, { field, fix });

@@ -192,7 +192,7 @@ describe('validators.yaml', () => {
     ).toStrictEqual({
       code: 'ConfigInvalid',
       message:
-        'hub-1 and hub-2 have the same key, cometbft hub bjmAUf0BvrKRp3EMLyFLZ5PJbkJQ1HLGJcMsQ8rGzTQ=',
+        'hub-1 and hub-2 have the same key, cometbft hub YqYRtHLYmw5fyTwGm59wC0xVLVW8Doe1YAjvF7ayvr4=',
       field: 'hub-2.chain',
       fix: 'Keep one of the two: each key is one validator, with all of its nodes.',
     });

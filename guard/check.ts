@@ -6,6 +6,7 @@ import { registry } from '../chains/registry.ts';
 import { stateOf } from '../chains/watermark-file.ts';
 import type { ChainConfig } from '../core/config/config.ts';
 import { BatonError } from '../core/errors.ts';
+import { decodeText } from '../runtime/text-file.ts';
 import { loadGuardConfig, type GuardConfig } from './config.ts';
 import { thisMachine, type Machine } from './machine-facts.ts';
 import { refuseUnsafe } from './preflight.ts';
@@ -21,7 +22,7 @@ const isAnothersKey = (file: string, chain: ChainConfig): boolean => {
   try {
     return (
       lstatSync(file).size <= maxKeyFileBytes &&
-      registry[chain.kind]?.isAnothersKey?.(readFileSync(file, 'utf8'), chain) === true
+      registry[chain.kind]?.isAnothersKey?.(decodeText(readFileSync(file)), chain) === true
     );
   } catch {
     return false;

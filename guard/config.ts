@@ -1,12 +1,14 @@
 import { readFileSync, statSync } from 'node:fs';
 import * as z from 'zod';
 import { registry } from '../chains/registry.ts';
+import { requireVisible } from '../core/config/as-typed.ts';
 import { checkTiming } from '../core/config/check-timing.ts';
 import type { ChainConfig } from '../core/config/config.ts';
 import { BatonError } from '../core/errors.ts';
 import { parseWith } from '../core/parse.ts';
 import { nodeId, validatorId } from '../core/safety/ids.ts';
 import { timing } from '../core/safety/timing.ts';
+import { decodeText } from '../runtime/text-file.ts';
 import { checkPeers, peers } from './peers/config.ts';
 
 /**
@@ -75,6 +77,13 @@ export const guardConfigOf = (text: string, file: string): GuardConfig => {
     throw refuse(file, `${file} is not JSON`, cause);
   }
   const config = parseWith(guardConfig, value, { what: file, code: 'ConfigInvalid' });
+  for (const [field, text] of Object.entries({
+    table: config.table,
+    keyId: config.keyId,
+    'chain.chainId': config.chain['chainId'],
+  })) {
+    if (typeof text === 'string') requireVisible(text, field);
+  }
   checkTiming(config.timing);
   checkPeers(config);
   checkCustody(config, file);
@@ -88,7 +97,7 @@ export const loadGuardConfig = (file: string): GuardConfig => {
     if ((statSync(file).mode & othersMayWrite) !== 0) {
       throw refuse(file, `${file} can be written by others than its owner`);
     }
-    text = readFileSync(file, 'utf8');
+    text = decodeText(readFileSync(file));
   } catch (cause) {
     throw cause instanceof BatonError ? cause : refuse(file, `${file} cannot be read`, cause);
   }

@@ -1,7 +1,8 @@
 import { statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
+import { isPackage, root } from '../runtime/installation.ts';
 import { deploymentOf, type Deployment } from './deployment.ts';
-import { bundleFunctions, bundlesIn, templateFile, type Bundle } from './lambda/bundle.ts';
+import { bundlesIn, templateFile, type Bundle } from './lambda/built.ts';
 
 /** A deployment together with the modules that its functions are. */
 export interface Artifacts {
@@ -23,8 +24,13 @@ const parametersOf = (of: { readonly slack?: boolean; readonly unasked?: boolean
 /** What the template makes of this working tree; nothing is built. */
 export const deployedHere = (): Deployment => deploymentOf(templateFile, parametersOf({}));
 
-/** The working tree, built as the template says. */
+/**
+ * The working tree, built as the template says; in the package, the stack that `baton eject`
+ * writes.
+ */
 export const buildHere = async (of: { readonly slack?: boolean } = {}): Promise<Artifacts> => {
+  if (isPackage) return builtBySam(join(root, 'stack', 'template.yaml'), of);
+  const { bundleFunctions } = await import('./lambda/bundle.ts');
   const deployment = deploymentOf(templateFile, parametersOf(of));
   return { deployment, bundles: await bundleFunctions(deployment.functions) };
 };

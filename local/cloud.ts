@@ -42,6 +42,7 @@ import { secureParameterOf } from './aws/parameters.ts';
 import { startAwsServer, type AwsServer, type OnCall } from './aws/server.ts';
 import { localSns, localSts, type Published } from './aws/small.ts';
 import { documentOf, LocalSsm } from './aws/ssm.ts';
+import { localCloudFormation, localCloudWatch, localLambda, localScheduler } from './aws/stack.ts';
 import { LocalStates } from './aws/states.ts';
 import { Deliveries, publishedBy, subscriptionsOf } from './aws/subscriptions.ts';
 import { account, region, stack, type Deployment } from './deployment.ts';
@@ -113,6 +114,8 @@ export interface CloudOptions {
   /** Judges every call to a service before it is served. */
   readonly onCall?: OnCall;
   readonly pace?: CloudPace;
+  /** Gets what a subscriber of the topic gets. */
+  readonly onPublish?: (one: Published) => void;
   /** Where Slack is, and the content of its parameter. */
   readonly slack?: { readonly url: string; readonly parameter: string };
   /** Content of the relay's parameter: its webhooks may go to this machine alone. */
@@ -257,7 +260,10 @@ const servicesOf = (
 ) => {
   const { clock, machines, pace = ownPace } = options;
   const tokens = new TaskTokens(() => randomHex(40));
-  const late: { lambda: LambdaPool | null } = { lambda: null };
+  const late: { lambda: LambdaPool | null; approvalsUrl: string } = {
+    lambda: null,
+    approvalsUrl: '',
+  };
   const deliveries = new Deliveries(subscriptionsOf(deployment), {
     clock,
     invoke: async (name, event) => late.lambda?.invoke(name, event) ?? notStarted,
@@ -266,6 +272,7 @@ const servicesOf = (
   });
   const onPublish = (one: Published): void => {
     of.published.push(one);
+    options.onPublish?.(one);
     deliveries.publish(one);
   };
   const invoke = async (call: TaskCall): Promise<TaskReply> => {
@@ -322,7 +329,14 @@ const servicesOf = (
     states,
     kms,
     localSts(),
-    localSns(onPublish),
+    localSns(
+      onPublish,
+      subscriptionsOf(deployment).map((_, index) => `${deployment.topicArn}:${index}`),
+    ),
+    localCloudFormation(deployment, () => late.approvalsUrl),
+    localCloudWatch(deployment, clock),
+    localScheduler(deployment),
+    localLambda(deployment, async (name, event) => late.lambda?.invoke(name, event) ?? notStarted),
     localEc2({ machines, clock, settleMs: pace.settleMs, lagMs: pace.settleMs }),
     ssm,
   ];
@@ -382,6 +396,7 @@ export const startCloud = async (options: CloudOptions): Promise<Cloud> => {
     invoke: (event) => pool.invoke(answer, event),
     invokeSlack: slack === undefined ? undefined : (event) => pool.invoke(slack, event),
   });
+  late.approvalsUrl = api.url;
   return {
     deployment,
     endpoints,

@@ -8,7 +8,8 @@ import { systemClock } from '../runtime/clock.ts';
 import { everySecret, hookSecret, oldHookSecret, Receivers } from '../test/support/relay.ts';
 import { people, startCloud, type Cloud } from './cloud.ts';
 import { deploymentOf } from './deployment.ts';
-import { bundleFunctions, templateFile } from './lambda/bundle.ts';
+import { templateFile } from './lambda/built.ts';
+import { bundleFunctions } from './lambda/bundle.ts';
 
 /**
  * An alert through the local cloud as it is deployed: topic, subscription, the bundle of the

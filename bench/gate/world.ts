@@ -2,9 +2,10 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { stringify } from 'yaml';
+import { cometbftKey } from '../../chains/cometbft/key-format.ts';
 import { apply } from '../../cli/commands/apply.ts';
 import { gate } from '../../cli/commands/gate.ts';
-import { keyMaterial, seal } from '../../cli/commands/seal.ts';
+import { seal } from '../../cli/commands/seal.ts';
 import type { Context } from '../../cli/context.ts';
 import { nodeId, validatorId, type NodeId } from '../../core/safety/ids.ts';
 import type { Clock } from '../../core/safety/time.ts';
@@ -163,7 +164,8 @@ const mayUse = ['GetPublicKey', 'Sign'];
  * at it.
  */
 const importKey = (net: Testnet, signing: LocalSigning): string => {
-  const { plaintext } = keyMaterial(Buffer.from(net.key));
+  const plaintext = cometbftKey.read(net.key)?.plaintext;
+  if (!plaintext) throw new Error('the test chain wrote no key file');
   const nodes = names.map((name) => [nodePrincipal(ids[name]), mayUse] as const);
   return signing.importEd25519(plaintext, {
     ...Object.fromEntries(nodes),

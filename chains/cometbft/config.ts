@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import type { ChainConfig } from '../../core/config/config.ts';
+import { jsonBy } from '../../core/parse.ts';
 
 const chainId = z.string().min(1).max(50).describe('Chain id (for example cosmoshub-4)');
 /** 32-byte Ed25519 public key, base64. */
@@ -7,6 +8,20 @@ export const publicKey = z
   .base64()
   .length(44)
   .describe('Public key of the validator, base64 (cometbft show-validator)');
+
+/** What `show-validator` prints, of the Cosmos SDK and of CometBFT. */
+const shown = z.union([
+  z
+    .object({ '@type': z.literal('/cosmos.crypto.ed25519.PubKey'), key: z.string() })
+    .transform(({ key }) => key),
+  z
+    .object({ type: z.literal('tendermint/PubKeyEd25519'), value: z.string() })
+    .transform(({ value }) => value),
+]);
+
+/** The key inside that output, in quotes or not. Anything else stays as it is. */
+export const pastedKey = (value: unknown): unknown =>
+  (typeof value === 'string' ? jsonBy(shown, value) : shown.safeParse(value).data) ?? value;
 
 /** `chain` in validators.yaml. */
 export const config = z.strictObject({ kind: z.literal('cometbft'), chainId, publicKey });

@@ -1,9 +1,10 @@
 import type { ChainRules } from '../../core/config/chain-rules.ts';
-import { config, configOf } from './config.ts';
+import { config, configOf, pastedKey } from './config.ts';
 
 export const rules: ChainRules = {
   kind: 'cometbft',
   config,
+  pasted: { publicKey: pastedKey },
   keysOf: (chain) => {
     const { chainId, publicKey } = configOf(chain);
     return [`${chainId} ${publicKey}`];

@@ -15,7 +15,7 @@ import { addressOf } from './probe.ts';
 
 /** A head that stands still, from a vantage that shows the round in progress. */
 
-const own = addressOf('bjmAUf0BvrKRp3EMLyFLZ5PJbkJQ1HLGJcMsQ8rGzTQ=');
+const own = addressOf('YqYRtHLYmw5fyTwGm59wC0xVLVW8Doe1YAjvF7ayvr4=');
 const never = new AbortController().signal;
 let server: Server;
 let config: ValidatorConfig;

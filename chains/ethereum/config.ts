@@ -2,6 +2,16 @@ import * as z from 'zod';
 import type { ChainConfig } from '../../core/config/config.ts';
 
 const key = z.string().regex(/^0x[0-9a-f]{96}$/, 'expected 0x and 96 hex digits in lower case');
+/** Keystores and deposit files write a key without `0x`; some explorers use capitals. */
+export const pastedKeys = (value: unknown): unknown => {
+  if (!Array.isArray(value)) return value;
+  return value.map((one: unknown) =>
+    typeof one === 'string' && /^(0x)?[0-9a-f]{96}$/i.test(one)
+      ? `0x${one.slice(-96).toLowerCase()}`
+      : one,
+  );
+};
+
 /** They move together: one validator of Baton is one set of keys. */
 const publicKeys = z
   .array(key)

@@ -9,6 +9,9 @@ import { ethereumMark } from './mark.ts';
 import { ethereumProbe } from './probe.ts';
 import { rules } from './rules.ts';
 
+/** Not Web3Signer's 9000, on which beacon nodes listen for their peers. */
+const signerPort = 7_450;
+
 const needs = (field: string, chain: EthereumNode): BatonError =>
   new BatonError('ConfigInvalid', `chain.${field} is not set: mode ${chain.mode} needs it`, {
     field: `chain.${field}`,
@@ -50,7 +53,7 @@ export const ethereum: Chain = {
       const { kind, mode, publicKeys, genesisValidatorsRoot, slotsPerEpoch } = configOf(chain);
       const held =
         mode === 'signer'
-          ? { signerPort: 9_000 }
+          ? { signerPort }
           : {
               keymanager: {
                 url: 'http://127.0.0.1:5062',

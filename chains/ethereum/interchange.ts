@@ -24,8 +24,8 @@ const pubkey = z
   .regex(/^(0x)?[0-9a-fA-F]{96}$/)
   .transform((text) => `0x${text.toLowerCase().replace(/^0x/, '')}`);
 const maxMessages = 5_000_000;
-const block = z.looseObject({ slot: number, signing_root: root.nullish() });
-const vote = z
+export const block = z.looseObject({ slot: number, signing_root: root.nullish() });
+export const vote = z
   .looseObject({ source_epoch: number, target_epoch: number, signing_root: root.nullish() })
   .refine((one) => one.source_epoch <= one.target_epoch, 'a source above its target');
 const interchange = z.looseObject({
@@ -41,10 +41,10 @@ const interchange = z.looseObject({
         signed_attestations: z.array(vote).max(maxMessages),
       }),
     )
-    .max(10_000),
+    .max(200_000),
 });
 
-const bad = (message: string, cause?: unknown): BatonError =>
+export const bad = (message: string, cause?: unknown): BatonError =>
   new BatonError('InputInvalid', `the slashing protection export ${message}`, {
     ...(cause === undefined ? {} : { cause }),
     fix: 'Export it again with the validator client stopped. Do not start the keys anywhere until the export is whole.',
@@ -139,11 +139,12 @@ const rooted = (signingRoot: string | null): { signing_root?: string } =>
   signingRoot === null ? {} : { signing_root: signingRoot };
 
 /** True when a JSON value looks like an export. */
-export const isInterchange = (value: unknown): boolean => interchange.safeParse(value).success;
+export const isInterchange = (value: unknown): boolean =>
+  typeof value === 'object' && value !== null && 'metadata' in value;
 
 /**
- * The mark over all that an export knows, for a first floor. Keys that never signed a block count
- * as far as their votes.
+ * The mark over all that an export knows, for a first floor. A key that only voted, or only
+ * proposed, counts with that.
  * @throws BatonError InputInvalid when it is not whole, or knows of no vote.
  */
 export const markOfInterchange = (text: string): EthereumMark => {
@@ -156,10 +157,10 @@ export const markOfInterchange = (text: string): EthereumMark => {
   }
   const histories = [
     ...readInterchange(text, typeof chain === 'string' ? chain : '').values(),
-  ].filter(({ vote: last }) => last !== null);
+  ].filter((history) => history.vote !== null || history.block !== null);
   const mark = markOf(
     histories.map((history) => ({
-      ...history,
+      vote: history.vote ?? { source: 0, target: 0, signingRoot: null },
       block: history.block ?? { slot: 0, signingRoot: null },
     })),
   );

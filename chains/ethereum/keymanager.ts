@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs';
 import * as z from 'zod';
 import { durationMs, type Clock } from '../../core/safety/time.ts';
 import { textOf } from '../../runtime/reply.ts';
+import { decodeText } from '../../runtime/text-file.ts';
 import { noHistory, type KeyHistory } from './eip3076.ts';
 import { messagesUpTo, oneAbove, type FloorReach } from './floor.ts';
 import { markOfExport, readInterchange, writeMessages } from './interchange.ts';
@@ -60,7 +61,7 @@ export class Keymanager {
         ...(body === undefined ? {} : { 'content-type': 'application/json' }),
         ...(tokenFile === null
           ? {}
-          : { authorization: `Bearer ${readFileSync(tokenFile, 'utf8').trim()}` }),
+          : { authorization: `Bearer ${decodeText(readFileSync(tokenFile)).trim()}` }),
       },
       ...(body === undefined ? {} : { body: JSON.stringify(body) }),
     });

@@ -1,7 +1,10 @@
-import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
+import { existsSync, readdirSync, statSync } from 'node:fs';
 import { basename, join } from 'node:path';
+import { availableParallelism } from 'node:os';
 import { isRecord } from '../../core/config/chain-rules.ts';
 import { BatonError } from '../../core/errors.ts';
+import { mapConcurrently } from '../../runtime/map-concurrently.ts';
+import { readTextFile } from '../../runtime/text-file.ts';
 import { keySetOf } from './key-set.ts';
 import { openKeystore } from './keystore.ts';
 import { loadBls } from './signer/bls.ts';
@@ -17,18 +20,23 @@ const maxKeystores = 1_000;
 const maxJsonBytes = 4_000_000;
 const maxPasswordBytes = 4_096;
 const secretBytes = 32;
+/** Node stretches passwords on four threads, and each scrypt takes 256 MB. */
+const mostAtOnce = Math.min(4, availableParallelism());
 
 export interface KeystorePaths {
   /** A keystore, or a folder with keystores in it or in its folders. */
   readonly keystores: string;
   /** The password of all, or a folder with one for each: `0xPUBKEY`, `PUBKEY` or `KEYSTORE.txt`. */
   readonly passwords: string;
+  readonly onOpened?: (opened: number, all: number) => void;
 }
 
 export interface OpenedKeys {
   /** As a key file: 64 hex, one a line. The caller wipes it. */
   readonly plaintext: Buffer;
   readonly publicKeys: readonly string[];
+  /** The keystores and their passwords, as the keymanager API of every client imports them. */
+  readonly forImport: string;
   /** Names them all. */
   readonly set: string;
   /** JSON files that are no keystores. */
@@ -59,22 +67,18 @@ const isFolder = (path: string, field: string): boolean => {
 /** JSON files of a folder and of its folders, in their order. */
 const jsonIn = (folder: string, deep: boolean): string[] =>
   readdirSync(folder)
+    // macOS leaves `._NAME` and `__MACOSX` beside what it copies.
+    .filter((name) => !name.startsWith('.') && name !== '__MACOSX')
     .sort()
     .flatMap((name) => {
       const path = join(folder, name);
       if (isFolder(path, '--key-file')) return deep ? jsonIn(path, false) : [];
-      return name.endsWith('.json') ? [path] : [];
+      return name.toLowerCase().endsWith('.json') ? [path] : [];
     });
 
 const bounded = (file: string, field: string, maxBytes: number): string => {
-  let text: string;
-  try {
-    const { size } = statSync(file);
-    if (size === 0 || size > maxBytes) throw new Error(`${size} bytes`);
-    text = readFileSync(file, 'utf8');
-  } catch (cause) {
-    throw unreadable(file, field, cause);
-  }
+  const text = readTextFile(file, { field, maxBytes, fix: `Give a file or a folder to ${field}.` });
+  if (text === '') throw unreadable(`${file}: it is empty`, field);
   return text;
 };
 
@@ -96,9 +100,7 @@ const publicKeyIn = (text: string, file: string): string | null => {
 const passwordFor = (of: { file: string; publicKey: string; passwords: string }): string => {
   const { file, publicKey, passwords } = of;
   const names = [publicKey, publicKey.slice(2), `${basename(file, '.json')}.txt`];
-  const found = isFolder(passwords, '--password-file')
-    ? names.map((name) => join(passwords, name)).find((path) => existsSync(path))
-    : passwords;
+  const found = names.map((name) => join(passwords, name)).find((path) => existsSync(path));
   if (found === undefined) {
     throw new BatonError(
       'InputInvalid',
@@ -149,13 +151,25 @@ const findAll = (path: string): { found: KeystoreFile[]; passedOver: string[] } 
 export const keysInKeystores = async ({
   keystores,
   passwords,
+  onOpened,
 }: KeystorePaths): Promise<OpenedKeys> => {
   const { found, passedOver } = findAll(keystores);
-  const asked = found.map((one) => ({ ...one, password: passwordFor({ ...one, passwords }) }));
+  // Read once: it may come from a pipe.
+  const forAll = isFolder(passwords, '--password-file')
+    ? undefined
+    : bounded(passwords, '--password-file', maxPasswordBytes);
+  const asked = found.map((one, index) => ({
+    ...one,
+    index,
+    password: forAll ?? passwordFor({ ...one, passwords }),
+  }));
   const bls = await loadBls();
   const plaintext = Buffer.alloc(found.length * (secretBytes * 2 + 1), '\n');
-  try {
-    for (const [index, { file, text, publicKey, password }] of asked.entries()) {
+  const failures: unknown[] = [];
+  let opened = 0;
+  await mapConcurrently(asked, mostAtOnce, async ({ index, file, text, publicKey, password }) => {
+    if (failures.length > 0) return;
+    try {
       const { secret } = await openKeystore(text, password).catch((cause: unknown) => {
         throw invalid(
           `${file} does not open: ${(cause as Error).name === 'ZodError' ? 'it is no keystore of version 4' : (cause as Error).message}`,
@@ -167,13 +181,22 @@ export const keysInKeystores = async ({
       if (derived !== publicKey) {
         throw invalid(`${file} says that its key is ${publicKey}, and it is ${derived ?? 'none'}`);
       }
+      opened += 1;
+      onOpened?.(opened, asked.length);
+    } catch (error) {
+      failures.push(error);
     }
-  } catch (error) {
+  });
+  if (failures.length > 0) {
     plaintext.fill(0);
-    throw error;
+    throw failures[0];
   }
+  const forImport = JSON.stringify({
+    keystores: asked.map(({ text }) => text),
+    passwords: asked.map(({ password }) => password.replaceAll('\n', '')),
+  });
   const publicKeys = found.map((one) => one.publicKey);
-  return { plaintext, publicKeys, set: keySetOf(publicKeys), passedOver };
+  return { plaintext, publicKeys, forImport, set: keySetOf(publicKeys), passedOver };
 };
 
 const publicKeyOf = (

@@ -1,9 +1,10 @@
 import type { ChainRules } from '../../core/config/chain-rules.ts';
-import { config, configOf } from './config.ts';
+import { config, configOf, pastedKeys } from './config.ts';
 
 export const rules: ChainRules = {
   kind: 'ethereum',
   config,
+  pasted: { publicKeys: pastedKeys },
   keysOf: (chain) => {
     const { genesisValidatorsRoot, publicKeys } = configOf(chain);
     return publicKeys.map((key) => `${genesisValidatorsRoot} ${key}`);

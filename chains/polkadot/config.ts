@@ -48,3 +48,17 @@ export type PolkadotNode = z.infer<typeof node>;
 
 export const configOf = (chain: ChainConfig): PolkadotConfig => config.parse(chain);
 export const nodeOf = (chain: ChainConfig): PolkadotNode => node.parse(chain);
+
+/** The sealed key of mode insert-key. */
+export const keyList = z.strictObject({
+  keys: z
+    .array(
+      z.strictObject({
+        type: z.string().regex(/^[a-z]{4}$/),
+        suri: z.string().min(1).max(300),
+        public: z.string().regex(/^0x([0-9a-f]{2}){32,33}$/),
+      }),
+    )
+    .min(1)
+    .max(10),
+});

@@ -16,7 +16,7 @@ import {
   type NodeParts,
 } from '../node.ts';
 import { callRpc, type Ask } from '../rpc.ts';
-import { nodeOf, type PolkadotNode } from './config.ts';
+import { nodeOf, type PolkadotNode, keyList } from './config.ts';
 import {
   finalizedAt,
   hasSessionKeysAt,
@@ -44,19 +44,6 @@ const marginBlocks = 10;
  * nothing.
  */
 const restMs = durationMs(120_000);
-
-const keyList = z.strictObject({
-  keys: z
-    .array(
-      z.strictObject({
-        type: z.string().regex(/^[a-z]{4}$/),
-        suri: z.string().min(1).max(300),
-        public: z.string().regex(/^0x([0-9a-f]{2}){32,33}$/),
-      }),
-    )
-    .min(1)
-    .max(10),
-});
 type KeyList = z.infer<typeof keyList>;
 
 export interface PolkadotOptions extends NodeParts {

@@ -1,4 +1,4 @@
-import { chainOf, dutyKindOf } from '../../chains/registry.ts';
+import { dutyKindOf } from '../../chains/registry.ts';
 import { hashOf } from '../../core/canonical.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
@@ -22,6 +22,7 @@ import {
 } from '../plan/changes.ts';
 import { floorToAsk, lowFloor, requireAccepted, withFloor, type FarFloor } from '../plan/floors.ts';
 import { requireSilence } from '../require-silence.ts';
+import { requireOwnKey } from '../seal/compare-key.ts';
 
 const shortestAttest = 20;
 const headMs = durationMs(10_000);
@@ -136,18 +137,7 @@ const requireKey = async (context: Context, config: ValidatorConfig): Promise<vo
       fix: `baton seal ${config.id} --key-file FILE, then run this again`,
     });
   }
-  const publicKey = chainOf(config).publicKeyOf(config.chain);
-  const sealed = vault?.publicKey;
-  if (publicKey !== null && sealed !== undefined && sealed !== publicKey) {
-    throw new BatonError(
-      'KeyInvalid',
-      `${config.id}: the key of the chain is ${publicKey}, the sealed one is ${sealed}`,
-      {
-        field: 'chain',
-        fix: 'Seal the key of this validator, or name in validators.yaml what baton seal has printed.',
-      },
-    );
-  }
+  if (vault) await requireOwnKey(config, vault.publicKey ?? null, context.clock);
 };
 
 interface Floor {

@@ -13,6 +13,7 @@ import { durationMs } from '../../core/safety/time.ts';
 import { atStake } from '../../core/watch/still-signing.ts';
 import { configOf, parseValidator, parseWords, type Context } from '../context.ts';
 import type { Answer } from '../output.ts';
+import { isYes } from '../terminal.ts';
 
 export interface AnswerOptions {
   readonly answer: 'approve' | 'deny';
@@ -119,9 +120,18 @@ const giveWaiting = async (
   }
 };
 
-/** Whoever types the digits of a plan has read it; whoever does not is shown what is approved. */
-const showPlan = ({ output }: Context, { planHash, validator, sentence }: WaitingRecord): void => {
+/**
+ * Whoever types the digits of a plan has read it. Whoever does not is shown the plan, and asked if
+ * there is a terminal.
+ */
+const isMeant = async (
+  { output, ask }: Context,
+  { planHash, validator, sentence, execution, state }: WaitingRecord,
+): Promise<boolean> => {
   output.progress(`Plan ${planHash.slice(0, shownDigits)} of ${validator}: ${sentence}`);
+  output.progress(`Execution: ${execution}`);
+  const typed = state === 'pending' ? await ask('Approve this plan? [y/N]') : null;
+  return typed === null || isYes(typed);
 };
 
 /**
@@ -146,7 +156,11 @@ export const answer = async (
   }
   const statement = asks && record ? await askStatement(context, record) : given;
   if (record && options.purpose === 'approval' && options.answer === 'approve') {
-    showPlan(context, record);
+    if (!(await isMeant(context, record))) {
+      throw new BatonError('ApprovalInvalid', 'you did not approve; the plan still waits', {
+        fix: `To end it: baton deny ${config.id}`,
+      });
+    }
   }
   const request: AnswerRequest = {
     validator: config.id,
@@ -168,6 +182,7 @@ export const answer = async (
   return {
     lines: [
       state === 'approved' ? `${yes}; the failover goes on.` : 'Denied; nothing was changed.',
+      `  plan ${plan.slice(0, shownDigits)}, execution ${execution}`,
       `  next: baton status ${validator}`,
     ],
     json: { validator, state, counted, quorum, execution },

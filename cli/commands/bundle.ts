@@ -1,5 +1,4 @@
-import { readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
-import { z } from 'zod';
+import { renameSync, rmSync, writeFileSync } from 'node:fs';
 import { BatonError } from '../../core/errors.ts';
 import { parseWith } from '../../core/parse.ts';
 import {
@@ -9,6 +8,7 @@ import {
   type ValidatorId,
 } from '../../core/safety/ids.ts';
 import { randomHex } from '../../runtime/clock.ts';
+import { version as versionHere } from '../../runtime/installation.ts';
 import { mapConcurrently } from '../../runtime/map-concurrently.ts';
 import { bundleOf, longestBundle, mostRecords } from '../bundle/format.ts';
 import { approvalIdsIn, bundleRecords, inputIn } from '../bundle/records.ts';
@@ -24,11 +24,6 @@ export interface BundleOptions {
 const most = 4;
 /** An execution asks people twice at most; more ids than this are not its own. */
 const mostAsked = 10;
-
-const manifest = z.looseObject({ version: z.string() });
-const versionHere = (): string =>
-  manifest.parse(JSON.parse(readFileSync(new URL('../../package.json', import.meta.url), 'utf8')))
-    .version;
 
 const validatorOf = (
   execution: ExecutionName,

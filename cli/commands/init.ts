@@ -1,3 +1,5 @@
+import { mkdir } from 'node:fs/promises';
+import { dirname } from 'node:path';
 import { registry } from '../../chains/registry.ts';
 import { timingArithmetic } from '../../core/config/check-timing.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
@@ -7,9 +9,16 @@ import { validatorId } from '../../core/safety/ids.ts';
 import { exitCodes } from '../exit-codes.ts';
 import { answersIn, type InitAnswers } from '../init/answers.ts';
 import { addedTo, newFile, requireFree, textOf, writeWhole, type Made } from '../init/file.ts';
-import { commandsFor, nodeSteps, stepLines } from '../init/next-steps.ts';
+import {
+  commandsFor,
+  nodeSteps,
+  stepLines,
+  guardFileOf,
+  type GuardStack,
+  type NodeSteps,
+} from '../init/next-steps.ts';
 import { askNode, askValidator } from '../init/questions.ts';
-import { ask, askYes, type Terminal } from '../init/terminal.ts';
+import { ask, askYes, type Terminal, withWayBack } from '../init/terminal.ts';
 import type { Answer } from '../output.ts';
 import { valueOf } from '../plan/text.ts';
 
@@ -20,6 +29,8 @@ export interface InitOptions {
   readonly add: boolean;
   readonly force: boolean;
   readonly yes: boolean;
+  /** Where it is known, the guards' files name it. */
+  readonly stack?: GuardStack | undefined;
   /** A JSON file with the answers: nothing is asked. */
   readonly answers?: string;
   /** Makes the terminal when something is to be asked. @throws BatonError when there is none. */
@@ -61,8 +72,13 @@ const fromPerson = async (terminal: Terminal, known: readonly string[]): Promise
   };
 };
 
-const stepsOf = (of: { made: Made; answers: InitAnswers; out: string }) => {
-  const { made, answers, out } = of;
+const stepsOf = (of: {
+  made: Made;
+  answers: InitAnswers;
+  out: string;
+  stack: GuardStack | undefined;
+}) => {
+  const { made, answers, out, stack } = of;
   const added = 'node' in answers;
   const config = (
     added
@@ -71,7 +87,7 @@ const stepsOf = (of: { made: Made; answers: InitAnswers; out: string }) => {
   ) as ValidatorConfig;
   const nodes = config.nodes
     .filter(({ name }) => !added || name === answers.node.name)
-    .map((node) => nodeSteps(config, node, answers));
+    .map((node) => nodeSteps(config, node, { ...answers, stack }));
   return { config, nodes, commands: commandsFor(config, out, added) };
 };
 
@@ -85,6 +101,28 @@ const agreed = async (
   const at = terminal();
   for (const line of [...made.text.trimEnd().split('\n'), `timing: ${sum}`]) at.say(line);
   return askYes(at, `Write this to ${options.out}?`, false);
+};
+
+/**
+ * A file that is there may have been filled in by hand, so only `--force` replaces it.
+ * @returns a line for each that was kept.
+ */
+const writeGuardFiles = async (
+  config: ValidatorConfig,
+  nodes: readonly NodeSteps[],
+  { out, force }: InitOptions,
+): Promise<string[]> => {
+  const kept: string[] = [];
+  for (const { node, guard } of nodes) {
+    const file = guardFileOf(out, config.id, node);
+    if (!force && (await textOf(file)) !== undefined) {
+      kept.push(`${file} was there already, and stays as it is.`);
+      continue;
+    }
+    await mkdir(dirname(file), { recursive: true });
+    await writeWhole(`${JSON.stringify(guard, null, 2)}\n`, file, 'anything');
+  }
+  return kept;
 };
 
 const initWith = async (options: InitOptions, terminal: () => Terminal): Promise<Answer> => {
@@ -101,15 +139,21 @@ const initWith = async (options: InitOptions, terminal: () => Terminal): Promise
     before === undefined
       ? []
       : parseValidatorsFile(valueOf(before, out), registry).validators.map(({ id }) => id);
-  const answers =
-    options.answers === undefined
-      ? await fromPerson(terminal(), known)
-      : await fromFile(options.answers);
-  const made = before === undefined ? newFile(answers, out) : addedTo(before, answers, out);
-  const { config, nodes, commands } = stepsOf({ made, answers, out });
-  const timing = timingArithmetic(config.timing).sentence;
+  const draft = async (at: () => Terminal) => {
+    const answers =
+      options.answers === undefined
+        ? await fromPerson(at(), known)
+        : await fromFile(options.answers);
+    const made = before === undefined ? newFile(answers, out) : addedTo(before, answers, out);
+    const steps = stepsOf({ made, answers, out, stack: options.stack });
+    const timing = timingArithmetic(steps.config.timing).sentence;
+    return { ...steps, made, timing, isAgreed: await agreed(made, options, at, timing) };
+  };
+  const { config, nodes, commands, made, timing, isAgreed } = await (options.answers === undefined
+    ? withWayBack(terminal(), (at) => draft(() => at))
+    : draft(terminal));
   const json = { file: out, validator: config.id, timing, nodes, commands };
-  if (!(await agreed(made, options, terminal, timing))) {
+  if (!isAgreed) {
     return {
       lines: ['Nothing was written.'],
       json: { ...json, written: false },
@@ -117,8 +161,14 @@ const initWith = async (options: InitOptions, terminal: () => Terminal): Promise
     };
   }
   await writeWhole(made.text, out, !add && force ? 'anything' : { exactly: before ?? null });
+  const kept = await writeGuardFiles(config, nodes, options);
   return {
-    lines: [`${out} is written. timing: ${timing}`, '', ...stepLines(config, nodes, commands)],
+    lines: [
+      `${out} is written. timing: ${timing}`,
+      ...kept,
+      '',
+      ...stepLines(config, nodes, commands, out),
+    ],
     json: { ...json, written: true },
   };
 };

@@ -1,75 +1,33 @@
-import { createHash } from 'node:crypto';
-import { readFile } from 'node:fs/promises';
-import { z } from 'zod';
-import { keysInKeystores } from '../../chains/ethereum/keystore-files.ts';
-import { chainOf } from '../../chains/registry.ts';
+import { existsSync } from 'node:fs';
+import { condenseInterchange } from '../../chains/ethereum/condense-interchange.ts';
+import { chainOf, registry } from '../../chains/registry.ts';
 import { importState } from '../../chains/sign-states.ts';
+import type { ValidatorConfig } from '../../core/config/config.ts';
+import { parseValidatorsFile } from '../../core/config/validators-file.ts';
 import { BatonError } from '../../core/errors.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import type { Watermark } from '../../core/safety/watermark.ts';
-import { privateKeyOf, rawPublicKeyOf } from '../../runtime/ed25519.ts';
+import { streamTextFile } from '../../runtime/text-file.ts';
 import { parseValidator, type Context } from '../context.ts';
 import type { Answer } from '../output.ts';
 import { farFloor, requireAccepted } from '../plan/floors.ts';
+import { readText, valueOf } from '../plan/text.ts';
+import { requireOwnKey } from '../seal/compare-key.ts';
+import { readKeyFile, readKeystores } from '../seal/read-key.ts';
+import { recoveryFor } from '../seal/recovery-copy.ts';
 
-export const maxKeyBytes = 65_536;
 const headMs = durationMs(10_000);
-
-const cometbftKeyFile = z.looseObject({
-  priv_key: z.looseObject({
-    type: z.literal('tendermint/PrivKeyEd25519'),
-    value: z.unknown().optional(),
-  }),
-});
-
-const asJson = (content: Buffer): unknown => {
-  try {
-    return JSON.parse(content.toString('utf8')) as unknown;
-  } catch {
-    return undefined;
-  }
-};
-
-/**
- * Key material as the guard expects it: for a CometBFT `priv_validator_key.json` the 32-byte seed,
- * for anything else the file as it is.
- * @throws BatonError KeyInvalid when a CometBFT key file contradicts itself. The key is never part
- * of a message.
- */
-export const keyMaterial = (content: Buffer): { plaintext: Buffer; publicKey: string | null } => {
-  const parsed = cometbftKeyFile.safeParse(asJson(content));
-  if (!parsed.success) return { plaintext: content, publicKey: null };
-  const fix = 'Give the priv_validator_key.json that CometBFT wrote.';
-  const value = z.base64().safeParse(parsed.data.priv_key.value);
-  // Sealed as it is, it would open on the next node as no key at all, when the one before is
-  // fenced.
-  if (!value.success) {
-    throw new BatonError('KeyInvalid', 'priv_key.value is not base64', {
-      field: 'priv_key.value',
-      fix,
-    });
-  }
-  const both = Buffer.from(value.data, 'base64');
-  if (both.length !== 64) {
-    throw new BatonError('KeyInvalid', `priv_key.value has ${both.length} bytes, expected 64`, {
-      field: 'priv_key.value',
-      fix,
-    });
-  }
-  const seed = both.subarray(0, 32);
-  const publicKey = rawPublicKeyOf(privateKeyOf(seed));
-  if (!publicKey.equals(both.subarray(32))) {
-    throw new BatonError(
-      'KeyInvalid',
-      'the public half of priv_key does not belong to its private half',
-      { field: 'priv_key.value', fix },
-    );
-  }
-  return { plaintext: seed, publicKey: publicKey.toString('base64') };
-};
+const usualFile = 'validators.yaml';
 
 export interface SealOptions {
+  /** validators.yaml, whose public key the key is compared with. */
+  readonly file?: string | undefined;
+  /** Seal the bytes unread. */
+  readonly raw?: boolean;
+  /** Public keys of age, between commas, for the copy that people keep. */
+  readonly recovery?: string | undefined;
+  readonly recoveryOut?: string | undefined;
   readonly replace: boolean;
   /**
    * The password of EIP-2335 keystores, or a folder of passwords: the key file is then a keystore,
@@ -84,83 +42,49 @@ export interface SealOptions {
   readonly acceptFloor?: string;
 }
 
-const readBounded = async (file: string, field: string): Promise<Buffer> => {
-  const content = await readFile(file).catch((cause: unknown) => {
-    throw new BatonError('InputInvalid', `cannot read ${file}`, {
-      cause,
-      field,
-      fix: `Give the path of the file to ${field}.`,
-    });
-  });
-  if (content.length === 0 || content.length > maxKeyBytes) {
-    throw new BatonError(
-      content.length === 0 ? 'KeyInvalid' : 'KeyTooLarge',
-      `${file} has ${content.length} bytes, expected 1 to ${maxKeyBytes}`,
-      {
-        field,
-        fix: 'Give the file itself, not an archive or a folder.',
-      },
-    );
-  }
-  return content;
-};
-
-interface Material {
-  readonly plaintext: Buffer;
-  /** What `apply` compares with the chain of validators.yaml; null when that is not known. */
-  readonly publicKey: string | null;
-  readonly told: string;
-  readonly passedOver: readonly string[];
-}
-
-const fromKeyFile = async (file: string): Promise<Material> => {
-  const content = await readBounded(file, '--key-file');
-  const { plaintext, publicKey } = keyMaterial(content);
-  const fingerprint = createHash('sha256')
-    .update(publicKey ?? '')
-    .digest('hex')
-    .slice(0, 12);
-  const own = Buffer.from(plaintext);
-  content.fill(0);
-  return {
-    plaintext: own,
-    publicKey,
-    told: `the key is sealed${publicKey === null ? '' : `; public key ${publicKey} (${fingerprint})`}`,
-    passedOver: [],
+const readState = (file: string): Watermark => {
+  const kind = {
+    field: '--state',
+    maxBytes: 8_000_000_000,
+    fix: 'Give the state file of the signer that had the key.',
   };
+  return importState(condenseInterchange(streamTextFile(file, kind)));
 };
 
-const fromKeystores = async (keystores: string, passwords: string): Promise<Material> => {
-  const { plaintext, publicKeys, set, passedOver } = await keysInKeystores({
-    keystores,
-    passwords,
-  });
-  const [first = '', last = ''] = [publicKeys[0], publicKeys.at(-1)];
-  const which =
-    publicKeys.length === 1
-      ? first
-      : `${first.slice(0, 14)}… to ${last.slice(0, 14)}…, all of them ${set}`;
-  return {
-    plaintext,
-    publicKey: set,
-    told: `${publicKeys.length === 1 ? 'the key is' : `${publicKeys.length} keys are`} sealed: ${which}`,
-    passedOver,
-  };
-};
-
-/** Sealed anew, the keys must be those that guards expect. */
-const strange = async (
+/**
+ * The validator as `--file` describes it, else as it is stored, else as validators.yaml in this
+ * folder does. A stray file must not replace the key of an enrolled validator.
+ */
+const intendedConfig = async (
   { records }: Context,
   validator: ValidatorId,
-  publicKey: string | null,
-): Promise<string[]> => {
-  const stored = (await records.readConfig(validator))?.config;
-  const expected = stored === undefined ? null : chainOf(stored).publicKeyOf(stored.chain);
-  if (expected === null || publicKey === null || expected === publicKey) return [];
-  return [
-    `  They are not the keys of the stored configuration (${expected}): apply the new one before anything is moved, or seal the right ones.`,
-  ];
+  named: string | undefined,
+): Promise<ValidatorConfig | undefined> => {
+  if (named === undefined) {
+    const stored = await records.readConfig(validator);
+    if (stored || !existsSync(usualFile)) return stored?.config;
+  }
+  const file = named ?? usualFile;
+  const { validators } = parseValidatorsFile(valueOf(await readText(file), file), registry);
+  const found = validators.find(({ id }) => id === validator);
+  if (found || named === undefined) return found;
+  throw new BatonError('ValidatorUnknown', `${file} names no validator ${validator}`, {
+    field: '--file',
+    fix: `baton init --add --out ${file}`,
+  });
 };
+
+/** Nobody is told to remove a copy before there is one to fall back on. */
+const adviceFor = (file: string, recovery: string | null): string[] =>
+  recovery === null
+    ? [
+        '  Keep one copy offline: no command gives a sealed key back. --recovery age1… writes an encrypted one.',
+        '  Before you enrol, stop every signer that has this key. A copy that can sign is a second signer.',
+      ]
+    : [
+        `  Check that the recovery copy opens (age -d -i IDENTITY ${recovery}), and store it offline.`,
+        `  Then remove every plain copy before you enrol: ${file}, the nodes' disks, backups. A copy that can sign is a second signer.`,
+      ];
 
 /**
  * A sign state of another chain would keep the validator silent for years. Before the validator is
@@ -192,38 +116,57 @@ export const seal = async (
   options: SealOptions,
 ): Promise<Answer> => {
   const validator = parseValidator(name);
-  const watermark =
-    options.state === undefined
-      ? null
-      : importState((await readBounded(options.state, '--state')).toString('utf8'));
+  if (options.recoveryOut !== undefined && options.recovery === undefined) {
+    throw new BatonError('InputInvalid', '--recovery-out needs somebody to encrypt for', {
+      field: '--recovery',
+      fix: 'Add --recovery age1…',
+    });
+  }
+  const writeRecovery = options.recovery === undefined ? null : recoveryFor(options.recovery);
+  const recoveryFile = options.recoveryOut ?? `${validator}.key.age`;
+  const watermark = options.state === undefined ? null : readState(options.state);
   if (watermark !== null) await requireNear(context, validator, watermark, options);
   if (!options.replace && (await context.records.readVault(validator))) {
     throw new BatonError('AlreadyEnrolled', `a key of ${validator} is sealed already`, {
       fix: `To replace it: baton seal ${validator} --key-file ${file} --replace`,
     });
   }
-  const { plaintext, publicKey, told, passedOver } = await (options.passwords === undefined
-    ? fromKeyFile(file)
-    : fromKeystores(file, options.passwords));
-  const warned = await strange(context, validator, publicKey);
-  const sealed = await context.keys.seal({ validator, plaintext });
-  plaintext.fill(0);
-  await context.records.writeVault(validator, {
-    ...sealed,
-    ...(publicKey === null ? {} : { publicKey }),
-    ...(watermark === null ? {} : { watermark }),
-  });
+  const config = await intendedConfig(context, validator, options.file);
+  const { plaintext, forPeople, publicKey, told, passedOver } = await (options.passwords ===
+  undefined
+    ? readKeyFile(file, { chain: config?.chain, raw: options.raw === true })
+    : readKeystores(file, options.passwords, (line) => context.output.progress(line)));
+
+  try {
+    if (config) await requireOwnKey(config, publicKey, context.clock);
+    const sealed = await context.keys.seal({ validator, plaintext });
+    await writeRecovery?.(forPeople, recoveryFile);
+    await context.records.writeVault(validator, {
+      ...sealed,
+      ...(publicKey === null ? {} : { publicKey }),
+      ...(watermark === null ? {} : { watermark }),
+    });
+  } finally {
+    plaintext.fill(0);
+    forPeople.fill(0);
+  }
+
+  const recovery = writeRecovery ? recoveryFile : null;
   return {
     lines: [
       `${validator}: ${told}.`,
-      ...warned,
+      ...(config || publicKey === null
+        ? []
+        : [
+            `  No configuration names ${validator} yet; baton apply compares the key before it enrols.`,
+          ]),
       ...(passedOver.length === 0
         ? []
         : [
             `  No keystores, and passed over: ${passedOver.slice(0, 5).join(', ')}${passedOver.length > 5 ? ', …' : ''}`,
           ]),
-      `  Remove every plain copy before you enrol: ${file}, the nodes' disks, backups. A copy that can sign is a second signer.`,
+      ...adviceFor(file, recovery),
     ],
-    json: { validator, sealed: true, publicKey, watermark },
+    json: { validator, sealed: true, publicKey, watermark, recovery },
   };
 };

@@ -1,12 +1,12 @@
 import { readFileSync, statSync } from 'node:fs';
-import type { Command } from 'commander';
 import { z } from 'zod';
 import { BatonError } from '../../core/errors.ts';
 import { parseWith } from '../../core/parse.ts';
+import { decodeText, encodingOf } from '../../runtime/text-file.ts';
 import { claimsOf, type Claim } from '../bundle/claims.ts';
 import { checkBundle, longestBundle } from '../bundle/format.ts';
 import { exitCodes } from '../exit-codes.ts';
-import type { Answer, Output } from '../output.ts';
+import type { Answer } from '../output.ts';
 
 const hash = z.string().regex(/^[a-f0-9]{64}$/, 'expected the 64 digits that baton bundle printed');
 
@@ -14,13 +14,13 @@ const hash = z.string().regex(/^[a-f0-9]{64}$/, 'expected the 64 digits that bat
 const largest = 4 * longestBundle;
 
 /** @throws BatonError InputInvalid when there is no such file, or it is larger than any bundle. */
-const read = (file: string): string => {
+const read = (file: string): Buffer => {
   try {
     const found = statSync(file);
     if (!found.isFile() || found.size > largest) {
       throw new Error(found.isFile() ? `it has ${found.size} bytes` : 'it is no file');
     }
-    return new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(readFileSync(file));
+    return readFileSync(file);
   } catch (cause) {
     throw new BatonError('InputInvalid', `${file} cannot be read: ${(cause as Error).message}`, {
       cause,
@@ -29,6 +29,17 @@ const read = (file: string): string => {
     });
   }
 };
+
+/**
+ * What a mail client or an editor changed. No hash covers these, so the records are still judged.
+ */
+const resavedIn = (bytes: Buffer, text: string): string[] => [
+  ...(encodingOf(bytes) === 'utf-8' && bytes[0] !== 0xef
+    ? []
+    : ['its encoding or byte-order mark']),
+  ...(bytes.includes('\r') ? ['its line ends'] : []),
+  ...(text.endsWith('}\n') ? [] : ['the end of its last line']),
+];
 
 const words = { holds: 'holds', broken: 'BROKEN', unknown: 'unknown' } as const;
 const lineOf = ({ claim, state, sentence }: Claim): string =>
@@ -54,7 +65,10 @@ export const verifyBundle = (file: string, options: { readonly expect?: string }
     options.expect === undefined
       ? null
       : parseWith(hash, options.expect, { what: '--expect', code: 'InputInvalid' });
-  const found = checkBundle(read(file));
+  const bytes = read(file);
+  const text = decodeText(bytes);
+  const resaved = resavedIn(bytes, text);
+  const found = checkBundle(text.trimEnd().endsWith('}') ? `${text.trimEnd()}\n` : text);
   const nothing = {
     file,
     ok: false,
@@ -92,6 +106,9 @@ export const verifyBundle = (file: string, options: { readonly expect?: string }
           ]
         : []),
       ...claims.map(lineOf),
+      ...(resaved.length === 0
+        ? []
+        : [`The file was saved anew, which changed ${resaved.join(' and ')}.`]),
       `Last hash: ${last}`,
       ...(ok
         ? meaning(asExpected)
@@ -108,25 +125,4 @@ export const verifyBundle = (file: string, options: { readonly expect?: string }
     },
     exitCode: ok ? exitCodes.done : exitCodes.bundleBroken,
   };
-};
-
-/** `baton verify-bundle FILE`: needs no AWS and none of its variables. */
-export const registerVerifyBundle = (
-  program: Command,
-  outputOf: (options: { json: boolean; verbose: boolean }) => Output,
-): void => {
-  program
-    .command('verify-bundle <file>')
-    .description('whether a bundle is whole and agrees with itself; needs no AWS')
-    .option('--expect <hash>', 'the last hash that baton bundle printed')
-    .action((file: string, options: { expect?: string }) => {
-      const output = outputOf(program.opts<{ json: boolean; verbose: boolean }>());
-      try {
-        output.answer(
-          verifyBundle(file, options.expect === undefined ? {} : { expect: options.expect }),
-        );
-      } catch (error) {
-        output.failure(error);
-      }
-    });
 };

@@ -6,7 +6,7 @@ import { tellKmsKey, tellKmsSigners } from './judge-kms.ts';
 import type { AlarmSeen, StackFacts, ValidatorFacts } from './stack-reader.ts';
 
 /**
- * Whether the stack and the machines are as a failover needs them. Pure: look.ts reads, this
+ * Whether the stack and the machines are as a failover needs them. Pure: read.ts reads, this
  * judges.
  */
 

@@ -11,7 +11,7 @@ import type { Observed } from './finding.ts';
 import type { KmsKeyLook } from './judge-kms.ts';
 import type { DocumentSeen, StackFacts, ValidatorFacts } from './stack-reader.ts';
 
-/** Reads what judge.ts judges. */
+/** Reads what judge-stack.ts judges. */
 
 const readMs = durationMs(10_000);
 const root = join(import.meta.dirname, '..', '..');

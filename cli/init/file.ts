@@ -7,6 +7,7 @@ import type { ValidatorsFile } from '../../core/config/config.ts';
 import { parseValidatorsFile } from '../../core/config/validators-file.ts';
 import { BatonError } from '../../core/errors.ts';
 import { randomHex } from '../../runtime/clock.ts';
+import { decodeText } from '../../runtime/text-file.ts';
 import { documentOf, valueOf } from '../plan/text.ts';
 import type { InitAnswers } from './answers.ts';
 
@@ -108,7 +109,7 @@ const alreadyThere = (file: string): BatonError =>
 /** @returns the text, or undefined when there is no such file. */
 export const textOf = async (file: string): Promise<string | undefined> => {
   try {
-    return await readFile(file, 'utf8');
+    return decodeText(await readFile(file));
   } catch (cause) {
     if ((cause as { code?: unknown }).code === 'ENOENT') return undefined;
     throw new BatonError('ConfigInvalid', `cannot read ${file}`, {

@@ -1,9 +1,23 @@
+import { dirname, join } from 'node:path';
 import { chainOf } from '../../chains/registry.ts';
 import type { NodeConfig, ValidatorConfig } from '../../core/config/config.ts';
+import { version } from '../../runtime/installation.ts';
 
 /** What is to be done for exactly this validator before it can be failed over. */
 
+/** What a guard must know of the deployed stack. */
+export interface GuardStack {
+  readonly region: string;
+  readonly table: string;
+  readonly keyId: string;
+}
+
+/** Each node's guard file lies beside validators.yaml, under the name that it has on the node. */
+export const guardFileOf = (out: string, validator: string, node: string): string =>
+  join(dirname(out), 'guards', node, `${validator}.json`);
+
 export interface Install {
+  readonly stack?: GuardStack | undefined;
   readonly unit?: string | undefined;
   readonly socket?: string | undefined;
 }
@@ -83,6 +97,7 @@ export const nodeSteps = (
       node: id,
       table: 'LeaseTableArn, its last part',
       keyId: 'CustodyKeyArn',
+      ...install.stack,
       ...(activeActive ? { custody: config.custody } : {}),
       chain: guardChain,
       unit,
@@ -90,7 +105,7 @@ export const nodeSteps = (
       timing: config.timing,
       onControlPlaneLoss: config.policy.onControlPlaneLoss,
       ...peersFor(config, id),
-      build: 'the version that you install',
+      build: version(),
     },
     install: `./install.sh --validator ${config.id} --config ${config.id}.json --unit ${unit}${socket}`,
   };
@@ -101,7 +116,8 @@ const machineTag = (id: string): string =>
     ? `aws ssm add-tags-to-resource --resource-type ManagedInstance --resource-id ${id} --tags Key=baton,Value=STACK`
     : `aws ec2 create-tags --resources ${id} --tags Key=baton,Value=STACK`;
 
-const linesOf = (config: ValidatorConfig, steps: NodeSteps): string[] => {
+const linesOf = (config: ValidatorConfig, steps: NodeSteps, out: string): string[] => {
+  const open = 'region' in steps.guard ? '' : 'region, table, keyId and ';
   const id = steps.tags['baton-node'] ?? '';
   return [
     `On ${steps.node} (${id}):`,
@@ -111,9 +127,8 @@ const linesOf = (config: ValidatorConfig, steps: NodeSteps): string[] => {
       .map(([key, value]) => `Key=${key},Value=${value}`)
       .join(' ')}`,
     `    ${machineTag(id)}   (STACK is the name of the stack; without it no fence reaches the machine)`,
-    `  ${config.id}.json, the guard’s configuration; table, keyId and build are for you to fill in:`,
-    `    ${JSON.stringify(steps.guard)}`,
-    '  as root, beside guard.mjs (npm run bundle:guard) and guard/systemd:',
+    `  ${guardFileOf(out, config.id, steps.node)} is its guard’s configuration. Fill in ${open}any word in CAPITALS.`,
+    '  Copy it to the node with the folder guard/ of `baton eject`. Then, as root:',
     `    ${steps.install}`,
     `    It makes baton-guard@${config.id}.service, and a drop-in baton.conf that binds ${String(steps.guard['unit'])} to it.`,
   ];
@@ -141,8 +156,9 @@ export const stepLines = (
   config: ValidatorConfig,
   nodes: readonly NodeSteps[],
   commands: readonly string[],
+  out: string,
 ): string[] => [
-  ...nodes.flatMap((one) => linesOf(config, one)),
+  ...nodes.flatMap((one) => linesOf(config, one, out)),
   'Then, each by who may:',
   ...commands.map((command) => `  ${command}`),
 ];

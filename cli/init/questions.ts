@@ -57,12 +57,14 @@ const askChain = async (terminal: Terminal): Promise<ValidatorDraft['chain']> =>
   const given: ValidatorDraft['chain'] = { kind };
   for (const [field, schema] of Object.entries<z.ZodType>(fields)) {
     if (schema.safeParse(undefined).success) continue;
-    const read = readers[schema.type];
+    const plain = readers[schema.type] ?? String;
+    const pasted = registry[kind]?.pasted?.[field];
+    const read = (line: string): unknown => (pasted ? pasted(plain(line)) : plain(line));
     given[field] = await ask(terminal, {
       field: `chain.${field}`,
       about: schema.description ?? field,
       schema,
-      ...(read ? { read } : {}),
+      read,
     });
   }
   return given;
@@ -300,7 +302,7 @@ export const askValidator = async (
     terminal,
     () => askPolicy(terminal, custody.custody),
     (given) => {
-      around({ policy: given, chain: itsChain });
+      around({ ...nodes, policy: given, chain: itsChain });
     },
   );
   const itsTiming = await untilAccepted(

@@ -1,7 +1,7 @@
-import { createInterface } from 'node:readline/promises';
 import type { z } from 'zod';
 import { BatonError } from '../../core/errors.ts';
 import { firstIssue } from '../../core/parse.ts';
+import { openPrompt } from '../terminal.ts';
 
 /** Questions to a person, each answered by a line. */
 
@@ -22,7 +22,7 @@ export const terminalHere = (): Terminal => {
       fix: 'baton init --answers FILE.json --yes',
     });
   }
-  const lines = createInterface({ input: process.stdin, output: process.stderr });
+  const lines = openPrompt();
   return {
     ask: (question) => lines.question(question),
     say: (line) => void process.stderr.write(`${line}\n`),
@@ -30,6 +30,50 @@ export const terminalHere = (): Terminal => {
       lines.close();
     },
   };
+};
+
+/** The answer that goes back one question. */
+const back = '<';
+class WentBack extends Error {}
+
+/**
+ * Lets a person go back. The questions start again, and all answers but the last are replayed in
+ * silence.
+ */
+export const withWayBack = async <T>(
+  terminal: Terminal,
+  questions: (terminal: Terminal) => Promise<T>,
+): Promise<T> => {
+  const given: { question: string; line: string }[] = [];
+  let next = 0;
+  const replaying: Terminal = {
+    close: () => terminal.close(),
+    say: (line) => {
+      if (next >= given.length) terminal.say(line);
+    },
+    ask: async (question) => {
+      const line = given[next]?.line ?? (await terminal.ask(question));
+      if (line.trim() !== back) {
+        given[next] = { question, line };
+        next += 1;
+        return line;
+      }
+      // Refused answers to this question go too, and so does every try of the one before.
+      while (given.at(-1)?.question === question) given.pop();
+      const before = given.at(-1)?.question;
+      while (before !== undefined && given.at(-1)?.question === before) given.pop();
+      throw new WentBack();
+    },
+  };
+  terminal.say(`Type ${back} to go back one question.`);
+  for (;;) {
+    try {
+      return await questions(replaying);
+    } catch (error) {
+      if (!(error instanceof WentBack)) throw error;
+      next = 0;
+    }
+  }
 };
 
 export interface Question<S extends z.ZodType> {

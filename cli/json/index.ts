@@ -349,6 +349,25 @@ const costJson = z.object({
 });
 
 export const cliJson = {
+  eject: z.object({ folder: text, version: text }),
+  local: z.union([
+    z.object({
+      page: text,
+      slack: text,
+      folder: text,
+      validators: z.array(
+        z.object({
+          validator: text,
+          chain: text,
+          head: z.number(),
+          doubleSigned: z.number(),
+          nodes: z.array(z.object({ node: text, id: text, state: text })),
+        }),
+      ),
+    }),
+    z.object({ variables: z.record(text, text) }),
+    z.object({ sentence: text }),
+  ]),
   error: z.object({
     error: z.object({
       code: z.enum([...errorCodes, 'Unexpected']),
@@ -361,6 +380,7 @@ export const cliJson = {
   seal: z.object({
     validator,
     sealed: z.literal(true),
+    recovery: text.nullable(),
     publicKey: text.nullable(),
     watermark: watermark.nullable(),
   }),

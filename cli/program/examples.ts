@@ -59,6 +59,14 @@ export const examples: Readonly<Record<string, readonly string[]>> = {
     'baton gate remove hub-1 cedar',
     'baton gate close hub-1',
   ],
+  eject: ['baton eject baton-stack'],
+  local: [
+    'baton local',
+    'baton local --file validators.yaml',
+    'eval "$(baton local env)"',
+    'baton local break amber --how freeze',
+    'baton local mend amber',
+  ],
   completion: ['eval "$(baton completion bash)"'],
   drill: [
     'baton drill --scenario crash',

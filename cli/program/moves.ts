@@ -1,9 +1,4 @@
 import type { Command } from 'commander';
-import { failover } from '../commands/failover.ts';
-import { lowerFloor } from '../commands/lower-floor.ts';
-import { cancel } from '../commands/planned.ts';
-import { readmit } from '../commands/readmit.ts';
-import { recover } from '../commands/recover.ts';
 import { flag, option, type Run } from './action.ts';
 
 /** Commands that move the right to sign. */
@@ -26,7 +21,8 @@ const registerRecover = (program: Command, run: Run): void => {
     .option('--yes', 'write and apply without a question')
     .option('--wait', 'up to ten minutes until it is ready, and then to the end of the failover');
   recovering.action(
-    run((context, name) => {
+    run(async (context, name) => {
+      const { recover } = await import('../commands/recover.ts');
       const id = option(recovering, 'id');
       const principal = option(recovering, 'principal');
       return recover(context, name ?? '', {
@@ -64,7 +60,8 @@ export const registerMoves = (program: Command, run: Run): void => {
         );
     }
     moving.action(
-      run((context, name) => {
+      run(async (context, name) => {
+        const { failover } = await import('../commands/failover.ts');
         const to = option(moving, 'to');
         const at = option(moving, 'at');
         const window = option(moving, 'window');
@@ -93,20 +90,26 @@ export const registerMoves = (program: Command, run: Run): void => {
     .option('--yes', 'ask without a question')
     .option('--no-wait', 'do not follow it to its end');
   lowering.action(
-    run((context, name) =>
-      lowerFloor(context, name ?? '', {
+    run(async (context, name) => {
+      const { lowerFloor } = await import('../commands/lower-floor.ts');
+      return lowerFloor(context, name ?? '', {
         reason: option(lowering, 'reason') ?? '',
         yes: flag(lowering, 'yes'),
         wait: flag(lowering, 'wait'),
-      }),
-    ),
+      });
+    }),
   );
   program
     .command('cancel <execution>')
     .description(
       'call off a planned move that still waits; a move that has begun is never stopped half-way',
     )
-    .action(run((context, execution) => cancel(context, execution ?? '')));
+    .action(
+      run(async (context, execution) => {
+        const { cancel } = await import('../commands/planned.ts');
+        return cancel(context, execution ?? '');
+      }),
+    );
   const readmitting = program
     .command('readmit <validator> <node>')
     .description(
@@ -118,8 +121,11 @@ export const registerMoves = (program: Command, run: Run): void => {
       'readmitted by hand',
     );
   readmitting.action(
-    run((context, name, node) =>
-      readmit(context, name ?? '', node ?? '', { reason: option(readmitting, 'reason') ?? '' }),
-    ),
+    run(async (context, name, node) => {
+      const { readmit } = await import('../commands/readmit.ts');
+      return readmit(context, name ?? '', node ?? '', {
+        reason: option(readmitting, 'reason') ?? '',
+      });
+    }),
   );
 };

@@ -1,13 +1,6 @@
 import type { Command } from 'commander';
-import { adoptTable } from '../commands/adopt-table.ts';
-import { apply } from '../commands/apply.ts';
-import { exportStateOf } from '../commands/export-state.ts';
-import { init } from '../commands/init.ts';
-import { plan } from '../commands/plan.ts';
-import { seal } from '../commands/seal.ts';
-import { terminalHere } from '../init/terminal.ts';
-import type { Output } from '../output.ts';
-import { flag, option, type Run } from './action.ts';
+import type { GuardStack } from '../init/next-steps.ts';
+import { flag, option, type Run, type GlobalOptions, type RunHere } from './action.ts';
 
 /** Commands that bring a validator in, or change it. */
 
@@ -17,9 +10,10 @@ const registerPlan = (program: Command, run: Run): void => {
     .description('what apply would change, and what that means; reads only')
     .option('--detailed-exitcode', 'exit code 9 when something would change');
   planning.action(
-    run((context, file) =>
-      plan(context, file ?? '', { detailedExitcode: flag(planning, 'detailedExitcode') }),
-    ),
+    run(async (context, file) => {
+      const { plan } = await import('../commands/plan.ts');
+      return plan(context, file ?? '', { detailedExitcode: flag(planning, 'detailedExitcode') });
+    }),
   );
 };
 
@@ -41,7 +35,8 @@ const registerApply = (program: Command, run: Run): void => {
       'take a floor far above the head, of which apply has told the height; several between commas',
     );
   applying.action(
-    run((context, file) => {
+    run(async (context, file) => {
+      const { apply } = await import('../commands/apply.ts');
       const attest = option(applying, 'attest');
       const planned = option(applying, 'plan');
       const acceptFloor = option(applying, 'acceptFloor');
@@ -68,7 +63,8 @@ const registerAdopt = (program: Command, run: Run): void => {
     .option('--statement <text>', 'what was done with that machine')
     .option('--yes', 'adopt without a question');
   adopting.action(
-    run((context, file) => {
+    run(async (context, file) => {
+      const { adoptTable } = await import('../commands/adopt-table.ts');
       const without = option(adopting, 'without');
       const statement = option(adopting, 'statement');
       return adoptTable(context, file ?? '', {
@@ -86,7 +82,7 @@ const registerSeal = (program: Command, run: Run): void => {
     .description('put a key in: encrypt it for this validator')
     .requiredOption(
       '--key-file <file>',
-      'priv_validator_key.json, or any key file; with --password-file a keystore, or a folder of them',
+      'the key file as its chain writes it; with --password-file a keystore, or a folder of them',
     )
     .option(
       '--password-file <file>',
@@ -100,14 +96,29 @@ const registerSeal = (program: Command, run: Run): void => {
       '--accept-floor <height>',
       'take a last duty far above the head, of which seal has told the height',
     )
+    .option(
+      '--recovery <recipients>',
+      'also write the key encrypted for people: public keys of age (age1…), between commas',
+    )
+    .option('--recovery-out <file>', 'where that copy goes; VALIDATOR.key.age when not given')
+    .option(
+      '--file <file>',
+      'compare the key with this validators.yaml instead of the stored configuration',
+    )
+    .option('--raw', 'for kind systemd: seal the bytes without reading them')
     .option('--replace', 'replace a key that is sealed already');
   sealing.action(
-    run((context, name) => {
+    run(async (context, name) => {
+      const { seal } = await import('../commands/seal.ts');
       const state = option(sealing, 'state');
       const passwords = option(sealing, 'passwordFile');
       const acceptFloor = option(sealing, 'acceptFloor');
       return seal(context, name ?? '', option(sealing, 'keyFile') ?? '', {
         replace: flag(sealing, 'replace'),
+        raw: flag(sealing, 'raw'),
+        file: option(sealing, 'file'),
+        recovery: option(sealing, 'recovery'),
+        recoveryOut: option(sealing, 'recoveryOut'),
         ...(state === undefined ? {} : { state }),
         ...(passwords === undefined ? {} : { passwords }),
         ...(acceptFloor === undefined ? {} : { acceptFloor }),
@@ -124,9 +135,10 @@ const registerExport = (program: Command, run: Run): void => {
     )
     .requiredOption('--format <name>', 'cometbft, tmkms, horcrux or eip3076, as its chain has it');
   exporting.action(
-    run((context, name) =>
-      exportStateOf(context, name ?? '', { format: option(exporting, 'format') ?? '' }),
-    ),
+    run(async (context, name) => {
+      const { exportStateOf } = await import('../commands/export-state.ts');
+      return exportStateOf(context, name ?? '', { format: option(exporting, 'format') ?? '' });
+    }),
   );
 };
 
@@ -138,15 +150,24 @@ export const registerSetup = (program: Command, run: Run): void => {
   registerExport(program, run);
 };
 
-/** `baton init`: needs no AWS. */
-export const registerInit = (
-  program: Command,
-  outputOf: (options: { json: boolean; verbose: boolean }) => Output,
-): void => {
+const stackOf = async (options: GlobalOptions): Promise<GuardStack | undefined> => {
+  if ((options.stack ?? options.settings) === undefined) return undefined;
+  const { loadSettings } = await import('../settings.ts');
+  await loadSettings(options);
+  const {
+    AWS_REGION: region = '',
+    BATON_TABLE: table = 'baton',
+    BATON_KMS_KEY: keyId = '',
+  } = process.env;
+  return { region, table, keyId };
+};
+
+/** `baton init`: needs no AWS, unless `--stack` asks it to fill in the guards' files. */
+export const registerInit = (program: Command, runHere: RunHere): void => {
   const asking = program
     .command('init')
     .description(
-      'write validators.yaml by questions, and tell which roles, units and commands it needs',
+      'write validators.yaml and each guard’s file by questions; with --stack, they name its table and key',
     )
     .option('--out <file>', 'where it is written', 'validators.yaml')
     .option('--add', 'add a validator or a node to the file that is there; its comments stay')
@@ -156,26 +177,25 @@ export const registerInit = (
     )
     .option('--force', 'replace a file that is there')
     .option('--yes', 'write without a question');
-  asking.action(async () => {
-    const output = outputOf(program.opts<{ json: boolean; verbose: boolean }>());
-    const answers = option(asking, 'answers');
-    const flags = {
-      add: flag(asking, 'add'),
-      force: flag(asking, 'force'),
-      yes: flag(asking, 'yes'),
-    };
-    try {
+  asking.action(
+    runHere(async () => {
+      const { init } = await import('../commands/init.ts');
+      const { terminalHere } = await import('../init/terminal.ts');
+      const answers = option(asking, 'answers');
+      const flags = {
+        add: flag(asking, 'add'),
+        force: flag(asking, 'force'),
+        yes: flag(asking, 'yes'),
+      };
       const out = option(asking, 'out') ?? 'validators.yaml';
-      output.answer(
-        await init({
-          out,
-          ...flags,
-          terminal: terminalHere,
-          ...(answers === undefined ? {} : { answers }),
-        }),
-      );
-    } catch (error) {
-      output.failure(error);
-    }
-  });
+      const stack = await stackOf(program.opts<GlobalOptions>());
+      return init({
+        out,
+        ...flags,
+        stack,
+        terminal: terminalHere,
+        ...(answers === undefined ? {} : { answers }),
+      });
+    }),
+  );
 };

@@ -31,6 +31,8 @@ export interface ChainRules {
   readonly kind: string;
   /** `chain` in validators.yaml. */
   readonly config: z.ZodObject<{ readonly kind: z.ZodLiteral<string> }>;
+  /** Fields of `chain` that people paste from the chain's own tools, and how to read each. */
+  readonly pasted?: Readonly<Record<string, (value: unknown) => unknown>>;
   /** What signs, by its names on its chain: no two validators of a file may have one of them. */
   readonly keysOf: (chain: ChainConfig) => readonly string[];
   /** How this chain numbers its duties. */

@@ -106,6 +106,21 @@ const checkVantages = (config: ValidatorConfig): void => {
   }
 };
 
+/** A name in IAM has no space, and each way to name an approver has a slash. */
+const checkApprovers = (config: ValidatorConfig): void => {
+  for (const [index, approver] of config.policy.approvers.entries()) {
+    const isOne = !/[\s;*]|,(role\/|user\/|slack\/|arn:)|(^|:)group\//.test(approver);
+    if (isOne && /\/.|:root$/.test(approver)) continue;
+    const field = `policy.approvers.${index}`;
+    refuse(
+      config,
+      field,
+      `${field} is "${approver}", which matches nobody`,
+      'Write one entry for each: [role/NAME, user/NAME, ROLE/SESSION, or an ARN].',
+    );
+  }
+};
+
 const checkSlack = (config: ValidatorConfig): void => {
   const { approvers } = config.policy;
   const inSlack = approvers.filter((approver) => /^slack\//i.test(approver));
@@ -319,6 +334,7 @@ export const checkValidator = (config: ValidatorConfig, chains: ChainTable): Val
   checkVantages(config);
   checkEvidence(config, rules.guardSigns(config.chain));
   checkSlack(config);
+  checkApprovers(config);
   checkDrill(config);
   checkTiming(config.timing);
   checkCustody(config, rules);

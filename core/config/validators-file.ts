@@ -1,6 +1,7 @@
 import * as z from 'zod';
 import { BatonError } from '../errors.ts';
 import { bounded, longestShown, parseWith } from '../parse.ts';
+import { asTyped } from './as-typed.ts';
 import { isRecord, rulesOf, withRisk, type ChainTable } from './chain-rules.ts';
 import { checkValidator, twice } from './check.ts';
 import { validatorsFileOf, type ChainConfig, type ValidatorsFile } from './config.ts';
@@ -62,7 +63,12 @@ export const parseValidatorsFile = (value: unknown, chains: ChainTable): Validat
   checkChainsKnown(value, chains);
   const told =
     isRecord(value) && Array.isArray(value['validators'])
-      ? { ...value, validators: listOf(value).map((one) => withRisk(one, chains)) }
+      ? {
+          ...value,
+          validators: listOf(value).map((one, index) =>
+            withRisk(asTyped(one, index, chains), chains),
+          ),
+        }
       : value;
   const file = parseWith(validatorsFileOf(chainSchemaOf(chains)), told, {
     what: 'validators.yaml',

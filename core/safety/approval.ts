@@ -62,14 +62,24 @@ export type WaitingRecord = z.infer<typeof waitingRecord>;
  */
 export const personOf = (arn: string): string => arn.slice(arn.lastIndexOf('/') + 1);
 
+/**
+ * A session's ARN leaves out the path of its role. Names of roles are unique in an account,
+ * whatever their paths.
+ */
+const withoutPath = (approver: string): string => approver.replace(/(^|:)role\/.*\//, '$1role/');
+
 const matchesOf = (arn: string): readonly string[] => {
-  const session = /^arn:[\w-]+:sts::(\d{12}):assumed-role\/([\w+=,.@-]+)\/([\w+=,.@-]+)$/.exec(arn);
+  const session = /^arn:([\w-]+):sts::(\d{12}):assumed-role\/([\w+=,.@-]+)\/([\w+=,.@-]+)$/.exec(
+    arn,
+  );
   if (session) {
+    const [, partition, account, role, name] = session;
     return [
       arn,
-      `role/${session[2]}`,
-      `arn:aws:iam::${session[1]}:role/${session[2]}`,
-      `${session[2]}/${session[3]}`,
+      `role/${role}`,
+      `arn:${partition}:iam::${account}:role/${role}`,
+      `arn:aws:iam::${account}:role/${role}`,
+      `${role}/${name}`,
     ];
   }
   const plain = /^arn:[\w-]+:iam::\d{12}:((?:user|role)\/[\w+=,.@/-]+)$/.exec(arn);
@@ -80,7 +90,9 @@ const matchesOf = (arn: string): readonly string[] => {
  * True when `arn` is one of the approvers: by full ARN, `role/Name`, `user/Name` or `Role/session`.
  */
 export const isApprover = (approvers: readonly string[], arn: string): boolean =>
-  matchesOf(arn).some((name) => approvers.includes(name));
+  matchesOf(arn).some((name) =>
+    approvers.some((approver) => approver === name || withoutPath(approver) === name),
+  );
 
 /**
  * Does this record approve exactly this plan? Judged again from the record itself by TakeTerm: a

@@ -1,7 +1,7 @@
 import { createServer } from 'node:http';
 import { afterAll, beforeAll, beforeEach, describe, expect, test, vi } from 'vitest';
 import { deploymentOf } from '../../local/deployment.ts';
-import { templateFile } from '../../local/lambda/bundle.ts';
+import { templateFile } from '../../local/lambda/built.ts';
 import { bytesOf, closeServer, listen } from '../../local/loopback.ts';
 import { handlerFiles } from '../../test/deploy/function-names.ts';
 import { run, t, v } from '../../test/support/core.ts';

@@ -7,6 +7,7 @@ import { checkAsk } from '../../core/config/check-timing.ts';
 import { BatonError } from '../../core/errors.ts';
 import { nodeId, type NodeId } from '../../core/safety/ids.ts';
 import type { Timing } from '../../core/safety/timing.ts';
+import { decodeText } from '../../runtime/text-file.ts';
 
 /**
  * Policy `ask`: where this guard is asked, the key that it signs with, and every other node of the
@@ -123,7 +124,7 @@ export const privateKeyOf = (file: string): KeyObject => {
     });
   let key: KeyObject;
   try {
-    key = createPrivateKey(readFileSync(file));
+    key = createPrivateKey(decodeText(readFileSync(file)));
   } catch {
     throw refused('cannot be read as a private key');
   }

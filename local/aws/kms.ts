@@ -205,6 +205,11 @@ export class LocalKms implements Service {
     const signed = this.#options.signing?.handle(action, input, caller);
     if (signed !== undefined) return signed;
     switch (action) {
+      case 'DescribeKey':
+        if (input['KeyId'] !== this.#options.keyId) {
+          throw new ServiceError('NotFoundException', 'there is no such key');
+        }
+        return { KeyMetadata: { Arn: this.#options.keyId, KeyState: 'Enabled' } };
       case 'GenerateDataKey':
         return this.#generateDataKey(input, caller);
       case 'ReEncrypt':

@@ -19,9 +19,20 @@ export class ServiceError extends Error {
   }
 }
 
+/** What a REST service answers. */
+export interface RestReply {
+  readonly body: unknown;
+  readonly headers?: Readonly<Record<string, string>>;
+}
+
 export interface Service {
   /** `AWSStepFunctions`, `AmazonSSM`, `TrentService`; for the query protocol the API version. */
   readonly target: string;
+  /**
+   * Of a REST service: the action that a path stands for, or undefined when the path is another
+   * service's.
+   */
+  readonly actionAt?: (path: string) => string | undefined;
   /** For JSON services the result; for query services the inner XML of the answer. */
   handle(action: string, input: Record<string, unknown>, caller: Caller): Promise<unknown>;
 }
@@ -67,7 +78,7 @@ export const bodyOf = async (request: IncomingMessage): Promise<string> =>
 export const accessKeyOf = (request: IncomingMessage): string =>
   /Credential=([^/]+)\//.exec(request.headers.authorization ?? '')?.[1] ?? '';
 
-const escapeXml = (text: string): string =>
+export const escapeXml = (text: string): string =>
   text.replace(/[<>&'"]/g, (char) => `&#${char.charCodeAt(0)};`);
 
 /** Turns `A.1.B=c` pairs into a flat record; the services read the keys they know. */
@@ -184,13 +195,41 @@ export const startAwsServer = async (
       });
     }
   };
+  const handleRest = async (
+    request: IncomingMessage,
+    response: ServerResponse,
+    body: string,
+  ): Promise<void> => {
+    const { pathname: path, searchParams } = new URL(request.url ?? '', 'http://localhost');
+    try {
+      const service = services.find((one) => one.actionAt?.(path) !== undefined);
+      if (!service) {
+        throw new ServiceError('UnknownOperationException', `no service answers ${path}`);
+      }
+      const input = { ...Object.fromEntries(searchParams), path, body };
+      const reply = (await serve(
+        service,
+        request,
+        service.actionAt?.(path) ?? '',
+        input,
+      )) as RestReply;
+      response
+        .writeHead(200, { 'content-type': 'application/json', ...reply.headers })
+        .end(JSON.stringify(reply.body));
+    } catch (error) {
+      const code = error instanceof ServiceError ? error.code : 'InternalFailure';
+      sendJson(response, error instanceof ServiceError ? 400 : 500, {
+        __type: code,
+        message: (error as Error).message,
+      });
+    }
+  };
+
   const server = createServer((request, response) => {
+    const atRoot = request.headers['x-amz-target'] === undefined ? handleQuery : handleJson;
+    const handle = request.url === '/' ? atRoot : handleRest;
     bodyOf(request)
-      .then((body) =>
-        request.headers['x-amz-target'] === undefined
-          ? handleQuery(request, response, body)
-          : handleJson(request, response, body),
-      )
+      .then((body) => handle(request, response, body))
       .catch(() => {
         response.destroy();
       });

@@ -32,11 +32,20 @@ const attributesIn = (input: Record<string, unknown>): Record<string, string> =>
   return found;
 };
 
-export const localSns = (onPublish: (one: Published) => void): Service => {
+export const localSns = (
+  onPublish: (one: Published) => void,
+  subscriptions: readonly string[] = [],
+): Service => {
   let count = 0;
   return {
     target: '2010-03-31',
     handle: async (action, input) => {
+      if (action === 'ListSubscriptionsByTopic') {
+        const members = subscriptions.map(
+          (arn) => `<member><SubscriptionArn>${arn}</SubscriptionArn></member>`,
+        );
+        return `<Subscriptions>${members.join('')}</Subscriptions>`;
+      }
       if (action !== 'Publish') {
         throw new ServiceError('InvalidAction', `sns:${action} is not served here`);
       }

@@ -3,7 +3,7 @@ import { afterAll, describe, expect, test } from 'vitest';
 import { Notify } from '../../aws/notify.ts';
 import { epochMs, steadyMs, type Clock } from '../../core/safety/time.ts';
 import { deploymentOf, type Deployment } from '../deployment.ts';
-import { templateFile } from '../lambda/bundle.ts';
+import { templateFile } from '../lambda/built.ts';
 import type { InvokeResult } from '../lambda/pool.ts';
 import { startAwsServer } from './server.ts';
 import { localSns, type Published } from './small.ts';

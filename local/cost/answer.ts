@@ -1,5 +1,8 @@
 import { registry } from '../../chains/registry.ts';
+import type { Answer } from '../../cli/output.ts';
+import { readText, valueOf } from '../../cli/plan/text.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
+import { parseValidatorsFile } from '../../core/config/validators-file.ts';
 import { countMinute } from './minute.ts';
 import { dollars, ownMetrics, quorumUsd, stackLines, total, validatorLines } from './model.ts';
 import { readPrices, type Line } from './prices.ts';
@@ -60,4 +63,9 @@ export const costOf = async (configs: readonly ValidatorConfig[], blockMs: numbe
       quorumUsd: cents(quorum),
     },
   };
+};
+
+export const costOfFile = async (file: string, blockMs: number | undefined): Promise<Answer> => {
+  const { validators } = parseValidatorsFile(valueOf(await readText(file), file), registry);
+  return costOf(validators, blockMs);
 };

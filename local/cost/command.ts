@@ -1,10 +1,6 @@
 import type { Command } from 'commander';
-import { registry } from '../../chains/registry.ts';
-import type { Output } from '../../cli/output.ts';
-import { readText, valueOf } from '../../cli/plan/text.ts';
-import { parseValidatorsFile } from '../../core/config/validators-file.ts';
+import { option, type RunHere } from '../../cli/program/action.ts';
 import { BatonError } from '../../core/errors.ts';
-import { costOf } from './answer.ts';
 
 const longestBlockMs = 600_000;
 
@@ -26,11 +22,8 @@ const blockMsOf = (text: string | undefined): number | undefined => {
 };
 
 /** `baton cost`: counted on this machine; asks AWS for nothing. */
-export const registerCost = (
-  program: Command,
-  outputOf: (options: { json: boolean; verbose: boolean }) => Output,
-): void => {
-  program
+export const registerCost = (program: Command, runHere: RunHere): void => {
+  const costing = program
     .command('cost <file>')
     .description(
       'what the validators of a file and their stack cost a month, from counted calls and dated prices; needs no AWS',
@@ -38,15 +31,11 @@ export const registerCost = (
     .option(
       '--block-seconds <n>',
       'custody gate: seconds between two blocks or slots; as on each main chain by default',
-    )
-    .action(async (file: string, { blockSeconds }: { blockSeconds?: string }) => {
-      const output = outputOf(program.opts<{ json: boolean; verbose: boolean }>());
-      try {
-        const blockMs = blockMsOf(blockSeconds);
-        const { validators } = parseValidatorsFile(valueOf(await readText(file), file), registry);
-        output.answer(await costOf(validators, blockMs));
-      } catch (error) {
-        output.failure(error);
-      }
-    });
+    );
+  costing.action(
+    runHere(async (_output, file = '') => {
+      const { costOfFile } = await import('./answer.ts');
+      return costOfFile(file, blockMsOf(option(costing, 'blockSeconds')));
+    }),
+  );
 };

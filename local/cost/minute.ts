@@ -143,9 +143,25 @@ interface Counts {
   writes: Record<string, number>;
 }
 
-/** Answers as the table would and counts its units by the kind of item. */
+const unitsOf = (item: unknown): number =>
+  Math.max(1, Math.ceil(JSON.stringify(item ?? {}).length / readUnitBytes));
+
+/** Validators of one shape make the same calls, so one of them is counted for all. */
+const shapeOf = (config: ValidatorConfig): string =>
+  [
+    config.custody,
+    config.nodes.length,
+    config.timing.probeMs,
+    unitsOf({ config, hash: 'f'.repeat(64) }),
+  ].join();
+
+/**
+ * Answers as the table would and counts its units by the kind of item.
+ * @param names of the whole fleet, whose list is paid for by its size.
+ */
 const countingTable = (
   fleet: ReadonlyMap<string, ValidatorConfig>,
+  names: readonly string[],
   counts: Counts,
   tick: () => number,
 ): DynamoDBClient => {
@@ -172,11 +188,7 @@ const countingTable = (
       const pk = String(command.input.Key?.['pk']?.S);
       const value = stored(pk);
       const item = value && marshall({ ...value, pk }, { removeUndefinedValues: true });
-      add(
-        counts.reads,
-        pk,
-        Math.max(1, Math.ceil(JSON.stringify(value ?? {}).length / readUnitBytes)),
-      );
+      add(counts.reads, pk, unitsOf(pk === 'fleet' ? { validators: names } : value));
       return { Item: item };
     }
     if (command instanceof UpdateItemCommand) {
@@ -259,7 +271,10 @@ export const guardMinute = ({
  * intervals.
  */
 export const countMinute = async (configs: readonly ValidatorConfig[]): Promise<Minute> => {
-  const fleet = new Map(configs.map((config) => [String(config.id), config]));
+  const samples = new Map(configs.map((config) => [shapeOf(config), config]));
+  const fleet = new Map([...samples.values()].map((config) => [String(config.id), config]));
+  const sampleOf = (config: ValidatorConfig): string => (samples.get(shapeOf(config)) ?? config).id;
+  const names = configs.map(({ id }) => id);
   const counts: Counts = { reads: {}, writes: {} };
   const metrics = new Set<string>();
   let nowMs = 0;
@@ -274,7 +289,7 @@ export const countMinute = async (configs: readonly ValidatorConfig[]): Promise<
     },
     timeout: () => new AbortController().signal,
   };
-  const client = countingTable(fleet, counts, () => {
+  const client = countingTable(fleet, names, counts, () => {
     nowMs += callMs / fleet.size;
     return nowMs;
   });
@@ -335,8 +350,8 @@ export const countMinute = async (configs: readonly ValidatorConfig[]): Promise<
       configs.map((config) => [
         config.id,
         {
-          watchReads: sumOf(before, config.id),
-          pageReads: sumOf(page, config.id),
+          watchReads: sumOf(before, sampleOf(config)),
+          pageReads: sumOf(page, sampleOf(config)),
           guards: guardMinute(config),
         },
       ]),

@@ -89,16 +89,16 @@ export const cometbftChain = async (options: {
   mkdirSync(dir, { recursive: true });
   const net = new Testnet({ dir, binary, clock });
   await net.prepare({ guarded: options.guarded });
-  const numberOf = (node: DrillNode): number => (node.name === 'amber' ? active : standby);
+
   const brokenFile = (node: DrillNode): string => join(node.sandbox.root, 'broken');
-  const stateFile = (root: string): string =>
-    join(root, 'var', 'lib', 'baton', 'drill', 'watermark.json');
-  const roots = new Map<string, string>();
+  const stateFile = ({ sandbox, validator }: DrillNode): string =>
+    join(sandbox.root, 'var', 'lib', 'baton', validator, 'watermark.json');
+  const records = new Map<string, string>();
   return {
-    ...cometbftView(net, clock, (name) => lastSignedIn(stateFile(roots.get(name) ?? ''))),
+    ...cometbftView(net, clock, (name) => lastSignedIn(records.get(name) ?? '')),
     setUp: async (node) => {
-      const number = numberOf(node);
-      roots.set(node.name, node.sandbox.root);
+      const number = records.size === 0 ? active : standby;
+      records.set(node.name, stateFile(node));
       const home = net.homes[number];
       return {
         // CometBFT leaves its socket behind when it is killed, and does not start while the file is

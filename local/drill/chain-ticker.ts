@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { durationMs, type Clock } from '../../core/safety/time.ts';
 import { randomHex } from '../../runtime/clock.ts';
 import { privateKeyOf, rawPublicKeyOf } from '../../runtime/ed25519.ts';
+import { programFile } from '../../runtime/installation.ts';
 import { Ledger } from '../ticker/ledger.ts';
 import type { ChainView, DrillChain, DrillNode, Findings } from './chain.ts';
 
@@ -95,7 +96,7 @@ export const tickerChain = async (clock: Clock): Promise<DrillChain> => {
     setUp: async (node, { withKey }) => {
       const keyDir = withKey
         ? join(node.sandbox.root, 'var', 'keys')
-        : join(node.sandbox.root, 'run', 'baton', 'drill');
+        : join(node.sandbox.root, 'run', 'baton', node.validator);
       mkdirSync(folderOf(node), { recursive: true });
       if (withKey) {
         mkdirSync(keyDir, { recursive: true });
@@ -115,7 +116,7 @@ export const tickerChain = async (clock: Clock): Promise<DrillChain> => {
       ];
       return {
         unit: {
-          argv: [process.execPath, join(tickerDir, 'tickd.ts')],
+          argv: [process.execPath, programFile('local/ticker/tickd.ts')],
           env,
           restart: 'always',
           stopMs: 1_000,

@@ -9,7 +9,8 @@ import type { NodeSandbox, UnitSpec } from '../node/sandbox.ts';
  */
 
 export interface DrillNode {
-  readonly name: 'amber' | 'birch';
+  readonly validator: string;
+  readonly name: string;
   readonly id: NodeId;
   readonly sandbox: NodeSandbox;
 }

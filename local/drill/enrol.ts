@@ -110,7 +110,7 @@ export const enrol = async (
   const files = { yaml: validatorsFileIn(dir), key: join(dir, 'key') };
   writeFileSync(files.yaml, yamlOf({ chain }, scenario, withSlack));
   writeFileSync(files.key, chain.keyFile, { mode: 0o600 });
-  await seal(contextOf('custodian'), validator, files.key, { replace: false });
+  await seal(contextOf('custodian'), validator, files.key, { replace: false, file: files.yaml });
   rmSync(files.key);
   await apply(contextOf('custodian'), files.yaml, {
     yes: true,

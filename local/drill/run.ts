@@ -358,7 +358,7 @@ export const runDrill = async (
       `scenario ${options.scenario} is for chains where the guard is the signer; the ticker's daemon signs by itself`,
       {
         field: '--scenario',
-        fix: `npm run drill -- --chain cometbft --scenario ${options.scenario}`,
+        fix: `baton drill --chain cometbft --scenario ${options.scenario}`,
       },
     );
   }

@@ -86,6 +86,8 @@ const one = (name: ScenarioName, about: string, rest: Partial<Scenario>): Scenar
 export const scenarios: Readonly<Record<ScenarioName, Scenario>> = {
   crash: one('crash', 'the validator process of the active dies and cannot start again', {
     comesBack: true,
+    // The guard lives and will relinquish. On a slow machine no harder fence must come first.
+    timing: { softFenceMs: 20_000, powerOffAfterMs: 25_000 },
   }),
   freeze: one('freeze', 'every process of the active is frozen; EC2 powers it off', {
     fault: 'freeze',

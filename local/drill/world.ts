@@ -2,7 +2,9 @@ import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Context } from '../../cli/context.ts';
+import type { NodeId } from '../../core/safety/ids.ts';
 import type { Clock } from '../../core/safety/time.ts';
+import { programFile } from '../../runtime/installation.ts';
 import { buildHere, builtBySam } from '../artifacts.ts';
 import type { OnCall } from '../aws/server.ts';
 import { nodePrincipal, people, startCloud, type Cloud } from '../cloud.ts';
@@ -49,16 +51,40 @@ export interface WorldOptions {
   readonly onClose: (close: () => Promise<void>) => void;
 }
 
-export const guardUnit = `baton-guard@${validator}.service`;
-export const guardMain = join(import.meta.dirname, '..', '..', 'guard', 'main.ts');
-const setUpNode = async (
+export const guardUnitOf = (of: string): string => `baton-guard@${of}.service`;
+export const guardUnit = guardUnitOf(validator);
+export const guardMain = programFile('guard/main.ts');
+
+/** A machine with its own credentials for the cloud. */
+export const sandboxIn = (
+  cloud: Cloud,
+  of: { id: NodeId; root: string; clock: Clock },
+): NodeSandbox => {
+  const { accessKeyId, secretAccessKey } = cloud.credentials(nodePrincipal(of.id));
+  const env = {
+    AWS_ACCESS_KEY_ID: accessKeyId,
+    AWS_SECRET_ACCESS_KEY: secretAccessKey,
+    AWS_REGION: 'us-east-1',
+  };
+  return new NodeSandbox({ root: of.root, clock: of.clock, endpoints: cloud.endpoints, env });
+};
+
+interface NodeSetup {
+  readonly guarded: boolean;
+  readonly deployment: Deployment;
+  readonly main?: string | undefined;
+  /** More fields of the guard's configuration. */
+  readonly guard?: Readonly<Record<string, unknown>>;
+}
+
+/** Installs and starts a node. @returns the units that it starts when it boots. */
+export const setUpNode = async (
   chain: DrillChain,
   node: DrillNode,
-  guarded: boolean,
-  deployment: Deployment,
-  main = guardMain,
-): Promise<void> => {
-  const { sandbox } = node;
+  { guarded, deployment, main = guardMain, guard }: NodeSetup,
+): Promise<string[]> => {
+  const { sandbox, validator } = node;
+  const guardUnit = guardUnitOf(validator);
   await sandbox.prepare();
   const { unit, guardChain, alwaysRuns } = await chain.setUp(node, { withKey: !guarded });
   // A unit that runs on standbys too outlives its guard: without a guard its signer is gone, and it
@@ -68,7 +94,7 @@ const setUpNode = async (
     ...(guarded && !alwaysRuns ? { bindsTo: guardUnit } : {}),
   });
   await sandbox.powerOn();
-  if (!guarded) return;
+  if (!guarded) return [];
   const keyDir = `/run/baton/${validator}`;
   const stateDir = `/var/lib/baton/${validator}`;
   for (const folder of [keyDir, stateDir]) {
@@ -86,6 +112,7 @@ const setUpNode = async (
       timing: drillTiming,
       onControlPlaneLoss: 'stop',
       build: 'drill',
+      ...guard,
       paths: { keyDir: join(sandbox.root, keyDir), stateDir: join(sandbox.root, stateDir) },
     }),
     0o600,
@@ -101,8 +128,9 @@ const setUpNode = async (
   });
   // The guard first: a CometBFT node that gets no public key from its signer gives up after three
   // seconds.
-  await sandbox.systemctl('start', guardUnit);
-  if (alwaysRuns) await sandbox.systemctl('start', chain.unitName);
+  const units = alwaysRuns ? [guardUnit, chain.unitName] : [guardUnit];
+  for (const name of units) await sandbox.systemctl('start', name);
+  return units;
 };
 
 export const makeWorld = async (options: WorldOptions): Promise<World> => {
@@ -144,26 +172,19 @@ export const makeWorld = async (options: WorldOptions): Promise<World> => {
     ends.push(() => cloud.close());
     slack?.sendTo(`${cloud.approvalsUrl}/slack`);
     const nodeOf = (name: 'amber' | 'birch'): DrillNode => {
-      const { accessKeyId, secretAccessKey } = cloud.credentials(nodePrincipal(ids[name]));
-      const env = {
-        AWS_ACCESS_KEY_ID: accessKeyId,
-        AWS_SECRET_ACCESS_KEY: secretAccessKey,
-        AWS_REGION: 'us-east-1',
-      };
-      const sandbox = new NodeSandbox({
-        root: join(dir, name),
-        clock,
-        endpoints: cloud.endpoints,
-        env,
-      });
+      const sandbox = sandboxIn(cloud, { id: ids[name], root: join(dir, name), clock });
       sandboxes.set(ids[name], sandbox);
       ends.push(() => sandbox.close());
-      return { name, id: ids[name], sandbox };
+      return { validator, name, id: ids[name], sandbox };
     };
     const amber = nodeOf('amber');
     const birch = nodeOf('birch');
     for (const node of [amber, birch]) {
-      await setUpNode(chain, node, guarded, cloud.deployment, options.guardMain);
+      await setUpNode(chain, node, {
+        guarded,
+        deployment: cloud.deployment,
+        main: options.guardMain,
+      });
     }
     await chain.start();
     const contextOf = (person: keyof typeof people): Context =>

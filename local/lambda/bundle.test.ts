@@ -3,7 +3,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { deploymentOf } from '../deployment.ts';
-import { bundleFunctions, templateFile, type Bundle } from './bundle.ts';
+import { templateFile, type Bundle } from './built.ts';
+import { bundleFunctions } from './bundle.ts';
 
 /** What is not in a function's bundle it cannot do, whatever its role may. */
 

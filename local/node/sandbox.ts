@@ -4,6 +4,7 @@ import { chmodSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'n
 import { createConnection } from 'node:net';
 import { delimiter, join } from 'node:path';
 import { durationMs, type Clock } from '../../core/safety/time.ts';
+import { programFile } from '../../runtime/installation.ts';
 import type { LocalMachine, ScriptResult } from '../machines.ts';
 import { Link } from './link.ts';
 
@@ -89,10 +90,16 @@ export class NodeSandbox implements LocalMachine {
   }
 
   async powerOn(): Promise<void> {
-    const child = spawn(process.execPath, [join(here, 'supervisor.ts'), '--root', this.root], {
-      env: { ...process.env, ...this.env },
-      stdio: ['pipe', 'pipe', 'inherit'],
-    });
+    // The SDK prefers a profile to keys: a node must not act as the person who started it.
+    const inherited = Object.entries(process.env).filter(([name]) => !name.startsWith('AWS_'));
+    const child = spawn(
+      process.execPath,
+      [programFile('local/node/supervisor.ts'), '--root', this.root],
+      {
+        env: { ...Object.fromEntries(inherited), ...this.env },
+        stdio: ['pipe', 'pipe', 'inherit'],
+      },
+    );
     this.#supervisor = child;
     child.stdin.on('error', () => undefined);
     await Promise.race([

@@ -2,12 +2,15 @@ import { execFile, execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
+import { homedir } from 'node:os';
 import { BatonError } from '../../core/errors.ts';
+import { isPackage, root } from '../../runtime/installation.ts';
 
 /** Finds CometBFT: BATON_COMETBFT, the cache, PATH; otherwise builds it with Go. */
 
 const version = 'v0.38.26';
-const cache = join(import.meta.dirname, '..', '..', '.cache', 'bin');
+/** A package that was installed globally may not be written to. */
+const cache = isPackage ? join(homedir(), '.cache', 'baton', 'bin') : join(root, '.cache', 'bin');
 const buildMs = 900_000;
 
 const onPath = (name: string): string | null => {

@@ -3,7 +3,6 @@ import { join } from 'node:path';
 import type { Command } from 'commander';
 import { describe, expect, test } from 'vitest';
 import { programFor } from '../../cli/baton.ts';
-import { registerDrill } from '../../local/drill/command.ts';
 import { alarmsOf, home } from './stack.ts';
 
 const root = join(import.meta.dirname, '..', '..');
@@ -23,7 +22,6 @@ const sections = [
 ];
 
 const program = programFor();
-registerDrill(program);
 
 /** Long options of every command. */
 const known = new Map<string, readonly string[]>([

@@ -2,8 +2,8 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { stringify } from 'yaml';
 import { LeaseStore } from '../../aws/lease.ts';
+import { cometbftKey } from '../../chains/cometbft/key-format.ts';
 import { keySetOf } from '../../chains/ethereum/key-set.ts';
-import { keyMaterial } from '../../cli/commands/seal.ts';
 import { privateKeyOf, rawPublicKeyOf } from '../../runtime/ed25519.ts';
 import {
   baton,
@@ -20,7 +20,7 @@ import {
   told,
   useCli,
 } from '../support/cli-bench.ts';
-import { amber, configOf, robin, yaml } from '../support/core.ts';
+import { amber, configOf, robin, yaml, hubKey } from '../support/core.ts';
 import { pbkdf2Keystore, vector } from '../support/keystore.ts';
 
 useCli();
@@ -80,7 +80,7 @@ describe('apply', () => {
       'TimingUnsafe',
     ],
   ])('%s writes nothing', async (_, change, errorCode) => {
-    await baton('seal', 'hub-1', '--key-file', file('key', 'secret'));
+    await baton('seal', 'hub-1', '--key-file', file('key', hubKey.file));
     expect(
       await baton(
         'apply',
@@ -109,7 +109,7 @@ describe('apply', () => {
       'WatermarkUnknown',
     ],
   ])('%s does not enrol', async (_, change, args, errorCode) => {
-    await baton('seal', 'hub-1', '--key-file', file('key', 'secret'));
+    await baton('seal', 'hub-1', '--key-file', file('key', hubKey.file));
     change();
     await baton('apply', file('validators.yaml', stringify(yaml())), ...args);
     expect(told).toMatchObject({ error: { code: errorCode } });
@@ -121,7 +121,7 @@ describe('apply', () => {
   ] as const)(
     'a table that is %s as a lock enrols nobody, and changes what is enrolled',
     async (state, errorCode, exitCode) => {
-      await baton('seal', 'hub-1', '--key-file', file('key', 'secret'));
+      await baton('seal', 'hub-1', '--key-file', file('key', hubKey.file));
       set({ safety: { state, sentence: 'The table is what it is.' } });
       const args = [
         'apply',
@@ -152,7 +152,7 @@ describe('apply', () => {
   );
   test('the floor is the old signer’s last duty when that is higher than the head', async () => {
     const state = file('state.json', '{"height":"500","round":1,"step":2}');
-    await baton('seal', 'hub-1', '--key-file', file('key', 'secret'), '--state', state);
+    await baton('seal', 'hub-1', '--key-file', file('key', hubKey.file), '--state', state);
     expect(
       await baton(
         'apply',
@@ -175,7 +175,7 @@ describe('apply', () => {
         'seal',
         'hub-1',
         '--key-file',
-        file('key', 'secret'),
+        file('key', hubKey.file),
         '--state',
         file('state.json', '{}'),
       ),
@@ -201,7 +201,7 @@ describe('apply', () => {
     expect(await records().readConfig(hub)).toBe(undefined);
   });
   test('a statement too long for the lease writes nothing: a lease with it could not be read again', async () => {
-    await baton('seal', 'hub-1', '--key-file', file('key', 'secret'));
+    await baton('seal', 'hub-1', '--key-file', file('key', hubKey.file));
     expect(
       await baton(
         'apply',
@@ -252,6 +252,7 @@ describe('apply', () => {
 
 describe('seal', () => {
   const seed = Buffer.alloc(32, 5);
+  const keyMaterial = (content: Buffer) => cometbftKey.read(content.toString())!;
   const cometbft = (publicHalf: Buffer): string =>
     JSON.stringify({
       address: 'X',
@@ -277,9 +278,11 @@ describe('seal', () => {
     }
   });
   test('a second key needs --replace', async () => {
-    expect(await baton('seal', 'hub-1', '--key-file', file('key', 'secret'))).toBe(0);
-    expect(await baton('seal', 'hub-1', '--key-file', file('key', 'other'))).toBe(4);
-    expect(await baton('seal', 'hub-1', '--key-file', file('key', 'other'), '--replace')).toBe(0);
+    expect(await baton('seal', 'hub-1', '--key-file', file('key', hubKey.file))).toBe(0);
+    expect(await baton('seal', 'hub-1', '--key-file', file('key', hubKey.file))).toBe(4);
+    expect(await baton('seal', 'hub-1', '--key-file', file('key', hubKey.file), '--replace')).toBe(
+      0,
+    );
   });
   test.each([
     ['empty', '', 'KeyInvalid'],
@@ -316,7 +319,7 @@ describe('seal', () => {
     expect(text).not.toMatch(new RegExp(`${vector.secret}|${vector.password}`));
     expect(await records().readVault(hub)).toMatchObject({ publicKey });
   });
-  test('keys that are not those of validators.yaml are not enrolled, and sealed anew they are told', async () => {
+  test('keys that are not those of validators.yaml are not enrolled, and replace no key', async () => {
     const [keys, password] = [
       file('keystore.json', JSON.stringify(pbkdf2Keystore)),
       file('password.txt', vector.password),
@@ -339,14 +342,14 @@ describe('seal', () => {
     expect(
       await inWords('seal', 'hub-1', '--key-file', keys, '--password-file', password, '--replace'),
     ).toBe(0);
-    expect(text).not.toContain('not the keys of the stored configuration');
+
     await records().writeConfig(
       configOf((one) => void (one['chain'] = chain([`0x${'ab'.repeat(48)}`]))),
     );
     expect(
       await inWords('seal', 'hub-1', '--key-file', keys, '--password-file', password, '--replace'),
-    ).toBe(0);
-    expect(text).toContain('They are not the keys of the stored configuration (sha256:');
+    ).toBe(2);
+    expect(text).toContain('the key of the chain is sha256:');
   });
   test('a bad validator id is refused', async () => {
     expect(await baton('seal', '../etc', '--key-file', file('key', 'x'))).toBe(2);

@@ -3,7 +3,6 @@ import { Approvals } from '../../aws/approvals.ts';
 import { LeaseStore } from '../../aws/lease.ts';
 import type { NodeId } from '../../core/safety/ids.ts';
 import { recordProof, release, settle, takeTerm } from '../../core/safety/lease.ts';
-import { registerDrill } from '../../local/drill/command.ts';
 import {
   baton,
   client,
@@ -21,7 +20,6 @@ import {
   told,
   typed,
   useCli,
-  useMore,
 } from '../support/cli-bench.ts';
 import { amber, attempt, birch, proof, recordOf, reportOf, robin, run } from '../support/core.ts';
 
@@ -31,7 +29,6 @@ import { amber, attempt, birch, proof, recordOf, reportOf, robin, run } from '..
  */
 
 useCli();
-useMore(registerDrill);
 
 let sequence = 1;
 const leases = (): LeaseStore => new LeaseStore({ client, table: 'baton' });

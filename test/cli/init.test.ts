@@ -291,7 +291,7 @@ version: 1
 validators:
   # the first
   - id: hub-1 # do not rename
-    chain: {kind: cometbft, chainId: hub, publicKey: bjmAUf0BvrKRp3EMLyFLZ5PJbkJQ1HLGJcMsQ8rGzTQ=}
+    chain: {kind: cometbft, chainId: hub, publicKey: YqYRtHLYmw5fyTwGm59wC0xVLVW8Doe1YAjvF7ayvr4=}
     holder: amber
     nodes:
       - {name: amber, id: ${amber}, principal: 'arn:aws:iam::123456789012:role/amber'} # rack 4

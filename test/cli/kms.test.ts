@@ -19,8 +19,8 @@ import {
   told,
   useCli,
 } from '../support/cli-bench.ts';
-import { amber, birch, cedar, robin, yaml } from '../support/core.ts';
-import { publicKey } from '../support/privval.ts';
+import { amber, birch, cedar, robin, yaml, keyOfSeed } from '../support/core.ts';
+import { publicKey, seed } from '../support/privval.ts';
 
 /** A validator of custody gate whose key lies in KMS, at the command line. */
 
@@ -170,7 +170,7 @@ describe('members', () => {
   });
   test('go from a sealed key to one in KMS by being added anew', async () => {
     kmsWith();
-    await baton('seal', 'hub-1', '--key-file', file('key', 'secret'));
+    await baton('seal', 'hub-1', '--key-file', file('key', keyOfSeed(seed).file));
     await applied(yamlFile(sealedInstead));
     await baton('gate', 'add', 'hub-1', 'birch');
     expect(await members().read(hub, birch)).toMatchObject({ version: 1, sealed: { node: birch } });

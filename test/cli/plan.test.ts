@@ -16,7 +16,7 @@ import {
   told,
   useCli,
 } from '../support/cli-bench.ts';
-import { attempt, birch, configOf, run, yaml } from '../support/core.ts';
+import { attempt, birch, configOf, run, yaml, hubKey } from '../support/core.ts';
 
 useCli();
 
@@ -178,7 +178,7 @@ describe('plan', () => {
     expect(text).toContain(
       '  hub-1: not in this file; it stays as it is stored, and is watched and moved as before\n      next: baton pause hub-1\n',
     );
-    await baton('seal', 'hub-2', '--key-file', file('key', 'secret'));
+    await baton('seal', 'hub-2', '--key-file', file('key', hubKey.file));
     expect(await baton('apply', path, '--yes', '--attest', statement)).toBe(0);
     expect(await records().readFleet()).toEqual(['hub-1', 'hub-2']);
     expect(await records().readConfig(hub)).toBeDefined();

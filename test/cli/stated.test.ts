@@ -19,7 +19,7 @@ import {
   typed,
   useCli,
 } from '../support/cli-bench.ts';
-import { amber, yaml } from '../support/core.ts';
+import { amber, yaml, hubKey } from '../support/core.ts';
 import { fresh, lost, nothingStarted, recover } from '../support/recover-bench.ts';
 
 /**
@@ -31,7 +31,7 @@ useCli();
 
 const lease = () => new LeaseStore({ client, table: 'baton' }).read(hub);
 const sealed = (...more: string[]) =>
-  baton('seal', 'hub-1', '--key-file', file('key', 'secret'), ...more);
+  baton('seal', 'hub-1', '--key-file', file('key', hubKey.file), ...more);
 const stateOf = (height: number) =>
   file('state.json', JSON.stringify({ height: String(height), round: 0, step: 3 }));
 const validators = (change?: Parameters<typeof yaml>[0]) =>
@@ -279,7 +279,7 @@ describe('another chain for a validator that is enrolled', () => {
     const [second] = (yaml((one) => void (relaunched(one), (one['id'] = 'hub-2'))) as typeof both)
       .validators;
     both.validators.push(second as Record<string, unknown>);
-    expect(await baton('seal', 'hub-2', '--key-file', file('key', 'secret'))).toBe(0);
+    expect(await baton('seal', 'hub-2', '--key-file', file('key', hubKey.file))).toBe(0);
     expect(await baton('apply', file('validators.yaml', stringify(both)), ...enrolling)).toBe(0);
     const anew = await new LeaseStore({ client, table: 'baton' }).read('hub-2' as typeof hub);
     expect(anew).toMatchObject({ term: 1, watermark: { height: 11 } });

@@ -1,4 +1,3 @@
-import { generateKeyPairSync } from 'node:crypto';
 import { join } from 'node:path';
 import { beforeEach, expect, test } from 'vitest';
 import { stringify } from 'yaml';
@@ -23,7 +22,7 @@ import {
   typed,
   useCli,
 } from '../support/cli-bench.ts';
-import { alex, configOf, recordOf, reportOf, robin, yaml } from '../support/core.ts';
+import { alex, configOf, recordOf, reportOf, robin, yaml, hubKey } from '../support/core.ts';
 import { happened, made } from '../support/incident.ts';
 import { pbkdf2Keystore, vector } from '../support/keystore.ts';
 import { wholeProgram } from './schema.ts';
@@ -56,7 +55,7 @@ const files: Readonly<Record<string, () => string>> = {
   'answers.json': () =>
     JSON.stringify({ validator: (yaml() as { validators: unknown[] }).validators[0] }),
   'validators.yaml': () => stringify(fleet()),
-  'priv_validator_key.json': () => keyFile(),
+  'priv_validator_key.json': () => hubKey.file,
   validator_keys: () => JSON.stringify(pbkdf2Keystore),
   'password.txt': () => vector.password,
   'slashing_protection.json': () => interchange,
@@ -83,16 +82,6 @@ const withCedar = (one: Record<string, unknown>): void => {
   });
 };
 const fleet = (): unknown => yaml(withCedar);
-
-const keyFile = (): string => {
-  const { privateKey, publicKey } = generateKeyPairSync('ed25519');
-  const [seed, open] = [
-    privateKey.export({ format: 'der', type: 'pkcs8' }),
-    publicKey.export({ format: 'der', type: 'spki' }),
-  ];
-  const value = Buffer.concat([seed.subarray(-32), open.subarray(-32)]).toString('base64');
-  return JSON.stringify({ priv_key: { type: 'tendermint/PrivKeyEd25519', value } });
-};
 
 const word = (typed: string): string => {
   if (typed === 'incident.jsonl') return out();

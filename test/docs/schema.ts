@@ -8,7 +8,6 @@ import { validatorsFile } from '../../chains/registry.ts';
 import { programFor } from '../../cli/baton.ts';
 import { cliJson } from '../../cli/json/index.ts';
 import { errorCodes } from '../../core/errors.ts';
-import { registerDrill } from '../../local/drill/command.ts';
 import { cliPage, type Failure } from './cli-page.ts';
 
 /**
@@ -113,7 +112,7 @@ export const wholeProgram = (): Command => {
   const program = programFor(() => {
     throw new Error('no command is run here');
   });
-  registerDrill(program);
+
   for (const command of program.commands) {
     command.exitOverride().configureOutput({ writeErr: () => undefined });
   }

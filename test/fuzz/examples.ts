@@ -141,7 +141,7 @@ export const configPlain = (random: Random): Plain => {
   if (random.once(3)) {
     one['policy'] = {
       mode: random.pick(['watch', 'approve', 'auto']),
-      approvers: ['role/approver', words],
+      approvers: ['role/approver', 'user/x'],
       quorum: random.between(1, 2),
       evidence: random.pick([['relinquished'], ['attested', 'stopped']]),
       assumptions: { attested: 'A person looked at the machine itself.' },

@@ -46,13 +46,13 @@ import { lookBySdk, type LookClients } from '../../cli/doctor/stack-reader-aws.t
 import { ServiceError } from '../../local/aws/server.ts';
 import { systemClock } from '../../runtime/clock.ts';
 import { clientsFor, observed, type OnCall, type Services } from '../sim/clients.ts';
-import { validator } from '../sim/enrolment.ts';
+import { validator, seed } from '../sim/enrolment.ts';
 import { keyId, tableName } from '../sim/guard-run.ts';
 import { stateMachine, topic } from '../sim/lambda.ts';
 import { scenarioNamed } from '../sim/scenarios.ts';
 import { named, whole, type Wire } from '../sim/wire.ts';
 import { World } from '../sim/world.ts';
-import { alex, recordOf, robin, yaml } from '../support/core.ts';
+import { alex, recordOf, robin, yaml, keyOfSeed } from '../support/core.ts';
 
 /**
  * People at the command line, against the simulated services, each under the role that they should
@@ -216,7 +216,7 @@ const seals = async (world: World, onCall: OnCall): Promise<void> => {
     };
     for (const key of [keyOf.lease(validator), keyOf.fleet()]) world.table.items.delete(key);
     const context = contextOf(world, onCall, custodian);
-    await seal(context, validator, file('key', 'not a key'), { replace: true });
+    await seal(context, validator, file('key', keyOfSeed(seed).file), { replace: true });
     const validators = file(
       'validators.yaml',
       stringify(

@@ -25,6 +25,8 @@ export const unseen: Readonly<Record<string, string>> = {
   'DeployerPolicy ': cloudFormation,
   'DeployerServicesPolicy ': cloudFormation,
   ...(Object.fromEntries(askingFields) as Record<string, string>),
+  'DoctorPolicy FindStack ':
+    'asked before a command has its context; test/cli/first-mistakes.test.ts makes the call',
   'GateNodePolicy ': gate,
   'CustodianPolicy OpenAndClose ': gate,
   'CustodianPolicy StoreKeyAndConfig dynamodb:PutItem member#*': gate,

@@ -11,7 +11,6 @@ import { verifyBundle } from '../../cli/commands/verify-bundle.ts';
 import { exitCodeOf, exitCodes } from '../../cli/exit-codes.ts';
 import { parseValidatorsFile } from '../../core/config/validators-file.ts';
 import type { ErrorCode } from '../../core/errors.ts';
-import { registerDrill } from '../../local/drill/command.ts';
 import { loadTemplate } from '../../local/template/index.ts';
 import { sample, sampleFile } from './stored.ts';
 import type { Shape } from './wider.ts';
@@ -58,7 +57,7 @@ const fieldsOf = (
 describe('the command line', () => {
   const then = sample<Cli>('cli.json');
   const program = programFor();
-  registerDrill(program);
+
   const taken = (command: Command | undefined, options: readonly Option[]): void => {
     for (const { flags, choices } of options) {
       const now = command?.options.find((one) => typed(one.flags) === typed(flags));

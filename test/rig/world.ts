@@ -112,7 +112,9 @@ const cometChain = async (
   });
   await net.prepare({ guarded: options.guarded });
   return {
-    view: cometbftView(net, options.clock, (name) => lastSignedIn(join(rootOf(name), stateFile))),
+    view: cometbftView(net, options.clock, (name) =>
+      lastSignedIn(join(rootOf(name as 'amber' | 'birch'), stateFile)),
+    ),
     fit: async (node) => {
       const home = net.homes[numberOf(node.name)];
       cpSync(home?.dir ?? '', join(node.root, cometHome), { recursive: true });

@@ -17,7 +17,7 @@ import { privateKeyOf, rawPublicKeyOf } from '../../runtime/ed25519.ts';
 /** A validator as `baton seal` and `baton apply` leave it, with a key that everybody may know. */
 
 export const validator = validatorId.parse('hub-1');
-const seed = Buffer.alloc(32, 3);
+export const seed = Buffer.alloc(32, 3);
 export const publicKey = rawPublicKeyOf(privateKeyOf(seed)).toString('base64');
 const dataKey = Buffer.alloc(32, 7);
 

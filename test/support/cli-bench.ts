@@ -17,6 +17,7 @@ import { Records } from '../../aws/records.ts';
 import { TableCheck, type TableSafety } from '../../aws/table.ts';
 import type { Execution, FullEvent, Listed, WorkflowEvent } from '../../aws/workflow.ts';
 import { chains } from '../../chains/index.ts';
+import { chainOf } from '../../chains/registry.ts';
 import { programFor } from '../../cli/baton.ts';
 import type { Context } from '../../cli/context.ts';
 import type { StackLook } from '../../cli/doctor/stack-reader.ts';
@@ -27,7 +28,7 @@ import type { Notice } from '../../core/people/notice.ts';
 import { validatorId } from '../../core/safety/ids.ts';
 import { localCredentials, startDynamo, type LocalDynamo } from '../../local/dynamo.ts';
 import { answersOf } from './answers.ts';
-import { amber, reportOf, robin, yaml } from './core.ts';
+import { amber, reportOf, robin, yaml, configOf } from './core.ts';
 import { lookWell } from './look.ts';
 import { unmeasured } from './measure.ts';
 import { VirtualClock } from './virtual-clock.ts';
@@ -150,7 +151,10 @@ export const contextFor = (output: Output): Context => {
     look: { ...lookWell(), ...look },
     chains: seen(),
     keys: {
-      seal: async () => ({ box: 'Ym94', dataKey: 'a2V5' }),
+      seal: async ({ plaintext }: { plaintext: Buffer }) => ({
+        box: plaintext.toString('base64'),
+        dataKey: 'a2V5',
+      }),
       releaseTo: async ({ node, term }: { node: typeof amber; term: number }) => ({
         node,
         term,
@@ -207,16 +211,6 @@ export const interruptNow = (): void => {
   interrupt.abort();
 };
 
-/** More commands than the program has by itself. */
-export type Register = (
-  program: ReturnType<typeof programFor>,
-  make: typeof contextFor,
-  outputOf: (options: Parameters<typeof outputFor>[0]) => Output,
-) => void;
-let register: Register = () => undefined;
-export const useMore = (more: Register): void => {
-  register = more;
-};
 /** As a person types it: what it said stands in `text`. */
 export const inWords = async (...args: string[]): Promise<number> => {
   text = '';
@@ -224,7 +218,7 @@ export const inWords = async (...args: string[]): Promise<number> => {
   const outputOf = (options: Parameters<typeof outputFor>[0]): Output =>
     outputFor(options, streams);
   const program = programFor(contextFor, outputOf);
-  register(program, contextFor, outputOf);
+
   await program.parseAsync(['node', 'baton', ...args]);
   return exitCode;
 };
@@ -278,7 +272,10 @@ export const records = (): Records => new Records({ client, table: 'baton' });
 export const statement = 'I removed every other copy of this key.';
 export const enrolled = async (change?: Parameters<typeof yaml>[0]): Promise<string> => {
   const path = file('validators.yaml', stringify(yaml(change)));
-  await baton('seal', 'hub-1', '--key-file', file('key', 'secret'), '--replace');
+  // Most tests name public keys whose secrets nobody has; test/cli/seal.test.ts seals real ones.
+  const config = configOf(change);
+  const publicKey = chainOf(config).publicKeyOf(config.chain) ?? undefined;
+  await records().writeVault(hub, { box: 'Ym94', dataKey: 'a2V5', publicKey });
   expect(await baton('apply', path, '--yes', '--attest', statement)).toBe(0);
   return path;
 };

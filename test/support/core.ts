@@ -7,11 +7,21 @@ import type { Lease } from '../../core/safety/lease.ts';
 import type { PeerQuestion } from '../../core/safety/peer-promises.ts';
 import type { PlacedReport } from '../../core/safety/table-identity.ts';
 import { durationMs } from '../../core/safety/time.ts';
+import { privateKeyOf, rawPublicKeyOf } from '../../runtime/ed25519.ts';
 
 /**
  * Values that tests begin from. Each function gives a fresh one. Names are branded, not parsed: a
  * broken schema then fails the tests of that schema instead of keeping every file from loading.
  */
+
+/** A made-up key of CometBFT, with its priv_validator_key.json. */
+export const keyOfSeed = (seed: Buffer) => {
+  const open = rawPublicKeyOf(privateKeyOf(seed));
+  const value = Buffer.concat([seed, open]).toString('base64');
+  const file = JSON.stringify({ priv_key: { type: 'tendermint/PrivKeyEd25519', value } }, null, 2);
+  return { seed, publicKey: open.toString('base64'), file };
+};
+export const hubKey = keyOfSeed(Buffer.alloc(32, 77));
 
 export const v = 'hub-1' as ValidatorId;
 export const amber = 'i-0a11ce0000000001' as NodeId;
@@ -97,7 +107,7 @@ export const yaml = (change: (one: Record<string, unknown>) => void = () => unde
     chain: {
       kind: 'cometbft',
       chainId: 'hub',
-      publicKey: 'bjmAUf0BvrKRp3EMLyFLZ5PJbkJQ1HLGJcMsQ8rGzTQ=',
+      publicKey: hubKey.publicKey,
     },
     holder: 'amber',
     nodes: [

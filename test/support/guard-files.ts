@@ -27,7 +27,7 @@ const ethereum = {
 const chains: readonly [string, Record<string, unknown>, Record<string, unknown>][] = [
   [
     'cometbft',
-    { kind: 'cometbft', chainId: 'c-1', publicKey: 'bjmAUf0BvrKRp3EMLyFLZ5PJbkJQ1HLGJcMsQ8rGzTQ=' },
+    { kind: 'cometbft', chainId: 'c-1', publicKey: 'YqYRtHLYmw5fyTwGm59wC0xVLVW8Doe1YAjvF7ayvr4=' },
     {},
   ],
   ['ethereum, mode signer', { ...ethereum, mode: 'signer' }, {}],

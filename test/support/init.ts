@@ -29,7 +29,7 @@ export const typed = (
   return { terminal, questions, said, left };
 };
 
-export const hub = ['hub-1', '', 'cosmoshub-4', 'bjmAUf0BvrKRp3EMLyFLZ5PJbkJQ1HLGJcMsQ8rGzTQ=', ''];
+export const hub = ['hub-1', '', 'cosmoshub-4', 'YqYRtHLYmw5fyTwGm59wC0xVLVW8Doe1YAjvF7ayvr4=', ''];
 export const nodeAmber = ['amber', amber, role('amber', amber), '', 'http://10.0.1.10:26657'];
 export const nodeCedar = ['y', cedar.name, cedar.id, cedar.principal, ''];
 export const vantages = ['east', 'http://10.0.3.10:26657', 'west', 'http://10.0.4.10:26657', ''];

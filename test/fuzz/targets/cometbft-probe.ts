@@ -23,7 +23,7 @@ interface Input {
   readonly ask: 'look' | 'landed' | 'head';
 }
 
-export const me = addressOf('bjmAUf0BvrKRp3EMLyFLZ5PJbkJQ1HLGJcMsQ8rGzTQ=');
+export const me = addressOf('YqYRtHLYmw5fyTwGm59wC0xVLVW8Doe1YAjvF7ayvr4=');
 const config = configOf();
 const largestBody = 2_000_000;
 

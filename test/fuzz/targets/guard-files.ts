@@ -1,5 +1,4 @@
 import { fromSignState } from '../../../chains/cometbft/sign-state.ts';
-import { keyMaterial } from '../../../cli/commands/seal.ts';
 import { guardConfigOf } from '../../../guard/config.ts';
 import { readHealth, readSlot } from '../../../chains/systemd/driver.ts';
 import { signedFrame } from '../../../chains/cometbft/privval/write.ts';
@@ -12,6 +11,7 @@ import type { Random } from '../random.ts';
 import { hold, target, type Target } from '../target.ts';
 import { canAsk, isTiming, safeTiming } from './validators-file.ts';
 import { privateKeyOf, rawPublicKeyOf } from '../../../runtime/ed25519.ts';
+import { cometbftKey } from '../../../chains/cometbft/key-format.ts';
 
 /** Files and program output on a node, and the files that `baton seal` is given. */
 
@@ -136,7 +136,7 @@ const guardConfig = target<Input>({
             ? {
                 kind: 'cometbft',
                 chainId: 'hub',
-                publicKey: 'bjmAUf0BvrKRp3EMLyFLZ5PJbkJQ1HLGJcMsQ8rGzTQ=',
+                publicKey: 'YqYRtHLYmw5fyTwGm59wC0xVLVW8Doe1YAjvF7ayvr4=',
                 socket: 'unix:///run/s',
                 rpc: 'http://127.0.0.1:1',
               }
@@ -312,7 +312,7 @@ const parsed = (text: string): unknown => {
 
 const keyFile = target<Input>({
   name: 'key-file',
-  about: 'cli/commands/seal.ts keyMaterial',
+  about: 'chains/cometbft/key-format.ts read',
   make: (random, valid) => {
     const { file } = keyOf(random);
     if (valid) {
@@ -325,14 +325,12 @@ const keyFile = target<Input>({
     return { text: textOf(random, false, file) };
   },
   run: ({ text }) => {
-    const content = Buffer.from(text);
-    const before = Buffer.from(content);
-    const { plaintext, publicKey } = keyMaterial(content);
+    const { plaintext = Buffer.alloc(0), publicKey = null } = cometbftKey.read(text) ?? {};
     const priv = (
       parsed(text) as { priv_key?: { type?: unknown; value?: unknown } } | null | undefined
     )?.priv_key;
     if (priv?.type !== 'tendermint/PrivKeyEd25519') {
-      hold(publicKey === null && plaintext.equals(before), 'a file of another kind was changed');
+      hold(publicKey === null, 'a file of another kind was taken for a key');
       return 'accepted';
     }
     const value =

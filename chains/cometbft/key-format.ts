@@ -1,0 +1,52 @@
+import * as z from 'zod';
+import { jsonBy } from '../../core/parse.ts';
+import { privateKeyOf, rawPublicKeyOf } from '../../runtime/ed25519.ts';
+import { decodeText } from '../../runtime/text-file.ts';
+import { configured, invalidKey, type KeyFormat, type OpenedKey } from '../key-format.ts';
+import { configOf } from './config.ts';
+
+const keyFile = z.object({
+  priv_key: z.object({ type: z.string(), value: z.unknown().optional() }),
+});
+const field = 'priv_key.value';
+
+/** @param bytes the seed, or the seed and then its public key. */
+const opened = (bytes: Buffer): OpenedKey => {
+  const seed = bytes.subarray(0, 32);
+  const publicKey = rawPublicKeyOf(privateKeyOf(seed));
+  if (bytes.length > 32 && !publicKey.equals(bytes.subarray(32))) {
+    throw invalidKey('the public half of priv_key does not belong to its private half', field);
+  }
+  return { plaintext: seed, publicKey: publicKey.toString('base64') };
+};
+
+/** The guard signs with the 32-byte seed. */
+export const cometbftKey = {
+  about: 'priv_validator_key.json, or the base64 key of tmkms',
+  read: (text): OpenedKey | null => {
+    const key = jsonBy(keyFile, text)?.priv_key;
+    if (!key) return null;
+    if (key.type !== 'tendermint/PrivKeyEd25519') {
+      throw invalidKey(
+        'priv_key.type is not tendermint/PrivKeyEd25519, the only kind that Baton signs with',
+        'priv_key.type',
+      );
+    }
+    const value = z.base64().safeParse(key.value);
+    if (!value.success) throw invalidKey(`${field} is not base64`, field);
+    const both = Buffer.from(value.data, 'base64');
+    if (both.length !== 64) {
+      throw invalidKey(`${field} has ${both.length} bytes, expected 64`, field);
+    }
+    return opened(both);
+  },
+  readBare: (bytes): OpenedKey | null => {
+    if (bytes.length === 32) return opened(Buffer.from(bytes));
+    const decoded = Buffer.from(
+      z.base64().safeParse(decodeText(bytes).trim()).data ?? '',
+      'base64',
+    );
+    return [32, 64].includes(decoded.length) ? opened(decoded) : null;
+  },
+  mismatch: configured(({ chain }) => configOf(chain).publicKey),
+} satisfies KeyFormat;

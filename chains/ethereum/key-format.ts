@@ -1,0 +1,40 @@
+import * as z from 'zod';
+import { BatonError } from '../../core/errors.ts';
+import { jsonBy } from '../../core/parse.ts';
+import { configured, invalidKey, type KeyFormat } from '../key-format.ts';
+import { configOf } from './config.ts';
+import { keySetOf } from './key-set.ts';
+import { loadBls, secretsOf } from './signer/bls.ts';
+
+const keystore = z.object({ crypto: z.object({}) });
+
+export const ethereumKey: KeyFormat = {
+  about: 'keystores with --password-file, or one secret key of 64 hex digits a line',
+  read: async (text) => {
+    if (jsonBy(keystore, text)) {
+      throw new BatonError('KeyInvalid', 'this is a keystore, which needs its password', {
+        field: '--password-file',
+        fix: 'Add --password-file FILE.',
+      });
+    }
+    if (
+      !text
+        .trim()
+        .split(/[ \t\n]+/)
+        .every((line) => /^(0x)?[0-9a-fA-F]{64}$/.test(line))
+    ) {
+      return null;
+    }
+    const bls = await loadBls();
+    const plaintext = Buffer.from(text);
+    try {
+      const secrets = secretsOf(plaintext);
+      const publicKey = keySetOf(secrets.map((secret) => bls(secret).publicKey));
+      for (const secret of secrets) secret.fill(0);
+      return { plaintext, publicKey };
+    } catch {
+      throw invalidKey('a line is no secret key of BLS12-381');
+    }
+  },
+  mismatch: configured(({ chain }) => keySetOf(configOf(chain).publicKeys)),
+};

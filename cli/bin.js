@@ -1,0 +1,12 @@
+#!/usr/bin/env node
+// The installed command. Every Node can read this file, so an old one gets a sentence.
+const least = 22;
+
+if (Number.parseInt(process.versions.node, 10) < least) {
+  process.stderr.write(
+    `Baton needs Node ${least} or later, and this is Node ${process.versions.node}.\n  next: install it from https://nodejs.org\n`,
+  );
+  process.exitCode = 2;
+} else {
+  import('../dist/package/cli/baton.js').then(({ main }) => main());
+}

@@ -1,0 +1,136 @@
+import { createHash } from 'node:crypto';
+import { keysInKeystores } from '../../chains/ethereum/keystore-files.ts';
+import type { OpenedKey } from '../../chains/key-format.ts';
+import { keyFormatOf, keyFormats } from '../../chains/key-formats.ts';
+import type { ChainConfig } from '../../core/config/config.ts';
+import { BatonError } from '../../core/errors.ts';
+import { decodeText, readBytes } from '../../runtime/text-file.ts';
+
+/** Opens what a person gives to `--key-file`. */
+
+const field = '--key-file';
+const maxSealedBytes = 65_536;
+
+export interface KeyToSeal {
+  /** As the guard reads it. The caller wipes it, and `forPeople`. */
+  readonly plaintext: Buffer;
+  /** As the chain's own programs read it. */
+  readonly forPeople: Buffer;
+  /** Null for bytes that Baton does not read. */
+  readonly publicKey: string | null;
+  readonly told: string;
+  readonly passedOver: readonly string[];
+}
+
+const framedIn = async (text: string): Promise<OpenedKey | null> => {
+  for (const format of Object.values(keyFormats)) {
+    const opened = await format.read(text);
+    if (opened) return opened;
+  }
+  return null;
+};
+
+const unrecognised = (file: string, text: string, chain: ChainConfig | undefined): BatonError => {
+  const expected = chain && keyFormatOf(chain)?.about;
+  let why = 'is no key file that Baton knows';
+  try {
+    JSON.parse(text);
+  } catch {
+    if (/^[{[]/.test(text.trimStart())) why = 'is not whole JSON: it was cut short or edited';
+  }
+  const next =
+    expected === undefined
+      ? 'Name validators.yaml with --file, so that Baton knows the chain. For kind systemd, add --raw.'
+      : `Give ${expected}.`;
+  return new BatonError('KeyInvalid', `${file} ${why}`, {
+    field,
+    fix: `Nothing was sealed; keep every copy of the key. ${next}`,
+  });
+};
+
+const asItIs = (bytes: Buffer): KeyToSeal => ({
+  plaintext: bytes,
+  forPeople: bytes,
+  publicKey: null,
+  told: 'the key is sealed',
+  passedOver: [],
+});
+
+const openBytes = async (
+  file: string,
+  bytes: Buffer,
+  chain: ChainConfig | undefined,
+): Promise<KeyToSeal> => {
+  const text = decodeText(bytes);
+  const framed = await framedIn(text);
+  const opened = framed ?? (chain && keyFormatOf(chain)?.readBare?.(bytes));
+  if (!opened) throw unrecognised(file, text, chain);
+  const forPeople = framed ? Buffer.from(text) : Buffer.from(bytes);
+  bytes.fill(0);
+  const fingerprint = createHash('sha256').update(opened.publicKey).digest('hex').slice(0, 12);
+  return {
+    ...opened,
+    forPeople,
+    told: `the key is sealed; public key ${opened.publicKey} (${fingerprint})`,
+    passedOver: [],
+  };
+};
+
+/**
+ * @param of.chain undefined before the validator is configured anywhere.
+ * @throws BatonError InputInvalid, KeyInvalid or KeyTooLarge.
+ */
+export const readKeyFile = async (
+  file: string,
+  of: { readonly chain: ChainConfig | undefined; readonly raw: boolean },
+): Promise<KeyToSeal> => {
+  const { chain, raw } = of;
+  const fix = 'Give the key file itself. A folder of keystores needs --password-file.';
+  // UTF-16 and Windows' line ends more than double a file.
+  const bytes = readBytes(file, {
+    field,
+    fix,
+    maxBytes: 3 * maxSealedBytes,
+    tooLarge: 'KeyTooLarge',
+  });
+  if (bytes.length === 0) throw new BatonError('KeyInvalid', `${file} is empty`, { field, fix });
+  // Any daemon gets the file as it is. Of a CometBFT key file it gets the seed, unless --raw is
+  // given.
+  const isDaemon = chain !== undefined && keyFormatOf(chain) === undefined;
+  const isRaw = raw || (isDaemon && !decodeText(bytes).includes('"tendermint/PrivKeyEd25519"'));
+  const size = isRaw ? bytes.length : Buffer.byteLength(decodeText(bytes));
+  if (size > maxSealedBytes) {
+    throw new BatonError(
+      'KeyTooLarge',
+      `${file} has ${size} bytes, expected 1 to ${maxSealedBytes}`,
+      { field, fix },
+    );
+  }
+  return isRaw ? asItIs(bytes) : openBytes(file, bytes, chain);
+};
+
+/** @throws BatonError InputInvalid or KeyInvalid. */
+export const readKeystores = async (
+  keystores: string,
+  passwords: string,
+  progress: (line: string) => void,
+): Promise<KeyToSeal> => {
+  const onOpened = (opened: number, all: number): void => {
+    if (all > 1 && (opened === 1 || opened % 20 === 0 || opened === all)) {
+      progress(`Opened ${opened} of ${all} keystores.`);
+    }
+  };
+  const { plaintext, publicKeys, set, passedOver, forImport } = await keysInKeystores({
+    keystores,
+    passwords,
+    onOpened,
+  });
+  const range = [publicKeys[0], publicKeys.at(-1)]
+    .map((key) => `${key?.slice(0, 14)}…`)
+    .join(' to ');
+  const told =
+    publicKeys.length === 1
+      ? `the key is sealed: ${publicKeys[0]}`
+      : `${publicKeys.length} keys are sealed: ${range}, all of them ${set}`;
+  return { plaintext, forPeople: Buffer.from(forImport), publicKey: set, told, passedOver };
+};

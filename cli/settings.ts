@@ -1,0 +1,164 @@
+import { CloudFormationClient, DescribeStacksCommand } from '@aws-sdk/client-cloudformation';
+import { parseEnv } from 'node:util';
+import { limits } from '../aws/clients.ts';
+import { BatonError } from '../core/errors.ts';
+import { readTextFile } from '../runtime/text-file.ts';
+import type { GlobalOptions } from './program/action.ts';
+
+/**
+ * Finds out which stack a command speaks to, and leaves it in the environment, where the SDK reads
+ * its own settings too.
+ */
+
+const usualStack = 'baton';
+const needed = ['BATON_KMS_KEY', 'BATON_STATE_MACHINE'] as const;
+const isOurs = (name: string): boolean => /^(BATON|AWS)_/.test(name);
+
+const loadVariables = ({ settings, profile, region }: GlobalOptions): void => {
+  const { env } = process;
+  if (settings !== undefined) {
+    const text = readTextFile(settings, {
+      field: '--settings',
+      maxBytes: 1_000_000,
+      fix: 'Give a file of NAME=value lines.',
+    });
+    for (const [name, value] of Object.entries(parseEnv(text))) if (isOurs(name)) env[name] = value;
+  }
+  // A shell keeps the line ends of a file from Windows, and `docker --env-file` keeps quotes.
+  for (const name of Object.keys(env).filter(isOurs)) {
+    env[name] = env[name]?.trim().replace(/^(["'])(.*)\1$/, '$2');
+    if (env[name] === '') delete env[name];
+  }
+  if (profile !== undefined) {
+    env['AWS_PROFILE'] = profile;
+    for (const name of ['AWS_ACCESS_KEY_ID', 'AWS_SECRET_ACCESS_KEY', 'AWS_SESSION_TOKEN']) {
+      delete env[name];
+    }
+  }
+  if (region !== undefined) env['AWS_REGION'] = region;
+};
+
+const newClient = (): CloudFormationClient => new CloudFormationClient(limits(5_000));
+
+/** The SDK's own Region comes first. It does not read AWS_DEFAULT_REGION, as the AWS CLI does. */
+const findRegion = async (): Promise<string | undefined> => {
+  try {
+    return await newClient().config.region();
+  } catch {
+    return process.env['AWS_DEFAULT_REGION'] ?? process.env['BATON_STATE_MACHINE']?.split(':')[3];
+  }
+};
+
+const whyNoCredentials = async (): Promise<string | null> => {
+  try {
+    await newClient().config.credentials();
+    return null;
+  } catch (error) {
+    const { AWS_PROFILE: profile } = process.env;
+    const state = /expired/i.test((error as Error).message) ? 'have expired' : 'are missing';
+    return `AWS credentials${profile === undefined ? '' : ` of profile ${profile}`} ${state}`;
+  }
+};
+
+const notFound = (stack: string, cause: unknown): BatonError => {
+  const { name } = cause as Error;
+  const where = `${stack} in ${process.env['AWS_REGION']}`;
+  const refused = (message: string, fix: string): BatonError =>
+    new BatonError('InputInvalid', message, { cause, field: '--stack', fix });
+  if (name === 'ValidationError') {
+    return refused(
+      `there is no stack ${where}`,
+      'Name yours with --stack and --region, deploy one (baton eject), or try without AWS: baton local',
+    );
+  }
+  if (name === 'AccessDenied') {
+    return refused(
+      `you may not read the outputs of stack ${where} (cloudformation:DescribeStacks)`,
+      'Use one of the stack’s roles for people, or export the variables of its output NextCommand.',
+    );
+  }
+  if (/Token|Signature|UnrecognizedClient/.test(name)) {
+    return refused(`AWS refuses your credentials (${name})`, 'aws sso login');
+  }
+  const variables =
+    'Run it again, or export the variables of the stack’s output NextCommand: they need no CloudFormation.';
+  const isLocal = process.env['BATON_LOCAL'] !== undefined;
+  return new BatonError('LeaseUnreachable', `CloudFormation gives no answer about stack ${where}`, {
+    cause,
+    fix: isLocal
+      ? 'This terminal points at a local cloud. See whether it still runs: baton local status'
+      : variables,
+  });
+};
+
+const variablesOfStack = async (stack: string): Promise<Record<string, string | undefined>> => {
+  const { Stacks: [found] = [] } = await newClient()
+    .send(new DescribeStacksCommand({ StackName: stack }))
+    .catch((cause: unknown) => {
+      throw notFound(stack, cause);
+    });
+  const output = (key: string): string => {
+    const value = found?.Outputs?.find(({ OutputKey }) => OutputKey === key)?.OutputValue;
+    if (value !== undefined) return value;
+    throw new BatonError(
+      'InputInvalid',
+      `stack ${stack} (${found?.StackStatus}) has no output ${key}`,
+      {
+        field: '--stack',
+        fix: 'Name Baton’s home stack with --stack, or wait until its deployment has ended.',
+      },
+    );
+  };
+  return {
+    BATON_TABLE: output('LeaseTableArn').split('/').at(-1),
+    BATON_KMS_KEY: output('CustodyKeyArn'),
+    BATON_STATE_MACHINE: output('StateMachineArn'),
+    BATON_TOPIC: output('TopicArn'),
+    BATON_APPROVALS_URL: output('ApprovalsUrl'),
+  };
+};
+
+/**
+ * `--stack` comes first, then the variables, then BATON_STACK, then the stack `baton`. Two sources
+ * are never mixed.
+ * @throws BatonError InputInvalid, which names everything that is missing.
+ */
+export const loadSettings = async (options: GlobalOptions): Promise<void> => {
+  const { env } = process;
+  loadVariables(options);
+  const region = await findRegion();
+  if (region) env['AWS_REGION'] = region;
+  const byVariables =
+    options.stack === undefined &&
+    ['BATON_TABLE', ...needed].some((name) => env[name] !== undefined);
+
+  const missing: { field: string; cause: string; fix: string }[] = [];
+  for (const field of byVariables ? needed.filter((name) => env[name] === undefined) : []) {
+    missing.push({
+      field,
+      cause: `${field} is not set`,
+      fix: 'add --stack NAME, which finds all variables',
+    });
+  }
+  const noCredentials = await whyNoCredentials();
+  if (noCredentials !== null) {
+    missing.push({
+      field: '--profile',
+      cause: noCredentials,
+      fix: 'aws sso login (or add --profile NAME)',
+    });
+  }
+  if (!region) {
+    missing.push({ field: '--region', cause: 'no AWS Region is set', fix: 'add --region NAME' });
+  }
+  if (missing.length > 0) {
+    const fixes = [...new Set(missing.map(({ fix }) => fix))];
+    throw new BatonError('InputInvalid', missing.map(({ cause }) => cause).join('; '), {
+      field: missing[0]?.field,
+      fix: `${fixes.join('; ')}. To try Baton without AWS: baton local`,
+    });
+  }
+  if (!byVariables) {
+    Object.assign(env, await variablesOfStack(options.stack ?? env['BATON_STACK'] ?? usualStack));
+  }
+};

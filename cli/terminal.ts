@@ -1,0 +1,44 @@
+import { createInterface, type Interface } from 'node:readline/promises';
+
+/**
+ * Questions at the terminal. Ctrl-C and Ctrl-D at a question end the command as Ctrl-C does
+ * anywhere else.
+ */
+
+export interface Prompt {
+  readonly question: (text: string) => Promise<string>;
+  readonly close: () => void;
+}
+
+export const openPrompt = (): Prompt => {
+  const lines: Interface = createInterface({ input: process.stdin, output: process.stderr });
+  const interrupt = (): void => {
+    process.stderr.write('\n');
+    process.kill(process.pid, 'SIGINT');
+  };
+  lines.once('close', interrupt);
+  return {
+    // A question that was interrupted never settles: the signal ends the command.
+    question: (text) => lines.question(text).catch(() => new Promise<never>(() => undefined)),
+    close: () => lines.off('close', interrupt).close(),
+  };
+};
+
+/** One line, without spaces around it; null when there is no terminal. */
+export const askAtTerminal = async (question: string): Promise<string | null> => {
+  if (!process.stdin.isTTY) return null;
+  const prompt = openPrompt();
+  try {
+    return (await prompt.question(`${question} `)).trim();
+  } finally {
+    prompt.close();
+  }
+};
+
+export const isYes = (line: string | null): boolean => /^y(es)?$/i.test(line ?? '');
+
+/** Asks for a yes, or for exactly this word; false when there is no terminal. */
+export const confirmAtTerminal = async (question: string, word?: string): Promise<boolean> =>
+  word === undefined
+    ? isYes(await askAtTerminal(`${question} [y/N]`))
+    : (await askAtTerminal(question)) === word;

@@ -1,0 +1,96 @@
+import type { Clock } from '../../core/safety/time.ts';
+import { stack, type Deployment } from '../deployment.ts';
+import type { LambdaPool } from '../lambda/pool.ts';
+import { escapeXml, ServiceError, textOf, type RestReply, type Service } from './server.ts';
+
+/**
+ * What AWS tells about the deployed stack, read off the template: for `--stack`, `doctor` and
+ * `fence-test`.
+ */
+
+const propertiesOf = (
+  { resolved }: Deployment,
+  type: string,
+): Readonly<Record<string, unknown>>[] =>
+  Object.values(resolved.resources)
+    .filter(({ Type }) => Type === type)
+    .map(({ Properties }) => Properties);
+
+const only = (served: string, action: string): void => {
+  if (action !== served) throw new ServiceError('InvalidAction', `${action} is not served here`);
+};
+
+export const localCloudFormation = (
+  { resolved }: Deployment,
+  approvalsUrl: () => string,
+): Service => ({
+  target: '2010-05-15',
+  handle: async (action, input) => {
+    only('DescribeStacks', action);
+    const name = textOf(input, 'StackName');
+    if (name !== stack) {
+      throw new ServiceError('ValidationError', `Stack with id ${name} does not exist`);
+    }
+    const outputs = Object.entries({
+      ...resolved.outputs,
+      ApprovalsUrl: { Value: approvalsUrl() },
+    }).map(
+      ([key, { Value }]) =>
+        `<member><OutputKey>${key}</OutputKey><OutputValue>${escapeXml(Value)}</OutputValue></member>`,
+    );
+    const about = `<StackName>${stack}</StackName><StackStatus>CREATE_COMPLETE</StackStatus>`;
+    return `<Stacks><member>${about}<Outputs>${outputs.join('')}</Outputs></member></Stacks>`;
+  },
+});
+
+/** No metric is evaluated here, so every alarm stays without data. */
+export const localCloudWatch = (deployment: Deployment, clock: Clock): Service => {
+  const state = { StateValue: 'INSUFFICIENT_DATA', StateUpdatedTimestamp: clock.epochMs() / 1_000 };
+  return {
+    target: 'GraniteServiceVersion20100801',
+    handle: async (action, input) => {
+      only('DescribeAlarms', action);
+      const alarms = (type: string): object[] =>
+        propertiesOf(deployment, type)
+          .filter(({ AlarmName }) => String(AlarmName).startsWith(textOf(input, 'AlarmNamePrefix')))
+          .map(({ AlarmName, AlarmActions, ActionsEnabled = true }) => ({
+            AlarmName,
+            AlarmActions,
+            ActionsEnabled,
+            ...state,
+          }));
+      return {
+        MetricAlarms: alarms('AWS::CloudWatch::Alarm'),
+        CompositeAlarms: alarms('AWS::CloudWatch::CompositeAlarm'),
+      };
+    },
+  };
+};
+
+export const localScheduler = (deployment: Deployment): Service => ({
+  target: 'Scheduler',
+  actionAt: (path) => (path === '/schedules' ? 'ListSchedules' : undefined),
+  handle: async (_action, input): Promise<RestReply> => {
+    const Schedules = propertiesOf(deployment, 'AWS::Scheduler::Schedule')
+      .filter(({ Name }) => String(Name).startsWith(textOf(input, 'NamePrefix')))
+      .map(({ Name, State = 'ENABLED' }) => ({ Name, State }));
+    return { body: { Schedules } };
+  },
+});
+
+const invocation = /^\/2015-03-31\/functions\/([\w-]+)\/invocations$/;
+
+export const localLambda = ({ functions }: Deployment, invoke: LambdaPool['invoke']): Service => ({
+  target: 'Lambda',
+  actionAt: (path) => (invocation.test(path) ? 'Invoke' : undefined),
+  handle: async (_action, input): Promise<RestReply> => {
+    const [, name = ''] = invocation.exec(textOf(input, 'path')) ?? [];
+    if (!functions.some((one) => one.name === name)) {
+      throw new ServiceError('ResourceNotFoundException', `Function not found: ${name}`);
+    }
+    const result = await invoke(name, JSON.parse(textOf(input, 'body') || '{}'));
+    if (result.ok) return { body: result.payload };
+    const { errorType, errorMessage } = result;
+    return { body: { errorType, errorMessage }, headers: { 'x-amz-function-error': 'Unhandled' } };
+  },
+});

@@ -1,0 +1,17 @@
+import type { Command } from 'commander';
+import { flag, type RunHere } from '../../cli/program/action.ts';
+
+export const registerEject = (program: Command, runHere: RunHere): void => {
+  const ejecting = program
+    .command('eject [folder]')
+    .description(
+      'write the built stack for `sam deploy`, and the guard for the nodes, into a folder (baton-stack); needs no AWS',
+    )
+    .option('--force', 'update a folder that eject wrote before; your samconfig.toml stays');
+  ejecting.action(
+    runHere(async (_output, folder = 'baton-stack') => {
+      const { eject } = await import('./eject.ts');
+      return eject(folder, { force: flag(ejecting, 'force') });
+    }),
+  );
+};

@@ -1,0 +1,49 @@
+import { cpSync, existsSync, readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Answer } from '../../cli/output.ts';
+import { BatonError } from '../../core/errors.ts';
+import { isPackage, root, version } from '../../runtime/installation.ts';
+
+/** The package carries the built stack. A checkout builds it from the working tree. */
+const builtStack = async (): Promise<string> => {
+  if (isPackage) return join(root, 'stack');
+  const folder = join(root, '.cache', 'stack');
+  const { buildStack } = await import('./build-stack.ts');
+  await buildStack(folder);
+  return folder;
+};
+
+/** @throws BatonError InputInvalid when the folder holds something else, or cannot be written. */
+export const eject = async (
+  folder: string,
+  { force }: { readonly force: boolean },
+): Promise<Answer> => {
+  const refused = (why: string, fix: string): BatonError =>
+    new BatonError('InputInvalid', `${folder} ${why}`, { field: 'FOLDER', fix });
+  const isOurs = existsSync(join(folder, 'guard', 'VERSION'));
+  if (isOurs && !force) {
+    throw refused('holds a stack already', `To update it: baton eject ${folder} --force`);
+  }
+  const from = await builtStack();
+  try {
+    if (!isOurs && existsSync(folder) && readdirSync(folder).length > 0) {
+      throw new Error('it is not empty');
+    }
+    // `sam deploy --guided` saves the operator's answers there.
+    const filter = (_from: string, to: string): boolean =>
+      !(to.endsWith('samconfig.toml') && existsSync(to));
+    cpSync(from, folder, { recursive: true, filter });
+  } catch (cause) {
+    throw refused(
+      `cannot take the stack: ${(cause as Error).message}`,
+      'Name a new folder: baton eject FOLDER',
+    );
+  }
+  return {
+    lines: [
+      `${folder} holds the built stack of Baton ${version()}. Its folder guard/ goes to each node.`,
+      `  next: cd ${folder} && sam deploy${isOurs ? '' : ' --guided'}`,
+    ],
+    json: { folder, version: version() },
+  };
+};
