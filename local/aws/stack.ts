@@ -71,9 +71,14 @@ export const localScheduler = (deployment: Deployment): Service => ({
   target: 'Scheduler',
   actionAt: (path) => (path === '/schedules' ? 'ListSchedules' : undefined),
   handle: async (_action, input): Promise<RestReply> => {
-    const Schedules = propertiesOf(deployment, 'AWS::Scheduler::Schedule')
-      .filter(({ Name }) => String(Name).startsWith(textOf(input, 'NamePrefix')))
-      .map(({ Name, State = 'ENABLED' }) => ({ Name, State }));
+    // CloudFormation names a schedule STACK-LOGICALID-RANDOM where the template does not.
+    const Schedules = Object.entries(deployment.resolved.resources)
+      .filter(([, { Type }]) => Type === 'AWS::Scheduler::Schedule')
+      .map(([id, { Properties: of }]) => ({
+        Name: textOf(of, 'Name') || `${stack}-${id}-LOCAL`,
+        State: of['State'] ?? 'ENABLED',
+      }))
+      .filter(({ Name }) => Name.startsWith(textOf(input, 'NamePrefix')));
     return { body: { Schedules } };
   },
 });

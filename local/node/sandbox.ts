@@ -1,6 +1,6 @@
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { chmodSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { chmodSync, existsSync, mkdirSync, readFileSync, writeFileSync, rmSync } from 'node:fs';
 import { createConnection } from 'node:net';
 import { delimiter, join } from 'node:path';
 import { durationMs, type Clock } from '../../core/safety/time.ts';
@@ -90,6 +90,8 @@ export class NodeSandbox implements LocalMachine {
   }
 
   async powerOn(): Promise<void> {
+    // What a power cut has left of the supervisor before.
+    for (const file of ['s', 'pids.json']) rmSync(join(this.root, 'run', file), { force: true });
     // The SDK prefers a profile to keys: a node must not act as the person who started it.
     const inherited = Object.entries(process.env).filter(([name]) => !name.startsWith('AWS_'));
     const child = spawn(
