@@ -23,6 +23,7 @@ export default defineConfig({
             '**/*.slow.test.ts',
             '**/*.browser.test.ts',
             '**/*.rig.test.ts',
+            '**/*.package.test.ts',
             ...apart,
             'node_modules/**',
           ],
@@ -50,6 +51,15 @@ export default defineConfig({
           fileParallelism: false,
           testTimeout: 180_000,
           hookTimeout: 60_000,
+        },
+      },
+      // Installs Baton outside the checkout; needs the npm registry, zsh and fish.
+      {
+        test: {
+          name: 'package',
+          include: ['test/package/*.package.test.ts'],
+          testTimeout: 900_000,
+          hookTimeout: 600_000,
         },
       },
       // One machine at a time: what waits for systemd is not to wait for another machine too.

@@ -27,8 +27,8 @@ import { systemClock } from '../runtime/clock.ts';
 import { cloudwatch, lambda, scheduler } from './doctor/clients.ts';
 import type { StackLook } from './doctor/stack-reader.ts';
 import { lookBySdk } from './doctor/stack-reader-aws.ts';
+import type { GlobalOptions } from './global-options.ts';
 import type { Output } from './output.ts';
-import type { GlobalOptions } from './program/action.ts';
 import { loadSettings } from './settings.ts';
 import { askAtTerminal, confirmAtTerminal } from './terminal.ts';
 

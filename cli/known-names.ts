@@ -2,9 +2,9 @@ import * as z from 'zod';
 import { validatorId } from '../core/safety/ids.ts';
 import { durationMs } from '../core/safety/time.ts';
 import { systemClock } from '../runtime/clock.ts';
+import { namesStack, type GlobalOptions } from './global-options.ts';
 import { outputFor } from './output.ts';
 import { readText, valueOf } from './plan/text.ts';
-import { namesStack, type GlobalOptions } from './program/action.ts';
 
 /**
  * Names for completion: from the stack where one is named, else from validators.yaml in this

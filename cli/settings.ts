@@ -3,7 +3,7 @@ import { parseEnv } from 'node:util';
 import { limits } from '../aws/clients.ts';
 import { BatonError } from '../core/errors.ts';
 import { readTextFile } from '../runtime/text-file.ts';
-import type { GlobalOptions } from './program/action.ts';
+import type { GlobalOptions } from './global-options.ts';
 
 /**
  * Finds out which stack a command speaks to, and leaves it in the environment, where the SDK reads

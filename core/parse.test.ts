@@ -224,3 +224,36 @@ test('an unknown key of any length makes a short message', () => {
   });
   expect(refusal(() => parseValidatorsFile(deep, registry)).field?.length).toBeLessThan(400);
 });
+
+describe('what a message shows', () => {
+  const refusing = (schema: z.ZodType, value: unknown) => () =>
+    parseWith(schema, value, { what: 'f', code: 'InputInvalid' });
+  const withField = (field: string, value: unknown) =>
+    refusing(z.object({ [field]: z.never() }), { [field]: value });
+  test.each(['publicKey', 'publicKeys', 'kmsKey'])('%s is no secret', (field) => {
+    for (const value of ['abc', `0x${'a'.repeat(96)}`]) {
+      expect(withField(field, value)).toThrow(`is "${value.slice(0, 70)}`);
+    }
+  });
+  test.each(['a'.repeat(64), `0x${'a'.repeat(64)}`, `${'Z'.repeat(86)}==`])(
+    'but a private key in its place is: %s',
+    (value) => {
+      expect(withField('publicKey', value)).toThrow('is (not shown)');
+      expect(withField('hash', value)).toThrow(value.slice(0, 60));
+    },
+  );
+  test('so is what only looks public', () => {
+    for (const field of ['publicKeySeed', 'secretpublicKey']) {
+      expect(withField(field, 'abc')).toThrow('is (not shown)');
+    }
+    expect(
+      refusing(z.object({ publicKey: z.object({ seed: z.never() }) }), {
+        publicKey: { seed: 'abc' },
+      }),
+    ).toThrow('is (not shown)');
+  });
+  test('of several choices, the field that is wrong', () => {
+    const schema = z.object({ power: z.union([z.boolean(), z.object({ uuid: z.string() })]) });
+    expect(refusing(schema, { power: { uuid: 1 } })).toThrow('f: power.uuid is 1: ');
+  });
+});

@@ -17,7 +17,9 @@ const schemes = [
  * any counts.
  */
 const gives = (suri: string, publicKey: string): boolean => {
-  const { phrase = hdkd.DEV_PHRASE, paths = '', password } = hdkd.parseSuri(suri);
+  // Substrate reads a bare path as one under its development phrase.
+  const whole = suri.startsWith('/') ? hdkd.DEV_PHRASE + suri : suri;
+  const { phrase = '', paths = '', password } = hdkd.parseSuri(whole);
   return schemes.some((scheme) => {
     try {
       const seed = phrase.startsWith('0x')

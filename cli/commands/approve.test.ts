@@ -22,6 +22,7 @@ const world = (
   of: {
     reply?: Partial<AnswerReply>;
     failure?: Error;
+    typed?: string;
     waiting?: ReturnType<typeof recordOf> | null;
   } = {},
 ) => {
@@ -36,6 +37,7 @@ const world = (
         return of.waiting === null ? undefined : (of.waiting ?? recordOf());
       },
     },
+    ask: async () => of.typed ?? null,
     output: { progress: (line: string) => seen.shown.push(line) },
     answers: {
       give: async (request: AnswerRequest) => {
@@ -84,7 +86,17 @@ describe('an answer', () => {
     expect(sent).toEqual([
       { validator: v, purpose: 'approval', answer: 'approve', plan: 'ab'.repeat(32) },
     ]);
-    expect(seen.shown).toEqual([`Plan ${'ab'.repeat(6)} of hub-1: Fence amber.`]);
+    expect(seen.shown).toEqual([
+      `Plan ${'ab'.repeat(6)} of hub-1: Fence amber.`,
+      `Execution: ${recordOf().execution}`,
+    ]);
+  });
+  test('without digits needs a yes at a terminal', async () => {
+    const unnamed = { answer: 'approve', purpose: 'approval' } as const;
+    const [no, yes] = [world({ typed: '' }), world({ typed: 'y' })];
+    await expect(answer(no.context, 'hub-1', unnamed)).rejects.toThrow('you did not approve');
+    await answer(yes.context, 'hub-1', unnamed);
+    expect([no.sent.length, yes.sent.length]).toEqual([0, 1]);
   });
   test.each<[string, AnswerOptions, ReturnType<typeof recordOf> | null, string]>([
     ['too few digits', { ...approval, plan: 'fffffff' }, recordOf(), 'PlanChanged'],

@@ -172,6 +172,9 @@ export const answer = async (
   const { validator, state, counted, quorum, execution } = await (asks
     ? giveWaiting(context, request)
     : context.answers.give(request));
+  if (!record) {
+    context.output.progress(`Plan ${plan.slice(0, shownDigits)}, execution ${execution}.`);
+  }
   if (state === 'pending') {
     return {
       lines: [`Counted: ${counted} of ${quorum}. Another person must answer too.`],
@@ -182,7 +185,7 @@ export const answer = async (
   return {
     lines: [
       state === 'approved' ? `${yes}; the failover goes on.` : 'Denied; nothing was changed.',
-      `  plan ${plan.slice(0, shownDigits)}, execution ${execution}`,
+
       `  next: baton status ${validator}`,
     ],
     json: { validator, state, counted, quorum, execution },

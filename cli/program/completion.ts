@@ -1,5 +1,6 @@
 import { Argument, type Command, type Option } from 'commander';
-import type { GlobalOptions, RunHere } from './action.ts';
+import type { GlobalOptions } from '../global-options.ts';
+import type { RunHere } from './action.ts';
 
 /**
  * Completion. The script of each shell hands the typed words back to

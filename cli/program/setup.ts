@@ -1,6 +1,7 @@
 import type { Command } from 'commander';
+import type { GlobalOptions } from '../global-options.ts';
 import type { GuardStack } from '../init/next-steps.ts';
-import { flag, option, type Run, type GlobalOptions, type RunHere } from './action.ts';
+import { flag, option, type Run, type RunHere } from './action.ts';
 
 /** Commands that bring a validator in, or change it. */
 

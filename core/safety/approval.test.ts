@@ -369,3 +369,22 @@ describe('does a record approve exactly this plan', () => {
     ).toEqual({ ok: true });
   });
 });
+
+test.each([
+  ['arn:aws:iam::123456789012:role/aws-reserved/sso.amazonaws.com/eu-west-1/SSO_1', 'aws', true],
+  ['role/team/SSO_1', 'aws', true],
+  ['arn:aws-us-gov:iam::123456789012:role/SSO_1', 'aws-us-gov', true],
+  ['arn:aws:iam::123456789012:role/SSO_1', 'aws-us-gov', true],
+  ['arn:aws:iam::999999999999:role/team/SSO_1', 'aws', false],
+  ['role/SSO_1/other', 'aws', false],
+  ['user/team/SSO_1', 'aws', false],
+])('approver %s, asked for a session of role SSO_1 in %s: %s', (approver, partition, matches) => {
+  expect(isApprover([approver], `arn:${partition}:sts::123456789012:assumed-role/SSO_1/kim`)).toBe(
+    matches,
+  );
+});
+
+test('a role with a path matches its own ARN', () => {
+  const arn = 'arn:aws:iam::123456789012:role/team/ops';
+  expect(isApprover([arn], arn)).toBe(true);
+});

@@ -32,7 +32,9 @@ export const buildStack = async (folder: string): Promise<void> => {
     template.setIn(['Resources', logicalId, 'Properties', 'CodeUri'], `functions/${stem}/`);
     template.setIn(['Resources', logicalId, 'Metadata'], { SkipBuild: true });
   }
-  const text = template.toString({ lineWidth: 0 }).replaceAll('npm run baton --', 'baton');
+  const text = template
+    .toString({ lineWidth: 0 })
+    .replace('; npm run baton -- status', '; baton status');
   if (text.includes('BuildMethod')) {
     throw new Error('a function of the template was not built: switch it on above');
   }

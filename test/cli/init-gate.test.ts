@@ -35,7 +35,7 @@ describe('init at a terminal, with custody gate', () => {
       'y',
     ]);
     const { json, lines } = await withTerminal(terminal);
-    expect(said[0]).toBe(
+    expect(said[1]).toBe(
       '  kmsKey: expected the ARN of a KMS key of one Region (no alias, no mrk- key)',
     );
     expect(questions.some((one) => one.startsWith('When a guard cannot read'))).toBe(false);

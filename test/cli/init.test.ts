@@ -1,4 +1,4 @@
-import { readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, test } from 'vitest';
 import { registry } from '../../chains/registry.ts';
@@ -98,7 +98,7 @@ describe('init at a terminal', () => {
   test('a wrong answer is told at once, in the words of the schema, and asked again', async () => {
     const { terminal, said } = typed(['Hub 1', ...hub.slice(0, 1), 'doge', ...whole.slice(1), 'y']);
     await withTerminal(terminal);
-    expect(said.slice(0, 2)).toEqual([
+    expect(said.slice(1, 3)).toEqual([
       '  id: expected 1–40 of a–z, 0–9 and -',
       expect.stringMatching(/^ {2}chain\.kind: .*cometbft/),
     ]);
@@ -398,5 +398,49 @@ validators:
       ),
     ).toBe(2);
     expect(told).toMatchObject({ error: { field: '--add' } });
+  });
+});
+
+describe('init, for a newcomer', () => {
+  test('goes back over a wrong answer, a refused one and the last question', async () => {
+    const { terminal, left } = typed([
+      '<',
+      'hub-9',
+      'no-chain',
+      '<',
+      ...whole.slice(0, 2),
+      'wrong-4',
+      '<',
+      ...whole.slice(2),
+      '<',
+      '/run/other.sock',
+      'y',
+    ]);
+    const { lines } = await withTerminal(terminal);
+    expect(left).toEqual([]);
+    expect(read().validators).toMatchObject([{ id: 'hub-1', chain: { chainId: 'cosmoshub-4' } }]);
+    expect(lines.join()).toContain('--socket /run/other.sock');
+  });
+  test('writes a file that each guard takes, and keeps one that is there', async () => {
+    const stack = { region: 'eu-west-1', table: 'leases', keyId: 'arn:key' };
+    await withTerminal(typed([...whole, 'y']).terminal, { stack, force: true });
+    const guardFile = join(dir, 'guards', 'cedar', 'hub-1.json');
+    expect(guardConfigOf(readFileSync(guardFile, 'utf8'), guardFile)).toMatchObject({
+      ...stack,
+      node: cedar.id,
+    });
+    writeFileSync(guardFile, 'filled in by hand');
+    rmSync(out());
+    await withTerminal(typed([...whole, 'y']).terminal);
+    expect(readFileSync(guardFile, 'utf8')).toBe('filled in by hand');
+  });
+  test('suggests no port of a beacon node for the signer', () => {
+    const chain = {
+      kind: 'ethereum',
+      mode: 'signer',
+      publicKeys: [`0x${'a'.repeat(96)}`],
+      genesisValidatorsRoot: `0x${'0'.repeat(64)}`,
+    };
+    expect(registry['ethereum']?.setup.node(chain, {})['signerPort']).toBe(7_450);
   });
 });

@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import { beforeEach, expect, test } from 'vitest';
 import { stringify } from 'yaml';
+import { generateIdentity, identityToRecipient } from 'age-encryption';
 import { AlertTests } from '../../aws/alert-test.ts';
 import { Approvals } from '../../aws/approvals.ts';
 import { ArbiterStore } from '../../aws/arbiter.ts';
@@ -48,6 +49,7 @@ const stands: Readonly<Record<string, string>> = {
   HASH: 'ffffffffffff',
   '0123456789ab': 'ffffffffffff',
   CODE: '1a2b3c4d',
+  'age1…': await identityToRecipient(await generateIdentity()),
   '…': statement,
 };
 
@@ -115,8 +117,8 @@ const commands = [
   const words = batonWords(line.replace(/\s+#.*$/, ''));
   return words === null ? [] : [words];
 });
-/** The drill is a world of its own, which .ci/run starts. */
-const apart = ['drill', '--help'];
+/** Each makes a world or a folder of its own: test/package types them. */
+const apart = ['drill', 'local', 'eject', '--help'];
 /** What asks at a terminal: test/cli/init.test.ts and adopt-table.test.ts answer there. */
 const asks = (words: readonly string[]): boolean =>
   (words[0] === 'init' && !words.includes('--answers')) || words.includes('--without');
@@ -219,7 +221,10 @@ test.each([...whole.values()].map((words) => [words.join(' '), words] as const))
     if (words[0] === 'recover') set({ onSleep: async () => void (await cedarReports()) });
     // Whoever watches interrupts at some time.
     if (words.includes('--watch')) set({ onSleep: async () => interruptNow() });
-    const code = await inWords(...words.map(word), ...(added[words[0] ?? '']?.() ?? []));
+    const copy = words.includes('--recovery')
+      ? ['--recovery-out', join(dir, `${(sequence += 1)}.age`)]
+      : [];
+    const code = await inWords(...words.map(word), ...copy, ...(added[words[0] ?? '']?.() ?? []));
     expect(understood, text).toContain(code);
   },
 );

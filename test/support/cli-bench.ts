@@ -233,7 +233,7 @@ export const baton = async (...args: string[]): Promise<number> => {
   expect(described, 'what docs/cli.schema.json describes').toEqual(told);
   return exitCode;
 };
-export const file = (name: string, content: string): string => {
+export const file = (name: string, content: string | Buffer): string => {
   writeFileSync(join(dir, name), content);
   return join(dir, name);
 };
