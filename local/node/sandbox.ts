@@ -43,6 +43,7 @@ export class NodeSandbox implements LocalMachine {
   #destroyed = false;
   #frozen = false;
   #isCut = false;
+  #scripts = 0;
 
   constructor(options: SandboxOptions) {
     this.#options = options;
@@ -211,6 +212,8 @@ export class NodeSandbox implements LocalMachine {
       stdio: ['ignore', 'pipe', 'pipe'],
       detached: true,
     });
+    this.#scripts += 1;
+    child.once('close', () => (this.#scripts -= 1));
     const texts = { stdout: '', stderr: '' };
     for (const name of ['stdout', 'stderr'] as const) {
       child[name].setEncoding('utf8').on('data', (chunk: string) => {
@@ -233,6 +236,12 @@ export class NodeSandbox implements LocalMachine {
         resolve({ exitCode: code ?? 137, ...texts });
       });
     });
+  }
+
+  /** Resolves when the agent has run the commands that waited for this machine. */
+  async caughtUp(): Promise<void> {
+    do await this.#options.clock.sleep(durationMs(1_000));
+    while (this.#scripts > 0);
   }
 
   /** Ends everything of this node. */

@@ -74,6 +74,8 @@ export class PracticeNode {
       wipe(join(sandbox.root, 'run', 'baton', validator));
       await sandbox.powerOn();
     }
+    // A fence command that could not reach the machine arrives now, and would stop the guard again.
+    await sandbox.caughtUp();
     for (const unit of new Set([...this.#units, this.#chain.unitName])) {
       await sandbox.systemctl('unmask', unit);
     }
