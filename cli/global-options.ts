@@ -1,5 +1,3 @@
-/** Apart from settings.ts, which loads the SDK. */
-
 /** The options before or after any command. */
 export interface GlobalOptions {
   readonly json: boolean;

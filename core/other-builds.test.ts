@@ -37,6 +37,7 @@ describe('what another build wrote', () => {
     ],
   ])('is read without a field that is not known, %s', (_, written, expected) => {
     const before = structuredClone(written);
+    expect(() => read(written)).not.toThrow();
     expect(JSON.parse(JSON.stringify(read(written)))).toEqual(expected);
     expect(written).toEqual(before);
   });

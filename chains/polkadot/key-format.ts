@@ -19,7 +19,8 @@ const schemes = [
 const gives = (suri: string, publicKey: string): boolean => {
   // Substrate reads a bare path as one under its development phrase.
   const whole = suri.startsWith('/') ? hdkd.DEV_PHRASE + suri : suri;
-  const { phrase = '', paths = '', password } = hdkd.parseSuri(whole);
+  // The library's own parser takes no hyphen in a path.
+  const [, phrase = '', paths = '', password] = /^([^/]*)(.*?)(?:\/{3}(.*))?$/s.exec(whole) ?? [];
   return schemes.some((scheme) => {
     try {
       const seed = phrase.startsWith('0x')
