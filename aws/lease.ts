@@ -147,7 +147,7 @@ export class LeaseStore {
   }
 
   async #send(write: LeaseWrite, signal?: AbortSignal): Promise<WriteOutcome> {
-    // A lease that cannot be read stops everyone: what no read would take is not written.
+    // An unreadable lease would stop every guard, so it is validated before it is written.
     parseWith(fields, write.set, {
       what: write.transition,
       code: 'LeaseInvalid',

@@ -41,10 +41,9 @@ const conditionOf = ({ me, base }: ReportCondition, sequence: number): Condition
 };
 
 /**
- * One request. Refused although exactly this item stands there is `unknown`: it may be a copy of
- * the writer that put it there.
- * @throws BatonError LeaseUnreachable when the table gives no answer, LeaseInvalid when what stands
- * there cannot be read.
+ * One request. A refusal that shows exactly this item is `unknown`, because a copy of the guard may
+ * have written it.
+ * @throws BatonError LeaseUnreachable without an answer, LeaseInvalid for an unreadable item.
  */
 export const putReport = async (
   { client, table }: Table,

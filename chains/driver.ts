@@ -9,7 +9,8 @@ import type { StateFile } from './watermark-file.ts';
 export interface Health {
   readonly synced: boolean;
   readonly height: number | null;
-  /** A stable code and a sentence, or null. */ readonly distress: string | null;
+  /** A stable code and a sentence, or null. */
+  readonly distress: string | null;
   /** It holds the term but has stopped signing by itself: it must be closed and opened anew. */
   readonly stalled?: boolean;
 }

@@ -19,7 +19,7 @@ const detail = z
   .strictObject({
     content: z.string().regex(/^[a-f0-9]{64}$/),
     signature: z.base64(),
-    /** Both as the answer's frame can hold them: 64 and 32 bits. */
+    /** 64 and 32 bits, as in the privval protocol. */
     seconds: z
       .string()
       .regex(/^-?\d{1,19}$/, { abort: true })
@@ -30,9 +30,8 @@ const detail = z
 
 export interface SignState {
   readonly watermark: Watermark;
-  /** Null when the watermark came from elsewhere: nothing to repeat. */ readonly detail: z.infer<
-    typeof detail
-  >;
+  /** Null when the watermark came from elsewhere: nothing to repeat. */
+  readonly detail: z.infer<typeof detail>;
 }
 
 /** The calls to the disk, so that their order can be tested. */
@@ -110,7 +109,7 @@ export class StateFile {
   }
 
   /**
-   * All that the disk tells, though it may not be the last duty: for who begins above a floor.
+   * What the disk holds, which may be older than the last duty. Safe only together with a floor.
    * @throws as `load`.
    */
   known(): SignState | null {
@@ -161,7 +160,9 @@ export class StateFile {
   }
 }
 
-/** The file is behind no tag, and what it can give again is what was signed there. */
+/**
+ * True when no tag is newer than the file, and its stored signature is the one that the tag names.
+ */
 const isWhole = ({ watermark: mark, detail }: SignState, words: readonly string[]): boolean =>
   words.every((word) => {
     const told = readTag(word);

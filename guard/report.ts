@@ -55,12 +55,12 @@ export interface ReporterOptions {
   /** Leaves word for the guard that wrote this report. */
   readonly mark: (report: NodeReport, rival: string, signal?: AbortSignal) => Promise<unknown>;
   readonly memory: Memory;
-  /** Takes away the record of what was signed: it does not go on from there. */
+  /** Deletes a watermark that is older than the node's last report. */
   readonly forget: () => void;
   readonly diskFreeBytes: () => number | null;
   /** Waits between tries to read the own item at start. */
   readonly pause: (signal: AbortSignal) => Promise<void>;
-  /** Bounds a call that nobody else bounds. */
+  /** The time-out of a call that has no signal of its own. */
   readonly timeout: () => AbortSignal;
   /** Which table this is, asked once. */
   readonly home: () => Promise<HomeTable>;
@@ -100,7 +100,7 @@ export class Reporter {
   #promises: Promises | null = null;
   #rival: { readonly id: string; readonly atMs: SteadyMs } | null = null;
   #home: HomeTable | null = null;
-  /** Up to this term, whatever this node was given is given up. */
+  /** This guard opens no term up to this one. */
   #past = 0;
   health: Health = { synced: false, height: null, distress: null };
   /** A refusal of the guard itself; goes away with the next time it opens. */
@@ -131,7 +131,7 @@ export class Reporter {
     return this.#promises;
   }
 
-  /** Before the answer leaves: from now on the report says so. */
+  /** Records a promise. Call it before the answer leaves, so that every later report shows it. */
   promise(promises: Promises): void {
     this.#promises = promises;
   }
@@ -225,7 +225,7 @@ export class Reporter {
     const why = this.#whyNotWrite();
     if (why !== null) throw this.#closed(why);
     if (word.signing === true) this.distress = null;
-    // Before it is said that the record is gone, it is.
+    // Delete the watermark first, then report it as lost.
     const lost = this.waits ? lostTermOf(this.word, memory.last, this.#past) : {};
     if (lost.relinquished && this.word && !continues(this.word, memory.last)) forget();
     const next = this.#next({ ...lost, ...word });
@@ -247,7 +247,7 @@ export class Reporter {
     if (taken) this.#promises = newPromises(taken, clock.steadyMs());
     memory.save({ writer: next.writer, acked: next.sequence, sent: next.sequence });
     void this.#home?.settle();
-    // What a copy holds of another guard is as old as the copy.
+    // A rival named in a restored table is old news.
     const copied = taken !== null && this.#home?.moved === true;
     if (reply.rival !== null && reply.rival !== this.#state.me && !copied) {
       this.#rival = { id: reply.rival, atMs: clock.steadyMs() };
@@ -286,8 +286,8 @@ export class Reporter {
     const { config, clock, diskFreeBytes } = this.#options;
     const last = this.word;
     const { armedTerm, armed, asks, leaseMs, relinquished } = { ...last, ...word };
-    // A floor never falls, and what is said of promises is of this instant: of those that come
-    // later none is to a term below it.
+    // Floor and promise flag are taken at one instant. No later promise goes to a term below that
+    // floor.
     const floor = Math.max(word.floor ?? 0, last?.floor ?? 0);
     const told =
       config.onControlPlaneLoss === 'ask'

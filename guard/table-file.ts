@@ -9,9 +9,7 @@ import { replaceDurably } from '../runtime/durable.ts';
  */
 
 export interface HomeTable {
-  /**
-   * What stands in this table of this node may be over since: its disk has not rested here before.
-   */
+  /** This disk last used another table, so what this one says of the node may be out of date. */
   readonly moved: boolean;
   /**
    * After a report was acknowledged: says in the table that this guard rests there, and the next
@@ -40,7 +38,7 @@ const keptIn = (file: string, disk: Disk): string | null => {
 export const homeOf = async (of: {
   readonly stateDir: string;
   readonly identity: () => Promise<TableFacts | null>;
-  /** Writes it where those who release look. */
+  /** Writes the table's id into the item that ReleaseKey reads. */
   readonly tell: (id: string) => Promise<void>;
   readonly say: (sentence: string) => void;
   readonly disk?: Disk;
@@ -56,8 +54,7 @@ export const homeOf = async (of: {
   const file = fileOf(stateDir);
   const { id, restored } = facts;
   let kept = keptIn(file, disk);
-  // A disk that names none is that of an earlier build, or a new one: what it was given in a
-  // restored table may have been given before the copy.
+  // A new disk, or one of an earlier build, names no table. In a restored table it counts as moved.
   const moved = kept === null ? restored !== null : kept !== id;
   if (moved) {
     say(
@@ -70,7 +67,7 @@ export const homeOf = async (of: {
       replaceDurably({ file, temporary: `${file}.tmp`, text: `${id}\n`, what: 'the table' }, disk);
       kept = id;
     } catch {
-      // A disk that takes nothing: the next guard gives up its term once more.
+      // If the disk refuses the write, the next guard gives up its term again, which is safe.
     }
   };
   let told = false;
@@ -83,7 +80,7 @@ export const homeOf = async (of: {
       try {
         await tell(id);
       } catch {
-        // Until it is said nobody is released in a restored table: the next report says it again.
+        // A restored table releases nobody until this write succeeds. The next report tries again.
         told = false;
       }
     },

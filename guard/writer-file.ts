@@ -56,7 +56,7 @@ export class WriterFile implements Memory {
     try {
       this.#last = remembered.parse(JSON.parse(this.#disk.readFileSync(this.#file, 'utf8')));
     } catch {
-      // Nothing is proven by what is not there or cannot be read: it only takes longer.
+      // Without a readable record the guard proves nothing, and only waits longer.
     }
   }
 
@@ -81,7 +81,7 @@ export class WriterFile implements Memory {
         this.#disk,
       );
     } catch {
-      // A disk that takes nothing must not keep the guard from saying so; its successor waits.
+      // A full disk must not keep the guard from reporting it. The next guard then waits longer.
     }
   }
 }

@@ -4,7 +4,7 @@ import type { NodeId, ValidatorId } from '../core/safety/ids.ts';
 import type { Sources } from './sources.ts';
 
 /**
- * Which of these nodes were fenced and not brought back. A record that cannot be used is no leave.
+ * Which of these nodes were fenced and not brought back. An unreadable record counts as quarantine.
  * @throws BatonError LeaseUnreachable.
  */
 export const quarantinedOf = async (

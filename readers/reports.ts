@@ -87,8 +87,7 @@ export const callAndWait = async (
   const { id: validator, timing } = of.config;
   const { nodes, watched } = of;
   const before = await readReports(deps, validator, nodes, signal);
-  // After that: what rises above it answers the call. One that is lost costs time, and says of no
-  // guard that it lives.
+  // Read first, then call: a higher sequence then shows a live guard. A lost call only costs time.
   await deps.lease.call(validator, deps.randomHex(8), signal);
   return untilRisen(
     deps,

@@ -1,5 +1,5 @@
 import { mkdirSync, readdirSync } from 'node:fs';
-import * as z from 'zod';
+import type * as z from 'zod';
 import { durationMs } from '../../core/safety/time.ts';
 import type { Watermark } from '../../core/safety/watermark.ts';
 import { wipe } from '../../runtime/key-files.ts';

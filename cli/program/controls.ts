@@ -1,4 +1,4 @@
-import { Command } from 'commander';
+import type { Command } from 'commander';
 import { flag, option, type Run } from './action.ts';
 
 /** Commands by which people answer, and hold failovers back. */

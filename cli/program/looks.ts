@@ -1,4 +1,4 @@
-import { Command } from 'commander';
+import type { Command } from 'commander';
 import { flag, option, type Run, type RunHere } from './action.ts';
 
 /** Commands that look, test and keep records. */

@@ -31,7 +31,8 @@ export interface ReportCondition {
 export type WriteReply =
   | {
       readonly outcome: 'done';
-      /** Another guard has left word that it wants this item. */ readonly rival: string | null;
+      /** Another guard has left word that it wants this item. */
+      readonly rival: string | null;
     }
   | { readonly outcome: 'unknown' }
   | { readonly outcome: 'refused'; readonly found: NodeReport | undefined };

@@ -41,7 +41,8 @@ export type DutyNumbering =
   | { readonly kind: 'slot' }
   | {
       readonly kind: 'eip3076';
-      /** Slots of one epoch: 32, on some networks fewer. */ readonly slotsPerEpoch: number;
+      /** Slots of one epoch: 32, on some networks fewer. */
+      readonly slotsPerEpoch: number;
     };
 
 /** In words. */

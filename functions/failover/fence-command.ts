@@ -72,7 +72,7 @@ const send = async (look: FenceCommandLook, { sent }: Tries, attempt: number): P
   const { deps, lease, waitedMs, signal } = look;
   const { records, fenceCommand } = deps;
   const nonce = nonceOf(lease, attempt);
-  // The first is stored as releases before this one read it.
+  // The first command keeps the stored form that the first release reads.
   const intent = sent[attempt] ?? (attempt === 0 ? { nonce } : { nonce, waitedMs });
   if (!sent[attempt]) {
     await records.writeFenceIntent(lease.validator, lease.term, intent, signal, attempt);

@@ -40,7 +40,8 @@ export type BlsOutcome =
   | {
       readonly ok: true;
       readonly signature: string;
-      /** Null for what cannot be slashed. */ readonly slashable: Slashable | null;
+      /** Null for what cannot be slashed. */
+      readonly slashable: Slashable | null;
     }
   /** The HTTP status as Web3Signer gives it. */
   | { readonly ok: false; readonly status: 400 | 404 | 412 | 500; readonly reason: string };
