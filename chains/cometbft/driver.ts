@@ -1,5 +1,6 @@
 import type { Term } from '../../core/safety/ids.ts';
 import { isSameMark, type Watermark } from '../../core/safety/watermark.ts';
+import { privateKeyOf, rawPublicKeyOf } from '../../runtime/ed25519.ts';
 import type { Activation, Driver, DriverOptions, Handover, Health } from '../driver.ts';
 import { getJson } from '../http.ts';
 import { RecordFile } from '../own-record.ts';
@@ -82,6 +83,15 @@ export class CometbftDriver implements Driver {
   }
 
   async activate({ key, floor, handover, term }: Activation): Promise<void> {
+    // An earlier release sealed any 32 bytes. Another validator's key would sign twice for that
+    // one.
+    const { publicKey } = this.#options.config.chain;
+    if (
+      key.length === 32 &&
+      !rawPublicKeyOf(privateKeyOf(key)).equals(Buffer.from(publicKey, 'base64'))
+    ) {
+      throw new Error(`KeyInvalid: the sealed key is not that of ${publicKey}`);
+    }
     const order = handover ? orderIn(handover, term) : null;
     if (order !== null && isSameMark(order.lowerFloor.to, floor)) {
       this.#options.ownVote?.lower(order);

@@ -129,3 +129,8 @@ describe('the last vote of the holder before, which never left its machine', () 
     expect(await driver.handover()).toBe(null);
   });
 });
+
+test('the driver opens for no key but that of its validator', async () => {
+  const activation = { key: Buffer.alloc(32, 200), floor: below, handover: null };
+  await expect(nodeOf('amber').driver.activate(activation)).rejects.toThrow('KeyInvalid');
+});
