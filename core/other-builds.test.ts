@@ -249,3 +249,27 @@ test('a reader that makes a word of an object has no place for what it does not 
     parseWritten(word, { by: 'a', colour: 'red' }, { what: 'config', code: 'LeaseInvalid' }),
   ).toBe('a');
 });
+
+test('an item full of unknown fields is read, and keeps them all', () => {
+  const names = ['__proto__', ...Array.from({ length: 30_000 }, (_, index) => `f${index}`)];
+  const fields = Object.fromEntries(names.map((name) => [name, 1]));
+  expect(unreadIn(read({ term: 2, ...fields }))).toEqual(expect.arrayContaining(['f0', 'f29999']));
+});
+
+test('binary in the place of an object is refused', () => {
+  expect(() => read({ term: 2, entries: [new Uint8Array(3)] })).toThrow('entries.0');
+});
+
+test('an unknown field may be as deep as DynamoDB allows, and no deeper', () => {
+  const nested = (levels: number): unknown =>
+    JSON.parse(`${'['.repeat(levels)}1${']'.repeat(levels)}`);
+  expect(read({ term: 2, deep: nested(31) }).term).toBe(2);
+  for (const levels of [32, 50_000]) {
+    expect(() => read({ term: 2, deep: nested(levels) })).toThrow(
+      expect.objectContaining({
+        message: 'lease#v is nested deeper than 32 levels',
+        fix: 'Find out who wrote it: no build of Baton does.',
+      }),
+    );
+  }
+});

@@ -57,8 +57,8 @@ const takeOut = (from: unknown, fields: readonly Field[]): Taken[] =>
     const holder = inside(from, path);
     if (!isObject(holder) || !Object.hasOwn(holder, key)) return [];
     const value = holder[key];
-    Reflect.deleteProperty(holder, key);
-    return [{ path, key, value }];
+    // The bytes of a binary value cannot be deleted, and would be found again without end.
+    return Reflect.deleteProperty(holder, key) ? [{ path, key, value }] : [];
   });
 
 /** Adds every field that stands in it. */
@@ -87,6 +87,15 @@ const addNamed = (part: unknown, to: Set<unknown>, seen = new Set<unknown>()): v
   }
   for (const inner of Object.values(part)) addNamed(inner, to, seen);
 };
+
+/**
+ * DynamoDB's own limit. What is kept unread is copied by recursion, which a deeper value would
+ * overflow.
+ */
+const deepest = 32;
+const isDeeperThan = (value: unknown, levels: number): boolean =>
+  isObject(value) &&
+  (levels === 0 || Object.values(value).some((inner) => isDeeperThan(inner, levels - 1)));
 
 const longestNames = 300;
 
@@ -118,6 +127,11 @@ export const parseWritten = <S extends z.ZodType>(
 ): z.output<S> => {
   const asIs = schema.safeParse(written);
   if (asIs.success && !(isObject(written) && Object.hasOwn(written, 'needs'))) return asIs.data;
+  if (isDeeperThan(written, deepest)) {
+    throw new BatonError(of.code, `${of.what} is nested deeper than ${deepest} levels`, {
+      fix: 'Find out who wrote it: no build of Baton does.',
+    });
+  }
   const value = structuredClone(written);
   const needs = takeOut(value, [{ path: [], key: 'needs' }]);
   const unknownNow = (): Field[] => unknownIn(schema.safeParse(value).error?.issues ?? []);
@@ -147,7 +161,10 @@ export const parseWritten = <S extends z.ZodType>(
   for (const { path, key, value: said } of [...needs, ...taken]) {
     const holder = inside(parsed, path);
     if (isObject(holder)) {
-      holder[unread] = { ...(holder[unread] as object | undefined), [key]: said };
+      // In place: a copy for each of many thousand fields would take minutes. One may be called
+      // `__proto__`.
+      holder[unread] ??= {};
+      Object.defineProperty(holder[unread], key, { value: said, enumerable: true });
     }
   }
   return parsed as z.output<S>;
