@@ -1,6 +1,6 @@
 import { build } from 'esbuild';
 import { execFileSync, fork, spawnSync, type ChildProcess } from 'node:child_process';
-import { once } from 'node:events';
+import { once, on } from 'node:events';
 import { availableParallelism, cpus } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
@@ -83,7 +83,12 @@ const watchWith = async (
       AWS_ACCESS_KEY_ID: 'AKLOCALROOT',
       AWS_SECRET_ACCESS_KEY: 'local',
     },
-    ...{ AWS_ENDPOINT_URL_DYNAMODB: dynamo, BATON_TABLE: 'baton', BATON_HOME_REGION: 'us-east-1' },
+    ...{
+      AWS_ENDPOINT_URL_DYNAMODB: dynamo,
+      BATON_TABLE: 'baton',
+      BATON_FAILOVERS_PER_HOUR: '5',
+      BATON_HOME_REGION: 'us-east-1',
+    },
     ...{
       BENCH_MODE: mode,
       BENCH_ROUNDS: String(rounds),
@@ -98,12 +103,14 @@ const watchWith = async (
   });
   pin(child, 0);
   const counts: Counted[] = [];
-  for (;;) {
-    const message = await answered<Told | 'round'>(child, 'a process of the bench');
+  // Queued: after a slow last round, the result comes while the servers still count.
+  for await (const event of on(child, 'message', { close: ['close'] })) {
+    const [message] = event as [Told | 'round'];
     if (message !== 'round') return { ...message, counts };
     servers.send('count');
     counts.push(await answered<Counted>(servers, 'a process of the bench'));
   }
+  throw new Error('the watcher of the bench ended before it answered');
 };
 
 const sum = (values: readonly number[]): number => values.reduce((all, one) => all + one, 0);

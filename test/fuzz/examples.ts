@@ -136,7 +136,10 @@ export const configPlain = (random: Random): Plain => {
     ];
   }
   if (random.once(3)) {
-    one['timing'] = { leaseMs: random.between(8_001, 600_000), drift: random.pick([0, 0.01, 0.2]) };
+    one['timing'] = {
+      leaseMs: random.between(10_001, 600_000),
+      drift: random.pick([0, 0.01, 0.2]),
+    };
   }
   if (random.once(3)) {
     one['policy'] = {

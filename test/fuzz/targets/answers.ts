@@ -13,6 +13,7 @@ import { executionOf, validator } from '../examples.ts';
 import { mutate, mutateText, weirdText, type Plain } from '../mutate.ts';
 import { answerWith, restore } from '../replies.ts';
 import { canary, hold, same, target, type Outcome, type Target } from '../target.ts';
+import { withUnread } from '../../../core/other-builds.ts';
 
 /**
  * The HTTP event of the approvals endpoint through the real handler, and what its client makes of
@@ -182,8 +183,9 @@ const reply = target<{ status: number; body: string }>({
     answerWith(() => ({ status, body }));
     const found = await client.give(request);
     hold(status === 200, `status ${status} was taken for a reply`);
-    check.must(isReply, found, 'a reply');
-    same(found, JSON.parse(body), 'the reply');
+    // A newer stack may say more, which is kept out of sight.
+    check.must(isReply, structuredClone(found), 'a reply');
+    same(withUnread(found), JSON.parse(body), 'the reply');
     same(found.validator, validator, 'the validator');
     return 'accepted';
   },

@@ -108,7 +108,7 @@ class FakeTable {
 const id = 'a'.repeat(32);
 const stored = Object.entries({
   'config#hub-1': { config, hash: hashOf(config) },
-  'vault#hub-1': { box: 'Ym94', dataKey: 'a2V5' },
+  'vault#hub-1': { box: 'Ym94', dataKey: 'a2V5', publicKey: config.chain['publicKey'] },
   fleet: { validators: ['hub-1'] },
   'lease#hub-1': leaseOf(),
   'approvals#hub-1': { open: id },

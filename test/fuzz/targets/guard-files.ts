@@ -160,7 +160,7 @@ const guardConfig = target<Input>({
               },
             }
           : {}),
-        ...(!asks && random.once(2) ? { timing: { leaseMs: random.between(8_001, 60_000) } } : {}),
+        ...(!asks && random.once(2) ? { timing: { leaseMs: random.between(10_001, 60_000) } } : {}),
         build: 'b1',
       }),
     };

@@ -5,7 +5,7 @@ import { Approvals } from '../../../aws/approvals.ts';
 import type { Table } from '../../../aws/items.ts';
 import { LeaseStore } from '../../../aws/lease.ts';
 import { Records } from '../../../aws/records.ts';
-import { withUnread } from '../../../core/other-builds.ts';
+import { withUnread, unreadIn } from '../../../core/other-builds.ts';
 import { nodeId, term, validatorId } from '../../../core/safety/ids.ts';
 import { attributeOf, itemOf, mutateItem, plainOf, type Item } from '../attributes.ts';
 import * as check from '../check.ts';
@@ -14,7 +14,7 @@ import { keeps } from '../examples.ts';
 import { mutate, type Plain } from '../mutate.ts';
 import type { Random } from '../random.ts';
 import { canary, hold, same, target, type Outcome, type Target } from '../target.ts';
-import { isConfig } from './validators-file.ts';
+import { isStoredConfig } from './validators-file.ts';
 
 /** Every kind of item in the table, read by the real adapters from what a fake client answers. */
 
@@ -55,10 +55,18 @@ const run =
     );
     const told = kind.stored ? kind.stored(found) : found;
     const all = plainOf({ M: item })?.plain;
+    // A field that is ignored may hold what no reader takes, such as binary or a set.
+    const ignored = Object.keys(item).filter((name) => !Object.hasOwn(told as Plain, name));
+    if (all === undefined && ignored.length + unreadIn(told).length > 0) {
+      check.must(kind.check, structuredClone(told), 'an item');
+      return 'accepted';
+    }
     hold(all !== undefined, 'an item was accepted that means nothing');
     // What is given without its item is given without what else stands in the item.
     const meant = kind.stored
-      ? Object.fromEntries(Object.entries(all as Plain).filter(([name]) => name in (told as Plain)))
+      ? Object.fromEntries(
+          Object.entries(all as Plain).filter(([name]) => Object.hasOwn(told as Plain, name)),
+        )
       : all;
     if (kind.withDefaults) {
       hold(keeps(withUnread(told), meant), 'the value read is not the value stored');
@@ -280,7 +288,7 @@ const config: readonly Kind[] = [
         : changed;
     },
     check: check.isShape({
-      config: (value) => isConfig(value) && (value as Plain)['id'] === example.validator,
+      config: (value) => isStoredConfig(value) && (value as Plain)['id'] === example.validator,
       hash: check.isText(64, 64),
     }),
   },

@@ -131,17 +131,20 @@ export const isTiming = check.isShape({
   quietWaitMs: check.isInt(0, 3_600_000),
   drift: check.isFinite(0, 0.2),
 });
-const isConfigShape = check.isShape({
-  id: check.isValidatorId,
-  chain: isChain,
-  custody: check.isOneOf('release', 'gate'),
-  holder: isName,
-  nodes: check.listOf(isNode, 1, 20),
-  vantages: check.listOf(check.isShape({ name: isName, url: isUrl }), 1, 10),
-  policy: isPolicy,
-  timing: isTiming,
-});
-export const isConfig = (value: unknown): boolean => isConfigShape(value);
+const configWith = (chain: (value: unknown) => boolean) =>
+  check.isShape({
+    id: check.isValidatorId,
+    chain,
+    custody: check.isOneOf('release', 'gate'),
+    holder: isName,
+    nodes: check.listOf(isNode, 1, 20),
+    vantages: check.listOf(check.isShape({ name: isName, url: isUrl }), 1, 10),
+    policy: isPolicy,
+    timing: isTiming,
+  });
+const isConfig = configWith(isChain);
+/** The table's reader knows no chain: each probe and driver judges its own fields. */
+export const isStoredConfig = configWith((chain) => isName((chain as { kind?: unknown }).kind));
 
 interface Config {
   readonly id: string;
