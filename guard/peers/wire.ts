@@ -24,13 +24,11 @@ export const challengeLine = z.strictObject({ challenge: z.string().regex(/^[0-9
 const written = { what: 'a line of another guard', code: 'InputInvalid' } as const;
 /** `heard` is what was said as it came: the signature is over that. */
 export const lineOf = <T extends z.ZodType>(said: T) =>
-  z
-    .object({ said: z.unknown(), signature })
-    .transform(({ said: heard, ...line }) => ({
-      ...line,
-      heard,
-      said: parseWritten(said, heard, written),
-    }));
+  z.object({ said: z.unknown(), signature }).transform(({ said: heard, ...line }) => ({
+    ...line,
+    heard,
+    said: parseWritten(said, heard, written),
+  }));
 
 type Purpose = 'question' | 'answer';
 
