@@ -95,7 +95,7 @@ export const consoleBugs: readonly Bug[] = [
         replace: 'return host !== undefined && ',
       },
     ],
-    'local/web/server.test.ts',
+    'local/web/server.slow.test.ts',
     'another name of this machine',
   ),
 ];

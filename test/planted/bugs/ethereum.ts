@@ -12,7 +12,7 @@ const [rules, signer, store, keymanager] = [
 const oracle = 'nothing slashable is signed';
 const [signerTests, keymanagerTests] = [
   'chains/ethereum/signer/signer.test.ts',
-  'chains/ethereum/driver-keymanager.test.ts',
+  'chains/ethereum/driver-keymanager.slow.test.ts',
 ];
 
 export const ethereumBugs: readonly Bug[] = [

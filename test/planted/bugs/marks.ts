@@ -11,7 +11,7 @@ const diskTest = 'chains/watermark-file-disk.test.ts';
 const keysTest = 'chains/ethereum/signer/put-back.test.ts';
 const polkadot = 'chains/polkadot/driver.ts';
 const polkadotTest = 'chains/polkadot/driver.test.ts';
-const clientTest = 'chains/ethereum/driver-keymanager.test.ts';
+const clientTest = 'chains/ethereum/driver-keymanager.slow.test.ts';
 
 export const marksBugs: readonly Bug[] = [
   of(

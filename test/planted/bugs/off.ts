@@ -9,7 +9,7 @@ const rules = 'core/safety/power-proof.ts';
 const ruleTests = 'core/safety/power-proof.test.ts';
 const ec2 = 'power/ec2.ts';
 const ec2Tests = 'power/ec2.test.ts';
-const redfishTests = 'power/redfish.test.ts';
+const redfishTests = 'power/redfish.slow.test.ts';
 const preflight = 'guard/preflight.ts';
 const preflightTests = 'guard/preflight.test.ts';
 

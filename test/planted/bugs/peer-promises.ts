@@ -103,7 +103,7 @@ export const askBugs: readonly Bug[] = [
         replace: 'void isSigned;',
       },
     ],
-    'guard/peers/peers.test.ts',
+    'guard/peers/peers.slow.test.ts',
     'signed by another counts for nothing',
   ),
   of(

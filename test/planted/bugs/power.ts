@@ -5,7 +5,7 @@ import { bugsOf, type Bug } from '../bug.ts';
 const rules = 'core/safety/power-proof.ts';
 const ruleTests = 'core/safety/power-proof.test.ts';
 const redfish = 'power/redfish.ts';
-const redfishTests = 'power/redfish.test.ts';
+const redfishTests = 'power/redfish.slow.test.ts';
 const webhook = 'power/webhook.ts';
 const webhookTests = 'power/webhook.test.ts';
 
