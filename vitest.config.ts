@@ -1,5 +1,8 @@
 import { defineConfig } from 'vitest/config';
 
+// Without credentials the SDK would ask the machine's metadata service, which no test may do.
+process.env['AWS_EC2_METADATA_DISABLED'] = 'true';
+
 /** What they set would be met by other files: a silent logger, a clock of their own. */
 const apart = ['test/fuzz/fuzz.test.ts', 'test/sim/sim.test.ts'];
 

@@ -1,4 +1,4 @@
-import { describe, expect, test } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
 import { AlertTests } from '../../aws/alert-test.ts';
 import { contextFromEnvironment } from '../../cli/context.ts';
 import { outputFor } from '../../cli/output.ts';
@@ -171,14 +171,14 @@ describe('what the relay made of it', () => {
 });
 
 test.each([undefined, 'baton'])('BATON_TOPIC %s is missed by this command alone', (topic) => {
-  const before = { ...process.env };
   const needed = {
     BATON_KMS_KEY: 'k',
     BATON_STATE_MACHINE: 'arn:aws:states:x:1:stateMachine:baton',
     AWS_REGION: 'us-east-1',
   };
-  delete process.env['BATON_TOPIC'];
-  Object.assign(process.env, needed, topic === undefined ? {} : { BATON_TOPIC: topic });
+  for (const [name, value] of Object.entries({ ...needed, BATON_TOPIC: topic })) {
+    vi.stubEnv(name, value);
+  }
   try {
     const context = contextFromEnvironment(outputFor({ json: true, verbose: false }));
     expect(() => context.notify()).toThrow(
@@ -187,6 +187,6 @@ test.each([undefined, 'baton'])('BATON_TOPIC %s is missed by this command alone'
     process.env['BATON_TOPIC'] = 'arn:aws:sns:us-east-1:123456789012:people';
     expect(typeof context.notify().send).toBe('function');
   } finally {
-    process.env = before;
+    vi.unstubAllEnvs();
   }
 });

@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { stringify } from 'yaml';
 import { programFor } from '../../cli/baton.ts';
 import { knownNames } from '../../cli/known-names.ts';
@@ -64,8 +64,11 @@ test('it offers every command, and each of their options', async () => {
 test('names come from validators.yaml, and only plain ones reach the shell', async () => {
   const before = process.cwd();
   const folder = mkdtempSync(join(tmpdir(), 'names-'));
+  // With one of these set, names would be asked of AWS.
+  for (const name of ['BATON_STACK', 'BATON_KMS_KEY']) vi.stubEnv(name, undefined);
   process.chdir(folder);
   onTestFinished(() => {
+    vi.unstubAllEnvs();
     process.chdir(before);
     rmSync(folder, { recursive: true });
   });
