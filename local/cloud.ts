@@ -331,7 +331,10 @@ const servicesOf = (
     localSts(),
     localSns(
       onPublish,
-      subscriptionsOf(deployment).map((_, index) => `${deployment.topicArn}:${index}`),
+      // Whoever runs the cloud gets every message too.
+      ['person', ...subscriptionsOf(deployment).keys()].map(
+        (one) => `${deployment.topicArn}:${one}`,
+      ),
     ),
     localCloudFormation(deployment, () => late.approvalsUrl),
     localCloudWatch(deployment, clock),
