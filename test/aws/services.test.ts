@@ -70,6 +70,9 @@ const eventually = async <T>(look: () => Promise<T>, done: (value: T) => boolean
   throw new Error('it did not come');
 };
 
+/** An instance shows as stopping until the test says so, however slow this machine is. */
+const settled = Promise.withResolvers<void>();
+
 beforeAll(async () => {
   for (const node of [amber, birch, cedar]) machines.set(node, new TestMachine());
   const documents = {
@@ -83,7 +86,7 @@ beforeAll(async () => {
       policy: { [custodian]: ['GenerateDataKey', ...moves] },
     }),
     new LocalSsm({ machines, clock: systemClock, documents, visibleAfterMs: 30 }),
-    localEc2({ machines, clock: systemClock, settleMs: 30 }),
+    localEc2({ machines, clock: { ...systemClock, sleep: () => settled.promise }, settleMs: 30 }),
     localSns((one) => published.push(one)),
     localSts(),
   ]);
@@ -283,6 +286,7 @@ describe('power', () => {
     expect(await power().state(amber)).toBe('running');
     await power().off(amber);
     expect(await power().state(amber)).toBe('stopping');
+    settled.resolve();
     expect(
       await eventually(
         () => power().state(amber),
