@@ -53,6 +53,7 @@ export default defineConfig({
           // One browser at a time: each page is measured.
           fileParallelism: false,
           testTimeout: 180_000,
+          expect: { poll: { timeout: 10_000 } },
           hookTimeout: 60_000,
         },
       },

@@ -37,7 +37,10 @@ const confirmed = (of) =>
     byId('confirm-yes').onclick = finish(true);
     byId('confirm-no').onclick = finish(false);
     confirmation.returnValue = 'no';
-    confirmation.onclose = () => resolve(confirmation.returnValue === 'yes');
+    confirmation.onclose = () => {
+      // The event of the question before can arrive after this one has opened.
+      if (!confirmation.open) resolve(confirmation.returnValue === 'yes');
+    };
     confirmation.showModal();
     byId('confirm-no').focus();
   });
