@@ -269,3 +269,24 @@ test('every read is a consistent GetItem of one key', async () => {
   expect(sent.map(({ command }) => command)).toEqual(reads.map(() => 'GetItemCommand'));
   expect(sent.map(({ input }) => input.ConsistentRead)).toEqual(reads.map(() => true));
 });
+
+describe('a call to the guards', () => {
+  test('sets that one field of a lease that is there', async () => {
+    const { client, sent } = noting();
+    expect(await new LeaseStore({ client, table: 'baton' }).call(v, 'ab')).toBe(true);
+    expect(sent.map(({ input }) => input)).toEqual([
+      {
+        TableName: 'baton',
+        Key: { pk: { S: 'lease#hub-1' } },
+        UpdateExpression: 'SET #call = :call',
+        ConditionExpression: 'attribute_exists(#pk)',
+        ExpressionAttributeNames: { '#call': 'call', '#pk': 'pk' },
+        ExpressionAttributeValues: { ':call': { S: 'ab' } },
+      },
+    ]);
+  });
+  test('that fails is told, and throws nothing', async () => {
+    const client = { send: () => Promise.reject(new Error('down')) } as unknown as DynamoDBClient;
+    expect(await new LeaseStore({ client, table: 'baton' }).call(v, 'ab')).toBe(false);
+  });
+});
