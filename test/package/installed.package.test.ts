@@ -175,15 +175,13 @@ test('from a git URL, by npx, on this Node: the drill runs, and a fenced machine
   expect(existsSync(status.folder)).toBe(false);
 });
 
-// npm races with itself here: see local/package/prepare.js.
-test(
-  'from a git URL, globally: the command finds its dependencies',
-  { retry: 2 },
-  async ({ task }) => {
-    const shell = shellWith(`global-git-${task.result?.retryCount}`);
-    await shell.must(`npm install -g 'git+file://${root}'`);
-    expect(await shell.must('baton eject out && baton cost out/validators.example.yaml')).toContain(
-      'Together $',
-    );
-  },
-);
+test('from a git URL, globally: the line of docs/install.md works, also after the shorter one failed', async () => {
+  const shell = shellWith('global-git');
+  const url = `'git+file://${root}'`;
+  expect((await shell.type(`npm install -g ${url}`)).code).not.toBe(0);
+
+  await shell.must(`npm install -g "./$(npm pack --silent ${url})"`);
+  expect(await shell.must('baton eject out && baton cost out/validators.example.yaml')).toContain(
+    'Together $',
+  );
+});
