@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
+import { statusOf } from '../core/view/status.ts';
 import { nowMs, seenOf } from '../test/support/console.ts';
 import { amber, birch, configOf, reportOf } from '../test/support/core.ts';
-import { rowOf } from './fleet-view.ts';
 import { validatorView } from './validator-view.ts';
 
 /** Custody gate on the pages: there is no holder, and several sign. */
@@ -20,16 +20,16 @@ const activeActive = (
   });
 
 test('the row names the members that sign, and finds nothing wrong with that', () => {
-  expect(rowOf(activeActive(), of)).toMatchObject({
+  expect(statusOf(activeActive(), of)).toMatchObject({
     holder: null,
     signs: 'amber, birch: each signature by the arbiter',
     level: 'calm',
     remarks: [],
   });
-  expect(rowOf(activeActive({ silent: [birch] }), of).signs).toBe(
+  expect(statusOf(activeActive({ silent: [birch] }), of).signs).toBe(
     'amber: each signature by the arbiter',
   );
-  expect(rowOf(activeActive({ reports: {} }), of).signs).toBe('no member, as far as is known');
+  expect(statusOf(activeActive({ reports: {} }), of).signs).toBe('no member, as far as is known');
 });
 test('the page says where the key lies', () => {
   const custody = (more: Record<string, unknown>) =>

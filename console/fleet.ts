@@ -1,3 +1,6 @@
+import type { FleetView } from '../core/view/fleet.ts';
+import { levels, type Level } from '../core/view/remarks.ts';
+import type { ValidatorStatus } from '../core/view/status.ts';
 import { html, type Html } from './html.ts';
 import { link, type Mode } from './links.ts';
 import {
@@ -11,7 +14,7 @@ import {
   tag,
   when,
 } from './parts.ts';
-import { levels, type FleetFilter, type FleetView, type Level, type Row } from './view.ts';
+import type { FleetFilter } from './view.ts';
 
 /** The page of the whole fleet: what needs somebody first, then all of it in one table. */
 
@@ -22,10 +25,10 @@ const mostRemarks = 3;
 /** From here on rows are drawn when they come into sight. */
 const longFleet = 60;
 
-const needsSomebody = ({ level }: Row): boolean => level === 'act' || level === 'look';
+const needsSomebody = ({ level }: ValidatorStatus): boolean => level === 'act' || level === 'look';
 
 const shows: Readonly<
-  Record<FleetFilter['show'], readonly [words: string, is: (row: Row) => boolean]>
+  Record<FleetFilter['show'], readonly [words: string, is: (row: ValidatorStatus) => boolean]>
 > = {
   all: ['All', () => true],
   attention: ['Need somebody', needsSomebody],
@@ -34,7 +37,7 @@ const shows: Readonly<
 };
 
 /** What a row can be found by. */
-const findable = (row: Row): string =>
+const findable = (row: ValidatorStatus): string =>
   [
     row.validator,
     row.chain,
@@ -48,9 +51,12 @@ const findable = (row: Row): string =>
     .toLowerCase();
 
 /** Who waits for a person comes before all others of its level. */
-const need = ({ level, waits }: Row): number => 2 * levels.indexOf(level) + (waits ? 0 : 1);
+const need = ({ level, waits }: ValidatorStatus): number =>
+  2 * levels.indexOf(level) + (waits ? 0 : 1);
 
-const orders: Readonly<Record<FleetFilter['sort'], (a: Row, b: Row) => number>> = {
+const orders: Readonly<
+  Record<FleetFilter['sort'], (a: ValidatorStatus, b: ValidatorStatus) => number>
+> = {
   attention: (a, b) =>
     need(a) - need(b) || a.validator.localeCompare(b.validator, 'en', { numeric: true }),
   name: (a, b) => a.validator.localeCompare(b.validator, 'en', { numeric: true }),
@@ -59,14 +65,14 @@ const orders: Readonly<Record<FleetFilter['sort'], (a: Row, b: Row) => number>> 
     a.validator.localeCompare(b.validator, 'en', { numeric: true }),
 };
 
-const isFound = (row: Row, { find, show }: FleetFilter): boolean =>
+const isFound = (row: ValidatorStatus, { find, show }: FleetFilter): boolean =>
   shows[show][1](row) &&
   find
     .toLowerCase()
     .split(/\s+/)
     .every((word) => findable(row).includes(word));
 
-const card = (mode: Mode, row: Row): Html =>
+const card = (mode: Mode, row: ValidatorStatus): Html =>
   html`<li class="card ${levelSigns[row.level][1]}">
     <h3>
       ${link(mode, { page: 'validator', validator: row.validator }, row.validator)}
@@ -80,7 +86,7 @@ const card = (mode: Mode, row: Row): Html =>
     ${row.remarks.length > mostRemarks && html`<p class="dim">and ${row.remarks.length - mostRemarks} more on its page</p>`}
   </li>`;
 
-const attention = (mode: Mode, rows: readonly Row[]): Html => {
+const attention = (mode: Mode, rows: readonly ValidatorStatus[]): Html => {
   const needing = rows.filter(needsSomebody).toSorted(orders.attention);
   if (needing.length === 0) {
     return html`<p class="rest">
@@ -97,7 +103,7 @@ const attention = (mode: Mode, rows: readonly Row[]): Html => {
   </section>`;
 };
 
-const lineOf = (mode: Mode, row: Row, atMs: number, hidden: boolean): Html => {
+const lineOf = (mode: Mode, row: ValidatorStatus, atMs: number, hidden: boolean): Html => {
   const { couldMove: could, waits, last } = row;
   const signs =
     row.holder === null
@@ -148,7 +154,7 @@ const options = (
       html`<option value="${value}" ${value === chosen && html` selected`}>${words}</option>`,
   );
 
-const search = (mode: Mode, rows: readonly Row[], asked: FleetFilter): Html => {
+const search = (mode: Mode, rows: readonly ValidatorStatus[], asked: FleetFilter): Html => {
   const counts = (Object.keys(shows) as FleetFilter['show'][]).map(
     (show) => [show, `${shows[show][0]} (${rows.filter(shows[show][1]).length})`] as const,
   );
@@ -236,5 +242,5 @@ export const fleetBody = (mode: Mode, view: FleetView, asked: FleetFilter): Html
 };
 
 /** The worst that the fleet shows. */
-export const worstOf = (rows: readonly Row[]): Level =>
+export const worstOf = (rows: readonly ValidatorStatus[]): Level =>
   levels.find((level) => rows.some((row) => row.level === level)) ?? 'calm';

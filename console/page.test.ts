@@ -1,11 +1,11 @@
 import { describe, expect, test } from 'vitest';
+import { fleetView } from '../core/view/fleet.ts';
+import type { ValidatorSnapshot } from '../core/view/snapshot.ts';
 import { eventsOf, fleetOf, nowMs, seenOf, states } from '../test/support/console.ts';
 import { configOf, recordOf } from '../test/support/core.ts';
 import { failoverView } from './failover-view.ts';
 import { everything } from './fleet.ts';
-import { fleetView } from './fleet-view.ts';
 import { pageDocument, styleSheet, widget, type PageView } from './page.ts';
-import type { ValidatorSnapshot } from './seen.ts';
 import { validatorView } from './validator-view.ts';
 import type { FleetFilter } from './view.ts';
 

@@ -1,4 +1,6 @@
 import { utcOf } from '../core/safety/time.ts';
+import type { FleetView } from '../core/view/fleet.ts';
+import type { Level } from '../core/view/remarks.ts';
 import { failoverBody } from './failover.ts';
 import { everything, fleetBody, worstOf } from './fleet.ts';
 import { html, textOf, type Html } from './html.ts';
@@ -6,7 +8,7 @@ import { link, type Mode } from './links.ts';
 import { command, levelSigns } from './parts.ts';
 import { style } from './style.ts';
 import { validatorBody } from './validator.ts';
-import type { FleetFilter, FailoverView, FleetView, Level, ValidatorView } from './view.ts';
+import type { FleetFilter, FailoverView, ValidatorView } from './view.ts';
 
 /** Whole pages: as a document of a browser, and as what a custom widget of CloudWatch shows. */
 

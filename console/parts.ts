@@ -1,6 +1,8 @@
 import { utcOf } from '../core/safety/time.ts';
+import type { CouldMove } from '../core/view/could-move.ts';
+import type { ShownHealth, Level } from '../core/view/remarks.ts';
 import { html, type Html } from './html.ts';
-import type { CouldMove, Fact, ShownHealth, Level } from './view.ts';
+import type { Fact } from './view.ts';
 
 /**
  * Small pieces that every page is made of. A colour never stands alone: there is a sign and a word

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { frozenBy, stopBy, withSuspicion } from '../core/failover/breaker.ts';
+import { fleetView } from '../core/view/fleet.ts';
 import { nowMs, seenOf } from '../test/support/console.ts';
 import { robin } from '../test/support/core.ts';
-import { fleetView } from './fleet-view.ts';
 
 test('the page begins with what stops all failovers, once for the whole fleet', () => {
   const none = { suspicions: undefined, clearance: undefined };

@@ -1,7 +1,8 @@
 import type { ValidatorConfig } from '../core/config/config.ts';
 import { utcOf } from '../core/safety/time.ts';
 import { heightOf } from '../core/safety/watermark.ts';
-import { byPerson, rowOf, supposeOf } from './fleet-view.ts';
+import { byPerson, supposeOf } from '../core/view/could-move.ts';
+import type { NodeView } from '../core/view/nodes.ts';
 import {
   headOf,
   nameOf,
@@ -9,8 +10,9 @@ import {
   whyNotReady,
   withNames,
   type ValidatorSnapshot,
-} from './seen.ts';
-import type { Fact, NodeView, Row, Supposed, ValidatorView } from './view.ts';
+} from '../core/view/snapshot.ts';
+import { statusOf, type ValidatorStatus } from '../core/view/status.ts';
+import type { Fact, Supposed, ValidatorView } from './view.ts';
 
 /** Everything that the page of one validator says. */
 
@@ -117,7 +119,7 @@ const pauseFacts = ({ pause }: ValidatorSnapshot): Fact[] =>
 const supposedOf = (
   seen: ValidatorSnapshot,
   config: ValidatorConfig,
-  row: Row,
+  row: ValidatorStatus,
   atMs: number,
 ): Supposed[] => {
   const byWatch = { kind: 'verdict' as const, by: 'watch', reason: 'supposed' };
@@ -152,7 +154,7 @@ const supposedOf = (
   });
 };
 
-const commandsOf = (seen: ValidatorSnapshot, row: Row): ValidatorView['commands'] => {
+const commandsOf = (seen: ValidatorSnapshot, row: ValidatorStatus): ValidatorView['commands'] => {
   const { validator } = seen;
   return [
     ...(row.waits
@@ -181,7 +183,7 @@ export const validatorView = (
   of: { readonly watchAlive: boolean | null; readonly atMs: number; readonly dryRun: boolean },
 ): ValidatorView => {
   const { config } = seen;
-  const row = rowOf(seen, of);
+  const row = statusOf(seen, of);
   return {
     atMs: of.atMs,
     dryRun: of.dryRun,

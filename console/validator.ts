@@ -1,7 +1,9 @@
+import type { NodeView } from '../core/view/nodes.ts';
+import type { ValidatorStatus } from '../core/view/status.ts';
 import { html, type Html } from './html.ts';
 import { link, type Mode } from './links.ts';
 import { columns, command, couldTag, facts, healthTag, levelTag, tag, when } from './parts.ts';
-import type { NodeView, Row, Supposed, ValidatorView } from './view.ts';
+import type { Supposed, ValidatorView } from './view.ts';
 
 /** The page of one validator. */
 
@@ -100,7 +102,7 @@ const toneOfLevel = (level: string): string => {
   return level === 'look' ? 'warn' : 'dim';
 };
 
-const remarks = ({ remarks: all }: Row): Html | null =>
+const remarks = ({ remarks: all }: ValidatorStatus): Html | null =>
   all.length === 0
     ? null
     : html`<ul class="cards">
@@ -113,7 +115,7 @@ const remarks = ({ remarks: all }: Row): Html | null =>
         )}
       </ul>`;
 
-const summary = (mode: Mode, row: Row): Html =>
+const summary = (mode: Mode, row: ValidatorStatus): Html =>
   html`<dl class="sum">
     <div>
       <dt>Who signs</dt>

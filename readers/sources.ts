@@ -1,3 +1,4 @@
+import type { Approvals } from '../aws/approvals.ts';
 import type { LeaseStore } from '../aws/lease.ts';
 import type { Records } from '../aws/records.ts';
 import type { TableCheck } from '../aws/table.ts';
@@ -11,6 +12,7 @@ export interface Sources {
   readonly randomHex: (bytes: number) => string;
   readonly lease: Pick<LeaseStore, 'read' | 'call'>;
   readonly records: Records;
+  readonly approvals: Pick<Approvals, 'waiting'>;
   readonly tableCheck: Pick<TableCheck, 'identity' | 'adoption'>;
   readonly workflow: Pick<Workflow, 'isRunning'>;
   readonly chains: Chains;

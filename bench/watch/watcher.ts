@@ -4,13 +4,13 @@ import { Records } from '../../aws/records.ts';
 import { RoundCache } from '../../chains/index.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import { durationMs, elapsedMs, type DurationMs } from '../../core/safety/time.ts';
+import { watcherName, homeVantage } from '../../core/watch/shard.ts';
 import { LastHeads } from '../../functions/between-calls/last-heads.ts';
 import type { Deps } from '../../functions/frame/deps.ts';
 import * as make from '../../functions/frame/make.ts';
-import { Shards, watcherName } from '../../functions/watch/shards.ts';
+import { Shards } from '../../functions/watch/shards.ts';
 import { Watching } from '../../functions/watch/watch-fleet.ts';
 import {
-  homeVantage,
   measureRound,
   unwatched,
   watchOne,

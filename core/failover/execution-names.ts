@@ -46,3 +46,6 @@ export const isDrill = (execution: string, way?: DrillWay): boolean => {
   const found = /^[a-z0-9-]+\.t\d+\.drill-(there|back|real)-/.exec(execution)?.[1];
   return found !== undefined && (way === undefined || way === found);
 };
+
+export const validatorOf = (execution: ExecutionName): string =>
+  execution.replace(/\.t\d+\..*$/, '');

@@ -147,3 +147,9 @@ export const plannedShard = (
   const place = places.get(validator);
   return place && live.includes(place.home) ? place.home : shardOf(place?.group ?? validator, live);
 };
+
+/** The name under which a watcher's rounds are counted. */
+export const watcherName = (vantage: string, shard: number): string =>
+  shard === 0 ? vantage : `${vantage}#${shard}`;
+
+export const homeVantage = 'home';

@@ -1,19 +1,13 @@
 import { drillsDue, type DrillSeen, type DrillStart } from '../../core/fleet/drills-due.ts';
 import { type EpochMs, durationMs } from '../../core/safety/time.ts';
 import { frozenNow } from '../../readers/breaker.ts';
+import { readOne, type Reading } from '../../readers/reading.ts';
 import { mapConcurrently } from '../../runtime/map-concurrently.ts';
 import { drill as contract } from '../contract.ts';
 import type { Deps } from '../frame/deps.ts';
 import { handlerOf, type Task } from '../frame/handler.ts';
 import * as make from '../frame/make.ts';
-import {
-  judgementOf,
-  lookOn,
-  mostAtOnce,
-  readOne,
-  type Reading,
-  type SurveyNeeds,
-} from '../watch/survey-read.ts';
+import { judgementOf, lookOn, mostAtOnce, type SurveyNeeds } from '../watch/survey-read.ts';
 
 /** Names that were used before are passed over, so many at most. */
 const mostTries = 20;

@@ -5,6 +5,7 @@ import { holding } from '../../core/failover/pause.ts';
 import { stillStands } from '../../core/failover/planned-move.ts';
 import { accepts } from '../../core/safety/proofs.ts';
 import { epochMs } from '../../core/safety/time.ts';
+import { homeVantage } from '../../core/watch/shard.ts';
 import { frozenNow } from '../../readers/breaker.ts';
 import { quarantinedOf } from '../../readers/quarantine.ts';
 import { callAndWait } from '../../readers/reports.ts';
@@ -17,7 +18,6 @@ import * as make from '../frame/make.ts';
 import { giveBack, overLimit } from '../watch/hourly-limit.ts';
 import { probeUntilVerdict } from '../watch/probe-vantages.ts';
 import { waitsForOf } from '../watch/standstill.ts';
-import { homeVantage } from '../watch/watch-round.ts';
 
 /** The window of a planned move; null for what begins at once. */
 const windowOf = async (

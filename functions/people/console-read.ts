@@ -1,27 +1,21 @@
 import { failoverView } from '../../console/failover-view.ts';
-import { fleetView } from '../../console/fleet-view.ts';
 import type { PageView } from '../../console/page.ts';
-import type { ValidatorSnapshot } from '../../console/seen.ts';
 import { validatorView } from '../../console/validator-view.ts';
 import type { FleetFilter } from '../../console/view.ts';
 import { BatonError } from '../../core/errors.ts';
 import type { Frozen } from '../../core/failover/breaker.ts';
 import type { ExecutionName, ValidatorId } from '../../core/safety/ids.ts';
 import { durationMs, elapsedMs, type SteadyMs } from '../../core/safety/time.ts';
+import { fleetView } from '../../core/view/fleet.ts';
+import type { ValidatorSnapshot } from '../../core/view/snapshot.ts';
+import { watcherName } from '../../core/watch/shard.ts';
 import { frozenNow } from '../../readers/breaker.ts';
+import { lookOnce, nodesOf, readOne, type Reading } from '../../readers/reading.ts';
 import { uncalledMs } from '../../readers/reports.ts';
 import { mapConcurrently } from '../../runtime/map-concurrently.ts';
 import { sequenceOf, type Pulses } from '../between-calls/pulse.ts';
 import type { Deps } from '../frame/deps.ts';
-import { watcherName } from '../watch/shards.ts';
-import {
-  lookOnce,
-  mostAtOnce,
-  nodesOf,
-  readOne,
-  type Reading,
-  type SurveyNeeds,
-} from '../watch/survey-read.ts';
+import { mostAtOnce, type SurveyNeeds } from '../watch/survey-read.ts';
 
 /**
  * What the console shows, as it is read: by its function in the cloud, and by the page of a drill.

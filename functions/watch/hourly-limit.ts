@@ -1,5 +1,6 @@
 import { chainLabel, type ValidatorConfig } from '../../core/config/config.ts';
 import type { RefusalCode } from '../../core/failover/assess-input.ts';
+import { validatorOf } from '../../core/failover/execution-names.ts';
 import {
   failovers,
   liftedUntil,
@@ -75,8 +76,6 @@ export interface FailingShare {
   readonly failing: number;
   readonly all: number;
 }
-
-const validatorOf = (execution: ExecutionName): string => execution.replace(/\.t\d+\..*$/, '');
 
 /** Tells people once for the whole chain, whoever finds it first. */
 export const tellHeld = async (

@@ -7,6 +7,7 @@ import {
   shardOf,
   type VantageQueries,
   type ShardPlan,
+  watcherName,
 } from '../../core/watch/shard.ts';
 import { Pulse, sequenceOf } from '../between-calls/pulse.ts';
 
@@ -28,10 +29,6 @@ const observeMs = durationMs(10_000);
 
 /** Configurations that are in memory at once while a plan is made. */
 const mostAtOnce = 200;
-
-/** The name under which a watcher's rounds are counted. */
-export const watcherName = (vantage: string, shard: number): string =>
-  shard === 0 ? vantage : `${vantage}#${shard}`;
 
 export interface Part {
   readonly vantage: string;

@@ -1,7 +1,4 @@
-import type { ValidatorConfig } from '../../core/config/config.ts';
-import { BatonError } from '../../core/errors.ts';
 import { longestWhat } from '../../core/failover/breaker.ts';
-import { holding, type Pause } from '../../core/failover/pause.ts';
 import {
   betweenLooksMs,
   isUnknown,
@@ -11,16 +8,12 @@ import {
   looksOn,
   surveyLooks,
   type Judgement,
-  type ReportSnapshot,
 } from '../../core/fleet/survey.ts';
-import type { WaitingRecord } from '../../core/safety/approval.ts';
-import type { NodeId, ValidatorId } from '../../core/safety/ids.ts';
-import { phases, type Lease } from '../../core/safety/lease.ts';
+import type { ValidatorId } from '../../core/safety/ids.ts';
+import { phases } from '../../core/safety/lease.ts';
 import type { DurationMs, EpochMs } from '../../core/safety/time.ts';
-import { verdictStates, type VerdictState } from '../../core/watch/verdict.ts';
-import { quarantinedOf } from '../../readers/quarantine.ts';
-import { readReports } from '../../readers/reports.ts';
-import { isDriven } from '../../readers/validator.ts';
+import { verdictStates } from '../../core/watch/verdict.ts';
+import { type Reading, nodesOf, lookOnce, readOne } from '../../readers/reading.ts';
 import { mapConcurrently } from '../../runtime/map-concurrently.ts';
 import type { Deps } from '../frame/deps.ts';
 
@@ -33,109 +26,6 @@ import type { Deps } from '../frame/deps.ts';
 export const mostAtOnce = 20;
 
 export type SurveyNeeds = 'clock' | 'records' | 'lease' | 'approvals' | 'workflow';
-
-export interface Reading {
-  readonly validator: ValidatorId;
-  readonly paused: boolean;
-  /** As it was noted, whether or not it holds. */
-  readonly pause: Pause | undefined;
-  readonly config: ValidatorConfig | undefined;
-  readonly lease: Lease | undefined;
-  readonly claimRunning: boolean;
-  readonly open: WaitingRecord | undefined;
-  readonly history: readonly { readonly execution: string; readonly atMs: number }[];
-  /** As the watcher last stored it: it stores none while the validator is healthy. */
-  readonly verdict: VerdictState;
-  readonly before: ReportSnapshot | undefined;
-  readonly looks: ReportSnapshot[];
-  /** Nodes that were fenced and not brought back. */
-  readonly quarantined: readonly NodeId[];
-  readonly trouble: ReadTrouble;
-}
-
-interface ReadTrouble {
-  /** What cannot be used, in words: only a person can mend it. */
-  broken: string | null;
-  /** Something gave no answer: the next survey may see it. */
-  unseen: boolean;
-}
-
-/** What was read, or undefined and the trouble noted. */
-const part = async <T>(trouble: ReadTrouble, read: Promise<T>): Promise<T | undefined> => {
-  try {
-    return await read;
-  } catch (error) {
-    if (error instanceof BatonError && error.code === 'LeaseInvalid') {
-      trouble.broken ??= error.message;
-    } else {
-      trouble.unseen = true;
-    }
-    return undefined;
-  }
-};
-
-export const nodesOf = ({ config }: Pick<Reading, 'config'>): readonly NodeId[] =>
-  config?.nodes.map(({ id }) => id) ?? [];
-
-/** Reads the reports of its nodes once more. */
-export const lookOnce = async (
-  deps: Pick<Deps, 'records'>,
-  reading: Reading,
-  signal: AbortSignal,
-): Promise<void> => {
-  const look = await part(
-    reading.trouble,
-    readReports(deps, reading.validator, nodesOf(reading), signal),
-  );
-  if (look) reading.looks.push(look);
-};
-
-export const readOne = async (
-  deps: Pick<Deps, SurveyNeeds>,
-  of: {
-    readonly validator: ValidatorId;
-    readonly vantage: string;
-    readonly before?: ReportSnapshot | undefined;
-  },
-  signal: AbortSignal,
-): Promise<Reading> => {
-  const { validator } = of;
-  const trouble: ReadTrouble = { broken: null, unseen: false };
-  const [pause, found, lease, open, history, watch] = await Promise.all([
-    part(trouble, deps.records.readPause(validator, signal)),
-    part(trouble, deps.records.readConfig(validator, signal)),
-    part(trouble, deps.lease.read(validator, signal)),
-    part(trouble, deps.approvals.waiting(validator, signal)),
-    part(trouble, deps.records.readHistory(validator, signal)),
-    part(trouble, deps.records.readWatch(validator, of.vantage, signal)),
-  ]);
-  // The fleet names it, so it was enrolled.
-  const leased = found?.config.custody !== 'gate';
-  if (!trouble.unseen && (!found || (leased && !lease))) {
-    trouble.broken ??= found ? 'it has no lease' : 'it has no configuration';
-  }
-  const [driven, quarantined] = await Promise.all([
-    lease && part(trouble, isDriven(deps, lease, signal)),
-    part(trouble, quarantinedOf(deps, validator, nodesOf({ config: found?.config }), signal)),
-  ]);
-  const reading: Reading = {
-    validator,
-    paused: holding(pause, deps.clock.epochMs()) !== undefined,
-    pause,
-    config: found?.config,
-    lease,
-    claimRunning: driven !== false,
-    open,
-    history: history ?? [],
-    verdict: watch?.state ?? 'healthy',
-    before: of.before,
-    looks: [],
-    quarantined: quarantined ?? [],
-    trouble,
-  };
-  await lookOnce(deps, reading, signal);
-  return reading;
-};
 
 /**
  * @returns readings in the order of the fleet, each with what the survey before saw, which is kept

@@ -1,9 +1,10 @@
 import { BatonError } from '../../core/errors.ts';
 import { fenceTotals, type FencesSeen } from '../../core/fleet/fence-test.ts';
 import { daysSince, neverDays } from '../../core/fleet/survey.ts';
+import type { Reading } from '../../readers/reading.ts';
 import { mapConcurrently } from '../../runtime/map-concurrently.ts';
 import type { Deps } from '../frame/deps.ts';
-import { mostAtOnce, type Reading } from './survey-read.ts';
+import { mostAtOnce } from './survey-read.ts';
 
 /**
  * A record that a hand has broken is of no test. When one gives no answer, there are no figures of

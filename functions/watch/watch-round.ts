@@ -8,6 +8,7 @@ import { alertMs } from '../../core/guard/pace.ts';
 import type { ExecutionName, ValidatorId } from '../../core/safety/ids.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import { durationMs, elapsedMs, type SteadyMs } from '../../core/safety/time.ts';
+import { homeVantage } from '../../core/watch/shard.ts';
 import {
   verdict,
   verdictStates,
@@ -136,8 +137,6 @@ const blind = (samples: readonly Sample[]): boolean =>
     .every(({ observations }) =>
       Object.values(observations).every((one) => one === 'unobservable'),
     );
-
-export const homeVantage = 'home';
 
 /**
  * Two watchers that see the same failure start one execution: another vantage takes the name that

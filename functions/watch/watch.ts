@@ -1,15 +1,16 @@
 import { chainLabel } from '../../core/config/config.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import { durationMs, elapsedMs, type DurationMs } from '../../core/safety/time.ts';
+import { watcherName, homeVantage } from '../../core/watch/shard.ts';
 import { LastHeads } from '../between-calls/last-heads.ts';
 import { watch as contract } from '../contract.ts';
 import type { Deps } from '../frame/deps.ts';
 import { handlerOf, type Task } from '../frame/handler.ts';
 import * as make from '../frame/make.ts';
 import { tellHeld } from './hourly-limit.ts';
-import { Shards, watcherName } from './shards.ts';
+import { Shards } from './shards.ts';
 import { Watching } from './watch-fleet.ts';
-import { homeVantage, measureRound, type Watched, type WatchNeeds } from './watch-round.ts';
+import { measureRound, type Watched, type WatchNeeds } from './watch-round.ts';
 
 /** Of this process. */
 const headsHere = new LastHeads();

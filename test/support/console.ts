@@ -1,6 +1,6 @@
-import type { ValidatorSnapshot } from '../../console/seen.ts';
 import type { NodeId, ValidatorId } from '../../core/safety/ids.ts';
 import type { NodeReport } from '../../core/safety/report.ts';
+import type { ValidatorSnapshot } from '../../core/view/snapshot.ts';
 import {
   alex,
   amber,

@@ -90,7 +90,7 @@ const inward: Record<string, readonly string[]> = {
  * the folder's own files.
  */
 const rooms: Record<string, readonly string[]> = {
-  core: ['safety', '', 'config', 'guard', 'watch', 'people', 'slack', 'failover', 'fleet'],
+  core: ['safety', '', 'config', 'guard', 'watch', 'people', 'slack', 'failover', 'fleet', 'view'],
   functions: ['', 'between-calls', 'frame', 'watch', 'people', 'failover', 'drills'],
 };
 const roomOf = (file: string): string => dirname(file).split('/')[1] ?? '';

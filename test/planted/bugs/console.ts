@@ -3,8 +3,8 @@ import { bugsOf, type Bug } from '../bug.ts';
 /** What a person is shown. */
 
 const of = bugsOf('console');
-const rows = 'console/fleet-view.ts';
-const rowTests = 'console/fleet-view.test.ts';
+const rows = 'core/view/status.ts';
+const rowTests = 'core/view/status.test.ts';
 
 export const consoleBugs: readonly Bug[] = [
   of(

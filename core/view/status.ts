@@ -1,24 +1,13 @@
-import { hashOf } from '../core/canonical.ts';
-import { chainLabel, type ValidatorConfig } from '../core/config/config.ts';
-import { assessRequest, type Assessment } from '../core/failover/assess.ts';
-import { failoverName } from '../core/failover/execution-names.ts';
-import type { Cause } from '../core/failover/plan.ts';
-import { judge } from '../core/fleet/survey.ts';
-import { commandsFor } from '../core/people/answer.ts';
-import { personOf } from '../core/safety/approval.ts';
-import type { Lease } from '../core/safety/lease.ts';
-import { epochMs } from '../core/safety/time.ts';
-import type { VerdictState } from '../core/watch/verdict.ts';
-import { headOf, nameOf, silentOf, withNames, type ValidatorSnapshot } from './seen.ts';
-import {
-  levels,
-  type CouldMove,
-  type FleetView,
-  type ShownHealth,
-  type Level,
-  type Remark,
-  type Row,
-} from './view.ts';
+import { chainLabel, type ValidatorConfig } from '../config/config.ts';
+import { judge } from '../fleet/survey.ts';
+import { commandsFor } from '../people/answer.ts';
+import { personOf } from '../safety/approval.ts';
+import type { Phase } from '../safety/lease.ts';
+import { epochMs } from '../safety/time.ts';
+import type { VerdictState } from '../watch/verdict.ts';
+import { couldMove, type CouldMove } from './could-move.ts';
+import { levels, type ShownHealth, type Level, type Remark } from './remarks.ts';
+import { nameOf, silentOf, withNames, type ValidatorSnapshot } from './snapshot.ts';
 
 /**
  * From what was read to what a page says. Pure; what is not known is called unknown, never well.
@@ -41,81 +30,6 @@ const healthOf = (
     unobservable: 'Too few vantages can tell.',
   };
   return { health: verdict, why: told[verdict] };
-};
-
-/**
- * What Assess would answer to this request, if the chain is as the watch last saw it. Nothing of a
- * plan is kept.
- */
-export const supposeOf = (
-  seen: ValidatorSnapshot,
-  config: ValidatorConfig,
-  of: {
-    readonly kind: 'failover' | 'switchover';
-    readonly verdict: VerdictState;
-    readonly cause: Cause;
-    readonly atMs: number;
-  },
-): Assessment => {
-  const { lease, pause } = seen;
-  return assessRequest({
-    config,
-    configHash: hashOf(config),
-    lease,
-    reports: seen.looks[1],
-    silent: silentOf(seen),
-    quarantined: seen.quarantined,
-    verdict: of.verdict,
-    head: headOf(seen),
-    paused: pause ?? null,
-    frozen: seen.frozen,
-    history: seen.history,
-    nowMs: epochMs(of.atMs),
-    request: {
-      execution: failoverName({
-        validator: config.id,
-        term: lease?.term ?? (1 as Lease['term']),
-        episode: 'supposed',
-      }),
-      kind: of.kind,
-      cause: of.cause,
-    },
-    claimRunning: seen.claimRunning,
-    dryRun: false,
-    approvalAlways: false,
-    window: null,
-  });
-};
-
-export const byPerson: Cause = { kind: 'operator', by: 'you', reason: 'supposed' };
-
-/** A failover that a person asks for, at this moment. */
-const couldMove = (
-  seen: ValidatorSnapshot,
-  health: ShownHealth,
-  atMs: number,
-): CouldMove & { readonly next: string | null } => {
-  const { config, pause, trouble, watched } = seen;
-  if (trouble.broken !== null) {
-    return {
-      answer: 'no',
-      reason: `It cannot be read: ${trouble.broken}.`,
-      next: `baton status ${seen.validator}`,
-    };
-  }
-  if (trouble.unseen || !config) {
-    return { answer: 'unknown', reason: 'Not everything could be read.', next: null };
-  }
-  if (!watched) {
-    return { answer: 'unknown', reason: 'The guards were not looked at long enough.', next: null };
-  }
-  if (pause) return { answer: 'no', reason: `It is paused by ${personOf(pause.by)}.`, next: null };
-  const verdict = health === 'unknown' ? 'unobservable' : health;
-  const found = supposeOf(seen, config, { kind: 'failover', verdict, cause: byPerson, atMs });
-  if (found.decision === 'refused') {
-    return { answer: 'no', reason: withNames(seen, found.sentence), next: found.next };
-  }
-  return { answer: 'yes', reason: `to ${nameOf(seen, found.plan.candidate)}`, next: null };
 };
 
 /** Custody gate: which members their guards say sign. */
@@ -154,7 +68,7 @@ const signsOf = (
   return { holder, signs: health === 'healthy' ? 'signs, gate open' : 'may sign, gate open' };
 };
 
-const waitsOf = (seen: ValidatorSnapshot, atMs: number): Row['waits'] => {
+const waitsOf = (seen: ValidatorSnapshot, atMs: number): ValidatorStatus['waits'] => {
   const { open } = seen;
   if (open?.state !== 'pending' || atMs >= open.expiresAtMs) return null;
   return {
@@ -238,7 +152,7 @@ const remarksOf = (
   of: {
     health: ShownHealth;
     why: string;
-    waits: Row['waits'];
+    waits: ValidatorStatus['waits'];
     could: ReturnType<typeof couldMove>;
     atMs: number;
   },
@@ -302,10 +216,10 @@ const remarksOf = (
   ].sort((a, b) => levels.indexOf(a.level) - levels.indexOf(b.level));
 };
 
-export const rowOf = (
+export const statusOf = (
   seen: ValidatorSnapshot,
   of: { readonly watchAlive: boolean | null; readonly atMs: number },
-): Row => {
+): ValidatorStatus => {
   const { validator, config, lease, history } = seen;
   const { atMs } = of;
   const { health, why } = healthOf(seen, of.watchAlive);
@@ -333,90 +247,29 @@ export const rowOf = (
   };
 };
 
-/** Its signatures land, and somebody may make them. */
-export const isSigning = ({ health, phase }: Row): boolean =>
-  health === 'healthy' && (phase === 'HELD' || phase === 'RELEASED');
-
-const counted = (
-  rows: readonly Row[],
-  words: readonly (readonly [word: string, is: (row: Row) => boolean])[],
-): string[] =>
-  words.flatMap(([word, is]) => {
-    const count = rows.filter(is).length;
-    return count === 0 ? [] : [`${count} ${word}`];
-  });
-
-const waitingSentence = (waiting: number, rows: readonly Row[]): string => {
-  if (waiting === 0) return 'Nothing waits for you.';
-  return rows.length === 1
-    ? 'It waits for you.'
-    : `${waiting} ${waiting === 1 ? 'waits' : 'wait'} for you.`;
-};
-
-const headlineOf = (rows: readonly Row[]): string => {
-  if (rows.length === 0) return 'No validator is configured.';
-  const signing = rows.filter(isSigning).length;
-  const all = rows.length === 1 ? `${rows[0]?.validator} signs.` : `All ${rows.length} sign.`;
-  const others = counted(
-    rows.filter((row) => !isSigning(row)),
-    [
-      ['failing', ({ health }) => health === 'failing'],
-      ['suspect', ({ health }) => health === 'suspect'],
-      ['on a chain that stands still', ({ health }) => health === 'halted'],
-      ['unobservable', ({ health }) => health === 'unobservable'],
-      ['unknown', ({ health }) => health === 'unknown'],
-      ['changing hands', ({ health }) => health === 'healthy'],
-    ],
-  );
-  const some =
-    rows.length === 1
-      ? `${rows[0]?.validator} is ${rows[0]?.health === 'healthy' ? 'changing hands' : rows[0]?.health}.`
-      : `${signing} of ${rows.length} sign; ${others.join(', ')}.`;
-  const stuck = counted(rows, [
-    ['could not fail over now', ({ couldMove: { answer } }) => answer === 'no'],
-    ['could perhaps: not known', ({ couldMove: { answer } }) => answer === 'unknown'],
-  ]);
-  const moves =
-    rows.length > 1
-      ? [stuck.join(', ')]
-      : rows.flatMap(({ couldMove: { answer } }) =>
-          answer === 'yes'
-            ? []
-            : [
-                answer === 'no'
-                  ? 'It could not fail over now'
-                  : 'Nobody knows whether it could fail over',
-              ],
-        );
-  const waiting = rows.filter(({ waits }) => waits !== null).length;
-  const ready =
-    stuck.length === 0
-      ? [rows.length === 1 ? 'It could fail over now.' : 'Each could fail over now.']
-      : moves.map((one) => `${one}.`);
-  const waits = waitingSentence(waiting, rows);
-  return [signing === rows.length ? all : some, ...ready, waits].join(' ');
-};
-
-/** @param of.atMs when it was read, by the clock of the reader. */
-export const fleetView = (
-  seen: readonly ValidatorSnapshot[],
-  of: {
-    readonly watchAlive: boolean | null;
-    readonly silentWatchers?: readonly string[];
-    readonly atMs: number;
-    readonly dryRun: boolean;
-  },
-): FleetView => {
-  const rows = seen.map((one) => rowOf(one, of));
-  // It holds for every one of them.
-  const frozen = seen.find((one) => one.frozen !== null)?.frozen?.sentence;
-  const headline = [...(frozen === undefined ? [] : [frozen]), headlineOf(rows)].join(' ');
-  return {
-    atMs: of.atMs,
-    watchAlive: of.watchAlive,
-    silentWatchers: of.silentWatchers ?? [],
-    dryRun: of.dryRun,
-    rows,
-    headline,
-  };
-};
+export interface ValidatorStatus {
+  readonly validator: string;
+  readonly chain: string;
+  /** Name of the node that may sign, or null when nobody may. */
+  readonly holder: string | null;
+  /** Who signs, in a few words. */
+  readonly signs: string;
+  readonly term: number | null;
+  readonly phase: Phase | null;
+  /** The execution that drives the term now, or waits for people before it takes one; or null. */
+  readonly moving: string | null;
+  readonly health: ShownHealth;
+  readonly healthWhy: string;
+  readonly paused: boolean;
+  readonly couldMove: CouldMove;
+  /** What waits for people, or null. */
+  readonly waits: {
+    readonly purpose: 'approval' | 'attestation';
+    readonly sentence: string;
+    readonly command: string;
+  } | null;
+  readonly last: { readonly execution: string; readonly atMs: number } | null;
+  /** The worst first. */
+  readonly remarks: readonly Remark[];
+  readonly level: Level;
+}

@@ -1,14 +1,14 @@
 import { describe, expect, test } from 'vitest';
-import { fleetOf, nowMs, seenOf, states } from '../test/support/console.ts';
-import { amber, birch, reportOf } from '../test/support/core.ts';
-import { fleetView, rowOf } from './fleet-view.ts';
-import type { Row } from './view.ts';
+import { fleetOf, nowMs, seenOf, states } from '../../test/support/console.ts';
+import { amber, birch, reportOf } from '../../test/support/core.ts';
+import { fleetView } from './fleet.ts';
+import { statusOf, type ValidatorStatus } from './status.ts';
 
 const of = { watchAlive: true as boolean | null, atMs: nowMs, dryRun: false };
-const rowIn = (state: string, change: Partial<typeof of> = {}): Row => {
+const rowIn = (state: string, change: Partial<typeof of> = {}): ValidatorStatus => {
   const make = states[state];
   if (!make) throw new Error(`there is no state ${state}`);
-  return rowOf(make('hub-1'), { ...of, ...change });
+  return statusOf(make('hub-1'), { ...of, ...change });
 };
 
 describe('a row says', () => {
@@ -80,7 +80,7 @@ describe('a row says', () => {
       // What the watch said of an item that cannot be read counts for nothing.
       const row =
         state === 'broken'
-          ? rowOf(
+          ? statusOf(
               {
                 ...seenOf({ lease: undefined }),
                 verdict: null,
@@ -138,13 +138,13 @@ describe('a row says', () => {
         [birch]: reportOf({ node: birch, signing: false }),
       },
     });
-    expect(rowOf(unarmed, of).remarks).toEqual([
+    expect(statusOf(unarmed, of).remarks).toEqual([
       { level: 'look', text: 'The guard of amber is not armed for its term.', command: restart },
     ]);
   });
   test('that two gates are open', () => {
     const both = seenOf({ reports: { [amber]: reportOf(), [birch]: reportOf({ node: birch }) } });
-    expect(rowOf(both, of).remarks[0]?.text).toBe(
+    expect(statusOf(both, of).remarks[0]?.text).toBe(
       'amber and birch report an open gate: so it looks for a moment in a hand-over.',
     );
   });
@@ -155,7 +155,7 @@ describe('a row says', () => {
         [birch]: reportOf({ node: birch, signing: false }),
       },
     });
-    expect(rowOf(distress, of).remarks[0]).toEqual({
+    expect(statusOf(distress, of).remarks[0]).toEqual({
       level: 'act',
       text: 'Needs a person: amber asks for help: KeyMissing: it holds no key.',
       command: 'baton status hub-1',
@@ -184,25 +184,25 @@ describe('what is not known is never called well', () => {
     expect(rowIn('failing', change)).toMatchObject({ health: 'unknown' });
   });
   test('the table gave no answer', () => {
-    expect(rowOf(seenOf({ trouble: { broken: null, unseen: true } }), of)).toMatchObject({
+    expect(statusOf(seenOf({ trouble: { broken: null, unseen: true } }), of)).toMatchObject({
       health: 'unknown',
       couldMove: { answer: 'unknown' },
     });
   });
   test('what the watch said cannot be read', () => {
-    expect(rowOf(seenOf({ verdict: null }), of)).toMatchObject({
+    expect(statusOf(seenOf({ verdict: null }), of)).toMatchObject({
       health: 'unknown',
       healthWhy: 'What the watch last said cannot be read.',
     });
   });
   test('guards were not watched long enough', () => {
-    expect(rowOf(seenOf({ watched: false, silent: [amber, birch] }), of)).toMatchObject({
+    expect(statusOf(seenOf({ watched: false, silent: [amber, birch] }), of)).toMatchObject({
       signs: 'may sign',
       couldMove: { answer: 'unknown', reason: 'The guards were not looked at long enough.' },
     });
   });
   test('a silent guard says nothing of its gate', () => {
-    expect(rowOf(seenOf({ silent: [amber] }), of)).toMatchObject({
+    expect(statusOf(seenOf({ silent: [amber] }), of)).toMatchObject({
       holder: 'amber',
       signs: 'may sign; guard silent',
     });

@@ -1,12 +1,12 @@
-import type { ValidatorConfig } from '../core/config/config.ts';
-import type { Frozen } from '../core/failover/breaker.ts';
-import type { Pause } from '../core/failover/pause.ts';
-import { notReady } from '../core/failover/preconditions.ts';
-import { type ReportSnapshot, silentIn } from '../core/fleet/survey.ts';
-import type { WaitingRecord } from '../core/safety/approval.ts';
-import type { NodeId, ValidatorId } from '../core/safety/ids.ts';
-import type { Lease } from '../core/safety/lease.ts';
-import type { VerdictState } from '../core/watch/verdict.ts';
+import type { ValidatorConfig } from '../config/config.ts';
+import type { Frozen } from '../failover/breaker.ts';
+import type { Pause } from '../failover/pause.ts';
+import { notReady } from '../failover/preconditions.ts';
+import { type ReportSnapshot, silentIn } from '../fleet/survey.ts';
+import type { WaitingRecord } from '../safety/approval.ts';
+import type { NodeId, ValidatorId } from '../safety/ids.ts';
+import type { Lease } from '../safety/lease.ts';
+import type { VerdictState } from '../watch/verdict.ts';
 
 /** One validator as it was read for a page. */
 export interface ValidatorSnapshot {
