@@ -30,7 +30,7 @@ Metadata:
       - Label: { default: A vantage in another Region }
         Parameters: [Mode, VantageName, HomeRegion, HomeTableArn, HomeTableKeyArn, HomeStateMachineArn]
       - Label: { default: What it costs }
-        Parameters: [WatchMemoryMb, WatchShards, ValidatorsMeasured, LogRetentionDays]
+        Parameters: [WatchMemoryMb, WatchShards, ValidatorsMeasured, LogRetentionDays, RunbooksUrl]
 
 Parameters:
   Mode:
@@ -167,6 +167,12 @@ Parameters:
     Default: 10
     MinValue: 0
     MaxValue: 50
+  RunbooksUrl:
+    Type: String
+    Description: Where your team reads the folder docs/runbooks, with a slash at the end. The dashboard links each remark to its runbook there.
+    Default: ''
+    AllowedPattern: ^(https://[A-Za-z0-9._~:/%-]+/)?$
+    ConstraintDescription: empty, or an https address that ends with a slash
   LogRetentionDays:
     Type: Number
     Description: Days after which logs are deleted.
@@ -307,6 +313,7 @@ Globals:
         BATON_APPROVAL_REQUIRED: !Ref ApprovalRequired
         BATON_FAILOVERS_PER_HOUR: !Ref FailoversPerHour
         BATON_VALIDATORS_MEASURED: !Ref ValidatorsMeasured
+        BATON_RUNBOOKS_URL: !Ref RunbooksUrl
         BATON_WATCH_SHARDS: !Ref WatchShards
         # The name alone; what it holds is read by the three functions that need it.
         BATON_SLACK_PARAMETER: !If [HasSlack, !Sub '/${AWS::StackName}/slack', '']
@@ -736,6 +743,7 @@ Resources:
         FenceFunctionArn: !GetAtt FenceFunction.Arn
         ReleaseKeyFunctionArn: !GetAtt ReleaseKeyFunction.Arn
         VerifyFunctionArn: !GetAtt VerifyFunction.Arn
+        ConcludeFunctionArn: !GetAtt ConcludeFunction.Arn
         SettleFunctionArn: !GetAtt SettleFunction.Arn
         RejoinFunctionArn: !GetAtt RejoinFunction.Arn
         ReinstateFunctionArn: !GetAtt ReinstateFunction.Arn
@@ -1124,6 +1132,39 @@ Resources:
       RetentionInDays: !Ref LogRetentionDays
       KmsKeyId: !GetAtt TableKey.Arn
 
+  ConcludeFunction:
+    Type: AWS::Serverless::Function
+    Condition: Home
+    Metadata:
+      BuildMethod: esbuild
+      BuildProperties:
+        EntryPoints: [failover/conclude.ts]
+        Format: esm
+        OutExtension: [.js=.mjs]
+        Target: node24
+        MainFields: module,main
+        Minify: true
+        Sourcemap: true
+        External: ['./driver*', './member-driver*']
+        Banner:
+          - js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);
+    Properties:
+      FunctionName: !Sub ${AWS::StackName}-conclude
+      Description: Notes how an execution ended, and reads the lease for its last message.
+      Handler: conclude.handler
+      Role: !GetAtt ConcludeRole.Arn
+      Timeout: 15
+      MemorySize: 256
+      LoggingConfig:
+        LogGroup: !Ref ConcludeLogs
+  ConcludeLogs:
+    Type: AWS::Logs::LogGroup
+    Condition: Home
+    Properties:
+      LogGroupName: !Sub /aws/lambda/${AWS::StackName}-conclude
+      RetentionInDays: !Ref LogRetentionDays
+      KmsKeyId: !GetAtt TableKey.Arn
+
   AnswerFunction:
     Type: AWS::Serverless::Function
     Condition: Home
@@ -1316,7 +1357,7 @@ Resources:
                 Action: dynamodb:GetItem
                 Resource: !GetAtt LeaseTable.Arn
                 Condition:
-                  ForAllValues:StringLike: { dynamodb:LeadingKeys: ['approvals#*', 'slack#*'] }
+                  ForAllValues:StringLike: { dynamodb:LeadingKeys: ['approvals#*', 'slack#*', config#*, lease#*, watch#*] }
                   'Null': { dynamodb:LeadingKeys: 'false' }
               # All but the task token.
               - Sid: ReadApprovals
@@ -1403,7 +1444,7 @@ Resources:
           - js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);
     Properties:
       FunctionName: !Sub ${AWS::StackName}-survey
-      Description: Looks once a minute at leases, guards and what waits. Changes nothing.
+      Description: Looks once a minute at leases, guards and what waits. Pages about each problem once.
       Handler: survey.handler
       Role: !GetAtt SurveyRole.Arn
       Timeout: 50
@@ -1780,6 +1821,15 @@ Resources:
                 Effect: Allow
                 Action: dynamodb:DescribeTable
                 Resource: !GetAtt LeaseTable.Arn
+              # The attempts, for people; not the failovers that the circuit breaker counts.
+              - Sid: NoteAttempt
+                Effect: Allow
+                Action: dynamodb:PutItem
+                Resource: !GetAtt LeaseTable.Arn
+                Condition:
+                  ForAllValues:StringLike:
+                    dynamodb:LeadingKeys: ['history#*#attempts']
+                  'Null': { dynamodb:LeadingKeys: 'false' }
               - Sid: OwnLog
                 Effect: Allow
                 Action: [logs:CreateLogStream, logs:PutLogEvents]
@@ -1812,7 +1862,7 @@ Resources:
                 Action: dynamodb:GetItem
                 Resource: !GetAtt LeaseTable.Arn
                 Condition:
-                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [config#*] }
+                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [config#*, lease#*, watch#*, history#*, approval#*, approvals#*] }
                   'Null': { dynamodb:LeadingKeys: 'false' }
               - Sid: StoreApproval
                 Effect: Allow
@@ -1844,6 +1894,16 @@ Resources:
                   Action: ssm:GetParameter
                   Resource: !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:parameter/${AWS::StackName}/slack
                 - !Ref AWS::NoValue
+              # Whether the execution of the open question still runs.
+              - Sid: SeeAsker
+                Effect: Allow
+                Action: states:DescribeExecution
+                Resource: !Sub arn:${AWS::Partition}:states:${AWS::Region}:${AWS::AccountId}:execution:${AWS::StackName}-failover:*
+              # Ends the execution of a replaced question. Step Functions knows no resources for it.
+              - Sid: EndReplaced
+                Effect: Allow
+                Action: states:SendTaskFailure
+                Resource: '*'
               - Sid: OwnLog
                 Effect: Allow
                 Action: [logs:CreateLogStream, logs:PutLogEvents]
@@ -2353,6 +2413,95 @@ Resources:
                 Action: [xray:PutTraceSegments, xray:PutTelemetryRecords]
                 Resource: '*'
 
+  ConcludeRole:
+    Type: AWS::IAM::Role
+    Condition: Home
+    Properties:
+      AssumeRolePolicyDocument:
+        Version: '2012-10-17'
+        Statement:
+          - Effect: Allow
+            Principal: { Service: lambda.amazonaws.com }
+            Action: sts:AssumeRole
+      PermissionsBoundary: !If [HasBoundary, !Ref PermissionsBoundaryArn, !Ref AWS::NoValue]
+      Policies:
+        - PolicyName: work
+          PolicyDocument:
+            Version: '2012-10-17'
+            Statement:
+              - Sid: ReadItems
+                Effect: Allow
+                Action: dynamodb:GetItem
+                Resource: !GetAtt LeaseTable.Arn
+                Condition:
+                  ForAllValues:StringLike:
+                    dynamodb:LeadingKeys:
+                      [lease#*, node#*, config#*, pause#*, breaker#*, quarantine#*, approvals#*, history#*, watch#*, watcher#*, survey#*, table]
+                  'Null': { dynamodb:LeadingKeys: 'false' }
+              # All but the task token.
+              - Sid: ReadApprovals
+                Effect: Allow
+                Action: dynamodb:GetItem
+                Resource: !GetAtt LeaseTable.Arn
+                Condition:
+                  ForAllValues:StringLike: { dynamodb:LeadingKeys: ['approval#*'] }
+                  ForAllValues:StringEquals:
+                    dynamodb:Attributes:
+                      [
+                        pk,
+                        id,
+                        purpose,
+                        validator,
+                        execution,
+                        planHash,
+                        term,
+                        node,
+                        requester,
+                        approvers,
+                        quorum,
+                        state,
+                        decisions,
+                        createdAtMs,
+                        expiresAtMs,
+                        sentence,
+                        version,
+                      ]
+                  StringEquals: { dynamodb:Select: SPECIFIC_ATTRIBUTES }
+                  'Null': { dynamodb:LeadingKeys: 'false', dynamodb:Attributes: 'false' }
+              # Whether another execution runs.
+              - Sid: SeeExecutions
+                Effect: Allow
+                Action: states:DescribeExecution
+                Resource: !Sub arn:${AWS::Partition}:states:${AWS::Region}:${AWS::AccountId}:execution:${AWS::StackName}-failover:*
+              # Whether the table is a restored copy.
+              - Sid: SeeTable
+                Effect: Allow
+                Action: dynamodb:DescribeTable
+                Resource: !GetAtt LeaseTable.Arn
+              # The attempts, for people; not the failovers that the circuit breaker counts.
+              - Sid: NoteAttempt
+                Effect: Allow
+                Action: dynamodb:PutItem
+                Resource: !GetAtt LeaseTable.Arn
+                Condition:
+                  ForAllValues:StringLike:
+                    dynamodb:LeadingKeys: ['history#*#attempts']
+                  'Null': { dynamodb:LeadingKeys: 'false' }
+              # Closes the page of a question that nobody answered.
+              - Sid: TellPeople
+                Effect: Allow
+                Action: sns:Publish
+                Resource: !Ref Topic
+              - Sid: OwnLog
+                Effect: Allow
+                Action: [logs:CreateLogStream, logs:PutLogEvents]
+                Resource: !GetAtt ConcludeLogs.Arn
+              # X-Ray knows no resources.
+              - Sid: Trace
+                Effect: Allow
+                Action: [xray:PutTraceSegments, xray:PutTelemetryRecords]
+                Resource: '*'
+
   # The only one that may wake a waiting execution.
   AnswerRole:
     Type: AWS::IAM::Role
@@ -2495,6 +2644,8 @@ Resources:
                         approvals#*,
                         history#*,
                         watch#*,
+                        watcher#*,
+                        survey#*,
                         alert-test,
                         fence-test#*,
                         table,
@@ -2548,6 +2699,20 @@ Resources:
                 Effect: Allow
                 Action: dynamodb:DescribeTable
                 Resource: !GetAtt LeaseTable.Arn
+              # Which reports it saw, and what it has paged about.
+              - Sid: KeepNotes
+                Effect: Allow
+                Action: dynamodb:PutItem
+                Resource: !GetAtt LeaseTable.Arn
+                Condition:
+                  ForAllValues:StringLike:
+                    dynamodb:LeadingKeys: [survey#*]
+                  'Null': { dynamodb:LeadingKeys: 'false' }
+              # Each problem of each validator.
+              - Sid: TellPeople
+                Effect: Allow
+                Action: sns:Publish
+                Resource: !Ref Topic
               - Sid: OwnLog
                 Effect: Allow
                 Action: [logs:CreateLogStream, logs:PutLogEvents]
@@ -2807,7 +2972,21 @@ Resources:
                 Condition:
                   ForAllValues:StringLike:
                     dynamodb:LeadingKeys:
-                      [lease#*, node#*, config#*, fleet, pause#*, breaker#*, quarantine#*, approvals#*, history#*, watch#*, watcher#*]
+                      [
+                        lease#*,
+                        node#*,
+                        config#*,
+                        fleet,
+                        pause#*,
+                        breaker#*,
+                        quarantine#*,
+                        approvals#*,
+                        history#*,
+                        watch#*,
+                        watcher#*,
+                        survey#*,
+                        table,
+                      ]
                   'Null': { dynamodb:LeadingKeys: 'false' }
               # All but the task token.
               - Sid: ReadApprovals
@@ -2844,6 +3023,11 @@ Resources:
                 Effect: Allow
                 Action: [states:DescribeExecution, states:GetExecutionHistory]
                 Resource: !Sub arn:${AWS::Partition}:states:${AWS::Region}:${AWS::AccountId}:execution:${AWS::StackName}-failover:*
+              # Whether the table is a restored copy.
+              - Sid: SeeTable
+                Effect: Allow
+                Action: dynamodb:DescribeTable
+                Resource: !GetAtt LeaseTable.Arn
               - Sid: OwnLog
                 Effect: Allow
                 Action: [logs:CreateLogStream, logs:PutLogEvents]
@@ -3024,6 +3208,7 @@ Resources:
                           fleet,
                           pause#*,
                           breaker#*,
+                          history#*,
                           !Sub 'watch#*#${VantageName}',
                           watch#*#home,
                           !Sub 'watcher#${VantageName}#*',
@@ -3127,6 +3312,7 @@ Resources:
                   - !GetAtt SettleFunction.Arn
                   - !GetAtt RejoinFunction.Arn
                   - !GetAtt ReinstateFunction.Arn
+                  - !GetAtt ConcludeFunction.Arn
               - Sid: CallPerson
                 Effect: Allow
                 Action: sns:Publish
@@ -3652,6 +3838,7 @@ Resources:
                     history#*,
                     watch#*,
                     watcher#*,
+                    survey#*,
                     alert-test,
                     fence-test#*,
                     table,
@@ -3662,6 +3849,30 @@ Resources:
             Effect: Allow
             Action: dynamodb:DescribeTable
             Resource: !GetAtt LeaseTable.Arn
+          # baton status reads a large fleet in batches.
+          - Sid: ReadFleet
+            Effect: Allow
+            Action: dynamodb:BatchGetItem
+            Resource: !GetAtt LeaseTable.Arn
+            Condition:
+              ForAllValues:StringLike:
+                dynamodb:LeadingKeys:
+                  [
+                    lease#*,
+                    node#*,
+                    config#*,
+                    pause#*,
+                    breaker#*,
+                    quarantine#*,
+                    planned#*,
+                    approvals#*,
+                    history#*,
+                    watch#*,
+                    watcher#*,
+                    survey#*,
+                    fence-test#*,
+                  ]
+              'Null': { dynamodb:LeadingKeys: 'false' }
           # All but the task token.
           - Sid: ReadApprovals
             Effect: Allow
@@ -3870,6 +4081,7 @@ Resources:
                     history#*,
                     watch#*,
                     watcher#*,
+                    survey#*,
                     alert-test,
                     fence-test#*,
                     table,
@@ -3880,6 +4092,30 @@ Resources:
             Effect: Allow
             Action: dynamodb:DescribeTable
             Resource: !GetAtt LeaseTable.Arn
+          # baton status reads a large fleet in batches.
+          - Sid: ReadFleet
+            Effect: Allow
+            Action: dynamodb:BatchGetItem
+            Resource: !GetAtt LeaseTable.Arn
+            Condition:
+              ForAllValues:StringLike:
+                dynamodb:LeadingKeys:
+                  [
+                    lease#*,
+                    node#*,
+                    config#*,
+                    pause#*,
+                    breaker#*,
+                    quarantine#*,
+                    planned#*,
+                    approvals#*,
+                    history#*,
+                    watch#*,
+                    watcher#*,
+                    survey#*,
+                    fence-test#*,
+                  ]
+              'Null': { dynamodb:LeadingKeys: 'false' }
           # All but the task token.
           - Sid: ReadApprovals
             Effect: Allow
@@ -4035,10 +4271,35 @@ Resources:
                     history#*,
                     watch#*,
                     watcher#*,
+                    survey#*,
                     alert-test,
                     fence-test#*,
                     table,
                     vault#*,
+                  ]
+              'Null': { dynamodb:LeadingKeys: 'false' }
+          # baton status reads a large fleet in batches.
+          - Sid: ReadFleet
+            Effect: Allow
+            Action: dynamodb:BatchGetItem
+            Resource: !GetAtt LeaseTable.Arn
+            Condition:
+              ForAllValues:StringLike:
+                dynamodb:LeadingKeys:
+                  [
+                    lease#*,
+                    node#*,
+                    config#*,
+                    pause#*,
+                    breaker#*,
+                    quarantine#*,
+                    planned#*,
+                    approvals#*,
+                    history#*,
+                    watch#*,
+                    watcher#*,
+                    survey#*,
+                    fence-test#*,
                   ]
               'Null': { dynamodb:LeadingKeys: 'false' }
           # All but the task token.
@@ -4111,6 +4372,11 @@ Resources:
             Effect: Allow
             Action: dynamodb:DescribeTable
             Resource: !GetAtt LeaseTable.Arn
+          # baton status tells whether a failover still runs.
+          - Sid: SeeRunning
+            Effect: Allow
+            Action: states:DescribeExecution
+            Resource: !Sub arn:${AWS::Partition}:states:${AWS::Region}:${AWS::AccountId}:execution:${AWS::StackName}-failover:*
           - Sid: NeverStart
             Effect: Deny
             Action: [states:StartExecution, states:RedriveExecution]
@@ -4716,6 +4982,8 @@ Resources:
       DatapointsToAlarm: 3
       Threshold: 1
       ComparisonOperator: LessThanThreshold
+      AlarmActions: [!Ref Topic]
+      OKActions: [!Ref Topic]
       TreatMissingData: breaching
 
   SurveySilent:
@@ -4739,6 +5007,8 @@ Resources:
       DatapointsToAlarm: 3
       Threshold: 1
       ComparisonOperator: LessThanThreshold
+      AlarmActions: [!Ref Topic]
+      OKActions: [!Ref Topic]
       TreatMissingData: breaching
 
   FailoverFailed:
@@ -5016,6 +5286,8 @@ Resources:
       DatapointsToAlarm: 1
       Threshold: 1
       ComparisonOperator: GreaterThanOrEqualToThreshold
+      AlarmActions: [!Ref Topic]
+      OKActions: [!Ref Topic]
       TreatMissingData: notBreaching
 
   FunctionThrottled:
@@ -5092,6 +5364,8 @@ Resources:
       DatapointsToAlarm: 2
       Threshold: 1
       ComparisonOperator: GreaterThanOrEqualToThreshold
+      AlarmActions: [!Ref Topic]
+      OKActions: [!Ref Topic]
       TreatMissingData: notBreaching
 
   # FILL, because alarms on this namespace may keep their state when data is missing, whatever they say.
@@ -5121,6 +5395,8 @@ Resources:
       DatapointsToAlarm: 2
       Threshold: 1
       ComparisonOperator: GreaterThanOrEqualToThreshold
+      AlarmActions: [!Ref Topic]
+      OKActions: [!Ref Topic]
       TreatMissingData: notBreaching
 
   FunctionFailing:
@@ -5205,6 +5481,8 @@ Resources:
       DatapointsToAlarm: 3
       Threshold: 1
       ComparisonOperator: GreaterThanOrEqualToThreshold
+      AlarmActions: [!Ref Topic]
+      OKActions: [!Ref Topic]
       TreatMissingData: notBreaching
 
   # FunctionFailing and FunctionThrottled hold ten metrics each, and an alarm holds no more.
@@ -5305,6 +5583,8 @@ Resources:
       DatapointsToAlarm: 1
       Threshold: 1
       ComparisonOperator: GreaterThanOrEqualToThreshold
+      AlarmActions: [!Ref Topic]
+      OKActions: [!Ref Topic]
       TreatMissingData: ignore
 
   # The suppressor. Silence ends it within three minutes: a pause must never be believed because nobody looks.
@@ -5333,37 +5613,25 @@ Resources:
   # The page. Its children tell nobody by themselves.
   ValidatorNeedsHuman:
     Type: AWS::CloudWatch::CompositeAlarm
+    Condition: Home
     Properties:
       AlarmName: !Sub ${AWS::StackName}-ValidatorNeedsHuman
       AlarmDescription: >-
-        baton status - Something needs a person now; the alarms of this stack that are red say what. Risk of two signers: see the red alarm.
-        TwoSignersSuspected rings by itself. Runbook: docs/runbooks/ValidatorNeedsHuman.md
-      AlarmRule: !If
-        - Home
-        - !Sub >-
-          ALARM("${WatcherSilent}") OR
-          ALARM("${SurveySilent}") OR
-          ALARM("${FailoverFailed}") OR
-          ALARM("${FailoverTimedOut}") OR
-          ALARM("${FailoverAborted}") OR
-          ALARM("${NeedsPerson}") OR
-          ALARM("${GuardSilent}") OR
-          ALARM("${ApprovalWaiting}") OR
-          ALARM("${DeadLetters}") OR
-          ALARM("${FunctionThrottled}") OR
-          ALARM("${TableThrottled}") OR
-          ALARM("${FunctionFailing}") OR
-          ALARM("${ValidatorFailing}") OR
-          ALARM("${ChainUnobservable}") OR
-          ALARM("${TableUnsafe}")
-        - !Sub >-
-          ALARM("${WatcherSilent}") OR
-          ALARM("${DeadLetters}") OR
-          ALARM("${FunctionFailing}")
+        baton status - A validator needs a person now. Baton pages about each by name; this alarm rings even if those messages cannot leave. Risk of
+        two signers: no. TwoSignersSuspected rings by itself. Runbook: docs/runbooks/ValidatorNeedsHuman.md
+      AlarmRule: !Sub >-
+        ALARM("${FailoverFailed}") OR
+        ALARM("${FailoverTimedOut}") OR
+        ALARM("${FailoverAborted}") OR
+        ALARM("${NeedsPerson}") OR
+        ALARM("${GuardSilent}") OR
+        ALARM("${ApprovalWaiting}") OR
+        ALARM("${ValidatorFailing}") OR
+        ALARM("${ChainUnobservable}")
       # A pause is seen by the survey within a minute. After a resume FleetPaused itself stays for two, in which the alarms can turn green.
-      ActionsSuppressor: !If [Home, !Ref FleetPaused, !Ref AWS::NoValue]
-      ActionsSuppressorWaitPeriod: !If [Home, 60, !Ref AWS::NoValue]
-      ActionsSuppressorExtensionPeriod: !If [Home, 60, !Ref AWS::NoValue]
+      ActionsSuppressor: !Ref FleetPaused
+      ActionsSuppressorWaitPeriod: 60
+      ActionsSuppressorExtensionPeriod: 60
       AlarmActions: [!Ref Topic]
       OKActions: [!Ref Topic]
 

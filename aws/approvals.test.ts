@@ -29,7 +29,8 @@ describe('a new record', () => {
   test('is stored if there is none of its id, and then pointed at', async () => {
     const { sent, approvals } = approvalsWith(() => ({}));
     const signal = someSignal();
-    await approvals.create(recordOf(), signal);
+    expect(await approvals.store(recordOf(), signal)).toBe(true);
+    expect(await approvals.point(recordOf(), undefined, signal)).toBe(true);
     expect(sent.map(({ signal: passed }) => passed)).toEqual([signal, signal]);
     expect(sent.map(({ input }) => input)).toEqual([
       {
@@ -39,15 +40,18 @@ describe('a new record', () => {
         ExpressionAttributeNames: { '#pk': 'pk' },
         ReturnValuesOnConditionCheckFailure: 'ALL_OLD',
       },
-      { TableName: 'baton', Item: { pk: { S: 'approvals#hub-1' }, open: { S: id } } },
+      expect.objectContaining({
+        Item: { pk: { S: 'approvals#hub-1' }, open: { S: id } },
+        ConditionExpression: 'attribute_not_exists(#pk)',
+      }),
     ]);
   });
-  test('that waits already is pointed at again: the first pointer may have been lost', async () => {
+  test('that waits already may be pointed at again: the first pointer may have been lost', async () => {
     const { sent, approvals } = approvalsWith((_, index) =>
       index === 0 ? refusedBy(recordOf({ version: 2, decisions: [approve(sam)] })) : {},
     );
-    await approvals.create(recordOf());
-    expect(keysOf(sent)).toEqual([`PutItem approval#${id}`, 'PutItem approvals#hub-1']);
+    expect(await approvals.store(recordOf())).toBe(true);
+    expect(keysOf(sent)).toEqual([`PutItem approval#${id}`]);
   });
   test.each<[string, ApprovalRecord | undefined]>([
     ['approved', recordOf({ state: 'approved' })],
@@ -55,7 +59,7 @@ describe('a new record', () => {
     ['not shown', undefined],
   ])('that is %s is left alone, and so is the pointer', async (_, found) => {
     const { sent, approvals } = approvalsWith(() => refusedBy(found));
-    await approvals.create(recordOf());
+    expect(await approvals.store(recordOf())).toBe(false);
     expect(keysOf(sent)).toEqual([`PutItem approval#${id}`]);
   });
 });

@@ -52,11 +52,8 @@ export class Approvals {
     return readParsed(this.#table, keyOf.approval(id), approvalRecord, signal, { id });
   }
 
-  /**
-   * Stores a record that waits, once; then points the validator at it. The same id again changes
-   * nothing of a record that is answered.
-   */
-  async create(record: ApprovalRecord, signal?: AbortSignal): Promise<void> {
+  /** Stores a record once. False when it is stored already and waits no more. */
+  async store(record: ApprovalRecord, signal?: AbortSignal): Promise<boolean> {
     const made = await putItem(
       this.#table,
       keyOf.approval(record.id),
@@ -64,14 +61,47 @@ export class Approvals {
       absent,
       signal,
     );
-    if (made.outcome === 'refused' && made.found?.state !== 'pending') return;
-    await putItem(
+    return made.outcome === 'done' || made.found?.state === 'pending';
+  }
+
+  /**
+   * Makes a stored record the validator's question, in place of exactly the one that was seen.
+   * @returns false when another question came in between.
+   */
+  async point(
+    { validator, id }: ApprovalRecord,
+    seen: string | undefined,
+    signal?: AbortSignal,
+  ): Promise<boolean> {
+    const unchanged =
+      seen === undefined ? absent : { text: '#open = :seen', values: { ':seen': seen } };
+    const { outcome } = await putItem(
       this.#table,
-      keyOf.approvals(record.validator),
-      { open: record.id },
-      null,
+      keyOf.approvals(validator),
+      { open: id },
+      unchanged,
       signal,
     );
+    return outcome === 'done';
+  }
+
+  /** The id of the validator's newest question. */
+  async newest(validator: ValidatorId, signal?: AbortSignal): Promise<string | undefined> {
+    return (await readParsed(this.#table, keyOf.approvals(validator), pointer, signal))?.open;
+  }
+
+  /** Ends a question before its time. False when an answer came in between. */
+  async close(record: ApprovalRecord, signal?: AbortSignal): Promise<boolean> {
+    const closed = { ...record, state: 'expired', version: record.version + 1 };
+    const unanswered = { text: '#version = :seen', values: { ':seen': record.version } };
+    const { outcome } = await putItem(
+      this.#table,
+      keyOf.approval(record.id),
+      closed,
+      unanswered,
+      signal,
+    );
+    return outcome === 'done';
   }
 
   /** A record without its task token, which does not leave the table. */
@@ -86,14 +116,14 @@ export class Approvals {
     validator: ValidatorId,
     signal?: AbortSignal,
   ): Promise<ApprovalRecord | undefined> {
-    const found = await readParsed(this.#table, keyOf.approvals(validator), pointer, signal);
-    return found ? this.read(found.open, signal) : undefined;
+    const id = await this.newest(validator, signal);
+    return id === undefined ? undefined : this.read(id, signal);
   }
 
   /** The same for people: the task token does not leave the table. */
   async waiting(validator: ValidatorId, signal?: AbortSignal): Promise<WaitingRecord | undefined> {
-    const found = await readParsed(this.#table, keyOf.approvals(validator), pointer, signal);
-    return found && this.forPeople(found.open, signal);
+    const id = await this.newest(validator, signal);
+    return id === undefined ? undefined : this.forPeople(id, signal);
   }
 
   /** One record by its id, as people may see it. */

@@ -51,6 +51,9 @@ export const keyOf = {
   watch: (validator: string, vantage: string) => `watch#${validator}#${vantage}`,
   watcher: (vantage: string) => `watcher#${vantage}`,
   history: (validator: string) => `history#${validator}`,
+  attempts: (validator: string) => `history#${validator}#attempts`,
+  outage: (validator: string, vantage: string) => `watch#${validator}#outage#${vantage}`,
+  survey: (sheet: string) => `survey#${sheet}`,
   alertTest: () => 'alert-test',
   fenceTest: (validator: string) => `fence-test#${validator}`,
   relay: () => 'relay',
@@ -142,7 +145,14 @@ export const readItem = async (
   }: { readonly only?: readonly string[]; readonly eventual?: boolean } = {},
 ): Promise<Item | undefined> => {
   try {
-    if (batch && !only && !eventual) return await batch.read(pk, signal);
+    if (batch && !only && !eventual) {
+      try {
+        return await batch.read(pk, signal);
+      } catch (error) {
+        // The role of an earlier release may read single items only.
+        if ((error as Error).name !== 'AccessDeniedException') throw error;
+      }
+    }
     const { Item: found } = await client.send(
       new GetItemCommand({
         TableName: table,

@@ -30,13 +30,11 @@ describe('what no read would take', () => {
   test('is no approval either', async () => {
     const { client, sent } = noting();
     const approvals = new Approvals({ client, table: 'baton' });
-    await expect(approvals.create(recordOf({ sentence: 'x'.repeat(2_001) }))).rejects.toMatchObject(
-      {
-        code: 'InputInvalid',
-        message: expect.stringMatching(/^approval of hub-1: sentence is /) as unknown,
-        fix: 'Shorten what is stated.',
-      },
-    );
+    await expect(approvals.store(recordOf({ sentence: 'x'.repeat(2_001) }))).rejects.toMatchObject({
+      code: 'InputInvalid',
+      message: expect.stringMatching(/^approval of hub-1: sentence is /) as unknown,
+      fix: 'Shorten what is stated.',
+    });
     expect(sent).toEqual([]);
   });
 });

@@ -10,10 +10,14 @@ const attributesOf = ({
   validator,
   execution,
   test,
+  page,
+  over,
 }: Notice): Record<string, { DataType: 'String'; StringValue: string }> =>
   Object.fromEntries(
-    Object.entries({ kind, validator, execution, test }).flatMap(([name, value]) =>
-      value === undefined ? [] : [[name, { DataType: 'String' as const, StringValue: value }]],
+    Object.entries({ kind, validator, execution, test, page, over }).flatMap(([name, value]) =>
+      value === undefined
+        ? []
+        : [[name, { DataType: 'String' as const, StringValue: String(value) }]],
     ),
   );
 

@@ -183,7 +183,7 @@ describe('what a newer build wrote stays when this one', () => {
     );
     expect(await stored(keyOf.slack('one'))).toMatchObject({ ...newer, said: ['begun'] });
     await put(keyOf.relay(), { version: 1, messages: [{ id: 'm', taken: ['a'], size: 1 }] });
-    await new RelayLog(table).note('m', ['b']);
+    await new RelayLog(table).note({ id: 'm' }, ['b']);
     expect(await stored(keyOf.relay())).toMatchObject({
       ...newer,
       messages: [{ id: 'm', taken: ['a', 'b'], size: 1 }],

@@ -1,6 +1,6 @@
 import { SSMClient } from '@aws-sdk/client-ssm';
 import { describe, expect, test } from 'vitest';
-import { z } from 'zod';
+import * as z from 'zod';
 import { durationMs } from '../core/safety/time.ts';
 import { VirtualClock } from '../test/support/virtual-clock.ts';
 import { Refusal, someSignal, wired, type Answer } from '../test/support/wire.ts';

@@ -366,7 +366,7 @@ describe('what is written', () => {
     ['write pause#hub-1', (records) => records.pause(v, pause)],
     ['delete pause#hub-1', (records) => records.resume(v)],
     ['take watcher#home', (records) => records.takeWatcher('home', { owner: 'first', plan: 'p1' })],
-    ['keep watcher#home', (records) => records.keepWatcher('home', 'first')],
+    ['keep watcher#home', (records) => records.keepWatcher('home', { owner: 'first', atMs: 7 })],
     [`write node#hub-1#${amber}`, (records) => records.writeReport(reportOf())],
   ])('no answer to "%s" is told', async (what, write) => {
     await expect(write(recordsWith(() => lost).records)).rejects.toMatchObject({
@@ -526,17 +526,21 @@ describe('the watcher', () => {
   test('counts a round while it is the owner', async () => {
     const { sent, records } = recordsWith((_, index) => (index === 0 ? {} : refused()));
     const signal = someSignal();
-    expect(await records.keepWatcher('home', 'first', signal)).toBe(true);
-    expect(await records.keepWatcher('home', 'first', signal)).toBe(false);
+    expect(await records.keepWatcher('home', { owner: 'first', atMs: 7 }, signal)).toBe(true);
+    expect(await records.keepWatcher('home', { owner: 'first', atMs: 7 }, signal)).toBe(false);
     expect(sent[0]).toEqual({
       action: 'UpdateItem',
       input: {
         TableName: 'baton',
         Key: { pk: { S: 'watcher#home' } },
-        UpdateExpression: 'ADD #round :one',
+        UpdateExpression: 'SET #atMs = :atMs ADD #round :one',
         ConditionExpression: '#owner = :owner',
-        ExpressionAttributeNames: { '#owner': 'owner', '#round': 'round' },
-        ExpressionAttributeValues: { ':owner': { S: 'first' }, ':one': { N: '1' } },
+        ExpressionAttributeNames: { '#owner': 'owner', '#round': 'round', '#atMs': 'atMs' },
+        ExpressionAttributeValues: {
+          ':atMs': { N: '7' },
+          ':owner': { S: 'first' },
+          ':one': { N: '1' },
+        },
       },
       signal,
     });

@@ -43,6 +43,7 @@ import {
   type PutOutcome,
   type Table,
 } from './items.ts';
+import { Journal } from './journal.ts';
 import { ParseCache } from './parse-cache.ts';
 import { exactly, putReport } from './report.ts';
 import { withSignal } from './signal.ts';
@@ -86,11 +87,13 @@ const keptFailovers = 20;
 const maxTries = 8;
 
 export class Records {
+  readonly journal: Journal;
   readonly #table: Table;
   readonly #configs = new ParseCache<{ config: ValidatorConfig; hash: string }>();
 
   constructor(table: Table) {
     this.#table = table;
+    this.journal = new Journal(table);
   }
 
   async #put(pk: string, value: Record<string, unknown>, signal?: AbortSignal): Promise<void> {
@@ -455,12 +458,16 @@ export class Records {
   }
 
   /** Counts a round; false when another invocation has taken the watch over. */
-  async keepWatcher(vantage: string, owner: string, signal?: AbortSignal): Promise<boolean> {
+  async keepWatcher(
+    vantage: string,
+    { owner, atMs }: { readonly owner: string; readonly atMs: number },
+    signal?: AbortSignal,
+  ): Promise<boolean> {
     const set = {
-      UpdateExpression: 'ADD #round :one',
+      UpdateExpression: 'SET #atMs = :atMs ADD #round :one',
       ConditionExpression: '#owner = :owner',
-      ExpressionAttributeNames: { '#owner': 'owner', '#round': 'round' },
-      ExpressionAttributeValues: toItem({ ':owner': owner, ':one': 1 }),
+      ExpressionAttributeNames: { '#owner': 'owner', '#round': 'round', '#atMs': 'atMs' },
+      ExpressionAttributeValues: toItem({ ':owner': owner, ':one': 1, ':atMs': atMs }),
     };
     try {
       await updateItem(this.#table, keyOf.watcher(vantage), set, { what: 'keep', signal });

@@ -33,7 +33,7 @@ describe('who has taken it', () => {
   ])('is known of the newest messages: %s', async (id, names) => {
     const { sent, log } = logOver(3, messagesOf(3));
     const signal = someSignal();
-    expect(await log.takenBy(id, signal)).toEqual(names);
+    expect(await log.takenBy({ id }, signal)).toEqual(names);
     expect(sent).toEqual([
       {
         action: 'GetItem',
@@ -43,12 +43,12 @@ describe('who has taken it', () => {
     ]);
   });
   test('is nobody before the first message', async () => {
-    expect(await logOver(0, []).log.takenBy('m1')).toEqual([]);
+    expect(await logOver(0, []).log.takenBy({ id: 'm1' })).toEqual([]);
   });
   test('may be as much as there can be', async () => {
     const names = Array.from({ length: 10 }, (_, index) => `${index}`.padEnd(40, 'n'));
     const full = [...messagesOf(49), { id: 'm'.repeat(100), taken: names }];
-    expect(await logOver(1, full).log.takenBy('m'.repeat(100))).toEqual(names);
+    expect(await logOver(1, full).log.takenBy({ id: 'm'.repeat(100) })).toEqual(names);
   });
   test.each<[string, number, readonly unknown[]]>([
     ['no version', 0.5, []],
@@ -64,7 +64,9 @@ describe('who has taken it', () => {
     ['no id', 1, [{ id: '', taken: [] }]],
     ['a long id', 1, [{ id: 'm'.repeat(101), taken: [] }]],
   ])('of an item with %s is not trusted', async (_, version, messages) => {
-    await expect(logWith(() => itemOf(version, messages)).log.takenBy('m')).rejects.toMatchObject({
+    await expect(
+      logWith(() => itemOf(version, messages)).log.takenBy({ id: 'm' }),
+    ).rejects.toMatchObject({
       code: 'LeaseInvalid',
     });
   });
@@ -74,7 +76,7 @@ describe('a note', () => {
   test('is one conditional write', async () => {
     const { sent, log } = logOver(3, [{ id: 'm1', taken: ['other'] }, ...messagesOf(1)]);
     const signal = someSignal();
-    expect(await log.note('m0', ['chat', 'hook'], signal)).toBe(true);
+    expect(await log.note({ id: 'm0' }, ['chat', 'hook'], signal)).toBe(true);
     expect(written(sent)).toEqual([
       {
         TableName: 'baton',
@@ -96,7 +98,7 @@ describe('a note', () => {
   });
   test('is the first where there is none', async () => {
     const { sent, log } = logOver(0, []);
-    expect(await log.note('m0', ['hook'])).toBe(true);
+    expect(await log.note({ id: 'm0' }, ['hook'])).toBe(true);
     expect(written(sent)).toMatchObject([
       {
         Item: toItem({ pk: 'relay', version: 1, messages: [{ id: 'm0', taken: ['hook'] }] }),
@@ -106,7 +108,7 @@ describe('a note', () => {
   });
   test('makes room: the oldest goes', async () => {
     const { sent, log } = logOver(9, messagesOf(50));
-    await log.note('new', ['hook']);
+    await log.note({ id: 'new' }, ['hook']);
     const [{ Item: item }] = written(sent) as [
       { Item: { messages: { L: { M: { id: { S: string } } }[] } } },
     ];
@@ -115,13 +117,19 @@ describe('a note', () => {
   });
   test('is tried again on what others wrote, five times at most', async () => {
     const some = logOver(3, [], 4);
-    expect([await some.log.note('m', ['hook']), written(some.sent).length]).toEqual([true, 5]);
+    expect([await some.log.note({ id: 'm' }, ['hook']), written(some.sent).length]).toEqual([
+      true,
+      5,
+    ]);
     const many = logOver(3, [], 5);
-    expect([await many.log.note('m', ['hook']), written(many.sent).length]).toEqual([false, 5]);
+    expect([await many.log.note({ id: 'm' }, ['hook']), written(many.sent).length]).toEqual([
+      false,
+      5,
+    ]);
   });
   test('that gets no answer is told', async () => {
     await expect(
-      logWith(() => new Error('socket hang up')).log.note('m', ['hook']),
+      logWith(() => new Error('socket hang up')).log.note({ id: 'm' }, ['hook']),
     ).rejects.toMatchObject({ code: 'LeaseUnreachable' });
   });
 });

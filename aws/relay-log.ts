@@ -12,12 +12,33 @@ const mostTries = 5;
 const message = z.strictObject({
   id: z.string().min(1).max(100),
   taken: z.array(z.string().min(1).max(40)).max(10),
+  /** What it is about, when it was published, and whether it closes that. */
+  key: z.string().optional(),
+  at: z.string().optional(),
+  over: z.boolean().optional(),
 });
 const log = z.strictObject({
   version: z.number().int().min(1),
   messages: z.array(message).max(mostMessages),
 });
 type Log = z.infer<typeof log>;
+
+type LoggedMessage = Omit<z.infer<typeof message>, 'taken'>;
+
+/**
+ * The destinations that have this message, or a newer one that says the opposite of the same thing.
+ */
+export const servedBy = (
+  messages: Log['messages'],
+  { id, key, at = '', over }: LoggedMessage,
+): string[] =>
+  messages
+    .filter(
+      (one) =>
+        one.id === id ||
+        (one.key === key && one.over !== over && Date.parse(one.at ?? '') > Date.parse(at)),
+    )
+    .flatMap(({ taken }) => taken);
 
 const pk = keyOf.relay();
 const asRead = '#version = :version';
@@ -30,11 +51,11 @@ export class RelayLog {
   }
 
   /**
-   * Names of the destinations that have taken this message.
+   * Names of the destinations that need this message no more.
    * @throws BatonError LeaseUnreachable, or LeaseInvalid.
    */
-  async takenBy(id: string, signal?: AbortSignal): Promise<readonly string[]> {
-    return (await this.#read(signal))?.messages.find((one) => one.id === id)?.taken ?? [];
+  async takenBy(alert: LoggedMessage, signal?: AbortSignal): Promise<readonly string[]> {
+    return servedBy((await this.#read(signal))?.messages ?? [], alert);
   }
 
   /**
@@ -42,13 +63,17 @@ export class RelayLog {
    * @returns whether it is noted: others may write at the same time, and it is not tried for ever.
    * @throws BatonError LeaseUnreachable, or LeaseInvalid.
    */
-  async note(id: string, names: readonly string[], signal?: AbortSignal): Promise<boolean> {
+  async note(
+    alert: LoggedMessage,
+    names: readonly string[],
+    signal?: AbortSignal,
+  ): Promise<boolean> {
     for (let attempt = 0; attempt < mostTries; attempt += 1) {
       const found = await this.#read(signal);
       const { outcome } = await putItem(
         this.#table,
         pk,
-        withNames(found, id, names),
+        withNames(found, alert, names),
         conditionOf(found),
         signal,
       );
@@ -65,10 +90,18 @@ export class RelayLog {
 const conditionOf = (found: Log | undefined) =>
   found === undefined ? absent : { text: asRead, values: { ':version': found.version } };
 
-const withNames = (found: Log | undefined, id: string, names: readonly string[]): Log => {
+const withNames = (
+  found: Log | undefined,
+  { id, key, at, over }: LoggedMessage,
+  names: readonly string[],
+): Log => {
   const { version, messages } = found ?? { version: 0, messages: [] };
   const before = messages.find((one) => one.id === id);
   const others = messages.filter((one) => one.id !== id).slice(1 - mostMessages);
   const taken = [...new Set([...(before?.taken ?? []), ...names])];
-  return { ...found, version: version + 1, messages: [...others, { ...before, id, taken }] };
+  return {
+    ...found,
+    version: version + 1,
+    messages: [...others, { ...before, id, key, at, over, taken }],
+  };
 };

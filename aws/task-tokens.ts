@@ -1,11 +1,14 @@
-import { SendTaskSuccessCommand, type SFNClient } from '@aws-sdk/client-sfn';
+import {
+  SendTaskSuccessCommand,
+  type SFNClient,
+  SendTaskFailureCommand,
+} from '@aws-sdk/client-sfn';
 import { BatonError } from '../core/errors.ts';
 import { withSignal } from './signal.ts';
 
-/**
- * Tasks of the workflow that wait for people. Apart from the workflow's other calls: of all
- * functions, one alone may make it.
- */
+const waitsNoMore = ['TaskTimedOut', 'TaskDoesNotExist', 'InvalidToken'];
+
+/** Tasks of the workflow that wait for people. Few functions may make these calls. */
 export class TaskAnswers {
   readonly #client: SFNClient;
 
@@ -28,8 +31,10 @@ export class TaskAnswers {
         withSignal(signal),
       );
     } catch (cause) {
-      const { name } = cause as Error;
-      if (name === 'TaskTimedOut' || name === 'TaskDoesNotExist' || name === 'InvalidToken') {
+      const { name, $metadata } = cause as Error & { $metadata?: { attempts?: number } };
+      // The SDK's first try closed the task, and its reply was lost.
+      if (name === 'TaskTimedOut' && ($metadata?.attempts ?? 1) > 1) return;
+      if (waitsNoMore.includes(name)) {
         throw new BatonError('ApprovalExpired', 'the execution no longer waits for this answer', {
           cause,
           fix: 'baton status',
@@ -40,5 +45,22 @@ export class TaskAnswers {
         fix: 'Answer again.',
       });
     }
+  }
+}
+
+/** Apart from TaskAnswers, so that the function which asks carries no code that answers. */
+export class TaskQuestions {
+  readonly #client: SFNClient;
+
+  constructor(client: SFNClient) {
+    this.#client = client;
+  }
+
+  /**
+   * Ends the task whose question another execution has replaced. If this fails, its deadline does.
+   */
+  async sendReplaced(token: string, by: string, signal?: AbortSignal): Promise<void> {
+    const command = new SendTaskFailureCommand({ taskToken: token, error: 'Replaced', cause: by });
+    await this.#client.send(command, withSignal(signal)).catch(() => undefined);
   }
 }

@@ -20,6 +20,8 @@ export const watcher = z.strictObject({
   owner: z.string(),
   generation: z.number().int(),
   round: z.number().int(),
+  /** When its last round began. */
+  atMs: z.number().optional(),
   /** Digest of how it shares the fleet with the others of its vantage. */
   plan: z.string().max(64).optional(),
 });

@@ -214,7 +214,7 @@ describe('what runs now', () => {
     expect(sent).toEqual([
       {
         action: 'ListExecutions',
-        input: { stateMachineArn: stateMachine, statusFilter: 'RUNNING', maxResults: 25 },
+        input: { stateMachineArn: stateMachine, statusFilter: 'RUNNING', maxResults: 1_000 },
         signal,
       },
     ]);

@@ -37,7 +37,7 @@ export interface Listed {
 }
 
 const maxPages = 30;
-const mostRunning = 25;
+const mostRunning = 1_000;
 
 const failed = (what: string, cause: unknown, fix: string): BatonError =>
   new BatonError('WorkflowFailed', `${what}: ${(cause as Error).name}`, { cause, fix });

@@ -8,6 +8,7 @@ import { FenceTester } from '../aws/fence-tester.ts';
 import { FenceTests } from '../aws/fence-tests.ts';
 import { StartsSeen } from '../aws/hourly-limit.ts';
 import { whoAmI } from '../aws/identity.ts';
+import type { Table } from '../aws/items.ts';
 import { Keys } from '../aws/keys.ts';
 import { KmsKeys } from '../aws/kms-key.ts';
 import { LeaseStore } from '../aws/lease.ts';
@@ -34,6 +35,8 @@ import { askAtTerminal, confirmAtTerminal } from './terminal.ts';
 
 /** What every command works with. Tests build their own. */
 export interface Context {
+  /** For a command that reads it in batches. */
+  readonly table: Table;
   readonly lease: LeaseStore;
   readonly records: Records;
   /** Failovers that started by themselves, by chain. */
@@ -155,6 +158,7 @@ export const contextFromEnvironment = (output: Output): Context => {
   const table = found.data.BATON_TABLE;
   const identity = sts();
   return {
+    table: { client, table },
     lease: new LeaseStore({ client, table }),
     records: new Records({ client, table }),
     limits: new StartsSeen({ client, table }),

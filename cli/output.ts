@@ -1,4 +1,6 @@
 import { BatonError } from '../core/errors.ts';
+import { utcMoments } from '../core/people/moments.ts';
+import { withoutSpans } from '../core/view/words.ts';
 import { exitCodeOf, exitCodes } from './exit-codes.ts';
 
 /** What a command found or did: lines for people, one JSON object for programs. */
@@ -37,6 +39,16 @@ const processStreams: Streams = {
   terminal: process.stdout.isTTY,
 };
 
+const withLocalTime = (utc: string): string => {
+  const moment = new Date(utc);
+  if (!moment.getTimezoneOffset()) return utc;
+  return `${utc} (${moment.toLocaleTimeString('en-GB', { hour: '2-digit', minute: '2-digit', timeZoneName: 'short' })})`;
+};
+
+/** A person at a terminal reads their own time beside each moment in UTC. */
+const textOf = (lines: readonly string[], { terminal }: Streams): string =>
+  `${terminal ? lines.join('\n').replaceAll(utcMoments, withLocalTime) : lines.join('\n')}\n`;
+
 const drawOver = '\u001B[H\u001B[2J';
 
 /**
@@ -47,12 +59,12 @@ const showing = (options: { json: boolean }, streams: Streams): Output['show'] =
   let before: readonly string[] = [];
   return ({ lines, json }, at) => {
     if (streams.terminal && !options.json) {
-      streams.out(`${drawOver}${[at, ...lines].join('\n')}\n`);
+      streams.out(`${drawOver}${textOf([at, ...lines], streams)}`);
       return;
     }
     const now = options.json ? [JSON.stringify(json)] : lines;
-    const fresh = now.filter((line) => !before.includes(line));
-    before = now;
+    const fresh = now.filter((line) => !before.includes(withoutSpans(line)));
+    before = now.map(withoutSpans);
     if (fresh.length > 0) streams.out(`${(options.json ? fresh : [at, ...fresh]).join('\n')}\n`);
   };
 };
@@ -76,7 +88,7 @@ export const outputFor = (
   streams: Streams = processStreams,
 ): Output => ({
   answer: ({ lines, json, exitCode }) => {
-    streams.out(options.json ? `${JSON.stringify(json)}\n` : `${lines.join('\n')}\n`);
+    streams.out(options.json ? `${JSON.stringify(json)}\n` : textOf(lines, streams));
     streams.setExitCode(exitCode ?? exitCodes.done);
   },
   failure: (error) => {

@@ -81,7 +81,27 @@ const copyButtons = (of) => {
   }
 };
 
+// The reader's own time beside each moment in UTC, unless it is the same.
+const local = new Intl.DateTimeFormat('en-GB', {
+  hour: '2-digit',
+  minute: '2-digit',
+  timeZoneName: 'short',
+});
+const withLocalTimes = (text) =>
+  text.replaceAll(/\d{4}-\d\d-\d\d \d\d:\d\d:\d\d UTC/g, (utc) => {
+    const moment = new Date(`${utc.slice(0, 19).replace(' ', 'T')}Z`);
+    return moment.getTimezoneOffset() ? `${utc} (${local.format(moment)})` : utc;
+  });
+
+const addLocalTimes = () => {
+  const texts = document.createTreeWalker(root, window.NodeFilter.SHOW_TEXT);
+  for (let text = texts.nextNode(); text; text = texts.nextNode()) {
+    if (text.data.includes(' UTC')) text.data = withLocalTimes(text.data);
+  }
+};
+
 const begin = () => {
+  addLocalTimes();
   readRows();
   sorted = wanted()?.sort ?? '';
   // Hundreds of buttons would be in the way of whoever walks by keyboard.
@@ -165,7 +185,7 @@ if (root.dataset.live) {
     stale('');
   });
   source.addEventListener('still', (event) => {
-    root.querySelector('.at time').textContent = JSON.parse(event.data);
+    root.querySelector('.at time').textContent = withLocalTimes(JSON.parse(event.data));
     stale('');
   });
   source.addEventListener('end', (event) => {

@@ -20,8 +20,8 @@ describe('a failover', () => {
     expect(ended()).toMatchObject({
       validator: 'hub-1',
       status: 'SUCCEEDED',
-      headline: 'It succeeded in 31.4 s.',
-      end: 'birch signs.',
+      headline: 'It succeeded in 31 s.',
+      end: { what: 'birch signs.' },
       evidence: 'stopped',
       lengthMs: 31_390,
     });
@@ -35,7 +35,7 @@ describe('a failover', () => {
   });
   test('that runs tells the state it is in, and grows', () => {
     expect(running()).toMatchObject({
-      headline: 'It is in Verify, since 2.9 s. The new holder may sign.',
+      headline: 'Waiting for the first signature for 3 s.',
       end: null,
       lengthMs: 29_000,
     });
@@ -44,8 +44,8 @@ describe('a failover', () => {
     expect(running(nowMs).lengthMs).toBe(26_110);
   });
   test.each([
-    ['RequestApproval', 'It waits for people in RequestApproval, since 5.0 s.'],
-    ['Fence', 'It is in Fence, since 5.0 s. Nobody new may sign before there is proof.'],
+    ['RequestApproval', 'Waiting for approval for 5 s.'],
+    ['Fence', 'Fencing the old node for 5 s.'],
   ])('that is in %s', (state, headline) => {
     const events = [
       { type: 'ExecutionStarted', atMs: nowMs },
@@ -64,8 +64,8 @@ describe('a failover', () => {
       nowMs,
     );
     expect(view).toMatchObject({
-      headline: 'It ended FAILED after 21.6 s. No right to sign was given.',
-      end: 'Denied: alex said no.',
+      headline: 'It ended as Denied after 22 s.',
+      end: { what: 'alex said no.' },
       marks: [],
       evidence: null,
     });

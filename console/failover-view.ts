@@ -7,7 +7,10 @@ import {
 } from '../core/failover/history.ts';
 import type { EvidenceKind } from '../core/safety/evidence.ts';
 import { validatorId } from '../core/safety/ids.ts';
-import { stepsOf } from './steps.ts';
+import { endingIn } from '../core/view/standing.ts';
+import type { ValidatorStatus } from '../core/view/status.ts';
+import { spanOf } from '../core/view/words.ts';
+import { stepsOf, forPeople } from './steps.ts';
 import type { FailoverView, Mark, ShownStep } from './view.ts';
 
 /** One execution as a picture in time. */
@@ -54,34 +57,31 @@ const marksOf = (
 /** States in which the workflow waits for people. */
 export const waitingStates: readonly string[] = ['RequestApproval', 'RequestAttestation'];
 
-const seconds = (ms: number): string => `${(ms / 1_000).toFixed(1)} s`;
-
-const whoMaySign = (released: boolean, proven: boolean): string => {
-  if (released) return 'The new holder may sign.';
-  return proven
-    ? 'Nobody may sign until the key is released.'
-    : 'Nobody new may sign before there is proof.';
+const doing: Readonly<Record<string, string>> = {
+  AwaitWindow: 'Waiting for the planned window',
+  AwaitQuiet: 'Waiting for a time without duties',
+  AwaitSync: 'Waiting for the first holder to catch up',
+  Assess: 'Checking the validator and its standbys',
+  RequestApproval: 'Waiting for approval',
+  RequestAttestation: 'Waiting for an attestation',
+  Fence: 'Fencing the old node',
+  Verify: 'Waiting for the first signature',
+  Reassess: 'Looking for another node',
+  Quarantine: 'Keeping the old node out',
+  Rejoin: 'Bringing the old node back as a standby',
+  RejoinFirst: 'Bringing the old node back as a standby',
 };
 
 const headlineOf = (
-  status: string,
+  { status, error }: Execution,
   steps: readonly ShownStep[],
-  marks: readonly Mark[],
   lengthMs: number,
 ): string => {
-  const last = steps.at(-1);
-  const released = marks.some(({ name }) => name === 'release');
-  const proven = marks.some(({ name }) => name === 'evidence');
-  if (status === 'RUNNING') {
-    if (!last) return 'It has begun.';
-    if (waitingStates.includes(last.state)) {
-      return `It waits for people in ${last.state}, since ${seconds(last.tookMs)}.`;
-    }
-    const who = whoMaySign(released, proven);
-    return `It is in ${last.state}, since ${seconds(last.tookMs)}. ${who}`;
-  }
-  if (status === 'SUCCEEDED') return `It succeeded in ${seconds(lengthMs)}.`;
-  return `It ended ${status} after ${seconds(lengthMs)}. ${released ? 'The right to sign was given.' : 'No right to sign was given.'}`;
+  if (status === 'SUCCEEDED') return `It succeeded in ${spanOf(lengthMs)}.`;
+  if (status !== 'RUNNING') return `It ended as ${error ?? status} after ${spanOf(lengthMs)}.`;
+  const state = steps.at(-1)?.state ?? 'Assess';
+  const began = steps[steps.findLastIndex((one) => one.state !== state) + 1];
+  return `${doing[state] ?? 'Moving the key'} for ${spanOf(lengthMs - (began?.startedMs ?? 0))}.`;
 };
 
 /** @param found undefined when the workflow service has forgotten it: it does after 90 days. */
@@ -90,25 +90,26 @@ export const failoverView = (
   found: Execution | undefined,
   events: readonly ToldEvent[],
   atMs: number,
+  now: ValidatorStatus | null = null,
 ): FailoverView => {
   const status = found?.status ?? 'UNKNOWN';
   const running = status === 'RUNNING';
-  const steps = stepsOf(events, running ? atMs : undefined);
+  const steps = forPeople(stepsOf(events, running ? atMs : undefined));
   const { marks, evidence } = marksOf(events);
   const startedMs = events[0]?.atMs ?? found?.startedMs ?? null;
   const ended = steps.reduce((most, one) => Math.max(most, one.startedMs + one.tookMs), 0);
   const validator = validatorId.safeParse(execution.split('.')[0]);
-  const end =
-    found?.error === undefined ? (found?.sentence ?? null) : `${found.error}: ${found.cause ?? ''}`;
+  const end = found?.cause || found?.sentence || 'It stopped before its end.';
   return {
     atMs,
     execution,
     validator: validator.success ? validator.data : null,
     status,
     headline: found
-      ? headlineOf(status, steps, marks, ended)
+      ? headlineOf(found, steps, ended)
       : 'The workflow service does not know it, or has forgotten it: it keeps 90 days.',
-    end: running ? null : end,
+    end: running || !found ? null : endingIn(end),
+    now,
     startedMs,
     lengthMs: ended,
     steps,

@@ -1,8 +1,10 @@
 import { utcOf } from '../core/safety/time.ts';
+import { signerLabel } from '../core/view/standing.ts';
 import { html, type Html } from './html.ts';
 import { link, type Mode } from './links.ts';
 import { columns, command, seconds, tag } from './parts.ts';
-import { choices, lanesOf, timeline } from './timeline.ts';
+import { remarkLines } from './remark.ts';
+import { lanesOf, timeline } from './timeline.ts';
 import type { FailoverView, ShownStep } from './view.ts';
 
 /** The page of one failover. */
@@ -20,7 +22,7 @@ const saidOnce = ({ state, startedMs, sentence }: ShownStep): Html =>
   html`<li><span class="num">+${seconds(startedMs)}</span> <b>${state}</b> ${sentence}</li>`;
 
 const sentences = (steps: readonly ShownStep[]): Html => {
-  const said = steps.filter(({ state, sentence }) => sentence !== '' && !choices.includes(state));
+  const said = steps.filter(({ sentence }) => sentence !== '');
   return html`<details>
     <summary>All that was said, pass by pass (${said.length})</summary>
     ${said.length > mostSentences && html`<p class="dim">The last ${mostSentences}.</p>`}
@@ -69,6 +71,56 @@ const moments = (view: FailoverView): Html | null =>
         )}
       </dl>`;
 
+/** The open question, on the page of the execution that asks it. */
+const question = (mode: Mode, { now, execution }: FailoverView): Html | null => {
+  const remark = now?.remarks[0];
+  if (!remark || now.waits?.execution !== execution) return null;
+  return html`<ul class="cards top">
+    <li class="card bad">
+      ${remarkLines(mode, remark)}
+      <p>${command(now.waits.deny)}</p>
+    </li>
+  </ul>`;
+};
+
+/** The page may be read long after the end, so the last two lines tell of this moment. */
+const outcome = ({ end, now }: FailoverView): Html | null => {
+  if (!end && !now) return null;
+  const next = now && (now.remarks[0]?.command ?? `baton status ${now.validator}`);
+  return html`<dl class="sum outcome">
+    ${
+      end &&
+      html`<div>
+        <dt>What happened</dt>
+        <dd>${end.what}</dd>
+      </div>`
+    }
+    ${
+      now &&
+      html`<div>
+        <dt>${signerLabel}</dt>
+        <dd>${now.signer}</dd>
+      </div>`
+    }
+    ${
+      end &&
+      next &&
+      html`<div>
+        <dt>Next</dt>
+        <dd>${command(next)}</dd>
+      </div>`
+    }
+    ${
+      !end &&
+      now?.outage &&
+      html`<div>
+        <dt>Outage</dt>
+        <dd>${now.outage}</dd>
+      </div>`
+    }
+  </dl>`;
+};
+
 /** The inside of `main`. */
 export const failoverBody = (mode: Mode, view: FailoverView): Html =>
   html`<p class="meta">
@@ -76,7 +128,7 @@ export const failoverBody = (mode: Mode, view: FailoverView): Html =>
       ${view.validator !== null && html` of ${link(mode, { page: 'validator', validator: view.validator }, view.validator)}`}
       ${view.startedMs !== null && html` <span class="dim">began ${utcOf(view.startedMs)}</span>`}
     </p>
-    ${view.end !== null && html`<p class="end">${view.end}</p>`} ${moments(view)}
+    ${question(mode, view)} ${outcome(view)} ${moments(view)}
     ${
       view.steps.length > 0 &&
       html`<section aria-labelledby="bt-time">

@@ -1,8 +1,17 @@
-import type { FleetView } from '../core/view/fleet.ts';
+import { utcOf } from '../core/safety/time.ts';
+import {
+  needsAttention,
+  rankOf,
+  worstFirst,
+  byName,
+  cardsOf,
+  type Card,
+} from '../core/view/fleet.ts';
 import { levels, type Level } from '../core/view/remarks.ts';
+import { signerLabel } from '../core/view/standing.ts';
 import type { ValidatorStatus } from '../core/view/status.ts';
 import { html, type Html } from './html.ts';
-import { link, type Mode } from './links.ts';
+import { link, type Mode, runbookLink } from './links.ts';
 import {
   clipped,
   columns,
@@ -14,7 +23,8 @@ import {
   tag,
   when,
 } from './parts.ts';
-import type { FleetFilter } from './view.ts';
+import { remarkLines, outageLines } from './remark.ts';
+import type { FleetFilter, FleetView } from './view.ts';
 
 /** The page of the whole fleet: what needs somebody first, then all of it in one table. */
 
@@ -25,13 +35,13 @@ const mostRemarks = 3;
 /** From here on rows are drawn when they come into sight. */
 const longFleet = 60;
 
-const needsSomebody = ({ level }: ValidatorStatus): boolean => level === 'act' || level === 'look';
+const mostNamed = 20;
 
 const shows: Readonly<
   Record<FleetFilter['show'], readonly [words: string, is: (row: ValidatorStatus) => boolean]>
 > = {
   all: ['All', () => true],
-  attention: ['Need somebody', needsSomebody],
+  attention: ['Needs attention', needsAttention],
   stuck: ['Could not fail over', ({ couldMove: { answer } }) => answer !== 'yes'],
   waiting: ['Wait for you', ({ waits }) => waits !== null],
 };
@@ -41,7 +51,7 @@ const findable = (row: ValidatorStatus): string =>
   [
     row.validator,
     row.chain,
-    row.holder ?? '',
+    row.nodes.find(({ holder }) => holder)?.name ?? '',
     row.health,
     row.phase ?? '',
     row.paused ? 'paused' : '',
@@ -50,19 +60,12 @@ const findable = (row: ValidatorStatus): string =>
     .join(' ')
     .toLowerCase();
 
-/** Who waits for a person comes before all others of its level. */
-const need = ({ level, waits }: ValidatorStatus): number =>
-  2 * levels.indexOf(level) + (waits ? 0 : 1);
-
 const orders: Readonly<
   Record<FleetFilter['sort'], (a: ValidatorStatus, b: ValidatorStatus) => number>
 > = {
-  attention: (a, b) =>
-    need(a) - need(b) || a.validator.localeCompare(b.validator, 'en', { numeric: true }),
-  name: (a, b) => a.validator.localeCompare(b.validator, 'en', { numeric: true }),
-  last: (a, b) =>
-    (b.last?.atMs ?? 0) - (a.last?.atMs ?? 0) ||
-    a.validator.localeCompare(b.validator, 'en', { numeric: true }),
+  attention: worstFirst,
+  name: byName,
+  last: (a, b) => (b.last?.atMs ?? 0) - (a.last?.atMs ?? 0) || byName(a, b),
 };
 
 const isFound = (row: ValidatorStatus, { find, show }: FleetFilter): boolean =>
@@ -72,44 +75,52 @@ const isFound = (row: ValidatorStatus, { find, show }: FleetFilter): boolean =>
     .split(/\s+/)
     .every((word) => findable(row).includes(word));
 
-const card = (mode: Mode, row: ValidatorStatus): Html =>
-  html`<li class="card ${levelSigns[row.level][1]}">
-    <h3>
-      ${link(mode, { page: 'validator', validator: row.validator }, row.validator)}
-      ${levelTag(row.level)}
-    </h3>
-    ${row.remarks.slice(0, mostRemarks).map(
-      (one) =>
-        html`<p>${one.text}</p>
-          ${one.command === null ? null : html`<p>${command(one.command)}</p>`}`,
-    )}
+const named = (mode: Mode, { validator }: ValidatorStatus): Html =>
+  link(mode, { page: 'validator', validator }, validator);
+
+/** A card of many names them, and goes on with the first as their example. */
+const card = (mode: Mode, { title, members }: Card): Html => {
+  const [row] = members;
+  const others = members.length > mostNamed && html`and ${members.length - mostNamed} more`;
+  return html`<li class="card ${levelSigns[row.level][1]}">
+    <h3>${title ?? named(mode, row)} ${levelTag(row.level)}</h3>
+    ${title !== null && html`<p class="names">${members.slice(0, mostNamed).map((one) => html`${named(mode, one)} `)}${others}</p>`}
+    <p>${row.headline}</p>
+    ${outageLines(row)} ${row.remarks.slice(0, mostRemarks).map((one) => remarkLines(mode, one))}
     ${row.remarks.length > mostRemarks && html`<p class="dim">and ${row.remarks.length - mostRemarks} more on its page</p>`}
   </li>`;
+};
 
 const attention = (mode: Mode, rows: readonly ValidatorStatus[]): Html => {
-  const needing = rows.filter(needsSomebody).toSorted(orders.attention);
+  const needing = cardsOf(rows);
   if (needing.length === 0) {
     return html`<p class="rest">
-      <span class="t good"><i aria-hidden="true">✓</i>Nothing needs anybody.</span>
+      <span class="t good"
+        ><i aria-hidden="true">✓</i>Nothing needs attention. No approval is pending.</span
+      >
     </p>`;
   }
-  const more = needing.length - mostCards;
+  const more = needing.slice(mostCards).flatMap(({ members }) => members).length;
   return html`<section aria-labelledby="bt-need">
-    <h2 id="bt-need">Need somebody <b class="n">${needing.length}</b></h2>
+    <h2 id="bt-need">Needs attention <b class="n">${rows.filter(needsAttention).length}</b></h2>
     <ul class="cards">
-      ${needing.slice(0, mostCards).map((row) => card(mode, row))}
+      ${needing.slice(0, mostCards).map((one) => card(mode, one))}
     </ul>
     ${more > 0 && html`<p class="dim">${more} more stand first in the table.</p>`}
   </section>`;
 };
 
+const lastMove = (mode: Mode, { last }: ValidatorStatus, atMs: number): Html => {
+  if (!last) return html`<span class="dim">Never failed over</span>`;
+  const ago = link(mode, { page: 'failover', execution: last.execution }, when(last.atMs, atMs));
+  return html`<span class="k">Failed over </span>${ago}<small
+      >${utcOf(last.atMs).slice(0, 10)}</small
+    >`;
+};
+
 const lineOf = (mode: Mode, row: ValidatorStatus, atMs: number, hidden: boolean): Html => {
   const { couldMove: could, waits, last } = row;
-  const signs =
-    row.holder === null
-      ? html`<b>${row.signs}</b>`
-      : html`<b>${row.holder}</b> <span class="dim">${row.signs}</span>`;
-  const phase = row.term !== null && html`<small>term ${row.term} ${row.phase}</small>`;
+
   const kinds = (Object.keys(shows) as FleetFilter['show'][])
     .filter((show) => shows[show][1](row))
     .join(' ');
@@ -118,7 +129,7 @@ const lineOf = (mode: Mode, row: ValidatorStatus, atMs: number, hidden: boolean)
     class="${row.level}"
     data-find="${findable(row)}"
     data-show="${kinds}"
-    data-need="${need(row)}"
+    data-need="${rankOf(row)}"
     data-last="${last?.atMs ?? 0}"
     ${hidden && html` hidden`}
   >
@@ -127,21 +138,19 @@ const lineOf = (mode: Mode, row: ValidatorStatus, atMs: number, hidden: boolean)
         >${row.chain}</small
       >
     </th>
-    <td role="cell">${signs}${phase}</td>
+
     <td role="cell">
       ${healthTag(row.health)}${row.paused && html` <span class="t dim"><i aria-hidden="true">‖</i>paused</span>`}
+    </td>
+    <td role="cell"><span class="k">${signerLabel}: </span>${row.signer}</td>
+    <td role="cell" ${waits === null && html` class="none"`}>
+      ${waits ? html`${tag('▲', 'wait', waits.purpose)} ${command(waits.command)}` : html`<span class="dim">nothing</span>`}
     </td>
     <td role="cell">
       <span class="k">Fail over </span>${couldTag(could)}
       <span class="dim">${clipped(could.reason)}</span>
     </td>
-    <td role="cell" ${waits === null && html` class="none"`}>
-      ${waits ? html`${tag('▲', 'wait', waits.purpose)} ${command(waits.command)}` : html`<span class="dim">nothing</span>`}
-    </td>
-    <td role="cell">
-      <span class="k">Moved </span
-      >${last ? link(mode, { page: 'failover', execution: last.execution }, when(last.atMs, atMs)) : html`<span class="dim">never</span>`}
-    </td>
+    <td role="cell">${lastMove(mode, row, atMs)}</td>
   </tr> `;
 };
 
@@ -205,11 +214,11 @@ const table = (mode: Mode, view: FleetView, asked: FleetFilter): Html => {
     <p id="bt-count" class="dim" role="status">Showing ${found.length} of ${view.rows.length}.</p>
     <table class="fleet${rows.length > longFleet && ' long'}" role="table">
       <caption>
-        Who signs, is it healthy, could it fail over now, and what waits
+        Each validator, its health, and what waits
       </caption>
       <thead role="rowgroup">
         <tr role="row">
-          ${columns('Validator', 'Who signs', 'Health', 'Could fail over now', 'Waits for you', 'Last failover')}
+          ${columns('Validator', 'Health', signerLabel, 'Waits for you', 'Could fail over now', 'Last failover')}
         </tr>
       </thead>
       <tbody role="rowgroup">
@@ -227,14 +236,15 @@ export const fleetBody = (mode: Mode, view: FleetView, asked: FleetFilter): Html
   }
   const why =
     view.watchAlive === null
-      ? 'The watch was not looked at long enough.'
-      : 'The watch takes no round: runbook WatcherSilent.';
-  return html`${view.watchAlive !== true && html`<p class="banner warn"><b>? Health is unknown.</b> ${why}</p>`}
+      ? 'Nothing tells when the watch last looked.'
+      : 'The watch is not running.';
+  return html`${view.watchAlive !== true && html`<p class="banner warn"><b>? Health is unknown.</b> ${why} ${runbookLink(mode, 'WatcherSilent')}</p>`}
+  ${view.frozen !== null && html`<p class="banner warn">${view.frozen} ${command('baton breaker')}</p>`}
   ${
     view.silentWatchers.length > 0 &&
     html`<p class="banner warn">
-      <b>! Silent: ${view.silentWatchers.join(', ')}.</b> The other watchers look at its validators:
-      runbook WatcherSilent.
+      <b>! Silent: ${view.silentWatchers.join(', ')}.</b> The other watchers look at its validators.
+      ${runbookLink(mode, 'WatcherSilent')}
     </p>`
   }
   ${view.dryRun && html`<p class="banner"><b>‖ Dry run.</b> Baton tells what it would do and moves nothing.</p>`}

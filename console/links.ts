@@ -9,7 +9,13 @@ import type { FleetFilter } from './view.ts';
 export type Mode =
   | { readonly kind: 'page' }
   /** @property endpoint ARN of the function that is called. */
-  | { readonly kind: 'widget'; readonly endpoint: string; readonly theme: 'light' | 'dark' };
+  | {
+      readonly kind: 'widget';
+      readonly endpoint: string;
+      readonly theme: 'light' | 'dark';
+      /** Where the team reads the runbooks; empty when the stack does not know. */
+      readonly runbooks?: string;
+    };
 
 export type LinkTarget =
   | ({ readonly page: 'fleet' } & Partial<FleetFilter>)
@@ -40,4 +46,11 @@ export const link = (
     >${JSON.stringify(to)}</cwdb-action
   >`;
   return html`<a class="go" role="button" tabindex="0" ${current}>${label}</a>${call}`;
+};
+
+export const runbookLink = (mode: Mode, name: string): Html => {
+  const folder = mode.kind === 'page' ? '/runbooks/' : mode.runbooks;
+  return folder
+    ? html`<a href="${folder}${name}.md">Runbook ${name}</a>`
+    : html`Runbook: docs/runbooks/${name}.md`;
 };

@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
-import { fleetView } from '../core/view/fleet.ts';
 import type { ValidatorSnapshot } from '../core/view/snapshot.ts';
 import { eventsOf, fleetOf, nowMs, seenOf, states } from '../test/support/console.ts';
 import { configOf, recordOf } from '../test/support/core.ts';
 import { failoverView } from './failover-view.ts';
 import { everything } from './fleet.ts';
+import { fleetView } from './fleet-view.ts';
 import { pageDocument, styleSheet, widget, type PageView } from './page.ts';
 import { validatorView } from './validator-view.ts';
 import type { FleetFilter } from './view.ts';
@@ -148,9 +148,7 @@ describe('the fleet', () => {
   });
   test('says it when health is not known', () => {
     const view = fleetView([seenOf()], { ...of, watchAlive: false });
-    expect(widget({ page: 'fleet', view }, mode)).toContain(
-      'The watch takes no round: runbook WatcherSilent.',
-    );
+    expect(widget({ page: 'fleet', view }, mode)).toContain('The watch is not running.');
   });
   test('says it when nothing would be moved', () => {
     const view = fleetView([seenOf()], { ...of, dryRun: true });

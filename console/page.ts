@@ -1,5 +1,4 @@
 import { utcOf } from '../core/safety/time.ts';
-import type { FleetView } from '../core/view/fleet.ts';
 import type { Level } from '../core/view/remarks.ts';
 import { failoverBody } from './failover.ts';
 import { everything, fleetBody, worstOf } from './fleet.ts';
@@ -8,7 +7,7 @@ import { link, type Mode } from './links.ts';
 import { command, levelSigns } from './parts.ts';
 import { style } from './style.ts';
 import { validatorBody } from './validator.ts';
-import type { FleetFilter, FailoverView, ValidatorView } from './view.ts';
+import type { FleetFilter, FailoverView, ValidatorView, FleetView } from './view.ts';
 
 /** Whole pages: as a document of a browser, and as what a custom widget of CloudWatch shows. */
 
@@ -39,20 +38,6 @@ const levelOfEnd = (status: string): Level => {
   return status === 'RUNNING' || status === 'UNKNOWN' ? 'look' : 'act';
 };
 
-const couldWords = {
-  yes: 'could fail over now',
-  no: 'could not fail over now',
-  unknown: 'could perhaps fail over: not known',
-} as const;
-
-const validatorHeadline = ({ row }: ValidatorView): string => {
-  const who =
-    row.holder === null
-      ? `${row.signs.slice(0, 1).toUpperCase()}${row.signs.slice(1)}`
-      : `${row.holder} ${row.signs}`;
-  return `${row.validator} is ${row.health}. ${who}. It ${couldWords[row.couldMove.answer]}.${row.waits === null ? '' : ' It waits for you.'}`;
-};
-
 const partsOf = (mode: Mode, of: PageView): PageParts => {
   switch (of.page) {
     case 'fleet': {
@@ -69,7 +54,7 @@ const partsOf = (mode: Mode, of: PageView): PageParts => {
       const { validator, level } = of.view.row;
       return {
         title: validator,
-        headline: validatorHeadline(of.view),
+        headline: of.view.row.headline,
         level,
         trail: html`<span aria-current="page">${validator}</span>`,
         body: validatorBody(mode, of.view),

@@ -1,6 +1,6 @@
-import { utcOf } from '../core/safety/time.ts';
 import type { CouldMove } from '../core/view/could-move.ts';
-import type { ShownHealth, Level } from '../core/view/remarks.ts';
+import type { Level } from '../core/view/remarks.ts';
+import type { ShownHealth } from '../core/view/standing.ts';
 import { html, type Html } from './html.ts';
 import type { Fact } from './view.ts';
 
@@ -44,7 +44,7 @@ export const levelTag = (level: Level): Html => tag(...levelSigns[level]);
  */
 export const command = (line: string): Html =>
   /^(baton|sudo) /.test(line)
-    ? html`<code class="cmd">${line}</code>`
+    ? html`<span class="line"><code class="cmd">${line}</code></span>`
     : html`<span class="dim">${line}</span>`;
 
 const units = [
@@ -62,9 +62,7 @@ export const ago = (thenMs: number, nowMs: number): string => {
 };
 
 export const when = (thenMs: number, nowMs: number): Html =>
-  html`<time datetime="${new Date(thenMs).toISOString()}" title="${utcOf(thenMs)}"
-    >${ago(thenMs, nowMs)}</time
-  >`;
+  html`<time datetime="${new Date(thenMs).toISOString()}">${ago(thenMs, nowMs)}</time>`;
 
 export const seconds = (ms: number): string =>
   ms < 60_000

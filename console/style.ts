@@ -35,7 +35,7 @@ margin:6px 0 20px;color:var(--ink)}
 .bt :focus-visible{outline:2px solid var(--link);outline-offset:2px;border-radius:3px}
 .bt small{display:block;font-size:12px;color:var(--dim);font-weight:400;overflow-wrap:anywhere}
 .bt .dim{color:var(--dim)}
-.bt .bad-ink{color:var(--bad)}
+
 .bt .num{font-variant-numeric:tabular-nums;white-space:nowrap}
 .bt .t{display:inline-flex;align-items:center;gap:5px;padding:1px 8px 1px 7px;border-radius:5px;font-weight:550;font-size:13px;white-space:nowrap}
 .bt .t i{font-style:normal;font-size:11px;line-height:1;min-width:10px;text-align:center}
@@ -54,6 +54,13 @@ padding:5px 12px;min-height:32px;cursor:pointer;text-decoration:none;display:inl
 .bt .banner,.bt .end{background:var(--card);border:1px solid var(--line);border-left:4px solid var(--dim);border-radius:8px;padding:10px 14px;
 margin:0 0 12px;overflow-wrap:anywhere}
 .bt .banner.warn{border-left-color:var(--warn)}
+.bt .top{margin-bottom:16px}
+.bt .outcome.sum{grid-template-columns:1fr}
+.bt .strip{display:flex;gap:2px;align-items:end;height:18px}
+.bt .strip i{flex:0 1 8px;height:4px;border-radius:1px;background:var(--dim)}
+.bt .strip .signing{height:18px;background:var(--good)}
+.bt .strip .failing{height:9px;background:var(--bad)}
+.bt .names{display:flex;flex-wrap:wrap;gap:4px 12px}
 .bt .rest{margin:0 0 4px}
 .bt .meta{margin:-8px 0 16px;display:flex;flex-wrap:wrap;gap:8px;align-items:baseline}
 .bt .cards{list-style:none;display:grid;grid-template-columns:repeat(auto-fill,minmax(min(100%,380px),1fr));gap:10px}
@@ -84,15 +91,15 @@ background:none}
 .bt .facts{margin-bottom:12px}
 .bt .facts tr+tr>*{border-top:1px solid var(--line)}
 .bt .facts th{width:32%;font-weight:400;color:var(--dim)}
-.bt .facts td>.cmd:first-child{margin-left:-7px}
+.bt .facts td>.line:first-child{margin-left:-7px}
 .bt .cols{display:grid;grid-template-columns:repeat(auto-fit,minmax(min(100%,440px),1fr));gap:0 24px}
 .bt .cols section{min-width:0}
 .bt .fleet,.bt .nodes,.bt .steps{display:block;overflow:hidden}
 .bt .fleet caption,.bt .nodes caption,.bt .steps caption{position:absolute;width:1px;height:1px;overflow:hidden;clip-path:inset(50%);padding:0}
 .bt .fleet thead,.bt .fleet tbody,.bt .nodes thead,.bt .nodes tbody,.bt .steps thead,.bt .steps tbody{display:block}
 .bt .fleet tr,.bt .nodes tr,.bt .steps tr{display:grid;align-items:start}
-.bt .fleet tr{grid-template-columns:1.15fr 1.25fr 1fr 1.9fr 2.1fr .75fr}
-.bt .nodes tr{grid-template-columns:1.5fr .9fr .8fr .8fr .7fr .9fr .5fr .9fr 1.7fr}
+.bt .fleet tr{grid-template-columns:1.15fr 1fr 1.4fr 1.9fr 1.8fr .95fr}
+.bt .nodes tr{grid-template-columns:1.3fr .9fr 3fr 2fr}
 .bt .steps tr{grid-template-columns:1.2fr .6fr .7fr .5fr 3.4fr}
 .bt .fleet tbody tr,.bt .nodes tbody tr,.bt .steps tbody tr{border-top:1px solid var(--line);box-shadow:inset 3px 0 0 transparent}
 .bt .long tbody tr{content-visibility:auto;contain-intrinsic-size:auto 62px}
@@ -135,17 +142,19 @@ body:has(>.bt){margin:0;background:light-dark(#f5f6f8,#0d1117);color-scheme:ligh
 .bt .k{display:inline}
 .bt .find label:first-child{flex-basis:100%;max-width:none}
 .bt .find label{flex:1 1 120px;min-width:0}
-.bt .find input,.bt .find select{font-size:16px;min-height:42px}
-.bt button,.bt .btn a{min-height:42px;padding-block:9px}
-.bt button.copy{min-height:32px}
+.bt .find input,.bt .find select{font-size:16px;min-height:44px}
+.bt button,.bt .btn a{min-height:44px;padding-block:9px}
+.bt .line{display:flex;align-items:center;justify-content:space-between}
+.bt button.copy{flex:none;min-height:44px;min-width:56px}
+.bt .card a,.bt summary{display:inline-block;min-height:44px;padding-block:12px}
 .bt .fleet thead,.bt .nodes thead,.bt .steps thead{position:absolute;width:1px;height:1px;overflow:hidden;clip-path:inset(50%)}
 .bt .fleet tbody tr:first-child,.bt .nodes tbody tr:first-child,.bt .steps tbody tr:first-child{border-top:0}
 .bt .fleet tr{grid-template-columns:minmax(0,1fr) auto;padding:9px 4px 9px 6px}
 .bt .long tbody tr{contain-intrinsic-size:auto 108px}
 .bt .fleet th,.bt .fleet td{padding:2px 8px}
-.bt .fleet td:nth-child(3){grid-column:2;grid-row:1;text-align:right}
-.bt .fleet td:nth-child(2),.bt .fleet td:nth-child(4),.bt .fleet td:nth-child(5){grid-column:1/-1}
-.bt .fleet td:nth-child(2) small{display:inline;margin-left:6px}
+.bt .fleet td:nth-child(2){grid-column:2;grid-row:1;text-align:right}
+.bt .fleet td:nth-child(3),.bt .fleet td:nth-child(4),.bt .fleet td:nth-child(5){grid-column:1/-1}
+.bt .fleet td:nth-child(6) small{display:inline;margin-left:6px}
 .bt .fleet td:nth-child(6){grid-column:1/-1;font-size:13px}
 .bt .fleet td.none{display:none}
 .bt .nodes tr{grid-template-columns:repeat(auto-fill,minmax(140px,1fr));padding:9px 4px}

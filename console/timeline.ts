@@ -8,20 +8,6 @@ import type { FailoverView, Mark, ShownStep } from './view.ts';
  * size on a telephone.
  */
 
-/** Choices take no time and only repeat what was said before them. */
-export const choices: readonly string[] = [
-  'Assessed',
-  'Approved',
-  'Taken',
-  'Fenced',
-  'Attested',
-  'Unattested',
-  'Verified',
-  'Settled',
-  'WhichEnd',
-  'Done',
-];
-
 /** All stays in one state. */
 export interface TimelineRow {
   readonly state: string;
@@ -39,7 +25,6 @@ export const lanesOf = (steps: readonly ShownStep[], lengthMs: number): Timeline
     { passes: number; tookMs: number; bars: { fromMs: number; toMs: number }[]; sentence: string }
   >();
   for (const { state, startedMs, tookMs, sentence } of steps) {
-    if (choices.includes(state)) continue;
     const lane = lanes.get(state) ?? { passes: 0, tookMs: 0, bars: [], sentence: '' };
     lanes.set(state, lane);
     lane.passes += 1;
@@ -52,7 +37,7 @@ export const lanesOf = (steps: readonly ShownStep[], lengthMs: number): Timeline
   return [...lanes].map(([state, lane]) => ({ state, ...lane }));
 };
 
-const top = 58;
+const markHigh = 16;
 const laneHigh = 34;
 const axisHigh = 26;
 const stepsMs = [
@@ -89,6 +74,7 @@ export const timeline = (view: FailoverView): Html | null => {
   const lanes = lanesOf(view.steps, lengthMs);
   if (lanes.length === 0) return null;
   const share = (ms: number): string => `${((100 * ms) / lengthMs).toFixed(2)}%`;
+  const top = 10 + markHigh * view.marks.length;
   const high = top + lanes.length * laneHigh;
   const bar = (lane: TimelineRow, index: number): Html[] =>
     lane.bars.map(({ fromMs, toMs }) => {
@@ -120,7 +106,7 @@ export const timeline = (view: FailoverView): Html | null => {
       class="mt"
       x="${share(atMs)}"
       dx="${right ? -5 : 5}"
-      y="${14 + index * 16}"
+      y="${14 + index * markHigh}"
       text-anchor="${right ? 'end' : 'start'}"
       >${markSigns[name]} ${name} ${seconds(atMs)}</text
     >`;
@@ -140,7 +126,7 @@ export const timeline = (view: FailoverView): Html | null => {
       class="m"
       x1="${share(atMs)}"
       x2="${share(atMs)}"
-      y1="${6 + index * 16}"
+      y1="${6 + index * markHigh}"
       y2="${high}"
     />`;
   return html`<div class="time">

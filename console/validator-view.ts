@@ -2,52 +2,12 @@ import type { ValidatorConfig } from '../core/config/config.ts';
 import { utcOf } from '../core/safety/time.ts';
 import { heightOf } from '../core/safety/watermark.ts';
 import { byPerson, supposeOf } from '../core/view/could-move.ts';
-import type { NodeView } from '../core/view/nodes.ts';
-import {
-  headOf,
-  nameOf,
-  silentOf,
-  whyNotReady,
-  withNames,
-  type ValidatorSnapshot,
-} from '../core/view/snapshot.ts';
+import type { ValidatorSnapshot } from '../core/view/snapshot.ts';
 import { statusOf, type ValidatorStatus } from '../core/view/status.ts';
+import { nameOf, withNames } from '../core/view/words.ts';
 import type { Fact, Supposed, ValidatorView } from './view.ts';
 
 /** Everything that the page of one validator says. */
-
-const guardStateOf = (reported: boolean, silent: boolean, watched: boolean): NodeView['guard'] => {
-  if (!reported) return 'never reported';
-  if (!silent) return 'alive';
-  return watched ? 'silent' : 'unknown';
-};
-
-const nodeView = (
-  seen: ValidatorSnapshot,
-  config: ValidatorConfig,
-  { id, name }: ValidatorConfig['nodes'][number],
-): NodeView => {
-  const report = seen.looks[1][id];
-  const silent = silentOf(seen).includes(id);
-  const head = headOf(seen);
-  const guard = guardStateOf(report !== undefined, silent, seen.watched);
-  const height = report?.height ?? null;
-  const reportedGate = report?.signing ? 'open' : 'closed';
-  return {
-    name,
-    id,
-    holder: id === seen.lease?.holder,
-    guard,
-    gate: guard !== 'alive' || !report ? 'unknown' : reportedGate,
-    armedTerm: report?.armed === true ? (report.armedTerm ?? null) : null,
-    synced: report?.synced ?? null,
-    height,
-    lag: head === null || height === null ? null : Math.max(0, head - height),
-    build: report?.build ?? null,
-    distress: report?.distress ?? null,
-    notReady: whyNotReady(seen, config, id),
-  };
-};
 
 const fact = (name: string, value: string | number | null | undefined): Fact[] =>
   value === null || value === undefined ? [] : [{ name, value: String(value) }];
@@ -120,22 +80,21 @@ const supposedOf = (
   seen: ValidatorSnapshot,
   config: ValidatorConfig,
   row: ValidatorStatus,
-  atMs: number,
 ): Supposed[] => {
   const byWatch = { kind: 'verdict' as const, by: 'watch', reason: 'supposed' };
-  const now = row.health === 'unknown' ? 'unobservable' : row.health;
+  const now = row.health;
   const cases = [
-    { when: 'the watch finds it failing', kind: 'failover', verdict: 'failing', cause: byWatch },
-    { when: 'a person asks for a failover now', kind: 'failover', verdict: now, cause: byPerson },
+    { when: 'the watch finds it failing', kind: 'failover', health: 'failing', cause: byWatch },
+    { when: 'a person asks for a failover now', kind: 'failover', health: now, cause: byPerson },
     {
       when: 'a person asks for a switchover now',
       kind: 'switchover',
-      verdict: now,
+      health: now,
       cause: byPerson,
     },
   ] as const;
   return cases.map(({ when, ...of }) => {
-    const found = supposeOf(seen, config, { ...of, atMs });
+    const found = supposeOf(seen, config, of);
     if (found.decision === 'refused') {
       return {
         when,
@@ -163,42 +122,45 @@ const commandsOf = (seen: ValidatorSnapshot, row: ValidatorStatus): ValidatorVie
             what: row.waits.purpose === 'approval' ? 'approve' : 'attest',
             command: row.waits.command,
           },
-          { what: 'deny', command: `baton deny ${validator}` },
+          { what: 'deny', command: row.waits.deny },
         ]
       : []),
-    ...(row.moving === null
+    ...(row.execution === null
       ? []
-      : [{ what: 'follow the failover', command: `baton explain ${row.moving}` }]),
+      : [{ what: 'the last execution', command: `baton explain ${row.execution}` }]),
     { what: 'look', command: `baton doctor ${validator}` },
-    { what: 'fail over', command: `baton failover ${validator} --reason "why"` },
-    { what: 'planned move', command: `baton switchover ${validator} --reason "why"` },
+    { what: 'fail over', command: `baton failover ${validator}` },
+    { what: 'planned move', command: `baton switchover ${validator}` },
     row.paused
       ? { what: 'resume', command: `baton resume ${validator}` }
-      : { what: 'pause', command: `baton pause ${validator} --for 2h --reason "why"` },
+      : { what: 'pause', command: `baton pause ${validator} --for 2h` },
   ];
 };
 
 export const validatorView = (
   seen: ValidatorSnapshot,
-  of: { readonly watchAlive: boolean | null; readonly atMs: number; readonly dryRun: boolean },
+  of: { readonly atMs: number; readonly dryRun: boolean },
 ): ValidatorView => {
   const { config } = seen;
-  const row = statusOf(seen, of);
+  const row = statusOf(seen);
   return {
     atMs: of.atMs,
     dryRun: of.dryRun,
     row,
-    nodes: config ? config.nodes.map((node) => nodeView(seen, config, node)) : [],
+
     lease: leaseFacts(seen),
     evidence: evidenceFacts(seen),
     policy: config ? policyFacts(config) : [],
     pause: pauseFacts(seen),
     // Without all of it nobody can say what Assess would answer.
     supposed:
-      config && !seen.trouble.unseen && seen.trouble.broken === null && seen.watched
-        ? supposedOf(seen, config, row, of.atMs)
+      config && !seen.trouble.unseen && seen.trouble.broken === null
+        ? supposedOf(seen, config, row)
         : [],
-    moves: seen.history.toSorted((a, b) => b.atMs - a.atMs),
+    attempts: seen.attempts,
+    moves: seen.history
+      .filter((one) => !seen.attempts.some(({ execution }) => execution === one.execution))
+      .toSorted((a, b) => b.atMs - a.atMs),
     commands: commandsOf(seen, row),
   };
 };

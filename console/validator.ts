@@ -1,8 +1,22 @@
+import { utcOf } from '../core/safety/time.ts';
+import { attemptLines } from '../core/view/attempt.ts';
 import type { NodeView } from '../core/view/nodes.ts';
+import { signerLabel } from '../core/view/standing.ts';
 import type { ValidatorStatus } from '../core/view/status.ts';
 import { html, type Html } from './html.ts';
 import { link, type Mode } from './links.ts';
-import { columns, command, couldTag, facts, healthTag, levelTag, tag, when } from './parts.ts';
+import {
+  columns,
+  command,
+  couldTag,
+  facts,
+  healthTag,
+  levelTag,
+  tag,
+  when,
+  levelSigns,
+} from './parts.ts';
+import { remarkLines, outageLines } from './remark.ts';
 import type { Supposed, ValidatorView } from './view.ts';
 
 /** The page of one validator. */
@@ -14,23 +28,11 @@ const guardTones: Readonly<Record<NodeView['guard'], readonly [sign: string, ton
   unknown: ['?', 'dim'],
 };
 
-const gateTones: Readonly<Record<NodeView['gate'], readonly [sign: string, tone: string]>> = {
-  open: ['●', 'good'],
-  closed: ['○', 'dim'],
-  unknown: ['?', 'dim'],
-};
-
-const known = (value: string | number | null, unit = ''): string =>
-  value === null ? 'not known' : `${value}${unit}`;
-
-const readyTag = ({ notReady }: NodeView): Html =>
-  notReady === null
-    ? tag('✓', 'good', 'could sign')
-    : html`${tag('✕', 'bad', 'not ready')} <span class="dim">${notReady}</span>`;
-
-const syncedOf = (node: NodeView): string => {
-  if (node.synced === null) return 'not known';
-  return node.synced ? 'yes' : 'no';
+const readyTag = ({ notReady, guard }: NodeView): Html => {
+  if (notReady !== null) {
+    return html`${tag('✕', 'bad', 'not ready')} <span class="dim">${notReady}</span>`;
+  }
+  return guard === 'alive' ? tag('✓', 'good', 'ready') : tag('?', 'dim', 'unknown');
 };
 
 const nodeLine = (node: NodeView): Html =>
@@ -41,17 +43,8 @@ const nodeLine = (node: NodeView): Html =>
       >
     </th>
     <td role="cell"><span class="k">Guard </span>${tag(...guardTones[node.guard], node.guard)}</td>
-    <td role="cell"><span class="k">Gate </span>${tag(...gateTones[node.gate], node.gate)}</td>
-    <td role="cell">
-      <span class="k">Armed </span>${node.armedTerm === null ? 'no' : `term ${node.armedTerm}`}
-    </td>
-    <td role="cell"><span class="k">Synced </span>${syncedOf(node)}</td>
-    <td role="cell" class="num"><span class="k">Height </span>${known(node.height)}</td>
-    <td role="cell" class="num"><span class="k">Lag </span>${known(node.lag)}</td>
-    <td role="cell"><span class="k">Version </span>${known(node.build)}</td>
-    <td role="cell" class="wide">
-      ${node.distress !== null && html`<b class="bad-ink">asks for help: ${node.distress}</b> `}${readyTag(node)}
-    </td>
+    <td role="cell" class="wide">${node.text}</td>
+    <td role="cell" class="wide">${readyTag(node)}</td>
   </tr> `;
 
 const nodeTable = (nodes: readonly NodeView[]): Html | null =>
@@ -65,7 +58,7 @@ const nodeTable = (nodes: readonly NodeView[]): Html | null =>
           </caption>
           <thead role="rowgroup">
             <tr role="row">
-              ${columns('Node', 'Guard', 'Gate', 'Armed', 'Synced', 'Height', 'Lag', 'Version', 'Ready')}
+              ${columns('Node', 'Guard', 'Report', 'Ready')}
             </tr>
           </thead>
           <tbody role="rowgroup">
@@ -97,32 +90,55 @@ const answers = (supposed: readonly Supposed[]): Html =>
         </tbody>
       </table>`;
 
-const toneOfLevel = (level: string): string => {
-  if (level === 'act') return 'bad';
-  return level === 'look' ? 'warn' : 'dim';
-};
-
-const remarks = ({ remarks: all }: ValidatorStatus): Html | null =>
-  all.length === 0
+const remarks = (mode: Mode, row: ValidatorStatus): Html | null =>
+  row.remarks.length === 0
     ? null
-    : html`<ul class="cards">
-        ${all.map(
-          ({ level, text, command: line }) =>
-            html`<li class="card ${toneOfLevel(level)}">
-              <p>${levelTag(level)} ${text}</p>
-              ${line !== null && html`<p>${command(line)}</p>`}
+    : html`<ul class="cards top">
+        ${row.remarks.map(
+          (one, index) =>
+            html`<li class="card ${levelSigns[one.level][1]}">
+              <p>${levelTag(one.level)}</p>
+              ${index === 0 && outageLines(row)} ${remarkLines(mode, one)}
             </li>`,
         )}
       </ul>`;
 
+const history = (mode: Mode, view: ValidatorView): Html => {
+  const all = [
+    ...view.attempts.map((one) => ({
+      execution: one.execution,
+      atMs: one.startedMs,
+      end: one.end?.name,
+      lines: attemptLines(one),
+    })),
+    ...view.moves.map((one) => ({ ...one, end: undefined, lines: [] })),
+  ];
+  if (all.length === 0) return html`<p class="dim">No failover has been tried.</p>`;
+  const lines = all.map(
+    ({ execution, atMs, end, lines }) =>
+      html`<tr>
+        <th scope="row">${when(atMs, view.atMs)}<small>${utcOf(atMs)}</small></th>
+        <td>
+          ${link(mode, { page: 'failover', execution }, execution)}
+          <b>${end}</b>${lines.map((line) => html`<small>${line}</small>`)}
+        </td>
+      </tr>`,
+  );
+  return html`<table class="facts">
+    <caption>
+      Every attempt, newest first
+    </caption>
+    <tbody>
+      ${lines}
+    </tbody>
+  </table>`;
+};
+
 const summary = (mode: Mode, row: ValidatorStatus): Html =>
   html`<dl class="sum">
     <div>
-      <dt>Who signs</dt>
-      <dd>
-        <b>${row.holder ?? row.signs}</b
-        >${row.holder !== null && html` <span class="dim">${row.signs}</span>`}
-      </dd>
+      <dt>${signerLabel}</dt>
+      <dd><b>${row.signer}</b></dd>
     </div>
     <div>
       <dt>Health</dt>
@@ -135,9 +151,9 @@ const summary = (mode: Mode, row: ValidatorStatus): Html =>
     <div>
       <dt>Term</dt>
       <dd>
-        <b>${known(row.term)}</b>
+        <b>${row.term ?? 'none'}</b>
         <span class="dim">${row.phase ?? ''}</span
-        >${row.moving !== null && html` ${link(mode, { page: 'failover', execution: row.moving }, 'the failover')}`}
+        >${row.execution !== null && html` ${link(mode, { page: 'failover', execution: row.execution }, row.execution)}`}
       </dd>
     </div>
   </dl>`;
@@ -145,7 +161,7 @@ const summary = (mode: Mode, row: ValidatorStatus): Html =>
 /** The inside of `main`. */
 export const validatorBody = (mode: Mode, view: ValidatorView): Html =>
   html`${view.dryRun && html`<p class="banner"><b>‖ Dry run.</b> Baton tells what it would do and moves nothing.</p>`}
-    ${summary(mode, view.row)} ${remarks(view.row)} ${nodeTable(view.nodes)}
+    ${remarks(mode, view.row)} ${summary(mode, view.row)} ${nodeTable(view.row.nodes)}
     <div class="cols">
       <section aria-labelledby="bt-gates">
         <h2 id="bt-gates">If a failover is asked for</h2>
@@ -170,7 +186,7 @@ export const validatorBody = (mode: Mode, view: ValidatorView): Html =>
       </section>
       <section aria-labelledby="bt-lease">
         <h2 id="bt-lease">Lease</h2>
-        ${facts('What the lease says', view.lease) ?? html`<p class="dim">There is no lease: nobody may sign.</p>`}
+        ${facts('What the lease says', view.lease) ?? html`<p class="dim">No lease was read.</p>`}
         ${facts('The pause that holds', view.pause)}
         ${facts('The proof that this term rests on', view.evidence)}
       </section>
@@ -180,23 +196,6 @@ export const validatorBody = (mode: Mode, view: ValidatorView): Html =>
       </section>
       <section aria-labelledby="bt-moves">
         <h2 id="bt-moves">Failovers</h2>
-        ${
-          view.moves.length === 0
-            ? html`<p class="dim">It has never been moved.</p>`
-            : html`<table class="facts">
-                <caption>
-                  When the right to sign was moved, newest first
-                </caption>
-                <tbody>
-                  ${view.moves.map(
-                    ({ execution, atMs }) =>
-                      html`<tr>
-                        <th scope="row">${when(atMs, view.atMs)}</th>
-                        <td>${link(mode, { page: 'failover', execution }, execution)}</td>
-                      </tr>`,
-                  )}
-                </tbody>
-              </table>`
-        }
+        ${history(mode, view)}
       </section>
     </div>`;

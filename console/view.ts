@@ -1,11 +1,23 @@
+import type { Attempt } from '../core/failover/attempts.ts';
 import type { EvidenceKind } from '../core/safety/evidence.ts';
-import type { NodeView } from '../core/view/nodes.ts';
+import type { Ending } from '../core/view/standing.ts';
 import type { ValidatorStatus } from '../core/view/status.ts';
 
 /**
  * What the pages show. Plain data, made by fleet-view.ts, validator-view.ts and failover-view.ts,
  * and rendered by the rest of this folder.
  */
+
+export interface FleetView {
+  readonly atMs: number;
+  readonly watchAlive: boolean | null;
+  readonly silentWatchers: readonly string[];
+  readonly dryRun: boolean;
+  /** What freezes the fleet, or null. */
+  readonly frozen: string | null;
+  readonly rows: readonly ValidatorStatus[];
+  readonly headline: string;
+}
 
 export interface Fact {
   readonly name: string;
@@ -24,12 +36,14 @@ export interface ValidatorView {
   readonly atMs: number;
   readonly dryRun: boolean;
   readonly row: ValidatorStatus;
-  readonly nodes: readonly NodeView[];
+
   readonly lease: readonly Fact[];
   readonly evidence: readonly Fact[];
   readonly policy: readonly Fact[];
   readonly pause: readonly Fact[];
   readonly supposed: readonly Supposed[];
+  readonly attempts: readonly Attempt[];
+  /** Failovers that no attempt tells of: those of an earlier release, and old ones. */
   readonly moves: readonly { readonly execution: string; readonly atMs: number }[];
   readonly commands: readonly { readonly what: string; readonly command: string }[];
 }
@@ -57,7 +71,9 @@ export interface FailoverView {
   readonly status: string;
   readonly headline: string;
   /** What it ended in, in its own words, and what to type next; null while it runs. */
-  readonly end: string | null;
+  readonly end: Ending | null;
+  /** How its validator stands at this moment; null when its name names none. */
+  readonly now: ValidatorStatus | null;
   readonly startedMs: number | null;
   readonly lengthMs: number;
   readonly steps: readonly ShownStep[];

@@ -46,6 +46,8 @@ export const errorCodes = [
   'FleetFrozen',
   /** What was to be cleared is not what is suspected now. */
   'BreakerChanged',
+  /** Another execution has put the same question to people. */
+  'QuestionOpen',
   /** The stack acts on nothing: DryRun is on. */
   'DryRun',
   /** The node that is to sign is not fit to. */

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { z } from 'zod';
+import * as z from 'zod';
 import { jsonBy } from './parse.ts';
 
 const schema = z.object({ a: z.number() });

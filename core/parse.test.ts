@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { z } from 'zod';
+import * as z from 'zod';
 import { cometbft } from '../chains/cometbft/index.ts';
 import { registry } from '../chains/registry.ts';
 import { systemd as daemon } from '../chains/systemd/index.ts';

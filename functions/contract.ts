@@ -54,7 +54,14 @@ export const executionInput = asked.refine(windowIsWhole, wholeWindow);
 const gates = z.array(precondition).max(mostPreconditions);
 
 export const assess = {
-  input: asked.extend({ execution: executionName }).refine(windowIsWhole, wholeWindow),
+  input: asked
+    .extend({
+      execution: executionName,
+      onward: z
+        .strictObject({ term, first: nodeId, tried: z.array(nodeId).min(1).max(20) })
+        .optional(),
+    })
+    .refine(windowIsWhole, wholeWindow),
   output: z.discriminatedUnion('decision', [
     z.strictObject({
       decision: z.literal('proceed'),
@@ -216,6 +223,24 @@ export const reinstate = {
     approvalId: z.string().nullable().optional(),
   }),
   output: z.strictObject({ ...driven, holder: nodeId, sentence }),
+};
+
+/** The last task of every execution. */
+export const conclude = {
+  input: z.strictObject({
+    validator: validatorId,
+    execution: executionName,
+    cause,
+    /** The state in which the execution ends. */
+    end: z.string().min(1).max(40),
+    what: z.string(),
+    /** The error that a state caught, as Step Functions gave it. */
+    thrown: z.strictObject({ state: z.string(), error: z.string(), cause: z.string() }).nullable(),
+    /** What to type, unless the validator needs something else first. */
+    next: z.string(),
+    answeredBy: z.array(z.string()),
+  }),
+  output: z.strictObject({ sentence, who: z.string(), next: z.string() }),
 };
 
 /** `by` is whom API Gateway found behind the signature, never what the request says. */

@@ -187,6 +187,7 @@ export const contextFor = (
   };
   const sts = new STSClient({ ...common, ...at('STS') });
   return {
+    table,
     lease: new LeaseStore(table),
     records: new Records(table),
     limits: new StartsSeen(table),

@@ -15,6 +15,8 @@ import { isDriven } from './validator.ts';
 
 export interface Reading {
   readonly validator: ValidatorId;
+  /** When the reports were first read. */
+  readonly atMs: number;
   readonly paused: boolean;
   /** As it was noted, whether or not it holds. */
   readonly pause: Pause | undefined;
@@ -25,6 +27,8 @@ export interface Reading {
   readonly history: readonly { readonly execution: string; readonly atMs: number }[];
   /** As the watcher last stored it: it stores none while the validator is healthy. */
   readonly verdict: VerdictState;
+  /** The watch has paged about this outage. */
+  readonly paged: boolean;
   readonly before: ReportSnapshot | undefined;
   readonly looks: ReportSnapshot[];
   /** Nodes that were fenced and not brought back. */
@@ -37,6 +41,8 @@ interface ReadTrouble {
   broken: string | null;
   /** Something gave no answer: the next survey may see it. */
   unseen: boolean;
+  /** The first failure of the table. */
+  error?: BatonError;
 }
 
 /** What was read, or undefined and the trouble noted. */
@@ -44,6 +50,7 @@ const part = async <T>(trouble: ReadTrouble, read: Promise<T>): Promise<T | unde
   try {
     return await read;
   } catch (error) {
+    if (error instanceof BatonError && error.code !== 'WorkflowFailed') trouble.error ??= error;
     if (error instanceof BatonError && error.code === 'LeaseInvalid') {
       trouble.broken ??= error.message;
     } else {
@@ -80,11 +87,14 @@ export const readOne = async (
 ): Promise<Reading> => {
   const { validator } = of;
   const trouble: ReadTrouble = { broken: null, unseen: false };
-  const [pause, found, lease, open, history, watch] = await Promise.all([
+  // This read goes singly. The others do not wait for it, so those of a fleet stay in their
+  // batches.
+  const asking = part(trouble, deps.approvals.waiting(validator, signal));
+  const [pause, found, lease, history, watch] = await Promise.all([
     part(trouble, deps.records.readPause(validator, signal)),
     part(trouble, deps.records.readConfig(validator, signal)),
     part(trouble, deps.lease.read(validator, signal)),
-    part(trouble, deps.approvals.waiting(validator, signal)),
+
     part(trouble, deps.records.readHistory(validator, signal)),
     part(trouble, deps.records.readWatch(validator, of.vantage, signal)),
   ]);
@@ -93,11 +103,15 @@ export const readOne = async (
   if (!trouble.unseen && (!found || (leased && !lease))) {
     trouble.broken ??= found ? 'it has no lease' : 'it has no configuration';
   }
-  const [driven, quarantined] = await Promise.all([
+  const nodes = nodesOf({ config: found?.config });
+  const atMs = deps.clock.epochMs();
+  const [open, look, driven, quarantined] = await Promise.all([
+    asking,
+    part(trouble, readReports(deps, validator, nodes, signal)),
     lease && part(trouble, isDriven(deps, lease, signal)),
-    part(trouble, quarantinedOf(deps, validator, nodesOf({ config: found?.config }), signal)),
+    part(trouble, quarantinedOf(deps, validator, nodes, signal)),
   ]);
-  const reading: Reading = {
+  return {
     validator,
     paused: holding(pause, deps.clock.epochMs()) !== undefined,
     pause,
@@ -107,11 +121,11 @@ export const readOne = async (
     open,
     history: history ?? [],
     verdict: watch?.state ?? 'healthy',
+    paged: watch?.paged ?? false,
+    atMs,
     before: of.before,
-    looks: [],
+    looks: look ? [look] : [],
     quarantined: quarantined ?? [],
     trouble,
   };
-  await lookOnce(deps, reading, signal);
-  return reading;
 };

@@ -13,7 +13,7 @@ export interface Sources {
   readonly lease: Pick<LeaseStore, 'read' | 'call'>;
   readonly records: Records;
   readonly approvals: Pick<Approvals, 'waiting'>;
-  readonly tableCheck: Pick<TableCheck, 'identity' | 'adoption'>;
+  readonly tableCheck: Pick<TableCheck, 'safety' | 'identity' | 'adoption'>;
   readonly workflow: Pick<Workflow, 'isRunning'>;
   readonly chains: Chains;
 }

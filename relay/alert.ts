@@ -85,7 +85,17 @@ const severities: Readonly<Record<NoticeKind, Severity>> = {
 };
 /** The one alarm that can wait until morning. */
 const canWait = 'FleetNeedsCare';
-const pages = ['ValidatorNeedsHuman', 'TwoSignersSuspected'];
+const pages = [
+  'ValidatorNeedsHuman',
+  'TwoSignersSuspected',
+  'WatcherSilent',
+  'SurveySilent',
+  'DeadLetters',
+  'FunctionThrottled',
+  'TableThrottled',
+  'FunctionFailing',
+  'TableUnsafe',
+];
 
 const alarmMessage = z.looseObject({
   AlarmName: z.string().min(1).max(longestAlarm),
@@ -126,11 +136,13 @@ const aboutOf = (of: {
   stack: string;
   kind: NoticeKind;
   id: string;
+  page: string | undefined;
   test?: string;
   execution?: string;
   validator?: string;
 }): string => {
   if (of.kind === 'test') return keyOf(of.stack, 'test', of.test ?? of.id);
+  if (of.page !== undefined) return keyOf(of.stack, 'page', of.page);
   if (of.execution !== undefined) return keyOf(of.stack, 'execution', of.execution);
   return of.validator === undefined
     ? keyOf(of.stack, 'message', of.id)
@@ -150,6 +162,8 @@ const noticeOf = (
   const validator = attribute(sns, 'validator', validatorId);
   const execution = attribute(sns, 'execution', executionName);
   const test = attribute(sns, 'test', testId);
+  const page = attribute(sns, 'page', testId);
+  const over = attribute(sns, 'over', z.enum(['true', 'false']));
   const about = {
     ...(validator === undefined ? {} : { validator }),
     ...(execution === undefined ? {} : { execution }),
@@ -159,10 +173,10 @@ const noticeOf = (
     ...common,
     ...about,
     kind,
-    over: kind === 'answered',
+    over: over === undefined ? kind === 'answered' : over === 'true',
     severity: severities[kind],
     text: textOf(sns, common.subject),
-    key: aboutOf({ stack, kind, id: common.id, ...about }),
+    key: aboutOf({ stack, kind, id: common.id, page, ...about }),
     links: execution === undefined ? [] : [executionLink(sns.TopicArn, stack, execution)],
   };
 };

@@ -115,7 +115,7 @@ let mine: readonly ValidatorId[] = [];
 const roundsMs: DurationMs[] = [];
 for (let round = 0; round < number('BENCH_ROUNDS'); round += 1) {
   const startedMs = systemClock.steadyMs();
-  await deps.records.keepWatcher(name, owner, never);
+  await deps.records.keepWatcher(name, { owner, atMs: systemClock.epochMs() }, never);
   await sharing.look(never);
   mine = sharing.mine(fleet);
   await watching.round(mine, longestRoundMs);

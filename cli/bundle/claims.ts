@@ -121,11 +121,14 @@ const inOrder = (records: readonly BundleRecord[]): Claim => {
 
 const tellRelease = (records: readonly BundleRecord[]): Claim => {
   const claim = 'release';
-  const [first] = releases(records);
-  if (!first) return holds(claim, 'Nothing was released to another node.');
-  return fences(records).some(({ id }) => id < first.id)
-    ? holds(claim, `The key was released (event ${first.id}) after the fence was proven.`)
-    : broken(claim, `The key was released (event ${first.id}) and no fence was proven before.`);
+  const ids = releases(records).map(({ id }) => id);
+  if (ids.length === 0) return holds(claim, 'Nothing was released to another node.');
+  const unproven = ids.find(
+    (at, index) => !fences(records).some(({ id }) => id < at && id > (ids[index - 1] ?? 0)),
+  );
+  return unproven === undefined
+    ? holds(claim, `The key was released (event ${ids.join(', ')}) after the fence was proven.`)
+    : broken(claim, `The key was released (event ${unproven}) and no fence was proven before.`);
 };
 
 const tellEvidence = (records: readonly BundleRecord[], found: Planned | undefined): Claim => {
@@ -177,6 +180,18 @@ const tellApproval = (records: readonly BundleRecord[], found: Planned | undefin
     : broken(claim, 'The key was released and the plan was not approved as it asks.');
 };
 
+/**
+ * A release after a holder that did not sign has a plan of its own, which needs its own approval.
+ */
+const laterApprovals = (records: readonly BundleRecord[]): Claim[] =>
+  releases(records)
+    .slice(1)
+    .map((release) => {
+      const made = exitsOf(records, 'Reassess').findLast(({ id }) => id < release.id);
+      const plan = planSchema.safeParse(made?.output['plan']).data;
+      return tellApproval(records, plan && { plan, planHash: made?.output['planHash'] });
+    });
+
 /** @returns each claim in its order; the bundle is sound when none is broken. */
 export const claimsOf = (records: readonly BundleRecord[]): Claim[] => {
   const found = planned(records);
@@ -186,6 +201,7 @@ export const claimsOf = (records: readonly BundleRecord[]): Claim[] => {
     tellConfig(records, found),
     inOrder(records),
     tellApproval(records, found),
+    ...laterApprovals(records),
     tellRelease(records),
     tellEvidence(records, found),
   ];

@@ -7,9 +7,10 @@ import { attemptId } from '../../core/safety/ids.ts';
 import { enrol } from '../../core/safety/lease.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { dutyOf, floorAfter, type Watermark } from '../../core/safety/watermark.ts';
+import { whoMaySign } from '../../core/view/standing.ts';
 import { atStake } from '../../core/watch/still-signing.ts';
 import { forEachLane } from '../arbiter-lanes.ts';
-import { type Context, nodeLabel, parseWords } from '../context.ts';
+import { type Context, parseWords } from '../context.ts';
 import { checkKmsKey } from '../kms-key.ts';
 import type { Answer } from '../output.ts';
 import {
@@ -96,7 +97,7 @@ const enrolOne = async (
     });
   }
   if (outcome.outcome === 'unknown') throw noAnswer(config, outcome.cause);
-  return `${config.id}: enrolled in term 1; ${nodeLabel(config, holder.id)} may sign`;
+  return `${config.id}: enrolled in term 1. ${whoMaySign({ config, lease: outcome.lease })}`;
 };
 
 /**

@@ -52,17 +52,22 @@ const world = (
 
 describe('an answer', () => {
   test.each<[AnswerOptions, Partial<AnswerReply>, string[], Record<string, unknown>]>([
-    [approval, {}, ['Approved; the failover goes on.', '  next: baton status hub-1'], { ...reply }],
+    [
+      approval,
+      {},
+      ['Approved; your answer is counted.', '  next: baton status hub-1'],
+      { ...reply },
+    ],
     [
       { answer: 'approve', purpose: 'attestation', plan, statement: 'I cut its power.' },
       {},
-      ['Attested; the failover goes on.', '  next: baton status hub-1'],
+      ['Attested; your answer is counted.', '  next: baton status hub-1'],
       { ...reply },
     ],
     [
       { ...approval, answer: 'deny' },
       { state: 'denied', counted: 0 },
-      ['Denied; nothing was changed.', '  next: baton status hub-1'],
+      ['Denied; your answer is counted.', '  next: baton status hub-1'],
       { ...reply, state: 'denied', counted: 0 },
     ],
     [

@@ -1,4 +1,5 @@
 import { BatonError } from '../../core/errors.ts';
+import { isPending } from '../../core/failover/asking.ts';
 import {
   planDigits,
   shownDigits,
@@ -154,6 +155,11 @@ export const answer = async (
   if (asks && (record?.purpose !== 'attestation' || record.state !== 'pending')) {
     throw nothingWaits(config.id, 'attestation');
   }
+  if (asks && record && !isPending(record, context.clock.epochMs())) {
+    throw new BatonError('ApprovalExpired', 'the time to answer has passed', {
+      fix: `baton status ${config.id}`,
+    });
+  }
   const statement = asks && record ? await askStatement(context, record) : given;
   if (record && options.purpose === 'approval' && options.answer === 'approve') {
     if (!(await isMeant(context, record))) {
@@ -184,7 +190,7 @@ export const answer = async (
   const yes = options.purpose === 'approval' ? 'Approved' : 'Attested';
   return {
     lines: [
-      state === 'approved' ? `${yes}; the failover goes on.` : 'Denied; nothing was changed.',
+      state === 'approved' ? `${yes}; your answer is counted.` : 'Denied; your answer is counted.',
 
       `  next: baton status ${validator}`,
     ],

@@ -28,6 +28,8 @@ export interface DoctorOptions {
    * like an attack.
    */
   readonly vault: boolean;
+  /** List what is ok too. */
+  readonly all?: boolean;
 }
 
 /** Validators read concurrently. */
@@ -181,8 +183,13 @@ export const doctor = async (
   );
   const counts = countsOf(findings);
   const summary = `${counts.ok} ok, ${counts.warn} warnings, ${counts.fail} failed, ${counts.unknown} unknown, ${counts.unchecked} not checked.`;
+  const order = ['fail', 'unknown', 'warn', 'unchecked', ...(options.all ? ['ok'] : [])];
+  const shown = order.flatMap((state) => findings.filter((one) => one.state === state));
   return {
-    lines: [...findings.flatMap(lineOf), summary],
+    lines: [
+      ...shown.flatMap(lineOf),
+      options.all ? summary : `${summary} Add --all to list what is ok.`,
+    ],
     json: { counts, findings },
     exitCode: exitCodeFor[worstOf(findings)],
   };

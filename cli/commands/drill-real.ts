@@ -9,6 +9,7 @@ import { parseWith } from '../../core/parse.ts';
 import type { ExecutionName, NodeId, ValidatorId } from '../../core/safety/ids.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import { durationMs, elapsedMs } from '../../core/safety/time.ts';
+import { whoMaySign } from '../../core/view/standing.ts';
 import { readReports } from '../../readers/reports.ts';
 import { randomHex } from '../../runtime/clock.ts';
 import { configOf, nodeLabel, parseValidator, type Context } from '../context.ts';
@@ -233,16 +234,14 @@ class RealDrill {
   async ended(why: string | null, next: string | null): Promise<Answer> {
     const { id: validator } = this.#config;
     const lease = await this.#context.lease.read(validator);
-    const holder = lease ? nodeLabel(this.#config, lease.holder) : 'nobody';
+
     const open = this.#open;
     return {
       lines: [
         ...this.legs.map(legLine),
         ...(why === null ? [] : [why]),
         ...(open === null ? [] : [`${open} goes on by itself.`]),
-        lease?.phase === 'HELD'
-          ? `${holder} may sign (term ${lease.term}).`
-          : `Term ${String(lease?.term)} is ${String(lease?.phase)}; the recorded active is ${holder}.`,
+        whoMaySign({ config: this.#config, lease, claimRunning: open !== null }),
         ...(next === null ? [] : [`  next: ${next}`]),
       ],
       json: {

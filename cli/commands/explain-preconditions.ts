@@ -23,9 +23,9 @@ export const preconditionLine = (
   { gate, seen, required }: Pick<Precondition, 'gate' | 'seen' | 'required'>,
   node: string,
 ): string =>
-  `${[gate, node].filter((part) => part !== '').join(' ')}: ${seen}; required: ${required}`;
+  `${[gate, node].filter((part) => part !== '').join(' ')}: ${seen}${seen === required ? '' : `; required: ${required}`}`;
 
-export const marks = { open: 'open', closed: 'CLOSED', waived: 'waived', asks: 'asks' } as const;
+export const marks = { open: 'ok', closed: 'FAILS', waived: 'waived', asks: 'asks' } as const;
 
 /** Each precondition with its verdict, in the order in which they refuse. */
 export const preconditionLines = (preconditions: readonly Precondition[]): string[] =>

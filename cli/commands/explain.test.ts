@@ -32,7 +32,7 @@ const events = [
 test('each state is told once, with its own sentence and duration', () => {
   expect(stepsOf(events)).toEqual([
     { state: 'Assess', startedMs: 0, tookMs: 400, sentence: 'Plan made.' },
-    { state: 'TakeTerm', startedMs: 400, tookMs: 100, sentence: 'StaleTerm: term 4 is taken' },
+    { state: 'TakeTerm', startedMs: 400, tookMs: 100, sentence: 'StaleTerm: term 4 is taken.' },
     {
       state: 'StaleTerm',
       startedMs: 500,

@@ -1,7 +1,10 @@
-import { stepsOf } from '../../console/steps.ts';
+import { stepsOf, forPeople } from '../../console/steps.ts';
 import type { ShownStep } from '../../console/view.ts';
+import { validatorOf } from '../../core/failover/execution-names.ts';
 import { parseWith } from '../../core/parse.ts';
 import { executionName } from '../../core/safety/ids.ts';
+import { utcOf } from '../../core/safety/time.ts';
+import { endingIn, endingLines } from '../../core/view/standing.ts';
 import type { Context } from '../context.ts';
 import type { Answer } from '../output.ts';
 import { preconditionLines, preconditionsIn } from './explain-preconditions.ts';
@@ -24,12 +27,16 @@ export const explain = async (context: Context, name: string): Promise<Answer> =
     described.status === 'RUNNING'
       ? 'It is still running.'
       : `It ended ${described.status}${described.error === undefined ? '' : ` with ${described.error}`}.`;
+  const said = described.cause ?? described.sentence;
+  const at = described.stoppedMs === undefined ? '' : ` at ${utcOf(described.stoppedMs)}`;
   return {
     lines: [
       `${execution}`,
-      ...steps.map(stepLine),
+      ...forPeople(steps).map(stepLine),
       ...(gates ? ['What Assess looked at:', ...preconditionLines(gates)] : []),
-      `${end}${described.cause === undefined ? '' : ` ${described.cause}`}`,
+      end,
+      ...(said ? [`It said${at}:`, ...endingLines(endingIn(said))] : []),
+      `How things stand now: baton status ${validatorOf(execution)}`,
     ],
     json: {
       execution,

@@ -1,8 +1,19 @@
 import type { Execution } from '../../aws/workflow.ts';
+import { forPeople } from '../../console/steps.ts';
 import { BatonError } from '../../core/errors.ts';
-import { failoverName } from '../../core/failover/execution-names.ts';
-import type { ExecutionName, NodeId, ValidatorId } from '../../core/safety/ids.ts';
+import { isPending } from '../../core/failover/asking.ts';
+import { basisOf } from '../../core/failover/attempts.ts';
+import { failoverName, validatorOf } from '../../core/failover/execution-names.ts';
+import {
+  type ExecutionName,
+  type NodeId,
+  type ValidatorId,
+  validatorId,
+} from '../../core/safety/ids.ts';
+import type { Lease } from '../../core/safety/lease.ts';
 import { durationMs, type EpochMs } from '../../core/safety/time.ts';
+import { questionOf, type OpenQuestion } from '../../core/view/question.ts';
+import { endingIn, endingLines } from '../../core/view/standing.ts';
 import { randomHex } from '../../runtime/clock.ts';
 import { configOf, needRelease, parseValidator, parseWords, type Context } from '../context.ts';
 import { exitCodes } from '../exit-codes.ts';
@@ -35,6 +46,40 @@ const windowOf = ({ at, window }: FailoverOptions, nowMs: EpochMs): MoveWindow |
 const followMs = durationMs(1_000);
 const maxLooks = 7_200;
 
+/** The question of this execution, while it waits for people. */
+const questionIn = async (
+  { approvals, clock }: Context,
+  execution: ExecutionName,
+): Promise<OpenQuestion | null> => {
+  const open = await approvals
+    .waiting(validatorId.parse(validatorOf(execution)))
+    .catch(() => undefined);
+  const nowMs = clock.epochMs();
+  return open?.execution === execution && isPending(open, nowMs)
+    ? questionOf({ config: undefined }, open, nowMs)
+    : null;
+};
+
+/** The running execution that has asked people for this very move, if there is one. */
+const askerOf = async (
+  { approvals, records, workflow, clock }: Context,
+  {
+    lease,
+    hash,
+    to,
+  }: { readonly lease: Lease; readonly hash: string; readonly to: NodeId | undefined },
+): Promise<ExecutionName | undefined> => {
+  const open = await approvals.waiting(lease.validator);
+  if (open?.purpose !== 'approval' || !isPending(open, clock.epochMs())) return undefined;
+  const attempts = await records.journal.readAttempts(lease.validator);
+  const move = attempts.find(({ execution }) => execution === open.execution)?.move;
+  const isSame =
+    move?.basis === basisOf({ ...lease, config: hash }) &&
+    !move.lowersFloor &&
+    (to ?? move.to) === move.to;
+  return isSame && (await workflow.isRunning(open.execution)) ? open.execution : undefined;
+};
+
 /**
  * Prints each step as it ends, until the execution ends.
  * @throws whatever `signal` is aborted with: the execution goes on by itself.
@@ -45,13 +90,20 @@ export const follow = async (
   signal?: AbortSignal,
 ): Promise<Execution> => {
   let told = 0;
+  let asked = 0;
   for (let look = 0; look < maxLooks; look += 1) {
     const described = await context.workflow.describe(execution);
-    const steps = stepsOf(await context.workflow.history(execution));
-    const finished = described.status === 'RUNNING' ? steps.slice(0, -1) : steps;
-    for (const step of finished.slice(told)) context.output.progress(stepLine(step));
-    told = Math.max(told, finished.length);
+    const steps = forPeople(stepsOf(await context.workflow.history(execution)));
+    for (const step of steps.slice(told)) context.output.progress(stepLine(step));
+    told = Math.max(told, steps.length);
     if (described.status !== 'RUNNING') return described;
+    const question = await questionIn(context, execution);
+    if (question && question.expiresAtMs !== asked) {
+      asked = question.expiresAtMs;
+      context.output.progress(
+        `${question.sentence} ${question.deadline}\n  an approver types: ${question.command}`,
+      );
+    }
     await context.clock.sleep(followMs, signal);
   }
   throw new BatonError('WorkflowFailed', `${execution} still runs after ${maxLooks} looks`, {
@@ -83,11 +135,13 @@ export const endedAs = (
 ): Answer => {
   const reached = ended.status === 'SUCCEEDED';
   return {
-    lines: [
-      reached
-        ? `Done: ${ended.sentence ?? 'the new holder signs.'}`
-        : `${ended.error ?? ended.status}: ${ended.cause ?? ''}`,
-    ],
+    lines: endingLines(
+      endingIn(
+        reached
+          ? `Done: ${ended.sentence ?? 'the new holder signs.'}`
+          : `${ended.error ?? ended.status}: ${ended.cause ?? ''}`,
+      ),
+    ),
     json: {
       validator,
       execution,
@@ -99,6 +153,24 @@ export const endedAs = (
   };
 };
 
+const join = async (
+  context: Context,
+  validator: ValidatorId,
+  execution: ExecutionName,
+  wait: boolean,
+): Promise<Answer> => {
+  const line = `${execution} has asked people already; your request joins it.`;
+  if (!wait) {
+    return {
+      lines: [line, `  next: baton status ${validator}`],
+      json: { validator, execution, status: 'RUNNING', joined: true },
+    };
+  }
+  context.output.progress(line);
+  const answer = endedAs(validator, execution, await follow(context, execution));
+  return { ...answer, json: { ...answer.json, joined: true } };
+};
+
 /**
  * Starts an execution. It goes through Assess, approval and fencing like every other: asking for it
  * proves nothing.
@@ -108,7 +180,7 @@ export const failover = async (
   name: string,
   options: FailoverOptions,
 ): Promise<Answer> => {
-  const { config } = await configOf(context, parseValidator(name));
+  const { config, hash } = await configOf(context, parseValidator(name));
   needRelease(config);
   const reason = parseWords(options.reason, '--reason');
   const window = windowOf(options, context.clock.epochMs());
@@ -139,17 +211,25 @@ export const failover = async (
       input: { ...asked, to: target, ...windowInput(window) },
     });
   }
+  // Where this look fails or comes too early, the workflow finds the open question by itself.
+  const asker = await askerOf(context, { lease, hash, to }).catch(() => undefined);
+
+  if (asker) return join(context, config.id, asker, options.wait);
+
   await context.workflow.start({
     name: execution,
     input: { ...asked, ...(to === undefined ? {} : { to }) },
   });
-  const json = { validator: config.id, execution };
   if (!options.wait) {
     return {
       lines: [`Started ${execution}.`, `  next: baton explain ${execution}`],
-      json: { ...json, status: 'RUNNING' },
+      json: { validator: config.id, execution, status: 'RUNNING' },
     };
   }
   context.output.progress(`Started ${execution}.`);
-  return endedAs(config.id, execution, await follow(context, execution));
+  const ended = await follow(context, execution);
+  const other = ended.error === 'Joined' && (await context.approvals.waiting(config.id));
+  return other
+    ? join(context, config.id, other.execution, true)
+    : endedAs(config.id, execution, ended);
 };

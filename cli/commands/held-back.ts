@@ -1,4 +1,4 @@
-import { chainLabel } from '../../core/config/config.ts';
+import { chainLabel, type ValidatorConfig } from '../../core/config/config.ts';
 import {
   failovers,
   hourMs,
@@ -39,15 +39,16 @@ export interface ChainStarts {
 
 type LimitedChain = Pick<ChainStarts, 'chain' | 'validator'>;
 
-const chainsOf = async ({ records }: Context): Promise<LimitedChain[]> => {
-  const fleet = await records.readFleet();
-  const found = await mapConcurrently(fleet, mostAtOnce, async (validator) => {
-    const config = await records.readConfig(validator).catch(() => undefined);
-    return config && { chain: chainLabel(config.config.chain), validator };
-  });
-  const byChain = new Map(
-    found.flatMap((one) => (one ? [[one.chain, one] as const] : [])).toReversed(),
+const readConfigs = async ({ records }: Context): Promise<ValidatorConfig[]> => {
+  const found = await mapConcurrently(await records.readFleet(), mostAtOnce, (validator) =>
+    records.readConfig(validator).catch(() => undefined),
   );
+  return found.flatMap((one) => one?.config ?? []);
+};
+
+const chainsOf = (configs: readonly ValidatorConfig[]): LimitedChain[] => {
+  const all = configs.map(({ chain, id }) => ({ chain: chainLabel(chain), validator: id }));
+  const byChain = new Map(all.toReversed().map((one) => [one.chain, one]));
   return [...byChain.values()].toSorted((a, b) => a.chain.localeCompare(b.chain));
 };
 
@@ -89,9 +90,14 @@ const readOne = async (context: Context, of: LimitedChain): Promise<ChainStarts>
 };
 
 /** Those of which there is something to tell. */
-export const readChains = async (context: Context): Promise<readonly ChainStarts[]> => {
-  const all = await mapConcurrently(await chainsOf(context), mostAtOnce, (chain) =>
-    readOne(context, chain),
+export const readChains = async (
+  context: Context,
+  configs?: readonly ValidatorConfig[],
+): Promise<readonly ChainStarts[]> => {
+  const all = await mapConcurrently(
+    chainsOf(configs ?? (await readConfigs(context))),
+    mostAtOnce,
+    (chain) => readOne(context, chain),
   );
   return all.filter(
     ({ started, heldBy, liftedUntil: until, trouble }) =>
@@ -103,8 +109,11 @@ const isHeldBack = ({ heldBy, liftedUntil: until }: ChainStarts): boolean =>
   heldBy === 'limit' && until === null;
 
 /** For `baton status`: nothing while nothing is held back. */
-export const heldLines = async (context: Context): Promise<string[]> => {
-  const held = (await readChains(context)).filter(isHeldBack).map(({ chain }) => chain);
+export const heldLines = async (
+  context: Context,
+  configs: readonly ValidatorConfig[],
+): Promise<string[]> => {
+  const held = (await readChains(context, configs)).filter(isHeldBack).map(({ chain }) => chain);
   return held.length === 0
     ? []
     : [

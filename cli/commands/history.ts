@@ -1,9 +1,12 @@
 import { z } from 'zod';
+import { mostAttempts, type Attempt } from '../../core/failover/attempts.ts';
 import { evidenceOf } from '../../core/failover/history.ts';
 import { parseWith } from '../../core/parse.ts';
 import type { EvidenceKind } from '../../core/safety/evidence.ts';
 import { executionName } from '../../core/safety/ids.ts';
 import { utcOf } from '../../core/safety/time.ts';
+import { attemptLines } from '../../core/view/attempt.ts';
+import { endingIn } from '../../core/view/standing.ts';
 import { mapConcurrently } from '../../runtime/map-concurrently.ts';
 import { configOf, parseValidator, type Context } from '../context.ts';
 import type { Answer } from '../output.ts';
@@ -31,7 +34,7 @@ interface Moved {
 
 /** Executions asked about at a time. */
 const most = 4;
-const last = z.coerce.number().int().min(1).max(20);
+const last = z.coerce.number().int().min(1).max(mostAttempts);
 const lookUp = async (
   context: Context,
   of: { execution: string; atMs: number },
@@ -69,11 +72,18 @@ const linesOf = (one: Moved): string[] => {
   ];
   return [
     `${at}  ${one.execution}: ${parts.join(', ')}`,
-    ...(one.sentence === null ? [] : [`    ${one.sentence}`]),
+    ...(one.sentence === null ? [] : [`    ${endingIn(one.sentence).what}`]),
   ];
 };
 
-/** The last times that the right to sign was moved, newest first. */
+/** Of one that has noted no end, Step Functions tells whether it runs or was stopped. */
+const endOf = async ({ workflow }: Context, { end, execution }: Attempt): Promise<string> => {
+  if (end) return end.name;
+  const found = await workflow.find(execution);
+  return found?.error ?? found?.status ?? 'UNKNOWN';
+};
+
+/** The last attempts and moves, newest first. */
 export const history = async (
   context: Context,
   name: string,
@@ -83,14 +93,45 @@ export const history = async (
   const wanted = parseWith(last, options.last, {
     what: '--last',
     code: 'InputInvalid',
-    fix: 'Give a whole number from 1 to 20.',
+    fix: `Give a whole number from 1 to ${mostAttempts}.`,
   });
   const noted = (await context.records.readHistory(config.id))
     .toSorted((a, b) => b.atMs - a.atMs)
     .slice(0, wanted);
   const moves = await mapConcurrently(noted, most, (one) => lookUp(context, one));
+  const tried = (await context.records.journal.readAttempts(config.id)).slice(0, wanted);
+  const ends = await mapConcurrently(tried, most, (one) => endOf(context, one));
+
+  const ofAttempts = tried.map((one, index) => {
+    const move = moves.find(
+      ({ execution, status }) => execution === one.execution && status !== null,
+    );
+    const [head = `${utcOf(one.startedMs)}  ${one.execution}: ${ends[index]}`] = move
+      ? linesOf(move)
+      : [];
+    return {
+      atMs: move?.settledMs ?? one.startedMs,
+      lines: [head, ...attemptLines(one).map((line) => `    ${line}`)],
+    };
+  });
+  const ofMoves = moves
+    .filter((one) => !tried.some(({ execution }) => execution === one.execution))
+    .map((one) => ({ atMs: one.settledMs, lines: linesOf(one) }));
+  const shown = [...ofAttempts, ...ofMoves].sort((a, b) => b.atMs - a.atMs).slice(0, wanted);
+  const attempts = tried.map(({ execution, startedMs, askedBy, end }, index) => ({
+    execution,
+    startedMs,
+    askedBy,
+    answeredBy: end?.answeredBy ?? [],
+    end: ends[index],
+    sentence: end?.what ?? null,
+    downMs: end?.downMs ?? null,
+  }));
   return {
-    lines: moves.length === 0 ? [`${config.id} has never been moved.`] : moves.flatMap(linesOf),
-    json: { validator: config.id, moves },
+    lines:
+      shown.length === 0
+        ? [`No failover of ${config.id} has been tried.`]
+        : shown.flatMap(({ lines }) => lines),
+    json: { validator: config.id, attempts, moves },
   };
 };

@@ -13,9 +13,13 @@ const maxLooks = 21_600;
  * A table that gives no answer for a while is told, and does not end the watch: it is what somebody
  * watches for.
  */
-const lookOnce = async (context: Context, name: string | undefined): Promise<Answer> => {
+const lookOnce = async (
+  context: Context,
+  name: string | undefined,
+  all: boolean,
+): Promise<Answer> => {
   try {
-    return await status(context, name);
+    return await status(context, name, all);
   } catch (error) {
     if (!(error instanceof BatonError) || error.code !== 'LeaseUnreachable') throw error;
     return {
@@ -30,11 +34,15 @@ const lookOnce = async (context: Context, name: string | undefined): Promise<Ans
  * Status again and again, until it is interrupted or the limit is reached. The exit code is that of
  * the last look.
  */
-export const watchStatus = async (context: Context, name: string | undefined): Promise<Answer> => {
+export const watchStatus = async (
+  context: Context,
+  name: string | undefined,
+  all = false,
+): Promise<Answer> => {
   const { clock, output } = context;
   const interrupted = context.interrupted();
   for (let looks = 1; ; looks += 1) {
-    const seen = await lookOnce(context, name);
+    const seen = await lookOnce(context, name, all);
     output.show(seen, utcOf(clock.epochMs()));
     if (looks < maxLooks) await clock.sleep(everyMs, interrupted).catch(() => undefined);
     if (looks >= maxLooks || interrupted.aborted) {

@@ -128,32 +128,32 @@ describe('approvers', () => {
       one['policy'] = of;
     };
   test.each<[string[], number, string, string]>([
-    [['role/approver'], 1, 'ok', '0 people and 1 roles may approve, 1 must.'],
+    [['role/approver'], 1, 'ok', '1 approval needed, from 0 people or 1 role.'],
     [
       ['arn:aws:iam::123456789012:role/approver', 'user/alex'],
       3,
       'ok',
-      '1 people and 1 roles may approve, 3 must.',
+      '3 approvals needed, from 1 person or 1 role.',
     ],
-    [['user/alex'], 1, 'ok', '1 people and 0 roles may approve, 1 must.'],
-    [['user/alex', 'approver/sam'], 2, 'ok', '2 people and 0 roles may approve, 2 must.'],
-    [[], 1, 'fail', '0 people and 0 roles may approve, 1 must.'],
-    [['user/alex', 'approver/alex'], 2, 'fail', '1 people and 0 roles may approve, 2 must.'],
-    [['myrole/alex'], 2, 'fail', '1 people and 0 roles may approve, 2 must.'],
+    [['user/alex'], 1, 'ok', '1 approval needed, from 1 person or 0 roles.'],
+    [['user/alex', 'approver/sam'], 2, 'ok', '2 approvals needed, from 2 people or 0 roles.'],
+    [[], 1, 'fail', '1 approval needed, from 0 people or 0 roles.'],
+    [['user/alex', 'approver/alex'], 2, 'fail', '2 approvals needed, from 1 person or 0 roles.'],
+    [['myrole/alex'], 2, 'fail', '2 approvals needed, from 1 person or 0 roles.'],
     [
       ['user/robin'],
       1,
       'fail',
-      '1 people and 0 roles may approve, 1 must, and who asks may not: with you asking they are too few.',
+      '1 approval needed, from 1 person or 0 roles, and who asks may not: with you asking they are too few.',
     ],
     [
       ['user/robin', 'user/alex'],
       2,
       'fail',
-      '2 people and 0 roles may approve, 2 must, and who asks may not: with you asking they are too few.',
+      '2 approvals needed, from 2 people or 0 roles, and who asks may not: with you asking they are too few.',
     ],
-    [['user/robin', 'user/alex'], 1, 'ok', '2 people and 0 roles may approve, 1 must.'],
-    [['user/robin', 'role/approver'], 2, 'ok', '1 people and 1 roles may approve, 2 must.'],
+    [['user/robin', 'user/alex'], 1, 'ok', '1 approval needed, from 2 people or 0 roles.'],
+    [['user/robin', 'role/approver'], 2, 'ok', '2 approvals needed, from 1 person or 1 role.'],
   ])('%j for a quorum of %i: %s', (approvers, quorum, state, sentence) => {
     const told = tellApprovers(configOf(policy({ approvers, quorum })), { value: robin });
     expect(told).toStrictEqual({ state, sentence, next: state === 'ok' ? null : add });

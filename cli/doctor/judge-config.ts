@@ -4,6 +4,7 @@ import { timingArithmetic } from '../../core/config/check-timing.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import type { BatonError } from '../../core/errors.ts';
 import { personOf } from '../../core/safety/approval.ts';
+import { counted } from '../../core/view/words.ts';
 import { fail, not, ok, seenAs, type Observed, type Diagnosis } from './finding.ts';
 import { isGroup } from './proof-outlook.ts';
 
@@ -79,7 +80,7 @@ export const tellApprovers = (
   const next = 'Add approvers to validators.yaml, then: baton apply validators.yaml';
   const people = new Set(approvers.filter((one) => !isGroup(one)).map(personOf));
   const groups = approvers.filter(isGroup).length;
-  const most = `${people.size} people and ${groups} roles may approve, ${quorum} must`;
+  const most = `${counted(quorum, 'approval')} needed, from ${counted(people.size, 'person', 'people')} or ${counted(groups, 'role')}`;
   const state = mode === 'auto' ? 'warn' : 'fail';
   if (groups === 0 && people.size < quorum) return not(state, `${most}.`, next);
   return seenAs(caller, 'Log in (for example: aws sso login) and run it again.', (arn) => {

@@ -1,7 +1,7 @@
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { slackUserOf } from '../../core/config/slack-names.ts';
 import type { EpochMs } from '../../core/safety/time.ts';
-import { fail, not, ok, seenAs, type Finding, type Diagnosis } from './finding.ts';
+import { fail, not, ok, seenAs, type Finding, type Diagnosis, valueOf } from './finding.ts';
 import { tellKmsKey, tellKmsSigners } from './judge-kms.ts';
 import type { AlarmSeen, StackFacts, ValidatorFacts } from './stack-reader.ts';
 
@@ -22,6 +22,8 @@ const namesOf = (all: readonly { readonly name: string }[]): string =>
 
 const tellDocuments = ({ documents }: StackFacts): Diagnosis =>
   seenAs(documents, right, (found) => {
+    const missing = found.filter((one) => one.missing);
+    if (missing.length > 0) return fail(`Missing: ${namesOf(missing)}.`, deploy);
     const other = found.filter(({ same }) => !same);
     if (other.length > 0) {
       return not('warn', `Not those of this checkout: ${namesOf(other)}.`, deploy);
@@ -39,17 +41,21 @@ const tellKey = ({ keyState }: StackFacts): Diagnosis =>
         ),
   );
 
-const tellAlarms = ({ alarms, runbooks, stack }: StackFacts, nowMs: EpochMs): Diagnosis =>
+/** The template makes these only where a parameter switches their function on. */
+const optionalAlarms = ['SlackFailing'];
+
+const tellArmed = ({ alarms, runbooks, stack }: StackFacts, nowMs: EpochMs): Diagnosis =>
   seenAs(alarms, right, (found) => {
     const missing = runbooks.filter(
-      (name) => !found.some((one) => one.name === `${stack}-${name}`),
+      (name) =>
+        !optionalAlarms.includes(name) && !found.some((one) => one.name === `${stack}-${name}`),
     );
     const off = found.filter(({ actionsEnabled }) => !actionsEnabled);
     const telling = found.filter(({ actions }) => actions > 0);
     const blind = found.filter(
       ({ state, sinceMs }) => state === 'INSUFFICIENT_DATA' && nowMs - sinceMs > silentAlarmMs,
     );
-    const ringing = found.filter(({ state }) => state === 'ALARM');
+
     if (telling.length === 0) return fail('No alarm tells anybody.', deploy);
     if (off.length > 0) {
       return fail(
@@ -58,13 +64,7 @@ const tellAlarms = ({ alarms, runbooks, stack }: StackFacts, nowMs: EpochMs): Di
       );
     }
     if (missing.length > 0) return not('warn', `Missing: ${missing.join(', ')}.`, deploy);
-    if (ringing.length > 0) {
-      return not(
-        'warn',
-        `Ringing now: ${namesOf(ringing)}.`,
-        'Read docs/runbooks/NAME.md of each.',
-      );
-    }
+
     if (blind.length > 0) {
       return not(
         'warn',
@@ -74,6 +74,24 @@ const tellAlarms = ({ alarms, runbooks, stack }: StackFacts, nowMs: EpochMs): Di
     }
     return ok(`${found.length} alarms are armed, ${telling.length} of them tell people.`);
   });
+
+/** What rings comes first, whatever else is wrong with the alarms. */
+const tellAlarms = (facts: StackFacts, nowMs: EpochMs): Diagnosis => {
+  const armed = tellArmed(facts, nowMs);
+  const ringing = valueOf(facts.alarms)?.filter(({ state }) => state === 'ALARM') ?? [];
+  if (ringing.length === 0) return armed;
+  const sentence = `Ringing now: ${namesOf(ringing)}.`;
+  const runbooks = facts.runbooks.filter((name) =>
+    ringing.some((one) => one.name === `${facts.stack}-${name}`),
+  );
+  const next =
+    runbooks.length === 0
+      ? 'baton status'
+      : `Read ${runbooks.map((name) => `docs/runbooks/${name}.md`).join(', ')}`;
+  return armed.state === 'ok'
+    ? not('warn', sentence, next)
+    : not(armed.state, `${sentence} ${armed.sentence}`, `${next}; then: ${armed.next}`);
+};
 
 const tellSubscriptions = ({ subscriptions }: StackFacts): Diagnosis =>
   seenAs(subscriptions, right, (found) => {

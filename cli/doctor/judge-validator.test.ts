@@ -210,11 +210,11 @@ describe('a validator', () => {
     });
     expect(examined()).toStrictEqual([
       of('configuration', null, 'Mode approve; evidence relinquished, stopped, powered-off.'),
-      of('lease', null, 'amber may sign in term 1.'),
+      of('lease', null, 'Who may sign now: amber, in term 1.'),
       of('pause', null, 'Not paused.'),
       of('principals', null, 'Each node has a principal of its own.'),
       of('vantages', null, 'The chain is seen from 2 places.'),
-      of('approvers', null, '0 people and 1 roles may approve, 1 must.'),
+      of('approvers', null, '1 approval needed, from 0 people or 1 role.'),
       of('timing', null, expect.stringContaining('= 10000 ms < lease 15000 ms') as string),
       of('key', null, 'The key is sealed.'),
       of('drill', null, 'It was moved 10 days ago.'),
@@ -285,7 +285,7 @@ describe('the lease', () => {
     [
       'is not there',
       { lease: { value: undefined } },
-      ['fail', 'Not enrolled: nobody may sign.', 'baton apply validators.yaml'],
+      ['fail', 'Who may sign now: nobody; it is not enrolled.', 'baton apply validators.yaml'],
     ],
     [
       'names another machine',
@@ -318,7 +318,7 @@ describe('the lease', () => {
     [
       'is held, whatever became of its claim',
       { claimRunning: { unknown: 'Who knows.' } },
-      ['ok', 'amber may sign in term 1.', null],
+      ['ok', 'Who may sign now: amber, in term 1.', null],
     ],
   ])('%s', (_, of, expected) => {
     expect(told(of, 'lease')).toEqual(expected);
@@ -478,7 +478,7 @@ describe('a guard', () => {
   test('of the holder alone is to be armed', () => {
     const birchHolds = { value: leaseOf({ holder: birch }) };
     expect(told({ lease: birchHolds }, 'armed', 'birch')[0]).toBe('ok');
-    expect(told({ lease: birchHolds }, 'lease')[1]).toBe('birch may sign in term 1.');
+    expect(told({ lease: birchHolds }, 'lease')[1]).toBe('Who may sign now: birch, in term 1.');
     expect(examined({ lease: birchHolds }).filter(({ check }) => check === 'armed').length).toBe(1);
   });
 });

@@ -11,6 +11,7 @@ import { daysSince, silentIn, type ReportSnapshot } from '../../core/fleet/surve
 import type { NodeId, ValidatorId } from '../../core/safety/ids.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import type { EpochMs } from '../../core/safety/time.ts';
+import { whoMaySign } from '../../core/view/standing.ts';
 import {
   fail,
   not,
@@ -127,21 +128,20 @@ export const judgeStack = (seen: StackSeen, nowMs: EpochMs): Finding[] => {
 
 const tellLease = (
   { validator, lease, claimRunning }: ValidatorSeen,
-  { nodes, custody }: ValidatorConfig,
+  config: ValidatorConfig,
 ): Diagnosis =>
   seenAs(lease, `baton status ${validator}`, (found) => {
-    if (custody === 'gate') {
-      return ok('Custody gate: every member signs, and the arbiter decides each signature.');
-    }
-    if (!found) return fail('Not enrolled: nobody may sign.', 'baton apply validators.yaml');
-    const holder = nodes.find(({ id }) => id === found.holder);
+    const who = whoMaySign({ config, lease: found });
+    if (config.custody === 'gate') return ok(who);
+    if (!found) return fail(who, 'baton apply validators.yaml');
+    const holder = config.nodes.find(({ id }) => id === found.holder);
     if (!holder) {
       return fail(
         `The recorded active ${found.holder} is not among the nodes.`,
         'Put it back into validators.yaml, then: baton apply validators.yaml',
       );
     }
-    if (found.phase === 'HELD') return ok(`${holder.name} may sign in term ${found.term}.`);
+    if (found.phase === 'HELD') return ok(who);
     const where = `Term ${found.term} is ${found.phase}`;
     return seenAs(claimRunning, `baton explain ${found.claim}`, (running) =>
       running

@@ -35,9 +35,11 @@ const documentsOf = (context: Context, signal: AbortSignal): Promise<DocumentSee
       const file = join(root, 'documents', `${name}.yaml`);
       const here = valueOf(await readFile(file, 'utf8'), file);
       const full = `${context.look.stack}-${name}`;
+      const there = await context.look.document(full, signal);
       return {
         name: full,
-        same: canonicalJson(await context.look.document(full, signal)) === canonicalJson(here),
+        missing: there === null,
+        same: canonicalJson(there) === canonicalJson(here),
       };
     }),
   );

@@ -175,11 +175,15 @@ export const lookBySdk = (options: LookOptions): StackLook => {
     stack,
     document: (name, signal) =>
       asked(`ssm:GetDocument of ${name}`, async () => {
-        const found = await clients.ssm.send(
-          new GetDocumentCommand({ Name: name, DocumentFormat: 'JSON' }),
-          { abortSignal: signal },
-        );
-        return JSON.parse(found.Content ?? '') as unknown;
+        const found = await clients.ssm
+          .send(new GetDocumentCommand({ Name: name, DocumentFormat: 'JSON' }), {
+            abortSignal: signal,
+          })
+          .catch((error: Error) => {
+            if (error.name === 'InvalidDocument') return null;
+            throw error;
+          });
+        return found && (JSON.parse(found.Content ?? '') as unknown);
       }),
     keyState: (signal) =>
       asked(

@@ -58,6 +58,7 @@ export interface StackLook {
 export interface DocumentSeen {
   readonly name: string;
   readonly same: boolean;
+  readonly missing?: boolean;
 }
 
 export interface StackFacts {

@@ -11,6 +11,7 @@ import { executionName, nodeId, term, validatorId } from '../../core/safety/ids.
 import { phases } from '../../core/safety/lease.ts';
 import { nodeReport } from '../../core/safety/report.ts';
 import { watermark } from '../../core/safety/watermark.ts';
+import { levels } from '../../core/view/remarks.ts';
 import { verdictStates } from '../../core/watch/verdict.ts';
 import { healthStates } from '../doctor/finding.ts';
 import { adoptJson } from './adopt-table.ts';
@@ -42,6 +43,18 @@ const status = z.object({
       /** The planned move that is still to come. */
       planned: plannedMove.nullable(),
       mode: policy.shape.mode,
+      health: z.enum([...verdictStates, 'unknown']),
+      level: z.enum(levels),
+      /** In words; `lease` has the facts. */
+      signer: text,
+      /** The one that runs, else the last. */
+      execution: text.nullable(),
+      downSinceMs: ms.nullable(),
+      /** Blocks or slots since the last signature. */
+      missed: z.number().nullable(),
+      remarks: z.array(
+        z.object({ level: z.enum(levels), text, command: text.nullable(), runbook: text }),
+      ),
       /** What the last test of its fences found; null when that cannot be read. */
       fences: z.object({ ok: z.boolean(), sentence: text }).nullable(),
       nodes: z.array(
@@ -49,11 +62,18 @@ const status = z.object({
           name: text,
           id: nodeId,
           quarantined: z.boolean(),
+          /** The report tells of the present only while this is `alive`. */
+          guard: z.enum(['alive', 'silent', 'never reported', 'unknown']),
           report: nodeReport.nullable(),
         }),
       ),
       waiting: z
-        .object({ purpose: approvalRecord.shape.purpose, plan: text, sentence: text })
+        .object({
+          purpose: approvalRecord.shape.purpose,
+          plan: text,
+          sentence: text,
+          expiresAtMs: ms,
+        })
         .nullable(),
     }),
   ),
@@ -79,6 +99,8 @@ const moved = z.object({
   status: text,
   error: text.nullable().optional(),
   cause: text.nullable().optional(),
+  /** The execution had asked people for the same move already. */
+  joined: z.boolean().optional(),
   /** With --at or --window. */
   planned: z.object({ to: nodeId, notBeforeMs: ms, notAfterMs: ms }).optional(),
 });
@@ -146,6 +168,18 @@ const policyExplained = z.object({
 
 const history = z.object({
   validator,
+  /** Newest first, however they ended. `end` is RUNNING until then. */
+  attempts: z.array(
+    z.object({
+      execution: text,
+      startedMs: ms,
+      askedBy: text,
+      answeredBy: z.array(text),
+      end: text,
+      sentence: text.nullable(),
+      downMs: ms.nullable(),
+    }),
+  ),
   moves: z.array(
     z.object({
       execution: text,

@@ -6,7 +6,8 @@ import { flag, option, type Run, type RunHere } from './action.ts';
 const registerStatus = (program: Command, run: Run): void => {
   const looking = program
     .command('status [validator]')
-    .description('who may sign, is each guard ready, what waits for a person')
+    .description('what is broken and since when, who may sign, and what to do next')
+    .option('--all', 'list every validator of a large fleet, also those that are well')
     .option(
       '--watch',
       'look again every two seconds until interrupted; without a terminal, and with --json, print only changes',
@@ -15,7 +16,7 @@ const registerStatus = (program: Command, run: Run): void => {
     run(async (context, name) => {
       const { watchStatus } = await import('../commands/status-watch.ts');
       const { status } = await import('../commands/status.ts');
-      return flag(looking, 'watch') ? watchStatus(context, name) : status(context, name);
+      return (flag(looking, 'watch') ? watchStatus : status)(context, name, flag(looking, 'all'));
     }),
   );
 };
@@ -24,11 +25,15 @@ const registerDoctor = (program: Command, run: Run): void => {
   const examining = program
     .command('doctor [validator]')
     .description('whether a failover could go well now: every precondition, each with its fix')
+    .option('--all', 'list the checks that are ok too')
     .option('--vault', 'look for the sealed keys too; only a custodian may');
   examining.action(
     run(async (context, name) => {
       const { doctor } = await import('../commands/doctor.ts');
-      return doctor(context, name, { vault: flag(examining, 'vault') });
+      return doctor(context, name, {
+        vault: flag(examining, 'vault'),
+        all: flag(examining, 'all'),
+      });
     }),
   );
 };
@@ -37,9 +42,9 @@ const registerHistory = (program: Command, run: Run): void => {
   const telling = program
     .command('history <validator>')
     .description(
-      'the last times that the right to sign was moved: how each ended, how long it took, what proved the fence',
+      'every attempt to fail over: who asked, who answered, how it ended, how long nobody signed',
     )
-    .option('--last <number>', 'how many, at most 20', '5');
+    .option('--last <number>', 'how many, at most 50', '5');
   telling.action(
     run(async (context, name) => {
       const { history } = await import('../commands/history.ts');

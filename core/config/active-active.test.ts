@@ -178,7 +178,7 @@ test('doctor misses no lease, no drill and no fence, and sees each guard', () =>
   const told = (check: string) =>
     findings.filter((one) => one.check === check).map(({ state, sentence }) => [state, sentence]);
   expect(told('lease')).toEqual([
-    ['ok', 'Custody gate: every member signs, and the arbiter decides each signature.'],
+    ['ok', 'Who may sign now: every member; the arbiter decides each signature.'],
   ]);
   expect(told('drill')).toEqual([['ok', 'Custody gate: there is nothing to move.']]);
   expect(told('fences')).toEqual([

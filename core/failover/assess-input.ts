@@ -10,6 +10,13 @@ import type { VerdictState } from '../watch/verdict.ts';
 import type { Frozen } from './breaker.ts';
 import type { Cause, Plan } from './plan.ts';
 
+export interface Onward {
+  /** The holder when the execution began. It is the last choice. */
+  readonly first: NodeId;
+  /** The nodes that got the key from this execution. None gets it twice. */
+  readonly tried: readonly NodeId[];
+}
+
 /** All that Assess looks at. */
 export interface AssessInput {
   readonly config: ValidatorConfig;
@@ -43,6 +50,8 @@ export interface AssessInput {
      */
     readonly lowerFloor?: boolean | undefined;
     readonly cause: Cause;
+    /** This execution released the key to the holder, which did not sign in time. */
+    readonly onward?: Onward | undefined;
   };
   /**
    * The duty of this validator that a standing chain waits for, as the vantages agree; looked for

@@ -47,5 +47,4 @@ export const isDrill = (execution: string, way?: DrillWay): boolean => {
   return found !== undefined && (way === undefined || way === found);
 };
 
-export const validatorOf = (execution: ExecutionName): string =>
-  execution.replace(/\.t\d+\..*$/, '');
+export const validatorOf = (execution: string): string => execution.replace(/\.t\d+\..*$/, '');

@@ -6,6 +6,7 @@ import type { NodeReport } from '../safety/report.ts';
 import { recordLost } from '../safety/sole-writer.ts';
 import { dayMs, utcOf, type EpochMs } from '../safety/time.ts';
 import { dutyOf } from '../safety/watermark.ts';
+import { isRepeat } from './asking.ts';
 import type { AssessInput, RefusalCode } from './assess-input.ts';
 import { fenceOnly } from './breaker.ts';
 import { isDrill } from './execution-names.ts';
@@ -205,8 +206,12 @@ const judgeStandby = ({
   ];
 };
 
-const firstWhy = (preconditions: readonly StandbyPrecondition[]): string | null =>
-  preconditions.find(({ why }) => why !== null)?.why ?? null;
+/** A silent guard's last report says nothing of its node's present state. */
+const firstWhy = (preconditions: readonly StandbyPrecondition[]): string | null => {
+  const closed = preconditions.filter(({ why }) => why !== null);
+  const first = closed.find(({ gate }) => gate === 'quarantine' || gate === 'alive') ?? closed[0];
+  return first?.why ?? null;
+};
 
 /** Why this node is not ready to take over, or null. */
 export const notReady = (of: Candidate): string | null => firstWhy(judgeStandby(of));
@@ -253,7 +258,7 @@ const judgeQuiet = (
     'healthy and HELD',
     verdict !== 'healthy' || phase !== 'HELD' ? busy : null,
   );
-  return waivedFor(request.cause.kind === 'drill' ? null : 'no drill', quiet);
+  return waivedFor(request.cause.kind === 'drill' && !request.onward ? null : 'no drill', quiet);
 };
 
 /**
@@ -292,7 +297,9 @@ const judgeWatchVerdict = (
     `baton failover ${config.id}`,
   );
   const unsettled =
-    phase === 'RELEASED' ? `${holder} has never been seen signing in term ${term}` : null;
+    phase === 'RELEASED' && !isRepeat(of.request.execution)
+      ? `${holder} has never been seen signing in term ${term}`
+      : null;
   const seen = [`${recent.length} within a day`, ...(unsettled === null ? [] : [unsettled])].join(
     '; ',
   );
@@ -357,7 +364,7 @@ const judgeChain = ({
     'The whole chain stands still, and nothing shows that it waits for this validator.',
     `If it does: baton failover ${config.id}`,
   );
-  const asked = waitsFor === null && request.cause.kind === 'operator';
+  const asked = waitsFor === null && request.cause.kind === 'operator' && !request.onward;
   const refusal = waitsFor === 'others' ? others : unknown;
   const seen = `halted; ${waitsInWords[`${waitsFor}`]}`;
   const judged = judge(
@@ -396,7 +403,11 @@ export const judgeRequest = (of: AssessInput, lease: Lease): JudgedPrecondition[
   );
   const notHere = of.here?.why;
   const replaced = notHere ? refuse('TableReplaced', notHere.sentence, notHere.next) : null;
-  const waived = waiver(of, lease);
+  // Whoever asked at first, a new holder is fenced only when the chain shows it failing.
+  const waived = ({ gate }: Precondition): string | null => {
+    if (!of.request.onward) return waiver(of, lease);
+    return gate === 'verdict' ? null : 'the same failover goes on';
+  };
   return [
     judgeWindow(of),
     judge(
@@ -429,7 +440,7 @@ export const judgeRequest = (of: AssessInput, lease: Lease): JudgedPrecondition[
     ),
     judgeChain(of),
     judgeQuiet(of, lease),
-    ...judgeWatchVerdict(of, lease).map((one) => waivedFor(waived, one)),
+    ...judgeWatchVerdict(of, lease).map((one) => waivedFor(waived(one.precondition), one)),
   ];
 };
 
@@ -449,12 +460,12 @@ const nobody = (name: string, seen: string, required: string, refusal: Refusal):
 /** Who takes over, and the preconditions of each who could. */
 export const chooseCandidate = (of: AssessInput, lease: Lease): Choice => {
   const { config, request } = of;
-  const { to } = request;
+  const { to, onward } = request;
   const status = `baton status ${config.id}`;
   // An upgrade goes through a switchover: the standby is of the new build, and the holder of the
   // old one.
   const isUpgrade = request.kind === 'switchover' && request.cause.kind === 'operator';
-  const build = isUpgrade ? undefined : of.reports[lease.holder]?.build;
+  const build = isUpgrade || onward ? undefined : of.reports[lease.holder]?.build;
   // It signs nothing in this term any more: only a new one brings it back, and nobody else gets the
   // key by that.
   const anew = (of.reports[lease.holder]?.relinquished?.term ?? 0) >= lease.term;
@@ -468,8 +479,17 @@ export const chooseCandidate = (of: AssessInput, lease: Lease): Choice => {
   }
   const standbyIds = config.nodes.map(({ id }) => id).filter((id) => id !== lease.holder);
   const alone = standbyIds.length === 0 && anew ? [lease.holder] : standbyIds;
+  const untried = alone.filter((id) => !onward?.tried.includes(id));
+  if (onward && untried.length === 0) {
+    return nobody(
+      'candidate',
+      'all were tried',
+      'one that was not tried',
+      refuse('NoCandidate', 'Every node has had the key once.', status),
+    );
+  }
   const wanted =
-    to === undefined ? alone : config.nodes.map(({ id }) => id).filter((id) => id === to);
+    to === undefined ? untried : config.nodes.map(({ id }) => id).filter((id) => id === to);
   if (wanted.length === 0 && to !== undefined) {
     return nobody(
       'candidate',
@@ -501,12 +521,10 @@ export const chooseCandidate = (of: AssessInput, lease: Lease): Choice => {
       node,
       preconditions,
       reason: firstWhy(preconditions),
-      height: of.reports[node]?.height ?? 0,
+      rank: node === onward?.first ? -Infinity : (of.reports[node]?.height ?? 0),
     };
   });
-  const [best] = standbys
-    .filter(({ reason }) => reason === null)
-    .sort((a, b) => b.height - a.height);
+  const [best] = standbys.filter(({ reason }) => reason === null).sort((a, b) => b.rank - a.rank);
   const reasons = standbys.map(({ node, reason }) => `${node}: ${reason}`).join('; ');
   const unready =
     to === undefined

@@ -253,6 +253,6 @@ export const sayFences = (
       sentence: `Not each of its ${wanted.length} fences has ever been tested with success.`,
     };
   }
-  const sentence = `All ${wanted.length} fences worked when they were tested, the oldest ${hours} h ago.`;
+  const sentence = `All ${wanted.length} fences worked when they were tested, the oldest ${hours === 0 ? 'less than an hour' : `${hours} h`} ago.`;
   return { ok: hours < overdueHours, sentence };
 };

@@ -14,6 +14,10 @@ export interface Notice {
   readonly message: string;
   readonly validator?: string;
   readonly execution?: string;
+  /** Names the question or problem, in 32 hex digits. A pager keeps one incident for each name. */
+  readonly page?: string;
+  /** That question or problem is over. */
+  readonly over?: boolean;
   /** Names the alert test of a notice of kind `test`; it is not the code that people type. */
   readonly test?: string;
 }

@@ -77,8 +77,8 @@ const evidence = section(
   '*Evidence that is accepted* stopped (stopped by command), attested (a person)',
 );
 const risk = section(
-  '*What can go wrong* The validator stands still until one of these proofs is there; without a proof nothing is released. ' +
-    'Approve only if nobody signs with a copy of this key.',
+  '*What can go wrong* The validator stands still until one of these proofs is there; without one nothing is released. ' +
+    'First make sure that no other machine has this key.',
 );
 const time = section(`*Until* ${until}, in about 15 min`);
 const typed = section('Or type `baton approve hub-1 --plan ffffffffffff`, or `baton deny hub-1`.');
@@ -221,7 +221,7 @@ describe('what is over has no button', () => {
       [section(`Denied by sam, ${then}`)],
       {},
     ],
-    ['Expired', { state: 'expired' }, [], {}],
+    ['Replaced by a newer question', { state: 'expired' }, [], {}],
     ['Expired', { expiresAtMs: nowMs, quorum: 2 }, [], {}],
     ['Expired', { expiresAtMs: nowMs, quorum: 2 }, [], { over: true }],
     ['Withdrawn', { quorum: 2 }, [], { over: true }],

@@ -1,4 +1,5 @@
 import { commandsFor, shownDigits } from '../people/answer.ts';
+import { utcMoments } from '../people/moments.ts';
 import { personOf, type Decision, type ShownRecord } from '../safety/approval.ts';
 import type { EvidenceKind } from '../safety/evidence.ts';
 import { utcOf } from '../safety/time.ts';
@@ -38,6 +39,9 @@ export const escaped = (text: string, longest: number): string => {
 export const momentOf = (atMs: number): string =>
   `<!date^${Math.floor(atMs / 1_000)}^{date_short_pretty} {time_secs}|${utcOf(atMs)}>`;
 
+const withLocalTimes = (text: string): string =>
+  text.replaceAll(utcMoments, (utc) => `${utc} (${momentOf(Date.parse(utc))})`);
+
 const told = {
   relinquished: 'its own word',
   stopped: 'stopped by command',
@@ -57,7 +61,7 @@ const happens = {
 };
 const risks = {
   approval:
-    'The validator stands still until one of these proofs is there; without a proof nothing is released. Approve only if nobody signs with a copy of this key.',
+    'The validator stands still until one of these proofs is there; without one nothing is released. First make sure that no other machine has this key.',
   attestation: `${atStake} Attest only what you did yourself and have seen to hold.`,
 };
 
@@ -135,6 +139,8 @@ export interface MessageContext {
   readonly link: string;
   /** The execution has ended: whatever the record says, nothing waits any more. */
   readonly over?: boolean;
+  /** Whether the validator signs and who may, in the view's words. */
+  readonly standing?: string | undefined;
 }
 
 const headOf = (record: ShownRecord, shown: MessageContext): string => {
@@ -143,7 +149,7 @@ const headOf = (record: ShownRecord, shown: MessageContext): string => {
   const inTime = shown.over === true ? 'Withdrawn' : of.asked;
   const heads = {
     pending: isLate ? 'Expired' : inTime,
-    expired: 'Expired',
+    expired: 'Replaced by a newer question',
     approved: of.yes,
     denied: 'Denied',
   };
@@ -186,6 +192,7 @@ export const slackMessageOf = (record: ShownRecord, shown: MessageContext): Slac
     text: escaped(head, longestPlain),
     blocks: [
       { type: 'header', text: plain(head, longestPlain) },
+      ...(open && shown.standing ? [section(withLocalTimes(escaped(shown.standing, 1_000)))] : []),
       { type: 'section', text: plain(record.sentence, longestText) },
       ...(open ? openBlocks(record, shown) : []),
       ...(lines.length === 0 ? [] : [section(lines.join('\n'))]),

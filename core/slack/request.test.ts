@@ -169,7 +169,7 @@ describe('a press', () => {
     ['a trigger with more before it', { trigger_id: ' 1.2.3' }, 'trigger_id'],
     ['a trigger with more after it', { trigger_id: '1.2.3 ' }, 'trigger_id'],
     ['a trigger without end', { trigger_id: '1'.repeat(201) }, 'trigger_id'],
-    ['no team', { team: null }, 'team'],
+    ['no team', { team: undefined }, 'team'],
     ['a team of another form', { team: { id: 'E0BATON' } }, 'team.id'],
     ['a team with more before it', { team: { id: 'xT0BATON' } }, 'team.id'],
     ['a team with more after it', { team: { id: 'T0BATON/U0' } }, 'team.id'],
@@ -342,7 +342,7 @@ describe('a dialog that was sent', () => {
   );
   const values = { statement: { statement: { type: 'plain_text_input', value: 'x' } } };
   test.each<[string, Parameters<typeof submissionOf>[0], string]>([
-    ['no team', { more: { team: null } }, 'team'],
+    ['no team', { more: { team: undefined } }, 'team'],
     ['a user of another form', { more: { user: { id: 'B0ALEX' } } }, 'user.id'],
     ['another dialog', { view: { callback_id: 'baton_approve' } }, 'view.callback_id'],
     ['no dialog', { view: { type: 'home' } }, 'view.type'],

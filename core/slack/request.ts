@@ -88,7 +88,8 @@ export const metadataOf = (click: Pick<SlackClick, 'approvalId' | 'plan' | 'mess
 
 /** Slack adds fields as it likes; those that are read are held to their form. */
 const person = {
-  team: z.looseObject({ id: slackTeam }),
+  /** Null where the app is installed for a whole organisation. */
+  team: z.looseObject({ id: slackTeam }).nullable(),
   user: z.looseObject({ id: slackUser, team_id: slackTeam.optional() }),
 };
 
@@ -194,9 +195,9 @@ const payloadOf = (body: Uint8Array): unknown => {
 
 // `team` is where it was pressed, `team_id` where the person belongs.
 const whoOf = ({ team, user }: z.output<typeof requested>) => ({
-  team: team.id,
+  team: team?.id ?? user.team_id ?? '',
   user: user.id,
-  guest: user.team_id !== undefined && user.team_id !== team.id,
+  guest: team !== null && user.team_id !== undefined && user.team_id !== team.id,
 });
 
 const clickOf = (found: z.output<typeof interaction>): SlackClick => {

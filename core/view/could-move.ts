@@ -1,95 +1,87 @@
-import { hashOf } from '../canonical.ts';
 import type { ValidatorConfig } from '../config/config.ts';
-import { assessRequest, type Assessment } from '../failover/assess.ts';
-import { failoverName } from '../failover/execution-names.ts';
+import { type Assessment, assessRequest } from '../failover/assess.ts';
 import type { Cause } from '../failover/plan.ts';
 import { personOf } from '../safety/approval.ts';
-import type { Lease } from '../safety/lease.ts';
+import type { ExecutionName } from '../safety/ids.ts';
 import { epochMs } from '../safety/time.ts';
-import type { VerdictState } from '../watch/verdict.ts';
-import type { ShownHealth } from './remarks.ts';
-import { headOf, nameOf, silentOf, withNames, type ValidatorSnapshot } from './snapshot.ts';
+import { type NodeView, nodeViews } from './nodes.ts';
+import type { ValidatorSnapshot } from './snapshot.ts';
+import type { ShownHealth } from './standing.ts';
+import { nameOf, withNames } from './words.ts';
 
-/** undefined */
-
-/** Whether a failover that a person asks for would be taken up at this moment. */
+/** Whether Assess would take up a failover that a person asks for at this moment. */
 export interface CouldMove {
   readonly answer: 'yes' | 'no' | 'unknown';
   /** The first reason against it; for yes, which node would sign. */
   readonly reason: string;
+  /** What removes that reason. */
+  readonly next: string | null;
 }
 
+export const byPerson: Cause = { kind: 'operator', by: 'you', reason: 'supposed' };
+
 /**
- * What Assess would answer to this request, if the chain is as the watch last saw it. Nothing of a
- * plan is kept.
+ * What Assess would answer, if the chain is as the watch last saw it. Nothing of a plan is kept.
  */
 export const supposeOf = (
   seen: ValidatorSnapshot,
   config: ValidatorConfig,
-  of: {
+  {
+    kind,
+    health,
+    cause,
+  }: {
     readonly kind: 'failover' | 'switchover';
-    readonly verdict: VerdictState;
+    readonly health: ShownHealth;
     readonly cause: Cause;
-    readonly atMs: number;
   },
-): Assessment => {
-  const { lease, pause } = seen;
-  return assessRequest({
+): Assessment =>
+  assessRequest({
+    ...seen,
     config,
-    configHash: hashOf(config),
-    lease,
-    reports: seen.looks[1],
-    silent: silentOf(seen),
-    quarantined: seen.quarantined,
-    verdict: of.verdict,
-    head: headOf(seen),
-    paused: pause ?? null,
-    frozen: seen.frozen,
-    history: seen.history,
-    nowMs: epochMs(of.atMs),
-    request: {
-      execution: failoverName({
-        validator: config.id,
-        term: lease?.term ?? (1 as Lease['term']),
-        episode: 'supposed',
-      }),
-      kind: of.kind,
-      cause: of.cause,
-    },
-    claimRunning: seen.claimRunning,
+    configHash: '',
+    silent: nodeViews(seen).flatMap(({ id, guard }) => (guard === 'silent' ? [id] : [])),
+    verdict: health === 'unknown' ? 'unobservable' : health,
+    paused: seen.pause ?? null,
+    nowMs: epochMs(seen.atMs),
+    request: { execution: 'supposed' as ExecutionName, kind, cause },
     dryRun: false,
     approvalAlways: false,
     window: null,
   });
-};
 
-export const byPerson: Cause = { kind: 'operator', by: 'you', reason: 'supposed' };
+const no = (reason: string, next: string | null): CouldMove => ({ answer: 'no', reason, next });
+const unknown = (reason: string): CouldMove => ({ answer: 'unknown', reason, next: null });
 
-/** A failover that a person asks for, at this moment. */
 export const couldMove = (
   seen: ValidatorSnapshot,
   health: ShownHealth,
-  atMs: number,
-): CouldMove & { readonly next: string | null } => {
-  const { config, pause, trouble, watched } = seen;
-  if (trouble.broken !== null) {
-    return {
-      answer: 'no',
-      reason: `It cannot be read: ${trouble.broken}.`,
-      next: `baton status ${seen.validator}`,
-    };
+  nodes: readonly NodeView[],
+): CouldMove => {
+  const { validator, config, pause, trouble } = seen;
+  const doctor = `baton doctor ${validator}`;
+  if (trouble.broken !== null) return no(`It cannot be read: ${trouble.broken}.`, doctor);
+  if (trouble.unseen || !config) return unknown('Not everything could be read.');
+  if (seen.restored) {
+    return no('The table is a restored copy.', 'baton adopt-table validators.yaml');
   }
-  if (trouble.unseen || !config) {
-    return { answer: 'unknown', reason: 'Not everything could be read.', next: null };
+  if (pause) return no(`It is paused by ${personOf(pause.by)}.`, `baton resume ${validator}`);
+
+  const found = supposeOf(seen, config, { kind: 'failover', health, cause: byPerson });
+  if (found.decision === 'proceed') {
+    const { candidate } = found.plan;
+    return nodes.some(({ id, guard }) => id === candidate && guard === 'alive')
+      ? { answer: 'yes', reason: `to ${nameOf(seen, candidate)}`, next: null }
+      : unknown(`The age of the report of ${nameOf(seen, candidate)} is not known.`);
   }
-  if (!watched) {
-    return { answer: 'unknown', reason: 'The guards were not looked at long enough.', next: null };
-  }
-  if (pause) return { answer: 'no', reason: `It is paused by ${personOf(pause.by)}.`, next: null };
-  const verdict = health === 'unknown' ? 'unobservable' : health;
-  const found = supposeOf(seen, config, { kind: 'failover', verdict, cause: byPerson, atMs });
-  if (found.decision === 'refused') {
-    return { answer: 'no', reason: withNames(seen, found.sentence), next: found.next };
-  }
-  return { answer: 'yes', reason: `to ${nameOf(seen, found.plan.candidate)}`, next: null };
+  if (found.code === 'ClaimRunning') return no('A failover is already running.', found.next);
+  if (found.code === 'NoCandidate') return no(found.sentence, 'baton recover --help');
+  if (found.code !== 'CandidateNotReady') return no(withNames(seen, found.sentence), found.next);
+  const out = nodes.find(({ quarantined, holder }) => quarantined && !holder);
+  return out
+    ? no(
+        `No standby: ${out.name} has not been brought back since the last failover.`,
+        `baton readmit ${validator} ${out.name}`,
+      )
+    : no(withNames(seen, found.sentence), doctor);
 };

@@ -1,104 +1,79 @@
-import type { ValidatorSnapshot } from './snapshot.ts';
-import { type ValidatorStatus, statusOf } from './status.ts';
+import { type Concern, levels } from './remarks.ts';
+import type { ValidatorStatus } from './status.ts';
+import { counted } from './words.ts';
 
-/** undefined */
+/**
+ * The whole fleet: one or two sentences, then those that need attention, grouped by their cause.
+ */
 
-export interface FleetView {
-  readonly atMs: number;
-  /** Whether the watch was seen to take a round; null when it was not watched long enough. */
-  readonly watchAlive: boolean | null;
-  /** Watchers that take no round while others do, which look at their validators too. */
-  readonly silentWatchers: readonly string[];
-  readonly dryRun: boolean;
-  readonly rows: readonly ValidatorStatus[];
-  /** Who signs, who could not fail over, and what waits, in one line of words. */
-  readonly headline: string;
+export const needsAttention = ({ level }: ValidatorStatus): boolean =>
+  level === 'act' || level === 'look';
+
+/** Lower is worse. Within a level, a question comes first, then what is down. */
+export const rankOf = ({ level, waits, health }: ValidatorStatus): number =>
+  4 * levels.indexOf(level) + (waits ? 0 : 2) + (health === 'failing' ? 0 : 1);
+
+const names = new Intl.Collator('en', { numeric: true });
+export const byName = (a: ValidatorStatus, b: ValidatorStatus): number =>
+  names.compare(a.validator, b.validator);
+export const worstFirst = (a: ValidatorStatus, b: ValidatorStatus): number =>
+  rankOf(a) - rankOf(b) || byName(a, b);
+
+const isSigning = ({ health, phase }: ValidatorStatus): boolean =>
+  health === 'healthy' && phase !== 'FENCING' && phase !== 'FENCED';
+
+export const fleetHeadline = (all: readonly ValidatorStatus[]): string => {
+  const [first] = all;
+  if (!first) return 'No validator is configured.';
+  if (all.length === 1) return first.headline;
+  const tally = (
+    is: (one: ValidatorStatus) => boolean,
+    one: string,
+    many: string,
+  ): string | null => {
+    const { length } = all.filter(is);
+    return length === 0 ? null : `${counted(length, one, many)}.`;
+  };
+  const of = `of ${all.length} validators`;
+  const signs =
+    tally(({ health }) => health === 'failing', `${of} is down`, `${of} are down`) ??
+    tally((one) => !isSigning(one), `${of} is not seen signing`, `${of} are not seen signing`) ??
+    `All ${all.length} validators sign.`;
+  const more =
+    tally(({ waits }) => waits !== null, 'waits for an answer', 'wait for an answer') ??
+    tally(
+      (one) => isSigning(one) && needsAttention(one),
+      'that signs needs attention',
+      'that sign need attention',
+    );
+  return more === null ? signs : `${signs} ${more}`;
+};
+
+export const commonCause = (count: number, chain: string, concern: Concern): string =>
+  `${count} validators of ${chain} are ${concern}`;
+
+export interface Card {
+  /** What they have in common; null for a card about one validator. */
+  readonly title: string | null;
+  readonly members: readonly [ValidatorStatus, ...ValidatorStatus[]];
 }
 
-/** Its signatures land, and somebody may make them. */
-export const isSigning = ({ health, phase }: ValidatorStatus): boolean =>
-  health === 'healthy' && (phase === 'HELD' || phase === 'RELEASED');
+/** So many validators of one chain with one concern share a card, and a page. */
+export const fewestInCommon = 3;
 
-const counted = (
-  rows: readonly ValidatorStatus[],
-  words: readonly (readonly [word: string, is: (row: ValidatorStatus) => boolean])[],
-): string[] =>
-  words.flatMap(([word, is]) => {
-    const count = rows.filter(is).length;
-    return count === 0 ? [] : [`${count} ${word}`];
-  });
-
-const waitingSentence = (waiting: number, rows: readonly ValidatorStatus[]): string => {
-  if (waiting === 0) return 'Nothing waits for you.';
-  return rows.length === 1
-    ? 'It waits for you.'
-    : `${waiting} ${waiting === 1 ? 'waits' : 'wait'} for you.`;
-};
-
-const headlineOf = (rows: readonly ValidatorStatus[]): string => {
-  if (rows.length === 0) return 'No validator is configured.';
-  const signing = rows.filter(isSigning).length;
-  const all = rows.length === 1 ? `${rows[0]?.validator} signs.` : `All ${rows.length} sign.`;
-  const others = counted(
-    rows.filter((row) => !isSigning(row)),
-    [
-      ['failing', ({ health }) => health === 'failing'],
-      ['suspect', ({ health }) => health === 'suspect'],
-      ['on a chain that stands still', ({ health }) => health === 'halted'],
-      ['unobservable', ({ health }) => health === 'unobservable'],
-      ['unknown', ({ health }) => health === 'unknown'],
-      ['changing hands', ({ health }) => health === 'healthy'],
-    ],
+/** Worst first. Each question keeps its own card, because each needs its own answer. */
+export const cardsOf = (all: readonly ValidatorStatus[]): Card[] => {
+  const groups = Map.groupBy(all.filter(needsAttention).sort(worstFirst), (one) =>
+    one.waits ? one.validator : `${one.level} ${one.chain} ${one.remarks[0]?.concern}`,
   );
-  const some =
-    rows.length === 1
-      ? `${rows[0]?.validator} is ${rows[0]?.health === 'healthy' ? 'changing hands' : rows[0]?.health}.`
-      : `${signing} of ${rows.length} sign; ${others.join(', ')}.`;
-  const stuck = counted(rows, [
-    ['could not fail over now', ({ couldMove: { answer } }) => answer === 'no'],
-    ['could perhaps: not known', ({ couldMove: { answer } }) => answer === 'unknown'],
-  ]);
-  const moves =
-    rows.length > 1
-      ? [stuck.join(', ')]
-      : rows.flatMap(({ couldMove: { answer } }) =>
-          answer === 'yes'
-            ? []
-            : [
-                answer === 'no'
-                  ? 'It could not fail over now'
-                  : 'Nobody knows whether it could fail over',
-              ],
-        );
-  const waiting = rows.filter(({ waits }) => waits !== null).length;
-  const ready =
-    stuck.length === 0
-      ? [rows.length === 1 ? 'It could fail over now.' : 'Each could fail over now.']
-      : moves.map((one) => `${one}.`);
-  const waits = waitingSentence(waiting, rows);
-  return [signing === rows.length ? all : some, ...ready, waits].join(' ');
-};
-
-/** @param of.atMs when it was read, by the clock of the reader. */
-export const fleetView = (
-  seen: readonly ValidatorSnapshot[],
-  of: {
-    readonly watchAlive: boolean | null;
-    readonly silentWatchers?: readonly string[];
-    readonly atMs: number;
-    readonly dryRun: boolean;
-  },
-): FleetView => {
-  const rows = seen.map((one) => statusOf(one, of));
-  // It holds for every one of them.
-  const frozen = seen.find((one) => one.frozen !== null)?.frozen?.sentence;
-  const headline = [...(frozen === undefined ? [] : [frozen]), headlineOf(rows)].join(' ');
-  return {
-    atMs: of.atMs,
-    watchAlive: of.watchAlive,
-    silentWatchers: of.silentWatchers ?? [],
-    dryRun: of.dryRun,
-    rows,
-    headline,
-  };
+  return [...groups.values()].flatMap((members): Card[] => {
+    const [first, ...others] = members;
+    const concern = first?.remarks[0]?.concern;
+    if (!concern || members.length < fewestInCommon) {
+      return members.map((one) => ({ title: null, members: [one] }));
+    }
+    return [
+      { title: commonCause(members.length, first.chain, concern), members: [first, ...others] },
+    ];
+  });
 };

@@ -1,14 +1,17 @@
 import type { ValidatorConfig } from '../config/config.ts';
+import type { BatonError } from '../errors.ts';
+import type { Attempt } from '../failover/attempts.ts';
 import type { Frozen } from '../failover/breaker.ts';
 import type { Pause } from '../failover/pause.ts';
-import { notReady } from '../failover/preconditions.ts';
-import { type ReportSnapshot, silentIn } from '../fleet/survey.ts';
+import type { ReportSnapshot } from '../fleet/survey.ts';
+import type { ReportNotes } from '../guard/report-age.ts';
 import type { WaitingRecord } from '../safety/approval.ts';
-import type { NodeId, ValidatorId } from '../safety/ids.ts';
+import type { NodeId, ValidatorId, ExecutionName } from '../safety/ids.ts';
 import type { Lease } from '../safety/lease.ts';
+import type { Outage } from '../watch/outage.ts';
 import type { VerdictState } from '../watch/verdict.ts';
 
-/** One validator as it was read for a page. */
+/** One validator as it was read: all facts from which people are told about it. */
 export interface ValidatorSnapshot {
   readonly validator: ValidatorId;
   readonly config: ValidatorConfig | undefined;
@@ -25,60 +28,27 @@ export interface ValidatorSnapshot {
    * What the watch last said; null when it was not seen at work, or what it said could not be read.
    */
   readonly verdict: VerdictState | null;
-  /**
-   * The reports before they last rose, and now. A node whose report stands still has the same in
-   * both.
-   */
-  readonly looks: readonly [before: ReportSnapshot, now: ReportSnapshot];
+  /** Whether the watch takes rounds; null when its item does not tell. */
+  readonly watchAlive: boolean | null;
+  readonly outage: Outage | undefined;
+  /** Newest first. Of a fleet, they are read only where something is wrong. */
+  readonly attempts: readonly Attempt[];
+  /** The executions that work on it or wait for people. */
+  readonly running: readonly ExecutionName[];
+  /** The table is a restored copy that people have not adopted. */
+  readonly restored: boolean;
+  readonly reports: ReportSnapshot;
+  readonly notes: readonly ReportNotes[];
+  /** A height of the holder that is older than any live standby's report; else null. */
+  readonly head: number | null;
+  /** When it was read, by the reader's clock. */
+  readonly atMs: number;
   /** Nodes that were fenced and not brought back. */
   readonly quarantined: readonly NodeId[];
-  /** Long enough to tell a silent guard from one that was only not seen to write. */
-  readonly watched: boolean;
-  readonly trouble: { readonly broken: string | null; readonly unseen: boolean };
+
+  readonly trouble: {
+    readonly broken: string | null;
+    readonly unseen: boolean;
+    readonly error?: BatonError;
+  };
 }
-
-export const nodesOf = ({ config }: ValidatorSnapshot): readonly NodeId[] =>
-  config?.nodes.map(({ id }) => id) ?? [];
-
-export const nameOf = ({ config }: ValidatorSnapshot, node: NodeId): string =>
-  config?.nodes.find(({ id }) => id === node)?.name ?? node;
-
-/** A sentence of the rules, with the nodes as people call them. */
-export const withNames = ({ config }: ValidatorSnapshot, sentence: string): string =>
-  (config?.nodes ?? []).reduce(
-    (text, { id, name }) => text.replaceAll(`${name} (${id})`, name).replaceAll(id, name),
-    sentence,
-  );
-
-export const silentOf = (seen: ValidatorSnapshot): readonly NodeId[] =>
-  silentIn(nodesOf(seen), seen.looks);
-
-/** The highest that a guard which lives tells; null when none does. */
-export const headOf = (seen: ValidatorSnapshot): number | null => {
-  const silent = silentOf(seen);
-  const heights = nodesOf(seen).flatMap((id) =>
-    silent.includes(id) ? [] : (seen.looks[1][id]?.height ?? []),
-  );
-  return heights.length === 0 ? null : Math.max(...heights);
-};
-
-/** Why a node could not take over now, or null. */
-export const whyNotReady = (
-  seen: ValidatorSnapshot,
-  config: ValidatorConfig,
-  node: NodeId,
-): string | null => {
-  const [, reports] = seen.looks;
-  const build = seen.lease && reports[seen.lease.holder]?.build;
-  const silent = silentOf(seen).includes(node);
-  const quarantined = seen.quarantined.includes(node);
-  return notReady({
-    config,
-    node,
-    report: reports[node],
-    head: headOf(seen),
-    build,
-    silent,
-    quarantined,
-  });
-};

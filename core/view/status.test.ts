@@ -1,262 +1,238 @@
 import { describe, expect, test } from 'vitest';
-import { fleetOf, nowMs, seenOf, states } from '../../test/support/console.ts';
-import { amber, birch, reportOf } from '../../test/support/core.ts';
-import { fleetView } from './fleet.ts';
-import { statusOf, type ValidatorStatus } from './status.ts';
+import {
+  fleetOf,
+  nowMs,
+  outageOf,
+  type SeenChange,
+  seenOf,
+  states,
+} from '../../test/support/console.ts';
+import { amber, birch, configOf, leaseOf, reportOf, run, t } from '../../test/support/core.ts';
+import type { Attempt } from '../failover/attempts.ts';
+import { cardsOf, fleetHeadline } from './fleet.ts';
+import { statusOf } from './status.ts';
 
-const of = { watchAlive: true as boolean | null, atMs: nowMs, dryRun: false };
-const rowIn = (state: string, change: Partial<typeof of> = {}): ValidatorStatus => {
-  const make = states[state];
-  if (!make) throw new Error(`there is no state ${state}`);
-  return statusOf(make('hub-1'), { ...of, ...change });
-};
+const viewIn = (state: string, validator = 'hub-1') => statusOf(states[state]!(validator));
+const viewOf = (change: SeenChange) => statusOf(seenOf(change));
+const standby = reportOf({ node: birch, signing: false });
+const ended = (name: string, what: string, next = 'baton failover hub-1'): Attempt => ({
+  execution: run('hub-1.t1.e'),
+  startedMs: nowMs - 100_000,
+  askedBy: 'watch',
+  reason: 'Failing.',
+  move: { basis: 'b', to: birch, lowersFloor: false },
+  end: { name, what, next, atMs: nowMs - 10_000, answeredBy: [], downMs: 1 },
+});
+const held = 'amber, in term 1';
+const unread = 'not known, because Baton could not read the lease';
+const [doctor, explain] = ['baton doctor hub-1', 'baton explain hub-1.t1.9c2e'];
+const restart = 'sudo systemctl restart baton-guard@hub-1.service';
 
-describe('a row says', () => {
-  test.each([
-    ['healthy', 'amber', 'signs, gate open', 'healthy', 'yes', 'to birch', 'calm'],
-    ['suspect', 'amber', 'may sign, gate open', 'suspect', 'yes', 'to birch', 'look'],
-    ['failing', 'amber', 'may sign, gate open', 'failing', 'yes', 'to birch', 'act'],
-    ['halted', 'amber', 'may sign, gate open', 'halted', 'yes', 'to birch', 'look'],
-    ['unobservable', 'amber', 'may sign, gate open', 'unobservable', 'yes', 'to birch', 'look'],
-    ['unknown', null, 'not read', 'unknown', 'unknown', 'Not everything could be read.', 'look'],
-    ['paused', 'amber', 'signs, gate open', 'healthy', 'no', 'It is paused by robin.', 'note'],
-    [
-      'fencing',
-      null,
-      'nobody new: amber is being fenced',
-      'failing',
-      'no',
-      'hub-1.t1.9c2e is driving term 2.',
-      'act',
-    ],
-    [
-      'fenced',
-      null,
-      'nobody: amber is fenced',
-      'failing',
-      'no',
-      'hub-1.t1.9c2e is driving term 2.',
-      'act',
-    ],
-    [
-      'released',
-      'birch',
-      'may sign, gate closed',
-      'suspect',
-      'no',
-      'hub-1.t1.9c2e is driving term 2.',
-      'look',
-    ],
-    [
-      'dead',
-      'amber',
-      'signs, gate open',
-      'healthy',
-      'no',
-      'No standby is ready: birch: its guard is silent.',
-      'look',
-    ],
-    [
-      'never',
-      'amber',
-      'signs, gate open',
-      'healthy',
-      'no',
-      'No standby is ready: birch: its guard has never reported.',
-      'look',
-    ],
-    [
-      'broken',
-      null,
-      'cannot be read',
-      'unknown',
-      'no',
-      'It cannot be read: lease#hub-1: it holds a value that cannot be read.',
-      'act',
-    ],
-  ])(
-    'of one that is %s, who signs, its health, and whether it could move',
-    (state, holder, signs, health, answer, reason, level) => {
-      // What the watch said of an item that cannot be read counts for nothing.
-      const row =
-        state === 'broken'
-          ? statusOf(
-              {
-                ...seenOf({ lease: undefined }),
-                verdict: null,
-                trouble: states['broken']!('hub-1').trouble,
-              },
-              of,
-            )
-          : rowIn(state);
-      expect({ ...row, couldMove: { ...row.couldMove } }).toMatchObject({
-        holder,
-        signs,
-        health,
-        couldMove: { answer, reason },
-        level,
-      });
+test.each([
+  ['healthy', held, 'healthy', 'yes', 'calm', undefined],
+  ['suspect', held, 'suspect', 'yes', 'look', doctor],
+  ['failing', held, 'failing', 'yes', 'act', 'baton failover hub-1'],
+  ['halted', held, 'halted', 'yes', 'look', doctor],
+  ['unobservable', held, 'unobservable', 'yes', 'look', doctor],
+  ['unknown', unread, 'unknown', 'unknown', 'look', doctor],
+  ['broken', unread, 'unknown', 'no', 'act', doctor],
+  ['paused', held, 'healthy', 'no', 'note', 'baton resume hub-1'],
+  ['approval', held, 'failing', 'yes', 'act', 'baton approve hub-1 --plan ffffffffffff'],
+  [
+    'fencing',
+    'nobody yet; Baton is making sure that amber has stopped',
+    'failing',
+    'no',
+    'look',
+    explain,
+  ],
+  [
+    'attestation',
+    'nobody yet; Baton is making sure that amber has stopped',
+    'failing',
+    'no',
+    'act',
+    'baton attest hub-1',
+  ],
+  [
+    'ended',
+    'nobody; fencing amber ended without proof',
+    'failing',
+    'yes',
+    'act',
+    'baton failover hub-1',
+  ],
+  [
+    'fenced',
+    'nobody; amber is fenced, and no other node has the key',
+    'failing',
+    'no',
+    'look',
+    explain,
+  ],
+  ['released', 'birch, in term 2', 'suspect', 'no', 'look', explain],
+  ['dead', held, 'healthy', 'no', 'look', restart],
+  ['never', held, 'healthy', 'no', 'look', restart],
+])(
+  '%s: who may sign, its health, whether it could move, and what to type',
+  (state, ...expected) => {
+    const { signer, health, couldMove, level, remarks } = viewIn(state);
+    expect([signer, health, couldMove.answer, level, remarks[0]?.command]).toEqual(expected);
+  },
+);
+
+describe('a validator that is down', () => {
+  test('says since when, how much it missed, and until when people may answer', () => {
+    expect(viewIn('approval')).toMatchObject({
+      headline: 'hub-1 is down. Who may sign now: amber, in term 1.',
+      outage:
+        'No signature since 2026-11-28 04:10:33 UTC, for 2 min. Blocks missed after height 61: 43.',
+      waits: { deadline: 'Answer by 2026-11-28 04:22:33 UTC, 10 min from now.' },
+      execution: 'one',
+    });
+  });
+  test.each([{ atMs: nowMs + 600_000, running: [] }, { running: [] }])(
+    'offers no question that is over: %j',
+    (change) => {
+      expect(statusOf({ ...states['approval']!('hub-1'), ...change }).waits).toBeNull();
     },
   );
-  test('what waits, with the line to type', () => {
-    expect([rowIn('approval').moving, rowIn('fenced').moving, rowIn('healthy').moving]).toEqual([
-      'one',
-      'hub-1.t1.9c2e',
-      null,
-    ]);
-    expect(rowIn('approval').waits).toMatchObject({
-      purpose: 'approval',
-      command: 'baton approve hub-1 --plan ffffffffffff',
-    });
-    expect(rowIn('attestation').waits).toMatchObject({
-      purpose: 'attestation',
-      command: 'baton attest hub-1',
-    });
-    expect(rowIn('approval').remarks[0]).toMatchObject({
-      level: 'act',
-      command: 'baton approve hub-1 --plan ffffffffffff',
-    });
-    expect(rowIn('approval', { atMs: nowMs + 900_000 }).waits).toBeNull();
+  test('stays down while one check cannot tell, and not once it is healthy', () => {
+    expect(viewOf({ verdict: 'unobservable', outage: outageOf() }).health).toBe('failing');
+    expect(viewOf({ verdict: 'healthy', outage: outageOf() }).health).toBe('healthy');
   });
-  test('that a term whose execution has ended needs a person', () => {
-    expect(rowIn('ended').remarks[0]).toEqual({
-      level: 'act',
-      text: 'Needs a person: term 2 is FENCING and hub-1.t1.9c2e has ended.',
-      command: 'baton failover hub-1',
-    });
-  });
-  test('that a guard is silent or not armed, and how to wake it', () => {
-    const restart = 'sudo systemctl restart baton-guard@hub-1.service';
-    expect(rowIn('dead').remarks[0]).toEqual({
-      level: 'look',
-      text: 'Guard silent on birch.',
-      command: restart,
-    });
-    const unarmed = seenOf({
-      reports: {
-        [amber]: reportOf({ armed: false }),
-        [birch]: reportOf({ node: birch, signing: false }),
+  test('says what was tried, and when Baton asks again', () => {
+    const view = viewOf({ verdict: 'failing', attempts: [ended('Expired', 'Nobody approved.')] });
+    expect(view.remarks).toEqual([
+      {
+        level: 'act',
+        concern: 'down',
+        command: 'baton failover hub-1',
+        text: 'Tried hub-1.t1.e: Nobody approved. Baton asks again from 2026-11-28 04:13:23 UTC.',
       },
-    });
-    expect(statusOf(unarmed, of).remarks).toEqual([
-      { level: 'look', text: 'The guard of amber is not armed for its term.', command: restart },
     ]);
   });
-  test('that two gates are open', () => {
-    const both = seenOf({ reports: { [amber]: reportOf(), [birch]: reportOf({ node: birch }) } });
-    expect(statusOf(both, of).remarks[0]?.text).toBe(
-      'amber and birch report an open gate: so it looks for a moment in a hand-over.',
-    );
+  test.each<[string, SeenChange]>([
+    ['it was denied', { attempts: [ended('Denied', 'No.')] }],
+    ['the fleet is frozen', { frozen: { open: [], last: 1, sentence: 'Frozen.' } }],
+    ['that was an earlier outage', { outage: outageOf({ beganMs: nowMs - 1 }) }],
+  ])('promises no question when %s', (_, change) => {
+    const view = viewOf({ verdict: 'failing', attempts: [ended('Expired', 'Nobody.')], ...change });
+    expect(view.remarks[0]?.text).toContain('No failover is running.');
   });
-  test('by name what the active asks help for', () => {
-    const distress = seenOf({
-      reports: {
-        [amber]: reportOf({ distress: 'KeyMissing: it holds no key.' }),
-        [birch]: reportOf({ node: birch, signing: false }),
+  test.each<[SeenChange, string]>([
+    [{ quarantined: [birch] }, 'baton readmit hub-1 birch'],
+    [{ silent: [birch] }, doctor],
+    [{ frozen: { open: [], last: 1, sentence: 'Frozen.' } }, 'baton breaker'],
+    [{ restored: true }, 'baton adopt-table validators.yaml'],
+    [
+      {
+        lease: leaseOf({ phase: 'RELEASED' }),
+        claimRunning: false,
+        attempts: [ended('NotSigning', 'Floor.', 'baton lower-floor hub-1')],
       },
-    });
-    expect(statusOf(distress, of).remarks[0]).toEqual({
-      level: 'act',
-      text: 'Needs a person: amber asks for help: KeyMissing: it holds no key.',
-      command: 'baton status hub-1',
-    });
+      'baton lower-floor hub-1',
+    ],
+  ])('advises no failover that would not help: %#', (change, command) => {
+    expect(viewOf({ verdict: 'failing', ...change }).remarks[0]?.command).toBe(command);
   });
 });
 
-describe('what is not known is never called well', () => {
+describe('a report', () => {
+  test('carries its age', () => {
+    expect(viewIn('healthy').nodes[0]?.text).toMatch(/^gate open, .* \(at most 1 min 2 s old\)$/);
+  });
+  test.each<[SeenChange, string]>([
+    [{ silent: [amber] }, 'no report for 1 min 2 s'],
+    [{ notes: [] }, 'report of unknown age'],
+    [{ atMs: nowMs + 100_000 }, 'report of unknown age'],
+    [{ lease: leaseOf({ holder: birch, term: t(2) }) }, 'its report is from before its fence'],
+  ])('that may be old is not shown as the present: %#', (change, words) => {
+    expect(viewOf(change).nodes[0]).toMatchObject({
+      current: null,
+      text: expect.stringContaining(`${words} (last: gate open`) as string,
+    });
+  });
+  test('of a silent standby gives no false reason', () => {
+    expect(viewOf({ head: 164, silent: [birch] }).nodes[1]?.notReady).toBe('its guard is silent');
+    expect(viewOf({ head: 164 }).nodes[1]?.notReady).toContain('64 behind');
+  });
   test.each([
-    [
-      'the watch takes no round',
-      { watchAlive: false },
-      'The watch takes no round: what it last said is old.',
-    ],
-    [
-      'the watch was not looked at long enough',
-      { watchAlive: null },
-      'The watch was not looked at long enough.',
-    ],
-  ])('%s', (_, change, why) => {
-    expect(rowIn('healthy', change)).toMatchObject({
-      health: 'unknown',
-      healthWhy: why,
-      level: 'look',
-    });
-    expect(rowIn('failing', change)).toMatchObject({ health: 'unknown' });
-  });
-  test('the table gave no answer', () => {
-    expect(statusOf(seenOf({ trouble: { broken: null, unseen: true } }), of)).toMatchObject({
-      health: 'unknown',
-      couldMove: { answer: 'unknown' },
-    });
-  });
-  test('what the watch said cannot be read', () => {
-    expect(statusOf(seenOf({ verdict: null }), of)).toMatchObject({
-      health: 'unknown',
-      healthWhy: 'What the watch last said cannot be read.',
-    });
-  });
-  test('guards were not watched long enough', () => {
-    expect(statusOf(seenOf({ watched: false, silent: [amber, birch] }), of)).toMatchObject({
-      signs: 'may sign',
-      couldMove: { answer: 'unknown', reason: 'The guards were not looked at long enough.' },
-    });
-  });
-  test('a silent guard says nothing of its gate', () => {
-    expect(statusOf(seenOf({ silent: [amber] }), of)).toMatchObject({
-      holder: 'amber',
-      signs: 'may sign; guard silent',
-    });
+    [{ armed: false }, {}, 'The guard of amber is not armed for its term. On amber:'],
+    [{ distress: 'KeyMissing: no key' }, {}, 'amber asks for help: KeyMissing: no key. On amber:'],
+    [{}, { signing: true }, 'amber and birch both report an open gate.'],
+  ])('that is wrong names its node: %#', (first, second, text) => {
+    const reports = { [amber]: reportOf(first), [birch]: { ...standby, ...second } };
+    expect(viewOf({ reports }).remarks[0]?.text).toBe(text);
   });
 });
 
-describe('the headline', () => {
-  const headline = (
-    seen: Parameters<typeof fleetView>[0],
-    change: Partial<typeof of> = {},
-  ): string => fleetView(seen, { ...of, ...change }).headline;
+test('nobody is told to wake a node that is being fenced or is in quarantine', () => {
+  const { lease, open } = states['attestation']!('hub-1');
+  const commands = (change: SeenChange) => viewOf(change).remarks.map(({ command }) => command);
+  expect(commands({ lease, open, silent: [amber] })).toEqual(['baton attest hub-1']);
+  expect(commands({ quarantined: [birch], silent: [birch] })).toEqual([
+    'baton readmit hub-1 birch',
+  ]);
+});
+
+test.each<SeenChange>([
+  { watchAlive: false },
+  { watchAlive: null },
+  { verdict: null },
+  { trouble: { broken: null, unseen: true } },
+])('what is not known is never called well: %j', (change) => {
+  expect(viewOf(change)).toMatchObject({ health: 'unknown', level: 'look' });
+});
+
+test('a restored table does not tell who may sign', () => {
+  expect(viewOf({ restored: true }).signer).toBe(
+    'not known; the table is a restored copy, which names amber',
+  );
+});
+
+test('with custody gate several open gates are well, and a silent member is not', () => {
+  const gate = {
+    config: { ...configOf(), custody: 'gate' as const },
+    lease: undefined,
+    reports: { [amber]: reportOf(), [birch]: reportOf({ node: birch }) },
+  };
+  expect(viewOf(gate)).toMatchObject({
+    level: 'calm',
+    signer: 'every member; the arbiter decides each signature',
+  });
+  expect(viewOf({ ...gate, silent: [birch] }).remarks).toMatchObject([
+    { concern: 'missing a guard' },
+  ]);
+  expect(viewOf({ ...gate, verdict: 'failing' }).remarks[0]?.command).toBe('baton gate show hub-1');
+});
+
+describe('a fleet', () => {
   test.each([
-    ['none', [], 'No validator is configured.'],
-    ['one that is well', [seenOf()], 'hub-1 signs. It could fail over now. Nothing waits for you.'],
-    [
-      'one that fails and waits',
-      [states['approval']!('hub-1')],
-      'hub-1 is failing. It could fail over now. It waits for you.',
-    ],
-    [
-      'one in motion',
-      [states['fenced']!('hub-1')],
-      'hub-1 is failing. It could not fail over now. Nothing waits for you.',
-    ],
-    [
-      'one that is not known',
-      [states['unknown']!('hub-1')],
-      'hub-1 is unknown. Nobody knows whether it could fail over. Nothing waits for you.',
-    ],
-    [
-      'two that are well',
-      [seenOf(), seenOf({ validator: 'hub-2' })],
-      'All 2 sign. Each could fail over now. Nothing waits for you.',
-    ],
-  ])('of %s', (_, seen, words) => {
-    expect(headline(seen)).toBe(words);
+    [[], 'No validator is configured.'],
+    [['healthy'], 'hub-1 signs. Who may sign now: amber, in term 1.'],
+    [['healthy', 'paused'], 'All 2 validators sign.'],
+    [['healthy', 'dead'], 'All 2 validators sign. 1 that signs needs attention.'],
+    [['healthy', 'unknown'], '1 of 2 validators is not seen signing.'],
+    [['failing', 'approval', 'dead'], '2 of 3 validators are down. 1 waits for an answer.'],
+  ])('of %j', (all, words) => {
+    expect(fleetHeadline(all.map((state) => viewIn(state)))).toBe(words);
   });
-  test('of many counts all that do not sign', () => {
-    expect(headline(fleetOf(12))).toBe(
-      [
-        '2 of 12 sign; 5 failing, 2 suspect, 1 on a chain that stands still, 1 unobservable, 1 unknown.',
-        '6 could not fail over now, 1 could perhaps: not known. 2 wait for you.',
-      ].join(' '),
+  test('of 300 with 12 down has one sentence and one card', () => {
+    const all = Array.from({ length: 300 }, (_, index) =>
+      viewIn(index % 25 ? 'healthy' : 'failing', `hub-${index}`),
     );
+    expect(fleetHeadline(all)).toBe('12 of 300 validators are down.');
+    expect(cardsOf(all).map(({ title }) => title)).toEqual([
+      `12 validators of ${all[0]?.chain} are down`,
+    ]);
   });
-  test('of a fleet whose watch is dead names no signer', () => {
-    expect(headline([seenOf(), seenOf({ validator: 'hub-2' })], { watchAlive: false })).toBe(
-      '0 of 2 sign; 2 unknown. Each could fail over now. Nothing waits for you.',
-    );
-  });
-  test('does not count who is changing hands', () => {
-    const moving = { ...states['fenced']!('hub-2'), verdict: 'healthy' as const };
-    expect(headline([seenOf(), moving])).toBe(
-      '1 of 2 sign; 1 changing hands. 1 could not fail over now. Nothing waits for you.',
-    );
+  test('shows its questions first, each on a card of its own', () => {
+    const cards = cardsOf([...fleetOf(16).map(statusOf), viewIn('approval', 'hub-99')]);
+    expect(cards.slice(0, 3).map(({ title, members }) => [title, members[0].validator])).toEqual([
+      [null, 'hub-10'],
+      [null, 'hub-11'],
+      [null, 'hub-99'],
+    ]);
   });
 });

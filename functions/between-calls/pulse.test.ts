@@ -24,9 +24,3 @@ test('who stands still, or falls back, is silent', () => {
   expect(pulseOf([0, 7], [2_000, 7], [4_500, 7]).of('amber', at(4_500))).toBe('silent');
   expect(pulseOf([0, 7], [2_000, 5]).of('amber', at(4_500))).toBe('silent');
 });
-test('what stood there before it rose is lower for the living, and the same for the silent', () => {
-  const pulse = pulseOf([0, 7], [2_000, 8], [2_500, 8]);
-  expect(pulse.before('amber', at(3_000))).toEqual({ sequence: 7 });
-  expect(pulse.before('amber', at(9_000))).toEqual({ sequence: 8 });
-  expect(pulse.before('birch', at(0))).toBeUndefined();
-});

@@ -1,11 +1,6 @@
-import type { NodeReport } from '../../core/safety/report.ts';
 import { durationMs, elapsedMs, type DurationMs, type SteadyMs } from '../../core/safety/time.ts';
-import { uncalledMs } from '../../readers/reports.ts';
 
-/**
- * Whether numbers that somebody must raise are raised: of guards, and of the watch. A stored number
- * alone shows no life.
- */
+/** Whether another watcher raises its number. A stored number alone shows no life. */
 
 /** More rounds than any watcher makes before the next one takes over. */
 const mostRounds = 1_000_000;
@@ -24,8 +19,7 @@ interface Sequenced {
 
 interface Beat<T> {
   readonly now: T;
-  /** What stood there before it last rose. */
-  readonly before: T | null;
+
   readonly firstMs: SteadyMs;
   readonly roseMs: SteadyMs | null;
 }
@@ -41,9 +35,9 @@ export class Pulse<T extends Sequenced> {
 
   note(key: string, found: T, atMs: SteadyMs): void {
     const known = this.#beats.get(key);
-    if (!known) this.#beats.set(key, { now: found, before: null, firstMs: atMs, roseMs: null });
+    if (!known) this.#beats.set(key, { now: found, firstMs: atMs, roseMs: null });
     else if (found.sequence > known.now.sequence) {
-      this.#beats.set(key, { ...known, now: found, before: known.now, roseMs: atMs });
+      this.#beats.set(key, { ...known, now: found, roseMs: atMs });
     } else {
       this.#beats.set(key, { ...known, now: found });
     }
@@ -56,19 +50,4 @@ export class Pulse<T extends Sequenced> {
     if (known.roseMs !== null && elapsedMs(known.roseMs, atMs) < this.#withinMs) return 'alive';
     return elapsedMs(known.firstMs, atMs) < this.#withinMs ? 'unknown' : 'silent';
   }
-
-  /** What stood there before it rose, when it lives; what stands there now, when it does not. */
-  before(key: string, atMs: SteadyMs): T | undefined {
-    const known = this.#beats.get(key);
-    return this.of(key, atMs) === 'alive' ? (known?.before ?? undefined) : known?.now;
-  }
-}
-
-/** The watch takes a round each five seconds or less. */
-export const watchMs = 8_000;
-
-/** What is remembered of who lives: nothing at first, so that the first page takes some seconds. */
-export class Pulses {
-  readonly guards = new Pulse<NodeReport>(uncalledMs);
-  readonly watch = new Pulse<{ readonly sequence: number }>(watchMs);
 }

@@ -1,16 +1,17 @@
 import type { z } from 'zod';
 import { assessRequest } from '../../core/failover/assess.ts';
 import type { AssessInput } from '../../core/failover/assess-input.ts';
+import { basisOf, begun } from '../../core/failover/attempts.ts';
 import { holding } from '../../core/failover/pause.ts';
 import { stillStands } from '../../core/failover/planned-move.ts';
 import { accepts } from '../../core/safety/proofs.ts';
-import { epochMs } from '../../core/safety/time.ts';
+import { epochMs, durationMs } from '../../core/safety/time.ts';
 import { homeVantage } from '../../core/watch/shard.ts';
 import { frozenNow } from '../../readers/breaker.ts';
 import { quarantinedOf } from '../../readers/quarantine.ts';
 import { callAndWait } from '../../readers/reports.ts';
 import { lookHere } from '../../readers/table-identity.ts';
-import { needConfig } from '../../readers/validator.ts';
+import { needConfig, needDriven } from '../../readers/validator.ts';
 import { assess as contract } from '../contract.ts';
 import type { Deps } from '../frame/deps.ts';
 import { handlerOf, type Task } from '../frame/handler.ts';
@@ -35,7 +36,7 @@ const windowOf = async (
 /**
  * Looks afresh, reads what is stored, and lets core decide. A refusal is an answer, not an error.
  */
-export const assess: Task<
+const decide: Task<
   typeof contract,
   | 'clock'
   | 'randomHex'
@@ -49,7 +50,13 @@ export const assess: Task<
 > = async (input, deps, signal) => {
   const [{ config, hash }, lease, seen] = await Promise.all([
     needConfig(deps, input.validator, signal),
-    deps.lease.read(input.validator, signal),
+    input.onward
+      ? needDriven(
+          deps,
+          { validator: input.validator, term: input.onward.term, claim: input.execution },
+          signal,
+        )
+      : deps.lease.read(input.validator, signal),
     // Without it a halt takes longer to show.
     deps.records.readWatch(input.validator, homeVantage, signal).catch(() => undefined),
   ]);
@@ -99,6 +106,7 @@ export const assess: Task<
       kind: input.kind,
       to: input.to,
       lowerFloor: input.lowerFloor,
+      onward: input.onward,
       cause: input.cause,
     },
     awaited,
@@ -109,6 +117,8 @@ export const assess: Task<
     here,
   });
 
+  // It has moved the key, so it keeps its place in the hourly limit.
+  if (input.onward) return assessment;
   const asked = { config, execution: input.execution, cause: input.cause };
   if (assessment.decision === 'refused') {
     await giveBack(deps, asked, assessment.code, signal);
@@ -123,6 +133,28 @@ export const assess: Task<
     next: 'baton breaker',
     gates: assessment.gates,
   };
+};
+
+/** A failover waits no longer for its entry in the history. */
+const noteMs = durationMs(1_500);
+
+/** Decides, and notes a plan as an attempt. Conclude notes a refusal. */
+export const assess: typeof decide = async (input, deps, signal, remainingMs) => {
+  const startedMs = deps.clock.epochMs();
+  const assessment = contract.output.parse(await decide(input, deps, signal, remainingMs));
+  if (assessment.decision === 'refused') return assessment;
+  const { plan, approvalRequired, approvalSeconds } = assessment;
+  const move = {
+    basis: basisOf(plan),
+    to: plan.candidate,
+    lowersFloor: plan.lower !== undefined,
+    ...(approvalRequired && { answerByMs: deps.clock.epochMs() + approvalSeconds * 1_000 }),
+  };
+  const attempt = { ...begun(input, startedMs), move };
+  await deps.records.journal
+    .noteAttempt(plan.validator, attempt, AbortSignal.any([signal, deps.clock.timeout(noteMs)]))
+    .catch(() => undefined);
+  return assessment;
 };
 
 export const handler = handlerOf({ name: 'Assess', ...contract, warm: 'config' }, assess, {

@@ -3,16 +3,19 @@ import type { z } from 'zod';
 import { nodeLabel, type ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
 import { riskOfLowering } from '../../core/failover/lower-floor.ts';
-import { commandsFor } from '../../core/people/answer.ts';
 import type { ApprovalRecord } from '../../core/safety/approval.ts';
 import { slackMessageOf } from '../../core/slack/message.ts';
+import { questionOf } from '../../core/view/question.ts';
+import { nameOf } from '../../core/view/words.ts';
 import { atStake } from '../../core/watch/still-signing.ts';
+import { readStanding } from '../../readers/snapshot.ts';
 import { needConfig } from '../../readers/validator.ts';
 import { requestApproval as contract } from '../contract.ts';
 import { handlerOf, type Task } from '../frame/handler.ts';
 import * as make from '../frame/make.ts';
 import { lookBefore } from '../people/require-stopped.ts';
 import { linkOf } from '../people/slack-show.ts';
+import { openQuestion, type QuestionNeeds } from './one-question.ts';
 
 /** What people are asked, before the command that answers it. */
 const aboutOf = (config: ValidatorConfig, input: z.output<typeof contract.input>): string => {
@@ -21,11 +24,14 @@ const aboutOf = (config: ValidatorConfig, input: z.output<typeof contract.input>
     const node = nodeLabel(config, input.node);
     return `Nothing proves that ${node} cannot sign for ${plan.validator}. State what you did so that it cannot.`;
   }
-  const reason = `Reason: ${plan.cause.reason}`;
+  const reason = `Why: ${plan.cause.reason}`;
   if (plan.lower) {
-    return `Let ${nodeLabel(config, plan.holder)} sign for ${plan.validator} from a lower floor. ${riskOfLowering(plan.lower)} ${reason}`;
+    return `Let ${nameOf({ config }, plan.holder)} sign for ${plan.validator} from a lower floor. ${riskOfLowering(plan.lower)} ${reason}`;
   }
-  return `Fence ${nodeLabel(config, plan.holder)}, then let ${nodeLabel(config, plan.candidate)} sign for ${plan.validator}. ${reason}`;
+  if (plan.candidate === plan.holder) {
+    return `Give ${nameOf({ config }, plan.holder)} a new term for ${plan.validator}. ${reason}`;
+  }
+  return `Stop ${nameOf({ config }, plan.holder)}, then let ${nameOf({ config }, plan.candidate)} sign for ${plan.validator}. ${reason}`;
 };
 
 /**
@@ -34,14 +40,7 @@ const aboutOf = (config: ValidatorConfig, input: z.output<typeof contract.input>
  */
 export const requestApproval: Task<
   typeof contract,
-  | 'clock'
-  | 'records'
-  | 'chains'
-  | 'approvals'
-  | 'notify'
-  | 'slack'
-  | 'slackThreads'
-  | 'stateMachine'
+  QuestionNeeds | 'lease' | 'chains' | 'slack' | 'slackThreads' | 'stateMachine'
 > = async (input, deps, signal) => {
   const { plan, planHash, purpose } = input;
   const { config } = await needConfig(deps, plan.validator, signal);
@@ -78,17 +77,32 @@ export const requestApproval: Task<
     version: 1,
     ...(purpose === 'attestation' ? { term: input.term, node: input.node } : {}),
   };
-  await deps.approvals.create(record, signal);
-  const { yes, no } = commandsFor(record);
+  const [waits, standing] = await Promise.all([
+    openQuestion(deps, plan, record, signal),
+    readStanding(deps, plan, signal),
+  ]);
+  if (!waits) return { approvalId: id, sentence: `This ${purpose} is closed already.` };
+
+  const { sentence, deadline, command, deny } = questionOf({ config }, record, nowMs);
+  const lines = [
+    standing,
+    sentence,
+    purpose === 'attestation' && atStake,
+    deadline,
+    `Next: ${command}   (or: ${deny})`,
+    'Runbook: docs/runbooks/ApprovalWaiting.md',
+  ];
   const notice = {
     kind: 'waiting' as const,
     validator: plan.validator,
     execution: plan.execution,
     subject: `Baton: ${purpose} needed for ${plan.validator}`,
-    message: `${about}${purpose === 'attestation' ? ` ${atStake}` : ''} You have ${input.seconds} s. Next: ${yes}   (or: ${no})`,
+    page: id,
+    message: lines.filter(Boolean).join('\n'),
   };
   const message = slackMessageOf(record, {
     nowMs,
+    standing,
     link: linkOf(deps.stateMachine, record.execution),
   });
   const [sent, posted] = await Promise.all([
@@ -116,6 +130,9 @@ export const handler = handlerOf(
     clock: make.clock,
     records: make.records,
     chains: make.chains,
+    lease: make.lease,
+    workflow: make.workflow,
+    questions: make.questions,
     approvals: make.approvals,
     notify: make.notify,
     slack: make.slack,

@@ -13,7 +13,7 @@ import type { SlackParameter } from '../../aws/slack-settings.ts';
 import type { SlackThreads } from '../../aws/slack-threads.ts';
 import type { Command } from '../../aws/ssm-command.ts';
 import type { TableCheck } from '../../aws/table.ts';
-import type { TaskAnswers } from '../../aws/task-tokens.ts';
+import type { TaskAnswers, TaskQuestions } from '../../aws/task-tokens.ts';
 import type { Workflow } from '../../aws/workflow.ts';
 import type { Chains } from '../../chains/index.ts';
 import type { Clock } from '../../core/safety/time.ts';
@@ -21,7 +21,6 @@ import type { RemoteSwitches } from '../../power/switch.ts';
 import type { Hosts, Reach, RelaySettings } from '../../relay/index.ts';
 import type { LastHeads } from '../between-calls/last-heads.ts';
 import type { LastReports } from '../between-calls/last-reports.ts';
-import type { Pulses } from '../between-calls/pulse.ts';
 import type { Measure } from './metrics.ts';
 
 /**
@@ -53,8 +52,10 @@ export interface Deps {
   >;
   /** What executions did, for people to look at. */
   readonly executions: Pick<Workflow, 'find' | 'history'>;
-  /** Hands an answer to the execution that waits for it: the Answer function alone may. */
+  /** Hands an answer to the execution that waits for it. */
   readonly answers: Pick<TaskAnswers, 'sendAnswer'>;
+  /** Ends an execution whose question was replaced. */
+  readonly questions: Pick<TaskQuestions, 'sendReplaced'>;
   readonly notify: Pick<Notify, 'send'>;
   readonly slack: Pick<Slack, 'post' | 'update' | 'reply' | 'open'>;
   readonly slackSettings: Pick<SlackParameter, 'read'>;
@@ -62,8 +63,7 @@ export interface Deps {
   /** ARN of the failover state machine. */
   readonly stateMachine: string;
   readonly chains: Chains;
-  /** What this process has seen of who lives. */
-  readonly pulses: Pulses;
+
   /** What the survey saw in its calls before. */
   readonly lastReports: LastReports;
   readonly lastHeads: LastHeads;
@@ -79,6 +79,8 @@ export interface Deps {
   readonly validatorsMeasured: number;
   /** So many watchers share the fleet. */
   readonly watchShards: number;
+  /** Where the team reads the runbooks; empty when the stack does not know. */
+  readonly runbooks: string;
 }
 
 /** Where alerts are passed on to. */

@@ -30,6 +30,10 @@ const variables = {
   BATON_VALIDATORS_MEASURED: z.coerce.number().int().min(0).max(50),
   /** Failovers of one chain that start by themselves within an hour. */
   BATON_FAILOVERS_PER_HOUR: z.coerce.number().int().min(1).max(100),
+  BATON_RUNBOOKS_URL: z
+    .string()
+    .regex(/^(https:\/\/\S+\/)?$/)
+    .prefault(''),
   BATON_WATCH_SHARDS: z.coerce.number().int().min(1).max(100),
 } as const;
 

@@ -19,7 +19,7 @@ import { SlackParameter } from '../../aws/slack-settings.ts';
 import { SlackThreads } from '../../aws/slack-threads.ts';
 import { Command } from '../../aws/ssm-command.ts';
 import { TableCheck } from '../../aws/table.ts';
-import { TaskAnswers } from '../../aws/task-tokens.ts';
+import { TaskAnswers, TaskQuestions } from '../../aws/task-tokens.ts';
 import { Workflow } from '../../aws/workflow.ts';
 import * as everyChain from '../../chains/index.ts';
 import type { Clock } from '../../core/safety/time.ts';
@@ -124,6 +124,7 @@ export const workflow = (): Workflow =>
 export const executions = (): Workflow => workflow();
 export const answers = (): TaskAnswers =>
   new TaskAnswers(clients.sfn({ region: variable('BATON_HOME_REGION') }));
+export const questions = (): TaskQuestions => new TaskQuestions(clients.sfn());
 export const notify = (): Notify =>
   new Notify({ client: clients.sns(), topic: variable('BATON_TOPIC') });
 let parameter: SlackParameter | undefined;
@@ -161,4 +162,5 @@ export const relay = (): Relay => {
 };
 export const validatorsMeasured = (): number => variable('BATON_VALIDATORS_MEASURED');
 export const watchShards = (): number => variable('BATON_WATCH_SHARDS');
+export const runbooks = (): string => variable('BATON_RUNBOOKS_URL');
 export const alarmPrefix = (): string => variable('BATON_ALARM_PREFIX');

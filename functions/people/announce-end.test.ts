@@ -32,7 +32,11 @@ describe('a failover that ended', () => {
   ];
   const done = (of: Partial<ApprovalRecord> = {}): World => {
     const world = waiting({ state: 'approved', ...of });
-    world.described = { status: 'SUCCEEDED', sentence: 'i-0b signs for hub-1 in term 2.' };
+    world.described = {
+      status: 'SUCCEEDED',
+      sentence:
+        'birch signs. Who may sign now: birch, in term 2. Next: baton status hub-1 (execution e)',
+    };
     world.events = story;
     return world;
   };
@@ -50,7 +54,7 @@ describe('a failover that ended', () => {
     ]);
     const shown = blocksOf(world);
     for (const line of [
-      '*Who signs now* i-0b signs for hub-1 in term 2.',
+      '*Who may sign now* birch, in term 2',
       '*What proved the fence* powered-off',
       '*From start to signature* 41.3 s',
       '*Next* baton status hub-1',
@@ -89,7 +93,7 @@ describe('a failover that ended', () => {
     const shown = blocksOf(world);
     for (const line of [
       '"No &lt;proof&gt;."',
-      '*Who signs now* nobody new; i-0a must stop',
+      '*Who may sign now* nobody new; i-0a must stop',
       '*What proved the fence* nothing',
       '*Next* Stop i-0a, then: baton failover hub-1',
     ]) {
@@ -105,7 +109,7 @@ describe('a failover that ended', () => {
       [[message, 'Withdrawn: hub-1']],
       [`hub-1: ${status}`],
     ]);
-    expect(blocksOf(world)).toContain('*Who signs now* ask: baton status hub-1');
+    expect(blocksOf(world)).toContain('*Who may sign now* ask: baton status hub-1');
     expect(world.slack.threads.get(execution)?.messages).toEqual(shownIn(id, true).messages);
   });
   test('FAILED and never shown is posted by its notice alone', async () => {

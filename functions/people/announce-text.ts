@@ -1,6 +1,7 @@
 import type { Execution, WorkflowEvent } from '../../aws/workflow.ts';
 import { evidenceOf, signingAfterMs } from '../../core/failover/history.ts';
 import { escaped, plain, section, type SlackMessage } from '../../core/slack/message.ts';
+import { endingIn, signerLabel } from '../../core/view/standing.ts';
 
 /**
  * What is written under a message in Slack: notices as they were sent, alarms in short, and how a
@@ -36,8 +37,6 @@ export interface Said {
 export const noticeText = ({ subject, text, execution }: Said): SlackMessage =>
   messageOf(subject, text, [], execution && linked(execution.name, execution.link));
 
-const parts = /^(.*) Who may sign now: (.*)\. Next: (.*) \(execution [\w.-]+\)$/s;
-
 const secondsOf = (ms: number): string => `${(ms / 1_000).toFixed(1)} s`;
 
 export interface Ended {
@@ -49,20 +48,18 @@ export interface Ended {
 
 /** Who signs now, what proved the fence, how long it took, and what to type next. */
 export const endText = ({ validator, execution, found, events }: Ended): SlackMessage => {
-  const [, what = found.cause ?? '', who, next] = parts.exec(found.cause ?? '') ?? [];
+  const { what, who, next } = endingIn(found.cause ?? found.sentence ?? '');
   const evidence = evidenceOf(events);
   const tookMs = signingAfterMs(events);
   const asked = `baton status ${validator}`;
   const line = (name: string, value: string): string => `*${name}* ${escaped(value, 500)}`;
   const isDone = found.status === 'SUCCEEDED';
+  const done = events.some(({ state }) => state === 'Cancelled') ? 'cancelled' : 'failed over';
   return messageOf(
-    `${validator}: ${isDone ? 'failed over' : `${found.status} ${found.error ?? ''}`.trim()}`,
-    isDone ? '' : what,
+    `${validator}: ${isDone ? done : `${found.status} ${found.error ?? ''}`.trim()}`,
+    what,
     [
-      line(
-        'Who signs now',
-        isDone ? (found.sentence ?? `ask: ${asked}`) : (who ?? `ask: ${asked}`),
-      ),
+      line(signerLabel, who ?? `ask: ${asked}`),
       line('What proved the fence', evidence ?? (isDone ? 'not in its history' : 'nothing')),
       ...(tookMs === null ? [] : [line('From start to signature', secondsOf(tookMs))]),
       line('Next', next ?? asked),

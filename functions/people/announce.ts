@@ -4,7 +4,7 @@ import { handlerOf, type Act } from '../frame/handler.ts';
 import * as make from '../frame/make.ts';
 import { announceEnd } from './announce-end.ts';
 import { announceNotice, type Announced } from './announce-notice.ts';
-import { refresh, type AnnounceDeps } from './announce-thread.ts';
+import { refresh, type AnnounceDeps, postMissing } from './announce-thread.ts';
 
 /**
  * Time that one more edit may need when Slack asks for patience: three tries of two seconds, two
@@ -22,6 +22,12 @@ const everyMinute = async (
   remainingMs: () => number,
 ): Promise<Announced> => {
   const running = await deps.workflow.running(signal);
+  // A question that nobody sees comes before any edit.
+  let posted = 0;
+  for (const execution of running) {
+    if (remainingMs() < leastMs) break;
+    if (await postMissing(execution, deps, signal)) posted += 1;
+  }
   let edited = 0;
   let looked = 0;
   for (const execution of running) {
@@ -30,7 +36,7 @@ const everyMinute = async (
     looked += 1;
   }
   return {
-    posted: 0,
+    posted,
     edited,
     sentence: `${looked} of ${running.length} executions that run were looked at; ${edited} messages are edited.`,
   };
@@ -67,6 +73,8 @@ export const announce: Act<
 export const handler = handlerOf({ name: 'Announce', ...contract }, announce, {
   clock: make.clock,
   approvals: make.approvals,
+  records: make.records,
+  lease: make.lease,
   slack: make.slack,
   slackThreads: make.slackThreads,
   stateMachine: make.stateMachine,

@@ -20,8 +20,8 @@ const themeIn = (event: unknown): Theme =>
     ? 'dark'
     : 'light';
 
-export const pageIn = (view: PageView, event: unknown, endpoint: string): string =>
-  widget(view, { kind: 'widget', endpoint, theme: themeIn(event) });
+export const pageIn = (view: PageView, event: unknown, endpoint: string, runbooks = ''): string =>
+  widget(view, { kind: 'widget', endpoint, runbooks, theme: themeIn(event) });
 
 /** @param act its result is what is shown, and a sentence for the log. */
 export const widgetHandlerOf = <I extends z.ZodType, O extends z.ZodType, Need extends keyof Deps>(

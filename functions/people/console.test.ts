@@ -1,8 +1,7 @@
 import type { Context } from 'aws-lambda';
 import { describe, expect, test } from 'vitest';
-import { durationMs } from '../../core/safety/time.ts';
 import { eventsOf } from '../../test/support/console.ts';
-import { amber, birch, leaseOf, proof, recordOf, run } from '../../test/support/core.ts';
+import { amber, leaseOf, proof, recordOf, run } from '../../test/support/core.ts';
 import { makersOf, type World } from '../../test/support/deps.ts';
 import { fleetOf, wellWorld } from '../../test/support/survey.ts';
 import { console as contract } from '../contract.ts';
@@ -24,7 +23,8 @@ const watched = (): { world: World; deps: Deps } => {
   deps.records.readWatcher = async () => ({
     owner: 'w',
     generation: 3,
-    round: Math.floor(world.clock.steadyMs() / 1_000),
+    round: 1,
+    atMs: world.clock.epochMs(),
   });
   return { world, deps };
 };
@@ -49,40 +49,29 @@ test('a dashboard that asks is told the parameters', async () => {
 });
 
 describe('the fleet', () => {
-  test('is read, watched for a moment, and shown', async () => {
+  test('is read once and shown', async () => {
     const at = watched();
     const text = await show({ widgetContext: { theme: 'dark', locale: 'en' } }, at);
-    expect(text).toContain('hub-1 signs. It could fail over now. Nothing waits for you.');
+    expect(text).toContain('hub-1 signs. Who may sign now: amber, in term 1.');
     expect(text).toContain('data-theme="dark"');
     expect(text).toContain(`endpoint="${endpoint}"`);
-    // The guards of this world rise each second, and so does the watch.
-    expect(at.world.clock.steadyMs()).toBe(1_000);
+    expect(at.world.clock.steadyMs()).toBe(0);
   });
   test('whose watch is dead is unknown, however healthy it was', async () => {
     const world = wellWorld();
     const text = await show({}, { world, deps: world.deps() });
-    expect(text).toContain('hub-1 is unknown. It could fail over now.');
-    expect(text).toContain('The watch takes no round: runbook WatcherSilent.');
-    expect(world.clock.steadyMs()).toBe(8_000);
+    expect(text).toContain('hub-1 is in an unknown state.');
+    expect(text).toContain('The watch is not running.');
   });
-  test('is shown with what there is when time runs out, and says what is not known', async () => {
-    const at = watched();
-    at.world.silent = new Set([amber, birch]);
-    const text = await show({}, at, 2_400);
-    expect(text).toContain('hub-1 is unknown. Nobody knows whether it could fail over.');
-    expect(text).toContain('The watch was not looked at long enough.');
-    expect(at.world.clock.steadyMs()).toBe(0);
-  });
-  test('with a silent standby could not fail over', async () => {
-    const at = watched();
-    at.world.silent = new Set([birch]);
-    // A quiet standby may report later than anybody waits for a page.
-    expect(await show({}, at, 25_000)).toContain(
-      'hub-1 signs. Nobody knows whether it could fail over.',
+  test('links to the runbooks where the stack knows their address', async () => {
+    const world = wellWorld();
+    const deps = { ...world.deps(), runbooks: 'https://wiki.example.com/baton/' };
+    expect(await show({}, { world, deps })).toContain(
+      'href="https://wiki.example.com/baton/WatcherSilent.md"',
     );
-    expect(at.world.clock.steadyMs()).toBe(13_000);
-    await at.world.clock.run(at.world.clock.sleep(durationMs(60_000)));
-    expect(await show({}, at, 25_000)).toContain('hub-1 signs. It could not fail over now.');
+    expect(await show({}, { world, deps: world.deps() })).toContain(
+      'Runbook: docs/runbooks/WatcherSilent.md',
+    );
   });
   test('of a thousand is bounded, and read but twenty at a time', async () => {
     const at = watched();
@@ -103,7 +92,7 @@ describe('the fleet', () => {
       },
     };
     const text = await show({}, { world: at.world, deps: counted });
-    expect(text).toContain('All 1000 sign.');
+    expect(text).toContain('All 1000 validators sign.');
     expect(Buffer.byteLength(text)).toBeLessThan(2_000_000);
     expect(most).toBeLessThanOrEqual(20);
   });
@@ -135,6 +124,7 @@ describe('what is never on a page', () => {
       });
       at.world.approvals.set(record.id, record);
       at.world.execution = { status: 'RUNNING' };
+      at.world.running = true;
       at.world.events = eventsOf(true).map((one, id) => ({
         id,
         ...one,
@@ -143,7 +133,7 @@ describe('what is never on a page', () => {
       const text = await show({ page, validator: 'hub-1', execution: 'hub-1.t1.9c2e' }, at);
       expect(text).not.toMatch(/TASK-TOKEN|SECRET/);
       expect(text).toContain(
-        page === 'failover' ? 'It is in Verify' : 'baton approve hub-1 --plan',
+        page === 'failover' ? 'Waiting for the first signature' : 'baton approve hub-1 --plan',
       );
     },
   );
@@ -195,7 +185,7 @@ describe('what is wrong is a page that says so', () => {
     expect(text).toContain(next);
     expect(text).not.toMatch(/<script/);
   });
-  test.each(['fleet', 'watcher', 'executions'])('no answer to %s', async (service) => {
+  test.each(['fleet', 'breaker', 'executions'])('no answer to %s', async (service) => {
     const world = wellWorld();
     world.down.add(service);
     const text = await show(
@@ -216,13 +206,13 @@ describe('what is wrong is a page that says so', () => {
     const at = watched();
     at.world.broken.add('lease');
     const text = await show({}, at);
-    expect(text).toContain('hub-1 is unknown. It could not fail over now.');
+    expect(text).toContain('hub-1 is in an unknown state.');
     expect(text).toContain('Cannot be read: lease cannot be read.');
   });
-  test('an item of the watch that cannot be read is silence', async () => {
+  test('an item of the watch that cannot be read tells nothing', async () => {
     const world = wellWorld();
     world.broken.add('watcher');
-    expect(await show({}, { world, deps: world.deps() })).toContain('The watch takes no round');
+    expect(await show({}, { world, deps: world.deps() })).toContain('Health is unknown.');
   });
 });
 
@@ -232,7 +222,8 @@ describe('several watchers', () => {
     deps.records.readWatcher = async (name) => ({
       owner: 'w',
       generation: 3,
-      round: silent.includes(name) ? 7 : Math.floor(world.clock.steadyMs() / 1_000),
+      round: 1,
+      atMs: world.clock.epochMs() - (silent.includes(name) ? 30_000 : 29_999),
     });
     return show(page, { world, deps: { ...deps, watchShards: 3 } });
   };
@@ -251,16 +242,7 @@ describe('several watchers', () => {
   });
   test('all silent: health is unknown', async () => {
     const text = await withSilent(['home', 'home#1', 'home#2']);
-    expect(text).toContain('The watch takes no round: runbook WatcherSilent.');
-    expect(text).toContain('hub-1 is unknown.');
+    expect(text).toContain('The watch is not running.');
+    expect(text).toContain('hub-1 is in an unknown state.');
   });
-});
-
-test('the watch that took over counts anew, and is alive', async () => {
-  const { world, deps } = watched();
-  deps.records.readWatcher = async () =>
-    world.clock.steadyMs() < 1_000
-      ? { owner: 'a', generation: 3, round: 11 }
-      : { owner: 'b', generation: 4, round: 0 };
-  expect(await show({}, { world, deps })).toContain('hub-1 signs.');
 });

@@ -1,6 +1,5 @@
 import type { z } from 'zod';
 import { BatonError } from '../../core/errors.ts';
-import { Pulses } from '../between-calls/pulse.ts';
 import { console as contract } from '../contract.ts';
 import type { Act } from '../frame/handler.ts';
 import * as make from '../frame/make.ts';
@@ -20,7 +19,7 @@ const described = `# Baton: who signs, is it healthy, could it fail over, what w
 | show | \`all\`, \`attention\`, \`stuck\` (could not fail over) or \`waiting\` (for a person) |
 | sort | \`attention\`, \`name\` or \`last\` |
 
-It reads and changes nothing. A page takes some seconds: the guards and the watch are seen to work, not believed.`;
+It reads and changes nothing.`;
 
 const missing = (field: 'validator' | 'execution'): BatonError =>
   new BatonError('InputInvalid', `${field} is nothing: this page needs it`, {
@@ -52,20 +51,18 @@ const wantedBy = (input: ConsoleInput): WantedPage => {
   };
 };
 
-/** Kept over the calls of one process: only the first page must wait for every guard. */
-const seenHere = new Pulses();
-
 /** A page of the console for a dashboard of CloudWatch. Reads only. */
 export const consolePage =
-  (endpoint: string): Act<ConsoleInput, z.input<typeof contract.output>, ConsoleNeeds | 'pulses'> =>
-  async (input, deps, signal, remainingMs) => {
+  (
+    endpoint: string,
+  ): Act<ConsoleInput, z.input<typeof contract.output>, ConsoleNeeds | 'runbooks'> =>
+  async (input, deps, signal) => {
     if (input.describe) return { shown: { markdown: described }, sentence: 'Told its parameters.' };
-    const view = await readPage(
-      deps,
-      { wanted: wantedBy(input), pulses: deps.pulses, remainingMs },
-      signal,
-    );
-    return { shown: pageIn(view, input, endpoint), sentence: `Showed ${input.page}.` };
+    const view = await readPage(deps, wantedBy(input), signal);
+    return {
+      shown: pageIn(view, input, endpoint, deps.runbooks),
+      sentence: `Showed ${input.page}.`,
+    };
   };
 
 export const handler = widgetHandlerOf({ name: 'Console', ...contract }, consolePage, {
@@ -78,5 +75,6 @@ export const handler = widgetHandlerOf({ name: 'Console', ...contract }, console
   workflow: make.workflow,
   executions: make.executions,
   watchShards: make.watchShards,
-  pulses: () => seenHere,
+  tableCheck: make.tableCheck,
+  runbooks: make.runbooks,
 });

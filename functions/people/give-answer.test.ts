@@ -58,7 +58,7 @@ describe('an answer', () => {
           answer: 'approved',
           approvalId: id,
           by: [alex],
-          sentence: `Approved by ${alex}.`,
+          sentence: 'Approved by alex.',
         },
       },
     ]);
@@ -74,7 +74,7 @@ describe('an answer', () => {
     expect(await give(world, sam)).toMatchObject({ state: 'approved', counted: 2 });
     expect(world.handed[0]?.answer).toMatchObject({
       by: [alex, sam],
-      sentence: `Approved by ${alex}, ${sam}.`,
+      sentence: 'Approved by alex, sam.',
     });
     // The other machine's clock was ahead.
     expect(world.measured.figures).toEqual(['ApprovalWaitMs 0']);
@@ -90,7 +90,7 @@ describe('an answer', () => {
       answer: 'denied',
       approvalId: id,
       by: [sam, alex],
-      sentence: `Denied by ${sam}, ${alex}.`,
+      sentence: 'Denied by sam, alex.',
     });
     expect(world.measured.figures).toEqual([]);
   });
@@ -213,10 +213,7 @@ describe('what does not count', () => {
     const world = waiting();
     await expect(
       giveAnswer({ by: alex, request: yes, id: 'b'.repeat(32) }, world.deps(), never),
-    ).rejects.toMatchObject({
-      code: 'ApprovalUnknown',
-      message: 'nothing of hub-1 waits for an approval',
-    });
+    ).rejects.toMatchObject({ code: 'ApprovalUnknown', message: 'this question is closed' });
     expect(world.approvals.get(id)?.decisions).toEqual([]);
     expect(await giveAnswer({ by: alex, request: yes, id }, world.deps(), never)).toMatchObject({
       state: 'approved',
@@ -257,11 +254,11 @@ describe('the same answer again', () => {
     expect(world.approvals.get(id)?.decisions.length).toBe(1);
     expect(world.measured.figures).toEqual(['ApprovalWaitMs 7']);
   });
-  test('after the execution has it says so', async () => {
+  test('after the execution has it is told as counted', async () => {
     const world = waiting();
     await give(world, alex);
     world.handOver = [over];
-    await expect(give(world, alex)).rejects.toMatchObject({ code: 'ApprovalExpired' });
+    expect(await give(world, alex)).toMatchObject({ state: 'approved', counted: 1 });
     expect(world.approvals.get(id)?.version).toBe(2);
   });
   test('while others are waited for is counted once, and is told again', async () => {
@@ -300,6 +297,8 @@ describe('people are told that somebody has answered', () => {
     expect(notices).toEqual([
       {
         kind: 'answered',
+        page: id,
+        over: false,
         validator: v,
         execution: run('one'),
         subject: 'Baton: approval of hub-1 is pending',

@@ -1,8 +1,9 @@
 import type { z } from 'zod';
 import { BatonError } from '../../core/errors.ts';
+import { isPending } from '../../core/failover/asking.ts';
 import { shownDigits, type AnswerRequest } from '../../core/people/answer.ts';
 import { decide, refusalOf } from '../../core/people/count-answer.ts';
-import type { ApprovalRecord, Decision } from '../../core/safety/approval.ts';
+import { type ApprovalRecord, type Decision, personOf } from '../../core/safety/approval.ts';
 import { durationMs, type DurationMs } from '../../core/safety/time.ts';
 import type { answer } from '../contract.ts';
 import type { Deps } from '../frame/deps.ts';
@@ -25,13 +26,19 @@ const noticeMs = durationMs(800);
 const lookMs = durationMs(10_000);
 
 const openRecord = async (
-  { approvals }: AnswerDeps,
+  { approvals, clock }: AnswerDeps,
   asked: AnswerRequest,
   id: string | undefined,
   signal: AbortSignal,
 ): Promise<ApprovalRecord> => {
   const record = await approvals.findOpen(asked.validator, signal);
-  if (record?.purpose !== asked.purpose || (id !== undefined && record.id !== id)) {
+  if (record && id !== undefined && record.id !== id) {
+    const open = isPending(record, clock.epochMs()) ? 'The open one is below. Or type: ' : '';
+    throw new BatonError('ApprovalUnknown', 'this question is closed', {
+      fix: `${open}baton status ${asked.validator}`,
+    });
+  }
+  if (record?.purpose !== asked.purpose) {
     throw new BatonError(
       'ApprovalUnknown',
       `nothing of ${asked.validator} waits for an ${asked.purpose}`,
@@ -41,6 +48,12 @@ const openRecord = async (
     );
   }
   if (!record.planHash.startsWith(asked.plan)) {
+    if (!isPending(record, clock.epochMs())) {
+      throw new BatonError('PlanChanged', `plan ${asked.plan} does not wait, nor does another`, {
+        field: 'plan',
+        fix: `baton status ${asked.validator}`,
+      });
+    }
     const plan = record.planHash.slice(0, shownDigits);
     throw new BatonError(
       'PlanChanged',
@@ -88,7 +101,10 @@ const tellExecution = async (
       answer: approved ? 'approved' : 'denied',
       approvalId: record.id,
       by: people,
-      sentence: `${approved ? 'Approved' : 'Denied'} by ${people.join(', ')}.`.slice(0, 2_000),
+      sentence: `${approved ? 'Approved' : 'Denied'} by ${people.map(personOf).join(', ')}.`.slice(
+        0,
+        2_000,
+      ),
     },
     signal,
   );
@@ -107,7 +123,15 @@ const tellPeople = async (
   const { validator, execution, purpose } = record;
   const subject = `Baton: ${purpose} of ${validator} is ${record.state}`;
   await deps.notify.send(
-    { kind: 'answered', validator, execution, subject, message: sentence },
+    {
+      kind: 'answered',
+      page: record.id,
+      over: isClosed(record),
+      validator,
+      execution,
+      subject,
+      message: sentence,
+    },
     AbortSignal.any([signal, deps.clock.timeout(noticeMs)]),
   );
 };
@@ -172,7 +196,14 @@ export const giveAnswer = async (
       deps.measure.add('ApprovalWaitMs', Math.max(0, given.atMs - stored.createdAtMs));
     }
     // Counted it is, also when the execution gives no answer.
-    await tellExecution(deps, stored, signal).finally(() => told);
+    await tellExecution(deps, stored, signal)
+      .catch((error: unknown) => {
+        // The first time that this answer was given has closed the task.
+        const isRepeated =
+          before !== null && error instanceof BatonError && error.code === 'ApprovalExpired';
+        if (!isRepeated) throw error;
+      })
+      .finally(() => told);
   }
   await told;
   return {

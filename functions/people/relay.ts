@@ -41,7 +41,7 @@ const passOn = async (
   until: AbortSignal,
 ): Promise<readonly SendOutcome[]> => {
   const { destinations } = await deps.relay.settings(signal);
-  const before = await orNothing(deps.relayLog.takenBy(alert.id, signal), []);
+  const before = await orNothing(deps.relayLog.takenBy(alert, signal), []);
   const outcomes = await Promise.all(
     destinations.map(async (destination): Promise<SendOutcome> => {
       const { name, kind } = destination;
@@ -55,7 +55,7 @@ const passOn = async (
     taken && !before.includes(name) ? [name] : [],
   );
   await Promise.all([
-    fresh.length === 0 ? undefined : orNothing(deps.relayLog.note(alert.id, fresh, signal), false),
+    fresh.length === 0 ? undefined : orNothing(deps.relayLog.note(alert, fresh, signal), false),
     noteTest(alert, outcomes, deps, signal),
   ]);
   return outcomes;

@@ -25,6 +25,7 @@ export const show = async (
     readonly approval: string;
     readonly at: readonly SlackMessageAt[];
     readonly over?: boolean;
+    readonly standing?: string | undefined;
   },
   deps: ShowDeps,
   signal: AbortSignal,
@@ -38,6 +39,7 @@ export const show = async (
       nowMs: deps.clock.epochMs(),
       link: linkOf(deps.stateMachine, record.execution),
       over: of.over === true,
+      standing: of.standing,
     };
     const message = slackMessageOf(record, shown);
     const taken = await Promise.all(of.at.map((at) => deps.slack.update(at, message, signal)));

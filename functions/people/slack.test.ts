@@ -111,7 +111,7 @@ describe('a press that counts', () => {
           answer: 'approved',
           approvalId: id,
           by: [alexInSlack],
-          sentence: `Approved by ${alexInSlack}.`,
+          sentence: 'Approved by alex.',
         },
       },
     ]);
@@ -181,7 +181,7 @@ describe('a press that counts', () => {
     expect((await send(world, body)).status).toBe(200);
     expect([people(world), world.slack.replies]).toEqual([[`${alexInSlack} approve`], []]);
   });
-  test('again after everything is over says so to whoever pressed, and shows how it ended', async () => {
+  test('again after everything is over is not called uncounted, and shows how it ended', async () => {
     const world = waiting();
     await press(world);
     world.handOver = [
@@ -190,9 +190,7 @@ describe('a press that counts', () => {
       }),
     ];
     expect((await press(world)).status).toBe(200);
-    expect(world.slack.replies.map(({ text }) => text)).toEqual([
-      'Not counted: the execution no longer waits for this answer. baton status',
-    ]);
+    expect(world.slack.replies.map(({ text }) => text)).toEqual([]);
     expect([people(world), head(world).at(-1)]).toEqual([
       [`${alexInSlack} approve`],
       [message, 'Approved: hub-1', false],
@@ -401,7 +399,7 @@ describe('who may not, or what is over, is told to whoever pressed; nothing is c
       [],
     ]);
     expect(world.slack.replies.map(({ text }) => text)).toEqual([
-      not('nothing of hub-1 waits for an approval', 'baton status hub-1'),
+      not('this question is closed', 'The open one is below. Or type: baton status hub-1'),
     ]);
   });
   test('what is over is shown as over, and a stranger changes nothing that is shown', async () => {

@@ -18,6 +18,8 @@ interface PageReason {
   readonly config: ValidatorConfig;
   readonly state: VerdictState;
   readonly why: string;
+  /** What the view says of it, where that could be read. */
+  readonly standing?: string | undefined;
 }
 
 interface PageBatch {
@@ -28,14 +30,14 @@ interface PageBatch {
 /** Messages that are being gathered, by whatever sends them. */
 const gathering = new WeakMap<Deps['notify'], Map<string, PageBatch>>();
 
-const aboutOne = ({ config, state, why }: PageReason): Notice => {
+const aboutOne = ({ config, state, why, standing }: PageReason): Notice => {
   const { id, custody } = config;
   const move = custody === 'gate' ? `baton gate show ${id}` : `baton failover ${id}`;
   const next = state === 'failing' ? move : `baton status ${id}`;
   return {
     kind: 'trouble',
     subject: `Baton: ${id} is ${state}`,
-    message: `${id} is ${state}. ${why} Next: ${next}`,
+    message: `${standing ?? `${id} is ${state}.`} ${why} Next: ${next}`,
     validator: id,
   };
 };

@@ -15,6 +15,7 @@ export interface ProbeRound {
   readonly sample: Sample;
   readonly memories: Memories;
   readonly head: number | null;
+  readonly lastSigned: number | null;
   readonly sentences: readonly string[];
   /** Of a chain that stands still: whose duty it waits for, as the vantages agree. */
   readonly waitsFor: WaitsFor;
@@ -55,7 +56,9 @@ export const probeAll = async (
     memories[name] = memory;
   }
   const heads = looks.flatMap(({ result }) => (result.head === null ? [] : [result.head]));
+  const signed = looks.flatMap(({ result }) => result.lastSigned ?? []);
   return {
+    lastSigned: signed.length === 0 ? null : Math.max(...signed),
     sample: { observations },
     memories,
     head: heads.length === 0 ? null : Math.max(...heads),

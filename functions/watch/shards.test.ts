@@ -3,7 +3,7 @@ import type { Chains } from '../../chains/index.ts';
 import { hashOf } from '../../core/canonical.ts';
 import { validatorId, type ValidatorId } from '../../core/safety/ids.ts';
 import { durationMs } from '../../core/safety/time.ts';
-import { configOf } from '../../test/support/core.ts';
+import { configOf, leaseOf } from '../../test/support/core.ts';
 import { never, World } from '../../test/support/deps.ts';
 import { measuring } from '../../test/support/measure.ts';
 import { watch as contract } from '../contract.ts';
@@ -50,6 +50,7 @@ const rig = (fleet: readonly ValidatorId[]) => {
     { fleet: read = fleet, chainOf = tenEach }: Read = {},
   ) => {
     const deps = world.deps();
+    deps.lease.read = async (validator) => leaseOf({ validator });
     deps.records.readFleet = async () => [...read];
     deps.records.readAsks = async (id) => {
       const chain = chainOf(id);
@@ -66,7 +67,7 @@ const rig = (fleet: readonly ValidatorId[]) => {
         round: 0,
       });
     };
-    deps.records.keepWatcher = async (name, owner) => {
+    deps.records.keepWatcher = async (name, { owner }) => {
       const found = watchers.get(name);
       if (found?.owner !== owner) return false;
       watchers.set(name, { ...found, round: found.round + 1 });

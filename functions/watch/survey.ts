@@ -1,10 +1,11 @@
 import { sentenceOf, totalsOf, type Totals } from '../../core/fleet/survey-totals.ts';
 import { durationMs } from '../../core/safety/time.ts';
-import { frozenNow } from '../../readers/breaker.ts';
+import { readFleetFacts } from '../../readers/snapshot.ts';
 import { LastReports } from '../between-calls/last-reports.ts';
 import { survey as contract } from '../contract.ts';
 import { handlerOf, type Task } from '../frame/handler.ts';
 import * as make from '../frame/make.ts';
+import { noteAndPage } from './survey-pages.ts';
 import {
   suspectTwo,
   judgementOf,
@@ -35,16 +36,27 @@ export const survey: Task<
   | 'fenceTests'
   | 'validatorsMeasured'
   | 'lastReports'
+  | 'notify'
+  | 'watchShards'
 > = async (input, deps, signal, remainingMs) => {
   const { clock, measure, records } = deps;
-  const [fleet, tested, table, frozen] = await Promise.all([
-    records.readFleet(signal),
-    alertTestOf(deps, signal),
-    deps.tableCheck.safety(signal),
-    frozenNow(deps, signal),
-  ]);
+  const [fleet, tested] = await Promise.all([records.readFleet(signal), alertTestOf(deps, signal)]);
+  const facts = await readFleetFacts(deps, fleet, signal);
+  const { table, frozen } = facts;
   const readings = await readAll(deps, { fleet, vantage: input.vantage ?? 'home' }, signal);
-  await lookOn(deps, { readings, remainingMs, spareMs }, signal);
+  const paging = AbortSignal.any([
+    signal,
+    clock.timeout(durationMs(Math.max(0, remainingMs() - spareMs))),
+  ]);
+  // The metrics and their alarms do not depend on these notes.
+  const noting = noteAndPage(deps, { readings, facts }, paging).then(
+    () => '',
+    (error: Error) => `Its notes were not stored: ${error.message}. `,
+  );
+  const [unnoted] = await Promise.all([
+    noting,
+    lookOn(deps, { readings, remainingMs, spareMs }, signal),
+  ]);
   const nowMs = clock.epochMs();
   const judged = readings.map((one) => judgementOf(one, nowMs));
   const seen = judged.filter((one) => one !== null);
@@ -65,7 +77,10 @@ export const survey: Task<
   for (const one of readings.slice(0, deps.validatorsMeasured)) measureOne(measure, one);
   measure.flush();
   await suspectTwo(deps, seen, signal);
-  return { validators: fleet.length, sentence: sentenceOf(seen, whole) };
+  return {
+    validators: fleet.length,
+    sentence: `${unnoted}${sentenceOf(seen, whole)}`.slice(0, 2_000),
+  };
 };
 
 export const handler = handlerOf({ name: 'Survey', ...contract }, survey, {
@@ -78,6 +93,8 @@ export const handler = handlerOf({ name: 'Survey', ...contract }, survey, {
   alertTests: make.alertTests,
   fenceTests: make.fenceTests,
   validatorsMeasured: make.validatorsMeasured,
+  notify: make.notify,
+  watchShards: make.watchShards,
   lastReports: () => seenHere,
   measure: make.measure,
 });

@@ -1,6 +1,7 @@
 import type { WatchRecord } from '../../aws/records.ts';
 import type { RoundCache } from '../../chains/index.ts';
-import type { ValidatorConfig } from '../../core/config/config.ts';
+import { type ValidatorConfig, chainLabel } from '../../core/config/config.ts';
+import { askingOf, episodeAfter } from '../../core/failover/asking.ts';
 import { longestWhat } from '../../core/failover/breaker.ts';
 import { failoverName } from '../../core/failover/execution-names.ts';
 import { holding } from '../../core/failover/pause.ts';
@@ -8,16 +9,20 @@ import { alertMs } from '../../core/guard/pace.ts';
 import type { ExecutionName, ValidatorId } from '../../core/safety/ids.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import { durationMs, elapsedMs, type SteadyMs } from '../../core/safety/time.ts';
+import { ongoing, withRound } from '../../core/watch/outage.ts';
 import { homeVantage } from '../../core/watch/shard.ts';
 import {
   verdict,
   verdictStates,
   type Sample,
   type VerdictState,
+  judgeSample,
 } from '../../core/watch/verdict.ts';
+import { readStanding } from '../../readers/snapshot.ts';
 import type { Memories } from '../between-calls/last-heads.ts';
 import type { Deps } from '../frame/deps.ts';
 import { startByItself, type HeldBackBy } from './hourly-limit.ts';
+import { noteOutage, type NotedOutage } from './note-outage.ts';
 import { page } from './page-people.ts';
 import { probeAll } from './probe-vantages.ts';
 import { seeHolder, wordOf, type HolderSeen } from './standstill.ts';
@@ -53,6 +58,8 @@ export interface Watched {
   readonly holder: HolderSeen | null;
   /** What is stored of it, as text; null while nothing is. */
   readonly stored: string | null;
+  /** What people are told of this streak; null while it is well. */
+  readonly outage: NotedOutage | null;
   /** Its configuration, and when it was read, on this watcher's steady clock. */
   readonly kept: { readonly config: ValidatorConfig; readonly atMs: SteadyMs } | null;
 }
@@ -71,6 +78,7 @@ export const unwatched: Watched = {
   calledMs: null,
   holder: null,
   stored: null,
+  outage: null,
   kept: null,
 };
 
@@ -110,13 +118,11 @@ const keptSamples = ({ window, healthy }: ValidatorConfig['policy']['verdict']):
 /** A chain that stopped together with the validator may wait for it. */
 const shouldAct = (
   config: ValidatorConfig,
-  lease: Lease | undefined,
   state: VerdictState,
   holder: HolderSeen | null,
 ): boolean =>
   (state === 'failing' || (state === 'halted' && holder?.down === true)) &&
-  config.policy.mode !== 'watch' &&
-  lease?.phase === 'HELD';
+  config.policy.mode !== 'watch';
 
 export type WatchNeeds =
   | 'clock'
@@ -184,6 +190,34 @@ const freeze = async (
     },
     signal,
   );
+};
+
+/** The execution to start now; null while a question is open, was denied, or is not due again. */
+const dueExecution = async (
+  deps: Pick<Deps, WatchNeeds>,
+  of: { config: ValidatorConfig; lease: Lease; vantage: string; episode: string; beganMs: number },
+  signal: AbortSignal,
+): Promise<ExecutionName | null> => {
+  const { validator, term, phase, claim } = of.lease;
+  const nowMs = deps.clock.epochMs();
+  const attempts = await deps.records.journal.readAttempts(validator, signal).catch(() => []);
+  // The execution that took this term has had its answer.
+  const others = attempts.map((one) =>
+    one.execution === claim && one.move ? { ...one, move: { ...one.move, answerByMs: 0 } } : one,
+  );
+  const asking = askingOf(others, { beganMs: of.beganMs, nowMs });
+  if (asking.state === 'again' && nowMs >= asking.atMs) {
+    // The repeat takes the place of the unanswered one in the hourly limit.
+    await deps.limits.giveBack(
+      chainLabel(of.config.chain),
+      { execution: asking.after, calls: false, nowMs },
+      signal,
+    );
+    return failoverName({ validator, term, episode: episodeAfter(asking.after) });
+  }
+  if (asking.state !== 'first' || phase !== 'HELD') return null;
+  const episode = await sharedEpisode(deps, { validator, vantage: of.vantage }, of.episode, signal);
+  return failoverName({ validator, term, episode });
 };
 
 const textOf = ({ samples, state, episode, paged }: WatchRecord): string =>
@@ -255,14 +289,33 @@ export const watchOne = async (
     now.state === 'healthy' ? undefined : deps.records.readPause(validator, signal),
   ]);
   const holder =
-    stands && lease?.phase === 'HELD'
-      ? await seeHolder(deps, { lease, before: before.holder }, signal)
-      : null;
+    stands && lease ? await seeHolder(deps, { lease, before: before.holder }, signal) : null;
   const why = [
     now.sentence,
     ...(holder?.down === true ? [wordOf(holder)] : []),
     ...seen.sentences,
   ].join(' ');
+  const round = {
+    ...seen,
+    state: now.state,
+    checks: samples.map((one) => judgeSample(one, config.policy.verdict)),
+    nowMs: deps.clock.epochMs(),
+  };
+  const known = now.state === 'healthy' ? before.outage?.record : ongoing(before.outage?.record);
+  // Beside the start of a failover, which does not wait for it.
+  const noting =
+    now.state === 'healthy' && !known
+      ? null
+      : noteOutage(
+          deps,
+          {
+            config,
+            vantage: of.vantage,
+            record: withRound(known, round),
+            stored: before.outage?.stored ?? null,
+          },
+          signal,
+        );
   let { paged, asked } = before;
   let paused = false;
   let started: ExecutionName | null = null;
@@ -270,12 +323,12 @@ export const watchOne = async (
   if (now.state === 'healthy') paged = false;
   else {
     paused = holding(pause, deps.clock.epochMs()) !== undefined;
-    if (!paused && shouldAct(config, lease, now.state, holder) && lease) {
-      const name = failoverName({
-        validator,
-        term: lease.term,
-        episode: await sharedEpisode(deps, of, episode, signal),
-      });
+    const streak = { config, vantage: of.vantage, episode, beganMs: known?.beganMs ?? round.nowMs };
+    const name =
+      !paused && lease && shouldAct(config, now.state, holder)
+        ? await dueExecution(deps, { ...streak, lease }, signal)
+        : null;
+    if (name) {
       const cause = { kind: 'verdict', by: 'watch', reason: why.slice(0, 1_000) } as const;
       const how =
         asked === name ? 'before' : await startByItself(deps, { config, name, cause }, signal);
@@ -287,7 +340,9 @@ export const watchOne = async (
     const onlyTold = config.policy.mode === 'watch' || config.custody === 'gate';
     const tell = (now.state === 'failing' && onlyTold) || now.state === 'halted' || blind(samples);
     if (tell && !paged && !paused) {
-      paged = await page(deps, { config, state: now.state, why }, signal);
+      await noting;
+      const standing = await readStanding(deps, { validator }, signal);
+      paged = await page(deps, { config, state: now.state, why, standing }, signal);
     }
   }
   const record =
@@ -311,6 +366,7 @@ export const watchOne = async (
     holder,
     stored,
     kept,
+    outage: await noting,
   };
   return { after, started };
 };
@@ -355,5 +411,7 @@ export const resume = async (
   const known = await deps.records.readWatch(validator, vantage, signal);
   if (!known) return unwatched;
   const { samples, state, episode, paged } = known;
-  return { ...unwatched, samples, state, episode, paged, stored: textOf(known) };
+  const record = ongoing(await deps.records.journal.readOutage(validator, vantage, signal));
+  const outage = record ? { record, stored: { state: record.state, atMs: 0 } } : null;
+  return { ...unwatched, samples, state, episode, paged, outage, stored: textOf(known) };
 };

@@ -35,7 +35,7 @@ describe('watch', () => {
     const keep = deps.records.keepWatcher.bind(deps.records);
     deps.records.keepWatcher = async (vantage, owner) => {
       const kept = await keep(vantage, owner);
-      if (kept) owners.push(`${world.clock.steadyMs()}/${owner}`);
+      if (kept) owners.push(`${world.clock.steadyMs()}/${owner.owner}`);
       return kept;
     };
     const both = async (): Promise<void> => {

@@ -95,7 +95,7 @@ export const watch: Task<typeof contract, WatchNeeds> = async (
       const roundMs = clock.steadyMs();
       const leftMs = (): DurationMs =>
         durationMs(Math.max(0, everyMs - elapsedMs(roundMs, clock.steadyMs())));
-      if (!(await deps.records.keepWatcher(name, owner, signal))) {
+      if (!(await deps.records.keepWatcher(name, { owner, atMs: clock.epochMs() }, signal))) {
         return told('the next watcher took over');
       }
       await sharing.look(signal);

@@ -160,7 +160,7 @@ describe('a task token', () => {
   });
   test('whose heartbeat stays away ends before its time', async () => {
     const { result, tookMs } = await execute({ A: { ...waiting, HeartbeatSeconds: 5 } });
-    expect(result).toMatchObject({ status: 'FAILED', error: 'States.HeartbeatTimeout' });
+    expect(result).toMatchObject({ status: 'FAILED', error: 'States.Timeout' });
     expect(tookMs).toBe(5_000);
   });
 });

@@ -319,7 +319,8 @@ export class Interpretation {
     const timeout = clock.sleep(durationMs(timeoutMs), ends).then((): TaskReply => ({
       ok: false,
       error: 'States.Timeout',
-      cause: `no answer within ${timeoutMs / 1_000} s`,
+      // As on AWS.
+      cause: '',
     }));
     try {
       const called = this.#options.invoke({

@@ -85,8 +85,8 @@ export class TaskTokens {
     }
     return {
       ok: false,
-      error: 'States.HeartbeatTimeout',
-      cause: `no heartbeat within ${heartbeatMs / 1_000} s`,
+      error: 'States.Timeout',
+      cause: '',
     };
   }
 }

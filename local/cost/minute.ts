@@ -14,12 +14,12 @@ import type { Chains } from '../../chains/index.ts';
 import { everything } from '../../console/fleet.ts';
 import { hashOf } from '../../core/canonical.ts';
 import { validatorConfig, type ValidatorConfig } from '../../core/config/config.ts';
+import { sheetOf, type SurveyNote } from '../../core/fleet/survey-notes.ts';
 import { mostPeeks, readInMs, reportEveryMs } from '../../core/guard/pace.ts';
 import { nodeId, type ValidatorId } from '../../core/safety/ids.ts';
 import { epochMs, steadyMs, type Clock } from '../../core/safety/time.ts';
 import { LastHeads } from '../../functions/between-calls/last-heads.ts';
 import { LastReports } from '../../functions/between-calls/last-reports.ts';
-import { Pulses } from '../../functions/between-calls/pulse.ts';
 import type { Deps } from '../../functions/frame/deps.ts';
 import { sparing, type Measure } from '../../functions/frame/metrics.ts';
 import { readPage } from '../../functions/people/console-read.ts';
@@ -54,8 +54,7 @@ export interface Minute {
 const readUnitBytes = 4_096;
 /** What one call takes in the Region, in milliseconds: only the survey's duration rests on it. */
 const callMs = 5;
-/** How far rounds of the watch lie apart: a page waits for the next, here as long as it can be. */
-const watchEveryMs = 5_000;
+const writeUnitBytes = 1_024;
 
 /** Minutes after which a process tells and asks what it does in any other. */
 const minutesBefore = 6;
@@ -146,6 +145,27 @@ interface Counts {
 const unitsOf = (item: unknown): number =>
   Math.max(1, Math.ceil(JSON.stringify(item ?? {}).length / readUnitBytes));
 
+/** The survey reads and writes each sheet of its notes once a minute, and pays by their size. */
+const sheetUnits = (configs: readonly ValidatorConfig[], unitBytes: number): number => {
+  const atMs = 1_764_000_000_000;
+  const noteOf = ({ id, nodes: own }: ValidatorConfig): SurveyNote & { validator: string } => ({
+    validator: id,
+    reports: {
+      atMs,
+      nodes: Object.fromEntries(
+        own.map((node) => [node.id, { sequence: 1e6, seenMs: atMs, afterMs: atMs }]),
+      ),
+    },
+    heads: [23_456_789, 23_456_789],
+    problems: {},
+  });
+  const sheets = [...Map.groupBy(configs, ({ id }) => sheetOf(id)).values()];
+  return sheets.reduce(
+    (sum, some) => sum + Math.ceil(JSON.stringify(some.map(noteOf)).length / unitBytes),
+    0,
+  );
+};
+
 /** Validators of one shape make the same calls, so one of them is counted for all. */
 const shapeOf = (config: ValidatorConfig): string =>
   [
@@ -175,11 +195,13 @@ const countingTable = (
     if (config && kind === 'lease') return leaseOf(config);
     if (config && kind === 'node') return reportOf(config, node, (looks += 1));
     if (kind === 'watcher') {
-      return { owner: 'w', generation: 1, round: Math.floor(atMs / watchEveryMs) };
+      return { owner: 'w', generation: 1, round: 1, atMs: 1_764_000_000_000 + atMs };
     }
     return undefined;
   };
   const add = (to: Record<string, number>, pk: string, units: number): void => {
+    // sheetUnits counts these for the whole fleet.
+    if (pk.startsWith('survey#')) return;
     to[pk] = (to[pk] ?? 0) + units;
   };
   const answer = (command: unknown): unknown => {
@@ -331,21 +353,13 @@ export const countMinute = async (configs: readonly ValidatorConfig[]): Promise<
   }
   const before = { ...counts.reads };
   const shownMs = nowMs;
-  await readPage(
-    deps,
-    {
-      wanted: { page: 'fleet', asked: everything },
-      pulses: new Pulses(),
-      remainingMs: () => 20_000,
-    },
-    signal,
-  );
+  await readPage(deps, { page: 'fleet', asked: everything }, signal);
   const page: Record<string, number> = {};
   for (const [pk, units] of Object.entries(counts.reads)) page[pk] = units - (before[pk] ?? 0);
   const own = [...metrics].filter((name) => /^(LeaseTerm|LeasePhase|Verdict)\//.test(name));
   return {
-    stackReads: sumOf(before),
-    stackWrites: sumOf(counts.writes),
+    stackReads: sumOf(before) + sheetUnits(configs, readUnitBytes),
+    stackWrites: sumOf(counts.writes) + sheetUnits(configs, writeUnitBytes),
     validators: new Map(
       configs.map((config) => [
         config.id,
@@ -359,7 +373,7 @@ export const countMinute = async (configs: readonly ValidatorConfig[]): Promise<
     stackMetrics: metrics.size - own.length,
     validatorMetrics: own.length / fleet.size,
     surveySeconds,
-    pageOwnReads: sumOf(page),
+    pageOwnReads: sumOf(page) + sheetUnits(configs, readUnitBytes),
     pageSeconds: (nowMs - shownMs) / 1_000,
   };
 };

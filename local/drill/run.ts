@@ -1,10 +1,12 @@
 import { stepsOf, type ShownStep } from '../../cli/commands/explain.ts';
 import { failover } from '../../cli/commands/failover.ts';
 import { lowerFloor } from '../../cli/commands/lower-floor.ts';
+import { forPeople } from '../../console/steps.ts';
 import { BatonError } from '../../core/errors.ts';
 import { executionName, validatorId, type ExecutionName } from '../../core/safety/ids.ts';
 import { elapsedMs, type SteadyMs } from '../../core/safety/time.ts';
 import { heightOf } from '../../core/safety/watermark.ts';
+import { endingIn } from '../../core/view/standing.ts';
 import { stack } from '../deployment.ts';
 import { consoleDeps } from '../web/deps.ts';
 import { startWeb } from '../web/server.ts';
@@ -22,18 +24,6 @@ import { makeWorld, type World } from './world.ts';
  * chain says afterwards.
  */
 
-/** Choices and waits repeat the sentence of the task before them. */
-const quietStates: readonly string[] = [
-  'Assessed',
-  'Approved',
-  'Fenced',
-  'Attested',
-  'Unattested',
-  'Verified',
-  'Settled',
-  'Quarantine',
-  'WhichEnd',
-];
 const id = validatorId.parse(validator);
 
 class Drill {
@@ -197,15 +187,15 @@ class Drill {
     let told = 0;
     let releasedAt: number | null = null;
     let firstNew: { height: number; atMs: SteadyMs } | null = null;
-    const tellSteps = async (all: boolean): Promise<ShownStep[]> => {
-      const steps = stepsOf(await workflow.history(execution)).filter(
-        ({ sentence, state }) => sentence !== '' && !quietStates.includes(state),
+    const tellSteps = async (): Promise<ShownStep[]> => {
+      const steps = forPeople(stepsOf(await workflow.history(execution))).filter(
+        ({ sentence }) => sentence !== '',
       );
-      const done = all ? steps : steps.slice(0, -1);
-      for (const { state, sentence, tookMs } of done.slice(told)) {
+
+      for (const { state, sentence, tookMs } of steps.slice(told)) {
         if (!sentence.startsWith('No ')) this.tell(`${state}: ${sentence} (${tookMs} ms)`);
       }
-      told = Math.max(told, done.length);
+      told = Math.max(told, steps.length);
       return steps;
     };
     const ended = await until(
@@ -220,7 +210,7 @@ class Drill {
         if (releasedAt !== null) firstNew ??= await chain.firstSignedAbove(releasedAt);
         await this.#comeBackOnce(back);
         const described = await workflow.describe(execution);
-        await tellSteps(described.status !== 'RUNNING');
+        await tellSteps();
         return described.status === 'RUNNING' ? null : described;
       },
     );
@@ -228,7 +218,7 @@ class Drill {
     return {
       end,
       cause: ended.cause ?? ended.sentence ?? '',
-      steps: await tellSteps(true),
+      steps: await tellSteps(),
       firstNew,
     };
   }
@@ -257,12 +247,18 @@ const drillGuarded = async (
   const execution = await drill.executionStarts();
   const verdictMs = clock.steadyMs();
   let ended = await drill.follow(execution);
+  // The watch and a person asked at the same moment, and the other one was first.
+  const asker =
+    ended.end === 'Joined' && (await world.contextOf('requester').approvals.waiting(id));
+  if (asker) ended = await drill.follow(asker.execution);
   if (scenario.lowersFloor) {
     drill.tell(`It ended in ${ended.end}: ${ended.cause}`);
     ended = await drill.follow(await drill.lowerFloor());
   }
   const { end, cause, firstNew } = ended;
-  if (end !== 'SUCCEEDED') drill.tell(`It ended in ${end}: ${cause}`);
+  drill.tell(
+    end === 'SUCCEEDED' ? `Done: ${endingIn(cause).what}` : `It ended in ${end}: ${cause}`,
+  );
   const switchedAt = firstNew?.height ?? (await world.chain.head());
   await world.chain.waitUntilTold(switchedAt);
   const findings = await world.chain.findings({

@@ -11,6 +11,7 @@ export const consoleDeps = (
   clock: context.clock,
   records: context.records,
   lease: context.lease,
+  tableCheck: context.tableCheck,
   approvals: context.approvals,
   workflow: context.workflow,
   executions: context.workflow,

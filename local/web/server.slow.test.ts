@@ -103,6 +103,7 @@ test.each([
   '/validator/',
   '/validator/%3Cscript%3E',
   '/validator/a/b',
+  '/runbooks/..%2Fcli.md',
   '/failover/%ff',
   '/?show=nonsense',
   '/?other=1',
@@ -130,7 +131,7 @@ test('news come once, then word that nothing has changed, then news again, then 
   const still = await ask(of, { until: 'event: still' });
   expect(still.headers['content-type']).toBe('text/event-stream');
   expect(still.body.match(/event: \w+/g)).toEqual(['event: page', 'event: still']);
-  const changed = ask(of, { until: 'ended FAILED' });
+  const changed = ask(of, { until: 'ended as FAILED' });
   await ask(of, { until: 'event: still' });
   world.execution = { status: 'FAILED' };
   expect((await changed).body.match(/event: page/g)?.length).toBe(2);

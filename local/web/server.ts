@@ -1,12 +1,12 @@
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
-import { readFileSync } from 'node:fs';
+import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { pageDocument, pageInside, styleSheet, type PageView } from '../../console/page.ts';
 import { BatonError } from '../../core/errors.ts';
 import { parseWith } from '../../core/parse.ts';
 import { executionName, validatorId } from '../../core/safety/ids.ts';
 import { durationMs, utcOf } from '../../core/safety/time.ts';
-import { Pulses } from '../../functions/between-calls/pulse.ts';
+import { withoutSpans } from '../../core/view/words.ts';
 import { console as contract } from '../../functions/contract.ts';
 import type { Deps } from '../../functions/frame/deps.ts';
 import {
@@ -23,6 +23,7 @@ import { closeServer, listen } from '../loopback.ts';
  */
 
 const readMs = durationMs(20_000);
+const agesEveryMs = 5_000;
 const everyMs = durationMs(500);
 /**
  * Browsers keep six connections to one place; more than this many readers are not of one person.
@@ -42,6 +43,9 @@ export const headers = {
 /** The line that says as of when a page is. */
 const moment = /<p class="at">.*?<\/p>/s;
 const script = readFileSync(join(import.meta.dirname, '..', '..', 'console', 'client.mjs'), 'utf8');
+
+const runbooks = join(import.meta.dirname, '..', '..', 'docs', 'runbooks');
+const runbookFiles = readdirSync(runbooks);
 
 const asked = contract.input.pick({ find: true, show: true, sort: true });
 const invalid = (what: string) => ({
@@ -83,7 +87,7 @@ interface Reader {
 
 class Web {
   readonly #deps: Pick<Deps, ConsoleNeeds>;
-  readonly #pulses = new Pulses();
+
   readonly #readers = new Set<Reader>();
   readonly #closed = new AbortController();
 
@@ -94,11 +98,9 @@ class Web {
   async #view(wanted: WantedPage): Promise<PageView> {
     const { clock } = this.#deps;
     const signal = AbortSignal.any([this.#closed.signal, clock.timeout(readMs)]);
-    return readPage(
-      this.#deps,
-      { wanted, pulses: this.#pulses, remainingMs: () => readMs },
-      signal,
-    ).catch((error: unknown) => troubleOf(error, clock.epochMs()));
+    return readPage(this.#deps, wanted, signal).catch((error: unknown) =>
+      troubleOf(error, clock.epochMs()),
+    );
   }
 
   async #follow(wanted: WantedPage, response: ServerResponse): Promise<void> {
@@ -111,18 +113,23 @@ class Web {
     response.writeHead(200, { ...headers, 'content-type': 'text/event-stream' });
     response.once('close', () => this.#readers.delete(reader));
     let shown = '';
+    let shownMs = 0;
     while (this.#readers.has(reader)) {
       const view = await this.#view(wanted);
       if (!this.#readers.has(reader)) return;
       const inside = pageInside(view);
       const told = inside.replace(moment, '');
+      // Seconds that count up are renewed now and then, not with each look.
+      const onlyTime =
+        withoutSpans(told) === withoutSpans(shown) && view.view.atMs - shownMs < agesEveryMs;
       // What has not changed is not put there anew: somebody may be marking a line of it.
-      if (told === shown) {
+      if (told === shown || onlyTime) {
         response.write(`event: still\ndata: ${JSON.stringify(utcOf(view.view.atMs))}\n\n`);
       } else {
         response.write(`event: page\ndata: ${JSON.stringify(inside)}\n\n`);
+        shown = told;
+        shownMs = view.view.atMs;
       }
-      shown = told;
       await this.#deps.clock.sleep(everyMs, this.#closed.signal).catch(() => undefined);
     }
   }
@@ -145,6 +152,8 @@ class Web {
     const address = new URL(request.url ?? '/', `http://${own}`);
     if (address.pathname === '/console.css') return send(200, 'text/css', styleSheet());
     if (address.pathname === '/console.js') return send(200, 'text/javascript', script);
+    const runbook = runbookFiles.find((file) => address.pathname === `/runbooks/${file}`);
+    if (runbook) return send(200, 'text/plain', readFileSync(join(runbooks, runbook), 'utf8'));
     const live = address.pathname === '/events';
     try {
       const path = live ? new URL(address.searchParams.get('of') ?? '/', `http://${own}`) : address;

@@ -111,15 +111,25 @@ const toldIn = (
     feedOf(stack, calm(minutes, over)),
     minutes,
   ).told;
-  return told.map(
-    ({ minute, alarm, state }: Told) => `${minute} ${alarm.replace('baton-', '')} ${state}`,
-  );
+  // The stack's own alarms say OK when they are new.
+  return told
+    .filter(({ minute, state }) => minute > 0 || state !== 'OK')
+    .map(({ minute, alarm, state }: Told) => `${minute} ${alarm.replace('baton-', '')} ${state}`);
 };
 const after = (minutes: number, ...then: Datum[]): Datum[] => [
   ...Array.from({ length: minutes }, () => 0),
   ...then,
 ];
 const ones = (minutes: number): number[] => Array.from({ length: minutes }, () => 1);
+const ofTheStack = [
+  'WatcherSilent',
+  'SurveySilent',
+  'DeadLetters',
+  'FunctionThrottled',
+  'TableThrottled',
+  'FunctionFailing',
+  'TableUnsafe',
+];
 const greeting = '1 ValidatorNeedsHuman OK';
 
 describe('whom it tells', () => {
@@ -142,14 +152,19 @@ describe('whom it tells', () => {
     ['ValidatorFailing', { FleetFailing: after(4, 1, 1) }, 5],
     ['ChainUnobservable', { FleetUnobservable: after(4, 1, 1, 1) }, 6],
     ['TableUnsafe', { TableUnsafe: after(4, 1) }, 4],
-  ])('%s pages through the composite, a minute after it rang', (id, over, minute) => {
-    const played = play([...alarmsOf(home).values()], feedOf(home, calm(12, over)), 12);
-    expect(lettersOf(played, alarmIn(home, id)).indexOf('A')).toBe(minute);
-    expect(toldIn(home, 12, over).slice(0, 2)).toEqual([
-      greeting,
-      `${minute + 1} ValidatorNeedsHuman ALARM`,
-    ]);
-  });
+  ])(
+    '%s pages: by itself if it is of the stack, else through the composite',
+    (id, over, minute) => {
+      const played = play([...alarmsOf(home).values()], feedOf(home, calm(12, over)), 12);
+      expect(lettersOf(played, alarmIn(home, id)).indexOf('A')).toBe(minute);
+      expect(toldIn(home, 12, over).slice(0, 2)).toEqual([
+        greeting,
+        ofTheStack.includes(id)
+          ? `${minute} ${id} ALARM`
+          : `${minute + 1} ValidatorNeedsHuman ALARM`,
+      ]);
+    },
+  );
   test.each([
     ['GuardUnarmed', { GuardsUnarmed: ones(20) }, 14],
     ['StandbyNotReady', { StandbysNotReady: ones(20) }, 14],
@@ -161,6 +176,12 @@ describe('whom it tells', () => {
   ])('%s tells, and pages nobody', (_id, over, minute) => {
     expect(toldIn(home, 20, over).filter((told) => told !== greeting)).toEqual([
       `${minute} FleetNeedsCare ALARM`,
+    ]);
+  });
+  test('a watch that dies pages although a silent guard has paged before', () => {
+    expect(toldIn(home, 16, { GuardsSilent: ones(16), WatchRounds: ones(10) }).slice(-2)).toEqual([
+      '3 ValidatorNeedsHuman ALARM',
+      '12 WatcherSilent ALARM',
     ]);
   });
   test('weeks without a drill do not keep the page mute', () => {
@@ -190,7 +211,12 @@ describe('whom it tells', () => {
   test('everything goes to the topic, and no other alarm has an action', () => {
     const topic = home.resolved.ref('Topic');
     const alarms = [...alarmsOf(home)].map(([id, alarm]) => [id, alarm.alarm, alarm.ok] as const);
-    expect(alarms.filter(([, alarm, ok]) => alarm.length + ok.length > 0)).toEqual([
+    expect(alarms.filter(([id]) => ofTheStack.includes(id))).toEqual(
+      ofTheStack.map((id) => [id, [topic], [topic]]),
+    );
+    expect(
+      alarms.filter(([id, alarm, ok]) => !ofTheStack.includes(id) && alarm.length + ok.length > 0),
+    ).toEqual([
       ['TwoSignersSuspected', [topic], []],
       ['SlackFailing', [topic], []],
       ['ValidatorNeedsHuman', [topic], [topic]],
@@ -236,7 +262,7 @@ describe('a pause', () => {
   });
   test('does not outlive the survey: its silence ends the pause and pages', () => {
     const over = Object.fromEntries(['SurveyDone', 'FleetPaused'].map((name) => [name, ones(6)]));
-    expect(toldIn(home, 16, over)).toEqual(['9 ValidatorNeedsHuman ALARM']);
+    expect(toldIn(home, 16, over)).toEqual(['8 SurveySilent ALARM', '9 ValidatorNeedsHuman OK']);
   });
 });
 
@@ -245,19 +271,14 @@ describe('a vantage', () => {
     expect([...far.properties.keys()].sort()).toEqual([
       'DeadLetters',
       'FunctionFailing',
-      'ValidatorNeedsHuman',
       'WatcherSilent',
     ]);
-    expect(alarmsOf(far).get('ValidatorNeedsHuman')).toMatchObject({ suppressor: null });
-    expect(toldIn(far, 8, { WatchRounds: [12, 12] })).toEqual([
-      '0 ValidatorNeedsHuman OK',
-      '4 ValidatorNeedsHuman ALARM',
-    ]);
+    expect(toldIn(far, 8, { WatchRounds: [12, 12] })).toEqual(['4 WatcherSilent ALARM']);
     expect(toldIn(far, 8, { 'Errors:watch': after(3, 1, 1, 1) })).toContain(
-      '5 ValidatorNeedsHuman ALARM',
+      '5 FunctionFailing ALARM',
     );
     expect(toldIn(far, 8, { ApproximateNumberOfMessagesVisible: after(3, 1) })).toContain(
-      '3 ValidatorNeedsHuman ALARM',
+      '3 DeadLetters ALARM',
     );
   });
 });

@@ -127,7 +127,7 @@ describe('runbooks', () => {
   });
   test('a command that is not there is found', () => {
     expect(faultsOf('baton fix VALIDATOR')).toHaveLength(1);
-    expect(faultsOf('baton status --all')).toEqual(['baton status has no --all']);
+    expect(faultsOf('baton status --each')).toEqual(['baton status has no --each']);
     expect(faultsOf('baton deny VALIDATOR --attestation')).toEqual([]);
   });
 });

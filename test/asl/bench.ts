@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { whyFailed } from '../../core/view/words.ts';
 import {
   assess,
   executionInput,
@@ -11,6 +12,7 @@ import {
   settle,
   takeTerm,
   verify,
+  conclude,
 } from '../../functions/contract.ts';
 import { loadDefinition } from '../../local/asl/definition.ts';
 import { Interpretation, type RunResult, type TaskCall } from '../../local/asl/interpreter.ts';
@@ -34,6 +36,7 @@ const names = [
   'Settle',
   'Rejoin',
   'Reinstate',
+  'Conclude',
 ];
 const substitutions: Record<string, string> = { TopicArn: 'arn:aws:sns:us-east-1:1:t' };
 for (const name of names) {
@@ -51,6 +54,9 @@ const inputs = {
   Settle: settle.input,
   Rejoin: rejoin.input,
   Reinstate: reinstate.input,
+  Reassess: assess.input,
+  RejoinFirst: rejoin.input,
+  Conclude: conclude.input,
 };
 export const reached = new Set<string>();
 
@@ -122,6 +128,7 @@ export const happy: Script = {
     { state: 'pending', pass: 2, waitedMs: 3_000, baseline: 40, sentence: 'Not yet.' },
     { state: 'signing', pass: 3, waitedMs: 3_100, baseline: 40, sentence: 'Signs.' },
   ],
+  Reassess: [refused('NoCandidate')],
   Settle: [{ sentence: 'Held.' }],
   Rejoin: [{ state: 'rejoined', sentence: 'Back.' }],
 };
@@ -151,6 +158,12 @@ export const execute = async (script: Script, more: Record<string, unknown> = {}
     }
     const args = call.args as { FunctionName: string; Payload: Record<string, unknown> };
     inputs[call.state as keyof typeof inputs].parse(args.Payload);
+    if (call.state === 'Conclude' && !left.has('Conclude')) {
+      const { what, thrown, next } = conclude.input.parse(args.Payload);
+      const sentence =
+        `${what} ${thrown ? whyFailed(thrown.state, thrown.error, thrown.cause) : ''}`.trim();
+      return { ok: true, result: { Payload: { sentence, who: 'as read', next } } };
+    }
     const queue = left.get(call.state) ?? [];
     const step = queue.length > 1 ? queue.shift() : queue[0];
     if (step === undefined) throw new Error(`${call.state} was not expected`);
@@ -163,7 +176,7 @@ export const execute = async (script: Script, more: Record<string, unknown> = {}
       return {
         ok: false,
         error: String(step.throws),
-        cause: '{"errorType":"x","errorMessage":"because"}',
+        cause: (step as { cause?: string }).cause ?? '{"errorType":"x","errorMessage":"because"}',
       };
     }
     if (!call.resource.endsWith('waitForTaskToken')) return { ok: true, result: { Payload: step } };

@@ -1,7 +1,8 @@
 import aslValidator from 'asl-validator';
 import { afterAll, describe, expect, test } from 'vitest';
+import { signerUnknown } from '../../core/view/standing.ts';
 import type { TaskCall } from '../../local/asl/interpreter.ts';
-import { amber, birch } from '../support/core.ts';
+import { amber, birch, cedar } from '../support/core.ts';
 import {
   approved,
   definition,
@@ -20,6 +21,8 @@ import {
 
 /** The real state machine: every state and every end is reached. */
 
+const ending = ['Conclude', 'Concluded', 'WhichEnd'];
+
 test('the candidate signs', async () => {
   const { result, states, tookMs } = await execute({});
   expect(result).toEqual({
@@ -28,7 +31,7 @@ test('the candidate signs', async () => {
       validator: 'hub-1',
       term: 2,
       holder: birch,
-      sentence: `${birch} signs for hub-1 in term 2. Back.`,
+      sentence: `${birch} signs for hub-1 in term 2. Back. Who may sign now: as read. Next: baton status hub-1 (execution one)`,
     },
   });
   expect(states).toEqual([
@@ -52,6 +55,7 @@ test('the candidate signs', async () => {
     'Settled',
     'Quarantine',
     'Rejoin',
+    ...ending,
     'Done',
   ]);
   expect(tookMs).toBe(60_000);
@@ -94,15 +98,25 @@ describe('a planned move', () => {
       status: 'SUCCEEDED',
       output: {
         validator: 'hub-1',
-        sentence: 'No. Nothing was changed; the recorded active may sign, as before.',
+        sentence:
+          'No. Nothing was changed. Who may sign now: as read. Next: baton status hub-1 (execution one)',
       },
     });
-    expect(states).toEqual(['Planned', 'AwaitWindow', 'Assess', 'Assessed', 'Cancelled']);
+    expect(states).toEqual([
+      'Planned',
+      'AwaitWindow',
+      'Assess',
+      'Assessed',
+      ...ending,
+      'Cancelled',
+    ]);
   });
   test('that came too late calls a person', async () => {
     const { result, states } = await execute({ Assess: [refused('WindowOver')] }, window);
     expect([result.status, ...states.slice(4)]).toEqual([
       'FAILED',
+      'Conclude',
+      'Concluded',
       'CallPerson',
       'WhichEnd',
       'Refused',
@@ -166,11 +180,8 @@ test('a recorded active that has given up its term gets a new one, and nobody is
     Reinstate: [{ ...driven, term: 3, holder: amber, sentence: 'Again.' }],
   });
   expect(result).toMatchObject({ status: 'SUCCEEDED', output: { holder: amber, term: 3 } });
-  expect(states.slice(-7)).toEqual(
-    ['Reinstate', 'Verify', 'Verified', 'Verify', 'Verified', 'Settle', 'Settled', 'Done'].slice(
-      -7,
-    ),
-  );
+  expect(states).toContain('Reinstate');
+  expect(states.slice(-6)).toEqual(['Settle', 'Settled', ...ending, 'Done']);
   expect(states).not.toContain('Fence');
 });
 
@@ -203,6 +214,8 @@ describe('every failure has its own end, says who may sign, and calls a person a
     ['Refused', { Assess: [refused('CandidateNotReady')] }, true],
     ['AssessFailed', { Assess: [{ throws: 'InputInvalid' }] }, true],
     ['ApprovalFailed', { RequestApproval: [{ throws: 'ApproverNotAllowed' }] }, true],
+    ['Joined', { RequestApproval: [{ throws: 'QuestionOpen' }] }, false],
+    ['Replaced', { RequestApproval: [{ throws: 'Replaced' }] }, false],
     ['Denied', { RequestApproval: [denied] }, false],
     ['Expired', { RequestApproval: ['silence'] }, true],
     ['StaleTerm', { TakeTerm: [{ throws: 'StaleTerm' }] }, false],
@@ -249,6 +262,17 @@ describe('every failure has its own end, says who may sign, and calls a person a
       },
       true,
     ],
+    [
+      'NotSigning',
+      {
+        Fence: [exhausted({ holderAlive: true })],
+        Reinstate: [{ ...driven, term: 3, holder: amber, sentence: 'Back.' }],
+        Verify: [
+          { state: 'exhausted', pass: 40, waitedMs: 120_000, baseline: 40, sentence: 'Nothing.' },
+        ],
+      },
+      true,
+    ],
     ['SettleFailed', { Settle: [{ throws: 'LeaseUnreachable' }] }, true],
     ['RejoinFailed', { Rejoin: [{ throws: 'LeaseInvalid' }] }, true],
     [
@@ -284,6 +308,113 @@ describe('every failure has its own end, says who may sign, and calls a person a
     const released = ran.states.includes('ReleaseKey');
     const fencedBefore = ran.states.indexOf('Fenced') >= 0;
     expect(!released || fencedBefore).toBe(true);
+  });
+});
+
+describe('the reason of an end is the true one', () => {
+  test.each<[Step, string]>([
+    ['silence', 'Fence gave no answer in time.'],
+    [{ throws: 'LeaseInvalid' }, 'LeaseInvalid: because.'],
+    [
+      { throws: 'Lambda.Unknown', cause: 'Returned payload: {"errorMessage":"x"}' },
+      'Lambda.Unknown: Returned payload: {"errorMessage":"x"}.',
+    ],
+    [
+      { throws: 'Lambda.Unknown', cause: '{"errorMessage":"cut of' },
+      'Lambda.Unknown: {"errorMessage":"cut of.',
+    ],
+    [{ throws: 'Odd', cause: '' }, 'Odd: Fence failed and gave no reason.'],
+  ])('%j', async (step, what) => {
+    expect((await execute({ Fence: [step] })).result).toMatchObject({
+      error: 'FenceFailed',
+      cause: `${what} Who may sign now: as read. Next: baton status hub-1 (execution one)`,
+    });
+  });
+  test('without Conclude a person is called all the same, and nothing is guessed', async () => {
+    const { result, states } = await execute({ Fence: ['silence'], Conclude: ['silence'] });
+    expect(result).toMatchObject({
+      error: 'FenceFailed',
+      cause: `Fence failed with States.Timeout. Who may sign now: ${signerUnknown}. Next: baton status hub-1 (execution one)`,
+    });
+    expect(states).toContain('CallPerson');
+    expect((await execute({ Conclude: ['silence'] })).result.status).toBe('SUCCEEDED');
+  });
+});
+
+describe('a new holder that does not sign', () => {
+  const late = { state: 'exhausted', pass: 40, waitedMs: 120_000, baseline: 40, sentence: 'No.' };
+  const onTo = (candidate: string): Script => ({
+    Reassess: [proceed],
+    TakeTerm: [
+      ...happy['TakeTerm']!,
+      { state: 'taken', ...driven, term: 3, holder: birch, candidate, sentence: 'Took.' },
+    ],
+    ReleaseKey: [birch, candidate].map((holder) => ({
+      holder,
+      watermark: null,
+      sentence: 'Released.',
+    })),
+    Verify: [late, ...happy['Verify']!],
+    RejoinFirst: happy['Rejoin']!,
+  });
+  const sentTo = (calls: readonly TaskCall[], name: string) =>
+    calls
+      .filter(({ state }) => state === name)
+      .map(({ args }) => (args as { Payload: unknown }).Payload);
+
+  test('is fenced from nothing, after a new approval, and the next node signs', async () => {
+    const { result, calls, states } = await execute(onTo(cedar));
+    expect(result).toMatchObject({
+      output: {
+        holder: cedar,
+        term: 3,
+        sentence: expect.stringContaining(
+          `${birch} got the key and was not seen signing in time. ${cedar} signs`,
+        ) as string,
+      },
+    });
+    expect(sentTo(calls, 'Reassess')).toMatchObject([
+      { onward: { term: 2, first: amber, tried: [birch] } },
+    ]);
+    expect(sentTo(calls, 'RequestApproval')).toHaveLength(2);
+    expect(sentTo(calls, 'Fence').at(-1)).toMatchObject({
+      holder: birch,
+      term: 3,
+      pass: 1,
+      waitedMs: 0,
+      approvalId: null,
+    });
+    expect(sentTo(calls, 'Rejoin')).toMatchObject([{ node: amber }]);
+    expect(states).toContain('CallPerson');
+  });
+  test('gives the key back where no standby is ready', async () => {
+    const { result } = await execute({
+      ...onTo(amber),
+      Reassess: [refused('CandidateNotReady'), proceed],
+    });
+    expect(result).toMatchObject({ error: 'WentBack' });
+  });
+  test.each([
+    [60, 1],
+    [121, 0],
+  ])(
+    'with a quarantine of %i s asks the first holder %i times',
+    async (quarantineSeconds, times) => {
+      const { result, calls } = await execute({
+        ...onTo(amber),
+        Assess: [{ ...proceed, quarantineSeconds }],
+        Reassess: [refused('CandidateNotReady')],
+      });
+      expect(result).toMatchObject({ error: 'NotSigning' });
+      expect(sentTo(calls, 'RejoinFirst')).toHaveLength(times);
+    },
+  );
+  test('keeps the key when it signs after all, and is not waited for without end', async () => {
+    const script = { ...onTo(cedar), Reassess: [refused('Recovered')] };
+    expect((await execute(script)).result).toMatchObject({ output: { holder: birch, term: 2 } });
+    expect((await execute({ ...script, Verify: [late] })).result).toMatchObject({
+      error: 'NotSigning',
+    });
   });
 });
 

@@ -368,13 +368,10 @@ describe('what the doctor asks', () => {
   });
   test('and what is not served is told as no answer', async () => {
     const [look, signal] = [lookOf(), systemClock.timeout(durationMs(10_000))];
-    const settled = await Promise.allSettled([
-      look.document('baton-other', signal),
-      look.alarms(signal),
-      look.schedules(signal),
-    ]);
+    expect(await look.document('baton-other', signal)).toBeNull();
+    const settled = await Promise.allSettled([look.alarms(signal), look.schedules(signal)]);
     expect(settled).toEqual(
-      Array.from({ length: 3 }, () => ({
+      Array.from({ length: 2 }, () => ({
         status: 'rejected',
         reason: expect.objectContaining({ code: 'ProbeFailed' }) as Error,
       })),

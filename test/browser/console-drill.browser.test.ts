@@ -58,19 +58,22 @@ test('a crash is followed from healthy to SUCCEEDED', async () => {
   await page.goto(await opened);
   const headline = (words: RegExp) =>
     page.locator('#bt-headline', { hasText: words }).waitFor(limit);
-  await headline(/^drill signs\. It could fail over now\. Nothing waits for you\.$/);
+  await headline(/^drill signs\. Who may sign now: amber, in term 1\.$/);
   await shoot(page, 'console-drill-healthy');
   await page
     .getByRole('region', { name: 'Validators' })
     .getByRole('link', { name: 'drill', exact: true })
     .click();
-  await headline(/^drill is healthy\. amber signs, gate open\./);
+  await page.getByText(/^gate open, armed/).waitFor(limit);
   healthy.come();
-  await headline(/^drill is failing\./);
-  await headline(/It waits for you\.$/);
+  await headline(/^drill is down\./);
+  await page.getByText(/^Approve\? Stop amber/).waitFor(limit);
   await shoot(page, 'console-drill-waiting');
-  await page.getByRole('link', { name: 'the failover' }).click(limit);
-  await headline(/^It waits for people in RequestApproval/);
+  await page
+    .getByRole('link', { name: /^drill\.t1\./ })
+    .first()
+    .click(limit);
+  await headline(/^Waiting for approval/);
   await page.getByRole('img', { name: /^Timeline of drill\.t1\./ }).waitFor(limit);
   const before = await page.locator('.steps tbody tr').count();
   approved.come();
@@ -82,7 +85,7 @@ test('a crash is followed from healthy to SUCCEEDED', async () => {
   // Whoever does not see it is told.
   await expect
     .poll(() => page.locator('#bt-news').innerText(), { timeout: 20_000 })
-    .toMatch(/^It succeeded in [\d.]+ (s|min \d+ s)\.$/);
+    .toMatch(/^It succeeded in [\d.]+ (s|min( \d+ s)?)\.$/);
   expect(await found).toMatch(/^Nobody signed twice/);
   expect(await barriers(page)).toEqual([]);
   await shoot(page, 'console-drill-succeeded');

@@ -69,7 +69,7 @@ describe('what waits, fails and is not known', () => {
           has: page.getByRole('link', { name: validator, exact: true }),
         })
         .locator('td')
-        .nth(1);
+        .nth(0);
     for (const state of ['healthy', 'suspect', 'failing', 'halted', 'unobservable', 'unknown']) {
       expect(await health(state).innerText()).toContain(state);
     }
@@ -91,7 +91,7 @@ describe('by keyboard', () => {
       await page.keyboard.press('Tab');
       walk.push(await focused());
     }
-    expect(walk).toEqual(['To the page', 'hub-10', 'Copy', 'Copy']);
+    expect(walk).toEqual(['To the page', 'hub-10', 'Copy', 'Runbook ApprovalWaiting']);
     expect(await page.evaluate('getComputedStyle(document.activeElement).outlineStyle')).toBe(
       'solid',
     );
@@ -102,11 +102,11 @@ describe('by keyboard', () => {
     }
     await page.keyboard.press('Enter');
     await page.waitForURL(`${origin}/validator/hub-10`);
-    expect(await page.getByRole('heading', { level: 1 }).innerText()).toContain(
-      'hub-10 is failing.',
-    );
+    expect(await page.getByRole('heading', { level: 1 }).innerText()).toContain('hub-10 is down.');
     await page.goBack();
-    expect(await page.getByRole('heading', { level: 1 }).innerText()).toContain('2 of 12 sign');
+    expect(await page.getByRole('heading', { level: 1 }).innerText()).toContain(
+      '5 of 12 validators are down',
+    );
     await context.close();
   });
   test('the first stop leads past the head', async () => {

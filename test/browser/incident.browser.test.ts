@@ -97,7 +97,7 @@ test('from the alert to the summary', async () => {
   await asked.waitFor({ timeout: 90_000 });
   await shoot(page, 'incident-1-asked');
   expect(await asked.textContent()).toContain(
-    'then let birch (i-0b0b000000000002) sign for drill. Reason: amber hangs, and nothing reaches it',
+    'then let birch sign for drill. Why: amber hangs, and nothing reaches it',
   );
   expect(await barriersIn(page)).toEqual([]);
 
@@ -172,7 +172,7 @@ test('from the alert to the summary', async () => {
   const summary = messageWith(page, 'drill: failed over');
   await summary.waitFor({ timeout: 90_000 });
   expect(await summary.textContent()).toMatch(
-    /Who signs now .*i-0b0b000000000002 signs for drill in term 2\..*What proved the fence attested/s,
+    /Who may sign now birch, in term 2.*What proved the fence attested/s,
   );
   await shoot(page, 'incident-10-summary');
   expect(await barriersIn(page)).toEqual([]);

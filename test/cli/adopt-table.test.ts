@@ -45,7 +45,7 @@ describe('a restored table', () => {
     const path = await restored();
     await inWords('status');
     expect(text).toMatch(
-      /^The table was restored from baton as it was at .* UTC, and nobody has adopted it: nobody is released\. Who may sign/,
+      /^The table was restored from baton as it was at .* UTC, and nobody has adopted it: nobody is released\.\n.*\n.*Who may sign now: not known/,
     );
     expect(text.split('\n')[1]).toBe('  next: baton adopt-table validators.yaml');
     await inWords('doctor');
@@ -56,7 +56,9 @@ describe('a restored table', () => {
     );
     await baton('adopt-table', path, '--yes');
     await inWords('status');
-    expect(text.split('\n')[0]).toBe(`hub-1: amber (${amber}) may sign (term 1)`);
+    expect(text.split('\n')[0]).toBe(
+      'hub-1 is in an unknown state. Who may sign now: amber, in term 1.',
+    );
   });
   test('is adopted after a question, which tells who rests on it', async () => {
     const path = await restored();

@@ -2,6 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { Approvals } from '../../aws/approvals.ts';
 import { outputFor } from '../../cli/output.ts';
 import { BatonError } from '../../core/errors.ts';
+import { putQuestion } from '../support/approvals-world.ts';
 import {
   answers,
   baton,
@@ -17,6 +18,7 @@ import {
   told,
   typed,
   useCli,
+  executions,
 } from '../support/cli-bench.ts';
 import { alex, amber, birch, recordOf, reportOf, robin, run, sam } from '../support/core.ts';
 import { lookedBefore } from '../support/stopped.ts';
@@ -46,7 +48,8 @@ const silent = async () => ({
 describe('answers', () => {
   const waiting = async (of: Parameters<typeof recordOf>[0] = {}): Promise<void> => {
     await enrolled();
-    await new Approvals({ client, table: 'baton' }).create(
+    await putQuestion(
+      new Approvals({ client, table: 'baton' }),
       recordOf({ validator: hub, expiresAtMs: 2_000_000_000_000, ...of }),
     );
     set({ me: alex });
@@ -61,7 +64,7 @@ describe('answers', () => {
           answer: 'approved',
           approvalId: 'a'.repeat(32),
           by: [alex],
-          sentence: `Approved by ${alex}.`,
+          sentence: 'Approved by alex.',
         },
       },
     ]);
@@ -126,7 +129,7 @@ describe('answers', () => {
     const approvals = new Approvals({ client, table: 'baton' });
     expect(await baton('attest', 'hub-1', '--statement', 'Plug pulled.')).toBe(2);
     expect(told).toMatchObject({ error: { code: 'ApprovalUnknown' } });
-    await approvals.create(attestation());
+    await putQuestion(approvals, attestation());
     set({ onLook: silent });
     await approvals.keepLooks('b'.repeat(32), lookedBefore());
     expect(await baton('attest', 'hub-1', '--statement', 'Plug pulled.')).toBe(4);
@@ -148,13 +151,14 @@ describe('attest', () => {
   const approvals = () => new Approvals({ client, table: 'baton' });
   const asked = async (of: Parameters<typeof recordOf>[0] = {}): Promise<void> => {
     await enrolled();
-    await approvals().create({ ...attestation(), ...of });
+    await putQuestion(approvals(), { ...attestation(), ...of });
     set({ me: alex });
   };
   const counted = async () => (await approvals().read(id))?.decisions;
 
   test('the line that status shows attests nothing by itself: pasted without a terminal, or with what it showed before', async () => {
     await asked();
+    executions.set('one', { found: { status: 'RUNNING' }, events: [] });
     await inWords('status', 'hub-1');
     const line = /next: baton (attest .*?) {3}\(or: (.*)\)/.exec(text);
     expect([line?.[1], line?.[2]]).toEqual(['attest hub-1', 'baton deny hub-1 --attestation']);
@@ -204,7 +208,7 @@ describe('attest', () => {
     typed.lines = ['I pulled both cords.', 'amber'];
     expect(await inWords('attest', 'hub-1')).toBe(0);
     expect(text).toContain('Not counted yet: hub-1 signs now, so amber may.');
-    expect(text).toContain('Attested; the failover goes on.');
+    expect(text).toContain('Attested; your answer is counted.');
   });
   test('a script is refused at once while it signs', async () => {
     await asked();
@@ -274,7 +278,7 @@ describe('the rest', () => {
       untilMs,
     });
     expect(await inWords('status', 'hub-1')).toBe(0);
-    expect(text).toContain('  paused until 2023-11-15 00:13:20 UTC by ');
+    expect(text).toContain('  Paused until 2023-11-15 00:13:20 UTC by ');
     await records().pause(hub, { by: robin, reason: 'x', atMs: 1, untilMs: 1_700_000_000_000 });
     await baton('status', 'hub-1');
     expect(told).toMatchObject({ validators: [{ paused: null }] });

@@ -23,7 +23,7 @@ test.each([
   ['--j', '--json'],
   ['--json sta', 'status'],
   ['--stack prod sta', 'status'],
-  ['status --', '--watch --help'],
+  ['status --', '--all --watch --help'],
   ['--json status --w', '--watch'],
   ['pause hub-1 --', '--reason --for --help'],
   ['pause hub-1 --for ', ''],

@@ -143,7 +143,10 @@ describe('doctor', () => {
   });
   test('says what it found in lines for people', async () => {
     await well([amber]);
-    expect(await inWords('doctor', 'hub-1')).toBe(7);
+    await inWords('doctor', 'hub-1');
+    expect(text).toMatch(/^fail /);
+    expect(text).not.toMatch(/^ok /m);
+    expect(await inWords('doctor', 'hub-1', '--all')).toBe(7);
     const lines = text.split('\n');
     expect(lines).toContain('ok           hub-1 guard amber             Its guard is alive.');
     expect(lines).toContain(
@@ -156,6 +159,23 @@ describe('doctor', () => {
       'not checked  hub-1 key                     Not checked: only a custodian may see whether the key is sealed.',
     );
     expect(lines.slice(-2)).toEqual(['26 ok, 3 warnings, 1 failed, 1 unknown, 1 not checked.', '']);
+  });
+  test('hides no ringing alarm, misses none that is optional, and knows a missing document', async () => {
+    await well();
+    const alarm = {
+      name: 'baton-GuardSilent',
+      state: 'ALARM',
+      actionsEnabled: true,
+      actions: 1,
+      sinceMs: 0,
+    };
+    set({ look: { alarms: async () => [alarm], document: async () => null } });
+    await inWords('doctor');
+    expect(text).toMatch(
+      /Ringing now: baton-GuardSilent\. Missing: .*\n.*docs\/runbooks\/GuardSilent\.md/,
+    );
+    expect(text).not.toContain('SlackFailing');
+    expect(text).toMatch(/^fail +documents +Missing: baton-fence.*\n.*sam deploy/);
   });
   test('tells what AWS says of the stack and of the machines', async () => {
     await well();

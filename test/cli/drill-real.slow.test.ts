@@ -3,6 +3,7 @@ import { Approvals } from '../../aws/approvals.ts';
 import { LeaseStore } from '../../aws/lease.ts';
 import type { NodeId } from '../../core/safety/ids.ts';
 import { recordProof, release, settle, takeTerm } from '../../core/safety/lease.ts';
+import { putQuestion } from '../support/approvals-world.ts';
 import {
   baton,
   client,
@@ -135,7 +136,7 @@ describe('there and back', () => {
     expect(text).toContain('This moves the right to sign of hub-1, which is real, from amber');
     expect(text).toContain('up to 1 missed duty each way');
     expect(text).toContain('there: ');
-    expect(text).toContain('amber (i-0a11ce0000000001) may sign (term 3).');
+    expect(text).toContain('Who may sign now: amber, in term 3.');
     expect(inputs[0]).toMatchObject({ to: birch });
   });
   test('go on only when the name was typed', async () => {
@@ -169,7 +170,8 @@ describe('nothing is started', () => {
     [
       'while a person is waited for',
       () =>
-        new Approvals({ client, table: 'baton' }).create(
+        putQuestion(
+          new Approvals({ client, table: 'baton' }),
           recordOf({ validator: hub, expiresAtMs: 9e14 }),
         ),
       [],

@@ -41,13 +41,13 @@ describe('explain gates', () => {
     expect(lines[0]).toBe('hub-1: what Assess would see now, and what each request is held to');
     expect(lines[1]).toBe('  watch   failover  switchover  gate');
     expect(lines).toContain(
-      `  CLOSED  CLOSED    CLOSED      pause: paused by ${robin}: Upgrade.; required: not paused`,
+      `  FAILS   FAILS     FAILS       pause: paused by ${robin}: Upgrade.; required: not paused`,
     );
     expect(lines).toContain(
-      '  open    waived    waived      cool-down: none within a day; required: 600 s between two',
+      '  ok      waived    waived      cool-down: none within a day; required: 600 s between two',
     );
     expect(lines).toContain(
-      '  open    open      open        lag birch: 0 behind head 100; required: at most 5',
+      '  ok      ok        ok          lag birch: 0 behind head 100; required: at most 5',
     );
     expect(lines).toContain(
       '  asks    asks      asks        approval: mode approve; required: 1 of role/approver',
@@ -111,7 +111,7 @@ describe('explain of an execution', () => {
     expect(text).toContain(
       [
         'What Assess looked at:',
-        ...['CLOSED  pause', `open    synced ${birch}`].map(
+        ...['FAILS   pause', `ok      synced ${birch}`].map(
           (one) => `  ${one}: paused by robin: x; required: not paused`,
         ),
       ].join('\n'),

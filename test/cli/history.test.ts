@@ -53,7 +53,7 @@ describe('history', () => {
   test('of a validator that was never moved', async () => {
     await enrolled();
     expect(await inWords('history', 'hub-1')).toBe(0);
-    expect(text).toBe('hub-1 has never been moved.\n');
+    expect(text).toBe('No failover of hub-1 has been tried.\n');
     expect(await baton('history', 'hub-9')).toBe(2);
   });
   test('tells how each ended, newest first', async () => {
@@ -86,6 +86,7 @@ describe('history', () => {
     expect(await baton('history', 'hub-1', '--last', '2')).toBe(0);
     expect(told).toEqual({
       validator: 'hub-1',
+      attempts: [],
       moves: [
         {
           execution: 'hub-1.t3.c',
@@ -117,10 +118,10 @@ describe('history', () => {
     expect(names()).toEqual(['one-7', 'one-6', 'one-5', 'one-4', 'one-3']);
     expect(await baton('history', 'hub-1', '--last', '20')).toBe(0);
     expect(names().length).toBe(8);
-    for (const wrong of ['0', '21', '1.5', 'all', '']) {
+    for (const wrong of ['0', '51', '1.5', 'all', '']) {
       expect(await baton('history', 'hub-1', '--last', wrong)).toBe(2);
       expect(told).toMatchObject({
-        error: { code: 'InputInvalid', field: '--last', fix: 'Give a whole number from 1 to 20.' },
+        error: { code: 'InputInvalid', field: '--last', fix: 'Give a whole number from 1 to 50.' },
       });
     }
   });

@@ -12,7 +12,7 @@ import {
   text,
   useCli,
 } from '../support/cli-bench.ts';
-import { reportOf } from '../support/core.ts';
+import { reportOf, birch as standby } from '../support/core.ts';
 
 useCli();
 
@@ -34,6 +34,10 @@ const report = (sequence: number, height: number) =>
 describe('status --watch', () => {
   test('without a terminal prints what has changed, and ends when it is interrupted', async () => {
     await enrolled();
+    await records().takeWatcher('home', { owner: 'w', plan: '' });
+    await records().keepWatcher('home', { owner: 'w', atMs: 1_700_000_000_000 });
+    await records().writeReport(reportOf({ validator: hub, node: standby, signing: false }));
+    await report(0, 99);
     between(
       nothing,
       () => report(1, 100),
@@ -46,14 +50,14 @@ describe('status --watch', () => {
     const birch = '  birch (i-0b0b000000000002)';
     expect(text.split('\n')).toEqual([
       at,
-      'hub-1: amber (i-0a11ce0000000001) may sign (term 1)',
-      `${amber}: no report from its guard`,
-      `${birch}: no report from its guard`,
+      'hub-1 signs. Who may sign now: amber, in term 1.',
+      `${amber}: report of unknown age (last: gate open, armed, synced, height 99, build b1)`,
+      `${birch}: report of unknown age (last: gate closed, armed, synced, height 100, build b1)`,
       '  Not each of its 4 fences has ever been tested with success.   next: baton fence-test hub-1',
       at,
-      `${amber}: gate open, armed, synced, height 100, build b1`,
+      `${amber}: report of unknown age (last: gate open, armed, synced, height 100, build b1)`,
       at,
-      `${amber}: gate open, armed, synced, height 101, build b1`,
+      `${amber}: report of unknown age (last: gate open, armed, synced, height 101, build b1)`,
       'Looked 5 times.',
       '',
     ]);
@@ -80,7 +84,7 @@ describe('status --watch', () => {
     expect(await inWords('status', 'hub-1', '--watch')).toBe(0);
     const screens = text.split('\u001B[H\u001B[2J');
     expect(screens.length).toBe(3);
-    expect(screens[1]).toMatch(/^2023-11-14 22:13:20 UTC\nhub-1: amber \(.*\n.*birch.*\n$/s);
+    expect(screens[1]).toMatch(/^2023-11-14 22:13:20 UTC.*\nhub-1 .*\n.*birch.*\n$/s);
     expect(screens[2]).toBe(`${screens[1] ?? ''}Looked 2 times.\n`);
   });
   test('goes on while the table gives no answer; the last look is the exit code', async () => {

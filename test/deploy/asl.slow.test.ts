@@ -103,9 +103,8 @@ describe('what is wrong is found', () => {
     [
       'a catch whose failure has no end of its name',
       (d) =>
-        (((lastCatch(d, 'Rejoin')['Assign'] as Tree)['failure'] as Record<string, unknown>)[
-          'error'
-        ] = 'RejoinLost'),
+        (((lastCatch(d, 'Rejoin')['Assign'] as Tree)['end'] as Record<string, unknown>)['name'] =
+          'RejoinLost'),
       ['CatchWithoutEnd Rejoin.Catch[0]'],
     ],
     [
@@ -121,7 +120,7 @@ describe('what is wrong is found', () => {
     [
       'a choice that may match nothing',
       (d) => delete state(d, 'Approved')['Default'],
-      ['AslInvalid definition', 'ChoiceWithoutDefault Approved'],
+      ['ChoiceWithoutDefault Approved'],
     ],
     [
       'an expression that does not parse',

@@ -131,7 +131,7 @@ const catchFindings = (name: string, state: Tree, states: ReadonlyMap<string, Tr
     const at = `${name}.Catch[${index}]`;
     const next = String(one['Next']);
     const ends = endsFrom(next, states);
-    const failure = treeAt(one, 'Assign', 'failure')['error'];
+    const failure = treeAt(one, 'Assign', 'end')['name'];
     if (ends.size === 0) {
       found.push(finding('CatchWithoutEnd', at, `no Fail state can be reached from ${next}`));
     } else if (failure !== undefined && !ends.has(shown(failure))) {

@@ -148,7 +148,7 @@ describe('clients and permissions', () => {
     if (!home) throw new Error('there is no deployment');
     const found = servicesOf(resolved(loadTemplate(join(root, 'template.yaml')), home));
     expect(found.get('settle')).toEqual(['dynamodb', 'logs', 'xray']);
-    expect(found.size).toBe(16);
+    expect(found.size).toBe(17);
   });
 });
 
@@ -224,6 +224,7 @@ describe('bundles', () => {
       'announce',
       'answer',
       'assess',
+      'conclude',
       'console',
       'drill',
       'fence',

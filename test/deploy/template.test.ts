@@ -406,7 +406,7 @@ describe('each way to deploy', () => {
       'TableKey',
       'Topic',
       'TopicPolicy',
-      'ValidatorNeedsHuman',
+
       'WatchFunction',
       'WatchLogs',
       'WatchRole',

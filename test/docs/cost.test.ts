@@ -17,13 +17,13 @@ test('a quiet minute of four validators with two nodes each, counted', async () 
     ['hub-1', 'hub-2', 'hub-3', 'hub-4'].map(plainConfig),
   );
   expect(rest).toEqual({
-    stackReads: 5,
-    stackWrites: 13,
+    stackReads: 10,
+    stackWrites: 17,
     stackMetrics: 12,
     validatorMetrics: 1,
     surveySeconds: expect.closeTo(0, 0) as number,
-    pageOwnReads: 9,
-    pageSeconds: expect.closeTo(3, 0) as number,
+    pageOwnReads: 8,
+    pageSeconds: expect.closeTo(0, 0) as number,
   });
   expect([...validators.values()]).toEqual(
     [0, 1, 2, 3].map(() => ({ watchReads: 14, pageReads: 12, guards: { reads: 31, writes: 14 } })),

@@ -7,6 +7,7 @@ import { Approvals } from '../../aws/approvals.ts';
 import { ArbiterStore } from '../../aws/arbiter.ts';
 import { examples } from '../../cli/program/examples.ts';
 import { attemptId, executionName, nodeId } from '../../core/safety/ids.ts';
+import { putQuestion } from '../support/approvals-world.ts';
 import {
   client,
   dir,
@@ -163,7 +164,7 @@ const standsWaiting = async (purpose: 'approval' | 'attestation'): Promise<void>
     execution: executionName.parse(execution),
     expiresAtMs: 2_000_000_000_000,
   };
-  await new Approvals({ client, table: 'baton' }).create(recordOf(record));
+  await putQuestion(new Approvals({ client, table: 'baton' }), recordOf(record));
   set({ me: alex });
 };
 

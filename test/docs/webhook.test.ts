@@ -39,7 +39,12 @@ const nowSeconds = 1_764_302_400;
 const alert = alertOf(
   snsOf(
     { message: 'ünï < 😀' },
-    { kind: 'waiting', validator: 'hub-1', execution: 'hub-1.t7.0a1b2c3d' },
+    {
+      kind: 'waiting',
+      validator: 'hub-1',
+      execution: 'hub-1.t7.0a1b2c3d',
+      page: '5d41402abc4b2a76b9719d911017c592',
+    },
   ),
   'baton',
 );

@@ -143,7 +143,7 @@ test('there and back, with its times; each way leaves a bundle that is sound and
       signedMs: number;
     }[];
   };
-  expect(done.lines.join('\n')).toContain('amber (i-0a11ce0000000001) may sign (term 3).');
+  expect(done.lines.join('\n')).toContain('Who may sign now: amber, in term 3.');
   expect(told).toMatchObject({
     ok: true,
     holder: world.amber.id,

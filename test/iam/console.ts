@@ -2,9 +2,9 @@ import { Approvals } from '../../aws/approvals.ts';
 import { keyOf, toItem } from '../../aws/items.ts';
 import { LeaseStore } from '../../aws/lease.ts';
 import { Records } from '../../aws/records.ts';
+import { TableCheck } from '../../aws/table.ts';
 import { Workflow } from '../../aws/workflow.ts';
 import { everything } from '../../console/fleet.ts';
-import { Pulses } from '../../functions/between-calls/pulse.ts';
 import { readPage, type WantedPage } from '../../functions/people/console-read.ts';
 import { clientsFor, observed, type OnCall } from '../sim/clients.ts';
 import { validator } from '../sim/enrolment.ts';
@@ -31,6 +31,7 @@ export const callsOfConsole = async (onCall: OnCall): Promise<void> => {
   put(keyOf.approval(record.id), record);
   put(keyOf.approvals(validator), { open: record.id });
   put(keyOf.lease(validator), fencing({ validator }));
+  world.table.restore(world.table.copy(), 1);
   const caller = {
     ...nobody,
     actor: 'Console',
@@ -49,6 +50,7 @@ export const callsOfConsole = async (onCall: OnCall): Promise<void> => {
     executions: workflow,
     settings: { dryRun: false, approvalRequired: true },
     watchShards: 1,
+    tableCheck: new TableCheck(table),
   };
   const pages: readonly WantedPage[] = [
     { page: 'fleet', asked: everything },
@@ -56,13 +58,7 @@ export const callsOfConsole = async (onCall: OnCall): Promise<void> => {
     { page: 'failover', execution: run('hub-1.t1.by-hand-1') },
   ];
   for (const wanted of pages) {
-    const { page } = await clock.run(
-      readPage(
-        deps,
-        { wanted, pulses: new Pulses(), remainingMs: () => 20_000 },
-        new AbortController().signal,
-      ),
-    );
+    const { page } = await clock.run(readPage(deps, wanted, new AbortController().signal));
     if (page !== wanted.page) throw new Error(`there is no page ${wanted.page}`);
   }
 };

@@ -165,6 +165,7 @@ const contextOf = (world: World, onCall: OnCall, arn: string): Context => {
   const table = { client: clients.dynamo, table: tableName };
   return {
     look: lookBySdk({ clients, stack: 'baton', keyId, topic, clock: systemClock }),
+    table,
     lease: new LeaseStore(table),
     records: new Records(table),
     limits: new StartsSeen(table),
@@ -282,6 +283,7 @@ export const callsOfPeople = async (
   await breaker(requester, { clear: '2', reason: 'The view was right.' });
   await breaker(requester, { lift: validator, reason: 'The view was right.' });
   await status(requester, undefined);
+  await status(requester, validator);
   await pause(requester, validator, { reason: 'Upgrade.', for: '2h' });
   await resume(requester, validator);
   // As requester and as custodian: it knows whose hands these are by the name that the stack gives
@@ -310,6 +312,7 @@ export const callsOfPeople = async (
   close();
   for (const context of [approver, contextOf(world, onCall, custodian)]) {
     await status(context, undefined);
+    await status(context, validator);
   }
   for (const context of [approver, requester]) {
     await doctor(context, validator, { vault: false });

@@ -3,6 +3,7 @@ import { hashOf } from '../../core/canonical.ts';
 import { keysIn, type Call, type OnCall } from '../sim/clients.ts';
 import { functionNames } from '../sim/lambda.ts';
 import { live } from '../sim/life.ts';
+import { manyAsk, played } from '../sim/on-call.ts';
 import { scenarioNamed, scenarios } from '../sim/scenarios.ts';
 import { swarmOptions } from '../sim/swarm.ts';
 import { World } from '../sim/world.ts';
@@ -362,6 +363,7 @@ export const record = async (seeds: number): Promise<Recorder> => {
     await live({ ...swarmOptions(seed), onCall: recorder.onCall });
   }
   await onlyWatch(recorder.onCall);
+  await played({ seed: 1, scenario: manyAsk, onCall: recorder.onCall }, 200_000);
   await besides(recorder.onCall);
   await drills(recorder.onCall);
   for (const name of ['switchover', 'reinstated']) await inRestored(recorder.onCall, name);

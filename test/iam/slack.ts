@@ -1,10 +1,11 @@
 import { Approvals } from '../../aws/approvals.ts';
+import { LeaseStore } from '../../aws/lease.ts';
 import { Notify } from '../../aws/notify.ts';
 import { Records } from '../../aws/records.ts';
 import { Slack } from '../../aws/slack.ts';
 import { SlackParameter } from '../../aws/slack-settings.ts';
 import { SlackThreads } from '../../aws/slack-threads.ts';
-import { TaskAnswers } from '../../aws/task-tokens.ts';
+import { TaskAnswers, TaskQuestions } from '../../aws/task-tokens.ts';
 import { Workflow } from '../../aws/workflow.ts';
 import { chains } from '../../chains/index.ts';
 import { hashOf } from '../../core/canonical.ts';
@@ -85,6 +86,8 @@ const partsOf = (
     approvals: new Approvals(table),
     records: new Records(table),
     answers: new TaskAnswers(clients.sfn),
+    questions: new TaskQuestions(clients.sfn),
+    lease: new LeaseStore(table),
     notify: new Notify({ client: clients.sns, topic }),
     slackSettings,
     slack: new Slack({ settings: slackSettings, clock: systemClock, api }),

@@ -3,7 +3,6 @@
  * the reason.
  */
 
-const byHand = 'read by hand, as the runbooks say';
 const cloudFormation = 'made by CloudFormation while it deploys, which nothing here can watch';
 
 const freezes =
@@ -41,14 +40,10 @@ export const unseen: Readonly<Record<string, string>> = {
   'SlackRole CountAnswer dynamodb:PutItem looks#*': attesting,
   'ReinstateRole ReadItems dynamodb:GetItem approval#*':
     'read where two people lower a floor; functions/failover/lower-floor.test.ts does',
-  'WatchRole ReadItems dynamodb:BatchGetItem node#*':
-    'read while the whole chain stands still; the chain of the simulator goes on, functions/watch/standstill.test.ts shows it',
+
   'WatchRole Freeze ': freezes,
   'StartOnAlarmRole TellPeople ':
     'the simulator has one validator, of which no limit holds anything back; functions/watch/hourly-limit.test.ts shows it',
   'WatchRole ReadItems dynamodb:BatchGetItem watcher#': shards,
   'WatchRole HandOver dynamodb:UpdateItem watcher#': shards,
-  'RequesterPolicy ReadItems dynamodb:GetItem watcher#*': byHand,
-  'ApproverPolicy ReadItems dynamodb:GetItem watcher#*': byHand,
-  'CustodianPolicy ReadItems dynamodb:GetItem watcher#*': byHand,
 };

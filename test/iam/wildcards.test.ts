@@ -32,6 +32,7 @@ const wholeResource: Readonly<Record<string, string>> = {
   'FailoverRole DeliverLog': noResources,
   'DeployerServicesPolicy WithoutResources': noResources,
   'DeployerServicesPolicy CompositeAlarms': 'CloudWatch takes them for composite alarms on * only',
+  'RequestApprovalRole EndReplaced': 'as AnswerRole',
   'SlackRole WakeExecution': 'as AnswerRole',
   'DoctorPolicy SeeMachinesAndAlarms': noResources,
   'DoctorPolicy SeeSchedules': noResources,

@@ -84,7 +84,7 @@ const readers: Readonly<Record<string, Read>> = {
     messages: await Promise.all(
       (messages as { id: string }[]).map(async ({ id }) => ({
         id,
-        taken: await new RelayLog(table).takenBy(id),
+        taken: await new RelayLog(table).takenBy({ id }),
       })),
     ),
   }),

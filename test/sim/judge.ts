@@ -239,7 +239,8 @@ export class Judge {
     this.#takenMs = this.#options.scheduler.nowMs;
     const { policy } = this.#options.config();
     if (policy.mode === 'auto') return;
-    const used = [...this.#records.values()].find(
+    // An execution that goes on to another node asks again.
+    const used = [...this.#records.values()].findLast(
       ({ purpose, execution, state }) =>
         purpose === 'approval' && execution === after.claim && state === 'approved',
     );

@@ -13,7 +13,7 @@ import { Records } from '../../aws/records.ts';
 import { RelayLog } from '../../aws/relay-log.ts';
 import { SlackThreads } from '../../aws/slack-threads.ts';
 import { TableCheck } from '../../aws/table.ts';
-import { TaskAnswers } from '../../aws/task-tokens.ts';
+import { TaskAnswers, TaskQuestions } from '../../aws/task-tokens.ts';
 import { Workflow } from '../../aws/workflow.ts';
 import { answer } from '../../functions/people/answer.ts';
 import { assess } from '../../functions/failover/assess.ts';
@@ -24,7 +24,6 @@ import { rejoin } from '../../functions/failover/rejoin.ts';
 import { releaseKey } from '../../functions/failover/release-key.ts';
 import { requestApproval } from '../../functions/failover/request-approval.ts';
 import { settle } from '../../functions/failover/settle.ts';
-import { Pulses } from '../../functions/between-calls/pulse.ts';
 import { LastReports } from '../../functions/between-calls/last-reports.ts';
 import { LastHeads } from '../../functions/between-calls/last-heads.ts';
 import type { Deps } from '../../functions/frame/deps.ts';
@@ -46,6 +45,7 @@ import { Proc } from './proc.ts';
 import type { Prng } from './prng.ts';
 import type { Scheduler } from './scheduler.ts';
 import { whole, type Caller, type Wire } from './wire.ts';
+import { conclude } from '../../functions/failover/conclude.ts';
 
 /**
  * Lambda: each invocation is a process of its own, with a clock of its own; it can be slow,
@@ -80,6 +80,7 @@ const verbs: Readonly<Record<string, Verb>> = Object.fromEntries(
     verb('Settle', contract.settle, settle),
     verb('Rejoin', contract.rejoin, rejoin),
     verb('Reinstate', contract.reinstate, reinstate),
+    verb('Conclude', contract.conclude, conclude),
     verb('Watch', contract.watch, watch),
     verb('Answer', contract.answer, answer),
     verb('Survey', contract.survey, survey),
@@ -138,7 +139,8 @@ export class Lambda {
     return {
       clock: proc.clock,
       randomHex: (bytes) => random.hex(bytes),
-      pulses: new Pulses(),
+      runbooks: '',
+      questions: new TaskQuestions(clients.sfn),
       lastReports: new LastReports(),
       lastHeads: new LastHeads(),
       settings: { dryRun: false, approvalRequired: false },

@@ -100,6 +100,7 @@ export class People {
     const clients = clientsFor(wire, services, caller);
     const table = { client: clients.dynamo, table: tableName };
     return {
+      table,
       lease: new LeaseStore(table),
       look: {} as Context['look'],
       records: new Records(table),

@@ -62,11 +62,14 @@ export class SimStates {
       case 'ListExecutions':
         return this.#list(staleMs);
       case 'SendTaskSuccess':
+      case 'SendTaskFailure':
         try {
-          this.tokens.answer(textOf(input, 'taskToken'), {
-            ok: true,
-            result: JSON.parse(textOf(input, 'output')) as unknown,
-          });
+          this.tokens.answer(
+            textOf(input, 'taskToken'),
+            action === 'SendTaskSuccess'
+              ? { ok: true, result: JSON.parse(textOf(input, 'output')) as unknown }
+              : { ok: false, error: textOf(input, 'error'), cause: textOf(input, 'cause') },
+          );
           return {};
         } catch (error) {
           throw error instanceof StateError ? new ServiceError(error.error, error.message) : error;

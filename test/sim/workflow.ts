@@ -23,6 +23,8 @@ const mayBeSilent: readonly string[] = [
   'PlanChanged',
   'ApprovalInvalid',
   'Denied',
+  'Joined',
+  'Replaced',
   'Refused',
 ];
 /** Ends after the term was taken, or that a person must look at. */

@@ -48,11 +48,11 @@ export const alertDeps = (
     },
   },
   relayLog: {
-    takenBy: async (id) => {
+    takenBy: async ({ id }) => {
       up('relay-log');
       return world.relay.taken.get(id) ?? [];
     },
-    note: async (id, names) => {
+    note: async ({ id }, names) => {
       up('relay-log');
       world.relay.taken.set(id, [...(world.relay.taken.get(id) ?? []), ...names]);
       return true;

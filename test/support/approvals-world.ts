@@ -25,8 +25,17 @@ export const approvalsIn = (
     read: async (id) => records.get(id),
     findOpen: newest,
     waiting: newest,
-    create: async (record) => {
+    newest: async (validator) => (await newest(validator))?.id,
+    store: async (record) => {
       if (!records.has(record.id)) records.set(record.id, record);
+      return records.get(record.id)?.state === 'pending';
+    },
+    // Races for the pointer are run in the simulator: test/sim/on-call.slow.test.ts.
+    point: async () => true,
+    close: async (record) => {
+      if (records.get(record.id)?.version !== record.version) return false;
+      records.set(record.id, { ...record, state: 'expired', version: record.version + 1 });
+      return true;
     },
     shown: async (id) => {
       mustBeUp('approvals');
@@ -45,4 +54,11 @@ export const approvalsIn = (
     },
   };
   return approvals as Approvals;
+};
+
+/** Stores a record and makes it its validator's question, whatever was asked before. */
+export const putQuestion = async (approvals: Approvals, record: ApprovalRecord): Promise<void> => {
+  if (await approvals.store(record)) {
+    await approvals.point(record, await approvals.newest(record.validator));
+  }
 };

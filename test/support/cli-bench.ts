@@ -105,6 +105,7 @@ export const contextFor = (output: Output): Context => {
   const [approvals, clock, check] = [new Approvals(table), new BenchClock(), new TableCheck(table)];
   const whoAmI = async (): Promise<string> => me;
   return {
+    table,
     lease: new LeaseStore(table),
     records: new Records(table),
     limits: new StartsSeen(table),
@@ -184,7 +185,7 @@ export const contextFor = (output: Output): Context => {
       list: async () => listed,
       find: async (name: string) => executions.get(name)?.found,
       history: async (name: string) => executions.get(name)?.events ?? [],
-      isRunning: async () => false,
+      isRunning: async (name: string) => executions.get(name)?.found.status === 'RUNNING',
     } as unknown as Context['workflow'],
     whoAmI,
     confirm: async (_question, word) => (word === undefined ? onConfirm() : word === typed.word),

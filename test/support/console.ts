@@ -1,6 +1,8 @@
+import type { ReportNotes } from '../../core/guard/report-age.ts';
 import type { NodeId, ValidatorId } from '../../core/safety/ids.ts';
 import type { NodeReport } from '../../core/safety/report.ts';
 import type { ValidatorSnapshot } from '../../core/view/snapshot.ts';
+import type { Outage } from '../../core/watch/outage.ts';
 import {
   alex,
   amber,
@@ -21,23 +23,41 @@ import {
 export const nowMs = Date.UTC(2026, 10, 28, 4, 12, 33);
 const dayMs = 86_400_000;
 
-const looksOf = (
+/** A survey of 62 s ago; all but the silent have reported since. */
+const notesOf = (
   reports: Readonly<Record<string, NodeReport | undefined>>,
   silent: readonly NodeId[],
-): ValidatorSnapshot['looks'] => [
-  Object.fromEntries(
-    Object.entries(reports).map(([node, report]) => [
-      node,
-      report && {
-        ...report,
-        sequence: report.sequence - (silent.includes(node as NodeId) ? 0 : 1),
-      },
-    ]),
-  ),
-  reports,
-];
+): ReportNotes => {
+  const atMs = nowMs - 62_000;
+  const nodes = Object.values(reports).flatMap((report) =>
+    report
+      ? [
+          [
+            report.node,
+            {
+              sequence: report.sequence - (silent.includes(report.node) ? 0 : 1),
+              seenMs: atMs,
+              afterMs: null,
+            },
+          ] as const,
+        ]
+      : [],
+  );
+  return { atMs, nodes: Object.fromEntries(nodes) };
+};
 
-export interface SeenChange extends Partial<Omit<ValidatorSnapshot, 'looks' | 'validator'>> {
+export const outageOf = (change: Partial<Outage> = {}): Outage => ({
+  state: 'failing',
+  beganMs: nowMs - 120_000,
+  sinceMs: nowMs - 120_000,
+  backMs: null,
+  from: 61,
+  head: 104,
+  checks: ['signing', 'signing', 'failing', 'unobservable', 'failing', 'failing'],
+  ...change,
+});
+
+export interface SeenChange extends Partial<Omit<ValidatorSnapshot, 'validator'>> {
   readonly validator?: string;
   readonly reports?: Readonly<Record<string, NodeReport | undefined>>;
   readonly silent?: readonly NodeId[];
@@ -61,8 +81,20 @@ export const seenOf = (change: SeenChange = {}): ValidatorSnapshot => {
     open: undefined,
     history: [{ execution: `${validator}.t1.e4f0`, atMs: nowMs - 12 * dayMs }],
     verdict: 'healthy',
-    looks: looksOf(both, silent),
-    watched: true,
+    reports: both,
+    notes: [notesOf(both, silent)],
+    head: null,
+    atMs: nowMs,
+    watchAlive: true,
+    restored: false,
+    attempts: [],
+    outage: rest.verdict === 'failing' ? outageOf() : undefined,
+    running: [
+      ...(rest.open ? [rest.open.execution] : []),
+      ...(rest.lease && rest.lease.phase !== 'HELD' && rest.claimRunning !== false
+        ? [rest.lease.claim]
+        : []),
+    ],
     quarantined: [],
     frozen: null,
     trouble: { broken: null, unseen: false },
@@ -81,7 +113,7 @@ const waiting = (purpose: 'approval' | 'attestation', validator: string) => {
     createdAtMs: nowMs - 95_000,
     sentence:
       purpose === 'approval'
-        ? `Plan: fence amber (${amber}), then let birch (${birch}) sign for ${validator} in term 2. Reason: Failing: 3 of the last 4 probes saw no signature.`
+        ? `Stop amber, then let birch sign for ${validator}. Why: Failing: 3 of the last 4 probes saw no signature.`
         : `Attest that amber (${amber}) cannot sign for ${validator} in term 2.`,
   };
 };

@@ -24,11 +24,11 @@ import type { Compared } from '../../core/watch/still-signing.ts';
 import type { Observation } from '../../core/watch/verdict.ts';
 import { LastHeads } from '../../functions/between-calls/last-heads.ts';
 import { LastReports } from '../../functions/between-calls/last-reports.ts';
-import { Pulses } from '../../functions/between-calls/pulse.ts';
 import type { Deps, Makers } from '../../functions/frame/deps.ts';
 import { alertDeps, noRelay } from './alert-deps.ts';
 import { approvalsIn } from './approvals-world.ts';
 import { amber, birch, configOf, leaseOf, reportOf, run, v } from './core.ts';
+import { JournalWorld } from './journal-world.ts';
 import { LimitsWorld } from './limits-world.ts';
 import { measuring } from './measure.ts';
 import { FencesWorld } from './remote-power.ts';
@@ -57,6 +57,9 @@ export class World {
   silent = new Set<string>([amber]);
   paused: Pause | undefined;
   breaker: BreakerRecord = { suspicions: undefined, clearance: undefined };
+  readonly journal = new JournalWorld();
+  /** Tokens of the executions whose questions were replaced. */
+  replaced: string[] = [];
   readonly limits = new LimitsWorld();
   slashed: string | undefined;
   quarantines = new Map<string, Quarantine>();
@@ -67,7 +70,7 @@ export class World {
   watched = new Map<string, WatchRecord>();
   watcher = { owner: '', rounds: 0 };
   /** The watch as those see it who only read. */
-  others: { owner: string; generation: number; round: number } | undefined;
+  others: { owner: string; generation: number; round: number; atMs?: number } | undefined;
   /** Of each fence command of the term. */
   intents: FenceIntent[] = [];
   vault: { box: string; dataKey: string } | undefined = { box: 'Ym94', dataKey: 'a2V5' };
@@ -157,6 +160,7 @@ export class World {
 
   deps(): Deps {
     const records: Partial<Records> = {
+      journal: this.journal.make(this.#up.bind(this)),
       readConfig: async () => {
         this.#up('config');
         return { config: this.config, hash: hashOf(this.config) };
@@ -211,7 +215,7 @@ export class World {
       takeWatcher: async (_, { owner }) => {
         this.watcher = { owner, rounds: 0 };
       },
-      keepWatcher: async (_, owner) => {
+      keepWatcher: async (_, { owner }) => {
         this.watcher.rounds += this.watcher.owner === owner ? 1 : 0;
         return this.watcher.owner === owner;
       },
@@ -221,7 +225,8 @@ export class World {
       clock: this.clock,
       randomHex: (bytes) => (this.randoms += 1).toString(16).padStart(2 * bytes, '0'),
       settings: this.settings,
-      pulses: new Pulses(),
+      runbooks: '',
+      questions: { sendReplaced: async (token) => void this.replaced.push(token) },
       lastReports: new LastReports(),
       lastHeads: new LastHeads(),
       measure: this.measured,

@@ -5,6 +5,7 @@ import { Approvals } from '../../aws/approvals.ts';
 import type { FullEvent } from '../../aws/workflow.ts';
 import { checkBundle, type BundleRecord } from '../../cli/bundle/format.ts';
 import { hashOf } from '../../core/canonical.ts';
+import { putQuestion } from './approvals-world.ts';
 import { baton, client, dir, enrolled, executions, hub, records } from './cli-bench.ts';
 import { alex, amber, birch, recordOf, robin, run } from './core.ts';
 
@@ -188,7 +189,7 @@ export const happened = async (of: Record<string, unknown> = {}): Promise<void> 
     createdAtMs: atMs,
     expiresAtMs: atMs + 1e9,
   });
-  await new Approvals({ client, table: 'baton' }).create({
+  await putQuestion(new Approvals({ client, table: 'baton' }), {
     ...record,
     state: 'approved',
     decisions: [{ by: alex, answer: 'approve', atMs: atMs + 6_000 }],

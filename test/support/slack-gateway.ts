@@ -12,6 +12,7 @@ import { read, replyOf, slack } from '../../functions/people/slack.ts';
 import { startApprovalsApi, type ApprovalsApi } from '../../local/aws/approvals-api.ts';
 import { startDynamo, type LocalDynamo } from '../../local/dynamo.ts';
 import { randomHex, systemClock } from '../../runtime/clock.ts';
+import { putQuestion } from './approvals-world.ts';
 import { makersOf, World } from './deps.ts';
 import { botToken, channel, signatureOf, signingSecret, SlackStandIn, team } from './slack.ts';
 
@@ -84,7 +85,7 @@ export class SlackGateway {
     );
     const table = { client: this.#client, table: 'baton' };
     this.approvals = new Approvals(table);
-    for (const record of records) await this.approvals.create(record);
+    for (const record of records) await putQuestion(this.approvals, record);
     const settings = JSON.stringify({ signingSecrets: [signingSecret], botToken, team, channel });
     const parameter = { send: async () => ({ Parameter: { Value: settings } }) };
     const slackSettings = new SlackParameter({

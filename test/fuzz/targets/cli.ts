@@ -178,6 +178,7 @@ const worldFor = ({
   const whoAmI = async (): Promise<string> =>
     command === 'approve' || command === 'attest' ? alex : robin;
   const context: Context = {
+    table: at,
     lease: new LeaseStore(at),
     look: {} as Context['look'],
     records: new Records(at),

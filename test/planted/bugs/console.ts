@@ -13,12 +13,12 @@ export const consoleBugs: readonly Bug[] = [
     [
       {
         file: rows,
-        find: "  if (!watchAlive) return unknown('The watch takes no round: what it last said is old.');\n",
+        find: "if (!watchAlive) return unknown('The watch is not running.');",
         replace: '',
       },
     ],
     rowTests,
-    'the watch takes no round',
+    'what is not known is never called well',
   ),
   of(
     'console-unseen-is-healthy',
@@ -31,20 +31,20 @@ export const consoleBugs: readonly Bug[] = [
       },
     ],
     rowTests,
-    'the table gave no answer',
+    'what is not known is never called well',
   ),
   of(
     'console-silent-guard-signs',
     'The report says that the gate is open, so the page says who signs; that its guard has been dead since Tuesday is in another column.',
     [
       {
-        file: rows,
-        find: "if (silentOf(seen).includes(lease.holder)) { return { holder, signs: seen.watched ? 'may sign; guard silent' : 'may sign' }; }",
-        replace: '',
+        file: 'core/view/nodes.ts',
+        find: "if (guard === 'silent') {",
+        replace: "if (guard === 'silent' && !report.signing) {",
       },
     ],
     rowTests,
-    'a silent guard says nothing of its gate',
+    'that may be old is not shown as the present',
   ),
   of(
     'console-who-rose-once-lives',

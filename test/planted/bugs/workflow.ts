@@ -20,6 +20,12 @@ const of = (
 
 export const workflowBugs: readonly Bug[] = [
   of(
+    'second-fence-inherits-waited-time',
+    'The time that Verify waited counts for the next fence, so a lease seems to have lapsed at once.',
+    [{ find: '"notAfter": null,\n            "waitedMs": 0,', replace: '"notAfter": null,' }],
+    'is fenced from nothing',
+  ),
+  of(
     'release-retries-everything',
     'ReleaseKey must not fail half-way, so it is tried again whatever went wrong (power-tuning retries States.ALL).',
     [
@@ -35,9 +41,9 @@ export const workflowBugs: readonly Bug[] = [
     'After the deadline the failover must go on, so the default of Fenced is the next step.',
     [
       {
-        find: 'to a provable stop, then: baton failover \' & $validator %}"\n        }\n      },\n      "Default": "CallPerson"',
+        find: '& $validator %}"\n        }\n      },\n      "Default": "Conclude"\n    },\n    "RequestAttestation"',
         replace:
-          'to a provable stop, then: baton failover \' & $validator %}"\n        }\n      },\n      "Default": "ReleaseKey"',
+          '& $validator %}"\n        }\n      },\n      "Default": "ReleaseKey"\n    },\n    "RequestAttestation"',
       },
     ],
     'Unfenceable',
@@ -58,10 +64,10 @@ export const workflowBugs: readonly Bug[] = [
     'Nobody objected in time, so the plan goes ahead (samples for human approval: no end for the time-out).',
     [
       {
-        find: '"next": "{% \'baton failover \' & $validator %}"\n            }\n          },\n          "Next": "CallPerson"',
+        find: '"next": "{% \'baton failover \' & $validator %}"\n            }\n          },\n          "Next": "Conclude"',
         replace:
           '"next": "{% \'baton failover \' & $validator %}"\n            }\n          },\n          "Next": "TakeTerm"',
-        nth: [1, 2],
+        nth: [1, 1],
       },
     ],
     'Expired',
@@ -98,9 +104,9 @@ export const workflowBugs: readonly Bug[] = [
     'The key was released, so the candidate will sign: a failover that failed ends as done (power-tuning: a failed run ends SUCCEEDED).',
     [
       {
-        find: 'Look at the node first; then: baton failover \') & $validator %}"\n        }\n      },\n      "Default": "CallPerson"',
+        find: '\'baton failover \') & $validator %}"\n        }\n      },\n      "Default": "Conclude"',
         replace:
-          'Look at the node first; then: baton failover \') & $validator %}"\n        }\n      },\n      "Default": "Settle"',
+          '\'baton failover \') & $validator %}"\n        }\n      },\n      "Default": "Settle"',
       },
     ],
     'NotSigning',

@@ -1,0 +1,79 @@
+import { execFile } from 'node:child_process';
+import { createServer } from 'node:http';
+import { join } from 'node:path';
+import { json } from 'node:stream/consumers';
+import { promisify } from 'node:util';
+import { durationMs } from '../core/safety/time.ts';
+import { closeServer, listen } from '../local/loopback.ts';
+import { systemClock as clock } from '../runtime/clock.ts';
+import { root } from '../runtime/installation.ts';
+import { largeFleet } from '../test/support/large-fleet.ts';
+
+/**
+ * The built `baton status`, from its start to its exit, against a table that takes 20 ms a call.
+ */
+
+const callMs = durationMs(20);
+const runs = 5;
+
+interface Asked {
+  readonly Key?: { readonly pk: { readonly S: string } };
+  readonly RequestItems?: {
+    readonly baton: { readonly Keys: readonly NonNullable<Asked['Key']>[] };
+  };
+}
+
+let items = largeFleet(0, 0);
+const counts = { calls: 0, keys: 0 };
+
+const answerTo = ({ Key, RequestItems }: Asked): object => {
+  const keys = Key ? [Key] : (RequestItems?.baton.Keys ?? []);
+  counts.calls += 1;
+  counts.keys += keys.length;
+  const found = keys.map(({ pk }) => items.get(pk.S)).filter((item) => item !== undefined);
+  if (Key) return { Item: found[0] };
+  return RequestItems
+    ? { Responses: { baton: found } }
+    : { Table: { TableName: 'baton', TableId: 'one' } };
+};
+
+const server = createServer((request, response) => {
+  void Promise.all([json(request), clock.sleep(callMs)]).then(([asked]) =>
+    response.end(JSON.stringify(answerTo(asked as Asked))),
+  );
+});
+const env = {
+  AWS_ENDPOINT_URL: await listen(server),
+  AWS_REGION: 'us-east-1',
+  AWS_ACCESS_KEY_ID: 'bench',
+  AWS_SECRET_ACCESS_KEY: 'bench',
+  AWS_EC2_METADATA_DISABLED: 'true',
+  BATON_TABLE: 'baton',
+  BATON_KMS_KEY: 'unused',
+  BATON_STATE_MACHINE: 'arn:aws:states:us-east-1:123456789012:stateMachine:baton-failover',
+};
+
+const medianMs = async (count: number): Promise<number> => {
+  const times: number[] = [];
+  for (let run = 0; run < runs; run += 1) {
+    items = largeFleet(count, clock.epochMs());
+    Object.assign(counts, { calls: 0, keys: 0 });
+    const startedMs = clock.steadyMs();
+    const { stdout } = await promisify(execFile)(
+      process.execPath,
+      [join(root, 'cli', 'bin.js'), 'status'],
+      { env },
+    );
+    times.push(clock.steadyMs() - startedMs);
+    if (!stdout.startsWith(count === 1 ? 'hub-1 is down' : `12 of ${count}`)) {
+      throw new Error(stdout);
+    }
+  }
+  return Math.round(times.sort((a, b) => a - b)[(runs - 1) / 2] ?? 0);
+};
+
+const [one, many] = [await medianMs(1), await medianMs(500)];
+process.stdout.write(
+  `1 validator: ${one} ms. 500 validators: ${many} ms, ${(many / one).toFixed(1)} times as long; ${counts.keys} keys in ${counts.calls} calls.\n`,
+);
+await closeServer(server);

@@ -1,0 +1,81 @@
+import { expect, test } from 'vitest';
+import { birch, cedar, robin, run, t } from '../../test/support/core.ts';
+import { askingOf, givesWay } from './asking.ts';
+import { type Attempt, basisOf } from './attempts.ts';
+import type { Plan } from './plan.ts';
+
+const plan = {
+  term: t(1),
+  phase: 'HELD',
+  config: 'c',
+  candidate: birch,
+  cause: { kind: 'operator' },
+} as Plan;
+const move = { basis: basisOf(plan), to: birch, lowersFloor: false };
+
+test.each<[string, object, object, boolean]>([
+  ['the same move', {}, {}, true],
+  ['the same move, approved a moment ago', {}, { state: 'approved' }, true],
+  ['a person wants another node', { candidate: cedar }, {}, false],
+  ['the watch would take another node', { candidate: cedar, cause: { kind: 'verdict' } }, {}, true],
+  ['the configuration has changed', { config: 'd', cause: { kind: 'verdict' } }, {}, false],
+  ['the term has moved on', { term: 2 }, {}, false],
+  ['a person wants a lower floor', { lower: {} }, {}, false],
+  ['an attestation waits', {}, { purpose: 'attestation', term: 2 }, true],
+  [
+    'an attestation of an older term waits',
+    { term: 3 },
+    { purpose: 'attestation', term: 2 },
+    false,
+  ],
+])('a plan joins the open question or replaces it: %s', (_, change, open, joins) => {
+  expect(
+    givesWay({ ...plan, ...change }, { purpose: 'approval', state: 'pending', ...open }, move),
+  ).toBe(joins);
+});
+
+const asked: Attempt = {
+  execution: run('hub-1.t1.e'),
+  startedMs: 0,
+  askedBy: robin,
+  reason: 'x',
+  move,
+};
+const ended = (name: string, answeredBy: string[] = [], atMs = 1_000): Attempt => ({
+  ...asked,
+  end: { name, atMs, answeredBy, what: '', next: '', downMs: null },
+});
+
+test.each<[string, Attempt[], object]>([
+  ['nothing was tried', [], { state: 'first' }],
+  [
+    'a question is open',
+    [ended('Joined'), { ...asked, move: { ...move, answerByMs: 99_000 } }],
+    { state: 'open' },
+  ],
+  [
+    'its execution was stopped, and its time is over',
+    [{ ...asked, move: { ...move, answerByMs: 1 } }],
+    { state: 'first' },
+  ],
+  ['somebody denied', [ended('Denied', ['alex']), ended('Expired')], { state: 'denied' }],
+  ['whoever asked withdrew', [ended('Denied', ['robin'])], { state: 'first' }],
+  ['somebody denied before this outage', [ended('Denied', ['alex'], 499)], { state: 'first' }],
+  ['no proof was found', [ended('Unfenceable')], { state: 'first' }],
+  ['nobody attested', [ended('AttestationExpired')], { atMs: 61_000 }],
+  [
+    'a repeat was refused',
+    [
+      { ...ended('Refused'), move: undefined, execution: run('hub-1.t1.again-1') },
+      ended('Expired'),
+    ],
+    { atMs: 121_000 },
+  ],
+  [
+    'nobody answers for a day',
+    Array.from({ length: 50 }, () => ended('Expired')),
+    { atMs: 1_801_000 },
+  ],
+])('what the watch does when %s', (_, attempts, asking) => {
+  expect(askingOf(attempts, { beganMs: 500, nowMs: 50_000 })).toMatchObject(asking);
+});

@@ -1,0 +1,113 @@
+import { describe, expect, test } from 'vitest';
+import { seenOf } from '../../test/support/console.ts';
+import {
+  amber,
+  birch,
+  cedar,
+  configOf,
+  leaseOf,
+  reportOf,
+  run,
+  t,
+} from '../../test/support/core.ts';
+import { epochMs } from '../safety/time.ts';
+import { assessRequest } from './assess.ts';
+import type { AssessInput } from './assess-input.ts';
+import { notReady } from './preconditions.ts';
+
+const two = configOf();
+const config = { ...two, nodes: [...two.nodes, { ...two.nodes[1]!, id: cedar, name: 'cedar' }] };
+const cause = (kind: 'operator' | 'drill' | 'verdict') => ({ kind, by: 'robin', reason: 'x' });
+
+/** birch has the key and does not sign; amber is further ahead than cedar. */
+const assessed = (
+  change: Partial<AssessInput> = {},
+  request: Partial<AssessInput['request']> = {},
+) =>
+  assessRequest({
+    ...seenOf(),
+    config,
+    configHash: 'c',
+    lease: leaseOf({ holder: birch, term: t(2), phase: 'RELEASED' }),
+    reports: {
+      [amber]: reportOf(),
+      [birch]: reportOf({ node: birch, build: 'b2' }),
+      [cedar]: reportOf({ node: cedar, height: 99 }),
+    },
+    silent: [],
+    verdict: 'failing',
+    paused: null,
+    nowMs: epochMs(2),
+    history: [{ execution: 'e', atMs: 1 }],
+    claimRunning: false,
+    dryRun: false,
+    approvalAlways: false,
+    window: null,
+    request: {
+      execution: run('one'),
+      kind: 'failover',
+      cause: cause('operator'),
+      onward: { first: amber, tried: [birch] },
+      ...request,
+    },
+    ...change,
+  });
+
+describe('after a new holder did not sign', () => {
+  test.each(['operator', 'drill', 'verdict'] as const)(
+    'a move that %s began goes on to an untried node',
+    (kind) => {
+      const found = assessed({}, { cause: cause(kind) });
+      expect(found).toMatchObject({ plan: { holder: birch, candidate: cedar } });
+      expect(found.gates.find(({ gate }) => gate === 'cool-down')?.required).toContain(
+        'the same failover goes on',
+      );
+    },
+  );
+  test('the first holder is the last choice', () => {
+    expect(assessed({}, { onward: { first: amber, tried: [cedar, birch] } })).toMatchObject({
+      plan: { candidate: amber },
+    });
+  });
+  test('no node gets the key twice', () => {
+    const found = assessed({}, { onward: { first: amber, tried: [cedar, amber, birch] } });
+    expect(found).toMatchObject({
+      code: 'NoCandidate',
+      sentence: 'Every node has had the key once.',
+    });
+    expect(found.gates).toContainEqual({
+      gate: 'candidate',
+      node: null,
+      seen: 'all were tried',
+      required: 'one that was not tried',
+      verdict: 'closed',
+    });
+  });
+  test.each([
+    ['healthy', 'Recovered'],
+    ['unobservable', 'Unobservable'],
+    ['halted', 'ChainHalted'],
+  ] as const)('a holder that is %s is not fenced, whoever asked', (verdict, code) => {
+    expect(assessed({ verdict })).toMatchObject({ code });
+  });
+  test('the watch repeats an unanswered question about it, and starts nothing else', () => {
+    const breaker = (name: string) =>
+      assessed({}, { onward: undefined, cause: cause('verdict'), execution: run(name) }).gates.find(
+        ({ gate }) => gate === 'circuit-breaker',
+      )?.verdict;
+    expect([breaker('hub-1.t2.again-1'), breaker('hub-1.t2.e')]).toEqual(['open', 'closed']);
+  });
+});
+
+test('a silent standby is not called behind', () => {
+  const standby = {
+    config,
+    node: birch,
+    report: reportOf(),
+    head: 164,
+    build: undefined,
+    silent: true,
+  };
+  expect(notReady(standby)).toBe('its guard is silent');
+  expect(notReady({ ...standby, quarantined: true })).toContain('it was fenced');
+});

@@ -1,0 +1,76 @@
+import { expect, test } from 'vitest';
+import {
+  amber,
+  birch,
+  fencing,
+  leaseOf,
+  recordOf,
+  robin,
+  run,
+  t,
+  v,
+} from '../../test/support/core.ts';
+import { never, World } from '../../test/support/deps.ts';
+import { conclude } from './conclude.ts';
+
+const end = (world: World, name = 'StaleTerm') =>
+  conclude(
+    {
+      validator: v,
+      execution: run('one'),
+      cause: { kind: 'operator', by: robin, reason: 'By hand.' },
+      end: name,
+      what: `${amber} hangs.`,
+      thrown: null,
+      next: 'baton status hub-1',
+      answeredBy: ['slack/T/U/alex'],
+    },
+    world.deps(),
+    never,
+    () => 10_000,
+  );
+
+test.each([
+  [
+    'another execution has moved the key',
+    leaseOf({ holder: birch, term: t(2) }),
+    'birch, in term 2',
+    'status',
+  ],
+  [
+    'another one has fenced the holder',
+    fencing({ phase: 'FENCED', claim: run('two') }),
+    'nobody; amber is fenced, and no other node has the key',
+    'status',
+  ],
+  [
+    'its own fence found no proof',
+    fencing({ claim: run('one') }),
+    'nobody; fencing amber ended without proof',
+    'failover',
+  ],
+])('who may sign comes from the lease: %s', async (_, lease, who, command) => {
+  const world = Object.assign(new World(), { lease, running: true });
+  expect(await end(world)).toEqual({
+    sentence: 'amber hangs.',
+    who,
+    next: `baton ${command} hub-1`,
+  });
+});
+
+test('a lease that cannot be read names nobody', async () => {
+  const world = new World();
+  world.down.add('lease');
+  expect((await end(world)).who).toMatch(/^not known/);
+});
+
+test('the attempt is noted once, and the page of its unanswered question closes', async () => {
+  const world = new World();
+  world.approvals.set('a', recordOf());
+  await end(world, 'Expired');
+  expect(world.notices).toEqual(['Baton: approval of hub-1 is closed']);
+  await end(world, 'Expired');
+  expect(world.journal.attempts).toMatchObject([
+    { askedBy: robin, end: { name: 'Expired', answeredBy: ['alex'], downMs: null } },
+  ]);
+});

@@ -1,0 +1,99 @@
+import { expect, test } from 'vitest';
+import type { Notice } from '../../core/people/notice.ts';
+import { durationMs } from '../../core/safety/time.ts';
+import { birch, robin } from '../../test/support/core.ts';
+import { never } from '../../test/support/deps.ts';
+import { fleetOf, wellWorld } from '../../test/support/survey.ts';
+import { survey } from './survey.ts';
+
+const rig = async () => {
+  const world = wellWorld();
+  const deps = fleetOf(world, 30);
+  const fleet = await deps.records.readFleet();
+  const state = { silent: new Set<string>(), down: new Set<string>(), takes: true };
+  const report = deps.records.readReport.bind(deps.records);
+  deps.records.readReport = async (id, node) => {
+    const found = await report(id, node);
+    return found && node === birch && state.silent.has(id) ? { ...found, sequence: 0 } : found;
+  };
+  deps.records.readWatch = async (id) =>
+    state.down.has(id) ? { samples: [], state: 'failing', episode: 'e', paged: false } : undefined;
+  deps.records.readWatcher = async () => ({
+    owner: 'w',
+    generation: 1,
+    round: 1,
+    atMs: world.clock.epochMs(),
+  });
+  /** What is sent within the next minutes. */
+  const minutes = async (count: number): Promise<Notice[]> => {
+    const sent: Notice[] = [];
+    const notify = { send: async (one: Notice) => state.takes && sent.push(one) > 0 };
+    for (let minute = 0; minute < count; minute += 1) {
+      await world.clock.run(
+        Promise.all([
+          survey({}, { ...deps, notify }, never, () => 50_000),
+          world.clock.sleep(durationMs(60_000)),
+        ]),
+      );
+    }
+    return sent;
+  };
+  return { world, fleet, state, minutes };
+};
+
+test('each problem pages once, whatever else rings, and a common cause is one page', async () => {
+  const {
+    fleet: [first = '', second = '', ...others],
+    state,
+    minutes,
+  } = await rig();
+  expect(await minutes(3)).toEqual([]);
+  state.silent.add(first);
+  expect(await minutes(8)).toMatchObject([{ subject: `Baton: ${first} is missing a guard` }]);
+  state.down.add(second);
+  const down = await minutes(8);
+  expect(down).toMatchObject([
+    {
+      subject: `Baton: ${second} is down`,
+      message: expect.stringContaining(`Next: baton failover ${second}`) as string,
+    },
+  ]);
+  for (const id of others.slice(0, 20)) state.silent.add(id);
+  const many = await minutes(8);
+  expect(many.map(({ subject }) => subject)).toEqual([
+    expect.stringMatching(/^Baton: 20 validators of .* are missing a guard$/),
+  ]);
+
+  state.down.clear();
+  for (const id of others.slice(1)) state.silent.delete(id);
+  expect(await minutes(3)).toMatchObject([{ page: down[0]?.page, over: true }]);
+  state.silent = new Set([first]);
+  expect(await minutes(3)).toMatchObject([{ page: many[0]?.page, over: true }]);
+});
+
+test('a page that did not leave is sent at the next survey, and so is its end', async () => {
+  const {
+    fleet: [first = ''],
+    state,
+    minutes,
+  } = await rig();
+  for (const down of [[first], []]) {
+    Object.assign(state, { down: new Set(down), takes: false });
+    await minutes(3);
+    state.takes = true;
+    expect((await minutes(3)).map(({ over }) => over === true)).toEqual([down.length === 0]);
+  }
+});
+
+test('a short outage and a paused validator page nobody', async () => {
+  const {
+    world,
+    fleet: [first = ''],
+    state,
+    minutes,
+  } = await rig();
+  state.down.add(first);
+  expect(await minutes(1)).toEqual([]);
+  world.paused = { by: robin, reason: 'Work.', atMs: 1 };
+  expect(await minutes(5)).toEqual([]);
+});

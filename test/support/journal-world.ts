@@ -1,0 +1,28 @@
+import type { Journal } from '../../aws/journal.ts';
+import { type Attempt, withAttempt } from '../../core/failover/attempts.ts';
+import type { SurveyNote } from '../../core/fleet/survey-notes.ts';
+import type { Outage } from '../../core/watch/outage.ts';
+
+/** What Baton notes for people, for handlers. */
+export class JournalWorld {
+  attempts: Attempt[] = [];
+  outages = new Map<string, Outage>();
+  notes: ReadonlyMap<string, SurveyNote> = new Map();
+
+  make(mustBeUp: (service: string) => void): Journal {
+    const served = async <T>(work: () => T): Promise<T> => {
+      mustBeUp('journal');
+      return structuredClone(work());
+    };
+    const journal: Pick<Journal, keyof Journal> = {
+      readAttempts: () => served(() => this.attempts),
+      noteAttempt: (_, one) => served(() => void (this.attempts = withAttempt(this.attempts, one))),
+      readOutage: (id, vantage) => served(() => this.outages.get(`${id}#${vantage}`)),
+      writeOutage: (id, vantage, record) =>
+        served(() => void this.outages.set(`${id}#${vantage}`, record)),
+      readSurvey: () => served(() => new Map(this.notes)),
+      writeSurvey: (all) => served(() => void (this.notes = all)),
+    };
+    return journal as Journal;
+  }
+}

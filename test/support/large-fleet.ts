@@ -1,0 +1,50 @@
+import type { Item } from '../../aws/batch.ts';
+import { keyOf, toItem } from '../../aws/items.ts';
+import { hashOf } from '../../core/canonical.ts';
+import { sheetOf } from '../../core/fleet/survey-notes.ts';
+import type { ValidatorId } from '../../core/safety/ids.ts';
+import { outageOf } from './console.ts';
+import { amber, birch, configOf, leaseOf, recordOf, reportOf } from './core.ts';
+
+/**
+ * The items of a fleet in which each validator has had a question, and the last twelve are down.
+ */
+export const largeFleet = (count: number, nowMs: number): Map<string, Item> => {
+  const items = new Map<string, Item>();
+  const put = (pk: string, value: object): void => void items.set(pk, toItem({ ...value, pk }));
+  const validators = Array.from({ length: count }, (_, index) => `hub-${index + 1}` as ValidatorId);
+  const common = configOf();
+  put(keyOf.fleet(), { validators });
+  put(keyOf.watcher('home'), { owner: 'w', generation: 1, round: 1, atMs: nowMs });
+  for (const validator of validators) {
+    const config = { ...common, id: validator };
+    const id = hashOf(validator).slice(0, 32);
+    put(keyOf.config(validator), { config, hash: hashOf(config) });
+    put(keyOf.lease(validator), leaseOf({ validator }));
+    put(keyOf.approvals(validator), { open: id });
+    put(keyOf.approval(id), recordOf({ id, validator, state: 'approved', expiresAtMs: 1 }));
+    put(keyOf.history(validator), { failovers: [{ execution: `${validator}.t1.e`, atMs: 1 }] });
+    for (const node of [amber, birch]) {
+      put(keyOf.node(validator, node), reportOf({ validator, node, signing: node === amber }));
+    }
+  }
+  for (const validator of validators.slice(-12)) {
+    put(keyOf.watch(validator, 'home'), {
+      samples: [],
+      state: 'failing',
+      episode: 'e',
+      paged: false,
+    });
+    put(keyOf.outage(validator, 'home'), outageOf({ sinceMs: nowMs - 120_000 }));
+  }
+  const seen = { sequence: 0, seenMs: nowMs, afterMs: nowMs };
+  const note = {
+    reports: { atMs: nowMs, nodes: { [amber]: seen, [birch]: seen } },
+    heads: [100, 100],
+    problems: {},
+  };
+  for (const [sheet, some] of Map.groupBy(validators, sheetOf)) {
+    put(keyOf.survey(sheet), { notes: some.map((validator) => ({ validator, ...note })) });
+  }
+  return items;
+};
