@@ -9,7 +9,7 @@ import { epochMs, durationMs } from '../../core/safety/time.ts';
 import { homeVantage } from '../../core/watch/shard.ts';
 import { frozenNow } from '../../readers/breaker.ts';
 import { quarantinedOf } from '../../readers/quarantine.ts';
-import { callAndWait } from '../../readers/reports.ts';
+import { callAndWait, readReports } from '../../readers/reports.ts';
 import { lookHere } from '../../readers/table-identity.ts';
 import { needConfig, needDriven } from '../../readers/validator.ts';
 import { assess as contract } from '../contract.ts';
@@ -74,17 +74,20 @@ const decide: Task<
   ]);
   const moving = lease !== undefined && lease.phase !== 'HELD' && lease.claim !== input.execution;
   const relinquishes = accepts(config.policy, 'relinquished');
-  const [quarantined, pause, frozen, history, window, claimRunning, here] = await Promise.all([
-    quarantinedOf(deps, config.id, nodes, signal),
-    deps.records.readPause(config.id, signal),
-    frozenNow(deps, signal),
-    deps.records.readHistory(config.id, signal),
-    windowOf(input, deps, signal),
-    moving && deps.workflow.isRunning(lease.claim, signal),
-    lease && config.custody === 'release'
-      ? lookHere(deps, { config, lease, relinquishes }, signal)
-      : null,
-  ]);
+  const [reports, quarantined, pause, frozen, history, window, claimRunning, here] =
+    await Promise.all([
+      // Once more: the verdict may have taken long, and its head must not meet older heights.
+      readReports(deps, config.id, nodes, signal),
+      quarantinedOf(deps, config.id, nodes, signal),
+      deps.records.readPause(config.id, signal),
+      frozenNow(deps, signal),
+      deps.records.readHistory(config.id, signal),
+      windowOf(input, deps, signal),
+      moving && deps.workflow.isRunning(lease.claim, signal),
+      lease && config.custody === 'release'
+        ? lookHere(deps, { config, lease, relinquishes }, signal)
+        : null,
+    ]);
   const awaited = input.lowerFloor === true ? await deps.chains.awaited(config, signal) : null;
   const waitsFor = await waitsForOf(deps, { config, told, lease, reports: risen.reports }, signal);
 
@@ -92,7 +95,8 @@ const decide: Task<
     config,
     configHash: hash,
     lease,
-    ...risen,
+    reports,
+    silent: risen.silent,
     quarantined,
     verdict: told.state,
     head: told.head,

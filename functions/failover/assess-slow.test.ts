@@ -1,0 +1,16 @@
+import { expect, test } from 'vitest';
+import { birch, reportOf } from '../../test/support/core.ts';
+import { never, verdictRequest, World } from '../../test/support/deps.ts';
+import { assess } from './assess.ts';
+
+test('a standby that keeps up is not called behind because the verdict took long', async () => {
+  const world = new World();
+  world.observe = () => {
+    const seconds = Math.floor(world.clock.steadyMs() / 1_000);
+    world.head = 100 + seconds;
+    world.reports.set(birch, reportOf({ node: birch, signing: false, height: world.head }));
+    return seconds < 15 ? 'unobservable' : 'failing';
+  };
+  const found = await world.clock.run(assess(verdictRequest, world.deps(), never, () => 50_000));
+  expect(found).toMatchObject({ decision: 'proceed' });
+});
