@@ -409,13 +409,16 @@ describe('a new holder that does not sign', () => {
       expect(sentTo(calls, 'RejoinFirst')).toHaveLength(times);
     },
   );
-  test('keeps the key when it signs after all, and is not waited for without end', async () => {
-    const script = { ...onTo(cedar), Reassess: [refused('Recovered')] };
-    expect((await execute(script)).result).toMatchObject({ output: { holder: birch, term: 2 } });
-    expect((await execute({ ...script, Verify: [late] })).result).toMatchObject({
-      error: 'NotSigning',
-    });
-  });
+  test.each(['Recovered', 'Unobservable'])(
+    'keeps the key when it is %s, and is not waited for without end',
+    async (code) => {
+      const script = { ...onTo(cedar), Reassess: [refused(code)] };
+      expect((await execute(script)).result).toMatchObject({ output: { holder: birch, term: 2 } });
+      expect((await execute({ ...script, Verify: [late] })).result).toMatchObject({
+        error: 'NotSigning',
+      });
+    },
+  );
 });
 
 test('who is kept silent by its floor is told that way out', async () => {
