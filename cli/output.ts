@@ -1,6 +1,5 @@
 import { BatonError } from '../core/errors.ts';
-import { utcMoments } from '../core/people/moments.ts';
-import { withoutSpans } from '../core/view/words.ts';
+import { utcMoments, withoutSpans } from '../core/people/moments.ts';
 import { exitCodeOf, exitCodes } from './exit-codes.ts';
 
 /** What a command found or did: lines for people, one JSON object for programs. */

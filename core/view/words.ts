@@ -37,10 +37,6 @@ export const spanOf = (ms: number): string => {
   return shown.map((part) => part.join(' ')).join(' ') || '0 s';
 };
 
-/** For telling whether more has changed than the time. */
-export const withoutSpans = (text: string): string =>
-  text.replaceAll(/(?: \d{1,4} (?:s|min|h|d)\b){1,2}/g, '');
-
 export const asSentence = (text: string): string => (/[.?!…]$/.test(text) ? text : `${text}.`);
 
 export const counted = (count: number, one: string, many = `${one}s`): string =>

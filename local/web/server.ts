@@ -4,9 +4,9 @@ import { join } from 'node:path';
 import { pageDocument, pageInside, styleSheet, type PageView } from '../../console/page.ts';
 import { BatonError } from '../../core/errors.ts';
 import { parseWith } from '../../core/parse.ts';
+import { withoutSpans } from '../../core/people/moments.ts';
 import { executionName, validatorId } from '../../core/safety/ids.ts';
 import { durationMs, utcOf } from '../../core/safety/time.ts';
-import { withoutSpans } from '../../core/view/words.ts';
 import { console as contract } from '../../functions/contract.ts';
 import type { Deps } from '../../functions/frame/deps.ts';
 import {
