@@ -95,9 +95,7 @@ const attention = (mode: Mode, rows: readonly ValidatorStatus[]): Html => {
   const needing = cardsOf(rows);
   if (needing.length === 0) {
     return html`<p class="rest">
-      <span class="t good"
-        ><i aria-hidden="true">✓</i>Nothing needs attention. No approval is pending.</span
-      >
+      <span class="t good"><i aria-hidden="true">✓</i>Nothing needs attention.</span>
     </p>`;
   }
   const more = needing.slice(mostCards).flatMap(({ members }) => members).length;

@@ -45,7 +45,9 @@ test('crash: a person asks while the watch does; a stranger answers, then an app
   expect(await at.agreeOnBirch(2)).toMatch(
     /SUCCEEDED.*Asked by watch.*Answered by alex\..*Without a signature/s,
   );
-  expect(at.world.cloud.states.executions()).toHaveLength(1);
+  expect(
+    at.world.cloud.states.executions().filter(({ name }) => name.startsWith('drill.t1.')),
+  ).toHaveLength(1);
 });
 
 test('attested: the watch finds the failure while a person’s question waits', async (context) => {

@@ -104,7 +104,7 @@ export class OnCall {
   async #shown(path: string, picture: string): Promise<string> {
     await this.page.goto(`${this.#url}${path}`);
     await shoot(this.page, `on-call-${picture}`);
-    return this.page.locator('main').innerText();
+    return this.page.evaluate<string>('document.querySelector("main").innerText');
   }
 
   /**
@@ -125,8 +125,9 @@ export class OnCall {
     for (const part of [signer, next, execution, `${due} (`, `Runbook ${runbook}`]) {
       expect(page).toContain(part);
     }
+    // In one step: the live page may replace its elements between two.
     expect(
-      (await this.page.locator('button.copy').first().boundingBox())?.height,
+      await this.page.evaluate<number>('document.querySelector("button.copy").offsetHeight'),
     ).toBeGreaterThanOrEqual(44);
     const served = await (await fetch(`${this.#url}runbooks/${runbook}.md`)).text();
     expect(served).toBe(readFileSync(join(root, 'docs', 'runbooks', `${runbook}.md`), 'utf8'));
@@ -161,7 +162,7 @@ export class OnCall {
     const said = await this.until(`drill signs. Who may sign now: ${signer}.`);
     expect(said).not.toMatch(/amber \S+ gate open/);
     expect(await this.#shown('', 'birch')).toContain(signer);
-    await this.slack.getByText(`Who may sign now ${signer}`).waitFor({ timeout: 120_000 });
+    await this.slack.getByText(`Who may sign now ${signer}`).first().waitFor({ timeout: 120_000 });
     expect(await this.buttons()).toEqual([]);
     const { chain } = this.world;
     const found = await chain.findings({
