@@ -72,7 +72,8 @@ const medianMs = async (count: number): Promise<number> => {
   return Math.round(times.sort((a, b) => a - b)[(runs - 1) / 2] ?? 0);
 };
 
-const [one, many] = [await medianMs(1), await medianMs(500)];
+const one = await medianMs(1);
+const many = await medianMs(500);
 process.stdout.write(
   `1 validator: ${one} ms. 500 validators: ${many} ms, ${(many / one).toFixed(1)} times as long; ${counts.keys} keys in ${counts.calls} calls.\n`,
 );

@@ -94,7 +94,7 @@ const supposedOf = (
     },
   ] as const;
   return cases.map(({ when, ...of }) => {
-    const found = supposeOf(seen, config, of);
+    const found = supposeOf(seen, config, { ...of, nodes: row.nodes });
     if (found.decision === 'refused') {
       return {
         when,

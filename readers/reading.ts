@@ -11,7 +11,7 @@ import { readReports } from './reports.ts';
 import type { Sources } from './sources.ts';
 import { isDriven } from './validator.ts';
 
-/** undefined */
+/** The items of one validator. A failed read is noted as its trouble, and stops no other. */
 
 export interface Reading {
   readonly validator: ValidatorId;

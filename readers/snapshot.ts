@@ -1,8 +1,8 @@
 import type { TableSafety } from '../aws/table.ts';
-import { isPending } from '../core/failover/asking.ts';
 import type { Attempt } from '../core/failover/attempts.ts';
 import type { Frozen } from '../core/failover/breaker.ts';
 import type { SurveyNote } from '../core/fleet/survey-notes.ts';
+import { isPending } from '../core/people/answer.ts';
 import type { ExecutionName, ValidatorId } from '../core/safety/ids.ts';
 import type { ValidatorSnapshot } from '../core/view/snapshot.ts';
 import { standingOf } from '../core/view/standing.ts';

@@ -1,6 +1,6 @@
 import { BatonError } from '../../core/errors.ts';
-import { isPending } from '../../core/failover/asking.ts';
 import {
+  isPending,
   planDigits,
   shownDigits,
   type AnswerReply,

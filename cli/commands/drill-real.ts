@@ -6,6 +6,7 @@ import { holding } from '../../core/failover/pause.ts';
 import { notReady } from '../../core/failover/preconditions.ts';
 import { silentIn } from '../../core/fleet/survey.ts';
 import { parseWith } from '../../core/parse.ts';
+import { isPending } from '../../core/people/answer.ts';
 import type { ExecutionName, NodeId, ValidatorId } from '../../core/safety/ids.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import { durationMs, elapsedMs } from '../../core/safety/time.ts';
@@ -95,7 +96,7 @@ const checkQuiet = async (context: Context, { id: validator }: ValidatorConfig):
     );
   }
   const open = await context.approvals.waiting(validator);
-  if (open?.state === 'pending' && context.clock.epochMs() < open.expiresAtMs) {
+  if (open && isPending(open, context.clock.epochMs())) {
     throw refused(`${validator} waits for a person: ${open.sentence}`, status);
   }
   const [running] = await context.workflow.list({ running: true });

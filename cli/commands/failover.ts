@@ -1,9 +1,9 @@
 import type { Execution } from '../../aws/workflow.ts';
 import { forPeople } from '../../console/steps.ts';
 import { BatonError } from '../../core/errors.ts';
-import { isPending } from '../../core/failover/asking.ts';
 import { basisOf } from '../../core/failover/attempts.ts';
 import { failoverName, validatorOf } from '../../core/failover/execution-names.ts';
+import { isPending } from '../../core/people/answer.ts';
 import {
   type ExecutionName,
   type NodeId,

@@ -6,11 +6,6 @@ import type { Plan } from './plan.ts';
 
 /** A validator has one open question at a time. The watch repeats one that nobody answered. */
 
-export const isPending = (
-  { state, expiresAtMs }: Pick<WaitingRecord, 'state' | 'expiresAtMs'>,
-  nowMs: number,
-): boolean => state === 'pending' && nowMs < expiresAtMs;
-
 /**
  * Whether a plan gives way to the question of another running execution. Otherwise it replaces that
  * question: the old plan can no longer be carried out, or a person asks for another move.

@@ -1,6 +1,11 @@
 import * as z from 'zod';
 import { errorCodes } from '../errors.ts';
-import { approvalRecord, decision, type ApprovalRecord } from '../safety/approval.ts';
+import {
+  approvalRecord,
+  decision,
+  type ApprovalRecord,
+  type WaitingRecord,
+} from '../safety/approval.ts';
 import { executionName, validatorId } from '../safety/ids.ts';
 
 /**
@@ -77,3 +82,8 @@ export interface Answers {
    */
   give(request: AnswerRequest): Promise<AnswerReply>;
 }
+
+export const isPending = (
+  { state, expiresAtMs }: Pick<WaitingRecord, 'state' | 'expiresAtMs'>,
+  nowMs: number,
+): boolean => state === 'pending' && nowMs < expiresAtMs;

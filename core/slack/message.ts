@@ -1,4 +1,4 @@
-import { commandsFor, shownDigits } from '../people/answer.ts';
+import { commandsFor, shownDigits, isPending } from '../people/answer.ts';
 import { utcMoments } from '../people/moments.ts';
 import { personOf, type Decision, type ShownRecord } from '../safety/approval.ts';
 import type { EvidenceKind } from '../safety/evidence.ts';
@@ -175,7 +175,7 @@ const openBlocks = (record: ShownRecord, { nowMs }: MessageContext) => [
 export const isOpen = (
   record: ShownRecord,
   { nowMs, over }: Pick<MessageContext, 'nowMs' | 'over'>,
-): boolean => record.state === 'pending' && nowMs < record.expiresAtMs && over !== true;
+): boolean => isPending(record, nowMs) && over !== true;
 
 /** The message about a record as it is now: the same for everybody who makes it. */
 export const slackMessageOf = (record: ShownRecord, shown: MessageContext): SlackMessage => {

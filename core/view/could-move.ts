@@ -4,7 +4,7 @@ import type { Cause } from '../failover/plan.ts';
 import { personOf } from '../safety/approval.ts';
 import type { ExecutionName } from '../safety/ids.ts';
 import { epochMs } from '../safety/time.ts';
-import { type NodeView, nodeViews } from './nodes.ts';
+import type { NodeView } from './nodes.ts';
 import type { ValidatorSnapshot } from './snapshot.ts';
 import type { ShownHealth } from './standing.ts';
 import { nameOf, withNames } from './words.ts';
@@ -30,7 +30,9 @@ export const supposeOf = (
     kind,
     health,
     cause,
+    nodes,
   }: {
+    readonly nodes: readonly NodeView[];
     readonly kind: 'failover' | 'switchover';
     readonly health: ShownHealth;
     readonly cause: Cause;
@@ -40,7 +42,7 @@ export const supposeOf = (
     ...seen,
     config,
     configHash: '',
-    silent: nodeViews(seen).flatMap(({ id, guard }) => (guard === 'silent' ? [id] : [])),
+    silent: nodes.flatMap(({ id, guard }) => (guard === 'silent' ? [id] : [])),
     verdict: health === 'unknown' ? 'unobservable' : health,
     paused: seen.pause ?? null,
     nowMs: epochMs(seen.atMs),
@@ -67,7 +69,7 @@ export const couldMove = (
   }
   if (pause) return no(`It is paused by ${personOf(pause.by)}.`, `baton resume ${validator}`);
 
-  const found = supposeOf(seen, config, { kind: 'failover', health, cause: byPerson });
+  const found = supposeOf(seen, config, { kind: 'failover', health, cause: byPerson, nodes });
   if (found.decision === 'proceed') {
     const { candidate } = found.plan;
     return nodes.some(({ id, guard }) => id === candidate && guard === 'alive')

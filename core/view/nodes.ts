@@ -1,6 +1,6 @@
 import type { ValidatorConfig } from '../config/config.ts';
 import { notReady } from '../failover/preconditions.ts';
-import { ageOf, guardStateOf, type ReportAge } from '../guard/report-age.ts';
+import { ageOf, guardStateOf } from '../guard/report-age.ts';
 import type { NodeId } from '../safety/ids.ts';
 import type { NodeReport } from '../safety/report.ts';
 import type { ValidatorSnapshot } from './snapshot.ts';
@@ -14,7 +14,6 @@ export interface NodeView {
   readonly holder: boolean;
   readonly quarantined: boolean;
   readonly guard: 'alive' | 'silent' | 'never reported' | 'unknown';
-  readonly age: ReportAge | null;
   /** Its report, only while that speaks for the present. */
   readonly current: NodeReport | null;
   /** The report and its age, in words. */
@@ -35,32 +34,30 @@ const reportText = (report: NodeReport): string =>
 const judgeReport = (
   seen: ValidatorSnapshot,
   report: NodeReport | undefined,
-): Pick<NodeView, 'guard' | 'age' | 'current' | 'text'> => {
+): Pick<NodeView, 'guard' | 'current' | 'text'> => {
   if (!report) {
-    return { guard: 'never reported', age: null, current: null, text: 'no report from its guard' };
+    return { guard: 'never reported', current: null, text: 'no report from its guard' };
   }
   const { lease } = seen;
   const age = ageOf(report, seen.notes, seen.atMs);
   const guard = guardStateOf(age, report.signing && lease !== undefined);
   const last = `(last: ${reportText(report)})`;
   if (guard === 'silent') {
-    return { guard, age, current: null, text: `no report for ${spanOf(age.leastMs)} ${last}` };
+    return { guard, current: null, text: `no report for ${spanOf(age.leastMs)} ${last}` };
   }
   const isFenced = lease && (lease.holder !== report.node || lease.phase === 'FENCED');
   if (isFenced && report.signing && report.floor < lease.term) {
     return {
       guard: 'unknown',
-      age,
       current: null,
       text: `its report is from before its fence ${last}`,
     };
   }
   if (guard === 'unknown') {
-    return { guard, age, current: null, text: `report of unknown age ${last}` };
+    return { guard, current: null, text: `report of unknown age ${last}` };
   }
   return {
     guard,
-    age,
     current: report,
     text: `${reportText(report)} (at most ${spanOf(age.mostMs ?? 0)} old)`,
   };

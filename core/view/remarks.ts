@@ -61,7 +61,9 @@ const remark =
     text,
     command,
   });
-const [act, look, note] = [remark('act'), remark('look'), remark('note')];
+const act = remark('act');
+const look = remark('look');
+const note = remark('note');
 
 /** When the watch repeats a question that nobody answered; null when it will not. */
 export const asksAgainMs = (seen: ValidatorSnapshot): number | null => {

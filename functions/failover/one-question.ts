@@ -1,6 +1,7 @@
 import { BatonError } from '../../core/errors.ts';
-import { givesWay, isPending } from '../../core/failover/asking.ts';
+import { givesWay } from '../../core/failover/asking.ts';
 import type { Plan } from '../../core/failover/plan.ts';
+import { isPending } from '../../core/people/answer.ts';
 import type { Notice } from '../../core/people/notice.ts';
 import type { ApprovalRecord, WaitingRecord } from '../../core/safety/approval.ts';
 import type { Deps } from '../frame/deps.ts';

@@ -1,6 +1,6 @@
 import type { SlackMessageAt } from '../../core/config/slack-names.ts';
-import { isPending } from '../../core/failover/asking.ts';
 import { validatorOf } from '../../core/failover/execution-names.ts';
+import { isPending } from '../../core/people/answer.ts';
 import { validatorId } from '../../core/safety/ids.ts';
 import { type SlackMessage, slackMessageOf } from '../../core/slack/message.ts';
 import { readStanding } from '../../readers/snapshot.ts';

@@ -1,7 +1,6 @@
 import type { z } from 'zod';
 import { BatonError } from '../../core/errors.ts';
-import { isPending } from '../../core/failover/asking.ts';
-import { shownDigits, type AnswerRequest } from '../../core/people/answer.ts';
+import { isPending, shownDigits, type AnswerRequest } from '../../core/people/answer.ts';
 import { decide, refusalOf } from '../../core/people/count-answer.ts';
 import { type ApprovalRecord, type Decision, personOf } from '../../core/safety/approval.ts';
 import { durationMs, type DurationMs } from '../../core/safety/time.ts';

@@ -1,6 +1,7 @@
 import { chainLabel, type ValidatorConfig } from '../../core/config/config.ts';
 import type { Notice } from '../../core/people/notice.ts';
 import { durationMs } from '../../core/safety/time.ts';
+import { listOf } from '../../core/view/words.ts';
 import type { VerdictState } from '../../core/watch/verdict.ts';
 import type { Deps } from '../frame/deps.ts';
 
@@ -11,8 +12,6 @@ import type { Deps } from '../frame/deps.ts';
 
 /** So long the first waits for others: looks of one round end close together. */
 const gatherMs = durationMs(1_000);
-/** Names in a message. */
-const mostNamed = 20;
 
 interface PageReason {
   readonly config: ValidatorConfig;
@@ -44,16 +43,13 @@ const aboutOne = ({ config, state, why, standing }: PageReason): Notice => {
 
 const aboutMany = (all: readonly PageReason[], { config, state, why }: PageReason): Notice => {
   const many = `${all.length} validators of ${chainLabel(config.chain)} are ${state}`;
-  const more = all.length > mostNamed ? ` and ${all.length - mostNamed} more` : '';
-  const names = all.slice(0, mostNamed).map((one) => one.config.id);
+  const names = listOf(all.map((one) => one.config.id));
   return {
     kind: 'trouble',
     subject: `Baton: ${many}`,
-    message: [
-      `${many}: ${names.join(', ')}${more}.`,
-      `Seen of ${config.id}: ${why}`,
-      'Next: baton status',
-    ].join('\n'),
+    message: [`${many}: ${names}.`, `Seen of ${config.id}: ${why}`, 'Next: baton status'].join(
+      '\n',
+    ),
   };
 };
 
