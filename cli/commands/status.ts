@@ -113,6 +113,9 @@ export const status = async (
     table,
     all: read,
   } = await readSnapshots({ ...context, watchShards }, { validators, atOnce }, signal);
+  // The fleet names it, and its configuration is gone.
+  const lost = read.find(({ config, trouble }) => !config && !trouble.error);
+  if (lost) await configOf(context, lost.validator);
   const [entries, held] = await Promise.all([
     Promise.all(read.map((seen) => entryOf(context, seen))),
     name === undefined

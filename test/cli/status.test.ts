@@ -1,4 +1,4 @@
-import { PutItemCommand } from '@aws-sdk/client-dynamodb';
+import { PutItemCommand, DeleteItemCommand } from '@aws-sdk/client-dynamodb';
 import { afterEach, expect, test, vi } from 'vitest';
 import { baton, client, inWords, set, text, told, useCli } from '../support/cli-bench.ts';
 import { largeFleet } from '../support/large-fleet.ts';
@@ -57,4 +57,13 @@ test('a terminal shows local time beside UTC', async () => {
   set({ terminal: true });
   await inWords('status', 'hub-30');
   expect(text).toContain('No signature since 2023-11-14 22:11:20 UTC (23:11 CET), for 2 min.');
+});
+
+test('a validator whose configuration is gone is an error', async () => {
+  await fill();
+  await client.send(
+    new DeleteItemCommand({ TableName: 'baton', Key: { pk: { S: 'config#hub-2' } } }),
+  );
+  expect(await baton('status')).toBe(2);
+  expect(told).toMatchObject({ error: { code: 'ValidatorUnknown' } });
 });
