@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import type { IncomingMessage, Server } from 'node:http';
-import { type AddressInfo, createServer } from 'node:net';
+import { type AddressInfo, createServer, type Server as NetServer } from 'node:net';
 
 /** Servers of the local cloud: on loopback, on a free port, and gone when they are closed. */
 
@@ -37,12 +37,32 @@ export const bytesOf = async (
   return Buffer.concat(chunks);
 };
 
-/** A loopback port that was free a moment ago, for programs that cannot choose one themselves. */
+/** Below the ports that Linux and macOS give to `listen(0)` and to outgoing connections. */
+const firstPort = 20_000;
+const pairs = 6_000;
+let nextPair = process.pid * 61;
+
+const take = async (port: number): Promise<NetServer | null> => {
+  const server = createServer((socket) => socket.destroy());
+  server.listen(port, '127.0.0.1').unref();
+  return once(server, 'listening').then(
+    () => server,
+    () => null,
+  );
+};
+
+/**
+ * A loopback port for a program that cannot choose one, or that starts again on the same one. This
+ * process holds the next port until it ends, which keeps other callers off this one.
+ */
 export const freePort = async (): Promise<number> => {
-  const server = createServer().listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  const { port } = server.address() as AddressInfo;
-  server.close();
-  await once(server, 'close');
-  return port;
+  for (let tried = 0; tried < pairs; tried += 1) {
+    nextPair += 1;
+    const port = firstPort + 2 * (nextPair % pairs);
+    const server = (await take(port + 1)) && (await take(port));
+    if (server === null) continue;
+    await once(server.close(), 'close');
+    return port;
+  }
+  throw new Error(`no loopback port is free from ${firstPort} to ${firstPort + 2 * pairs}`);
 };

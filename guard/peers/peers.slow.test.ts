@@ -11,6 +11,7 @@ import type { NodeReport } from '../../core/safety/report.ts';
 import { newHold, type HoldState } from '../../core/safety/right-to-sign.ts';
 import { durationMs, steadyMs } from '../../core/safety/time.ts';
 import { timing } from '../../core/safety/timing.ts';
+import { freePort } from '../../local/loopback.ts';
 import { systemClock } from '../../runtime/clock.ts';
 import { publicKeyOf, rawPublicKeyOf } from '../../runtime/ed25519.ts';
 import { amber, birch, cedar, questionOf, reportOf, t, v } from '../../test/support/core.ts';
@@ -225,13 +226,6 @@ describe('an answer', () => {
  * promises.
  */
 const pair = async (of: { birchIdle?: boolean; asks?: (typeof amber)[] } = {}) => {
-  const freePort = async (): Promise<number> => {
-    const server = createServer();
-    await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
-    const { port } = server.address() as { port: number };
-    await new Promise((resolve) => server.close(resolve));
-    return port;
-  };
   const ports = [await freePort(), await freePort()];
   const all = [
     { node: amber, key: amberKey, address: `127.0.0.1:${ports[0] ?? 0}` },

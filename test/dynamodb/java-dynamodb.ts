@@ -11,10 +11,10 @@ import {
   renameSync,
   rmSync,
 } from 'node:fs';
-import { createServer, type AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { durationMs } from '../../core/safety/time.ts';
 import { tableDefinition } from '../../local/dynamo.ts';
+import { freePort } from '../../local/loopback.ts';
 import { systemClock } from '../../runtime/clock.ts';
 import { clientOf, tableName, type Server } from './bench.ts';
 
@@ -73,15 +73,6 @@ const jarFolder = (): string => {
   const found = readdirSync(lib).find((name) => existsSync(join(lib, name, 'DynamoDBLocal.jar')));
   if (found === undefined) throw new Error(`${packed} holds no DynamoDBLocal.jar`);
   return join(lib, found);
-};
-
-const freePort = async (): Promise<number> => {
-  const server = createServer().listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  const { port } = server.address() as AddressInfo;
-  server.close();
-  await once(server, 'close');
-  return port;
 };
 
 const stop = async (child: ChildProcess): Promise<void> => {
