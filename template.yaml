@@ -24,7 +24,7 @@ Metadata:
       - Label: { default: Power switches in a network of yours }
         Parameters: [PowerSubnetIds, PowerSecurityGroupIds]
       - Label: { default: People }
-        Parameters: [CreateHumanRoles, PermissionsBoundaryArn, ApprovalsPerSecond, SlackEnabled]
+        Parameters: [CreateHumanRoles, PipelineRoleArn, PermissionsBoundaryArn, ApprovalsPerSecond, SlackEnabled]
       - Label: { default: The lease in three Regions }
         Parameters: [ReplicaRegion1, ReplicaKeyArn1, ReplicaRegion2, ReplicaKeyArn2]
       - Label: { default: A vantage in another Region }
@@ -134,6 +134,12 @@ Parameters:
     Default: ''
     AllowedPattern: '^$|^arn:aws[a-z-]*:iam::(\d{12}|aws):policy/[\w+=,.@/-]{1,512}$'
     ConstraintDescription: empty or the ARN of an IAM policy
+  PipelineRoleArn:
+    Type: String
+    Description: The IAM role of your pipeline. It may assume the deployer's role without a second factor. Empty for none.
+    Default: ''
+    AllowedPattern: '^$|^arn:aws[a-z-]*:iam::\d{12}:role/[\w+=,.@/-]{1,512}$'
+    ConstraintDescription: empty or the ARN of an IAM role
   ApprovalsPerSecond:
     Type: Number
     Description: Requests per second that the approvals endpoint takes; more are throttled.
@@ -286,6 +292,8 @@ Conditions:
   HasSigningKeys: !And [!Condition Home, !Not [!Equals [!Join ['', !Ref SigningKeyArns], '']]]
   HasPowerNetwork: !And [!Condition Home, !Not [!Equals [!Join ['', !Ref PowerSubnetIds], '']]]
   HasAlertTest: !And [!Condition Home, !Not [!Equals [!Ref AlertTestEvery, never]]]
+  HasPipeline: !And [!Condition Home, !Not [!Equals [!Ref PipelineRoleArn, '']]]
+  HasDeployer: !Or [!Condition HumanRoles, !Condition HasPipeline]
   HumanRoles: !And [!Condition Home, !Equals [!Ref CreateHumanRoles, 'true']]
 
 Globals:
@@ -389,6 +397,26 @@ Resources:
             Resource: !Ref Topic
             Condition:
               StringEquals: { aws:SourceAccount: !Ref AWS::AccountId }
+          # A message on this topic can close a page.
+          - Sid: OnlyBaton
+            Effect: Deny
+            Principal: '*'
+            Action: sns:Publish
+            Resource: !Ref Topic
+            Condition:
+              Bool: { aws:PrincipalIsAWSService: 'false' }
+              ArnNotEquals:
+                aws:PrincipalArn:
+                  - !GetAtt WatchRole.Arn
+                  - !If [Home, !GetAtt SurveyRole.Arn, !Ref AWS::NoValue]
+                  - !If [Home, !GetAtt StartOnAlarmRole.Arn, !Ref AWS::NoValue]
+                  - !If [Home, !GetAtt FailoverRole.Arn, !Ref AWS::NoValue]
+                  - !If [Home, !GetAtt RequestApprovalRole.Arn, !Ref AWS::NoValue]
+                  - !If [Home, !GetAtt ConcludeRole.Arn, !Ref AWS::NoValue]
+                  - !If [Home, !GetAtt TakeRequestRole.Arn, !Ref AWS::NoValue]
+                  - !If [Home, !GetAtt AnswerRole.Arn, !Ref AWS::NoValue]
+                  - !If [HasSlack, !GetAtt SlackRole.Arn, !Ref AWS::NoValue]
+                  - !If [HasAlertTest, !GetAtt AlertTestRole.Arn, !Ref AWS::NoValue]
           - Sid: OnlyEncrypted
             Effect: Deny
             Principal: '*'
@@ -765,6 +793,7 @@ Resources:
       # Step Functions asks for this prefix: it keeps the log resource policy short.
       LogGroupName: !Sub /aws/vendedlogs/states/${AWS::StackName}-failover
       RetentionInDays: !Ref LogRetentionDays
+      Tags: [{ Key: baton, Value: !Ref AWS::StackName }]
       KmsKeyId: !GetAtt TableKey.Arn
 
   # == What is run on the nodes
@@ -802,7 +831,7 @@ Resources:
       Content:
         Fn::Transform: { Name: AWS::Include, Parameters: { Location: documents/inspect.yaml } }
 
-  # == Where people answer
+  # == Where people ask and answer
   # Signed by IAM: API Gateway tells the function who called, which no caller can choose.
   ApprovalsApi:
     Type: AWS::Serverless::HttpApi
@@ -827,6 +856,7 @@ Resources:
     Properties:
       LogGroupName: !Sub /aws/vendedlogs/apigateway/${AWS::StackName}-approvals
       RetentionInDays: !Ref LogRetentionDays
+      Tags: [{ Key: baton, Value: !Ref AWS::StackName }]
       KmsKeyId: !GetAtt TableKey.Arn
 
   # == Functions
@@ -861,6 +891,7 @@ Resources:
     Properties:
       LogGroupName: !Sub /aws/lambda/${AWS::StackName}-assess
       RetentionInDays: !Ref LogRetentionDays
+      Tags: [{ Key: baton, Value: !Ref AWS::StackName }]
       KmsKeyId: !GetAtt TableKey.Arn
 
   RequestApprovalFunction:
@@ -894,6 +925,7 @@ Resources:
     Properties:
       LogGroupName: !Sub /aws/lambda/${AWS::StackName}-request-approval
       RetentionInDays: !Ref LogRetentionDays
+      Tags: [{ Key: baton, Value: !Ref AWS::StackName }]
       KmsKeyId: !GetAtt TableKey.Arn
 
   TakeTermFunction:
@@ -927,6 +959,7 @@ Resources:
     Properties:
       LogGroupName: !Sub /aws/lambda/${AWS::StackName}-take-term
       RetentionInDays: !Ref LogRetentionDays
+      Tags: [{ Key: baton, Value: !Ref AWS::StackName }]
       KmsKeyId: !GetAtt TableKey.Arn
 
   FenceFunction:
@@ -965,6 +998,7 @@ Resources:
     Properties:
       LogGroupName: !Sub /aws/lambda/${AWS::StackName}-fence
       RetentionInDays: !Ref LogRetentionDays
+      Tags: [{ Key: baton, Value: !Ref AWS::StackName }]
       KmsKeyId: !GetAtt TableKey.Arn
 
   ReleaseKeyFunction:
@@ -998,6 +1032,7 @@ Resources:
     Properties:
       LogGroupName: !Sub /aws/lambda/${AWS::StackName}-release-key
       RetentionInDays: !Ref LogRetentionDays
+      Tags: [{ Key: baton, Value: !Ref AWS::StackName }]
       KmsKeyId: !GetAtt TableKey.Arn
 
   VerifyFunction:
@@ -1031,6 +1066,7 @@ Resources:
     Properties:
       LogGroupName: !Sub /aws/lambda/${AWS::StackName}-verify
       RetentionInDays: !Ref LogRetentionDays
+      Tags: [{ Key: baton, Value: !Ref AWS::StackName }]
       KmsKeyId: !GetAtt TableKey.Arn
 
   SettleFunction:
@@ -1064,6 +1100,7 @@ Resources:
     Properties:
       LogGroupName: !Sub /aws/lambda/${AWS::StackName}-settle
       RetentionInDays: !Ref LogRetentionDays
+      Tags: [{ Key: baton, Value: !Ref AWS::StackName }]
       KmsKeyId: !GetAtt TableKey.Arn
 
   RejoinFunction:
@@ -1097,6 +1134,7 @@ Resources:
     Properties:
       LogGroupName: !Sub /aws/lambda/${AWS::StackName}-rejoin
       RetentionInDays: !Ref LogRetentionDays
+      Tags: [{ Key: baton, Value: !Ref AWS::StackName }]
       KmsKeyId: !GetAtt TableKey.Arn
 
   ReinstateFunction:
@@ -1130,6 +1168,7 @@ Resources:
     Properties:
       LogGroupName: !Sub /aws/lambda/${AWS::StackName}-reinstate
       RetentionInDays: !Ref LogRetentionDays
+      Tags: [{ Key: baton, Value: !Ref AWS::StackName }]
       KmsKeyId: !GetAtt TableKey.Arn
 
   ConcludeFunction:
@@ -1163,6 +1202,7 @@ Resources:
     Properties:
       LogGroupName: !Sub /aws/lambda/${AWS::StackName}-conclude
       RetentionInDays: !Ref LogRetentionDays
+      Tags: [{ Key: baton, Value: !Ref AWS::StackName }]
       KmsKeyId: !GetAtt TableKey.Arn
 
   AnswerFunction:
@@ -1200,6 +1240,45 @@ Resources:
     Properties:
       LogGroupName: !Sub /aws/lambda/${AWS::StackName}-answer
       RetentionInDays: !Ref LogRetentionDays
+      Tags: [{ Key: baton, Value: !Ref AWS::StackName }]
+      KmsKeyId: !GetAtt TableKey.Arn
+
+  TakeRequestFunction:
+    Type: AWS::Serverless::Function
+    Condition: Home
+    Metadata:
+      BuildMethod: esbuild
+      BuildProperties:
+        EntryPoints: [people/take-request.ts]
+        Format: esm
+        OutExtension: [.js=.mjs]
+        Target: node24
+        MainFields: module,main
+        Minify: true
+        Sourcemap: true
+        External: ['./driver*', './member-driver*']
+        Banner:
+          - js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);
+    Properties:
+      FunctionName: !Sub ${AWS::StackName}-take-request
+      Description: Starts a move or sends a notice for a person whom API Gateway has identified.
+      Handler: take-request.handler
+      Role: !GetAtt TakeRequestRole.Arn
+      Timeout: 15
+      MemorySize: 256
+      Events:
+        Post:
+          Type: HttpApi
+          Properties: { ApiId: !Ref ApprovalsApi, Method: POST, Path: /requests }
+      LoggingConfig:
+        LogGroup: !Ref TakeRequestLogs
+  TakeRequestLogs:
+    Type: AWS::Logs::LogGroup
+    Condition: Home
+    Properties:
+      LogGroupName: !Sub /aws/lambda/${AWS::StackName}-take-request
+      RetentionInDays: !Ref LogRetentionDays
+      Tags: [{ Key: baton, Value: !Ref AWS::StackName }]
       KmsKeyId: !GetAtt TableKey.Arn
 
   SlackFunction:
@@ -1242,6 +1321,7 @@ Resources:
     Properties:
       LogGroupName: !Sub /aws/lambda/${AWS::StackName}-slack
       RetentionInDays: !Ref LogRetentionDays
+      Tags: [{ Key: baton, Value: !Ref AWS::StackName }]
       KmsKeyId: !GetAtt TableKey.Arn
 
   # == What is told in Slack: whatever is published, how failovers end, and each minute how much time is left.
@@ -1282,6 +1362,7 @@ Resources:
     Properties:
       LogGroupName: !Sub /aws/lambda/${AWS::StackName}-announce
       RetentionInDays: !Ref LogRetentionDays
+      Tags: [{ Key: baton, Value: !Ref AWS::StackName }]
       KmsKeyId: !GetAtt TableKey.Arn
   AnnounceSubscription:
     Type: AWS::SNS::Subscription
@@ -1406,11 +1487,12 @@ Resources:
                 Effect: Allow
                 Action: [states:DescribeExecution, states:GetExecutionHistory]
                 Resource: !Sub arn:${AWS::Partition}:states:${AWS::Region}:${AWS::AccountId}:execution:${AWS::StackName}-failover:*
-              # Decrypted through the key that AWS manages for SSM, which asks for no permission of its own.
               - Sid: ReadSlack
                 Effect: Allow
                 Action: ssm:GetParameter
-                Resource: !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:parameter/${AWS::StackName}/slack
+                Resource:
+                  - !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:parameter/${AWS::StackName}/slack
+                  - !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:parameter/${AWS::StackName}/slack.moving
               # What it could not handle.
               - Sid: KeepFailedEvents
                 Effect: Allow
@@ -1457,6 +1539,7 @@ Resources:
     Properties:
       LogGroupName: !Sub /aws/lambda/${AWS::StackName}-survey
       RetentionInDays: !Ref LogRetentionDays
+      Tags: [{ Key: baton, Value: !Ref AWS::StackName }]
       KmsKeyId: !GetAtt TableKey.Arn
 
   RelayFunction:
@@ -1496,6 +1579,7 @@ Resources:
     Properties:
       LogGroupName: !Sub /aws/lambda/${AWS::StackName}-relay
       RetentionInDays: !Ref LogRetentionDays
+      Tags: [{ Key: baton, Value: !Ref AWS::StackName }]
       KmsKeyId: !GetAtt TableKey.Arn
   RelaySubscription:
     Type: AWS::SNS::Subscription
@@ -1550,6 +1634,7 @@ Resources:
     Properties:
       LogGroupName: !Sub /aws/lambda/${AWS::StackName}-alert-test
       RetentionInDays: !Ref LogRetentionDays
+      Tags: [{ Key: baton, Value: !Ref AWS::StackName }]
       KmsKeyId: !GetAtt TableKey.Arn
   AlertTestSchedule:
     Type: AWS::Scheduler::Schedule
@@ -1607,6 +1692,7 @@ Resources:
     Properties:
       LogGroupName: !Sub /aws/lambda/${AWS::StackName}-fence-test
       RetentionInDays: !Ref LogRetentionDays
+      Tags: [{ Key: baton, Value: !Ref AWS::StackName }]
       KmsKeyId: !GetAtt TableKey.Arn
   FenceTestSchedule:
     Type: AWS::Scheduler::Schedule
@@ -1653,6 +1739,7 @@ Resources:
     Properties:
       LogGroupName: !Sub /aws/lambda/${AWS::StackName}-console
       RetentionInDays: !Ref LogRetentionDays
+      Tags: [{ Key: baton, Value: !Ref AWS::StackName }]
       KmsKeyId: !GetAtt TableKey.Arn
 
   StartOnAlarmFunction:
@@ -1692,6 +1779,7 @@ Resources:
     Properties:
       LogGroupName: !Sub /aws/lambda/${AWS::StackName}-start-on-alarm
       RetentionInDays: !Ref LogRetentionDays
+      Tags: [{ Key: baton, Value: !Ref AWS::StackName }]
       KmsKeyId: !GetAtt TableKey.Arn
 
   DrillFunction:
@@ -1731,6 +1819,7 @@ Resources:
     Properties:
       LogGroupName: !Sub /aws/lambda/${AWS::StackName}-drill
       RetentionInDays: !Ref LogRetentionDays
+      Tags: [{ Key: baton, Value: !Ref AWS::StackName }]
       KmsKeyId: !GetAtt TableKey.Arn
 
   WatchFunction:
@@ -1762,6 +1851,7 @@ Resources:
     Properties:
       LogGroupName: !Sub /aws/lambda/${AWS::StackName}-watch
       RetentionInDays: !Ref LogRetentionDays
+      Tags: [{ Key: baton, Value: !Ref AWS::StackName }]
       KmsKeyId: !GetAtt TableKey.Arn
 
   # == Permissions
@@ -1892,7 +1982,9 @@ Resources:
                 - Sid: ReadSlack
                   Effect: Allow
                   Action: ssm:GetParameter
-                  Resource: !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:parameter/${AWS::StackName}/slack
+                  Resource:
+                    - !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:parameter/${AWS::StackName}/slack
+                    - !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:parameter/${AWS::StackName}/slack.moving
                 - !Ref AWS::NoValue
               # Whether the execution of the open question still runs.
               - Sid: SeeAsker
@@ -2035,7 +2127,7 @@ Resources:
                 Effect: Allow
                 Action: ec2:DescribeInstances
                 Resource: '*'
-              # What opens controllers and webhooks. Decrypted through the key that AWS manages for SSM, which asks for no permission of its own.
+              # What opens controllers and webhooks.
               - Sid: ReadPowerSecrets
                 Effect: Allow
                 Action: ssm:GetParameter
@@ -2553,6 +2645,57 @@ Resources:
                 Action: [xray:PutTraceSegments, xray:PutTelemetryRecords]
                 Resource: '*'
 
+  TakeRequestRole:
+    Type: AWS::IAM::Role
+    Condition: Home
+    Properties:
+      AssumeRolePolicyDocument:
+        Version: '2012-10-17'
+        Statement:
+          - Effect: Allow
+            Principal: { Service: lambda.amazonaws.com }
+            Action: sts:AssumeRole
+      PermissionsBoundary: !If [HasBoundary, !Ref PermissionsBoundaryArn, !Ref AWS::NoValue]
+      Policies:
+        - PolicyName: work
+          PolicyDocument:
+            Version: '2012-10-17'
+            Statement:
+              - Sid: ReadItems
+                Effect: Allow
+                Action: dynamodb:GetItem
+                Resource: !GetAtt LeaseTable.Arn
+                Condition:
+                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [breaker#suspicions, breaker#clearance] }
+                  'Null': { dynamodb:LeadingKeys: 'false' }
+              # A new test, and nothing of what was acknowledged.
+              - Sid: BeginTest
+                Effect: Allow
+                Action: dynamodb:UpdateItem
+                Resource: !GetAtt LeaseTable.Arn
+                Condition:
+                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [alert-test] }
+                  ForAllValues:StringEquals: { dynamodb:Attributes: [pk, id, code, sentAtMs, by, unansweredSinceMs, relays] }
+                  'Null': { dynamodb:LeadingKeys: 'false', dynamodb:Attributes: 'false' }
+              - Sid: StartFailover
+                Effect: Allow
+                Action: states:StartExecution
+                Resource: !Sub arn:${AWS::Partition}:states:${AWS::Region}:${AWS::AccountId}:stateMachine:${AWS::StackName}-failover
+              # An alert test, or that a person has stopped all failovers.
+              - Sid: TellPeople
+                Effect: Allow
+                Action: sns:Publish
+                Resource: !Ref Topic
+              - Sid: OwnLog
+                Effect: Allow
+                Action: [logs:CreateLogStream, logs:PutLogEvents]
+                Resource: !GetAtt TakeRequestLogs.Arn
+              # X-Ray knows no resources.
+              - Sid: Trace
+                Effect: Allow
+                Action: [xray:PutTraceSegments, xray:PutTelemetryRecords]
+                Resource: '*'
+
   # As AnswerRole, for answers that Slack signs.
   SlackRole:
     Type: AWS::IAM::Role
@@ -2594,11 +2737,12 @@ Resources:
                 Effect: Allow
                 Action: sns:Publish
                 Resource: !Ref Topic
-              # Decrypted through the key that AWS manages for SSM, which asks for no permission of its own.
               - Sid: ReadSlack
                 Effect: Allow
                 Action: ssm:GetParameter
-                Resource: !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:parameter/${AWS::StackName}/slack
+                Resource:
+                  - !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:parameter/${AWS::StackName}/slack
+                  - !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:parameter/${AWS::StackName}/slack.moving
               - Sid: OwnLog
                 Effect: Allow
                 Action: [logs:CreateLogStream, logs:PutLogEvents]
@@ -2764,11 +2908,12 @@ Resources:
                   ForAllValues:StringLike: { dynamodb:LeadingKeys: [alert-test] }
                   ForAllValues:StringEquals: { dynamodb:Attributes: [pk, id, relays] }
                   'Null': { dynamodb:LeadingKeys: 'false', dynamodb:Attributes: 'false' }
-              # Decrypted through the key that AWS manages for SSM, which asks for no permission of its own.
               - Sid: ReadRelay
                 Effect: Allow
                 Action: ssm:GetParameter
-                Resource: !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:parameter/${AWS::StackName}/relay
+                Resource:
+                  - !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:parameter/${AWS::StackName}/relay
+                  - !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:parameter/${AWS::StackName}/relay.moving
               # What it could not do.
               - Sid: KeepFailedEvents
                 Effect: Allow
@@ -2897,7 +3042,7 @@ Resources:
                 Effect: Allow
                 Action: [ec2:DescribeInstances, ec2:DescribeSpotInstanceRequests]
                 Resource: '*'
-              # What opens controllers and webhooks. Decrypted through the key that AWS manages for SSM, which asks for no permission of its own.
+              # What opens controllers and webhooks.
               - Sid: ReadPowerSecrets
                 Effect: Allow
                 Action: ssm:GetParameter
@@ -3417,6 +3562,30 @@ Resources:
       PolicyDocument:
         Version: '2012-10-17'
         Statement:
+          # AmazonSSMManagedInstanceCore lets a machine read every parameter of the account.
+          - Sid: NeverSecrets
+            Effect: Deny
+            Action: [ssm:GetParameter, ssm:GetParameters, ssm:GetParameterHistory, ssm:PutParameter, ssm:DeleteParameter, ssm:DeleteParameters]
+            Resource:
+              - !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:parameter/${AWS::StackName}/slack*
+              - !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:parameter/${AWS::StackName}/relay*
+              - !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:parameter/${AWS::StackName}/power/*
+          # A recursive read of a parent path returns them too.
+          - Sid: NeverReadByPath
+            Effect: Deny
+            Action: ssm:GetParametersByPath
+            Resource:
+              - !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:parameter/
+              - !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:parameter/${AWS::StackName}
+              - !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:parameter/${AWS::StackName}/
+              - !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:parameter/${AWS::StackName}/power*
+          # CloudWatchAgentServerPolicy lets a machine write any metric, and so quiet an alarm.
+          - Sid: NeverMeasure
+            Effect: Deny
+            Action: cloudwatch:PutMetricData
+            Resource: '*'
+            Condition:
+              StringEquals: { cloudwatch:namespace: Baton }
           # Which table it is: one that was restored is another one.
           - Sid: SeeTable
             Effect: Allow
@@ -3803,10 +3972,11 @@ Resources:
       PolicyDocument:
         Version: '2012-10-17'
         Statement:
-          - Sid: StartFailover
+          # The endpoint takes the name from the signature. An execution's input could hold any name.
+          - Sid: Request
             Effect: Allow
-            Action: states:StartExecution
-            Resource: !Sub arn:${AWS::Partition}:states:${AWS::Region}:${AWS::AccountId}:stateMachine:${AWS::StackName}-failover
+            Action: execute-api:Invoke
+            Resource: !Sub arn:${AWS::Partition}:execute-api:${AWS::Region}:${AWS::AccountId}:${ApprovalsApi}/$default/POST/requests
           - Sid: FollowExecutions
             Effect: Allow
             Action: [states:DescribeExecution, states:GetExecutionHistory]
@@ -3940,11 +4110,8 @@ Resources:
             Resource: !GetAtt LeaseTable.Arn
             Condition:
               ForAllValues:StringLike: { dynamodb:LeadingKeys: [alert-test] }
-              'Null': { dynamodb:LeadingKeys: 'false' }
-          - Sid: TestAlerts
-            Effect: Allow
-            Action: sns:Publish
-            Resource: !Ref Topic
+              ForAllValues:StringEquals: { dynamodb:Attributes: [pk, code, acknowledged, unansweredSinceMs] }
+              'Null': { dynamodb:LeadingKeys: 'false', dynamodb:Attributes: 'false' }
           - Sid: TestFences
             Effect: Allow
             Action: lambda:InvokeFunction
@@ -3953,7 +4120,11 @@ Resources:
           - Sid: NeverApprove
             Effect: Deny
             Action: execute-api:Invoke
-            Resource: !Sub arn:${AWS::Partition}:execute-api:${AWS::Region}:${AWS::AccountId}:${ApprovalsApi}/*
+            Resource: !Sub arn:${AWS::Partition}:execute-api:${AWS::Region}:${AWS::AccountId}:${ApprovalsApi}/*/answers*
+          - Sid: NeverStart
+            Effect: Deny
+            Action: [states:StartExecution, states:RedriveExecution]
+            Resource: '*'
           # What a denial names it names whole: answers go through the approvals endpoint alone, and nobody decrypts.
           - Sid: NeverWake
             Effect: Deny
@@ -3963,13 +4134,22 @@ Resources:
             Effect: Deny
             Action: kms:Decrypt
             Resource: !GetAtt CustodyKey.Arn
-          # Whoever reads these can press in everybody's name, or say that a machine is off. A read by path asks about the path alone, so it is denied whole.
-          - Sid: NeverReadSecrets
+          # Both functions believe the name in their event, which only API Gateway may write.
+          - Sid: NeverPastEndpoint
             Effect: Deny
-            Action: [ssm:GetParameter, ssm:GetParameters, ssm:GetParameterHistory]
+            Action: [lambda:InvokeFunction, lambda:InvokeAsync]
             Resource:
-              - !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:parameter/${AWS::StackName}/slack
+              - !Sub ${AnswerFunction.Arn}*
+              - !Sub ${TakeRequestFunction.Arn}*
+          # Whoever reads or writes these can press in everybody's name, close pages, or say that a machine is off.
+          - Sid: NeverSecrets
+            Effect: Deny
+            Action: [ssm:GetParameter, ssm:GetParameters, ssm:GetParameterHistory, ssm:PutParameter, ssm:DeleteParameter, ssm:DeleteParameters]
+            Resource:
+              - !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:parameter/${AWS::StackName}/slack*
+              - !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:parameter/${AWS::StackName}/relay*
               - !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:parameter/${AWS::StackName}/power/*
+          # IAM judges a read by path by the path alone.
           - Sid: NeverReadByPath
             Effect: Deny
             Action: ssm:GetParametersByPath
@@ -4025,7 +4205,12 @@ Resources:
           - Sid: SeeKey
             Effect: Allow
             Action: kms:DescribeKey
-            Resource: !GetAtt CustodyKey.Arn
+            Resource: [!GetAtt CustodyKey.Arn, !GetAtt SecretsKey.Arn]
+          # Names and keys of parameters, never their values.
+          - Sid: SeeParameters
+            Effect: Allow
+            Action: ssm:DescribeParameters
+            Resource: '*'
           - !If
             - HasSigningKeys
             - Sid: SeeSigningKeys
@@ -4153,11 +4338,16 @@ Resources:
             Resource: !GetAtt LeaseTable.Arn
             Condition:
               ForAllValues:StringLike: { dynamodb:LeadingKeys: [alert-test] }
-              'Null': { dynamodb:LeadingKeys: 'false' }
+              ForAllValues:StringEquals: { dynamodb:Attributes: [pk, code, acknowledged, unansweredSinceMs] }
+              'Null': { dynamodb:LeadingKeys: 'false', dynamodb:Attributes: 'false' }
           - Sid: NeverStart
             Effect: Deny
             Action: [states:StartExecution, states:RedriveExecution]
             Resource: '*'
+          - Sid: NeverRequest
+            Effect: Deny
+            Action: execute-api:Invoke
+            Resource: !Sub arn:${AWS::Partition}:execute-api:${AWS::Region}:${AWS::AccountId}:${ApprovalsApi}/*/requests*
           # What a denial names it names whole: answers go through the approvals endpoint alone, and nobody decrypts.
           - Sid: NeverWake
             Effect: Deny
@@ -4167,13 +4357,22 @@ Resources:
             Effect: Deny
             Action: kms:Decrypt
             Resource: !GetAtt CustodyKey.Arn
-          # Whoever reads these can press in everybody's name, or say that a machine is off. A read by path asks about the path alone, so it is denied whole.
-          - Sid: NeverReadSecrets
+          # Both functions believe the name in their event, which only API Gateway may write.
+          - Sid: NeverPastEndpoint
             Effect: Deny
-            Action: [ssm:GetParameter, ssm:GetParameters, ssm:GetParameterHistory]
+            Action: [lambda:InvokeFunction, lambda:InvokeAsync]
             Resource:
-              - !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:parameter/${AWS::StackName}/slack
+              - !Sub ${AnswerFunction.Arn}*
+              - !Sub ${TakeRequestFunction.Arn}*
+          # Whoever reads or writes these can press in everybody's name, close pages, or say that a machine is off.
+          - Sid: NeverSecrets
+            Effect: Deny
+            Action: [ssm:GetParameter, ssm:GetParameters, ssm:GetParameterHistory, ssm:PutParameter, ssm:DeleteParameter, ssm:DeleteParameters]
+            Resource:
+              - !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:parameter/${AWS::StackName}/slack*
+              - !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:parameter/${AWS::StackName}/relay*
               - !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:parameter/${AWS::StackName}/power/*
+          # IAM judges a read by path by the path alone.
           - Sid: NeverReadByPath
             Effect: Deny
             Action: ssm:GetParametersByPath
@@ -4394,13 +4593,22 @@ Resources:
             Effect: Deny
             Action: kms:Decrypt
             Resource: !GetAtt CustodyKey.Arn
-          # Whoever reads these can press in everybody's name, or say that a machine is off. A read by path asks about the path alone, so it is denied whole.
-          - Sid: NeverReadSecrets
+          # Both functions believe the name in their event, which only API Gateway may write.
+          - Sid: NeverPastEndpoint
             Effect: Deny
-            Action: [ssm:GetParameter, ssm:GetParameters, ssm:GetParameterHistory]
+            Action: [lambda:InvokeFunction, lambda:InvokeAsync]
             Resource:
-              - !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:parameter/${AWS::StackName}/slack
+              - !Sub ${AnswerFunction.Arn}*
+              - !Sub ${TakeRequestFunction.Arn}*
+          # Whoever reads or writes these can press in everybody's name, close pages, or say that a machine is off.
+          - Sid: NeverSecrets
+            Effect: Deny
+            Action: [ssm:GetParameter, ssm:GetParameters, ssm:GetParameterHistory, ssm:PutParameter, ssm:DeleteParameter, ssm:DeleteParameters]
+            Resource:
+              - !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:parameter/${AWS::StackName}/slack*
+              - !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:parameter/${AWS::StackName}/relay*
               - !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:parameter/${AWS::StackName}/power/*
+          # IAM judges a read by path by the path alone.
           - Sid: NeverReadByPath
             Effect: Deny
             Action: ssm:GetParametersByPath
@@ -4452,33 +4660,40 @@ Resources:
               - cloudformation:ListStackResources
             Resource:
               - !Sub arn:${AWS::Partition}:cloudformation:${AWS::Region}:${AWS::AccountId}:stack/${AWS::StackName}/*
-              - !Sub arn:${AWS::Partition}:cloudformation:${AWS::Region}:${AWS::AccountId}:stack/aws-sam-cli-managed-default/*
               - !Sub arn:${AWS::Partition}:cloudformation:${AWS::Region}:aws:transform/*
-          # The bucket that sam deploy keeps for its artefacts; its name ends in letters of chance.
+          - Sid: FindBucket
+            Effect: Allow
+            Action: cloudformation:DescribeStacks
+            Resource: !Sub arn:${AWS::Partition}:cloudformation:${AWS::Region}:${AWS::AccountId}:stack/aws-sam-cli-managed-default/*
+          # All SAM applications of a Region share this bucket. samconfig.toml sets s3_prefix to the stack's name.
           - Sid: Artefacts
             Effect: Allow
-            Action: [s3:GetObject, s3:PutObject, s3:ListBucket, s3:GetBucketLocation]
-            Resource: !Sub arn:${AWS::Partition}:s3:::aws-sam-cli-managed-default-*
+            Action: [s3:GetObject, s3:PutObject]
+            Resource: !Sub arn:${AWS::Partition}:s3:::aws-sam-cli-managed-default-*/${AWS::StackName}/*
+          # The tag tells the functions of this stack from those of a stack whose name begins alike.
           - Sid: Functions
             Effect: Allow
             Action:
-              - lambda:AddPermission
-              - lambda:CreateFunction
-              - lambda:DeleteFunction
+              - lambda:DeleteFunctionEventInvokeConfig
               - lambda:GetFunction
               - lambda:GetFunctionCodeSigningConfig
               - lambda:GetFunctionConfiguration
+              - lambda:GetFunctionEventInvokeConfig
               - lambda:GetFunctionRecursionConfig
+              - lambda:GetFunctionScalingConfig
               - lambda:GetPolicy
               - lambda:GetRuntimeManagementConfig
               - lambda:ListTags
+              - lambda:PutFunctionEventInvokeConfig
               - lambda:PutRuntimeManagementConfig
-              - lambda:RemovePermission
               - lambda:TagResource
               - lambda:UntagResource
               - lambda:UpdateFunctionCode
               - lambda:UpdateFunctionConfiguration
+              - lambda:UpdateFunctionEventInvokeConfig
             Resource: !Sub arn:${AWS::Partition}:lambda:${AWS::Region}:${AWS::AccountId}:function:${AWS::StackName}-*
+            Condition:
+              StringEquals: { aws:ResourceTag/baton: !Ref AWS::StackName }
           - Sid: Workflow
             Effect: Allow
             Action:
@@ -4502,13 +4717,17 @@ Resources:
               - ssm:RemoveTagsFromResource
               - ssm:UpdateDocument
               - ssm:UpdateDocumentDefaultVersion
-            Resource: !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:document/${AWS::StackName}-*
+            Resource:
+              - !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:document/${AWS::StackName}-fence
+              - !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:document/${AWS::StackName}-rejoin
+              - !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:document/${AWS::StackName}-inspect
           - Sid: Keys
             Effect: Allow
             Action: [kms:DescribeKey, kms:GetKeyPolicy, kms:GetKeyRotationStatus, kms:ListResourceTags]
             Resource:
               - !GetAtt TableKey.Arn
               - !GetAtt CustodyKey.Arn
+              - !GetAtt SecretsKey.Arn
           - Sid: TableKey
             Effect: Allow
             Action: [kms:EnableKeyRotation, kms:PutKeyPolicy, kms:TagResource, kms:UntagResource, kms:UpdateKeyDescription]
@@ -4521,26 +4740,26 @@ Resources:
             Effect: Allow
             Action: [iam:GetPolicy, iam:GetPolicyVersion, iam:ListPolicyVersions]
             Resource: !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:policy/${AWS::StackName}-*
-          # With a boundary: no role without it. Without one, who may deploy may do everything that the account can.
-          - Sid: Roles
-            Effect: Allow
-            Action: [iam:CreateRole, iam:DeleteRolePolicy, iam:PutRolePermissionsBoundary, iam:PutRolePolicy]
-            Resource: !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:role/${AWS::StackName}-*
-            Condition: !If [HasBoundary, { StringEquals: { iam:PermissionsBoundary: !Ref PermissionsBoundaryArn } }, !Ref AWS::NoValue]
-          - Sid: RolesMore
-            Effect: Allow
-            Action:
-              - iam:DeleteRole
-              - iam:TagRole
-              - iam:UntagRole
-              - iam:UpdateAssumeRolePolicy
-              - iam:UpdateRole
-              - iam:UpdateRoleDescription
-            Resource: !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:role/${AWS::StackName}-*
+          # Only within a boundary: without one, who writes a role's policy is an administrator. Who makes a role chooses its trust, so none is made here.
+          - !If
+            - HasBoundary
+            - Sid: RolePolicies
+              Effect: Allow
+              Action: [iam:DeleteRolePolicy, iam:PutRolePolicy]
+              Resource:
+                - !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:role/${AWS::StackName}-*Role-*
+                - !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:role/${AWS::StackName}-release-key
+                - !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:role/${AWS::StackName}-reinstate
+              Condition:
+                StringEquals: { iam:PermissionsBoundary: !Ref PermissionsBoundaryArn }
+            - !Ref AWS::NoValue
           - Sid: PassRoles
             Effect: Allow
             Action: [iam:PassRole]
-            Resource: !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:role/${AWS::StackName}-*
+            Resource:
+              - !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:role/${AWS::StackName}-*Role-*
+              - !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:role/${AWS::StackName}-release-key
+              - !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:role/${AWS::StackName}-reinstate
             Condition:
               StringEquals:
                 iam:PassedToService: [lambda.amazonaws.com, scheduler.amazonaws.com, states.amazonaws.com]
@@ -4549,16 +4768,21 @@ Resources:
             Effect: Deny
             NotAction: [iam:Get*, iam:List*]
             Resource:
-              - !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:role/${NodeRolePrefix}*
               - !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:role/${AWS::StackName}-requester
               - !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:role/${AWS::StackName}-approver
               - !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:role/${AWS::StackName}-custodian
               - !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:role/${AWS::StackName}-deployer
+              - !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:role/${NodeRolePrefix}*
               - !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:policy/${AWS::StackName}-*
+          # CloudFormation names a role STACK-LogicalId-RANDOM. One more hyphen means another stack, such as STACK-prod.
+          - Sid: NeverNeighbours
+            Effect: Deny
+            Action: [iam:DeleteRolePolicy, iam:PassRole, iam:PutRolePolicy]
+            Resource: !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:role/${AWS::StackName}-*-*-*
           - Sid: NeverCustody
             Effect: Deny
             NotAction: [kms:DescribeKey, kms:GetKeyPolicy, kms:GetKeyRotationStatus, kms:ListResourceTags]
-            Resource: !GetAtt CustodyKey.Arn
+            Resource: [!GetAtt CustodyKey.Arn, !GetAtt SecretsKey.Arn]
           - Sid: NeverItems
             Effect: Deny
             Action:
@@ -4593,22 +4817,44 @@ Resources:
             Effect: Deny
             Action: iam:DeleteRolePermissionsBoundary
             Resource: '*'
+          # Whoever reads or writes these can press in everybody's name, close pages, or say that a machine is off.
+          - Sid: NeverSecrets
+            Effect: Deny
+            Action: [ssm:GetParameter, ssm:GetParameters, ssm:GetParameterHistory, ssm:PutParameter, ssm:DeleteParameter, ssm:DeleteParameters]
+            Resource:
+              - !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:parameter/${AWS::StackName}/slack*
+              - !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:parameter/${AWS::StackName}/relay*
+              - !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:parameter/${AWS::StackName}/power/*
+          # IAM judges a read by path by the path alone.
+          - Sid: NeverReadByPath
+            Effect: Deny
+            Action: ssm:GetParametersByPath
+            Resource: '*'
 
   DeployerRole:
     Type: AWS::IAM::Role
-    Condition: HumanRoles
+    Condition: HasDeployer
     Properties:
       RoleName: !Sub ${AWS::StackName}-deployer
       AssumeRolePolicyDocument:
         Version: '2012-10-17'
         Statement:
           # Who may assume it is said by the policies of the users. The session carries the user's own name, so that one person is one person.
-          - Effect: Allow
-            Principal: { AWS: !Sub 'arn:${AWS::Partition}:iam::${AWS::AccountId}:root' }
-            Action: sts:AssumeRole
-            Condition:
-              Bool: { aws:MultiFactorAuthPresent: 'true' }
-              StringEquals: { sts:RoleSessionName: '${aws:username}' }
+          - !If
+            - HumanRoles
+            - Effect: Allow
+              Principal: { AWS: !Sub 'arn:${AWS::Partition}:iam::${AWS::AccountId}:root' }
+              Action: sts:AssumeRole
+              Condition:
+                Bool: { aws:MultiFactorAuthPresent: 'true' }
+                StringEquals: { sts:RoleSessionName: '${aws:username}' }
+            - !Ref AWS::NoValue
+          - !If
+            - HasPipeline
+            - Effect: Allow
+              Principal: { AWS: !Ref PipelineRoleArn }
+              Action: sts:AssumeRole
+            - !Ref AWS::NoValue
       PermissionsBoundary: !If [HasBoundary, !Ref PermissionsBoundaryArn, !Ref AWS::NoValue]
       ManagedPolicyArns: [!Ref DeployerPolicy, !Ref DeployerServicesPolicy]
 
@@ -4626,7 +4872,6 @@ Resources:
           - Sid: Table
             Effect: Allow
             Action:
-              - dynamodb:CreateTable
               - dynamodb:DescribeContinuousBackups
               - dynamodb:DescribeContributorInsights
               - dynamodb:DescribeKinesisStreamingDestination
@@ -4639,12 +4884,10 @@ Resources:
               - dynamodb:UntagResource
               - dynamodb:UpdateContinuousBackups
               - dynamodb:UpdateTable
-            Resource: !Sub arn:${AWS::Partition}:dynamodb:${AWS::Region}:${AWS::AccountId}:table/${AWS::StackName}-*
+            Resource: !GetAtt LeaseTable.Arn
           - Sid: Messages
             Effect: Allow
             Action:
-              - sns:CreateTopic
-              - sns:DeleteTopic
               - sns:GetSubscriptionAttributes
               - sns:GetTopicAttributes
               - sns:ListSubscriptionsByTopic
@@ -4654,19 +4897,17 @@ Resources:
               - sns:TagResource
               - sns:Unsubscribe
               - sns:UntagResource
-            Resource: !Sub arn:${AWS::Partition}:sns:${AWS::Region}:${AWS::AccountId}:${AWS::StackName}-*
+            Resource: !Ref Topic
           - Sid: Queue
             Effect: Allow
             Action:
-              - sqs:CreateQueue
-              - sqs:DeleteQueue
               - sqs:GetQueueAttributes
               - sqs:GetQueueUrl
               - sqs:ListQueueTags
               - sqs:SetQueueAttributes
               - sqs:TagQueue
               - sqs:UntagQueue
-            Resource: !Sub arn:${AWS::Partition}:sqs:${AWS::Region}:${AWS::AccountId}:${AWS::StackName}-*
+            Resource: !GetAtt DeadLetterQueue.Arn
           - Sid: Schedules
             Effect: Allow
             Action: [scheduler:CreateSchedule, scheduler:DeleteSchedule, scheduler:GetSchedule, scheduler:UpdateSchedule]
@@ -4688,8 +4929,6 @@ Resources:
             Effect: Allow
             Action:
               - logs:AssociateKmsKey
-              - logs:CreateLogGroup
-              - logs:DeleteLogGroup
               - logs:ListTagsForResource
               - logs:PutRetentionPolicy
               - logs:TagResource
@@ -4697,6 +4936,8 @@ Resources:
             Resource:
               - !Sub arn:${AWS::Partition}:logs:${AWS::Region}:${AWS::AccountId}:log-group:/aws/lambda/${AWS::StackName}-*
               - !Sub arn:${AWS::Partition}:logs:${AWS::Region}:${AWS::AccountId}:log-group:/aws/vendedlogs/*/${AWS::StackName}-*
+            Condition:
+              StringEquals: { aws:ResourceTag/baton: !Ref AWS::StackName }
           # These know no resources.
           - Sid: WithoutResources
             Effect: Allow
@@ -4725,20 +4966,26 @@ Resources:
               - cloudwatch:UntagResource
             Resource:
               - !Sub arn:${AWS::Partition}:cloudwatch:${AWS::Region}:${AWS::AccountId}:alarm:${AWS::StackName}-*
-              - !Sub arn:${AWS::Partition}:cloudwatch::${AWS::AccountId}:dashboard/${AWS::StackName}*
+              - !Sub arn:${AWS::Partition}:cloudwatch::${AWS::AccountId}:dashboard/${AWS::StackName}
           # CloudWatch takes these two for composite alarms on * and on nothing narrower.
           - Sid: CompositeAlarms
             Effect: Allow
             Action: [cloudwatch:DescribeAlarms, cloudwatch:PutCompositeAlarm]
             Resource: '*'
-          # API Gateway gives an API its id only when it is made, so it cannot be named before.
           - Sid: Api
             Effect: Allow
             Action: [apigateway:DELETE, apigateway:GET, apigateway:PATCH, apigateway:POST, apigateway:PUT]
             Resource:
-              - !Sub arn:${AWS::Partition}:apigateway:${AWS::Region}::/apis
-              - !Sub arn:${AWS::Partition}:apigateway:${AWS::Region}::/apis/*
-              - !Sub arn:${AWS::Partition}:apigateway:${AWS::Region}::/tags/*
+              - !Sub arn:${AWS::Partition}:apigateway:${AWS::Region}::/apis/${ApprovalsApi}*
+              - !Sub arn:${AWS::Partition}:apigateway:${AWS::Region}::/tags/*${ApprovalsApi}*
+          # One more hyphen than this stack's own names have means another stack, or an alarm that starts a failover.
+          - Sid: NeverNeighbours
+            Effect: Deny
+            NotAction: cloudwatch:DescribeAlarms
+            Resource:
+              - !Sub arn:${AWS::Partition}:cloudwatch:${AWS::Region}:${AWS::AccountId}:alarm:${AWS::StackName}-*-*
+              - !Sub arn:${AWS::Partition}:events:${AWS::Region}:${AWS::AccountId}:rule/${AWS::StackName}-*-*-*
+              - !Sub arn:${AWS::Partition}:scheduler:${AWS::Region}:${AWS::AccountId}:schedule/default/${AWS::StackName}-*-*-*
 
   # The table, the topic, the queue and the logs. Usable through these services alone, so that no node and no function needs a word for it.
   TableKey:
@@ -4958,6 +5205,79 @@ Resources:
                 kms:EncryptionContext:validator: 'false'
                 kms:EncryptionContext:node: 'false'
                 kms:EncryptionContext:term: 'false'
+
+  # Encrypts the parameters of Slack, relay and power. The key that AWS manages for SSM opens them for every machine of the account.
+  SecretsKey:
+    Type: AWS::KMS::Key
+    Condition: Home
+    DeletionPolicy: Retain
+    UpdateReplacePolicy: Retain
+    Properties:
+      Description: !Sub Baton ${AWS::StackName}, secrets of Slack, relay and power
+      EnableKeyRotation: true
+      PendingWindowInDays: 30
+      Tags:
+        - { Key: baton, Value: !Ref AWS::StackName }
+      KeyPolicy:
+        Version: '2012-10-17'
+        Statement:
+          # No crypto and no CreateGrant. In a key policy, Resource * is this key.
+          - Sid: Administer
+            Effect: Allow
+            Principal: { AWS: !Sub 'arn:${AWS::Partition}:iam::${AWS::AccountId}:root' }
+            Action:
+              - kms:CancelKeyDeletion
+              - kms:CreateAlias
+              - kms:DeleteAlias
+              - kms:DescribeKey
+              - kms:DisableKey
+              - kms:DisableKeyRotation
+              - kms:EnableKey
+              - kms:EnableKeyRotation
+              - kms:GetKeyPolicy
+              - kms:GetKeyRotationStatus
+              - kms:ListGrants
+              - kms:ListKeyPolicies
+              - kms:ListKeyRotations
+              - kms:ListResourceTags
+              - kms:PutKeyPolicy
+              - kms:RetireGrant
+              - kms:RevokeGrant
+              - kms:ScheduleKeyDeletion
+              - kms:TagResource
+              - kms:UntagResource
+              - kms:UpdateAlias
+              - kms:UpdateKeyDescription
+            Resource: '*'
+          - Sid: Store
+            Effect: Allow
+            Principal: { AWS: !Sub 'arn:${AWS::Partition}:iam::${AWS::AccountId}:root' }
+            Action: [kms:Encrypt, kms:GenerateDataKey]
+            Resource: '*'
+            Condition:
+              StringEquals: { kms:ViaService: !Sub 'ssm.${AWS::Region}.${AWS::URLSuffix}' }
+          # Each role's own policy names the parameters that it reads.
+          - Sid: FunctionsRead
+            Effect: Allow
+            Principal: { AWS: '*' }
+            Action: kms:Decrypt
+            Resource: '*'
+            Condition:
+              StringEquals: { kms:CallerAccount: !Ref AWS::AccountId, kms:ViaService: !Sub 'ssm.${AWS::Region}.${AWS::URLSuffix}' }
+              ArnEquals:
+                aws:PrincipalArn:
+                  - !GetAtt FenceRole.Arn
+                  - !GetAtt FenceTestRole.Arn
+                  - !GetAtt RequestApprovalRole.Arn
+                  - !If [HasSlack, !GetAtt SlackRole.Arn, !Ref AWS::NoValue]
+                  - !If [HasSlack, !GetAtt AnnounceRole.Arn, !Ref AWS::NoValue]
+                  - !If [HasRelay, !GetAtt RelayRole.Arn, !Ref AWS::NoValue]
+  SecretsKeyAlias:
+    Type: AWS::KMS::Alias
+    Condition: Home
+    Properties:
+      AliasName: !Sub alias/${AWS::StackName}-secrets
+      TargetKeyId: !Ref SecretsKey
 
   # == Alarms
   # Children tell nobody; two composites and TwoSignersSuspected do. Figures of the survey keep their state when it is silent: silence turns nothing green.
@@ -5872,7 +6192,7 @@ Outputs:
         - !Sub 'BATON_TOPIC=${Topic} BATON_APPROVALS_URL=https://${ApprovalsApi}.execute-api.${AWS::Region}.${AWS::URLSuffix}; npm run baton -- status'
   ApprovalsUrl:
     Condition: Home
-    Description: Where baton approve, deny and attest send answers; signed by IAM.
+    Description: Where the command line sends requests and answers; signed by IAM.
     Value: !Sub https://${ApprovalsApi}.execute-api.${AWS::Region}.${AWS::URLSuffix}
   SlackUrl:
     Condition: HasSlack
@@ -5922,4 +6242,4 @@ Outputs:
   AfterDelete:
     Condition: Home
     Description: What sam delete leaves behind, by intention.
-    Value: !Sub 'Kept: table ${LeaseTable} (deletion protection is on), keys ${TableKey} and ${CustodyKey}. See docs/deploy.md, Taking it away.'
+    Value: !Sub 'Kept: table ${LeaseTable} (deletion protection is on), keys ${TableKey}, ${CustodyKey} and ${SecretsKey}. See docs/deploy.md, Taking it away.'

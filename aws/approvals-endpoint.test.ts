@@ -4,7 +4,7 @@ import type { AnswerReply, AnswerRequest } from '../core/people/answer.ts';
 import { epochMs, steadyMs, type Clock } from '../core/safety/time.ts';
 import { run, v } from '../test/support/core.ts';
 import { authorizationOf } from '../test/support/sigv4.ts';
-import { HttpAnswers, type AnswersOptions } from './approvals-endpoint.ts';
+import { ApprovalsEndpoint, type AnswersOptions } from './approvals-endpoint.ts';
 
 const url = 'https://abc123.execute-api.eu-central-1.amazonaws.com';
 const keys = {
@@ -69,9 +69,13 @@ const answering = (...told: (() => Told)[]): void => {
   });
 };
 const give = (of: Partial<AnswersOptions> = {}) =>
-  new HttpAnswers({ url, region: undefined, clock, credentials: async () => keys, ...of }).give(
-    request,
-  );
+  new ApprovalsEndpoint({
+    url,
+    region: undefined,
+    clock,
+    credentials: async () => keys,
+    ...of,
+  }).give(request);
 
 beforeEach(() => {
   [sent, slept, timeouts, nowMs] = [[], [], [], Date.UTC(2026, 10, 25, 7, 30, 5)];
@@ -119,7 +123,7 @@ describe('a request', () => {
     vi.stubEnv('AWS_ACCESS_KEY_ID', 'AKFROMENV');
     vi.stubEnv('AWS_SECRET_ACCESS_KEY', 'secret');
     answering(() => json(200, reply));
-    await new HttpAnswers({ url, region: undefined, clock }).give(request);
+    await new ApprovalsEndpoint({ url, region: undefined, clock }).give(request);
     expect(sent[0]?.init.headers['authorization']).toContain(
       'Credential=AKFROMENV/20261125/eu-central-1/execute-api/aws4_request',
     );
@@ -149,7 +153,7 @@ describe('the endpoint', () => {
     [`${url}/#a`, 'is more than https:// and a host'],
     ['https://me:secret@a.execute-api.x-1.amazonaws.com', 'is more than https:// and a host'],
   ])('%s is refused', (text, reason) => {
-    expect(() => new HttpAnswers({ url: text, region: 'x-1', clock })).toThrow(
+    expect(() => new ApprovalsEndpoint({ url: text, region: 'x-1', clock })).toThrow(
       expect.objectContaining({
         code: 'InputInvalid',
         message: `BATON_APPROVALS_URL ${reason}`,
@@ -189,7 +193,8 @@ describe('the endpoint', () => {
   });
   test('that does not tell its Region needs it from the environment', () => {
     expect(
-      () => new HttpAnswers({ url: 'https://approvals.example.com', region: undefined, clock }),
+      () =>
+        new ApprovalsEndpoint({ url: 'https://approvals.example.com', region: undefined, clock }),
     ).toThrow(
       expect.objectContaining({
         code: 'InputInvalid',

@@ -12,6 +12,9 @@ import { withSignal } from './signal.ts';
 
 const cachedMs = 60_000;
 
+/** Ends the name of the copy that stands in while `baton lock-secrets` replaces a parameter. */
+export const movingSuffix = '.moving';
+
 export interface SecretParameterOptions<S extends z.ZodType> {
   readonly client: SSMClient;
   readonly name: string;
@@ -39,7 +42,10 @@ export class SecretParameter<S extends z.ZodType> {
   async find(signal?: AbortSignal): Promise<z.output<S> | null> {
     const nowMs = this.#options.clock.steadyMs();
     if (this.#kept === undefined || elapsedMs(this.#kept.atMs, nowMs) >= cachedMs) {
-      this.#kept = { atMs: nowMs, value: await this.#fetch(signal) };
+      const { name } = this.#options;
+      const value =
+        (await this.#fetch(name, signal)) ?? (await this.#fetch(`${name}${movingSuffix}`, signal));
+      this.#kept = { atMs: nowMs, value };
     }
     return this.#kept.value;
   }
@@ -56,8 +62,8 @@ export class SecretParameter<S extends z.ZodType> {
     throw this.#invalid('is not there');
   }
 
-  async #fetch(signal: AbortSignal | undefined): Promise<z.output<S> | null> {
-    const { client, name, fix, again = fix } = this.#options;
+  async #fetch(name: string, signal: AbortSignal | undefined): Promise<z.output<S> | null> {
+    const { client, fix, again = fix } = this.#options;
     try {
       const { Parameter: found } = await client.send(
         new GetParameterCommand({ Name: name, WithDecryption: true }),

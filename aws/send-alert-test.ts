@@ -45,6 +45,6 @@ export const sendTest = async (
   }
   throw new BatonError('AlertFailed', 'the topic did not take the message', {
     field: 'BATON_TOPIC',
-    fix: 'Check BATON_TOPIC, and that you may publish to it and use its key; then run it again.',
+    fix: 'Run it again. If it fails again, check the policies of the topic and of its key.',
   });
 };

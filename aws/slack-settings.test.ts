@@ -46,9 +46,9 @@ describe('the parameter', () => {
   });
   test('that is not there is no Slack, for a minute', async () => {
     const { sent, clock, parameter } = parameterWith((index) =>
-      index === 0 ? new Refusal('ParameterNotFound') : holding(settings),
+      index < 2 ? new Refusal('ParameterNotFound') : holding(settings),
     );
-    expect([await parameter.read(), await parameter.read(), sent.length]).toEqual([null, null, 1]);
+    expect([await parameter.read(), await parameter.read(), sent.length]).toEqual([null, null, 2]);
     await wait(clock, 60_000);
     expect(await parameter.read()).toEqual(settings);
   });

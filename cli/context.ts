@@ -1,8 +1,9 @@
 import { z } from 'zod';
 import { AlertTests } from '../aws/alert-test.ts';
 import { Approvals } from '../aws/approvals.ts';
-import { HttpAnswers } from '../aws/approvals-endpoint.ts';
+import { ApprovalsEndpoint, RouteMissing } from '../aws/approvals-endpoint.ts';
 import { ArbiterStore } from '../aws/arbiter.ts';
+import { carryOut } from '../aws/carry-out.ts';
 import { dynamo, ec2, kms, sfn, sns, ssm, sts } from '../aws/clients.ts';
 import { FenceTester } from '../aws/fence-tester.ts';
 import { FenceTests } from '../aws/fence-tests.ts';
@@ -15,22 +16,24 @@ import { LeaseStore } from '../aws/lease.ts';
 import { MemberStore } from '../aws/members.ts';
 import { Notify } from '../aws/notify.ts';
 import { Records } from '../aws/records.ts';
+import { StackSecrets } from '../aws/secrets.ts';
 import { TableCheck } from '../aws/table.ts';
 import { Workflow } from '../aws/workflow.ts';
 import { chains, type Chains } from '../chains/index.ts';
 import type { ValidatorConfig } from '../core/config/config.ts';
 import { BatonError } from '../core/errors.ts';
+import type { PersonRequest, RequestReply, Requests } from '../core/failover/request.ts';
 import { parseWith } from '../core/parse.ts';
 import type { Answers } from '../core/people/answer.ts';
 import { validatorId, type ValidatorId } from '../core/safety/ids.ts';
 import type { Clock } from '../core/safety/time.ts';
-import { systemClock } from '../runtime/clock.ts';
+import { systemClock, randomHex } from '../runtime/clock.ts';
 import { cloudwatch, lambda, scheduler } from './doctor/clients.ts';
 import type { StackLook } from './doctor/stack-reader.ts';
 import { lookBySdk } from './doctor/stack-reader-aws.ts';
 import type { GlobalOptions } from './global-options.ts';
 import type { Output } from './output.ts';
-import { loadSettings } from './settings.ts';
+import { loadSettings, variablesOfStack } from './settings.ts';
 import { askAtTerminal, confirmAtTerminal } from './terminal.ts';
 
 /** What every command works with. Tests build their own. */
@@ -58,8 +61,9 @@ export interface Context {
   /** Validators' own keys that lie in KMS. */
   readonly kmsKeys: Pick<KmsKeys, 'read' | 'policy' | 'check'>;
   readonly workflow: Workflow;
-  /** @throws BatonError InputInvalid when BATON_TOPIC is not set: one command alone needs it. */
-  readonly notify: () => Pick<Notify, 'send'>;
+  /** Where a requester asks for a move or a notice. */
+  readonly requests: Requests;
+  readonly secrets: Pick<StackSecrets, 'look' | 'lock'>;
   readonly clock: Clock;
   readonly output: Output;
   /** The caller's ARN, as STS tells it. */
@@ -103,16 +107,17 @@ const interrupted = (): AbortSignal => {
   return controller.signal;
 };
 
+const endpointAt = (url: string): ApprovalsEndpoint =>
+  new ApprovalsEndpoint({
+    url,
+    region: process.env['AWS_REGION'] ?? process.env['AWS_DEFAULT_REGION'],
+    clock: systemClock,
+  });
+
 /** Only who answers needs the endpoint: it is looked for at the first answer. */
 const answersAt = (url: string | undefined): Answers => ({
   give: async (request) => {
-    if (url !== undefined && url !== '') {
-      return new HttpAnswers({
-        url,
-        region: process.env['AWS_REGION'] ?? process.env['AWS_DEFAULT_REGION'],
-        clock: systemClock,
-      }).give(request);
-    }
+    if (url !== undefined && url !== '') return endpointAt(url).give(request);
     throw new BatonError(
       'InputInvalid',
       'BATON_APPROVALS_URL is not set: approve, deny and attest need it',
@@ -131,6 +136,32 @@ export const stackNamed = (stateMachine: string): string =>
 const topicHere = (): string | undefined => {
   const topic = process.env['BATON_TOPIC'];
   return topic?.startsWith('arn:') === true ? topic : undefined;
+};
+
+/**
+ * A stack of the first release has no route for requests. Its requesters still hold the rights
+ * themselves.
+ */
+const byOwnRights = async (context: Context, request: PersonRequest): Promise<RequestReply> => {
+  const topic = topicHere();
+  if (topic === undefined && request.want !== 'move') throw notSet('BATON_TOPIC');
+  const notify = new Notify({ client: sns(), topic: topic ?? '' });
+  return carryOut(await context.whoAmI(), request, { ...context, randomHex, notify });
+};
+
+/** A script that only starts moves may have no BATON_APPROVALS_URL: the stack's outputs give it. */
+const sendRequest = async (
+  context: Context,
+  given: string | undefined,
+  request: PersonRequest,
+): Promise<RequestReply> => {
+  const url = given ?? (await variablesOfStack(context.look.stack))['BATON_APPROVALS_URL'];
+  try {
+    return await endpointAt(url ?? '').request(request);
+  } catch (error) {
+    if (error instanceof RouteMissing) return byOwnRights(context, request);
+    throw error;
+  }
 };
 
 const lookHere = (of: { BATON_STATE_MACHINE: string; BATON_KMS_KEY: string }): StackLook =>
@@ -157,7 +188,7 @@ export const contextFromEnvironment = (output: Output): Context => {
   const client = dynamo();
   const table = found.data.BATON_TABLE;
   const identity = sts();
-  return {
+  const context: Context = {
     table: { client, table },
     lease: new LeaseStore({ client, table }),
     records: new Records({ client, table }),
@@ -178,11 +209,15 @@ export const contextFromEnvironment = (output: Output): Context => {
     keys: new Keys({ client: kms(), keyId: found.data.BATON_KMS_KEY }),
     kmsKeys: new KmsKeys({ clientFor: kms }),
     workflow: new Workflow({ client: sfn(), stateMachine: found.data.BATON_STATE_MACHINE }),
-    notify: () => {
-      const topic = topicHere();
-      if (topic === undefined) throw notSet('BATON_TOPIC');
-      return new Notify({ client: sns(), topic });
+    requests: {
+      request: (request) => sendRequest(context, found.data.BATON_APPROVALS_URL, request),
     },
+    secrets: new StackSecrets({
+      ssm: ssm(),
+      kms: kms(),
+      stack: stackNamed(found.data.BATON_STATE_MACHINE),
+      clock: systemClock,
+    }),
     clock: systemClock,
     output,
     whoAmI: () => whoAmI(identity),
@@ -190,6 +225,7 @@ export const contextFromEnvironment = (output: Output): Context => {
     ask: askAtTerminal,
     interrupted,
   };
+  return context;
 };
 
 /** @throws BatonError InputInvalid when credentials, Region or stack are missing. */

@@ -91,7 +91,9 @@ const notFound = (stack: string, cause: unknown): BatonError => {
   });
 };
 
-const variablesOfStack = async (stack: string): Promise<Record<string, string | undefined>> => {
+export const variablesOfStack = async (
+  stack: string,
+): Promise<Record<string, string | undefined>> => {
   const { Stacks: [found] = [] } = await newClient()
     .send(new DescribeStacksCommand({ StackName: stack }))
     .catch((cause: unknown) => {

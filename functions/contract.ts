@@ -1,6 +1,8 @@
 import * as z from 'zod';
+import { instant, asked, windowIsWhole, wholeWindow } from '../core/failover/asked-move.ts';
 import { cause, plan } from '../core/failover/plan.ts';
 import { precondition, mostPreconditions } from '../core/failover/preconditions.ts';
+import { personRequest, requestReply } from '../core/failover/request.ts';
 import { answerReply, answerRequest } from '../core/people/answer.ts';
 import { evidenceKinds } from '../core/safety/evidence.ts';
 import { executionName, nodeId, term, validatorId } from '../core/safety/ids.ts';
@@ -19,34 +21,6 @@ const token = z.string().min(1).max(2_048);
 const driven = { validator: validatorId, term, claim: executionName };
 const pass = z.number().int().min(1).max(10_000);
 const waitedMs = z.number().min(0).max(86_400_000);
-
-/** A moment as the workflow service reads it, in UTC and to the second. */
-const instant = z
-  .string()
-  .regex(/^\d{4}-\d{2}-\d{2}T\d{2}:\d{2}:\d{2}Z$/, 'expected a moment like 2026-11-28T02:00:00Z')
-  .refine((text) => !Number.isNaN(Date.parse(text)), 'expected a moment that there is');
-
-const asked = z.strictObject({
-  validator: validatorId,
-  kind: z.enum(['failover', 'switchover']),
-  to: nodeId.optional(),
-  /** Nothing moves: the floor of the holder's term is to fall. */
-  lowerFloor: z.literal(true).optional(),
-  cause,
-  /** A planned move waits until then, and is refused from `notAfter` on. */
-  notBefore: instant.optional(),
-  notAfter: instant.optional(),
-});
-
-const windowIsWhole = ({ kind, to, notBefore, notAfter }: z.output<typeof asked>): boolean => {
-  if (notBefore === undefined && notAfter === undefined) return true;
-  if (notBefore === undefined || notAfter === undefined || to === undefined) return false;
-  return kind === 'switchover' && Date.parse(notBefore) < Date.parse(notAfter);
-};
-const wholeWindow = {
-  error: 'only a switchover to a named node may be planned, with notBefore before notAfter',
-  path: ['notBefore'],
-};
 
 /** Input of the execution. */
 export const executionInput = asked.refine(windowIsWhole, wholeWindow);
@@ -253,6 +227,11 @@ export const answer = {
     request: answerRequest,
   }),
   output: answerReply.extend({ sentence }),
+};
+
+export const takeRequest = {
+  input: answer.input.extend({ request: personRequest }),
+  output: requestReply.extend({ sentence }),
 };
 
 /**

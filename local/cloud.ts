@@ -10,7 +10,7 @@ import { STSClient } from '@aws-sdk/client-sts';
 import { join } from 'node:path';
 import { AlertTests } from '../aws/alert-test.ts';
 import { Approvals } from '../aws/approvals.ts';
-import { HttpAnswers } from '../aws/approvals-endpoint.ts';
+import { ApprovalsEndpoint } from '../aws/approvals-endpoint.ts';
 import { ArbiterStore } from '../aws/arbiter.ts';
 import { FenceTests } from '../aws/fence-tests.ts';
 import { StartsSeen } from '../aws/hourly-limit.ts';
@@ -19,8 +19,8 @@ import { Keys } from '../aws/keys.ts';
 import { KmsKeys } from '../aws/kms-key.ts';
 import { LeaseStore } from '../aws/lease.ts';
 import { MemberStore } from '../aws/members.ts';
-import { Notify } from '../aws/notify.ts';
 import { Records } from '../aws/records.ts';
+import { StackSecrets } from '../aws/secrets.ts';
 import { TableCheck } from '../aws/table.ts';
 import { Workflow } from '../aws/workflow.ts';
 import { chains } from '../chains/index.ts';
@@ -186,6 +186,14 @@ export const contextFor = (
     table: deployment.table,
   };
   const sts = new STSClient({ ...common, ...at('STS') });
+  const ssm = new SSMClient({ ...common, ...at('SSM') });
+  const kms = new KMSClient({ ...common, ...at('KMS') });
+  const endpoint = new ApprovalsEndpoint({
+    url: approvalsUrl,
+    region,
+    clock,
+    credentials: async () => credentials,
+  });
   return {
     table,
     lease: new LeaseStore(table),
@@ -194,12 +202,8 @@ export const contextFor = (
     arbiter: new ArbiterStore(table),
     members: new MemberStore(table),
     approvals: new Approvals(table),
-    answers: new HttpAnswers({
-      url: approvalsUrl,
-      region,
-      clock,
-      credentials: async () => credentials,
-    }),
+    answers: endpoint,
+    requests: endpoint,
     alertTests: new AlertTests(table),
     fenceTests: new FenceTests(table),
     fenceTester: {
@@ -209,16 +213,12 @@ export const contextFor = (
         ),
     },
     tableCheck: new TableCheck(table),
-    notify: () =>
-      new Notify({
-        client: new SNSClient({ ...common, ...at('SNS') }),
-        topic: deployment.topicArn,
-      }),
+    secrets: new StackSecrets({ ssm, kms, stack, clock }),
     chains,
     look: lookBySdk({
       clients: {
-        ssm: new SSMClient({ ...common, ...at('SSM') }),
-        kms: new KMSClient({ ...common, ...at('KMS') }),
+        ssm,
+        kms,
         cloudwatch: new CloudWatchClient({ ...common, ...at('STS') }),
         sns: new SNSClient({ ...common, ...at('SNS') }),
         scheduler: new SchedulerClient({ ...common, ...at('STS') }),
@@ -233,7 +233,7 @@ export const contextFor = (
     clock,
     output,
     keys: new Keys({
-      client: new KMSClient({ ...common, ...at('KMS') }),
+      client: kms,
       keyId: deployment.custodyKey,
     }),
     kmsKeys: new KmsKeys({ clientFor: (of) => new KMSClient({ ...common, ...of, ...at('KMS') }) }),
@@ -398,6 +398,7 @@ export const startCloud = async (options: CloudOptions): Promise<Cloud> => {
     clock,
     holder: (key) => aws.holder(key),
     invoke: (event) => pool.invoke(answer, event),
+    invokeRequest: (event) => pool.invoke(nameOf('TakeRequestFunction') ?? '', event),
     invokeSlack: slack === undefined ? undefined : (event) => pool.invoke(slack, event),
   });
   late.approvalsUrl = api.url;

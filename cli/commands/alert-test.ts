@@ -1,9 +1,7 @@
 import { z } from 'zod';
 import type { AlertTest } from '../../aws/alert-test.ts';
-import { sendTest } from '../../aws/send-alert-test.ts';
 import { parseWith } from '../../core/parse.ts';
 import { durationMs, utcOf } from '../../core/safety/time.ts';
-import { randomHex } from '../../runtime/clock.ts';
 import type { Context } from '../context.ts';
 import { exitCodes } from '../exit-codes.ts';
 import type { Answer } from '../output.ts';
@@ -40,14 +38,7 @@ const toldOf = async (context: Context, id: string): Promise<Relays | undefined>
 };
 
 const send = async (context: Context, wait: boolean): Promise<Answer> => {
-  const notify = context.notify();
-  const by = await context.whoAmI();
-  const { id } = await sendTest(by, {
-    clock: context.clock,
-    randomHex,
-    alertTests: context.alertTests,
-    notify,
-  });
+  const { by, test: id = '' } = await context.requests.request({ want: 'alert-test' });
   const next = '  next: baton alert-test --ack CODE   (CODE stands in the message)';
   const sent = 'A test message is on its way to everybody whom alerts reach.';
   if (!wait) return { lines: [sent, next], json: { sent: true, by, test: id } };

@@ -1,6 +1,13 @@
 import * as z from 'zod';
 import { BatonError } from '../../core/errors.ts';
-import { frozenBy, isStop, longestWhat, stopBy, type Frozen } from '../../core/failover/breaker.ts';
+import {
+  frozenBy,
+  isStop,
+  longestWhat,
+  stopBy,
+  type Frozen,
+  whileFrozen,
+} from '../../core/failover/breaker.ts';
 import { parseWith } from '../../core/parse.ts';
 import { utcOf } from '../../core/safety/time.ts';
 import { frozenNow } from '../../readers/breaker.ts';
@@ -20,11 +27,9 @@ export interface BreakerOptions {
   readonly reason?: string;
 }
 
-const stands = 'No term is taken and no key released. Holders go on signing.';
-
 /** For `baton status`: nothing while the breaker is closed. */
 export const frozenLines = (frozen: { readonly sentence: string } | null): string[] =>
-  frozen === null ? [] : [`${frozen.sentence} ${stands}`, '  next: baton breaker'];
+  frozen === null ? [] : [`${frozen.sentence} ${whileFrozen}`, '  next: baton breaker'];
 
 const nextLines = ({ open, last }: Frozen): string[] => {
   if (last === null) return [];
@@ -154,13 +159,11 @@ const clear = async (
 const stopWords = z.string().min(1).max(longestWhat);
 
 /** @returns whether others were told. */
-const tellStop = async (context: Context, sentence: string): Promise<boolean> => {
-  if (!process.env['BATON_TOPIC']) return false;
-  const message = `${sentence} ${stands}\nNext: baton breaker`;
-  return context
-    .notify()
-    .send({ kind: 'trouble', subject: 'Baton: a person stopped all failovers', message });
-};
+const tellStop = ({ requests }: Context): Promise<boolean> =>
+  requests.request({ want: 'tell-stop' }).then(
+    () => true,
+    () => false,
+  );
 
 /** One write, which every function on the way to a new signer reads. */
 const trip = async (context: Context, words: string): Promise<Answer> => {
@@ -183,12 +186,12 @@ const trip = async (context: Context, words: string): Promise<Answer> => {
       fix: 'baton breaker',
     });
   }
-  const told = fresh && (await tellStop(context, frozen.sentence));
+  const told = fresh && (await tellStop(context));
   const halfway = await readHalfway(context);
   return {
     lines: [
       ...(fresh ? [] : ['All failovers were stopped before.']),
-      `${frozen.sentence} ${stands}`,
+      `${frozen.sentence} ${whileFrozen}`,
       ...(told || !fresh ? [] : ['Nobody else was told: tell those who are on call.']),
       ...halfwayLines(halfway, true),
       ...nextLines(frozen),

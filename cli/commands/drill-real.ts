@@ -164,20 +164,12 @@ class RealDrill {
   }
 
   async move(way: Leg['way'], lease: Lease, to: NodeId | undefined): Promise<Leg> {
-    const { workflow, output, whoAmI } = this.#context;
+    const { workflow, output, requests } = this.#context;
     const { id: validator } = this.#config;
     const execution = drillName({ validator, term: lease.term, way: 'real', mark: randomHex(4) });
-    const by = await whoAmI();
     this.#open = execution;
-    await workflow.start({
-      name: execution,
-      input: {
-        validator,
-        kind: 'switchover',
-        ...(to === undefined ? {} : { to }),
-        cause: { kind: 'operator', by, reason: 'drill' },
-      },
-    });
+    const move = { validator, kind: 'switchover', ...(to === undefined ? {} : { to }) } as const;
+    await requests.request({ want: 'move', execution, reason: 'drill', move });
     output.progress(
       `Started ${execution}, the way ${way}. It waits for people where the policy asks for it: baton approve ${validator}`,
     );

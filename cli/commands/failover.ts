@@ -20,7 +20,7 @@ import { exitCodes } from '../exit-codes.ts';
 import { parseAt, parseWindow, type MoveWindow } from '../move-window.ts';
 import type { Answer } from '../output.ts';
 import { stepLine, stepsOf } from './explain.ts';
-import { planMove, targetOf, windowInput } from './planned.ts';
+import { planMove, targetOf } from './planned.ts';
 
 export interface FailoverOptions {
   readonly kind: 'failover' | 'switchover';
@@ -191,24 +191,20 @@ export const failover = async (
       fix: 'baton apply validators.yaml',
     });
   }
-  const by = await context.whoAmI();
+
   const execution = failoverName({
     validator: config.id,
     term: lease.term,
     episode: `by-hand-${randomHex(4)}`,
   });
-  const asked = {
-    validator: config.id,
-    kind: options.kind,
-    cause: { kind: 'operator', by, reason },
-  };
   if (window) {
-    const target = targetOf(config, lease.holder, to);
-    const move = { execution, to: target, ...window, by, reason };
-    return planMove(context, {
-      config,
-      move,
-      input: { ...asked, to: target, ...windowInput(window) },
+    const by = await context.whoAmI();
+    return planMove(context, config, {
+      execution,
+      to: targetOf(config, lease.holder, to),
+      ...window,
+      by,
+      reason,
     });
   }
   // Where this look fails or comes too early, the workflow finds the open question by itself.
@@ -216,10 +212,8 @@ export const failover = async (
 
   if (asker) return join(context, config.id, asker, options.wait);
 
-  await context.workflow.start({
-    name: execution,
-    input: { ...asked, ...(to === undefined ? {} : { to }) },
-  });
+  const move = { validator: config.id, kind: options.kind, ...(to === undefined ? {} : { to }) };
+  await context.requests.request({ want: 'move', execution, reason, move });
   if (!options.wait) {
     return {
       lines: [`Started ${execution}.`, `  next: baton explain ${execution}`],

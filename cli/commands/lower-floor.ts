@@ -54,19 +54,14 @@ export const lowerFloor = async (
       },
     );
   }
-  const by = await context.whoAmI();
+
   const execution = failoverName({
     validator: config.id,
     term: lease.term,
     episode: `lower-floor-${randomHex(4)}`,
   });
-  const input = {
-    validator: config.id,
-    kind: 'failover',
-    lowerFloor: true,
-    cause: { kind: 'operator', by, reason },
-  };
-  await context.workflow.start({ name: execution, input });
+  const move = { validator: config.id, kind: 'failover', lowerFloor: true } as const;
+  await context.requests.request({ want: 'move', execution, reason, move });
   const json = { validator: config.id, execution, status: 'RUNNING' };
   if (!options.wait) {
     return { lines: [`Started ${execution}.`, `  next: baton explain ${execution}`], json };

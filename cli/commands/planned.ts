@@ -63,27 +63,29 @@ const refuseSecond = (validator: ValidatorId, move: PlannedMove | undefined): Ba
     },
   );
 
-interface MoveRequest {
-  readonly config: ValidatorConfig;
-  readonly move: PlannedMove;
-  readonly input: Readonly<Record<string, unknown>>;
-}
-
 /**
  * Notes the move, then starts the execution that waits for it.
  * @throws BatonError MovePlanned while another is to come.
  */
 export const planMove = async (
   context: Context,
-  { config, move, input }: MoveRequest,
+  config: ValidatorConfig,
+  move: PlannedMove & MoveWindow,
 ): Promise<Answer> => {
   const before = await context.records.readPlanned(config.id);
   const standing = toCome(before, context.clock.epochMs());
   if (standing || !(await context.records.writePlanned(config.id, move, before?.execution))) {
     throw refuseSecond(config.id, standing);
   }
+  const { execution, reason, to, notBeforeMs, notAfterMs } = move;
+  const window = { notBefore: instantOf(notBeforeMs), notAfter: instantOf(notAfterMs) };
   try {
-    await context.workflow.start({ name: move.execution, input });
+    await context.requests.request({
+      want: 'move',
+      execution,
+      reason,
+      move: { validator: config.id, kind: 'switchover', to, ...window },
+    });
   } catch (error) {
     // Whether it started or not: without its record it goes nowhere.
     await context.records.writePlanned(
@@ -93,7 +95,7 @@ export const planMove = async (
     );
     throw error;
   }
-  const { execution, notBeforeMs, notAfterMs } = move;
+
   return {
     lines: [
       `Planned: ${config.id} to ${nodeLabel(config, move.to)} ${span(move)}. It is assessed then, and people are asked then when the policy says so.`,
@@ -107,14 +109,6 @@ export const planMove = async (
     },
   };
 };
-
-export const windowInput = ({
-  notBeforeMs,
-  notAfterMs,
-}: MoveWindow): Readonly<Record<string, string>> => ({
-  notBefore: instantOf(notBeforeMs),
-  notAfter: instantOf(notAfterMs),
-});
 
 const validatorIn = (execution: ExecutionName): ValidatorId =>
   parseWith(validatorId, execution.split('.')[0], {

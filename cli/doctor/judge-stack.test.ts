@@ -23,6 +23,7 @@ const facts = (of: Partial<StackFacts> = {}): StackFacts => ({
     ],
   },
   keyState: { value: 'Enabled' },
+  secrets: { value: { locked: [], open: [], stranded: [] } },
   alarms: { value: [alarm('One'), alarm('Two', { actions: 0 })] },
   runbooks: ['One', 'Two'],
   subscriptions: { value: { confirmed: 2, pending: 0 } },
@@ -44,6 +45,7 @@ describe('the stack', () => {
     ).toEqual([
       'documents: baton-fence, baton-rejoin are those of this checkout.',
       'custody-key: The custody key is enabled. Whether it can be granted shows only a release.',
+      'secrets: No secret of Slack, relay or power lies open.',
       'alarms: 2 alarms are armed, 1 of them tell people.',
       'subscriptions: 2 are subscribed.',
       'schedules: 1 schedules are enabled.',
@@ -58,13 +60,14 @@ describe('the stack', () => {
     const nothing = {
       documents: unknown,
       keyState: unknown,
+      secrets: unknown,
       alarms: unknown,
       subscriptions: unknown,
       schedules: unknown,
       clockAheadMs: unknown,
     };
     const found = judgeDeployed(facts(nothing), nowMs);
-    expect(found.map(({ state }) => state)).toEqual(Array.from({ length: 6 }, () => 'unknown'));
+    expect(found.map(({ state }) => state)).toEqual(Array.from({ length: 7 }, () => 'unknown'));
     expect(found.every(({ next }) => next?.includes('docs/permissions.md'))).toBe(true);
   });
   test.each<[string, Partial<StackFacts>, string]>([

@@ -41,6 +41,17 @@ const tellKey = ({ keyState }: StackFacts): Diagnosis =>
         ),
   );
 
+const tellSecrets = ({ secrets }: StackFacts): Diagnosis =>
+  seenAs(secrets, right, ({ open }) =>
+    open.length === 0
+      ? ok('No secret of Slack, relay or power lies open.')
+      : not(
+          'warn',
+          `Other machines of the account may read ${open.join(', ')}.`,
+          'baton lock-secrets   (as an administrator)',
+        ),
+  );
+
 /** The template makes these only where a parameter switches their function on. */
 const optionalAlarms = ['SlackFailing'];
 
@@ -136,6 +147,7 @@ export const judgeDeployed = (facts: StackFacts, nowMs: EpochMs): Finding[] => {
   const told: [string, Diagnosis][] = [
     ['documents', tellDocuments(facts)],
     ['custody-key', tellKey(facts)],
+    ['secrets', tellSecrets(facts)],
     ['alarms', tellAlarms(facts, nowMs)],
     ['subscriptions', tellSubscriptions(facts)],
     ['schedules', tellSchedules(facts)],

@@ -52,10 +52,11 @@ const runbookNames = async (): Promise<string[]> =>
 export const readDeployed = async (context: Context): Promise<StackFacts> => {
   const signal = context.clock.timeout(readMs);
   const { look } = context;
-  const [documents, keyState, alarms, subscriptions, schedules, clockAheadMs, runbooks] =
+  const [documents, keyState, secrets, alarms, subscriptions, schedules, clockAheadMs, runbooks] =
     await Promise.all([
       seenOf(documentsOf(context, signal)),
       seenOf(look.keyState(signal)),
+      seenOf(context.secrets.look(signal)),
       seenOf(look.alarms(signal)),
       seenOf(look.subscriptions(signal)),
       seenOf(look.schedules(signal)),
@@ -66,6 +67,7 @@ export const readDeployed = async (context: Context): Promise<StackFacts> => {
     stack: look.stack,
     documents,
     keyState,
+    secrets,
     alarms,
     subscriptions,
     schedules,

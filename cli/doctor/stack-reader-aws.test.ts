@@ -166,12 +166,13 @@ describe('what is read', () => {
   });
   test('schedules', async () => {
     const { look, asked } = looking(() => ({
-      Schedules: [{ Name: 'baton-W', State: 'ENABLED' }, {}],
+      Schedules: [
+        { Name: 'baton-W', State: 'ENABLED' },
+        { Name: 'baton-prod-WatchSchedule-1' },
+        {},
+      ],
     }));
-    expect(await look.schedules(signal)).toEqual([
-      { name: 'baton-W', state: 'ENABLED' },
-      { name: '', state: '' },
-    ]);
+    expect(await look.schedules(signal)).toEqual([{ name: 'baton-W', state: 'ENABLED' }]);
     expect(asked[0]?.input).toMatchObject({ NamePrefix: 'baton-' });
   });
   test('agents, by one filter', async () => {

@@ -68,6 +68,19 @@ const pages = async <T>(
   });
 };
 
+/**
+ * AWS lists by prefix, so `baton-` also finds what belongs to a stack `baton-prod`. These match
+ * what follows the prefix.
+ */
+const ownAlarm = /^([^-]+|failover-.+)$/;
+const ownSchedule = /^[^-]+(-[^-]+)?$/;
+
+const ownOf = <T extends { readonly name: string }>(
+  stack: string,
+  own: RegExp,
+  all: readonly T[],
+): T[] => all.filter(({ name }) => own.test(name.slice(stack.length + 1)));
+
 const alarmsOf = ({ clients, stack }: LookOptions, signal: AbortSignal): Promise<AlarmSeen[]> =>
   pages('cloudwatch:DescribeAlarms', async (token) => {
     const found = await clients.cloudwatch.send(
@@ -87,7 +100,7 @@ const alarmsOf = ({ clients, stack }: LookOptions, signal: AbortSignal): Promise
       actions: one.AlarmActions?.length ?? 0,
       sinceMs: one.StateUpdatedTimestamp?.getTime() ?? 0,
     }));
-    return { items, next: found.NextToken };
+    return { items: ownOf(stack, ownAlarm, items), next: found.NextToken };
   });
 
 const subscriptionsOf = async (
@@ -204,10 +217,14 @@ export const lookBySdk = (options: LookOptions): StackLook => {
           { abortSignal: signal },
         );
         return {
-          items: (found.Schedules ?? []).map(({ Name: name = '', State: state = '' }) => ({
-            name,
-            state,
-          })),
+          items: ownOf(
+            stack,
+            ownSchedule,
+            (found.Schedules ?? []).map(({ Name: name = '', State: state = '' }) => ({
+              name,
+              state,
+            })),
+          ),
           next: found.NextToken,
         };
       }),

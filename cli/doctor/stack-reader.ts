@@ -1,3 +1,4 @@
+import type { SecretsSeen } from '../../aws/secrets.ts';
 import type { NodeId } from '../../core/safety/ids.ts';
 import type { Observed } from './finding.ts';
 import type { KmsKeyLook } from './judge-kms.ts';
@@ -65,6 +66,7 @@ export interface StackFacts {
   readonly stack: string;
   readonly documents: Observed<readonly DocumentSeen[]>;
   readonly keyState: Observed<string>;
+  readonly secrets: Observed<SecretsSeen>;
   readonly alarms: Observed<readonly AlarmSeen[]>;
   /** Names of the alarms that this checkout has runbooks for, without the stack's name. */
   readonly runbooks: readonly string[];

@@ -411,6 +411,11 @@ export const cliJson = {
     }),
   }),
   'adopt-table': adoptJson,
+  'lock-secrets': z.object({
+    key: z.string(),
+    locked: z.array(z.string()),
+    stranded: z.array(z.string()),
+  }),
   seal: z.object({
     validator,
     sealed: z.literal(true),

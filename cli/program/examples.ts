@@ -7,6 +7,7 @@ export const examples: Readonly<Record<string, readonly string[]>> = {
   plan: ['baton plan validators.yaml', 'baton plan validators.yaml --detailed-exitcode'],
   cost: ['baton cost validators.yaml', 'baton cost validators.yaml --block-seconds 2'],
   apply: ['baton apply validators.yaml --plan 0123456789ab', 'baton apply validators.yaml'],
+  'lock-secrets': ['baton lock-secrets'],
   'adopt-table': [
     'baton adopt-table validators.yaml',
     'baton adopt-table validators.yaml --without cedar',

@@ -15,6 +15,7 @@ const groups: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     plan: 'show what apply would change',
     apply: 'store validators.yaml, and enrol new validators',
     gate: 'manage the members of an active-active validator',
+    'lock-secrets': 'let only the functions read the stack’s secrets',
     completion: 'print completion for bash, zsh or fish',
   },
   'Look:': {

@@ -143,12 +143,28 @@ const registerExport = (program: Command, run: Run): void => {
   );
 };
 
+const registerLockSecrets = (program: Command, run: Run): void => {
+  const locking = program
+    .command('lock-secrets')
+    .description(
+      'as an administrator: move the secrets of Slack, relay and power under the key that only the functions may use',
+    )
+    .option('--yes', 'move them without a question');
+  locking.action(
+    run(async (context) => {
+      const { lockSecrets } = await import('../commands/lock-secrets.ts');
+      return lockSecrets(context, { yes: flag(locking, 'yes') });
+    }),
+  );
+};
+
 export const registerSetup = (program: Command, run: Run): void => {
   registerPlan(program, run);
   registerApply(program, run);
   registerAdopt(program, run);
   registerSeal(program, run);
   registerExport(program, run);
+  registerLockSecrets(program, run);
 };
 
 const stackOf = async (options: GlobalOptions): Promise<GuardStack | undefined> => {

@@ -87,6 +87,8 @@ export interface Frozen {
   readonly sentence: string;
 }
 
+export const whileFrozen = 'No term is taken and no key released. Holders go on signing.';
+
 const restore = 'Nobody is released while nobody knows what was suspected.';
 export const unreadable = (why: string): Frozen => ({
   open: [],

@@ -24,6 +24,7 @@ const statuses: Partial<Readonly<Record<ErrorCode, number>>> = {
   ApproverNotAllowed: 403,
   ApprovalUnknown: 404,
   PlanChanged: 409,
+  BreakerChanged: 409,
   ApprovalInvalid: 409,
   HolderSigns: 409,
   ProbeFailed: 409,

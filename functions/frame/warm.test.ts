@@ -99,7 +99,10 @@ describe('a warm-up', () => {
       } finally {
         written.mockRestore();
       }
-      expect(asked).toEqual(reads[name] === undefined ? [] : [reads[name]]);
+      // A parameter that is missing is looked for under the name of its copy too.
+      expect(asked.filter((one) => !one.includes('.moving'))).toEqual(
+        reads[name] === undefined ? [] : [reads[name]],
+      );
     },
   );
   test('of the console is no page', async () => {

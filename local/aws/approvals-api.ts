@@ -10,8 +10,9 @@ import type { InvokeResult } from '../lambda/pool.ts';
 import { bytesOf, closeServer, listen } from '../loopback.ts';
 
 /**
- * API Gateway's HTTP API for the approvals endpoint: its IAM authorizer before the route of
- * answers, which nothing passes unsigned, and none before the route of Slack, where it is deployed.
+ * API Gateway's HTTP API for the approvals endpoint: its IAM authorizer before the routes of
+ * requests and answers, which nothing passes unsigned, and none before the route of Slack, where it
+ * is deployed.
  */
 
 export interface ApprovalsApi {
@@ -25,6 +26,8 @@ export interface ApprovalsApiOptions {
   /** Whose access key it is. */
   readonly holder: (accessKeyId: string) => { arn: string; secretAccessKey: string } | undefined;
   readonly invoke: (event: unknown) => Promise<InvokeResult>;
+  /** What stands behind `POST /requests`. */
+  readonly invokeRequest?: ((event: unknown) => Promise<InvokeResult>) | undefined;
   /** What stands behind `POST /slack`. */
   readonly invokeSlack?: ((event: unknown) => Promise<InvokeResult>) | undefined;
   readonly throttle?: { readonly perSecond: number; readonly burst: number };
@@ -39,7 +42,6 @@ class Gateway extends Error {
   }
 }
 
-const answersRoute = 'POST /answers';
 const slackRoute = 'POST /slack';
 /** As template.yaml throttles by default. */
 export const defaultThrottle = { perSecond: 5, burst: 10 };
@@ -220,18 +222,20 @@ export const startApprovalsApi = async (options: ApprovalsApiOptions): Promise<A
   const mayPass = throttleOf(options.throttle ?? defaultThrottle, clock);
   const serve = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
     const routeKey = `${request.method} ${(request.url ?? '').split('?')[0]}`;
-    const invokeSlack = routeKey === slackRoute ? options.invokeSlack : undefined;
-    if (routeKey !== answersRoute && !invokeSlack) throw new Gateway(404, 'Not Found');
+    const invoke = {
+      'POST /answers': options.invoke,
+      'POST /requests': options.invokeRequest,
+      [slackRoute]: options.invokeSlack,
+    }[routeKey];
+    if (!invoke) throw new Gateway(404, 'Not Found');
     if (!mayPass()) throw new Gateway(429, 'Too Many Requests');
     const body = await bytesOf(
       request,
       maxBodyBytes,
       () => new Gateway(413, 'Request Entity Too Large'),
     );
-    const caller = invokeSlack ? null : await callerOf(request, body, options);
-    const result = await (invokeSlack ?? options.invoke)(
-      eventOf(request, body, { routeKey, caller, clock }),
-    );
+    const caller = routeKey === slackRoute ? null : await callerOf(request, body, options);
+    const result = await invoke(eventOf(request, body, { routeKey, caller, clock }));
     const found = integrationResponse.safeParse(result.ok ? result.payload : undefined);
     if (!found.success) throw new Gateway(500, 'Internal Server Error');
     const { statusCode, headers, body: text, isBase64Encoded } = found.data;

@@ -48,6 +48,7 @@ export const secureParameterOf = (
 ): SecureParameter => ({
   name,
   value,
+  key: deployment.resolved.ref('SecretsKeyAlias'),
   readers: allowedBy(
     deployment,
     'ssm:GetParameter',

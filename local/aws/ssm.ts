@@ -104,6 +104,7 @@ interface SentCommand {
 export interface SecureParameter {
   readonly name: string;
   readonly value: string;
+  readonly key: string;
   readonly readers: readonly string[];
 }
 
@@ -333,6 +334,16 @@ export class LocalSsm implements Service {
 
   async handle(action: string, input: Record<string, unknown>, caller: Caller): Promise<unknown> {
     if (action === 'GetParameter') return this.#getParameter(input, caller);
+    if (action === 'DescribeParameters') {
+      const { parameters = [] } = this.#options;
+      return {
+        Parameters: parameters.map(({ name, key }) => ({
+          Name: name,
+          Type: 'SecureString',
+          KeyId: key,
+        })),
+      };
+    }
     if (action === 'SendCommand') return this.#sendCommand(input);
     if (action === 'ListCommands') return this.#listCommands(input);
     if (action === 'GetCommandInvocation') return this.#getInvocation(input);

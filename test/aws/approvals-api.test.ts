@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { HttpAnswers } from '../../aws/approvals-endpoint.ts';
+import { ApprovalsEndpoint } from '../../aws/approvals-endpoint.ts';
 import type { AnswerRequest } from '../../core/people/answer.ts';
 import { epochMs, type Clock } from '../../core/safety/time.ts';
 import { answer as contract } from '../../functions/contract.ts';
@@ -68,8 +68,11 @@ const open = async (of: Partial<ApprovalsApiOptions> = {}): Promise<void> => {
     ...of,
   });
 };
-const clientOf = (keys = alexKeys, of: { clock?: Clock; region?: string } = {}): HttpAnswers =>
-  new HttpAnswers({
+const clientOf = (
+  keys = alexKeys,
+  of: { clock?: Clock; region?: string } = {},
+): ApprovalsEndpoint =>
+  new ApprovalsEndpoint({
     url: api.url,
     region: of.region ?? region,
     clock: of.clock ?? systemClock,

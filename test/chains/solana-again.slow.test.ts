@@ -7,9 +7,8 @@ import { towerFile } from '../../chains/solana/tower.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { keypairFile } from '../../local/chains/solana/server.ts';
 import { systemClock } from '../../runtime/clock.ts';
-import { runCommand } from '../../runtime/commands.ts';
 import { t } from '../support/core.ts';
-import { SolanaBench, slotMs, type SolanaSide } from './solana.ts';
+import { SolanaBench, slotMs, type SolanaSide, runInside } from './solana.ts';
 
 /**
  * A validator that voted in this term comes back with an older record of it, and one whose guard
@@ -34,15 +33,9 @@ const nextLife = ({ units, node }: SolanaSide): SolanaDriver =>
     paths: { keyDir: join(node.ledger, 'run'), stateDir: join(node.ledger, 'state') },
     clock: systemClock,
     units,
-    run: runCommand,
+    run: runInside,
     forget: () => undefined,
-    chain: {
-      ...node,
-      command: [
-        process.execPath,
-        join(import.meta.dirname, '..', '..', 'local', 'chains', 'solana', 'agave-validator.ts'),
-      ],
-    },
+    chain: node,
   });
 
 describe('in the same term', () => {

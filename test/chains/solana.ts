@@ -31,7 +31,7 @@ const inside: Readonly<Record<string, Program>> = { 'agave-validator': agaveVali
  * The stand-ins without a process for each call: the same arguments, the same refusals. Killed like
  * a process when the time is over.
  */
-const runInside: RunProgram = async ([program = '', ...args], { timeoutMs, input }) => {
+export const runInside: RunProgram = async ([program = '', ...args], { timeoutMs, input }) => {
   const ending = new AbortController();
   const ended = inside[program]?.(args, input?.toString('utf8') ?? '').then(
     () => 0,

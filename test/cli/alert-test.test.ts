@@ -1,7 +1,5 @@
-import { describe, expect, test, vi } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { AlertTests } from '../../aws/alert-test.ts';
-import { contextFromEnvironment } from '../../cli/context.ts';
-import { outputFor } from '../../cli/output.ts';
 import {
   baton,
   client,
@@ -168,25 +166,4 @@ describe('what the relay made of it', () => {
     await baton('alert-test', '--status');
     expect(told).toMatchObject({ newest: { acknowledged: null, relays: null } });
   });
-});
-
-test.each([undefined, 'baton'])('BATON_TOPIC %s is missed by this command alone', (topic) => {
-  const needed = {
-    BATON_KMS_KEY: 'k',
-    BATON_STATE_MACHINE: 'arn:aws:states:x:1:stateMachine:baton',
-    AWS_REGION: 'us-east-1',
-  };
-  for (const [name, value] of Object.entries({ ...needed, BATON_TOPIC: topic })) {
-    vi.stubEnv(name, value);
-  }
-  try {
-    const context = contextFromEnvironment(outputFor({ json: true, verbose: false }));
-    expect(() => context.notify()).toThrow(
-      expect.objectContaining({ code: 'InputInvalid', field: 'BATON_TOPIC' }),
-    );
-    process.env['BATON_TOPIC'] = 'arn:aws:sns:us-east-1:123456789012:people';
-    expect(typeof context.notify().send).toBe('function');
-  } finally {
-    vi.unstubAllEnvs();
-  }
 });

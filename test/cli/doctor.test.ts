@@ -18,6 +18,7 @@ import {
   text,
   told,
   useCli,
+  parameters,
 } from '../support/cli-bench.ts';
 import { amber, attempt, birch, reportOf, robin, run } from '../support/core.ts';
 
@@ -57,7 +58,7 @@ describe('doctor', () => {
       statesOf('unchecked'),
       statesOf('warn'),
     ]).toEqual([[], [], [], ['alert-test', 'drill', 'fences']]);
-    expect(told['counts']).toEqual({ ok: 29, warn: 3, fail: 0, unknown: 0, unchecked: 0 });
+    expect(told['counts']).toEqual({ ok: 30, warn: 3, fail: 0, unknown: 0, unchecked: 0 });
     expect(await new LeaseStore({ client, table: 'baton' }).read(hub)).toEqual(before);
   });
   test('without --vault looks at no key, and says so', async () => {
@@ -123,6 +124,7 @@ describe('doctor', () => {
         clockAheadMs: down,
       },
     });
+    parameters.beforeCall = down;
     expect(await baton('doctor', 'hub-1')).toBe(5);
     expect(statesOf('ok')).toEqual(['caller']);
     expect(statesOf('unknown')).toEqual([
@@ -133,6 +135,7 @@ describe('doctor', () => {
         'alert-test',
         'documents',
         'custody-key',
+        'secrets',
         'alarms',
         'subscriptions',
         'schedules',
@@ -158,7 +161,7 @@ describe('doctor', () => {
     expect(lines).toContain(
       'not checked  hub-1 key                     Not checked: only a custodian may see whether the key is sealed.',
     );
-    expect(lines.slice(-2)).toEqual(['26 ok, 3 warnings, 1 failed, 1 unknown, 1 not checked.', '']);
+    expect(lines.slice(-2)).toEqual(['27 ok, 3 warnings, 1 failed, 1 unknown, 1 not checked.', '']);
   });
   test('hides no ringing alarm, misses none that is optional, and knows a missing document', async () => {
     await well();

@@ -16,6 +16,7 @@ import {
   text,
   told,
   useCli,
+  set,
 } from '../support/cli-bench.ts';
 import { fencing, robin, t } from '../support/core.ts';
 import { VirtualClock } from '../support/virtual-clock.ts';
@@ -37,7 +38,6 @@ describe('a person stops all failovers', () => {
     expect(text).toContain(
       `${stopped} No term is taken and no key released. Holders go on signing.`,
     );
-    expect(text).toContain('Nobody else was told: tell those who are on call.');
     expect(text).toContain('to let failovers start again: baton breaker --clear 1');
     await inWords('status');
     expect(text.split('\n')[0]).toBe(
@@ -57,9 +57,14 @@ describe('a person stops all failovers', () => {
       stops: [{ number: 1, by: robin, reason: why, atMs: 1_700_000_000_000 }],
     });
   });
+  test('holds when nobody can be told, and says so', async () => {
+    await enrolled();
+    set({ unreachable: true });
+    expect(await inWords('breaker', '--trip')).toBe(0);
+    expect(text).toContain('Nobody else was told: tell those who are on call.');
+  });
   test('needs no reason, is told to people, and stands once', async () => {
     await enrolled();
-    vi.stubEnv('BATON_TOPIC', 'arn:aws:sns:us-east-1:123456789012:baton');
     expect(await baton('breaker', '--trip')).toBe(0);
     expect(told).toMatchObject({
       frozen: true,

@@ -148,7 +148,7 @@ describe('clients and permissions', () => {
     if (!home) throw new Error('there is no deployment');
     const found = servicesOf(resolved(loadTemplate(join(root, 'template.yaml')), home));
     expect(found.get('settle')).toEqual(['dynamodb', 'logs', 'xray']);
-    expect(found.size).toBe(17);
+    expect(found.size).toBe(18);
   });
 });
 
@@ -238,6 +238,7 @@ describe('bundles', () => {
       'slack',
       'start-on-alarm',
       'survey',
+      'take-request',
       'take-term',
       'verify',
       'watch',

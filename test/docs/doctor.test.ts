@@ -58,6 +58,7 @@ const unknown = { unknown: 'x' };
 const deployed: StackFacts = {
   stack: 'baton',
   documents: unknown,
+  secrets: { unknown: '' },
   keyState: unknown,
   alarms: unknown,
   runbooks: [],

@@ -174,7 +174,7 @@ const controls: readonly (readonly [key: string, why: string, change: Change])[]
   ['iam:PassedToService', 'who deploys gives a role to a machine', without('iam:PassedToService')],
   [
     'iam:PermissionsBoundary',
-    'who deploys makes a role without the boundary',
+    'who deploys makes a role with a wider boundary',
     without('iam:PermissionsBoundary'),
   ],
   [
@@ -195,11 +195,18 @@ const controls: readonly (readonly [key: string, why: string, change: Change])[]
     withoutDenial('OnlyTheNodesSign'),
   ],
   ['aws:SecureTransport', 'a message over plain HTTP', withoutDenial('OnlyEncrypted')],
-  ['the denial of starting', 'who has both policies starts', withoutDenial('NeverStart')],
+  ['the denial of starting', 'who has both policies starts', withoutDenial('NeverRequest')],
+  ['aws:PrincipalIsAWSService', 'an administrator closes a page', withoutDenial('OnlyBaton')],
+  ['cloudwatch:namespace', 'a node quiets an alarm', withoutDenial('NeverMeasure')],
+  [
+    'aws:ResourceTag/baton',
+    "who deploys changes a neighbour's function",
+    without('aws:ResourceTag/baton'),
+  ],
   ['the denial of approving', 'who has both policies approves', withoutDenial('NeverApprove')],
   [
     'the denial of nodes and people',
-    'who deploys becomes a node',
+    'who deploys and may change roles becomes a node',
     withoutDenial('NeverPeopleOrNodes'),
   ],
 ];
@@ -230,7 +237,11 @@ test.each(['RequesterPolicy', 'ApproverPolicy', 'CustodianPolicy'])(
         false,
       ]);
     }
-    const other = { ...read, action: 'ssm:GetParameter', resource: `${slackParameter}-other` };
+    const other = {
+      ...read,
+      action: 'ssm:GetParameter',
+      resource: slackParameter.replace('slack', 'other'),
+    };
     expect((await ask(stacksWith(also).home, other)).allowed).toBe(true);
   },
 );
@@ -249,5 +260,5 @@ test('every kind of condition of the template has such a control', () => {
   // A tag that is not there takes its statement away in any case; the check beside it only says so.
   const saidTwice = /^aws:PrincipalTag\/baton-(node|validator(-[234])?)$/;
   expect([...kinds].filter((key) => !held.has(key) && !saidTwice.test(key))).toEqual([]);
-  expect(kinds.size).toBe(33);
+  expect(kinds.size).toBe(36);
 });

@@ -20,7 +20,7 @@ const held = Object.entries(resources).flatMap(([id, { Type }]) =>
 );
 
 test('every role, policy and key of the template is named', () => {
-  expect(held.length).toBe(39);
+  expect(held.length).toBe(41);
   expect(held.filter((id) => !new RegExp(`\\b${id}\\b`).test(text))).toEqual([]);
 });
 

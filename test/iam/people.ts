@@ -8,7 +8,7 @@ import { stringify } from 'yaml';
 import type { LambdaClient } from '@aws-sdk/client-lambda';
 import { AlertTests } from '../../aws/alert-test.ts';
 import { Approvals } from '../../aws/approvals.ts';
-import { HttpAnswers } from '../../aws/approvals-endpoint.ts';
+import { ApprovalsEndpoint } from '../../aws/approvals-endpoint.ts';
 import { ArbiterStore } from '../../aws/arbiter.ts';
 import { FenceTester } from '../../aws/fence-tester.ts';
 import { FenceTests } from '../../aws/fence-tests.ts';
@@ -17,8 +17,8 @@ import { keyOf, toItem } from '../../aws/items.ts';
 import { Keys } from '../../aws/keys.ts';
 import { LeaseStore } from '../../aws/lease.ts';
 import { MemberStore } from '../../aws/members.ts';
-import { Notify } from '../../aws/notify.ts';
 import { Records } from '../../aws/records.ts';
+import { StackSecrets } from '../../aws/secrets.ts';
 import { TableCheck } from '../../aws/table.ts';
 import { Workflow } from '../../aws/workflow.ts';
 import { unobservable } from '../../chains/probe.ts';
@@ -49,6 +49,7 @@ import { clientsFor, observed, type OnCall, type Services } from '../sim/clients
 import { validator, seed } from '../sim/enrolment.ts';
 import { keyId, tableName } from '../sim/guard-run.ts';
 import { stateMachine, topic } from '../sim/lambda.ts';
+import { requestsBy } from '../sim/people.ts';
 import { scenarioNamed } from '../sim/scenarios.ts';
 import { named, whole, type Wire } from '../sim/wire.ts';
 import { World } from '../sim/world.ts';
@@ -103,6 +104,7 @@ const more: Readonly<Record<string, unknown>> = {
   DescribeExecution: { status: 'SUCCEEDED' },
   DescribeKey: { KeyMetadata: { KeyState: 'Enabled' } },
   ListSubscriptionsByTopic: { Subscriptions: [] },
+  DescribeParameters: { Parameters: [] },
   GetDocument: { Content: '{}' },
   DescribeInstanceInformation: { InstanceInformationList: [] },
 };
@@ -136,7 +138,7 @@ const endpoint = async (
   const counted = { state: 'approved', counted: 1, quorum: 1, execution: 'one', validator };
   const server = createServer((request, response) => {
     onRequest(request.method ?? '', request.url ?? '');
-    response.end(JSON.stringify(counted));
+    response.end(JSON.stringify(request.url === '/answers' ? counted : { by: robin }));
   });
   server.listen(0, '127.0.0.1');
   await once(server, 'listening');
@@ -177,7 +179,12 @@ const contextOf = (world: World, onCall: OnCall, arn: string): Context => {
     fenceTests: new FenceTests(table),
     fenceTester: new FenceTester({ client: clients.lambda, name: 'baton-fence-test' }),
     tableCheck: new TableCheck(table),
-    notify: () => new Notify({ client: clients.sns, topic }),
+    requests: requestsBy(
+      clientsFor(directWire, observed(served, onCall), { ...caller, actor: 'TakeRequest' }),
+      arn,
+      systemClock,
+    ),
+    secrets: new StackSecrets({ ...clients, stack: 'baton', clock }),
     chains: {
       headOf: async () => 100,
       look: async () => unobservable('Nobody looks.', null),
@@ -306,9 +313,15 @@ export const callsOfPeople = async (
   await fenceTest(requester, validator, {});
   const { url, close } = await endpoint(onRequest);
   const credentials = async () => ({ accessKeyId: 'a', secretAccessKey: 'b' });
-  const answers = new HttpAnswers({ url, region: 'us-east-1', clock: systemClock, credentials });
+  const answers = new ApprovalsEndpoint({
+    url,
+    region: 'us-east-1',
+    clock: systemClock,
+    credentials,
+  });
   const approver: Context = { ...contextOf(world, onCall, alex), answers };
   await answer(approver, validator, { answer: 'approve', purpose: 'approval' });
+  await answers.request({ want: 'tell-stop' });
   close();
   for (const context of [approver, contextOf(world, onCall, custodian)]) {
     await status(context, undefined);

@@ -34,6 +34,16 @@ export const through = (
   };
 };
 
+/** SSM decrypts a parameter in the caller's name. */
+export const openSecret = ({ resolved }: Stack): Asked => ({
+  action: 'kms:Decrypt',
+  resource: resolved.attribute('SecretsKey', 'Arn'),
+  context: {
+    'kms:ViaService': `ssm.${resolved.region}.${resolved.suffix}`,
+    'kms:CallerAccount': account,
+  },
+});
+
 const tableArn = (stack: Stack): string =>
   'LeaseTable' in stack.resolved.resources
     ? stack.resolved.attribute('LeaseTable', 'Arn')
@@ -144,6 +154,7 @@ const ssm = (stack: Stack, { action, input }: Call): Asked[] => {
         action: 'ssm:GetParameter',
         resource: arnOf(stack, 'ssm', `parameter${String(input['Name'])}`),
       },
+      openSecret(stack),
     ];
   }
   if (action === 'GetDocument') {

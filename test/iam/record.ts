@@ -63,16 +63,23 @@ const nodesOf = (node: string): Who[] =>
       'baton-validator': 'other',
       [`baton-validator${suffix}`]: 'hub-1',
     };
-    return { policy: 'NodePolicy', name: 'node', tags };
+    return { policy: 'NodePolicy+AmazonSSMManagedInstanceCore', name: 'node', tags };
   });
 
 const callersOf = (call: Call): { name: string; whos: readonly Who[] } => {
   // The simulator runs no Slack, no relay and no console: what is called there is recorded beside
   // it.
   if (
-    [...functionNames, 'Slack', 'Announce', 'Relay', 'AlertTest', 'FenceTest', 'Console'].includes(
-      call.actor,
-    )
+    [
+      ...functionNames,
+      'Slack',
+      'Announce',
+      'Relay',
+      'AlertTest',
+      'FenceTest',
+      'Console',
+      'TakeRequest',
+    ].includes(call.actor)
   ) {
     return { name: call.actor, whos: [{ role: `${call.actor}Role` }] };
   }
@@ -167,17 +174,17 @@ export class Recorder {
     );
   }
 
-  /** A request to the approvals endpoint, signed by an approver. */
+  /** A request to the approvals endpoint, signed by the person whose route it is. */
   readonly onRequest = (method: string, path: string): void => {
     const { resolved } = this.#stacks.home;
     const api = `arn:${resolved.partition}:execute-api:${resolved.region}:${resolved.account}:${resolved.ref('ApprovalsApi')}`;
     const question = {
-      who: { role: 'ApproverRole' },
+      who: { role: path === '/answers' ? 'ApproverRole' : 'RequesterRole' },
       action: 'execute-api:Invoke',
       resource: `${api}/$default/${method}${path}`,
     };
     this.#questions.set(shapeOf(question), {
-      name: 'approver',
+      name: path === '/answers' ? 'approver' : 'requester',
       stack: this.#stacks.home,
       question,
     });

@@ -36,6 +36,10 @@ const wholeResource: Readonly<Record<string, string>> = {
   'SlackRole WakeExecution': 'as AnswerRole',
   'DoctorPolicy SeeMachinesAndAlarms': noResources,
   'DoctorPolicy SeeSchedules': noResources,
+  'DoctorPolicy SeeParameters': noResources,
+  'NodePolicy NeverMeasure': noResources,
+  'RequesterPolicy NeverStart': whole,
+  'DeployerPolicy NeverReadByPath': whole,
   'RequesterPolicy NeverWake': whole,
   'RequesterPolicy NeverReadByPath': whole,
   'ApproverPolicy NeverReadByPath': whole,
@@ -68,17 +72,13 @@ const partResource: Readonly<Record<string, string>> = {
   'arn:aws:cloudformation:us-east-1:aws:transform/': 'the two transforms of the template',
   'arn:aws:s3:::aws-sam-cli-managed-default-':
     'the bucket of sam deploy, whose name ends in letters of chance',
-  'arn:aws:apigateway:us-east-1::/': 'an API has no id before it is made',
+  'arn:aws:apigateway:us-east-1::/': 'the stages and tags of one API',
   'arn:aws:lambda:us-east-1:123456789012:function:baton-': 'functions of this stack',
-  'arn:aws:ssm:us-east-1:123456789012:parameter/baton/power/':
-    'the secrets of power, each named by its node',
-  'arn:aws:ssm:us-east-1:123456789012:document/baton-': 'documents of this stack',
-  'arn:aws:sns:us-east-1:123456789012:baton-': 'topics of this stack',
-  'arn:aws:sqs:us-east-1:123456789012:baton-': 'queues of this stack',
+  'arn:aws:ssm:us-east-1:123456789012:parameter/baton/':
+    'the secrets of power, each named by its node; or all secrets, denied',
   'arn:aws:scheduler:us-east-1:123456789012:schedule/default/baton-': 'schedules of this stack',
   'arn:aws:events:us-east-1:123456789012:rule/baton-': 'rules of this stack',
   'arn:aws:cloudwatch:us-east-1:123456789012:alarm:baton-': 'alarms of this stack',
-  'arn:aws:cloudwatch::123456789012:dashboard/baton': 'the dashboard of this stack',
 };
 
 /** Their data lists alarms as resources; their API reference takes composite alarms on * only. */
@@ -89,10 +89,13 @@ const compositeOnly: readonly string[] = [
 
 const wholeAction: Readonly<Record<string, string>> = {
   'DeployerPolicy NeverPeopleOrNodes': 'denied but for reads',
+  'DeployerServicesPolicy NeverNeighbours': 'denied but for reads',
   'DeadLetterQueuePolicy OnlyEncrypted': 'everything over plain HTTP is denied',
 };
 
 const everybody: Readonly<Record<string, string>> = {
+  'TopicPolicy OnlyBaton': 'denied to everybody but the roles that the condition names',
+  'SecretsKey FunctionsRead': 'the roles that the condition names',
   'TopicPolicy OnlyEncrypted': 'denied to everybody over plain HTTP',
   'DeadLetterQueuePolicy OnlyEncrypted': 'denied to everybody over plain HTTP',
   'TableKey ThroughServices':
@@ -280,13 +283,14 @@ test('nobody can both start and approve', () => {
     'SlackRole',
   ]);
   expect(roles.filter((id) => allowed(id, 'states:StartExecution'))).toEqual([
+    'TakeRequestRole',
     'DrillRole',
     'StartOnAlarmRole',
     'WatchRole',
-    'RequesterPolicy',
-    'RequesterRole',
   ]);
   expect(roles.filter((id) => allowed(id, 'execute-api:Invoke'))).toEqual([
+    'RequesterPolicy',
+    'RequesterRole',
     'ApproverPolicy',
     'ApproverRole',
   ]);

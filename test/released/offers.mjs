@@ -97,6 +97,7 @@ keep('template.json', {
         RoleName,
         ManagedPolicyName,
         AliasName,
+        Description,
       } = one.Properties;
       return [
         [
@@ -114,6 +115,7 @@ keep('template.json', {
               RoleName,
               ManagedPolicyName,
               AliasName,
+              Description,
             },
           },
         ],

@@ -213,6 +213,8 @@ describe('the template', () => {
         'RoleName',
         'ManagedPolicyName',
         'AliasName',
+        'Path',
+        ...(before?.Type === 'AWS::IAM::ManagedPolicy' ? ['Description'] : []),
       ];
       for (const name of names) {
         expect(after?.Properties[name], name).toEqual(before?.Properties[name]);

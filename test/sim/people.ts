@@ -33,6 +33,7 @@ import type { Judge } from './judge.ts';
 import type { Machine } from './machine.ts';
 import type { Prng } from './prng.ts';
 import type { Scheduler } from './scheduler.ts';
+import { requestsOf } from '../support/requests.ts';
 
 /** People: who asks for a failover, who approves and attests, each with the real commands. */
 
@@ -61,6 +62,25 @@ const failureIn = ({ error, cause }: { error: string; cause: string }): BatonErr
   const code = errorCodes.find((one) => one === error) ?? 'LeaseUnreachable';
   const { errorMessage } = JSON.parse(cause) as { errorMessage: string };
   return new BatonError(code, errorMessage, { fix: 'Answer again.' });
+};
+
+/** @param clients those of the function TakeRequest. */
+export const requestsBy = (
+  clients: ReturnType<typeof clientsFor>,
+  by: string,
+  clock: Context['clock'],
+): Context['requests'] => {
+  const table = { client: clients.dynamo, table: tableName };
+  return requestsOf(
+    async () => by,
+    () => ({
+      clock,
+      records: new Records(table),
+      alertTests: new AlertTests(table),
+      workflow: new Workflow({ client: clients.sfn, stateMachine }),
+      notify: new Notify({ client: clients.sns, topic }),
+    }),
+  );
 };
 
 /** What people see of the world, and do to it. */
@@ -98,6 +118,7 @@ export class People {
     const proc = new Proc(scheduler, 'person', { rate: 1, aheadMs: random.between(-2_000, 2_000) });
     const caller: Caller = { proc, actor: 'person', arn: by, timeoutMs: 4_000, line: () => whole };
     const clients = clientsFor(wire, services, caller);
+    const starter = clientsFor(wire, services, { ...caller, actor: 'TakeRequest' });
     const table = { client: clients.dynamo, table: tableName };
     return {
       table,
@@ -118,11 +139,13 @@ export class People {
           ),
       },
       tableCheck: new TableCheck(table),
-      notify: () => new Notify({ client: clients.sns, topic }),
+      requests: requestsBy(starter, by, proc.clock),
+      secrets: {} as Context['secrets'],
       chains: chain.asSeenBy(caller),
       keys: new Keys({ client: clients.kms, keyId }),
       kmsKeys: {} as Context['kmsKeys'],
-      workflow: new Workflow({ client: clients.sfn, stateMachine }),
+      // Scenarios also start executions under names and causes that no request may have.
+      workflow: new Workflow({ client: starter.sfn, stateMachine }),
       clock: proc.clock,
       output: { progress: () => undefined } as unknown as Context['output'],
       whoAmI: async () => by,

@@ -31,6 +31,8 @@ import { answersOf } from './answers.ts';
 import { amber, reportOf, robin, yaml, configOf } from './core.ts';
 import { lookWell } from './look.ts';
 import { unmeasured } from './measure.ts';
+import { ParameterStore } from './parameter-store.ts';
+import { requestsOf } from './requests.ts';
 import { VirtualClock } from './virtual-clock.ts';
 
 /**
@@ -74,6 +76,7 @@ let onStart = async (_name: string, _input: Record<string, unknown>): Promise<vo
 
 let interrupt = new AbortController();
 let terminal = false;
+export let parameters = new ParameterStore();
 let onSleep = async (): Promise<void> => undefined;
 /** KMS as validators' own keys see it: nothing is there unless a test says so. */
 let kms: { send: KMSClient['send'] } = { send: () => Promise.reject(new Error('no KMS')) };
@@ -104,7 +107,11 @@ export const contextFor = (output: Output): Context => {
   const table = { client, table: 'baton' };
   const [approvals, clock, check] = [new Approvals(table), new BenchClock(), new TableCheck(table)];
   const whoAmI = async (): Promise<string> => me;
-  return {
+  const send = async (notice: Notice): Promise<boolean> => {
+    if (!unreachable) notices.push(notice);
+    return !unreachable;
+  };
+  const context: Context = {
     table,
     lease: new LeaseStore(table),
     records: new Records(table),
@@ -142,12 +149,8 @@ export const contextFor = (output: Output): Context => {
       adoption: (signal) => check.adoption(signal),
       adopt: (next, before) => check.adopt(next, before),
     },
-    notify: () => ({
-      send: async (notice) => {
-        if (!unreachable) notices.push(notice);
-        return !unreachable;
-      },
-    }),
+    requests: requestsOf(whoAmI, () => ({ ...context, notify: { send } })),
+    secrets: parameters.secrets(),
     output,
     look: { ...lookWell(), ...look },
     chains: seen(),
@@ -192,6 +195,7 @@ export const contextFor = (output: Output): Context => {
     ask: async () => typed.lines.shift() ?? null,
     interrupted: () => interrupt.signal,
   };
+  return context;
 };
 const streams = {
   out: (line: string) => {
@@ -321,6 +325,7 @@ export const useCli = (): void => {
     look = {};
     kms = { send: () => Promise.reject(new Error('no KMS')) };
     executions.clear();
+    parameters = new ParameterStore();
     [listed.length, inputs.length, typed.word, typed.lines] = [0, 0, '', []];
     onLook = undefined;
     onStart = async () => undefined;

@@ -1,4 +1,4 @@
-import { HttpAnswers } from '../../../aws/approvals-endpoint.ts';
+import { ApprovalsEndpoint } from '../../../aws/approvals-endpoint.ts';
 import type { AnswerRequest } from '../../../core/people/answer.ts';
 import { errorCodes } from '../../../core/errors.ts';
 import type { Clock } from '../../../core/safety/time.ts';
@@ -146,7 +146,7 @@ const request: AnswerRequest = {
   answer: 'approve',
   plan: 'f'.repeat(12),
 };
-const client = new HttpAnswers({
+const client = new ApprovalsEndpoint({
   url: 'https://a.execute-api.eu-west-1.amazonaws.com',
   region: undefined,
   clock,

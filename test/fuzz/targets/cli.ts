@@ -35,6 +35,7 @@ import { itemOf, plainOf, type Item } from '../attributes.ts';
 import * as check from '../check.ts';
 import { weirdText, type Plain } from '../mutate.ts';
 import { hold, target, type Outcome } from '../target.ts';
+import { requestsOf } from '../../support/requests.ts';
 
 /**
  * What a person types, through the commands and the real adapters: whatever is written must be
@@ -213,7 +214,8 @@ const worldFor = ({
       adoption: async () => undefined,
       adopt: async () => true,
     },
-    notify: () => ({ send: async () => true }),
+    requests: requestsOf(whoAmI, () => ({ ...context, notify: { send: async () => true } })),
+    secrets: {} as Context['secrets'],
     chains: seen,
     keys: {
       releaseTo: async ({ node, term }: Plain) => ({

@@ -71,6 +71,8 @@ export const topic = resolved.ref('Topic');
 export const queue = resolved.attribute('DeadLetterQueue', 'Arn');
 export const api = `arn:aws:execute-api:us-east-1:${account}:${resolved.ref('ApprovalsApi')}`;
 export const answers = `${api}/$default/POST/answers`;
+export const requests = `${api}/$default/POST/requests`;
+export const metrics = `arn:aws:cloudwatch:us-east-1:${account}:dataset/default`;
 export const stateMachine = `arn:aws:states:us-east-1:${account}:stateMachine:baton-failover`;
 export const execution = `arn:aws:states:us-east-1:${account}:execution:baton-failover:hub-1.t1.e`;
 export const functionArn = (name: string): string =>
@@ -87,7 +89,7 @@ export const roleArn = (name: string): string => `arn:aws:iam::${account}:role/$
 export const role = (id: string): Who => ({ role: `${id}Role` });
 /** amber, one of the nodes of hub-1. */
 export const node = (of: { tags?: Readonly<Record<string, string>> } = {}): Who => ({
-  policy: 'NodePolicy',
+  policy: 'NodePolicy+AmazonSSMManagedInstanceCore',
   name: 'baton-node-amber',
   tags: of.tags ?? { 'baton-node': 'i-0a11ce0000000001', 'baton-validator': 'hub-1' },
 });

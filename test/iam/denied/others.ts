@@ -13,6 +13,7 @@ import {
   topic,
   vaulted,
   type Denied,
+  metrics,
 } from './names.ts';
 
 /** Calls of administrators, of services that act for somebody else, and ways into a role. */
@@ -155,6 +156,19 @@ export const others: readonly Denied[] = [
   },
   {
     who: admin,
+    action: 'sns:Publish',
+    resource: topic,
+    why: 'an administrator closes a page',
+  },
+  {
+    who: { policy: 'NodePolicy+CloudWatchAgentServerPolicy', name: 'baton-node-amber' },
+    action: 'cloudwatch:PutMetricData',
+    resource: metrics,
+    context: { 'cloudwatch:namespace': 'Baton' },
+    why: 'a node quiets an alarm',
+  },
+  {
+    who: { role: 'WatchRole' },
     action: 'sns:Publish',
     resource: topic,
     context: { 'aws:SecureTransport': 'false' },

@@ -19,6 +19,7 @@ import {
   table,
   vaulted,
   type Denied,
+  requests,
 } from './names.ts';
 /** Calls of people, each of which is another person's. */
 
@@ -441,6 +442,19 @@ const sealers: readonly Denied[] = [
 ];
 
 const deployers: readonly Denied[] = [
+  {
+    who: deployer,
+    action: 'lambda:UpdateFunctionCode',
+    resource: functionArn('prod-fence'),
+    context: { 'aws:ResourceTag/baton': 'baton-prod' },
+    why: "who deploys changes a neighbour's function",
+  },
+  {
+    who: { policy: 'DeployerPolicy+IAMFullAccess', name: 'somebody' },
+    action: 'iam:UpdateAssumeRolePolicy',
+    resource: roleArn('baton-node-amber'),
+    why: 'who deploys and may change roles becomes a node',
+  },
   { who: deployer, action: 'states:SendTaskSuccess', resource: '*', why: 'who deploys approves' },
   { who: deployer, action: 'execute-api:Invoke', resource: answers, why: 'who deploys answers' },
   {
@@ -565,8 +579,8 @@ const bounded = 'bounded' as const;
 const combined: readonly Denied[] = [
   {
     who: both,
-    action: 'states:StartExecution',
-    resource: stateMachine,
+    action: 'execute-api:Invoke',
+    resource: requests,
     why: 'who has both policies starts',
   },
   {
@@ -585,7 +599,7 @@ const combined: readonly Denied[] = [
   {
     who: deployer,
     action: 'iam:PutRolePolicy',
-    resource: roleArn('baton-x'),
+    resource: roleArn('baton-AssessRole-X'),
     context: { 'iam:PermissionsBoundary': `arn:aws:iam::${account}:policy/wide` },
     why: 'who deploys makes a role with a wider boundary',
     in: bounded,

@@ -1,0 +1,38 @@
+import * as z from 'zod';
+import { nodeId, validatorId } from '../safety/ids.ts';
+import { cause } from './plan.ts';
+
+/** The move that an execution is started for. */
+
+/** A moment as the workflow service reads it, in UTC and to the second. */
+export const instant = z
+  .string()
+  .regex(/^\d{4}-\d{2}-\d{2}T\d{2}:\d{2}:\d{2}Z$/, 'expected a moment like 2026-11-28T02:00:00Z')
+  .refine((text) => !Number.isNaN(Date.parse(text)), 'expected a moment that there is');
+
+export const asked = z.strictObject({
+  validator: validatorId,
+  kind: z.enum(['failover', 'switchover']),
+  to: nodeId.optional(),
+  /** Nothing moves: the floor of the holder's term is to fall. */
+  lowerFloor: z.literal(true).optional(),
+  cause,
+  /** A planned move waits until then, and is refused from `notAfter` on. */
+  notBefore: instant.optional(),
+  notAfter: instant.optional(),
+});
+
+export const windowIsWhole = ({
+  kind,
+  to,
+  notBefore,
+  notAfter,
+}: z.output<typeof asked>): boolean => {
+  if (notBefore === undefined && notAfter === undefined) return true;
+  if (notBefore === undefined || notAfter === undefined || to === undefined) return false;
+  return kind === 'switchover' && Date.parse(notBefore) < Date.parse(notAfter);
+};
+export const wholeWindow = {
+  error: 'only a switchover to a named node may be planned, with notBefore before notAfter',
+  path: ['notBefore'],
+};

@@ -1,0 +1,12 @@
+import { carryOut, type RequestNeeds } from '../../aws/carry-out.ts';
+import { personRequest, type Requests } from '../../core/failover/request.ts';
+import { randomHex } from '../../runtime/clock.ts';
+
+/** The endpoint's function, without the network in between. */
+export const requestsOf = (
+  whoAmI: () => Promise<string>,
+  deps: () => Omit<RequestNeeds, 'randomHex'>,
+): Requests => ({
+  request: async (request) =>
+    carryOut(await whoAmI(), personRequest.parse(request), { ...deps(), randomHex }),
+});
