@@ -1,17 +1,18 @@
 import { ConditionalCheckFailedException } from '@aws-sdk/client-dynamodb';
 import * as z from 'zod';
 import { BatonError } from '../core/errors.ts';
+import { oneLine } from '../core/safety/text.ts';
 import { fromItem, keyOf, readParsed, toItem, updateItem, type Table } from './items.ts';
 
 const code = z.string().regex(/^[a-f0-9]{8}$/);
-const words = z.string().min(1).max(2_048);
+const words = z.string().overwrite(oneLine).min(1).max(2_048);
 const atMs = z.number().int().min(0);
 
 /** What became of the test on one way: a destination of the relay, by its name. */
 const relayed = z.strictObject({
-  kind: z.string().min(1).max(40),
+  kind: z.string().overwrite(oneLine).min(1).max(40),
   taken: z.boolean(),
-  how: z.string().min(1).max(200),
+  how: z.string().overwrite(oneLine).min(1).max(200),
   atMs,
 });
 export type Relayed = z.infer<typeof relayed>;

@@ -1,5 +1,6 @@
 import { PublishCommand, type SNSClient } from '@aws-sdk/client-sns';
 import type { Notice } from '../core/people/notice.ts';
+import { printable, oneLine } from '../core/safety/text.ts';
 import { withSignal } from './signal.ts';
 
 const longestSubject = 100;
@@ -39,8 +40,8 @@ export class Notify {
       await this.#client.send(
         new PublishCommand({
           TopicArn: this.#topic,
-          Subject: notice.subject.slice(0, longestSubject),
-          Message: notice.message,
+          Subject: oneLine(notice.subject).slice(0, longestSubject),
+          Message: printable(notice.message),
           MessageAttributes: attributesOf(notice),
         }),
         withSignal(signal),

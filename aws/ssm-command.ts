@@ -7,6 +7,7 @@ import {
 import * as z from 'zod';
 import { BatonError } from '../core/errors.ts';
 import type { NodeId, Term, ValidatorId } from '../core/safety/ids.ts';
+import { oneLine } from '../core/safety/text.ts';
 import { withSignal } from './signal.ts';
 
 /**
@@ -49,8 +50,8 @@ const doneWith = (text: string): CommandResult => {
 
 const refusal = z.looseObject({
   ok: z.literal(false),
-  reason: z.string().min(1),
-  code: z.string().max(40).optional(),
+  reason: z.string().overwrite(oneLine).min(1),
+  code: z.string().overwrite(oneLine).max(40).optional(),
 });
 
 /** Why a document did not do its work: its own reason, or else the last that it said. */

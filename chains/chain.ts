@@ -43,6 +43,13 @@ export interface Chain extends ChainRules {
     /** What follows `--key-file`. */
     readonly seal: string;
   };
+  /** Commands that the guard runs as root, by their field. */
+  readonly commandsOf?: (node: ChainConfig) => Readonly<Record<string, readonly string[] | null>>;
+  /**
+   * What the installer says about a configuration that works and should be better; empty for
+   * nothing.
+   */
+  readonly warningOf?: (node: ChainConfig) => string;
   /** Where the node and the signer meet; for chains whose node listens on a socket. */
   readonly socketOf?: (node: ChainConfig) => string;
   /** The sign states that other signers of this chain keep. */

@@ -94,6 +94,8 @@ export interface DriverOptions<Node extends ChainConfig = ChainConfig> {
   readonly config: DriverConfig<Node>;
   readonly state: StateFile;
   readonly clock: Clock;
+  /** The user that the validator's unit runs as. Without it, that is the guard's own user. */
+  readonly unitUid?: (() => Promise<number | null>) | undefined;
   readonly systemctl: Systemctl;
   /** The hold rule, asked before each signature and again before it leaves. */
   readonly maySign: () => boolean;

@@ -3,7 +3,7 @@ import type { ClaimOutcome, DutyClaim, Unknown } from '../core/safety/arbiter.ts
 import type { NodeId, ValidatorId } from '../core/safety/ids.ts';
 import type { Clock } from '../core/safety/time.ts';
 import type { LookOnce } from './ask-arbiter.ts';
-import type { Health } from './driver.ts';
+import type { Health, DriverOptions } from './driver.ts';
 import type { StateFile } from './watermark-file.ts';
 
 /**
@@ -47,6 +47,7 @@ export interface MemberDriverOptions<Node extends ChainConfig = ChainConfig> {
   };
   readonly state: StateFile;
   readonly clock: Clock;
+  readonly unitUid?: DriverOptions['unitUid'];
   /** This node is a member: asked before each claim and again before a signature leaves. */
   readonly maySign: () => boolean;
   /** One request to the arbiter, which the signal ends. Never rejects. */

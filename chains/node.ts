@@ -1,4 +1,4 @@
-import { chownSync } from 'node:fs';
+import { lchownSync } from 'node:fs';
 import {
   addMs,
   durationMs,
@@ -95,7 +95,7 @@ export const giveTo = (
   ...paths: readonly string[]
 ): void => {
   if (user === null) return;
-  for (const path of paths) chownSync(path, user.uid, user.gid);
+  for (const path of paths) lchownSync(path, user.uid, user.gid);
 };
 
 const pollMs = durationMs(50);

@@ -26,6 +26,7 @@ import type { PersonRequest, RequestReply, Requests } from '../core/failover/req
 import { parseWith } from '../core/parse.ts';
 import type { Answers } from '../core/people/answer.ts';
 import { validatorId, type ValidatorId } from '../core/safety/ids.ts';
+import { oneLine } from '../core/safety/text.ts';
 import type { Clock } from '../core/safety/time.ts';
 import { systemClock, randomHex } from '../runtime/clock.ts';
 import { cloudwatch, lambda, scheduler } from './doctor/clients.ts';
@@ -237,7 +238,7 @@ export const connect = async (output: Output, options: GlobalOptions): Promise<C
 export const parseValidator = (text: string): ValidatorId =>
   parseWith(validatorId, text, { what: 'VALIDATOR', code: 'InputInvalid' });
 
-const words = z.string().min(1).max(1_000);
+const words = z.string().overwrite(oneLine).min(1).max(1_000);
 
 /**
  * What a person states, as the records can hold it.

@@ -1,5 +1,6 @@
 import { BatonError } from '../core/errors.ts';
 import { utcMoments, withoutSpans } from '../core/people/moments.ts';
+import { printable, printableJson } from '../core/safety/text.ts';
 import { exitCodeOf, exitCodes } from './exit-codes.ts';
 
 /** What a command found or did: lines for people, one JSON object for programs. */
@@ -46,7 +47,9 @@ const withLocalTime = (utc: string): string => {
 
 /** A person at a terminal reads their own time beside each moment in UTC. */
 const textOf = (lines: readonly string[], { terminal }: Streams): string =>
-  `${terminal ? lines.join('\n').replaceAll(utcMoments, withLocalTime) : lines.join('\n')}\n`;
+  printable(
+    `${terminal ? lines.join('\n').replaceAll(utcMoments, withLocalTime) : lines.join('\n')}\n`,
+  );
 
 const drawOver = '\u001B[H\u001B[2J';
 
@@ -61,7 +64,7 @@ const showing = (options: { json: boolean }, streams: Streams): Output['show'] =
       streams.out(`${drawOver}${textOf([at, ...lines], streams)}`);
       return;
     }
-    const now = options.json ? [JSON.stringify(json)] : lines;
+    const now = options.json ? [printableJson(json)] : lines.map(printable);
     const fresh = now.filter((line) => !before.includes(withoutSpans(line)));
     before = now.map(withoutSpans);
     if (fresh.length > 0) streams.out(`${(options.json ? fresh : [at, ...fresh]).join('\n')}\n`);
@@ -87,16 +90,16 @@ export const outputFor = (
   streams: Streams = processStreams,
 ): Output => ({
   answer: ({ lines, json, exitCode }) => {
-    streams.out(options.json ? `${JSON.stringify(json)}\n` : textOf(lines, streams));
+    streams.out(options.json ? `${printableJson(json)}\n` : textOf(lines, streams));
     streams.setExitCode(exitCode ?? exitCodes.done);
   },
   failure: (error) => {
     const { exitCode, ...told } = describe(error);
-    if (options.json) streams.out(`${JSON.stringify({ error: told })}\n`);
-    else streams.err(`${told.code}: ${told.message}\n  next: ${told.fix}\n`);
-    if (options.verbose && error instanceof Error) streams.err(`${error.stack ?? ''}\n`);
+    if (options.json) streams.out(`${printableJson({ error: told })}\n`);
+    else streams.err(printable(`${told.code}: ${told.message}\n  next: ${told.fix}\n`));
+    if (options.verbose && error instanceof Error) streams.err(printable(`${error.stack ?? ''}\n`));
     streams.setExitCode(exitCode);
   },
-  progress: (line) => streams.err(`${line}\n`),
+  progress: (line) => streams.err(`${printable(line)}\n`),
   show: showing(options, streams),
 });

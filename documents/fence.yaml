@@ -51,7 +51,7 @@ mainSteps:
           # Commands of this validator run one after the other. Who does not get the lock in time stops everything all the same, and proves nothing.
           state="$root${mark%/*}"
           locked=no
-          if { mkdir -p "$state" && touch "$state/lock"; } 2>/dev/null; then
+          if (umask 077 && mkdir -p "$state" && touch "$state/lock" && chmod 600 "$state/lock") 2>/dev/null; then
             exec 9>>"$state/lock"
             if flock -w 15 9; then locked=yes; fi
           fi

@@ -59,7 +59,7 @@ mainSteps:
 
           # Commands of this validator run one after the other: a fence that comes between would be undone.
           state="$root${mark%/*}"
-          { mkdir -p "$state" && touch "$state/lock"; } 2>/dev/null || refuse "the lock of this validator cannot be taken"
+          (umask 077 && mkdir -p "$state" && touch "$state/lock" && chmod 600 "$state/lock") 2>/dev/null || refuse "the lock of this validator cannot be taken"
           exec 9>>"$state/lock"
           flock -w 10 9 || refuse "another command of this validator is at work"
           # The highest term that a command or the guard saw here. A command that comes late must not unmask what a newer term has fenced.

@@ -1,11 +1,12 @@
 import * as z from 'zod';
 import { instant, asked, windowIsWhole, wholeWindow } from '../core/failover/asked-move.ts';
-import { cause, plan } from '../core/failover/plan.ts';
+import { plan } from '../core/failover/plan.ts';
 import { precondition, mostPreconditions } from '../core/failover/preconditions.ts';
 import { personRequest, requestReply } from '../core/failover/request.ts';
 import { answerReply, answerRequest } from '../core/people/answer.ts';
 import { evidenceKinds } from '../core/safety/evidence.ts';
 import { executionName, nodeId, term, validatorId } from '../core/safety/ids.ts';
+import { oneLine } from '../core/safety/text.ts';
 import { watermark } from '../core/safety/watermark.ts';
 import { isPart, part } from '../core/watch/shard.ts';
 
@@ -14,7 +15,7 @@ import { isPart, part } from '../core/watch/shard.ts';
  * and the handlers are both held to it.
  */
 
-const sentence = z.string().min(1).max(2_000);
+const sentence = z.string().overwrite(oneLine).min(1).max(2_000);
 const planHash = z.string().regex(/^[a-f0-9]{64}$/);
 const token = z.string().min(1).max(2_048);
 /** The part every task after TakeTerm works on. */
@@ -204,10 +205,10 @@ export const conclude = {
   input: z.strictObject({
     validator: validatorId,
     execution: executionName,
-    cause,
+    cause: asked.shape.cause,
     /** The state in which the execution ends. */
     end: z.string().min(1).max(40),
-    what: z.string(),
+    what: z.string().overwrite(oneLine),
     /** The error that a state caught, as Step Functions gave it. */
     thrown: z.strictObject({ state: z.string(), error: z.string(), cause: z.string() }).nullable(),
     /** What to type, unless the validator needs something else first. */

@@ -19,7 +19,12 @@ const texts: Record<string, string> = {
   '/proc/self/mountinfo': '1 0 0:1 / / rw - tmpfs tmpfs rw\n',
   '/proc/swaps': 'Filename\n',
 };
-const machine: Machine = { ...thisMachine, read: (path) => texts[path] ?? null };
+const machine: Machine = {
+  ...thisMachine,
+  interpreter: '/bin/sh',
+  path: [],
+  read: (path) => texts[path] ?? null,
+};
 const onDisk: Machine = {
   ...machine,
   read: (path) => (path === '/proc/swaps' ? 'Filename\n' : '1 0 8:1 / / rw - ext4 /dev/sda rw\n'),

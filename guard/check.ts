@@ -68,6 +68,7 @@ export const checkedConfig = async (
   const socket = known?.socketOf?.(chain) ?? '';
   const standby = known?.standbyRuns === true ? 'yes' : 'no';
   const writes = (known?.writesIn?.(chain) ?? []).join(' ');
+  const warning = known?.warningOf?.(chain);
   const facts = {
     validator,
     node,
@@ -80,6 +81,7 @@ export const checkedConfig = async (
     leaseMs: timing.leaseMs,
     onControlPlaneLoss,
     build,
+    ...(warning ? { warning } : {}),
   };
   const lines = Object.entries(facts).map(([name, value]) => `${name}=${String(value)}`);
   const wrong = lines.find((line) => /[^\x20-\x7e]/.test(line));

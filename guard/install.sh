@@ -221,6 +221,13 @@ own_sum=$(sha256sum <"$here/SHA256SUMS" | cut -d ' ' -f 1)
 for one in install.sh VERSION 'systemd/baton-guard@.service' systemd/validator-bound.conf systemd/validator-signer.conf systemd/run-baton.mount; do
   grep -qF "  $one" "$here/SHA256SUMS" || fail "SHA256SUMS does not name $one"
 done
+# Whoever may change a file that root runs, or a folder or link on the way to it, becomes root. A sticky folder keeps its files in place.
+roots_alone() { # PATH
+  way=$(namei -l "$1" 2>/dev/null) || [ ! -e "$1" ] || fail "namei cannot tell who owns $1: install util-linux"
+  open=$(printf '%s\n' "$way" | awk '$1 ~ /^[-dl][-r][-w]/ && ($2 != "root" || ($1 ~ /^[-d](....w|.......w)/ && $1 !~ /^d.*t$/)) { print $4, "(" $1, $2 ")"; exit }')
+  [ -z "$open" ] || fail "root runs $1, and another user may change $open. Give it to root alone (chown root:root, chmod go-w); see namei -l $1"
+}
+roots_alone "$home"
 if grep -q '  baton-guard$' "$here/SHA256SUMS"; then
   program=baton-guard
   command="$home/current/baton-guard"
@@ -229,6 +236,7 @@ else
   grep -q '  guard\.mjs$' "$here/SHA256SUMS" || fail 'SHA256SUMS names neither guard.mjs nor baton-guard'
   program=guard.mjs
   node=$(command -v node) || fail 'node 22 or later is needed, or the executable: npm run bundle:guard -- --executable'
+  roots_alone "$node"
   case "$("$node" --version)" in v2[2-9].* | v[3-9][0-9].*) ;; *) fail "$node is $("$node" --version): expected v22 or later" ;; esac
   command="$node $home/current/guard.mjs"
   check() { "$node" "$here/guard.mjs" "$@"; }
@@ -252,6 +260,7 @@ belongs keyDir "/run/baton/$validator"
 belongs stateDir "/var/lib/baton/$validator"
 [ -z "$socket" ] || belongs socket "$socket"
 [ "$wrong" = no ] || fail "--config '$config' does not belong to this validator and unit"
+[ -z "$(fact warning)" ] || say "Warning: $(fact warning)"
 kind=$(fact kind)
 socket=$(fact socket)
 no_shared_socket "$socket"

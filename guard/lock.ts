@@ -1,50 +1,59 @@
-import { createHash } from 'node:crypto';
-import { once } from 'node:events';
-import { createServer, type Server } from 'node:net';
+import { spawnSync } from 'node:child_process';
+import {
+  closeSync,
+  existsSync,
+  fchmodSync,
+  fstatSync,
+  mkdirSync,
+  openSync,
+  realpathSync,
+} from 'node:fs';
+import { join } from 'node:path';
 import { BatonError } from '../core/errors.ts';
-import type { NodeId, ValidatorId } from '../core/safety/ids.ts';
+import type { ValidatorId } from '../core/safety/ids.ts';
 
 /**
- * One guard of a validator on one machine: the name of an abstract socket, which one process can
- * have, and which ends with it in whatever way. A file would outlive its process, and two that find
- * it stale would both take it.
+ * One guard of a validator on one machine: a kernel lock on its state folder, which no other user
+ * can open. Node has no flock, so the program `flock` locks a descriptor that this process keeps.
+ * The lock ends with the process.
  */
 
-/** @param of.root where the machine's files lie; not the whole of the machine in a drill. */
-const nameOf = (of: { validator: ValidatorId; node: NodeId; root: string }): string => {
-  const machine = createHash('sha256')
-    .update(JSON.stringify([of.root, of.node]))
-    .digest('hex')
-    .slice(0, 32);
-  return `\0baton-guard/${of.validator}/${machine}`;
+const taken = 75;
+
+const lockFolder = (folder: string, validator: ValidatorId): void => {
+  const fd = openSync(folder, 'r');
+  if ((fstatSync(fd).mode & 0o077) !== 0) fchmodSync(fd, 0o700);
+  const { status, error } = spawnSync(
+    'flock',
+    ['--exclusive', '--nonblock', '-E', String(taken), '3'],
+    { stdio: ['ignore', 'ignore', 'ignore', fd] },
+  );
+  if (status === 0) return;
+  closeSync(fd);
+  if (status === taken) {
+    throw new BatonError('GuardRefused', `another guard of ${validator} runs on this machine`, {
+      fix: 'systemctl list-units "*guard*", and end the one that is not baton-guard@VALIDATOR.service',
+    });
+  }
+  throw new BatonError(
+    'GuardRefused',
+    `flock cannot lock ${folder}: ${error?.message ?? `exit code ${status}`}`,
+    { cause: error, fix: 'Install util-linux.' },
+  );
 };
 
 /**
- * Held until the process ends, or the returned server is closed.
+ * Also locks the installer's folder, so that a guard started by hand with another folder is refused
+ * too.
+ * @param of.root where the machine's files lie; not the whole of the machine in a drill.
  * @throws BatonError GuardRefused when another process has it.
  */
-export const lockGuard = async (of: {
-  validator: ValidatorId;
-  node: NodeId;
-  root: string;
-}): Promise<Server> => {
-  const server = createServer((socket) => {
-    socket.destroy();
-  });
-  // It keeps nothing alive.
-  server.unref();
-  server.listen(nameOf(of));
-  try {
-    await once(server, 'listening');
-  } catch (cause) {
-    throw new BatonError(
-      'GuardRefused',
-      `another guard of ${of.validator} runs on this machine (${(cause as NodeJS.ErrnoException).code ?? 'unknown'})`,
-      {
-        cause,
-        fix: 'systemctl list-units "*guard*", and end the one that is not baton-guard@VALIDATOR.service',
-      },
-    );
+export const lockGuard = (of: { validator: ValidatorId; stateDir: string; root: string }): void => {
+  mkdirSync(of.stateDir, { recursive: true, mode: 0o700 });
+  const folders = [join(of.root, 'var', 'lib', 'baton', of.validator), of.stateDir].filter(
+    existsSync,
+  );
+  for (const folder of new Set(folders.map((one) => realpathSync(one)))) {
+    lockFolder(folder, of.validator);
   }
-  return server;
 };

@@ -1,6 +1,7 @@
 import { lstatSync, readdirSync, readFileSync, realpathSync, type Stats } from 'node:fs';
 import { release } from 'node:os';
-import { normalize } from 'node:path';
+import { normalize, resolve } from 'node:path';
+import { isSea } from 'node:sea';
 import { clockSamples, type ClockSample } from '../runtime/clock.ts';
 
 /** What the kernel tells of a machine, in its own texts. */
@@ -15,6 +16,11 @@ export interface FileFacts {
 export interface Machine {
   readonly uid: number;
   readonly release: string;
+  /** The Node that runs the guard, and the guard's own file. The single executable is both. */
+  readonly interpreter: string;
+  readonly program: string;
+  /** The folders in which commands are looked for. */
+  readonly path: readonly string[];
   /** Of the path itself, not of what a link leads to. */
   file(path: string): FileFacts | null;
   real(path: string): string;
@@ -111,6 +117,9 @@ const factsOf = (path: string): FileFacts => {
 export const thisMachine: Machine = {
   uid: process.getuid?.() ?? 0,
   release: release(),
+  interpreter: process.execPath,
+  program: isSea() ? process.execPath : resolve(process.argv[1] ?? ''),
+  path: (process.env['PATH'] ?? '').split(':'),
   file: (path) => absent(() => factsOf(path)),
   real: (path) => realpathSync(path),
   list: (folder) => readdirSync(folder),

@@ -80,6 +80,11 @@ const waitsForTable = (watchdog: Watchdog): void => {
   saidWaiting = true;
 };
 
+const unitUidOf =
+  ({ unit, timing }: GuardConfig) =>
+  (): Promise<number | null> =>
+    new Systemctl({ timeoutMs: timing.stopMs }).uid(unit);
+
 type Runs = Pick<Guard, 'run'>;
 
 /**
@@ -165,6 +170,7 @@ const guardOf = (
         clock: systemClock,
         systemctl: new Systemctl({ timeoutMs: config.timing.stopMs }),
         maySign,
+        unitUid: unitUidOf(config),
       }),
     keepTerm: (term) => {
       keepTerm(config.paths.stateDir, term);
@@ -215,6 +221,7 @@ const memberGuardOf = (
         state,
         clock: systemClock,
         maySign,
+        unitUid: unitUidOf(config),
         claim: (claim, signal) => arbiter.claim(claim, signal),
         look: ({ validator: of, lane }, signal) => arbiter.read(of, signal, lane),
         restart: () => new Systemctl({ timeoutMs: config.timing.stopMs }).restart(config.unit),
@@ -295,9 +302,9 @@ const main = async (): Promise<void> => {
   );
   if (isDrill(config, process.env['BATON_ROOT'])) say('A drill: the machine is not looked at.');
   else await refuseUnsafe({ config, configFile, as: 'guard', machine: thisMachine });
-  await lockGuard({
+  lockGuard({
     validator: config.validator,
-    node: config.node,
+    stateDir: config.paths.stateDir,
     root: process.env['BATON_ROOT'] ?? '/',
   });
   const guard = await guardFor(config, notify, () => {

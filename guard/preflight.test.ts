@@ -76,6 +76,7 @@ interface Changes {
   readonly release?: string;
   readonly as?: PreflightInput['as'];
   readonly configFile?: string;
+  readonly chain?: object;
 }
 const asked = (of: Changes = {}): PreflightInput => {
   const [known, texts] = [
@@ -85,6 +86,9 @@ const asked = (of: Changes = {}): PreflightInput => {
   const machine: Machine = {
     uid: 0,
     release: of.release ?? '6.12.1',
+    interpreter: '/usr/bin/node',
+    program: '/opt/baton/guard.mjs',
+    path: ['/usr/local/bin', '/usr/bin'],
     file: (path) => known[path] ?? null,
     real: (path) => of.real?.[path] ?? path,
     list: () => of.list ?? [],
@@ -92,7 +96,7 @@ const asked = (of: Changes = {}): PreflightInput => {
     clocks: () => Promise.resolve(of.clocks ?? steady),
   };
   return {
-    config: configOf(),
+    config: { ...configOf(), ...(of.chain && { chain: of.chain as never }) },
     configFile: of.configFile ?? '/etc/baton/hub-1.json',
     as: of.as ?? 'guard',
     machine,
@@ -507,3 +511,62 @@ test('this machine answers for itself', async () => {
     rmSync(dir, { recursive: true, force: true });
   }
 });
+
+test.each<[string, Changes]>([
+  ['node', { files: { '/usr/bin/node': file(0o755, 1_001) } }],
+  ['node', { as: 'check', files: { '/usr/bin': folder(0o777), '/usr/bin/node': file(0o755) } }],
+  ['guard', { files: { '/opt/baton/guard.mjs': file(0o664) } }],
+  ['guard', { files: { '/opt/baton/blst.node': file(0o644, 1_001) } }],
+  [
+    'chain.healthCommand',
+    { files: { '/usr/local/bin': folder(0o1777), '/usr/bin/h': file(0o755) } },
+  ],
+  [
+    'chain.healthCommand',
+    {
+      files: {
+        '/usr/bin/h': { kind: 'link', mode: 0o777, uid: 0 },
+        '/home/sol': folder(0o755, 1_001),
+      },
+      real: { '/usr/bin/h': '/home/sol/h' },
+    },
+  ],
+  [
+    'chain.stateCheckCommand',
+    {
+      files: { '/srv/check': file(0o644, 1_001) },
+      chain: { ...configOf().chain, stateCheckCommand: ['env', 'A=1', '/bin/sh', '/srv/check'] },
+    },
+  ],
+])('what root runs must be root’s alone: %s', async (field, changes) => {
+  expect(await refusals(changes)).toEqual([
+    expect.stringMatching(`^PathUnsafe ${field}: .* is run by root`),
+  ]);
+});
+
+test('the installer’s own folder, and a file that a command only reads, may be another user’s', async () => {
+  const chain = { ...configOf().chain, watermarkCommand: ['cat', '/srv/mark'] };
+  expect(
+    await refusals({
+      as: 'check',
+      chain,
+      files: { '/opt/baton': folder(0o755, 1_001), '/srv/mark': file(0o644, 1_001) },
+    }),
+  ).toEqual([]);
+});
+
+test.each(['/dev/shm/p.sock', '/dev/shm/not-yet/p.sock'])(
+  'anybody could listen at %s',
+  async (socket) => {
+    const chain = {
+      kind: 'cometbft',
+      chainId: 'hub',
+      publicKey: `${'A'.repeat(43)}=`,
+      socket: `unix://${socket}`,
+      rpc: 'http://127.0.0.1:1',
+    };
+    expect(await refusals({ chain, files: { '/dev/shm': folder(0o1777) } })).toEqual([
+      'PathUnsafe chain.socket: /dev/shm is mode 01777: expected no write for others',
+    ]);
+  },
+);

@@ -1,4 +1,5 @@
 import { dirname, join } from 'node:path';
+import { registry } from '../chains/registry.ts';
 import { BatonError } from '../core/errors.ts';
 import { clockFault } from '../runtime/clock.ts';
 import type { GuardConfig } from './config.ts';
@@ -11,6 +12,7 @@ import {
   type FileFacts,
   type Machine,
 } from './machine-facts.ts';
+import { programsOf } from './programs.ts';
 
 /**
  * What the machine must be like before a guard starts on it. Each refusal names the field, what was
@@ -175,6 +177,57 @@ const pathFaults: Check = (asked) => {
   );
 };
 
+/**
+ * A program may lie in another user's home for good reasons, so the advice is a copy and not a
+ * change of owner.
+ */
+const programFaults: Check = (asked) => {
+  const { config, machine, as } = asked;
+  return programsOf(config, machine, as === 'guard').flatMap(({ field, path }) => {
+    const real = existingPart(machine, path);
+    const way = [...parentsOf(path), ...parentsOf(real), path, real];
+    const open = way.find((one) => {
+      const found = machine.file(one);
+      if (found === null) return false;
+      const keepsItsFiles = found.kind === 'folder' && (found.mode & sticky) !== 0 && one !== real;
+      return (
+        !isTrusted(machine, found) ||
+        (found.kind !== 'link' && (found.mode & othersWrite) !== 0 && !keepsItsFiles)
+      );
+    });
+    if (open === undefined) return [];
+    const fix = `install -o root -g root -m 0755 ${quoted(path)} /usr/local/bin/  # and use that copy; or give ${quoted(open)} to root alone`;
+    return [
+      refuse('PathUnsafe', {
+        field,
+        path,
+        is: `run by root, and another user may change ${open}`,
+        expected: 'root alone',
+        fix,
+      }),
+    ];
+  });
+};
+
+/** Whoever may make the node's socket may ask for signatures. */
+const socketFaults: Check = ({ config: { chain }, machine }) => {
+  const socket = registry[chain.kind]?.socketOf?.(chain);
+  if (socket === undefined) return [];
+  const path = existingPart(machine, dirname(socket));
+  const mode = machine.file(path)?.mode ?? 0;
+  if ((mode & 0o002) === 0) return [];
+  const fix = 'Put the socket into a folder of the node’s user, such as /run/NAME.';
+  return [
+    refuse('PathUnsafe', {
+      field: 'chain.socket',
+      path,
+      is: `mode ${octal(mode)}`,
+      expected: 'no write for others',
+      fix,
+    }),
+  ];
+};
+
 const memoryTypes: readonly string[] = ['tmpfs', 'ramfs'];
 
 const storageOf = ({ machine, config }: PreflightInput) =>
@@ -291,7 +344,7 @@ export const preflight = async (asked: PreflightInput): Promise<readonly BatonEr
   ...told('KeyStorageUnsafe', storageFaults, asked),
   ...told('SwapUnsafe', swapFaults, asked),
   ...told('HibernationUnsafe', hibernationFaults, asked),
-  ...told('PathUnsafe', pathFaults, asked),
+  ...[pathFaults, programFaults, socketFaults].flatMap((check) => told('PathUnsafe', check, asked)),
   ...(await clockFaults(asked)),
 ];
 

@@ -3,6 +3,7 @@ import * as z from 'zod';
 import { jsonBy } from '../core/parse.ts';
 import { noticeKinds, type NoticeKind } from '../core/people/notice.ts';
 import { executionName, validatorId } from '../core/safety/ids.ts';
+import { printable } from '../core/safety/text.ts';
 
 /**
  * What a message of the topic says, whoever published it: a notice of Baton, an alarm of
@@ -57,16 +58,13 @@ const longestAlarm = 255;
 const longestSubject = 200;
 const longestText = 6_000;
 
-/** All control characters but tab and line feed: no service shows them, and some refuse them. */
-const control = /(?![\t\n])\p{Cc}/gu;
-
 /** At most so many UTF-16 units, with no half of a character at its end. */
 export const cut = (text: string, longest: number): string => {
   const short =
     text.length <= longest
       ? text
       : `${text.slice(0, longest - 1).replace(/[\uD800-\uDBFF]$/, '')}…`;
-  return short.toWellFormed().replaceAll(control, ' ');
+  return printable(short.toWellFormed());
 };
 
 const keyOf = (stack: string, what: string, name: string): string => {

@@ -110,6 +110,9 @@ export const isDownBy = (
   );
 };
 
+/** Older versions print this for a unit without a user. */
+const noUid = 4_294_967_295;
+
 /** systemd's view of a unit. Anything that cannot be told is `unknown`. */
 export class Systemctl {
   readonly #timeoutMs: number;
@@ -131,6 +134,17 @@ export class Systemctl {
       { timeoutMs: this.#timeoutMs },
     );
     return readProperties(exitCode === 0 ? stdout : '');
+  }
+
+  /**
+   * The user that the unit runs as. Null when systemd gives no answer, or the unit has a user and
+   * does not run.
+   */
+  async uid(unit: string): Promise<number | null> {
+    const told = await this.properties(unit, ['User', 'UID']);
+    const uid = Number.parseInt(told.get('UID') ?? '', 10);
+    if (uid < noUid) return uid;
+    return ['', 'root', '0'].includes(told.get('User') ?? 'unknown') ? 0 : null;
   }
 
   async start(unit: string): Promise<boolean> {

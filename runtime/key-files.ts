@@ -8,6 +8,7 @@ import {
   rmdirSync,
   unlinkSync,
   writeSync,
+  constants,
 } from 'node:fs';
 import { join } from 'node:path';
 
@@ -17,7 +18,7 @@ const maxDepth = 8;
 
 const wipeFile = (file: string, size: number): void => {
   chmodSync(file, 0o600);
-  const fd = openSync(file, 'r+');
+  const fd = openSync(file, constants.O_RDWR | constants.O_NOFOLLOW);
   try {
     const zeros = Buffer.alloc(Math.min(size, 65_536));
     for (let at = 0; at < size; at += zeros.length) {

@@ -193,7 +193,13 @@ const ethereum = async ({ keys, folder, claim }: Wanted): Promise<Signers> => {
     close,
   });
   if (claim === null) {
-    const host = new SignerHost({ chain, stateDir: folder, state, isOpen: () => true });
+    const host = new SignerHost({
+      clock: systemClock,
+      chain,
+      stateDir: folder,
+      state,
+      isOpen: () => true,
+    });
     host.signer.load(keyFile, ethereumFloor, await loadBls());
     return signersOf(
       async (key, body) => host.signer.sign(key, body),

@@ -56,7 +56,7 @@ export class CometbftDriver implements Driver {
     this.#state = options.state;
     const { clock, config, ask = getJson, restart = async () => false } = options;
     const { rpc, publicKey } = config.chain;
-    this.#node = new NodeHealth({ clock, rpc, ask });
+    this.#node = new NodeHealth({ clock, rpc, ask, signed: () => this.#signer.watermark() });
     this.#reminder = new Reminder({ clock, rpc, ask, restart, address: addressOf(publicKey) });
     this.#signer = new Signer({
       chainId: options.config.chain.chainId,
@@ -71,6 +71,7 @@ export class CometbftDriver implements Driver {
       path: config.chain.socket.replace('unix://', ''),
       publicKey: Buffer.from(config.chain.publicKey, 'base64'),
       signer: this.#signer,
+      horizon: this.#node.horizon,
       clock,
       signal,
     });

@@ -42,7 +42,12 @@ export class CometbftMemberDriver implements MemberDriver {
     const { validator, node, chain } = config;
     this.#options = options;
     this.#publicKey = Buffer.from(chain.publicKey, 'base64');
-    this.#node = new NodeHealth({ clock, rpc: chain.rpc, ask });
+    this.#node = new NodeHealth({
+      clock,
+      rpc: chain.rpc,
+      ask,
+      signed: () => this.#signer.watermark(),
+    });
     this.#reminder = new Reminder({
       clock,
       rpc: chain.rpc,
@@ -70,6 +75,7 @@ export class CometbftMemberDriver implements MemberDriver {
       path: config.chain.socket.replace('unix://', ''),
       publicKey: this.#publicKey,
       signer: this.#signer,
+      horizon: this.#node.horizon,
       clock,
       signal,
     });

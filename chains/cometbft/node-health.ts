@@ -1,6 +1,8 @@
 import * as z from 'zod';
 import { elapsedMs, type Clock, type SteadyMs } from '../../core/safety/time.ts';
+import { heightOf, type Watermark } from '../../core/safety/watermark.ts';
 import type { Health } from '../driver.ts';
+import { Horizon } from '../horizon.ts';
 import type { getJson } from '../http.ts';
 
 /** What the CometBFT node on this machine says of itself, and for how long it has been away. */
@@ -20,13 +22,39 @@ const status = z.object({
 /** How long the node may be away from the signer until the guard asks for help. */
 const awayMs = 3_000;
 
+/** A node without a block shows 0, and its chain may begin at any height. */
+const headAt = (height: number): number => (height === 0 ? Infinity : height);
+
+interface NodeOptions {
+  readonly clock: Clock;
+  readonly rpc: string;
+  readonly ask: typeof getJson;
+  readonly signed: () => Watermark | null;
+}
+
 export class NodeHealth {
-  readonly #of: { readonly clock: Clock; readonly rpc: string; readonly ask: typeof getJson };
+  readonly horizon: Horizon;
+  readonly #of: NodeOptions;
   #lastSeenMs: SteadyMs;
 
-  constructor(of: { readonly clock: Clock; readonly rpc: string; readonly ask: typeof getJson }) {
+  constructor(of: NodeOptions) {
     this.#of = of;
     this.#lastSeenMs = of.clock.steadyMs();
+    this.horizon = new Horizon({
+      clock: of.clock,
+      slack: 5,
+      fastestMs: 100,
+      passesWithoutBlocks: false,
+      look: async (signal) =>
+        headAt(
+          status.parse(await of.ask(of.rpc, '/status', signal)).result.sync_info
+            .latest_block_height,
+        ),
+      signed: () => {
+        const mark = of.signed();
+        return mark === null ? 0 : heightOf(mark);
+      },
+    });
   }
 
   /** @param connected whether the node listens to its signer now. */
@@ -37,6 +65,7 @@ export class NodeHealth {
     const away = elapsedMs(this.#lastSeenMs, now);
     try {
       const { sync_info: sync } = status.parse(await ask(rpc, '/status', signal)).result;
+      this.horizon.saw(headAt(sync.latest_block_height));
       const distress =
         away > awayMs
           ? `SignerNotDialled: the node has not listened for ${Math.round(away / 1_000)} s.`

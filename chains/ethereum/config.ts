@@ -57,6 +57,19 @@ export const node = z.strictObject({
   beacon: loopback,
   /** With mode signer: where the guard listens, on 127.0.0.1, for the validator client. */
   signerPort: z.number().int().min(1_024).max(65_535).optional(),
+  /**
+   * With mode signer: the only user that may ask. Needed when it is not the user of the unit, as in
+   * a container.
+   */
+  clientUid: z.number().int().min(0).optional(),
+  /**
+   * With mode signer: registrations at relays are signed for these addresses only. Left out, the
+   * client chooses.
+   */
+  feeRecipients: z
+    .array(z.string().regex(/^0x[0-9a-fA-F]{40}$/, 'expected 0x and 40 hex digits'))
+    .max(1_000)
+    .optional(),
   /** Of the network, for registrations at relays. */
   genesisForkVersion: z
     .string()

@@ -132,6 +132,7 @@ describe('the gate', () => {
     await up();
     await open();
     expect(await sign(voteOf(4, 6))).toBe(412);
+    world.head = 56;
     expect(await sign(voteOf(4, 7))).toBe(200);
   });
 });

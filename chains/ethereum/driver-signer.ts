@@ -12,7 +12,7 @@ import { SignerHost } from './signer/host.ts';
 
 export type SignerDriverOptions = Pick<
   DriverOptions<EthereumNode>,
-  'config' | 'state' | 'clock' | 'maySign'
+  'config' | 'state' | 'clock' | 'maySign' | 'unitUid'
 >;
 
 export class SignerDriver implements Driver {
@@ -27,6 +27,8 @@ export class SignerDriver implements Driver {
       chain,
       stateDir: paths.stateDir,
       state: options.state,
+      clock: options.clock,
+      unitUid: options.unitUid,
       isOpen: () => this.#gate && options.maySign(),
     });
   }

@@ -46,6 +46,11 @@ export const ethereum: Chain = {
         config: { ...options.config, chain: nodeOf(options.config.chain) },
       });
   },
+  warningOf: (chain) => {
+    const { mode, feeRecipients } = nodeOf(chain);
+    if (mode !== 'signer' || feeRecipients?.length) return '';
+    return `chain.feeRecipients lists no address, so the signer signs ${feeRecipients ? 'no' : 'any'} registration at relays. List yours.`;
+  },
   lanes: (chain) => lanesOf(configOf(chain).publicKeys),
   publicKeyOf: (chain) => keySetOf(configOf(chain).publicKeys),
   setup: {
@@ -53,7 +58,7 @@ export const ethereum: Chain = {
       const { kind, mode, publicKeys, genesisValidatorsRoot, slotsPerEpoch } = configOf(chain);
       const held =
         mode === 'signer'
-          ? { signerPort }
+          ? { signerPort, feeRecipients: [] }
           : {
               keymanager: {
                 url: 'http://127.0.0.1:5062',

@@ -40,6 +40,8 @@ export class EthereumMemberDriver implements MemberDriver {
       chain,
       stateDir: paths.stateDir,
       state: options.state,
+      clock: options.clock,
+      unitUid: options.unitUid,
       isOpen: () => this.#gate && options.maySign(),
     });
   }

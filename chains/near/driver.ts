@@ -1,17 +1,10 @@
-import {
-  existsSync,
-  mkdirSync,
-  readFileSync,
-  renameSync,
-  statSync,
-  chownSync,
-  writeFileSync,
-} from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import * as z from 'zod';
 import { durationMs, elapsedMs } from '../../core/safety/time.ts';
 import type { Watermark } from '../../core/safety/watermark.ts';
 import { wipe, writeNew } from '../../runtime/key-files.ts';
+import { replaceForUser } from '../../runtime/users-file.ts';
 import type { Activation, Driver, DriverOptions, Health } from '../driver.ts';
 import { getJson } from '../http.ts';
 import {
@@ -320,14 +313,11 @@ export class NearDriver implements Driver {
     const file = this.#configFile();
     const config = z.record(z.string(), z.unknown()).parse(JSON.parse(readFileSync(file, 'utf8')));
     if ((config['expected_shutdown'] ?? null) === height) return;
-    const { uid, gid, mode } = statSync(file);
-    writeFileSync(
-      `${file}.baton`,
+    replaceForUser(
+      file,
       `${JSON.stringify({ ...config, expected_shutdown: height }, null, 2)}\n`,
-      { mode, flush: true },
+      statSync(file),
     );
-    chownSync(`${file}.baton`, uid, gid);
-    renameSync(`${file}.baton`, file);
   }
 
   /** A neard that finds a height there which is past ends itself again within a second. */

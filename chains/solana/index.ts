@@ -25,7 +25,7 @@ export const solana: Chain = {
     node: (chain) => ({
       kind: 'solana',
       client: 'agave',
-      command: ['/home/sol/.local/share/solana/install/active_release/bin/agave-validator'],
+      command: ['/usr/local/bin/agave-validator'],
       ledger: '/mnt/ledger',
       identity: configOf(chain).identity,
       spareIdentity: 'SPARE_PUBKEY',
@@ -35,6 +35,7 @@ export const solana: Chain = {
     seal: 'staked-identity.json',
   },
   standbyRuns: true,
+  commandsOf: (chain) => ({ command: nodeOf(chain).command }),
   // The tower.
   writesIn: (chain) => [nodeOf(chain).ledger],
   isAnothersKey: (text, chain) => isAnothers(text, nodeOf(chain).identity),

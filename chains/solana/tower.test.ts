@@ -1,4 +1,4 @@
-import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
@@ -70,4 +70,12 @@ test('keys: one for both, or one for each; wiped when dropped', () => {
     two.identityText.every((byte) => byte === 0),
     two.voterText.every((byte) => byte === 0),
   ]).toEqual([true, true]);
+});
+
+test('a link in the ledger makes root write no other file', () => {
+  const other = join(ledger, 'of-root');
+  writeFileSync(other, 'kept');
+  symlinkSync(other, `${towerFile(ledger, me.address)}.baton`);
+  writeTower(ledger, me.address, tower);
+  expect([readFileSync(other, 'utf8'), readTower(ledger, me.address)]).toEqual(['kept', tower]);
 });

@@ -1,17 +1,8 @@
 import { verify } from 'node:crypto';
-import {
-  chownSync,
-  closeSync,
-  existsSync,
-  fsyncSync,
-  openSync,
-  readFileSync,
-  renameSync,
-  statSync,
-  writeSync,
-} from 'node:fs';
+import { existsSync, readFileSync, renameSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { publicKeyOf } from '../../runtime/ed25519.ts';
+import { replaceForUser } from '../../runtime/users-file.ts';
 import { fromBase58 } from '../base58.ts';
 
 /**
@@ -68,20 +59,8 @@ export const hasTower = (ledger: string, identity: string): boolean =>
  * Puts a tower where the validator looks for it, for the validator's user. Durable when it returns.
  */
 export const writeTower = (ledger: string, identity: string, bytes: Buffer): void => {
-  const file = towerFile(ledger, identity);
-  const temporary = `${file}.baton`;
-  const fd = openSync(temporary, 'w', 0o600);
-  try {
-    if (writeSync(fd, bytes) !== bytes.length) {
-      throw new Error('the disk took only a part of the tower');
-    }
-    fsyncSync(fd);
-  } finally {
-    closeSync(fd);
-  }
   const { uid, gid } = statSync(ledger);
-  chownSync(temporary, uid, gid);
-  renameSync(temporary, file);
+  replaceForUser(towerFile(ledger, identity), bytes, { uid, gid, mode: 0o600 });
 };
 
 /**

@@ -16,6 +16,10 @@ export const systemd: Chain = {
       });
   },
   publicKeyOf: () => null,
+  commandsOf: (chain) => {
+    const { healthCommand, readinessCommand, watermarkCommand, stateCheckCommand } = nodeOf(chain);
+    return { healthCommand, readinessCommand, watermarkCommand, stateCheckCommand };
+  },
   setup: {
     node: () => ({
       kind: 'systemd',

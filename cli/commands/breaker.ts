@@ -1,12 +1,11 @@
-import * as z from 'zod';
 import { BatonError } from '../../core/errors.ts';
 import {
   frozenBy,
   isStop,
-  longestWhat,
   stopBy,
   type Frozen,
   whileFrozen,
+  suspicion,
 } from '../../core/failover/breaker.ts';
 import { parseWith } from '../../core/parse.ts';
 import { utcOf } from '../../core/safety/time.ts';
@@ -156,7 +155,7 @@ const clear = async (
 };
 
 /** An item that is longer could not be read again. */
-const stopWords = z.string().min(1).max(longestWhat);
+const stopWords = suspicion.shape.what;
 
 /** @returns whether others were told. */
 const tellStop = ({ requests }: Context): Promise<boolean> =>

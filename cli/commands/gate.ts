@@ -4,11 +4,13 @@ import { mayAsk, memberTerm, nextVersion, type Member } from '../../core/guard/m
 import type { Arbiter, Lane } from '../../core/safety/arbiter.ts';
 import { attemptId } from '../../core/safety/ids.ts';
 import type { NodeReport } from '../../core/safety/report.ts';
+import { durationMs } from '../../core/safety/time.ts';
 import { dutyOf } from '../../core/safety/watermark.ts';
 import { forEachLane, wholeOf, type WholeArbiter } from '../arbiter-lanes.ts';
 import { configOf, nodeLabel, parseValidator, type Context } from '../context.ts';
 import { checkKmsKey } from '../kms-key.ts';
 import type { Answer } from '../output.ts';
+import { farFloor } from '../plan/floors.ts';
 
 /**
  * Custody gate: who signs beside whom, nodes that join and leave, and the end of all of them at
@@ -17,7 +19,7 @@ import type { Answer } from '../output.ts';
 
 export type GateContext = Pick<
   Context,
-  'records' | 'arbiter' | 'members' | 'keys' | 'kmsKeys' | 'whoAmI' | 'clock' | 'confirm'
+  'records' | 'arbiter' | 'chains' | 'members' | 'keys' | 'kmsKeys' | 'whoAmI' | 'clock' | 'confirm'
 >;
 
 export const gateVerbs = ['show', 'add', 'remove', 'close'] as const;
@@ -89,6 +91,8 @@ const show = async (context: GateContext, config: ValidatorConfig): Promise<Answ
       report: await context.records.readReport(config.id, id),
     })),
   );
+  const head = await context.chains.headOf(config, context.clock.timeout(durationMs(5_000)));
+  const far = head === null ? null : farFloor({ config }, found.watermark, head);
   const by =
     found.claimed === null
       ? 'its floor and its claims'
@@ -96,6 +100,7 @@ const show = async (context: GateContext, config: ValidatorConfig): Promise<Answ
   return {
     lines: [
       `${config.id}: the arbiter is ${found.phase}; ${dutyOf(found.watermark)}, ${by}`,
+      ...(far ? [`  ${far.sentence} See docs/far-record.md.`] : []),
       ...nodes.map(
         ({ id, member, report }) => `  ${nodeLabel(config, id)}: ${stateOf(member, report)}`,
       ),

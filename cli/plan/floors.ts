@@ -1,8 +1,9 @@
 import { dutyKindOf } from '../../chains/registry.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
+import { farAhead, reachOf } from '../../core/failover/far-mark.ts';
 import { durationMs } from '../../core/safety/time.ts';
-import { heightOf, type DutyNumbering, type Watermark } from '../../core/safety/watermark.ts';
+import { heightOf, type Watermark } from '../../core/safety/watermark.ts';
 import { readLast } from '../arbiter-lanes.ts';
 import type { Context } from '../context.ts';
 import type { Change } from './changes.ts';
@@ -12,9 +13,6 @@ import type { Change } from './changes.ts';
  * come there, and no floor ever falls. It is the sign state of another chain, or a validator that
  * was given another chain: asked about, never taken in silence.
  */
-
-/** What a signer has signed may be ahead of what vantages show; not by so much. */
-const farAhead = 500;
 /** A validator may have been down for some days before it is enrolled. */
 const farBelow = 100_000;
 const headMs = durationMs(10_000);
@@ -37,12 +35,6 @@ const wordsOf = (seconds: number): string => {
   const [name, length] = lengths.find(([, one]) => seconds >= one) ?? ['minutes', 60];
   return `${(seconds / length).toFixed(1)} ${name}`;
 };
-
-/** The height or slot that the chain must have passed before anything is signed. */
-const reachOf = (mark: Watermark, duty: DutyNumbering): number =>
-  mark.kind === 'eip3076' && duty.kind === 'eip3076'
-    ? Math.max(mark.slot, (mark.target - 1) * duty.slotsPerEpoch)
-    : heightOf(mark);
 
 const shown = (height: number): string => height.toLocaleString('en');
 

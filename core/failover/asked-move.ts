@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import { nodeId, validatorId } from '../safety/ids.ts';
+import { oneLine } from '../safety/text.ts';
 import { cause } from './plan.ts';
 
 /** The move that an execution is started for. */
@@ -16,7 +17,11 @@ export const asked = z.strictObject({
   to: nodeId.optional(),
   /** Nothing moves: the floor of the holder's term is to fall. */
   lowerFloor: z.literal(true).optional(),
-  cause,
+  // Cleaned here and not in the plan, whose hash must stay as it was stored.
+  cause: cause.extend({
+    by: cause.shape.by.overwrite(oneLine),
+    reason: cause.shape.reason.overwrite(oneLine),
+  }),
   /** A planned move waits until then, and is refused from `notAfter` on. */
   notBefore: instant.optional(),
   notAfter: instant.optional(),

@@ -1,6 +1,7 @@
 import * as z from 'zod';
 import { hashOf } from '../canonical.ts';
 import { executionName, nodeId } from '../safety/ids.ts';
+import { oneLine } from '../safety/text.ts';
 import type { Plan } from './plan.ts';
 
 /**
@@ -13,8 +14,8 @@ export const mostAttempts = 50;
 export const attempt = z.object({
   execution: executionName,
   startedMs: z.number(),
-  askedBy: z.string(),
-  reason: z.string(),
+  askedBy: z.string().overwrite(oneLine),
+  reason: z.string().overwrite(oneLine),
   /** Absent where Assess made no plan. */
   move: z
     .object({
@@ -31,7 +32,7 @@ export const attempt = z.object({
       /** The workflow's last state. */
       name: z.string(),
       atMs: z.number(),
-      what: z.string(),
+      what: z.string().overwrite(oneLine),
       next: z.string(),
       answeredBy: z.array(z.string()),
       /** For how long no signature was seen, up to this end. */

@@ -1,6 +1,7 @@
 import * as z from 'zod';
 import { personOf } from '../safety/approval.ts';
 import { validatorId, type ValidatorId } from '../safety/ids.ts';
+import { oneLine } from '../safety/text.ts';
 import { utcOf } from '../safety/time.ts';
 
 /**
@@ -20,14 +21,14 @@ export const suspicionKinds = ['two-signers', 'slashed'] as const;
 const mostKept = 20;
 export const longestWhat = 500;
 const number = z.number().int().min(1).max(Number.MAX_SAFE_INTEGER);
-const who = z.string().min(1).max(2_048);
+const who = z.string().overwrite(oneLine).min(1).max(2_048);
 
 export const suspicion = z.strictObject({
   number,
   kind: z.enum(suspicionKinds),
   validator: validatorId,
   /** One sentence. */
-  what: z.string().min(1).max(longestWhat),
+  what: z.string().overwrite(oneLine).min(1).max(longestWhat),
   /** Which function saw it, or the ARN of the person who stopped all failovers. */
   by: who,
   /** Wall clock of the recorder, for people only. */
@@ -64,7 +65,7 @@ export type Suspicions = z.infer<typeof suspicions>;
 const clear = z.strictObject({
   through: number,
   by: who,
-  reason: z.string().min(1).max(1_000),
+  reason: z.string().overwrite(oneLine).min(1).max(1_000),
   atMs: z.number().int().min(0),
 });
 export type Clear = z.infer<typeof clear>;

@@ -1,6 +1,7 @@
 import * as z from 'zod';
 import { jsonBy } from '../parse.ts';
 import { evidenceKinds, type EvidenceKind } from '../safety/evidence.ts';
+import { oneLine } from '../safety/text.ts';
 
 /** What the history of an execution says. Times are of the workflow service alone. */
 
@@ -28,7 +29,7 @@ export interface WorkflowEvent extends ToldEvent {
   readonly id: number;
 }
 
-const withSentence = z.object({ sentence: z.string() });
+const withSentence = z.object({ sentence: z.string().overwrite(oneLine) });
 const fenced = z.looseObject({ state: z.literal('fenced'), kind: z.enum(evidenceKinds) });
 const signing = z.looseObject({ state: z.literal('signing') });
 

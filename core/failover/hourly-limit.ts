@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import { executionName, type ExecutionName } from '../safety/ids.ts';
+import { oneLine } from '../safety/text.ts';
 import { utcOf, type EpochMs } from '../safety/time.ts';
 
 /**
@@ -52,8 +53,8 @@ export type Telling = Omit<NonNullable<Starts['told']>, 'atMs'>;
 
 /** A person lets everything of one chain start, for an hour. */
 export const lifted = z.object({
-  by: z.string().min(1).max(2_048),
-  reason: z.string().min(1).max(1_000),
+  by: z.string().overwrite(oneLine).min(1).max(2_048),
+  reason: z.string().overwrite(oneLine).min(1).max(1_000),
   atMs,
 });
 export type Lifted = z.infer<typeof lifted>;

@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import { parseWith } from '../parse.ts';
+import { oneLine } from '../safety/text.ts';
 import { durationMs, type DurationMs, type EpochMs } from '../safety/time.ts';
 
 /**
@@ -8,8 +9,8 @@ import { durationMs, type DurationMs, type EpochMs } from '../safety/time.ts';
  */
 
 export const pauseRecord = z.strictObject({
-  by: z.string(),
-  reason: z.string(),
+  by: z.string().overwrite(oneLine),
+  reason: z.string().overwrite(oneLine),
   atMs: z.number(),
   /**
    * When it ends by itself, by the clock of who paused. Absent: at `resume`, and in records of

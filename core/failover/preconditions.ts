@@ -4,6 +4,7 @@ import { nodeId, type NodeId } from '../safety/ids.ts';
 import type { Lease } from '../safety/lease.ts';
 import type { NodeReport } from '../safety/report.ts';
 import { recordLost } from '../safety/sole-writer.ts';
+import { oneLine } from '../safety/text.ts';
 import { dayMs, utcOf, type EpochMs } from '../safety/time.ts';
 import { dutyOf } from '../safety/watermark.ts';
 import { isRepeat } from './asking.ts';
@@ -20,7 +21,7 @@ import { loweringOf, type LoweredFloor } from './lower-floor.ts';
 export const preconditionVerdicts = ['open', 'closed', 'waived', 'asks'] as const;
 
 const longest = 300;
-const words = z.string().max(longest);
+const words = z.string().overwrite(oneLine).max(longest);
 export const precondition = z.strictObject({
   /** Its name. Outputs that programs read call a precondition a gate. */
   gate: z.string().max(40),

@@ -1,6 +1,7 @@
 import * as z from 'zod';
 import { evidenceKinds } from '../safety/evidence.ts';
 import { term } from '../safety/ids.ts';
+import { oneLine } from '../safety/text.ts';
 
 /**
  * A node that was fenced is no candidate until Rejoin, or a person, has brought it back: its guard
@@ -15,8 +16,8 @@ export const quarantine = z.strictObject({
   /** Who brought it back, and why. */
   ended: z
     .strictObject({
-      by: z.string().min(1).max(2_048),
-      reason: z.string().min(1).max(1_000),
+      by: z.string().overwrite(oneLine).min(1).max(2_048),
+      reason: z.string().overwrite(oneLine).min(1).max(1_000),
       atMs: z.number().int().min(0),
     })
     .optional(),

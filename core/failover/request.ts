@@ -1,7 +1,6 @@
 import * as z from 'zod';
 import { executionName } from '../safety/ids.ts';
 import { asked } from './asked-move.ts';
-import { cause } from './plan.ts';
 
 /**
  * What a requester sends to the endpoint. It names no sender: the signature of the request does.
@@ -10,7 +9,7 @@ import { cause } from './plan.ts';
 const moveRequest = z.strictObject({
   want: z.literal('move'),
   execution: executionName,
-  reason: cause.shape.reason,
+  reason: asked.shape.cause.shape.reason,
   move: asked.omit({ cause: true }),
 });
 

@@ -4,6 +4,7 @@ import { powerOf } from '../config/power.ts';
 import { evidenceKinds, type EvidenceKind } from '../safety/evidence.ts';
 import { nodeId, validatorId, type NodeId, type ValidatorId } from '../safety/ids.ts';
 import { accepts } from '../safety/proofs.ts';
+import { oneLine } from '../safety/text.ts';
 
 /**
  * Whether each fence that acts on a machine could still give its proof. Nothing is stopped to find
@@ -54,7 +55,7 @@ export const fenceResult = z.strictObject({
   kind: z.enum(evidenceKinds),
   code: z.enum(fenceTestCodes),
   /** One sentence. */
-  how: z.string().min(1).max(600),
+  how: z.string().overwrite(oneLine).min(1).max(600),
   /** Wall clock of who tested, for people and for how old it is. */
   atMs: z.number().int().min(0),
   /** When it worked last; absent when it never did. */
@@ -67,7 +68,7 @@ export const fenceTestRecord = z.strictObject({
   /** Names this test. */
   id: z.string().regex(/^[a-f0-9]{16}$/),
   /** Who asked: the schedule, or a person. */
-  by: z.string().min(1).max(2_048),
+  by: z.string().overwrite(oneLine).min(1).max(2_048),
   atMs: z.number().int().min(0),
   results: z.array(fenceResult).max(100),
 });
@@ -102,7 +103,7 @@ const inspected = z.looseObject({
   baton: z.literal('inspect'),
   validator: z.string(),
   nonce: z.string(),
-  unitLoad: z.string(),
+  unitLoad: z.string().overwrite(oneLine),
   /** What would keep a fence from proving a stop. */
   obstacle: z.string().min(1).max(300).nullish(),
   ok: z.literal(true),

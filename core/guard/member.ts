@@ -2,6 +2,7 @@ import * as z from 'zod';
 import { kmsKeyArn } from '../config/kms-key.ts';
 import { nodeId, validatorId, type Term } from '../safety/ids.ts';
 import { sealed } from '../safety/lease.ts';
+import { oneLine } from '../safety/text.ts';
 
 /**
  * With custody gate nothing moves from term to term: each key is sealed for the first, as a
@@ -25,7 +26,7 @@ export const member = z
     /** The key in KMS that it signs with. */
     kmsKey: kmsKeyArn.optional(),
     /** Who wrote it, and when, for people. */
-    by: z.string().min(1).max(300),
+    by: z.string().overwrite(oneLine).min(1).max(300),
     atMs: z.number().min(0),
   })
   .refine(

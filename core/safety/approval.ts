@@ -1,6 +1,7 @@
 import * as z from 'zod';
 import { evidenceKinds } from './evidence.ts';
 import { executionName, nodeId, term, validatorId } from './ids.ts';
+import { oneLine } from './text.ts';
 
 /**
  * One person's answer. `by` comes from the signature of the request (an ARN, or an approver's Slack
@@ -10,7 +11,7 @@ export const decision = z.strictObject({
   by: z.string().min(1).max(2_048),
   answer: z.enum(['approve', 'deny']),
   /** For an attestation: what the person did, in their words. */
-  statement: z.string().min(1).max(1_000).optional(),
+  statement: z.string().overwrite(oneLine).min(1).max(1_000).optional(),
   /** Wall clock, for people. */
   atMs: z.number().int().min(0),
 });
@@ -39,7 +40,7 @@ export const approvalRecord = z.strictObject({
    */
   createdAtMs: z.number().int().min(0).optional(),
   expiresAtMs: z.number().int().min(0),
-  sentence: z.string().max(2_000),
+  sentence: z.string().overwrite(oneLine).max(2_000),
   token: z.string().min(1).max(2_048),
   version: z.number().int().min(1),
   /** The evidence of the plan, for the message in Slack. */

@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import { nodeId, term } from './ids.ts';
+import { oneLine } from './text.ts';
 import { watermark } from './watermark.ts';
 
 export const evidenceKinds = [
@@ -21,7 +22,7 @@ export const evidence = z.strictObject({
   /** Wall clock of the recorder, for people only. */
   atMs: z.number().int().min(0),
   /** One sentence. */
-  how: z.string().min(1).max(1_000),
+  how: z.string().overwrite(oneLine).min(1).max(1_000),
   /** The exact last duty, when the proof carries it. */
   watermark: watermark.optional(),
 });

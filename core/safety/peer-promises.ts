@@ -3,6 +3,7 @@ import { nodeId, term, validatorId, type NodeId, type Term, type ValidatorId } f
 import type { NodeReport } from './report.ts';
 import type { HoldState } from './right-to-sign.ts';
 import type { WriterState } from './sole-writer.ts';
+import { oneLine } from './text.ts';
 import { addMs, durationMs, elapsedMs, steadyMs, type DurationMs, type SteadyMs } from './time.ts';
 import { lapseMs, longestPromiseMs, type Timing } from './timing.ts';
 
@@ -38,7 +39,7 @@ export type PeerQuestion = z.infer<typeof question>;
 export const answer = z.strictObject({
   ...asked,
   outcome: z.enum(['promised', 'refused']),
-  why: z.string().min(1).max(200),
+  why: z.string().overwrite(oneLine).min(1).max(200),
 });
 export type PeerAnswer = z.infer<typeof answer>;
 

@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import { nodeId, term, validatorId } from './ids.ts';
+import { oneLine } from './text.ts';
 import { watermark } from './watermark.ts';
 
 /** 16 KB in base64. */
@@ -54,9 +55,9 @@ export const nodeReport = z.strictObject({
   synced: z.boolean(),
   /** Chain position as the node sees it; null when it cannot tell. */
   height: z.number().int().min(0).nullable(),
-  build: z.string().max(80),
+  build: z.string().overwrite(oneLine).max(80),
   /** Why the guard asks for help now, or null. A stable code and a sentence. */
-  distress: z.string().max(500).nullable(),
+  distress: z.string().overwrite(oneLine).max(500).nullable(),
   diskFreeBytes: z.number().min(0).nullable(),
   /**
    * The guard closed the gate, verified that the validator cannot sign, and dropped the key, for

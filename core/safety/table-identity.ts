@@ -2,6 +2,7 @@ import * as z from 'zod';
 import { nextTerm, nodeId, validatorId, type NodeId, type Term, type ValidatorId } from './ids.ts';
 import type { Lease } from './lease.ts';
 import type { NodeReport } from './report.ts';
+import { oneLine } from './text.ts';
 
 /**
  * Which table holds the leases.
@@ -34,8 +35,8 @@ export interface TableFacts {
 const stated = z.object({
   validator: validatorId,
   node: nodeId,
-  statement: z.string().max(1_000),
-  by: z.string().max(2_048),
+  statement: z.string().overwrite(oneLine).max(1_000),
+  by: z.string().overwrite(oneLine).max(2_048),
   atMs: z.number(),
 });
 
@@ -49,7 +50,7 @@ export const adoption = z.object({
   validators: z.array(validatorId).max(10_000),
   /** Nodes that can never sign again, as people have stated. */
   without: z.array(stated).max(500),
-  by: z.string().max(2_048),
+  by: z.string().overwrite(oneLine).max(2_048),
   atMs: z.number(),
 });
 export type Adoption = z.infer<typeof adoption>;

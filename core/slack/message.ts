@@ -2,6 +2,7 @@ import { commandsFor, shownDigits, isPending } from '../people/answer.ts';
 import { utcMoments } from '../people/moments.ts';
 import { personOf, type Decision, type ShownRecord } from '../safety/approval.ts';
 import type { EvidenceKind } from '../safety/evidence.ts';
+import { oneLine } from '../safety/text.ts';
 import { utcOf } from '../safety/time.ts';
 import { atStake } from '../watch/still-signing.ts';
 import { approveAction, attestAction, buttonValueOf, denyAction } from './request.ts';
@@ -24,7 +25,7 @@ const entities: Readonly<Record<string, string>> = { '&': '&amp;', '<': '&lt;', 
  * forged, and it is never longer than `longest`.
  */
 export const escaped = (text: string, longest: number): string => {
-  const letters = [...text.replaceAll(/[\p{C}\p{Z}]+/gu, ' ')].map(
+  const letters = [...oneLine(text).replaceAll(/\s+/g, ' ')].map(
     (letter) => entities[letter] ?? letter,
   );
   let shown = '';

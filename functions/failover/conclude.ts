@@ -1,5 +1,6 @@
 import { begun, brief, withAttempt } from '../../core/failover/attempts.ts';
 import { personOf } from '../../core/safety/approval.ts';
+import { oneLine } from '../../core/safety/text.ts';
 import { asksAgainMs, outlookOf } from '../../core/view/remarks.ts';
 import type { ValidatorSnapshot } from '../../core/view/snapshot.ts';
 import { statusOf } from '../../core/view/status.ts';
@@ -35,7 +36,7 @@ export const conclude: Task<typeof contract, keyof SnapshotSources | 'notify'> =
   const { validator, execution, thrown } = input;
   const read = await readSnapshot(deps, validator, signal);
   const why = thrown ? whyFailed(thrown.state, thrown.error, thrown.cause) : '';
-  const what = brief(withNames(read, `${input.what} ${why}`.trim()), 1_500);
+  const what = brief(withNames(read, `${input.what} ${oneLine(why)}`.trim()), 1_500);
   const end = {
     name: input.end,
     atMs: read.atMs,

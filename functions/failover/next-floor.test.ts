@@ -25,12 +25,13 @@ const floorWith = (of: {
   signed: readonly number[];
   head: number;
   mark?: Watermark;
+  before?: Watermark;
 }): Promise<Watermark> => {
   const world = new World();
   const lease = leaseOf({
     term: t(2),
     phase: 'FENCED',
-    watermark: at(50),
+    watermark: of.before ?? at(50),
     evidence: proof({ node: amber, watermark: of.mark ?? last }),
   });
   world.reports.clear();
@@ -59,6 +60,22 @@ describe('the floor after a node whose record tells its last vote', () => {
   test('lies above the head, when the chain shows that the record is an old one', async () => {
     expect(await floorWith({ signed: [118, 119], head: 120 })).toEqual(at(122));
   });
+  test('is a question for a person, when the record lies far above the head', async () => {
+    expect(await floorWith({ signed: [], head: 200, mark: at(702) })).toEqual(at(702));
+    for (const height of [703, 9 * 10 ** 14]) {
+      await expect(floorWith({ signed: [], head: 200, mark: at(height) })).rejects.toMatchObject({
+        code: 'WatermarkUnknown',
+        field: 'watermark',
+      });
+    }
+  });
+
+  test('stays as high as a person has accepted it', async () => {
+    expect(await floorWith({ signed: [], head: 200, mark: at(9_000), before: at(9_000) })).toEqual(
+      at(9_000),
+    );
+  });
+
   test('never lies below the floor before', async () => {
     expect(await floorWith({ signed: [], head: 120, mark: at(40) })).toEqual(at(122));
   });

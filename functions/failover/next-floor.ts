@@ -1,6 +1,7 @@
 import { dutyKindOf } from '../../chains/registry.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
+import { farAhead, reachOf } from '../../core/failover/far-mark.ts';
 import type { Lease, Sealed } from '../../core/safety/lease.ts';
 import { type NodeReport, handoverOf } from '../../core/safety/report.ts';
 import {
@@ -11,6 +12,7 @@ import {
   soundMark,
   type NodeHeights,
   type Watermark,
+  dutyOf,
 } from '../../core/safety/watermark.ts';
 import type { Deps } from '../frame/deps.ts';
 
@@ -71,6 +73,23 @@ const soundOf = async (
 };
 
 /**
+ * A record far above the head is neither taken nor left out: the node may really have signed it. A
+ * person may have accepted a high floor at enrolment, so the floor of the term counts like the
+ * head.
+ */
+const needNear = ({ config, mark, before, head }: ClaimedMark): void => {
+  const duty = dutyKindOf(config);
+  const { maxLag, watermarkMargin } = config.policy;
+  const known = Math.max(head ?? 0, before === null ? 0 : reachOf(before, duty));
+  if (reachOf(mark, duty) <= known + Math.max(farAhead, maxLag) + watermarkMargin) return;
+  throw new BatonError(
+    'WatermarkUnknown',
+    `the fenced node's record ends at ${dutyOf(mark)}, far above the head (${head ?? 'not seen'}): see docs/far-record.md`,
+    { field: 'watermark', fix: 'Read docs/far-record.md before you fail over again.' },
+  );
+};
+
+/**
  * What the next holder may not sign at or below: all that the fenced node may have signed.
  * @param of.candidate its report, whose height counts beside the vantages', as the fenced node's
  * does.
@@ -94,6 +113,7 @@ export const needFloor = async (
   const told = lease.evidence?.watermark;
   const mark = told?.kind === duty.kind ? told : undefined;
   const before = lease.watermark ?? null;
+  if (mark) needNear({ config, mark, before, head: head ?? of.candidate?.height ?? null });
   const sound = mark && (await soundOf(deps, { config, mark, before, head }, signal));
   const evidence = sound === undefined ? {} : { watermark: sound };
   // The node's record may be too low but never too high, so it is a lower bound.

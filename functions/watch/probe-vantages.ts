@@ -1,5 +1,6 @@
 import type { Chains, ProbeMemory, RoundCache } from '../../chains/index.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
+import { oneLine } from '../../core/safety/text.ts';
 import { durationMs, elapsedMs } from '../../core/safety/time.ts';
 import { agreedOn, type WaitsFor } from '../../core/watch/standstill.ts';
 import {
@@ -70,7 +71,7 @@ export const probeAll = async (
       looks.flatMap(({ name, result }) =>
         result.slashed === undefined ? [] : [`${name}: ${result.slashed}`],
       )[0] ?? null,
-    sentences: looks.map(({ name, result }) => `${name}: ${result.sentence}`),
+    sentences: looks.map(({ name, result }) => `${name}: ${oneLine(result.sentence)}`),
   };
 };
 

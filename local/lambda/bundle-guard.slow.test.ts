@@ -69,3 +69,11 @@ test('what is no ELF program is refused', () => {
     withNote(Buffer.from('#!/bin/sh\n'), { name: 'N', content: Buffer.alloc(1) }),
   ).toThrow('expected an ELF program');
 });
+
+test('a Node without a published sum is refused before it runs or anything is written', async () => {
+  const outdir = join(tmpdir(), `unpublished-${process.pid}`);
+  await expect(bundleGuard({ outdir, node: '/bin/true' })).rejects.toThrow(
+    'node-sums.txt does not list',
+  );
+  expect(existsSync(outdir)).toBe(false);
+});

@@ -63,6 +63,18 @@ export const versionText = (): string => {
 const sha256 = (file: string): string =>
   createHash('sha256').update(readFileSync(file)).digest('hex');
 
+/**
+ * The package `node` fetches its binary while it is installed, past the lockfile and its hashes.
+ */
+const requirePublished = (node: string): void => {
+  const sums = join('local', 'lambda', 'node-sums.txt');
+  const sum = sha256(node);
+  if (readFileSync(join(root, sums), 'utf8').includes(`\n${sum} `)) return;
+  throw new Error(
+    `${node} has the sum ${sum}, which ${sums} does not list. Run npm ci again, or add the sum as that file says.`,
+  );
+};
+
 const bundle = async (outfile: string, format: 'esm' | 'cjs', version: string): Promise<void> => {
   await build({
     entryPoints: [join(root, 'guard', 'main.ts')],
@@ -144,6 +156,7 @@ const filesOf = (folder: string): string[] =>
 
 /** @returns the sha256 of SHA256SUMS, which stands for everything. */
 export const bundleGuard = async ({ outdir, node }: GuardBuild): Promise<string> => {
+  if (node !== undefined) requirePublished(node);
   rmSync(outdir, { recursive: true, force: true });
   mkdirSync(outdir, { recursive: true });
   const version = versionText();

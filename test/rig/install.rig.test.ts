@@ -15,6 +15,7 @@ import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { scriptOf } from '../../local/aws/ssm.ts';
 import { bundleGuard } from '../../local/lambda/bundle-guard.ts';
 import { systemClock } from '../../runtime/clock.ts';
+import { Systemctl, readProperties } from '../../runtime/commands.ts';
 import { documentOf, environmentOf, ranOf } from '../documents/document.ts';
 import { RigMachine } from './machine.ts';
 import { missingFor, rootfs } from './rootfs.ts';
@@ -82,6 +83,12 @@ beforeAll(async () => {
   release('two', (folder) => {
     appendFileSync(join(folder, 'VERSION'), 'note=two\n');
   });
+  cpSync(join(dir, 'one'), join(dir, 'script'), {
+    recursive: true,
+    filter: (from) => !from.endsWith('baton-guard'),
+  });
+  const sums = join(dir, 'script', 'SHA256SUMS');
+  writeFileSync(sums, readFileSync(sums, 'utf8').replace(/.* baton-guard\n/, ''));
   // Answers the installer as the real one does, and does not run.
   release('broken', (folder) => {
     renameSync(join(folder, 'baton-guard'), join(dir, 'real'));
@@ -389,4 +396,33 @@ test('a fenced node is not installed over', async () => {
     code: 4,
     said: expect.stringContaining('this node is fenced') as string,
   });
+});
+
+test.each(['chown nobody /srv/bin/node', 'chmod g+w /srv/bin'])(
+  'the installer does not run a Node after %s',
+  async (change) => {
+    const said =
+      await sh(`rm -rf /srv/bin; mkdir -m 755 /srv/bin; printf '#!/bin/sh\\ntouch /ran\\n' >/srv/bin/node; chmod 755 /srv/bin/node; ${change}
+    PATH=/srv/bin:$PATH /releases/script/install.sh --validator hub-2 --unit hub-2.service --config /releases/hub-2.json 2>&1; ls /ran`);
+    expect(said).toMatch(
+      /^install.sh: root runs \/srv\/bin\/node, and another user may change [^\n]*$/,
+    );
+  },
+);
+
+test('another user can take neither the guard’s lock nor a fence’s', async () => {
+  const locks = (path: string) =>
+    sh(`setpriv --reuid 65534 --regid 65534 --clear-groups flock -n ${path} true 2>&1`);
+  expect(await locks('/var/lib/baton/hub-1')).toContain('Permission denied');
+  expect(await locks('/var/lib/baton/hub-1/lock')).toContain('Permission denied');
+});
+
+test('systemd tells the user of a unit as the signer reads it', async () => {
+  const systemctl = new Systemctl({ timeoutMs: 1 });
+  systemctl.properties = async (name, names) =>
+    readProperties(await sh(`systemctl show -p ${names.join(',')} ${name}`));
+  await sh(
+    'systemd-run --unit as-root sleep 60; systemd-run --unit as-nobody -p Type=exec -p User=nobody sleep 60; sleep 1',
+  );
+  expect([await systemctl.uid('as-root'), await systemctl.uid('as-nobody')]).toEqual([0, 65_534]);
 });

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { systemClock } from '../../../runtime/clock.ts';
 import { publicKey, dir, signerOf, useFolder } from '../../../test/support/privval.ts';
+import { NodeHealth } from '../node-health.ts';
 import { Connection } from './connection.ts';
 import { FrameReader } from './frames.ts';
 import { delimited } from './write.ts';
@@ -81,6 +82,14 @@ describe('over the socket', () => {
       path,
       publicKey,
       signer: signerOf(isOpen),
+      horizon: new NodeHealth({
+        clock: systemClock,
+        rpc: '',
+        signed: () => null,
+        ask: async () => ({
+          result: { sync_info: { latest_block_height: '4', catching_up: false } },
+        }),
+      }).horizon,
       clock: systemClock,
       signal: stop.signal,
     });
@@ -111,6 +120,19 @@ describe('over the socket', () => {
           ),
         ).toEqual({ field: 8, inner: [] });
         expect(await node.ask(socket, signVote(5, 1))).toEqual({ field: 4, inner: [1, 2] });
+      },
+    );
+  });
+  test('a vote far above the head is refused, and bars no honest one', async () => {
+    await talk(
+      () => true,
+      async (node) => {
+        const socket = await node.socket(0);
+        expect(await node.ask(socket, signVote(Number.MAX_SAFE_INTEGER, 1))).toEqual({
+          field: 4,
+          inner: [1, 2],
+        });
+        expect(await node.ask(socket, signVote(5, 1))).toEqual({ field: 4, inner: [1] });
       },
     );
   });

@@ -1,9 +1,12 @@
 import { createConnection, type Socket } from 'node:net';
+import { constants, statSync } from 'node:fs';
+import { dirname } from 'node:path';
 import { durationMs, type Clock } from '../../../core/safety/time.ts';
+import type { Horizon } from '../../horizon.ts';
 import { FrameReader } from './frames.ts';
 import { readRequest, type Proposal, type PrivvalRequest, type Vote } from './read.ts';
 import type { SignOutcome } from './signer.ts';
-import { pongFrame, pubKeyFrame, refusalFrame, signedFrame } from './write.ts';
+import { pongFrame, pubKeyFrame, refusalFrame, signedFrame, refusalCodes } from './write.ts';
 
 /**
  * The signer's side of one privval socket: it dials the node, answers its requests one after the
@@ -21,6 +24,7 @@ export interface ConnectionOptions {
   readonly signer: {
     sign(duty: Vote | Proposal, chainId: string): SignOutcome | Promise<SignOutcome>;
   };
+  readonly horizon: Pick<Horizon, 'refusal'>;
   readonly clock: Clock;
   readonly signal: AbortSignal;
   /** Told when the node asked and was refused or served: counts for the report. */
@@ -52,6 +56,14 @@ export class Connection {
       : this.#frameOf(request.duty, outcome);
   }
 
+  async #tooFar(request: PrivvalRequest): Promise<Buffer | null> {
+    if (request.kind !== 'sign') return null;
+    const reason = await this.#options.horizon.refusal(Number(request.duty.height));
+    return reason === null
+      ? null
+      : this.#frameOf(request.duty, { ok: false, code: refusalCodes.watermark, reason });
+  }
+
   #frameOf(duty: Vote | Proposal, outcome: SignOutcome): Buffer {
     if (outcome.ok) return signedFrame(duty, outcome.signed);
     this.#options.onRefused?.(outcome.reason);
@@ -62,7 +74,8 @@ export class Connection {
     const reader = new FrameReader();
     for await (const chunk of socket as AsyncIterable<Buffer>) {
       for (const frame of reader.push(chunk)) {
-        const answer = this.#answer(readRequest(frame));
+        const request = readRequest(frame);
+        const answer = (await this.#tooFar(request)) ?? this.#answer(request);
         // Without a turn of the loop in between, a signature leaves as it was checked.
         socket.write(answer instanceof Promise ? await answer : answer);
       }
@@ -70,6 +83,11 @@ export class Connection {
   }
 
   #dial(): Promise<Socket> {
+    // The folder may be made after the guard's own checks. Where anybody may write, anybody may
+    // listen.
+    if ((statSync(dirname(this.#options.path)).mode & constants.S_IWOTH) !== 0) {
+      throw new Error('the folder of the socket is open to all');
+    }
     return new Promise((resolve, reject) => {
       const socket = createConnection({ path: this.#options.path });
       socket.once('connect', () => {

@@ -1,11 +1,17 @@
 import { join } from 'node:path';
-import { untilAborted, type Health } from '../../driver.ts';
+import type { Clock } from '../../../core/safety/time.ts';
+import { untilAborted, type Health, type DriverOptions } from '../../driver.ts';
+import { Horizon } from '../../horizon.ts';
+import { atOf } from '../../round-cache.ts';
 import type { SignState, StateFile } from '../../watermark-file.ts';
+import { beacon } from '../beacon.ts';
 import type { EthereumNode } from '../config.ts';
 import { beaconHealth } from '../health.ts';
 import { ethereumMark, type EthereumMark } from '../mark.ts';
+import { Callers } from './callers.ts';
+import { signRequest } from './duties.ts';
 import { serveSigner, type Served } from './server.ts';
-import { EthereumSigner } from './signer.ts';
+import { EthereumSigner, slashable } from './signer.ts';
 import { HistoryStore } from './store.ts';
 
 const markOf = (state: SignState | null): EthereumMark | null =>
@@ -19,6 +25,8 @@ export class SignerHost {
   readonly signer: EthereumSigner;
   readonly store: HistoryStore;
   readonly #chain: EthereumNode;
+  readonly #horizon: Horizon;
+  readonly #callers: Callers;
   #serves = false;
 
   /**
@@ -30,9 +38,21 @@ export class SignerHost {
     readonly stateDir: string;
     readonly state: StateFile;
     readonly isOpen: () => boolean;
+    readonly clock: Clock;
+    readonly unitUid?: DriverOptions['unitUid'];
   }) {
     const { chain, stateDir, state, isOpen } = of;
     this.#chain = chain;
+    const { unitUid = async () => process.getuid?.() ?? null } = of;
+    this.#callers = new Callers(async () => chain.clientUid ?? unitUid());
+    this.#horizon = new Horizon({
+      clock: of.clock,
+      slack: chain.slotsPerEpoch,
+      fastestMs: 4_000,
+      passesWithoutBlocks: true,
+      look: async (signal) => (await beacon.sync(atOf(chain.beacon, signal))).nowSlot,
+      signed: () => this.#slotOf(this.signer.watermark()),
+    });
     this.store = new HistoryStore({
       file: join(stateDir, 'signed.jsonl'),
       chain: chain.genesisValidatorsRoot,
@@ -54,12 +74,41 @@ export class SignerHost {
     });
   }
 
+  #slotOf(mark: EthereumMark | null): number {
+    return mark === null
+      ? 0
+      : Math.max(mark.slot, Math.max(mark.source, mark.target) * this.#chain.slotsPerEpoch);
+  }
+
+  /**
+   * Why not even the client gets this signed, or null. The signer itself refuses what it cannot
+   * parse.
+   */
+  async #objection(body: unknown): Promise<string | null> {
+    const { data: duty } = signRequest.safeParse(body);
+    if (duty?.type === 'VALIDATOR_REGISTRATION') {
+      const recipient = duty.validator_registration.fee_recipient.toLowerCase();
+      const isAllowed =
+        this.#chain.feeRecipients?.some((one) => one.toLowerCase() === recipient) ?? true;
+      return isAllowed ? null : `${recipient} is not in chain.feeRecipients of the guard`;
+    }
+    const mark = duty && slashable(duty);
+    return mark ? this.#horizon.refusal(this.#slotOf(mark)) : null;
+  }
+
   /** Serves until the signal. */
   async run(sign: Served['sign'], signal: AbortSignal): Promise<void> {
     const { signerPort: port } = this.#chain;
     if (port === undefined) throw new Error('signerPort is not set');
     const { ended } = await serveSigner({
-      signer: { publicKeys: this.signer.publicKeys, sign },
+      signer: {
+        publicKeys: this.signer.publicKeys,
+        admits: (caller) => this.#callers.admits(caller),
+        sign: async (publicKey, body) => {
+          const reason = await this.#objection(body);
+          return reason === null ? sign(publicKey, body) : { ok: false, status: 412, reason };
+        },
+      },
       port,
       signal,
     });
@@ -77,6 +126,7 @@ export class SignerHost {
     signal: AbortSignal,
   ): Promise<Health> {
     const { synced, height, answers } = await beaconHealth(this.#chain.beacon, signal);
+    this.#horizon.saw(height);
     if (of.isOpened && !this.signer.loaded) {
       return {
         synced,
@@ -92,7 +142,10 @@ export class SignerHost {
     return {
       synced,
       height,
-      distress: of.trouble ?? (answers ? null : 'ValidatorDown: no answer from the beacon node.'),
+      distress:
+        of.trouble ??
+        this.#callers.trouble ??
+        (answers ? null : 'ValidatorDown: no answer from the beacon node.'),
     };
   }
 }

@@ -1,6 +1,7 @@
 import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { systemClock } from '../../../runtime/clock.ts';
 import {
   blockOf,
   chainRoot,
@@ -38,7 +39,13 @@ const hostOf = (): { host: SignerHost; state: StateFile } => {
     beacon: 'http://127.0.0.1:9',
   });
   return {
-    host: new SignerHost({ chain, stateDir: stateDir(), state, isOpen: () => true }),
+    host: new SignerHost({
+      clock: systemClock,
+      chain,
+      stateDir: stateDir(),
+      state,
+      isOpen: () => true,
+    }),
     state,
   };
 };

@@ -16,7 +16,7 @@ const [first] = publicKeys;
 const withServer = async (act: (url: string) => Promise<void>): Promise<void> => {
   const stop = new AbortController();
   const { port, ended } = await serveSigner({
-    signer: await loadedSigner(),
+    signer: Object.assign(await loadedSigner(), { admits: async () => true }),
     port: 0,
     signal: stop.signal,
   });

@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
-import type { AddressInfo } from 'node:net';
+import type { AddressInfo, Socket } from 'node:net';
 import type { BlsOutcome } from './signer.ts';
 
 /** The signer over HTTP, in the API of Web3Signer, on loopback only. */
@@ -31,6 +31,7 @@ const ownHost = /^(127\.0\.0\.1|localhost)(:\d{1,5})?$/;
 /** What is served: its keys, and a signature for each duty that may be signed. */
 export interface Served {
   readonly publicKeys: readonly string[];
+  readonly admits: (caller: Socket) => Promise<boolean>;
   readonly sign: (publicKey: string, body: unknown) => BlsOutcome | Promise<BlsOutcome>;
 }
 
@@ -55,6 +56,12 @@ const answer = async (
   const key = signPath.exec(path)?.[1];
   if (request.method !== 'POST' || key === undefined) {
     reply(response, 404, { message: 'no such path' });
+    return;
+  }
+  if (!(await signer.admits(request.socket))) {
+    reply(response, 403, {
+      message: 'only the user of the validator client may ask (chain.clientUid)',
+    });
     return;
   }
   let body: unknown;

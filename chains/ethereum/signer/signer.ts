@@ -75,7 +75,7 @@ const refused = (status: 400 | 404 | 412 | 500, reason: string): BlsOutcome => (
 });
 
 /** What a duty may be slashed for, or null. */
-const slashable = (duty: SigningRequest): EthereumMark | null => {
+export const slashable = (duty: SigningRequest): EthereumMark | null => {
   if (duty.type === 'BLOCK_V2') {
     return { kind: 'eip3076', slot: duty.beacon_block.block_header.slot, source: 0, target: 0 };
   }

@@ -15,6 +15,7 @@ import { mutate, type Plain } from '../mutate.ts';
 import type { Random } from '../random.ts';
 import { canary, hold, same, target, type Outcome, type Target } from '../target.ts';
 import { isStoredConfig } from './validators-file.ts';
+import { oneLine } from '../../../core/safety/text.ts';
 
 /** Every kind of item in the table, read by the real adapters from what a fake client answers. */
 
@@ -71,12 +72,20 @@ const run =
     if (kind.withDefaults) {
       hold(keeps(withUnread(told), meant), 'the value read is not the value stored');
     } else {
-      same(withUnread(told), meant, 'the value read is not the value stored');
+      same(cleaned(withUnread(told)), cleaned(meant), 'the value read is not the value stored');
     }
     // Without what is kept out of sight for another build.
     check.must(kind.check, structuredClone(told), 'an item');
     return 'accepted';
   };
+
+/** Readers hold free text to one line. */
+const cleaned = (value: unknown): unknown => {
+  if (typeof value === 'string') return oneLine(value);
+  if (Array.isArray(value)) return value.map(cleaned);
+  if (value === null || typeof value !== 'object') return value;
+  return Object.fromEntries(Object.entries(value).map(([name, inner]) => [name, cleaned(inner)]));
+};
 
 const make =
   (kinds: readonly Kind[]): Target<Input>['make'] =>

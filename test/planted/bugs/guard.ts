@@ -288,8 +288,8 @@ export const guardBugs: readonly Bug[] = [
     [
       {
         file: 'guard/lock.ts',
-        find: 'server.listen(nameOf(of));',
-        replace: 'server.listen(0, "127.0.0.1");',
+        find: "'--exclusive'",
+        replace: "'--shared'",
       },
     ],
     'guard/lock.test.ts',

@@ -1,0 +1,129 @@
+import { execFile } from 'node:child_process';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
+import { freePort } from '../../../local/loopback.ts';
+import { systemClock } from '../../../runtime/clock.ts';
+import { ownersIn } from '../../../runtime/socket-owner.ts';
+import { beaconWorld, serveBeacon } from '../../../test/support/beacon.ts';
+import { amber, v } from '../../../test/support/core.ts';
+import {
+  blockOf,
+  chainRoot,
+  floor,
+  folder,
+  keyFile,
+  publicKeys,
+  useEthereumFolder,
+  voteOf,
+} from '../../../test/support/ethereum.ts';
+import { StateFile } from '../../watermark-file.ts';
+import { nodeOf } from '../config.ts';
+import { SignerDriver } from '../driver-signer.ts';
+import { EthereumMemberDriver } from '../member-driver.ts';
+
+/** What a user of the node gets from the signer, while the beacon node is at slot 40. */
+
+useEthereumFolder();
+const me = process.getuid?.() ?? 0;
+const ours = `0x${'Ab'.repeat(20)}`;
+const registration = (recipient: string) => ({
+  type: 'VALIDATOR_REGISTRATION',
+  validator_registration: {
+    fee_recipient: recipient,
+    gas_limit: '1',
+    timestamp: '1',
+    pubkey: publicKeys[0],
+  },
+});
+
+describe.each(['release', 'gate'])('custody %s', (custody) => {
+  const opened = async (more: object = {}, unit = { uid: me }) => {
+    const beacon = await serveBeacon(beaconWorld());
+    const signerPort = await freePort();
+    const chain = nodeOf({
+      kind: 'ethereum',
+      mode: 'signer',
+      publicKeys,
+      genesisValidatorsRoot: chainRoot,
+      slotsPerEpoch: 8,
+      beacon: beacon.url,
+      signerPort,
+      ...more,
+    });
+    const options = {
+      config: { validator: v, node: amber, chain, paths: { stateDir: folder } },
+      state: new StateFile(join(folder, 'watermark.json')),
+      clock: systemClock,
+      maySign: () => true,
+      unitUid: async () => unit.uid,
+      claim: async ({ claimed }: { claimed: unknown }) => ({ outcome: 'repeat', claimed }),
+    } as never;
+    const driver =
+      custody === 'gate' ? new EthereumMemberDriver(options) : new SignerDriver(options);
+    const stop = new AbortController();
+    const running = driver.run(stop.signal);
+    onTestFinished(async () => {
+      stop.abort();
+      await Promise.all([running, beacon.close()]);
+    });
+    await driver.activate((custody === 'gate' ? keyFile() : { key: keyFile(), floor }) as never);
+    await vi.waitFor(() => fetch(`http://127.0.0.1:${signerPort}/upcheck`));
+    const url = `http://127.0.0.1:${signerPort}/api/v1/eth2/sign/${publicKeys[0]}`;
+    const sign = async (body: unknown) =>
+      (await fetch(url, { method: 'POST', body: JSON.stringify(body) })).status;
+    return {
+      signerPort,
+      sign,
+      distress: async () => (await driver.health(true, stop.signal)).distress,
+    };
+  };
+
+  test('duties far ahead are refused, and bar no honest one', async () => {
+    const { sign } = await opened();
+    expect([
+      await sign(voteOf(4, 10 ** 12)),
+      await sign(blockOf(9 * 10 ** 14)),
+      await sign(voteOf(4, 9)),
+    ]).toEqual([412, 412, 412]);
+    expect([await sign(voteOf(4, 5)), await sign(blockOf(41))]).toEqual([200, 200]);
+  });
+
+  test('a registration is signed for a listed fee recipient only', async () => {
+    const { sign } = await opened({ feeRecipients: [ours] });
+    expect([
+      await sign(registration(ours.toLowerCase())),
+      await sign(registration(`0x${'cd'.repeat(20)}`)),
+    ]).toEqual([200, 412]);
+  });
+
+  test('another user than the unit’s gets nothing, and the node says so until its client has come', async () => {
+    const unit = { uid: me + 1 };
+    const { sign, distress } = await opened({}, unit);
+    expect([await sign(voteOf(4, 5)), await sign(registration(ours))]).toEqual([403, 403]);
+    expect(await distress()).toMatch(/^CallerRefused: .* set chain.clientUid/);
+    unit.uid = me;
+    expect([await sign(voteOf(4, 5)), await distress()]).toEqual([200, null]);
+  });
+
+  test.runIf(me === 0)(
+    'the kernel tells the user, and clientUid counts before the unit',
+    async () => {
+      const { signerPort } = await opened({ clientUid: 1_234 });
+      const body = JSON.stringify(registration(ours));
+      const request = `POST /api/v1/eth2/sign/${publicKeys[0]} HTTP/1.1\r\nhost: localhost\r\ncontent-length: ${body.length}\r\n\r\n${body}`;
+      const script = `exec 3<>/dev/tcp/127.0.0.1/${signerPort}; printf %s "$0" >&3; read -r _ status _ <&3; printf %s "$status"`;
+      const as = async (uid: number) =>
+        (await promisify(execFile)('/bin/bash', ['-c', script, request], { uid, cwd: '/' })).stdout;
+      expect(await Promise.all([1_234, 65_534, 0].map(as))).toEqual(['200', '403', '403']);
+    },
+  );
+});
+
+test('a socket that was closed after its request is not root’s', () => {
+  const row = (state: string, uid: number, inode: number) =>
+    `  1: 0100007F:8000 0100007F:2328 ${state} 0:0 00:0 0 ${uid} 0 ${inode} 1`;
+  expect(
+    ownersIn([row('01', 7, 99), row('05', 0, 0), row('01', 0, 0)].join('\n'), '0100007F'),
+  ).toEqual([['32768>9000', 7]]);
+});

@@ -1,0 +1,52 @@
+import { expect, test, vi } from 'vitest';
+import { steadyMs } from '../core/safety/time.ts';
+import { Horizon, type HorizonOptions } from './horizon.ts';
+
+const horizonAt = (head: number | null, more: Partial<HorizonOptions> = {}) => {
+  const node = { head, nowMs: 0 };
+  const look = vi.fn(async () => node.head ?? Promise.reject(new Error('down')));
+  const clock = {
+    steadyMs: () => steadyMs(node.nowMs),
+    timeout: () => new AbortController().signal,
+  };
+  const horizon = new Horizon({
+    clock,
+    slack: 5,
+    fastestMs: 100,
+    passesWithoutBlocks: false,
+    look,
+    signed: () => 0,
+    ...more,
+  });
+  const signs = (...heights: number[]) =>
+    Promise.all(heights.map(async (at) => (await horizon.refusal(at)) === null));
+  return { node, look, horizon, signs };
+};
+
+test('a duty near the head costs no question; a node that has caught up is asked once', async () => {
+  const { horizon, look, signs } = horizonAt(900);
+  horizon.saw(100);
+  expect([await signs(105), look.mock.calls.length]).toEqual([[true], 0]);
+  expect([await signs(905, 906), look.mock.calls.length]).toEqual([[true, false], 1]);
+});
+
+test('without an answer the clock moves the horizon, and signatures do not', async () => {
+  let signed = 100;
+  const { node, signs } = horizonAt(null, { signed: () => signed });
+  expect(await signs(105)).toEqual([true]);
+  signed = 105;
+  expect(await signs(106)).toEqual([false]);
+  node.nowMs = 1_000;
+  expect(await signs(115, 116)).toEqual([true, false]);
+});
+
+test.each([true, false])(
+  'while the head stands, slots pass and heights do not (%s)',
+  async (passesWithoutBlocks) => {
+    const { node, horizon, signs } = horizonAt(100, { passesWithoutBlocks });
+    horizon.saw(100);
+    node.nowMs = 10_000;
+    horizon.saw(100);
+    expect(await signs(200)).toEqual([passesWithoutBlocks]);
+  },
+);
