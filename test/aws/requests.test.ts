@@ -26,7 +26,7 @@ const handler = httpHandlerOf({ name: 'TakeRequest', ...contract }, read, takeRe
 } as never);
 const invoke = async (event: unknown) => ({
   ok: true as const,
-  payload: await handler(event, { getRemainingTimeInMillis: () => 15_000 } as never),
+  payload: await handler(event, { getRemainingTimeInMillis: () => 15_000 }),
 });
 
 const deployment = deployedHere();

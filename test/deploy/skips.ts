@@ -49,9 +49,10 @@ export const checkovSkips: readonly Skip[] = [
   },
   {
     check: 'CKV_AWS_33',
-    resources: ['TableKey'],
+    resources: ['TableKey', 'SecretsKey'],
     reason:
-      'Its policy lets everybody of this account use it through DynamoDB, SNS and SQS alone (kms:CallerAccount, kms:ViaService), as the keys that AWS ' +
+      'SecretsKey names the roles in a condition (aws:PrincipalArn). ' +
+      'The policy of TableKey lets everybody of this account use it through DynamoDB, SNS and SQS alone (kms:CallerAccount, kms:ViaService), as the keys that AWS ' +
       'manages do. The custody key has no such statement.',
   },
 ];
