@@ -24,7 +24,7 @@ beforeAll(async () => {
   await receivers.start();
   const whole = deploymentOf(templateFile, { DryRun: 'false', RelayEnabled: 'true' });
   const functions = whole.functions.filter(({ name }) =>
-    ['baton-relay', 'baton-alert-test'].includes(name),
+    ['baton-relay', 'baton-alert-test', 'baton-take-request'].includes(name),
   );
   const relay = JSON.stringify({
     destinations: [
