@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Random } from './random.ts';
+import { oneLine } from '../../core/safety/text.ts';
 
 /**
  * What a parser did with an input. What it throws is judged by the engine: a BatonError is a
@@ -59,3 +60,11 @@ export const canary = 'Q0FOQVJZc2VjcmV0';
 
 /** Keeps the type of its inputs to itself, so that targets of all kinds fit in one list. */
 export const target = <I>(of: Target<I>): Target => of as unknown as Target;
+
+/** Readers hold free text to one line. */
+export const cleaned = (value: unknown): unknown => {
+  if (typeof value === 'string') return oneLine(value);
+  if (Array.isArray(value)) return value.map(cleaned);
+  if (value === null || typeof value !== 'object') return value;
+  return Object.fromEntries(Object.entries(value).map(([name, inner]) => [name, cleaned(inner)]));
+};

@@ -111,7 +111,7 @@ const wordOf = (hash: Hash): string => hash.copy().digest('hex').slice(0, 16);
 /** True when these lines, or the first of them, are all that the tag knows of. */
 const holds = (text: string, word: string): boolean => {
   const hash = createHash('sha256');
-  return (text.match(/[^\n]*\n/g) ?? []).some((one) => wordOf(hash.update(one)) === word);
+  return (text.match(/[^\n]*\n/gy) ?? []).some((one) => wordOf(hash.update(one)) === word);
 };
 
 export class HistoryStore {

@@ -9,7 +9,7 @@ import * as check from '../check.ts';
 import { executionOf, nodeOf, planPlain, termOf, validator } from '../examples.ts';
 import { mutate, weirdText, type Plain } from '../mutate.ts';
 import type { Random } from '../random.ts';
-import { canary, hold, same, target, type Outcome, type Target } from '../target.ts';
+import { canary, hold, same, target, type Outcome, type Target, cleaned } from '../target.ts';
 
 /**
  * The inputs of every task through the frame that all handlers have, the answer of a person, and
@@ -226,7 +226,7 @@ const taskInput = target<Input>({
     const found = await call(value);
     // Without what a workflow of another build has said beside it.
     check.must(isValid, structuredClone(found), `an input of ${name}`);
-    same(withUnread(found), value, 'the input');
+    same(cleaned(withUnread(found)), cleaned(value), 'the input');
     return 'accepted';
   },
 });

@@ -13,9 +13,8 @@ import * as example from '../examples.ts';
 import { keeps } from '../examples.ts';
 import { mutate, type Plain } from '../mutate.ts';
 import type { Random } from '../random.ts';
-import { canary, hold, same, target, type Outcome, type Target } from '../target.ts';
+import { canary, hold, same, target, type Outcome, type Target, cleaned } from '../target.ts';
 import { isStoredConfig } from './validators-file.ts';
-import { oneLine } from '../../../core/safety/text.ts';
 
 /** Every kind of item in the table, read by the real adapters from what a fake client answers. */
 
@@ -78,14 +77,6 @@ const run =
     check.must(kind.check, structuredClone(told), 'an item');
     return 'accepted';
   };
-
-/** Readers hold free text to one line. */
-const cleaned = (value: unknown): unknown => {
-  if (typeof value === 'string') return oneLine(value);
-  if (Array.isArray(value)) return value.map(cleaned);
-  if (value === null || typeof value !== 'object') return value;
-  return Object.fromEntries(Object.entries(value).map(([name, inner]) => [name, cleaned(inner)]));
-};
 
 const make =
   (kinds: readonly Kind[]): Target<Input>['make'] =>
