@@ -25,10 +25,12 @@ Metadata:
         Parameters: [PowerSubnetIds, PowerSecurityGroupIds]
       - Label: { default: People }
         Parameters: [CreateHumanRoles, PipelineRoleArn, PermissionsBoundaryArn, ApprovalsPerSecond, SlackEnabled]
-      - Label: { default: The lease in three Regions }
+      - Label: { default: Copies of the table in two more Regions }
         Parameters: [ReplicaRegion1, ReplicaKeyArn1, ReplicaRegion2, ReplicaKeyArn2]
       - Label: { default: A vantage in another Region }
         Parameters: [Mode, VantageName, HomeRegion, HomeTableArn, HomeTableKeyArn, HomeStateMachineArn]
+      - Label: { default: Upgrading and moving }
+        Parameters: [CanaryValidators, CarryToKeyArn, CarryFromRoleArn]
       - Label: { default: What it costs }
         Parameters: [WatchMemoryMb, WatchShards, ValidatorsMeasured, LogRetentionDays, RunbooksUrl]
 
@@ -40,7 +42,7 @@ Parameters:
     AllowedValues: [home, vantage]
   DryRun:
     Type: String
-    Description: 'true: every failover ends after Assess and tells what it would have done. Set it to false after the first drill.'
+    Description: 'true: every failover ends after Assess and tells what it would have done. A real drill needs false.'
     Default: 'true'
     AllowedValues: ['true', 'false']
   ApprovalRequired:
@@ -62,7 +64,7 @@ Parameters:
     ConstraintDescription: 4 to 40 of A-Z, a-z, 0-9, _ and -
   SigningKeyArns:
     Type: CommaDelimitedList
-    Description: KMS keys (ARN) of validators of custody gate whose key lies in KMS (docs/ways-to-run.md), with commas. Empty when there are none.
+    Description: KMS keys (ARN) of validators of custody gate whose key lies in KMS (docs/ways-to-run.md), with commas. With more than eight, the tag baton-validator alone says which key a node may use.
     Default: ''
     AllowedPattern: '^$|^arn:aws[a-z-]*:kms:[a-z0-9-]+:\d{12}:key/[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}$'
     ConstraintDescription: empty, or ARNs of KMS keys, no aliases
@@ -114,7 +116,7 @@ Parameters:
     ConstraintDescription: empty, or ids of subnets
   PowerSecurityGroupIds:
     Type: CommaDelimitedList
-    Description: Security groups of these two functions. They need ways out to the controllers, and by HTTPS to DynamoDB, SSM and EC2.
+    Description: Security groups of these two functions. They need ways out to the controllers, and by HTTPS to DynamoDB, STS, and SSM and EC2 of the nodes' Regions.
     Default: ''
     AllowedPattern: '^$|^sg-([0-9a-f]{8}|[0-9a-f]{17})$'
     ConstraintDescription: empty, or ids of security groups
@@ -184,9 +186,29 @@ Parameters:
     Description: Days after which logs are deleted.
     Default: 90
     AllowedValues: [14, 30, 60, 90, 180, 365, 400, 731, 1827]
+  CanaryValidators:
+    Type: String
+    Description: baton upgrade --canary sets this. These validators get the newest functions; all others get the alias stable. Leave it at none.
+    Default: none
+    AllowedPattern: '^[a-z0-9-]{1,40}(,[a-z0-9-]{1,40}){0,19}$'
+    ConstraintDescription: none, or up to 20 validators between commas
+  CarryToKeyArn:
+    Type: String
+    Description: While keys move to another stack of this Region, its CustodyKeyArn (docs/retire.md). Otherwise empty.
+    Default: ''
+    AllowedPattern: '^$|^arn:aws[a-z-]*:kms:[a-z0-9-]+:\d{12}:key/[a-f0-9-]{36}$'
+    ConstraintDescription: empty or the ARN of a KMS key
+  CarryFromRoleArn:
+    Type: String
+    Description: While keys move here from another stack, the role of that stack's custodian. Otherwise empty.
+    Default: ''
+    AllowedPattern: '^$|^arn:aws[a-z-]*:iam::\d{12}:role/[\w+=,.@/-]{1,512}$'
+    ConstraintDescription: empty or the ARN of an IAM role
   ReplicaRegion1:
     Type: String
-    Description: For a lease that outlives a Region, the first of two more Regions. The table then is strongly consistent over three. Empty for one Region.
+    Description: >-
+      The first of two more Regions that keep a consistent copy of the table. It saves the records only. Guards, functions and sealed keys use the home
+      Region alone: while that is down nothing fails over, and guards act by onControlPlaneLoss. Empty for one Region.
     Default: ''
     AllowedPattern: '^$|^[a-z]{2}(-[a-z]+){1,2}-\d$'
     ConstraintDescription: empty or a Region
@@ -290,6 +312,11 @@ Conditions:
   HasSlack: !And [!Condition Home, !Equals [!Ref SlackEnabled, 'true']]
   HasRelay: !And [!Condition Home, !Equals [!Ref RelayEnabled, 'true']]
   HasSigningKeys: !And [!Condition Home, !Not [!Equals [!Join ['', !Ref SigningKeyArns], '']]]
+  # The commas give the list a ninth place. More than eight keys would not fit into a policy.
+  ManySigningKeys: !Not [!Equals [!Select [8, !Split [',', !Join ['', [!Join [',', !Ref SigningKeyArns], ',,,,,,,,']]]], '']]
+  HasCanaries: !And [!Condition Home, !Not [!Equals [!Ref CanaryValidators, none]]]
+  CarriesTo: !And [!Condition Home, !Not [!Equals [!Ref CarryToKeyArn, '']]]
+  CarriesFrom: !Not [!Equals [!Ref CarryFromRoleArn, '']]
   HasPowerNetwork: !And [!Condition Home, !Not [!Equals [!Join ['', !Ref PowerSubnetIds], '']]]
   HasAlertTest: !And [!Condition Home, !Not [!Equals [!Ref AlertTestEvery, never]]]
   HasPipeline: !And [!Condition Home, !Not [!Equals [!Ref PipelineRoleArn, '']]]
@@ -340,7 +367,7 @@ Resources:
   LeaseTable:
     Type: AWS::DynamoDB::GlobalTable
     Condition: Home
-    DeletionPolicy: Retain
+    DeletionPolicy: RetainExceptOnCreate
     UpdateReplacePolicy: Retain
     Properties:
       AttributeDefinitions:
@@ -482,7 +509,7 @@ Resources:
       ScheduleExpression: rate(1 minute)
       FlexibleTimeWindow: { Mode: 'OFF' }
       Target:
-        Arn: !GetAtt WatchFunction.Arn
+        Arn: !If [HasCanaries, !Sub '${WatchFunction.Arn}:stable', !GetAtt WatchFunction.Arn]
         RoleArn: !GetAtt ScheduleRole.Arn
         Input: !Sub '{"vantage":"${VantageName}","shard":0,"shards":${WatchShards}}'
         # A look that comes late is worth nothing: the next minute looks again.
@@ -497,7 +524,7 @@ Resources:
       ScheduleExpression: rate(1 minute)
       FlexibleTimeWindow: { Mode: 'OFF' }
       Target:
-        Arn: !GetAtt WatchFunction.Arn
+        Arn: !If [HasCanaries, !Sub '${WatchFunction.Arn}:stable', !GetAtt WatchFunction.Arn]
         RoleArn: !GetAtt ScheduleRole.Arn
         Input: !Sub '{"vantage":"${VantageName}","shard":1,"shards":${WatchShards}}'
         RetryPolicy: { MaximumEventAgeInSeconds: 60, MaximumRetryAttempts: 1 }
@@ -510,7 +537,7 @@ Resources:
       ScheduleExpression: rate(1 minute)
       FlexibleTimeWindow: { Mode: 'OFF' }
       Target:
-        Arn: !GetAtt WatchFunction.Arn
+        Arn: !If [HasCanaries, !Sub '${WatchFunction.Arn}:stable', !GetAtt WatchFunction.Arn]
         RoleArn: !GetAtt ScheduleRole.Arn
         Input: !Sub '{"vantage":"${VantageName}","shard":2,"shards":${WatchShards}}'
         RetryPolicy: { MaximumEventAgeInSeconds: 60, MaximumRetryAttempts: 1 }
@@ -523,7 +550,7 @@ Resources:
       ScheduleExpression: rate(1 minute)
       FlexibleTimeWindow: { Mode: 'OFF' }
       Target:
-        Arn: !GetAtt WatchFunction.Arn
+        Arn: !If [HasCanaries, !Sub '${WatchFunction.Arn}:stable', !GetAtt WatchFunction.Arn]
         RoleArn: !GetAtt ScheduleRole.Arn
         Input: !Sub '{"vantage":"${VantageName}","shard":3,"shards":${WatchShards}}'
         RetryPolicy: { MaximumEventAgeInSeconds: 60, MaximumRetryAttempts: 1 }
@@ -536,7 +563,7 @@ Resources:
       ScheduleExpression: rate(1 minute)
       FlexibleTimeWindow: { Mode: 'OFF' }
       Target:
-        Arn: !GetAtt WatchFunction.Arn
+        Arn: !If [HasCanaries, !Sub '${WatchFunction.Arn}:stable', !GetAtt WatchFunction.Arn]
         RoleArn: !GetAtt ScheduleRole.Arn
         Input: !Sub '{"vantage":"${VantageName}","shard":4,"shards":${WatchShards}}'
         RetryPolicy: { MaximumEventAgeInSeconds: 60, MaximumRetryAttempts: 1 }
@@ -549,7 +576,7 @@ Resources:
       ScheduleExpression: rate(1 minute)
       FlexibleTimeWindow: { Mode: 'OFF' }
       Target:
-        Arn: !GetAtt WatchFunction.Arn
+        Arn: !If [HasCanaries, !Sub '${WatchFunction.Arn}:stable', !GetAtt WatchFunction.Arn]
         RoleArn: !GetAtt ScheduleRole.Arn
         Input: !Sub '{"vantage":"${VantageName}","shard":5,"shards":${WatchShards}}'
         RetryPolicy: { MaximumEventAgeInSeconds: 60, MaximumRetryAttempts: 1 }
@@ -562,7 +589,7 @@ Resources:
       ScheduleExpression: rate(1 minute)
       FlexibleTimeWindow: { Mode: 'OFF' }
       Target:
-        Arn: !GetAtt WatchFunction.Arn
+        Arn: !If [HasCanaries, !Sub '${WatchFunction.Arn}:stable', !GetAtt WatchFunction.Arn]
         RoleArn: !GetAtt ScheduleRole.Arn
         Input: !Sub '{"vantage":"${VantageName}","shard":6,"shards":${WatchShards}}'
         RetryPolicy: { MaximumEventAgeInSeconds: 60, MaximumRetryAttempts: 1 }
@@ -575,7 +602,7 @@ Resources:
       ScheduleExpression: rate(1 minute)
       FlexibleTimeWindow: { Mode: 'OFF' }
       Target:
-        Arn: !GetAtt WatchFunction.Arn
+        Arn: !If [HasCanaries, !Sub '${WatchFunction.Arn}:stable', !GetAtt WatchFunction.Arn]
         RoleArn: !GetAtt ScheduleRole.Arn
         Input: !Sub '{"vantage":"${VantageName}","shard":7,"shards":${WatchShards}}'
         RetryPolicy: { MaximumEventAgeInSeconds: 60, MaximumRetryAttempts: 1 }
@@ -588,7 +615,7 @@ Resources:
       ScheduleExpression: rate(1 minute)
       FlexibleTimeWindow: { Mode: 'OFF' }
       Target:
-        Arn: !GetAtt WatchFunction.Arn
+        Arn: !If [HasCanaries, !Sub '${WatchFunction.Arn}:stable', !GetAtt WatchFunction.Arn]
         RoleArn: !GetAtt ScheduleRole.Arn
         Input: !Sub '{"vantage":"${VantageName}","shard":8,"shards":${WatchShards}}'
         RetryPolicy: { MaximumEventAgeInSeconds: 60, MaximumRetryAttempts: 1 }
@@ -601,11 +628,32 @@ Resources:
       ScheduleExpression: rate(1 minute)
       FlexibleTimeWindow: { Mode: 'OFF' }
       Target:
-        Arn: !GetAtt WatchFunction.Arn
+        Arn: !If [HasCanaries, !Sub '${WatchFunction.Arn}:stable', !GetAtt WatchFunction.Arn]
         RoleArn: !GetAtt ScheduleRole.Arn
         Input: !Sub '{"vantage":"${VantageName}","shard":9,"shards":${WatchShards}}'
         RetryPolicy: { MaximumEventAgeInSeconds: 60, MaximumRetryAttempts: 1 }
         DeadLetterConfig: { Arn: !GetAtt DeadLetterQueue.Arn }
+  CanarySchedule:
+    Type: AWS::Scheduler::Schedule
+    Condition: HasCanaries
+    Properties:
+      Description: Lets the newest Watch look at the canaries, beside the stable one.
+      ScheduleExpression: rate(1 minute)
+      FlexibleTimeWindow: { Mode: 'OFF' }
+      Target:
+        Arn: !GetAtt WatchFunction.Arn
+        RoleArn: !GetAtt ScheduleRole.Arn
+        Input: !Sub '{"vantage":"${VantageName}","canaries":"${CanaryValidators}"}'
+        RetryPolicy: { MaximumEventAgeInSeconds: 60, MaximumRetryAttempts: 1 }
+        DeadLetterConfig: { Arn: !GetAtt DeadLetterQueue.Arn }
+  StableWatchEvents:
+    Type: AWS::Lambda::EventInvokeConfig
+    Condition: HasCanaries
+    Properties:
+      FunctionName: !Ref WatchFunction
+      Qualifier: stable
+      MaximumEventAgeInSeconds: 60
+      MaximumRetryAttempts: 0
   SurveySchedule:
     Type: AWS::Scheduler::Schedule
     Condition: Home
@@ -642,7 +690,7 @@ Resources:
       ScheduleExpression: rate(5 minutes)
       FlexibleTimeWindow: { Mode: 'OFF' }
       Target:
-        Arn: !GetAtt AssessFunction.Arn
+        Arn: !If [HasCanaries, !Sub '${AssessFunction.Arn}:stable', !GetAtt AssessFunction.Arn]
         RoleArn: !GetAtt WarmRole.Arn
         Input: '{"warm":true}'
         RetryPolicy: { MaximumEventAgeInSeconds: 60, MaximumRetryAttempts: 0 }
@@ -654,7 +702,7 @@ Resources:
       ScheduleExpression: rate(5 minutes)
       FlexibleTimeWindow: { Mode: 'OFF' }
       Target:
-        Arn: !GetAtt RequestApprovalFunction.Arn
+        Arn: !If [HasCanaries, !Sub '${RequestApprovalFunction.Arn}:stable', !GetAtt RequestApprovalFunction.Arn]
         RoleArn: !GetAtt WarmRole.Arn
         Input: '{"warm":true}'
         RetryPolicy: { MaximumEventAgeInSeconds: 60, MaximumRetryAttempts: 0 }
@@ -666,7 +714,7 @@ Resources:
       ScheduleExpression: rate(5 minutes)
       FlexibleTimeWindow: { Mode: 'OFF' }
       Target:
-        Arn: !GetAtt TakeTermFunction.Arn
+        Arn: !If [HasCanaries, !Sub '${TakeTermFunction.Arn}:stable', !GetAtt TakeTermFunction.Arn]
         RoleArn: !GetAtt WarmRole.Arn
         Input: '{"warm":true}'
         RetryPolicy: { MaximumEventAgeInSeconds: 60, MaximumRetryAttempts: 0 }
@@ -678,7 +726,7 @@ Resources:
       ScheduleExpression: rate(5 minutes)
       FlexibleTimeWindow: { Mode: 'OFF' }
       Target:
-        Arn: !GetAtt FenceFunction.Arn
+        Arn: !If [HasCanaries, !Sub '${FenceFunction.Arn}:stable', !GetAtt FenceFunction.Arn]
         RoleArn: !GetAtt WarmRole.Arn
         Input: '{"warm":true}'
         RetryPolicy: { MaximumEventAgeInSeconds: 60, MaximumRetryAttempts: 0 }
@@ -690,7 +738,7 @@ Resources:
       ScheduleExpression: rate(5 minutes)
       FlexibleTimeWindow: { Mode: 'OFF' }
       Target:
-        Arn: !GetAtt ReleaseKeyFunction.Arn
+        Arn: !If [HasCanaries, !Sub '${ReleaseKeyFunction.Arn}:stable', !GetAtt ReleaseKeyFunction.Arn]
         RoleArn: !GetAtt WarmRole.Arn
         Input: '{"warm":true}'
         RetryPolicy: { MaximumEventAgeInSeconds: 60, MaximumRetryAttempts: 0 }
@@ -702,7 +750,7 @@ Resources:
       ScheduleExpression: rate(5 minutes)
       FlexibleTimeWindow: { Mode: 'OFF' }
       Target:
-        Arn: !GetAtt VerifyFunction.Arn
+        Arn: !If [HasCanaries, !Sub '${VerifyFunction.Arn}:stable', !GetAtt VerifyFunction.Arn]
         RoleArn: !GetAtt WarmRole.Arn
         Input: '{"warm":true}'
         RetryPolicy: { MaximumEventAgeInSeconds: 60, MaximumRetryAttempts: 0 }
@@ -714,7 +762,7 @@ Resources:
       ScheduleExpression: rate(5 minutes)
       FlexibleTimeWindow: { Mode: 'OFF' }
       Target:
-        Arn: !GetAtt SettleFunction.Arn
+        Arn: !If [HasCanaries, !Sub '${SettleFunction.Arn}:stable', !GetAtt SettleFunction.Arn]
         RoleArn: !GetAtt WarmRole.Arn
         Input: '{"warm":true}'
         RetryPolicy: { MaximumEventAgeInSeconds: 60, MaximumRetryAttempts: 0 }
@@ -775,6 +823,7 @@ Resources:
         SettleFunctionArn: !GetAtt SettleFunction.Arn
         RejoinFunctionArn: !GetAtt RejoinFunction.Arn
         ReinstateFunctionArn: !GetAtt ReinstateFunction.Arn
+        CanaryValidators: !Ref CanaryValidators
         TopicArn: !Ref Topic
       Role: !GetAtt FailoverRole.Arn
       Tracing: { Enabled: true }
@@ -830,6 +879,18 @@ Resources:
       UpdateMethod: NewVersion
       Content:
         Fn::Transform: { Name: AWS::Include, Parameters: { Location: documents/inspect.yaml } }
+  # What baton node add and baton upgrade hand to nodes. A node fetches a file by a signed link, and checks its sum.
+  # Kept, because CloudFormation cannot delete a bucket that holds files. It empties itself within a week.
+  InstallBucket:
+    Type: AWS::S3::Bucket
+    Condition: Home
+    DeletionPolicy: RetainExceptOnCreate
+    UpdateReplacePolicy: Retain
+    Properties:
+      PublicAccessBlockConfiguration: { BlockPublicAcls: true, BlockPublicPolicy: true, IgnorePublicAcls: true, RestrictPublicBuckets: true }
+      LifecycleConfiguration:
+        Rules:
+          - { Status: Enabled, ExpirationInDays: 7 }
 
   # == Where people ask and answer
   # Signed by IAM: API Gateway tells the function who called, which no caller can choose.
@@ -1531,6 +1592,8 @@ Resources:
       Role: !GetAtt SurveyRole.Arn
       Timeout: 50
       MemorySize: 512
+      # The next minute looks again. Kept events would arrive in a burst.
+      EventInvokeConfig: { MaximumEventAgeInSeconds: 60, MaximumRetryAttempts: 0 }
       LoggingConfig:
         LogGroup: !Ref SurveyLogs
   SurveyLogs:
@@ -1844,6 +1907,8 @@ Resources:
       Role: !GetAtt WatchRole.Arn
       Timeout: 120
       MemorySize: !Ref WatchMemoryMb
+      # The next minute looks again. Kept events would arrive in a burst.
+      EventInvokeConfig: { MaximumEventAgeInSeconds: 60, MaximumRetryAttempts: 0 }
       LoggingConfig:
         LogGroup: !Ref WatchLogs
   WatchLogs:
@@ -2137,6 +2202,11 @@ Resources:
                 Effect: Allow
                 Action: dynamodb:DescribeTable
                 Resource: !GetAtt LeaseTable.Arn
+              # Nodes in other accounts and Regions: templates/reach.yaml makes this role there.
+              - Sid: Reach
+                Effect: Allow
+                Action: sts:AssumeRole
+                Resource: !Sub arn:${AWS::Partition}:iam::*:role/${AWS::StackName}-reach-*-fence
               - Sid: OwnLog
                 Effect: Allow
                 Action: [logs:CreateLogStream, logs:PutLogEvents]
@@ -2409,6 +2479,11 @@ Resources:
                 Effect: Allow
                 Action: ec2:DescribeInstances
                 Resource: '*'
+              # Nodes in other accounts and Regions: templates/reach.yaml makes this role there.
+              - Sid: Reach
+                Effect: Allow
+                Action: sts:AssumeRole
+                Resource: !Sub arn:${AWS::Partition}:iam::*:role/${AWS::StackName}-reach-*-rejoin
               - Sid: OwnLog
                 Effect: Allow
                 Action: [logs:CreateLogStream, logs:PutLogEvents]
@@ -3052,6 +3127,11 @@ Resources:
                 Effect: Allow
                 Action: sqs:SendMessage
                 Resource: !GetAtt DeadLetterQueue.Arn
+              # Nodes in other accounts and Regions: templates/reach.yaml makes this role there.
+              - Sid: Reach
+                Effect: Allow
+                Action: sts:AssumeRole
+                Resource: !Sub arn:${AWS::Partition}:iam::*:role/${AWS::StackName}-reach-*-fence-test
               - Sid: OwnLog
                 Effect: Allow
                 Action: [logs:CreateLogStream, logs:PutLogEvents]
@@ -3458,6 +3538,21 @@ Resources:
                   - !GetAtt RejoinFunction.Arn
                   - !GetAtt ReinstateFunction.Arn
                   - !GetAtt ConcludeFunction.Arn
+              # Also without canaries: an execution that began under the alias ends under it.
+              - Sid: InvokeStableSteps
+                Effect: Allow
+                Action: lambda:InvokeFunction
+                Resource:
+                  - !Sub ${AssessFunction.Arn}:stable
+                  - !Sub ${RequestApprovalFunction.Arn}:stable
+                  - !Sub ${TakeTermFunction.Arn}:stable
+                  - !Sub ${FenceFunction.Arn}:stable
+                  - !Sub ${ReleaseKeyFunction.Arn}:stable
+                  - !Sub ${VerifyFunction.Arn}:stable
+                  - !Sub ${SettleFunction.Arn}:stable
+                  - !Sub ${RejoinFunction.Arn}:stable
+                  - !Sub ${ReinstateFunction.Arn}:stable
+                  - !Sub ${ConcludeFunction.Arn}:stable
               - Sid: CallPerson
                 Effect: Allow
                 Action: sns:Publish
@@ -3505,6 +3600,7 @@ Resources:
                 Action: lambda:InvokeFunction
                 Resource:
                   - !GetAtt WatchFunction.Arn
+                  - !Sub ${WatchFunction.Arn}:stable
                   - !If [Home, !GetAtt SurveyFunction.Arn, !Ref AWS::NoValue]
                   - !If [HasAlertTest, !GetAtt AlertTestFunction.Arn, !Ref AWS::NoValue]
                   - !If [Home, !GetAtt FenceTestFunction.Arn, !Ref AWS::NoValue]
@@ -3541,13 +3637,13 @@ Resources:
                 Effect: Allow
                 Action: lambda:InvokeFunction
                 Resource:
-                  - !GetAtt AssessFunction.Arn
-                  - !GetAtt RequestApprovalFunction.Arn
-                  - !GetAtt TakeTermFunction.Arn
-                  - !GetAtt FenceFunction.Arn
-                  - !GetAtt ReleaseKeyFunction.Arn
-                  - !GetAtt VerifyFunction.Arn
-                  - !GetAtt SettleFunction.Arn
+                  - !If [HasCanaries, !Sub '${AssessFunction.Arn}:stable', !GetAtt AssessFunction.Arn]
+                  - !If [HasCanaries, !Sub '${RequestApprovalFunction.Arn}:stable', !GetAtt RequestApprovalFunction.Arn]
+                  - !If [HasCanaries, !Sub '${TakeTermFunction.Arn}:stable', !GetAtt TakeTermFunction.Arn]
+                  - !If [HasCanaries, !Sub '${FenceFunction.Arn}:stable', !GetAtt FenceFunction.Arn]
+                  - !If [HasCanaries, !Sub '${ReleaseKeyFunction.Arn}:stable', !GetAtt ReleaseKeyFunction.Arn]
+                  - !If [HasCanaries, !Sub '${VerifyFunction.Arn}:stable', !GetAtt VerifyFunction.Arn]
+                  - !If [HasCanaries, !Sub '${SettleFunction.Arn}:stable', !GetAtt SettleFunction.Arn]
                   - !If [HasSlack, !GetAtt SlackFunction.Arn, !Ref AWS::NoValue]
 
   # For each node's own role, which carries the tags baton-node (its i-… or mi-…) and baton-validator. It reads the lease and writes its own
@@ -3565,20 +3661,15 @@ Resources:
           # AmazonSSMManagedInstanceCore lets a machine read every parameter of the account.
           - Sid: NeverSecrets
             Effect: Deny
-            Action: [ssm:GetParameter, ssm:GetParameters, ssm:GetParameterHistory, ssm:PutParameter, ssm:DeleteParameter, ssm:DeleteParameters]
+            Action: ssm:*Parameter*
             Resource:
               - !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:parameter/${AWS::StackName}/slack*
               - !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:parameter/${AWS::StackName}/relay*
-              - !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:parameter/${AWS::StackName}/power/*
-          # A recursive read of a parent path returns them too.
-          - Sid: NeverReadByPath
-            Effect: Deny
-            Action: ssm:GetParametersByPath
-            Resource:
+              - !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:parameter/${AWS::StackName}/power*
+              # A recursive read of a parent path returns them too.
               - !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:parameter/
               - !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:parameter/${AWS::StackName}
               - !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:parameter/${AWS::StackName}/
-              - !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:parameter/${AWS::StackName}/power*
           # CloudWatchAgentServerPolicy lets a machine write any metric, and so quiet an alarm.
           - Sid: NeverMeasure
             Effect: Deny
@@ -3920,11 +4011,11 @@ Resources:
           - Sid: SeeSigningKeys
             Effect: Allow
             Action: kms:GetPublicKey
-            Resource: !Ref SigningKeyArns
+            Resource: !If [ManySigningKeys, !Sub 'arn:${AWS::Partition}:kms:*:*:key/*', !Ref SigningKeyArns]
           - Sid: Sign
             Effect: Allow
             Action: kms:Sign
-            Resource: !Ref SigningKeyArns
+            Resource: !If [ManySigningKeys, !Sub 'arn:${AWS::Partition}:kms:*:*:key/*', !Ref SigningKeyArns]
             Condition:
               StringEquals:
                 aws:ResourceTag/baton-validator: '${aws:PrincipalTag/baton-validator}'
@@ -3934,7 +4025,7 @@ Resources:
           - Sid: Sign2
             Effect: Allow
             Action: kms:Sign
-            Resource: !Ref SigningKeyArns
+            Resource: !If [ManySigningKeys, !Sub 'arn:${AWS::Partition}:kms:*:*:key/*', !Ref SigningKeyArns]
             Condition:
               StringEquals:
                 aws:ResourceTag/baton-validator: '${aws:PrincipalTag/baton-validator-2}'
@@ -3944,7 +4035,7 @@ Resources:
           - Sid: Sign3
             Effect: Allow
             Action: kms:Sign
-            Resource: !Ref SigningKeyArns
+            Resource: !If [ManySigningKeys, !Sub 'arn:${AWS::Partition}:kms:*:*:key/*', !Ref SigningKeyArns]
             Condition:
               StringEquals:
                 aws:ResourceTag/baton-validator: '${aws:PrincipalTag/baton-validator-3}'
@@ -3954,7 +4045,7 @@ Resources:
           - Sid: Sign4
             Effect: Allow
             Action: kms:Sign
-            Resource: !Ref SigningKeyArns
+            Resource: !If [ManySigningKeys, !Sub 'arn:${AWS::Partition}:kms:*:*:key/*', !Ref SigningKeyArns]
             Condition:
               StringEquals:
                 aws:ResourceTag/baton-validator: '${aws:PrincipalTag/baton-validator-4}'
@@ -4144,7 +4235,7 @@ Resources:
           # Whoever reads or writes these can press in everybody's name, close pages, or say that a machine is off.
           - Sid: NeverSecrets
             Effect: Deny
-            Action: [ssm:GetParameter, ssm:GetParameters, ssm:GetParameterHistory, ssm:PutParameter, ssm:DeleteParameter, ssm:DeleteParameters]
+            Action: ssm:*Parameter*
             Resource:
               - !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:parameter/${AWS::StackName}/slack*
               - !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:parameter/${AWS::StackName}/relay*
@@ -4216,12 +4307,21 @@ Resources:
             - Sid: SeeSigningKeys
               Effect: Allow
               Action: [kms:GetPublicKey, kms:GetKeyPolicy]
-              Resource: !Ref SigningKeyArns
+              Resource: !If [ManySigningKeys, !Sub 'arn:${AWS::Partition}:kms:*:*:key/*', !Ref SigningKeyArns]
             - !Ref AWS::NoValue
+          # Nodes in other accounts and Regions: templates/reach.yaml makes this role there.
+          - Sid: Reach
+            Effect: Allow
+            Action: sts:AssumeRole
+            Resource: !Sub arn:${AWS::Partition}:iam::*:role/${AWS::StackName}-reach-*-doctor
           - Sid: SeeSubscribers
             Effect: Allow
             Action: sns:ListSubscriptionsByTopic
             Resource: !Ref Topic
+          - Sid: SeeConcurrency
+            Effect: Allow
+            Action: lambda:GetAccountSettings
+            Resource: '*'
 
   # Answers what waits, and reads what it is about. Can never start.
   ApproverPolicy:
@@ -4367,7 +4467,7 @@ Resources:
           # Whoever reads or writes these can press in everybody's name, close pages, or say that a machine is off.
           - Sid: NeverSecrets
             Effect: Deny
-            Action: [ssm:GetParameter, ssm:GetParameters, ssm:GetParameterHistory, ssm:PutParameter, ssm:DeleteParameter, ssm:DeleteParameters]
+            Action: ssm:*Parameter*
             Resource:
               - !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:parameter/${AWS::StackName}/slack*
               - !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:parameter/${AWS::StackName}/relay*
@@ -4450,7 +4550,7 @@ Resources:
                 kms:EncryptionContext:term: 'false'
           - Sid: ReadItems
             Effect: Allow
-            Action: dynamodb:GetItem
+            Action: [dynamodb:GetItem, dynamodb:BatchGetItem]
             Resource: !GetAtt LeaseTable.Arn
             Condition:
               ForAllValues:StringLike:
@@ -4475,30 +4575,6 @@ Resources:
                     fence-test#*,
                     table,
                     vault#*,
-                  ]
-              'Null': { dynamodb:LeadingKeys: 'false' }
-          # baton status reads a large fleet in batches.
-          - Sid: ReadFleet
-            Effect: Allow
-            Action: dynamodb:BatchGetItem
-            Resource: !GetAtt LeaseTable.Arn
-            Condition:
-              ForAllValues:StringLike:
-                dynamodb:LeadingKeys:
-                  [
-                    lease#*,
-                    node#*,
-                    config#*,
-                    pause#*,
-                    breaker#*,
-                    quarantine#*,
-                    planned#*,
-                    approvals#*,
-                    history#*,
-                    watch#*,
-                    watcher#*,
-                    survey#*,
-                    fence-test#*,
                   ]
               'Null': { dynamodb:LeadingKeys: 'false' }
           # All but the task token.
@@ -4558,13 +4634,13 @@ Resources:
               ForAllValues:StringEquals:
                 dynamodb:Attributes: [pk, validator, lane, phase, watermark, claimed, attempt, version]
               'Null': { dynamodb:LeadingKeys: 'false', dynamodb:Attributes: 'false' }
-          # Enrolment refuses a key in KMS that is another one.
+          # Enrolment refuses a key in KMS that is another one. Public halves only; a list of keys would not fit here.
           - !If
             - HasSigningKeys
             - Sid: SeeSigningKeys
               Effect: Allow
               Action: kms:GetPublicKey
-              Resource: !Ref SigningKeyArns
+              Resource: !Sub 'arn:${AWS::Partition}:kms:*:*:key/*'
             - !Ref AWS::NoValue
           # Enrolment refuses a table that is no lock.
           - Sid: SeeTable
@@ -4603,7 +4679,7 @@ Resources:
           # Whoever reads or writes these can press in everybody's name, close pages, or say that a machine is off.
           - Sid: NeverSecrets
             Effect: Deny
-            Action: [ssm:GetParameter, ssm:GetParameters, ssm:GetParameterHistory, ssm:PutParameter, ssm:DeleteParameter, ssm:DeleteParameters]
+            Action: ssm:*Parameter*
             Resource:
               - !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:parameter/${AWS::StackName}/slack*
               - !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:parameter/${AWS::StackName}/relay*
@@ -4613,6 +4689,26 @@ Resources:
             Effect: Deny
             Action: ssm:GetParametersByPath
             Resource: '*'
+  CarryPolicy:
+    Type: AWS::IAM::ManagedPolicy
+    Condition: CarriesTo
+    Properties:
+      ManagedPolicyName: !Sub ${AWS::StackName}-carry
+      Description: The custodian of Baton carries sealed keys to one other stack.
+      PolicyDocument:
+        Version: '2012-10-17'
+        Statement:
+          - Sid: Carry
+            Effect: Allow
+            Action: kms:ReEncryptTo
+            Resource: !Ref CarryToKeyArn
+            Condition:
+              ForAllValues:StringEquals: { kms:EncryptionContextKeys: [validator] }
+              'Null': { kms:EncryptionContext:validator: 'false' }
+          - Sid: NowhereElse
+            Effect: Deny
+            Action: kms:ReEncryptTo
+            NotResource: [!GetAtt CustodyKey.Arn, !Ref CarryToKeyArn]
 
   CustodianRole:
     Type: AWS::IAM::Role
@@ -4630,7 +4726,7 @@ Resources:
               Bool: { aws:MultiFactorAuthPresent: 'true' }
               StringEquals: { sts:RoleSessionName: '${aws:username}' }
       PermissionsBoundary: !If [HasBoundary, !Ref PermissionsBoundaryArn, !Ref AWS::NoValue]
-      ManagedPolicyArns: [!Ref CustodianPolicy, !Ref DoctorPolicy]
+      ManagedPolicyArns: [!Ref CustodianPolicy, !Ref DoctorPolicy, !If [CarriesTo, !Ref CarryPolicy, !Ref AWS::NoValue]]
 
   # Updates the stack: exactly its kinds of resources, under its names. The first deployment is an administrator's: it makes this policy.
   # What a deployer could do all the same is in docs/permissions.md.
@@ -4668,7 +4764,10 @@ Resources:
           # All SAM applications of a Region share this bucket. samconfig.toml sets s3_prefix to the stack's name.
           - Sid: Artefacts
             Effect: Allow
-            Action: [s3:GetObject, s3:PutObject]
+            Action:
+              - s3:GetObject
+              - s3:GetObjectVersion
+              - s3:PutObject
             Resource: !Sub arn:${AWS::Partition}:s3:::aws-sam-cli-managed-default-*/${AWS::StackName}/*
           # The tag tells the functions of this stack from those of a stack whose name begins alike.
           - Sid: Functions
@@ -4694,33 +4793,6 @@ Resources:
             Resource: !Sub arn:${AWS::Partition}:lambda:${AWS::Region}:${AWS::AccountId}:function:${AWS::StackName}-*
             Condition:
               StringEquals: { aws:ResourceTag/baton: !Ref AWS::StackName }
-          - Sid: Workflow
-            Effect: Allow
-            Action:
-              - states:CreateStateMachine
-              - states:DeleteStateMachine
-              - states:DescribeStateMachine
-              - states:ListTagsForResource
-              - states:TagResource
-              - states:UntagResource
-              - states:UpdateStateMachine
-            Resource: !Sub arn:${AWS::Partition}:states:${AWS::Region}:${AWS::AccountId}:stateMachine:${AWS::StackName}-failover
-          - Sid: Documents
-            Effect: Allow
-            Action:
-              - ssm:AddTagsToResource
-              - ssm:CreateDocument
-              - ssm:DeleteDocument
-              - ssm:DescribeDocument
-              - ssm:GetDocument
-              - ssm:ListTagsForResource
-              - ssm:RemoveTagsFromResource
-              - ssm:UpdateDocument
-              - ssm:UpdateDocumentDefaultVersion
-            Resource:
-              - !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:document/${AWS::StackName}-fence
-              - !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:document/${AWS::StackName}-rejoin
-              - !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:document/${AWS::StackName}-inspect
           - Sid: Keys
             Effect: Allow
             Action: [kms:DescribeKey, kms:GetKeyPolicy, kms:GetKeyRotationStatus, kms:ListResourceTags]
@@ -4738,7 +4810,11 @@ Resources:
             Resource: !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:role/${AWS::StackName}-*
           - Sid: SeePolicies
             Effect: Allow
-            Action: [iam:GetPolicy, iam:GetPolicyVersion, iam:ListPolicyVersions]
+            Action:
+              - iam:GetPolicy
+              - iam:GetPolicyVersion
+              - iam:ListEntitiesForPolicy
+              - iam:ListPolicyVersions
             Resource: !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:policy/${AWS::StackName}-*
           # Only within a boundary: without one, who writes a role's policy is an administrator. Who makes a role chooses its trust, so none is made here.
           - !If
@@ -4820,7 +4896,7 @@ Resources:
           # Whoever reads or writes these can press in everybody's name, close pages, or say that a machine is off.
           - Sid: NeverSecrets
             Effect: Deny
-            Action: [ssm:GetParameter, ssm:GetParameters, ssm:GetParameterHistory, ssm:PutParameter, ssm:DeleteParameter, ssm:DeleteParameters]
+            Action: ssm:*Parameter*
             Resource:
               - !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:parameter/${AWS::StackName}/slack*
               - !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:parameter/${AWS::StackName}/relay*
@@ -4868,6 +4944,33 @@ Resources:
       PolicyDocument:
         Version: '2012-10-17'
         Statement:
+          - Sid: Workflow
+            Effect: Allow
+            Action:
+              - states:CreateStateMachine
+              - states:DeleteStateMachine
+              - states:DescribeStateMachine
+              - states:ListTagsForResource
+              - states:TagResource
+              - states:UntagResource
+              - states:UpdateStateMachine
+            Resource: !Sub arn:${AWS::Partition}:states:${AWS::Region}:${AWS::AccountId}:stateMachine:${AWS::StackName}-failover
+          - Sid: Documents
+            Effect: Allow
+            Action:
+              - ssm:AddTagsToResource
+              - ssm:CreateDocument
+              - ssm:DeleteDocument
+              - ssm:DescribeDocument
+              - ssm:GetDocument
+              - ssm:ListTagsForResource
+              - ssm:RemoveTagsFromResource
+              - ssm:UpdateDocument
+              - ssm:UpdateDocumentDefaultVersion
+            Resource:
+              - !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:document/${AWS::StackName}-fence
+              - !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:document/${AWS::StackName}-rejoin
+              - !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:document/${AWS::StackName}-inspect
           # Without DeleteTable, and without any item.
           - Sid: Table
             Effect: Allow
@@ -4888,10 +4991,12 @@ Resources:
           - Sid: Messages
             Effect: Allow
             Action:
+              - sns:GetDataProtectionPolicy
               - sns:GetSubscriptionAttributes
               - sns:GetTopicAttributes
               - sns:ListSubscriptionsByTopic
               - sns:ListTagsForResource
+              - sns:SetSubscriptionAttributes
               - sns:SetTopicAttributes
               - sns:Subscribe
               - sns:TagResource
@@ -4929,6 +5034,8 @@ Resources:
             Effect: Allow
             Action:
               - logs:AssociateKmsKey
+              - logs:DescribeIndexPolicies
+              - logs:GetDataProtectionPolicy
               - logs:ListTagsForResource
               - logs:PutRetentionPolicy
               - logs:TagResource
@@ -4942,7 +5049,13 @@ Resources:
           - Sid: WithoutResources
             Effect: Allow
             Action:
+              - application-autoscaling:DescribeScalableTargets
+              - application-autoscaling:DescribeScalingPolicies
               - cloudformation:ValidateTemplate
+              - ec2:DescribeSecurityGroups
+              - ec2:DescribeSubnets
+              - ec2:DescribeVpcs
+              - kms:ListAliases
               - logs:CreateLogDelivery
               - logs:DeleteLogDelivery
               - logs:DescribeLogGroups
@@ -4990,7 +5103,7 @@ Resources:
   # The table, the topic, the queue and the logs. Usable through these services alone, so that no node and no function needs a word for it.
   TableKey:
     Type: AWS::KMS::Key
-    DeletionPolicy: Retain
+    DeletionPolicy: RetainExceptOnCreate
     UpdateReplacePolicy: Retain
     Properties:
       Description: !Sub Baton ${AWS::StackName}, table, topic, queue and logs
@@ -5043,10 +5156,11 @@ Resources:
               - kms:ReEncryptTo
             Resource: '*'
             Condition:
-              StringEquals:
-                kms:CallerAccount: !Ref AWS::AccountId
+              StringEquals: { kms:CallerAccount: !Ref AWS::AccountId }
+              StringLike:
                 kms:ViaService:
-                  - !Sub dynamodb.${AWS::Region}.${AWS::URLSuffix}
+                  # A replica in another Region uses this key too.
+                  - !Sub dynamodb.*.${AWS::URLSuffix}
                   - !Sub sns.${AWS::Region}.${AWS::URLSuffix}
                   - !Sub sqs.${AWS::Region}.${AWS::URLSuffix}
           # DynamoDB keeps the table open by grants to itself.
@@ -5056,7 +5170,8 @@ Resources:
             Action: kms:CreateGrant
             Resource: '*'
             Condition:
-              StringEquals: { kms:CallerAccount: !Ref AWS::AccountId, kms:ViaService: !Sub 'dynamodb.${AWS::Region}.${AWS::URLSuffix}' }
+              StringEquals: { kms:CallerAccount: !Ref AWS::AccountId }
+              StringLike: { kms:ViaService: !Sub 'dynamodb.*.${AWS::URLSuffix}' }
               Bool: { kms:GrantIsForAWSResource: 'true' }
           # Alarms publish to the topic.
           - Sid: Alarms
@@ -5066,14 +5181,12 @@ Resources:
             Resource: '*'
             Condition:
               StringEquals: { aws:SourceAccount: !Ref AWS::AccountId }
-          # Events that could not be delivered go to the queue.
+          # Events that could not be delivered go to the queue. EventBridge names no source to KMS; the queue's policy names the rules.
           - Sid: DeadLetters
             Effect: Allow
             Principal: { Service: events.amazonaws.com }
             Action: [kms:Decrypt, kms:GenerateDataKey]
             Resource: '*'
-            Condition:
-              StringEquals: { aws:SourceAccount: !Ref AWS::AccountId }
           # Log groups of this stack.
           - Sid: Logs
             Effect: Allow
@@ -5098,7 +5211,7 @@ Resources:
   CustodyKey:
     Type: AWS::KMS::Key
     Condition: Home
-    DeletionPolicy: Retain
+    DeletionPolicy: RetainExceptOnCreate
     UpdateReplacePolicy: Retain
     Properties:
       Description: !Sub Baton ${AWS::StackName}, keys of validators
@@ -5164,6 +5277,34 @@ Resources:
                   - !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:role/aws-reserved/sso.amazonaws.com/*AWSReservedSSO_${AWS::StackName}-custodian_*
               ForAllValues:StringEquals: { kms:EncryptionContextKeys: [validator] }
               'Null': { kms:EncryptionContext:validator: 'false' }
+              Bool: { kms:ReEncryptOnSameKey: 'true' }
+          # A sealed key leaves for another KMS key only while an administrator allows it.
+          - !If
+            - CarriesTo
+            - Sid: CarryOut
+              Effect: Allow
+              Principal: { AWS: !Sub 'arn:${AWS::Partition}:iam::${AWS::AccountId}:root' }
+              Action: kms:ReEncryptFrom
+              Resource: '*'
+              Condition:
+                ArnLike:
+                  aws:PrincipalArn:
+                    - !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:role/${AWS::StackName}-custodian
+                    - !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:role/aws-reserved/sso.amazonaws.com/*AWSReservedSSO_${AWS::StackName}-custodian_*
+                ForAllValues:StringEquals: { kms:EncryptionContextKeys: [validator] }
+                'Null': { kms:EncryptionContext:validator: 'false' }
+            - !Ref AWS::NoValue
+          - !If
+            - CarriesFrom
+            - Sid: CarryIn
+              Effect: Allow
+              Principal: { AWS: !Ref CarryFromRoleArn }
+              Action: kms:ReEncryptTo
+              Resource: '*'
+              Condition:
+                ForAllValues:StringEquals: { kms:EncryptionContextKeys: [validator] }
+                'Null': { kms:EncryptionContext:validator: 'false' }
+            - !Ref AWS::NoValue
           - Sid: SealForNode
             Effect: Allow
             Principal: { AWS: !Sub 'arn:${AWS::Partition}:iam::${AWS::AccountId}:root' }
@@ -5210,7 +5351,7 @@ Resources:
   SecretsKey:
     Type: AWS::KMS::Key
     Condition: Home
-    DeletionPolicy: Retain
+    DeletionPolicy: RetainExceptOnCreate
     UpdateReplacePolicy: Retain
     Properties:
       Description: !Sub Baton ${AWS::StackName}, secrets of Slack, relay and power
@@ -6228,6 +6369,22 @@ Outputs:
     Condition: HasSigningKeys
     Description: Attach it beside NodePolicy and GateNodePolicy to the role of each node whose validator's key lies in KMS.
     Value: !Ref SigningNodePolicy
+  FenceRoleArn:
+    Condition: Home
+    Description: A parameter of templates/reach.yaml.
+    Value: !GetAtt FenceRole.Arn
+  RejoinRoleArn:
+    Condition: Home
+    Description: A parameter of templates/reach.yaml.
+    Value: !GetAtt RejoinRole.Arn
+  FenceTestRoleArn:
+    Condition: Home
+    Description: A parameter of templates/reach.yaml.
+    Value: !GetAtt FenceTestRole.Arn
+  InstallBucketName:
+    Condition: Home
+    Description: Nodes fetch their guard from this bucket.
+    Value: !Ref InstallBucket
   ExecutionsLink:
     Condition: Home
     Description: Failovers in the console.
@@ -6242,4 +6399,4 @@ Outputs:
   AfterDelete:
     Condition: Home
     Description: What sam delete leaves behind, by intention.
-    Value: !Sub 'Kept: table ${LeaseTable} (deletion protection is on), keys ${TableKey}, ${CustodyKey} and ${SecretsKey}. See docs/deploy.md, Taking it away.'
+    Value: !Sub 'Kept: table ${LeaseTable} (deletion protection is on), keys ${TableKey}, ${CustodyKey} and ${SecretsKey}, bucket ${InstallBucket}. See docs/retire.md.'

@@ -35,6 +35,7 @@ export const keyOf = {
   node: (validator: string, node: string) => `node#${validator}#${node}`,
   rest: (validator: string, node: string) => `node#${validator}#${node}#table`,
   config: (validator: string) => `config#${validator}`,
+  configBefore: (validator: string) => `config#${validator}#before`,
   fleet: () => 'fleet',
   /** That people have adopted a restored table. */
   table: () => 'table',

@@ -151,6 +151,45 @@ export class Keys {
   }
 
   /**
+   * The same box for the vault of another stack. KMS re-encrypts the data key inside itself, so
+   * nobody sees either key.
+   */
+  async carryTo(
+    keyArn: string,
+    { vault, validator }: { vault: Box; validator: ValidatorId },
+  ): Promise<Box> {
+    try {
+      const moved = await this.#client.send(
+        new ReEncryptCommand({
+          CiphertextBlob: Buffer.from(vault.dataKey, 'base64'),
+          SourceKeyId: this.#keyId,
+          DestinationKeyId: keyArn,
+          SourceEncryptionContext: atRest(validator),
+          DestinationEncryptionContext: atRest(validator),
+        }),
+      );
+      return {
+        box: vault.box,
+        dataKey: Buffer.from(must(moved.CiphertextBlob, 'encrypted data key')).toString('base64'),
+      };
+    } catch (cause) {
+      throw new BatonError(
+        'KeyServiceFailed',
+        `KMS did not seal the key for ${keyArn}: ${(cause as Error).name}`,
+        {
+          cause,
+          fix: 'Set CarryToKeyArn in this stack and CarryFromRoleArn in the other. Both must lie in one Region: docs/retire.md',
+        },
+      );
+    }
+  }
+
+  /** Whether this is the stack's own custody key. */
+  isOwn(keyArn: string): boolean {
+    return keyArn === this.#keyId || keyArn.endsWith(`/${this.#keyId}`);
+  }
+
+  /**
    * Opens what was sealed for this very node and term. The caller wipes the result.
    * @throws BatonError KeyServiceFailed or KeyInvalid.
    */

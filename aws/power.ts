@@ -4,11 +4,13 @@ import {
   type EC2Client,
 } from '@aws-sdk/client-ec2';
 import * as z from 'zod';
+import { type NamedSite, siteHint } from '../core/config/site.ts';
 import { BatonError } from '../core/errors.ts';
 import type { PowerTest } from '../core/fleet/fence-test.ts';
 import type { NodeId } from '../core/safety/ids.ts';
 import type { Ec2Shown } from '../core/safety/power-proof.ts';
 import { described, type DescribedInstance, named } from './ec2-instance.ts';
+import type { Elsewhere } from './reach.ts';
 import { withSignal } from './signal.ts';
 import { whyUnstoppable } from './stoppable.ts';
 
@@ -32,10 +34,10 @@ const shownOf = ({
 
 /** EC2's power switch. Only what EC2 itself says can become evidence. */
 export class Power {
-  readonly #client: EC2Client;
+  readonly #clientAt: (site: NamedSite | undefined) => EC2Client;
 
-  constructor(options: { client: EC2Client }) {
-    this.#client = options.client;
+  constructor({ client, elsewhere }: { client: EC2Client; elsewhere?: Elsewhere<EC2Client> }) {
+    this.#clientAt = (site) => elsewhere?.(site) ?? client;
   }
 
   /**
@@ -44,9 +46,9 @@ export class Power {
    * already; `unknown` when the answer does not tell.
    * @throws BatonError PowerFailed; it may have happened all the same.
    */
-  async off(node: NodeId, signal?: AbortSignal): Promise<string> {
+  async off(node: NodeId, signal?: AbortSignal, site?: NamedSite): Promise<string> {
     try {
-      const answer = await this.#client.send(
+      const answer = await this.#clientAt(site).send(
         new StopInstancesCommand({ InstanceIds: [node], Force: true, SkipOsShutdown: true }),
         withSignal(signal),
       );
@@ -61,7 +63,7 @@ export class Power {
         `EC2 did not take the order to stop ${node}: ${(cause as Error).name}`,
         {
           cause,
-          fix: `aws ec2 stop-instances --force --instance-ids ${node}`,
+          fix: `aws ec2 stop-instances --force --instance-ids ${node}${siteHint(site)}`,
         },
       );
     }
@@ -70,8 +72,9 @@ export class Power {
   async #describe(
     node: NodeId,
     signal: AbortSignal | undefined,
+    site: NamedSite | undefined,
   ): Promise<DescribedInstance | undefined> {
-    const answer = await this.#client
+    const answer = await this.#clientAt(site)
       .send(new DescribeInstancesCommand({ InstanceIds: [node] }), withSignal(signal))
       .catch(() => undefined);
     const found =
@@ -80,14 +83,14 @@ export class Power {
   }
 
   /** What EC2 shows of it. Its state is `unknown` when there is no answer. Never throws. */
-  async look(node: NodeId, signal?: AbortSignal): Promise<Ec2Shown> {
-    const found = await this.#describe(node, signal);
+  async look(node: NodeId, signal?: AbortSignal, site?: NamedSite): Promise<Ec2Shown> {
+    const found = await this.#describe(node, signal, site);
     return found ? shownOf(found) : unknown;
   }
 
   /** EC2's word for its state, or `unknown`. Never throws. */
-  async state(node: NodeId, signal?: AbortSignal): Promise<string> {
-    return (await this.look(node, signal)).state;
+  async state(node: NodeId, signal?: AbortSignal, site?: NamedSite): Promise<string> {
+    return (await this.look(node, signal, site)).state;
   }
 
   /**
@@ -95,17 +98,19 @@ export class Power {
    * proves something. A dry run stops nothing: EC2 refuses it by a name of its own when the caller
    * has the right to the order. It looks at nothing else, so the rest is asked for. Never throws.
    */
-  async test(node: NodeId, signal?: AbortSignal): Promise<PowerTest> {
+  async test(node: NodeId, signal?: AbortSignal, site?: NamedSite): Promise<PowerTest> {
     const dry = new StopInstancesCommand({
       InstanceIds: [node],
       Force: true,
       SkipOsShutdown: true,
       DryRun: true,
     });
-    const told = await this.#client.send(dry, withSignal(signal)).then(
-      () => 'no refusal',
-      (error: unknown) => (error as Error).name,
-    );
+    const told = await this.#clientAt(site)
+      .send(dry, withSignal(signal))
+      .then(
+        () => 'no refusal',
+        (error: unknown) => (error as Error).name,
+      );
     if (told === 'UnauthorizedOperation') {
       return { works: false, code: 'PowerNotAllowed', how: `EC2 would not let it stop ${node}.` };
     }
@@ -116,11 +121,11 @@ export class Power {
         how: `EC2 tells nothing of an order to stop ${node}: ${told.slice(0, 100)}.`,
       };
     }
-    const found = await this.#describe(node, signal);
+    const found = await this.#describe(node, signal, site);
     if (!found) {
       return { works: false, code: 'PowerUnusable', how: `EC2 shows no state of ${node}.` };
     }
-    const wrong = await whyUnstoppable(this.#client, found, signal);
+    const wrong = await whyUnstoppable(this.#clientAt(site), found, signal);
     if (wrong !== null) return { works: false, ...wrong };
     const group = found.Tags?.find(({ Key }) => Key === 'aws:autoscaling:groupName')?.Value;
     const warning =

@@ -45,6 +45,7 @@ import {
 } from './items.ts';
 import { Journal } from './journal.ts';
 import { ParseCache } from './parse-cache.ts';
+import { PastConfigs } from './past-configs.ts';
 import { exactly, putReport } from './report.ts';
 import { withSignal } from './signal.ts';
 import { asking, watcher, watchRecord, type WatchRecord } from './watch-items.ts';
@@ -61,7 +62,7 @@ const hashedConfig = z.strictObject({
   hash: z.string(),
 });
 const fleet = z.strictObject({ validators: z.array(validatorId).max(10_000) });
-const vault = z.strictObject({
+export const vault = z.strictObject({
   box: z.string(),
   dataKey: z.string(),
   publicKey: z.string().optional(),
@@ -88,12 +89,14 @@ const maxTries = 8;
 
 export class Records {
   readonly journal: Journal;
+  readonly past: PastConfigs;
   readonly #table: Table;
   readonly #configs = new ParseCache<{ config: ValidatorConfig; hash: string }>();
 
   constructor(table: Table) {
     this.#table = table;
     this.journal = new Journal(table);
+    this.past = new PastConfigs(table);
   }
 
   async #put(pk: string, value: Record<string, unknown>, signal?: AbortSignal): Promise<void> {
@@ -183,7 +186,7 @@ export class Records {
   ): Promise<{ config: ValidatorConfig; hash: string } | undefined> {
     const pk = keyOf.config(validator);
     const item = await readItem(this.#table, pk, signal);
-    if (item === undefined) return undefined;
+    if (item === undefined || 'retired' in item) return undefined;
     return this.#configs.of(pk, item, () => {
       const written = fromItem(item, hashedConfig, pk);
       if (hashOf(written.config) !== written.hash) {
@@ -236,18 +239,35 @@ export class Records {
     return (await this.#readFleet(signal))?.validators ?? [];
   }
 
+  /** Adds validators. */
+  writeFleet(validators: readonly ValidatorId[], signal?: AbortSignal): Promise<void> {
+    return this.#changeFleet((known) => [...new Set([...known, ...validators])], signal);
+  }
+
+  dropFromFleet(validator: ValidatorId): Promise<void> {
+    return this.#changeFleet((known) => known.filter((id) => id !== validator));
+  }
+
   /**
-   * Adds validators. The list only grows, so its length tells whether another write came in
+   * Newcomers go to the end, so the length and the last name tell whether another write came in
    * between.
    */
-  async writeFleet(validators: readonly ValidatorId[], signal?: AbortSignal): Promise<void> {
+  async #changeFleet(
+    change: (known: readonly ValidatorId[]) => ValidatorId[],
+    signal?: AbortSignal,
+  ): Promise<void> {
     for (let tries = 0; tries < maxTries; tries += 1) {
       const found = await this.#readFleet(signal);
       const known = found?.validators ?? [];
-      const all = [...new Set([...known, ...validators])];
+      const all = change(known);
       if (all.length === known.length) return;
-      const unchanged = ['attribute_not_exists(#pk)', 'size(#validators) = :seen'].join(' OR ');
-      const condition = { text: unchanged, values: { ':seen': known.length } };
+      const condition =
+        known.length === 0
+          ? { text: 'attribute_not_exists(#validators[0])', values: {} }
+          : {
+              text: `size(#validators) = :seen AND #validators[${known.length - 1}] = :last`,
+              values: { ':seen': known.length, ':last': known.at(-1) },
+            };
       if (
         (await this.#putIf(keyOf.fleet(), { ...found, validators: all }, condition, signal))
           .outcome === 'done'

@@ -5,9 +5,11 @@ import {
   type SSMClient,
 } from '@aws-sdk/client-ssm';
 import * as z from 'zod';
+import { type NamedSite, siteHint } from '../core/config/site.ts';
 import { BatonError } from '../core/errors.ts';
 import type { NodeId, Term, ValidatorId } from '../core/safety/ids.ts';
 import { oneLine } from '../core/safety/text.ts';
+import type { Elsewhere } from './reach.ts';
 import { withSignal } from './signal.ts';
 
 /**
@@ -23,17 +25,24 @@ export type CommandResult =
 
 export interface CommandOptions {
   readonly client: SSMClient;
+  readonly elsewhere?: Elsewhere<SSMClient>;
+  /** Characters of a failure's reason that are kept. */
+  readonly longestReason?: number;
   /** Name of the document in SSM. */
   readonly document: string;
   /** How long SSM may try to deliver, in seconds (30 or more). */
   readonly deliverySeconds: number;
 }
 
+interface CommandTarget {
+  readonly node: NodeId;
+  readonly site?: NamedSite | undefined;
+}
+
 const maxPages = 5;
 const pageSize = 50;
 // One that is being cancelled may end well yet.
 const running: readonly string[] = ['Pending', 'InProgress', 'Delayed', 'Cancelling'];
-const longestReason = 300;
 
 const lastLine = (text: string): string => {
   const trimmed = text.trimEnd();
@@ -55,7 +64,7 @@ const refusal = z.looseObject({
 });
 
 /** Why a document did not do its work: its own reason, or else the last that it said. */
-const failedWith = (text: string): CommandResult => {
+const failedWith = (text: string, longestReason = 300): CommandResult => {
   const result = doneWith(text);
   const told = refusal.safeParse(result.outcome === 'done' ? result.output : undefined);
   if (!told.success) return { outcome: 'failed', reason: text.slice(0, longestReason) };
@@ -78,10 +87,18 @@ export class Command {
     this.#options = options;
   }
 
-  async #earlier(node: NodeId, comment: string, signal?: AbortSignal): Promise<string | undefined> {
+  #clientAt(site: NamedSite | undefined): SSMClient {
+    return this.#options.elsewhere?.(site) ?? this.#options.client;
+  }
+
+  async #earlier(
+    { node, site }: CommandTarget,
+    comment: string,
+    signal?: AbortSignal,
+  ): Promise<string | undefined> {
     let next: string | undefined;
     for (let page = 0; page < maxPages; page += 1) {
-      const { Commands, NextToken } = await this.#options.client.send(
+      const { Commands, NextToken } = await this.#clientAt(site).send(
         new ListCommandsCommand({
           InstanceId: node,
           MaxResults: pageSize,
@@ -103,8 +120,7 @@ export class Command {
    * @throws BatonError CommandFailed; it may be sent already.
    */
   async sendOnce(
-    of: {
-      node: NodeId;
+    of: CommandTarget & {
       validator: ValidatorId;
       term?: Term;
       nonce: string;
@@ -114,9 +130,9 @@ export class Command {
   ): Promise<string> {
     const comment = `baton ${of.nonce}`;
     try {
-      const earlier = await this.#earlier(of.node, comment, signal);
+      const earlier = await this.#earlier(of, comment, signal);
       if (earlier !== undefined) return earlier;
-      const { Command: sent } = await this.#options.client.send(
+      const { Command: sent } = await this.#clientAt(of.site).send(
         new SendCommandCommand({
           DocumentName: this.#options.document,
           InstanceIds: [of.node],
@@ -141,7 +157,7 @@ export class Command {
         `${this.#options.document} could not be sent to ${of.node}: ${(cause as Error).name}`,
         {
           cause,
-          fix: `Check that the node is online in SSM: aws ssm describe-instance-information --filters Key=InstanceIds,Values=${of.node}`,
+          fix: `Check that the node is online in SSM: aws ssm describe-instance-information --filters Key=InstanceIds,Values=${of.node}${siteHint(of.site)}`,
         },
       );
     }
@@ -149,11 +165,11 @@ export class Command {
 
   /** How it stands with a command on exactly this node. Never throws: trouble is `unknown`. */
   async result(
-    of: { commandId: string; node: NodeId },
+    of: CommandTarget & { commandId: string },
     signal?: AbortSignal,
   ): Promise<CommandResult> {
     try {
-      const found = await this.#options.client.send(
+      const found = await this.#clientAt(of.site).send(
         new GetCommandInvocationCommand({ CommandId: of.commandId, InstanceId: of.node }),
         withSignal(signal),
       );
@@ -167,7 +183,10 @@ export class Command {
       // tell it from what has run there.
       const details = found.StatusDetails ?? status;
       if (status === 'Failed' && details === status) {
-        return failedWith(told === '' ? lastLine(found.StandardErrorContent ?? '') : told);
+        return failedWith(
+          told === '' ? lastLine(found.StandardErrorContent ?? '') : told,
+          this.#options.longestReason,
+        );
       }
       if (status !== 'Success') return { outcome: 'unknown', reason: `SSM says ${details}` };
       return doneWith(told);

@@ -50,6 +50,8 @@ export interface Chain extends ChainRules {
    * nothing.
    */
   readonly warningOf?: (node: ChainConfig) => string;
+  /** Why an upgrade never moves onto an older client on this chain. */
+  readonly noOlderClient?: string;
   /** Where the node and the signer meet; for chains whose node listens on a socket. */
   readonly socketOf?: (node: ChainConfig) => string;
   /** The sign states that other signers of this chain keep. */

@@ -17,6 +17,7 @@ import { withGroups } from './program/help.ts';
 import { registerLooks } from './program/looks.ts';
 import { registerMoves } from './program/moves.ts';
 import { registerInit, registerSetup } from './program/setup.ts';
+import { registerUpkeep } from './program/upkeep.ts';
 
 type MakeContext = (output: Output, options: GlobalOptions) => Context | Promise<Context>;
 
@@ -31,11 +32,11 @@ Exit codes:
   3  a drill found two signatures for one duty
   4  refused by the lease, the policy or a person; nothing was changed
   5  no answer from AWS: what was asked may or may not have happened
-  6  a failover or drill ended, but not as asked
+  6  a failover, drill, installation or upgrade ended, but not as asked
   7  doctor or fence-test found what must be mended
   8  verify-bundle found a bundle that was changed or contradicts itself
   9  plan --detailed-exitcode: the file would change something
-  10  recover is not at its end: another person goes on with it, as it says
+  10  recover or node add is not at its end: a person goes on with it, as it says
 `;
 
 /** The command line. `make` builds the context only when a command needs AWS. */
@@ -79,6 +80,7 @@ export const programFor = (
   registerCost(program, runHere);
   registerCompletion(program, runHere);
   registerSetup(program, run);
+  registerUpkeep(program, run);
   registerLooks(program, run, runHere);
   registerMoves(program, run);
   registerControls(program, run);

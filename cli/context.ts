@@ -15,6 +15,7 @@ import { KmsKeys } from '../aws/kms-key.ts';
 import { LeaseStore } from '../aws/lease.ts';
 import { MemberStore } from '../aws/members.ts';
 import { Notify } from '../aws/notify.ts';
+import { elsewhere, type Home, homeBy } from '../aws/reach.ts';
 import { Records } from '../aws/records.ts';
 import { StackSecrets } from '../aws/secrets.ts';
 import { TableCheck } from '../aws/table.ts';
@@ -130,10 +131,6 @@ const answersAt = (url: string | undefined): Answers => ({
   },
 });
 
-/** The state machine is called STACK-failover. */
-export const stackNamed = (stateMachine: string): string =>
-  (stateMachine.split(':').at(-1) ?? '').replace(/-failover$/, '');
-
 const topicHere = (): string | undefined => {
   const topic = process.env['BATON_TOPIC'];
   return topic?.startsWith('arn:') === true ? topic : undefined;
@@ -165,8 +162,12 @@ const sendRequest = async (
   }
 };
 
-const lookHere = (of: { BATON_STATE_MACHINE: string; BATON_KMS_KEY: string }): StackLook =>
+const lookHere = (home: Home, keyId: string): StackLook =>
   lookBySdk({
+    elsewhere: elsewhere({ home, sts: sts(), purpose: 'doctor' }, (place) => ({
+      ssm: ssm(place),
+      ec2: ec2(place),
+    })),
     clients: {
       ssm: ssm(),
       kms: kms(),
@@ -175,9 +176,10 @@ const lookHere = (of: { BATON_STATE_MACHINE: string; BATON_KMS_KEY: string }): S
       scheduler: scheduler(),
       sts: sts(),
       ec2: ec2(),
+      lambda: lambda(),
     },
-    stack: stackNamed(of.BATON_STATE_MACHINE),
-    keyId: of.BATON_KMS_KEY,
+    stack: home.stack,
+    keyId,
     topic: topicHere(),
     clock: systemClock,
   });
@@ -189,6 +191,7 @@ export const contextFromEnvironment = (output: Output): Context => {
   const client = dynamo();
   const table = found.data.BATON_TABLE;
   const identity = sts();
+  const home = homeBy(found.data.BATON_STATE_MACHINE, found.data.BATON_KMS_KEY);
   const context: Context = {
     table: { client, table },
     lease: new LeaseStore({ client, table }),
@@ -202,11 +205,11 @@ export const contextFromEnvironment = (output: Output): Context => {
     fenceTests: new FenceTests({ client, table }),
     fenceTester: new FenceTester({
       client: lambda(),
-      name: `${stackNamed(found.data.BATON_STATE_MACHINE)}-fence-test`,
+      name: `${home.stack}-fence-test`,
     }),
     tableCheck: new TableCheck({ client, table }),
     chains,
-    look: lookHere(found.data),
+    look: lookHere(home, found.data.BATON_KMS_KEY),
     keys: new Keys({ client: kms(), keyId: found.data.BATON_KMS_KEY }),
     kmsKeys: new KmsKeys({ clientFor: kms }),
     workflow: new Workflow({ client: sfn(), stateMachine: found.data.BATON_STATE_MACHINE }),
@@ -216,7 +219,7 @@ export const contextFromEnvironment = (output: Output): Context => {
     secrets: new StackSecrets({
       ssm: ssm(),
       kms: kms(),
-      stack: stackNamed(found.data.BATON_STATE_MACHINE),
+      stack: home.stack,
       clock: systemClock,
     }),
     clock: systemClock,
@@ -246,6 +249,19 @@ const words = z.string().overwrite(oneLine).min(1).max(1_000);
  */
 export const parseWords = (text: string, option: string): string =>
   parseWith(words, text, { what: option, code: 'InputInvalid', fix: `Shorten ${option}.` });
+
+/** @throws BatonError ApprovalInvalid unless `--yes` was given, or the person agrees. */
+export const requireYes = async (
+  { confirm }: Pick<Context, 'confirm'>,
+  yes: boolean,
+  question: string,
+  word?: string,
+): Promise<void> => {
+  if (yes || (await confirm(question, word))) return;
+  throw new BatonError('ApprovalInvalid', 'nothing was changed: it was not confirmed', {
+    fix: 'Add --yes to go on without a question.',
+  });
+};
 
 /** @throws BatonError ValidatorUnknown. */
 export const configOf = async (

@@ -19,7 +19,7 @@ export const exitCodes = {
   bundleBroken: 8,
   /** `plan --detailed-exitcode`: the file would change something. */
   wouldChange: 9,
-  /** `recover` is not at its end: another person goes on with it. */
+  /** `recover` or `node add` is not at its end: a person goes on with it. */
   handedOver: 10,
 } as const;
 
@@ -44,7 +44,12 @@ const unreachable: readonly ErrorCode[] = [
   'PowerFailed',
   'AlertFailed',
 ];
-const notReached: readonly ErrorCode[] = ['WorkflowFailed', 'DrillFailed'];
+const notReached: readonly ErrorCode[] = [
+  'WorkflowFailed',
+  'DrillFailed',
+  'SetupFailed',
+  'UpgradeStopped',
+];
 
 export const exitCodeOf = (code: ErrorCode): number => {
   if (badInput.includes(code)) return exitCodes.badInput;

@@ -1,9 +1,12 @@
 import { CloudFormationClient, DescribeStacksCommand } from '@aws-sdk/client-cloudformation';
 import { parseEnv } from 'node:util';
+import { defaultProvider } from '@aws-sdk/credential-provider-node';
 import { limits } from '../aws/clients.ts';
+import type { AwsCredentials } from '../aws/reach.ts';
 import { BatonError } from '../core/errors.ts';
 import { readTextFile } from '../runtime/text-file.ts';
 import type { GlobalOptions } from './global-options.ts';
+import { askAtTerminal } from './terminal.ts';
 
 /**
  * Finds out which stack a command speaks to, and leaves it in the environment, where the SDK reads
@@ -49,12 +52,39 @@ const findRegion = async (): Promise<string | undefined> => {
   }
 };
 
-const whyNoCredentials = async (): Promise<string | null> => {
+/**
+ * The credentials of a profile. Where it names a second factor, the person is asked for the code.
+ */
+export const credentialsOfProfile = (profile: string): (() => Promise<AwsCredentials>) =>
+  defaultProvider({
+    profile,
+    mfaCodeProvider: async (serial) => (await askAtTerminal(`Code of ${serial}:`)) ?? '',
+  });
+
+/** A code counts once, so all clients share the one session that it opens. */
+const loadCredentials = async (): Promise<void> => {
+  const { env } = process;
   try {
     await newClient().config.credentials();
+  } catch (error) {
+    if (!(error as Error).message.includes('multi-factor') || !process.stdin.isTTY) throw error;
+    const session = await credentialsOfProfile(env['AWS_PROFILE'] ?? 'default')();
+    delete env['AWS_PROFILE'];
+    env['AWS_ACCESS_KEY_ID'] = session.accessKeyId;
+    env['AWS_SECRET_ACCESS_KEY'] = session.secretAccessKey;
+    env['AWS_SESSION_TOKEN'] = session.sessionToken;
+  }
+};
+
+const whyNoCredentials = async (): Promise<string | null> => {
+  try {
+    await loadCredentials();
     return null;
   } catch (error) {
     const { AWS_PROFILE: profile } = process.env;
+    if (/multi-?factor/i.test((error as Error).message)) {
+      return `profile ${profile ?? 'default'} needs a fresh code of its second factor, typed at a terminal`;
+    }
     const state = /expired/i.test((error as Error).message) ? 'have expired' : 'are missing';
     return `AWS credentials${profile === undefined ? '' : ` of profile ${profile}`} ${state}`;
   }

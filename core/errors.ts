@@ -132,6 +132,19 @@ export const errorCodes = [
   'ArbiterMissing',
   /** Custody gate: the arbiter is closed, and nothing is signed ever again through it. */
   'ArbiterClosed',
+  /** A step of `baton node` or `baton upgrade` failed. The same command goes on from there. */
+  'SetupFailed',
+  /**
+   * A validator is not well, or its planned move did not succeed. Later validators were not
+   * touched.
+   */
+  'UpgradeStopped',
+  /** The node or the validator cannot leave now. */
+  'StillInUse',
+  /** The validator is retired. */
+  'ValidatorRetired',
+  /** No earlier configuration is kept. */
+  'NothingToUndo',
 ] as const;
 
 /** Stable code of a failure: also the error name that the state machine matches. */

@@ -299,7 +299,12 @@ export type EndedEvent = z.output<typeof endedEvent>;
  */
 export const watch = {
   input: z
-    .looseObject({ vantage: z.string().max(40).optional(), ...part })
+    .looseObject({
+      vantage: z.string().max(40).optional(),
+      ...part,
+      /** Validators between commas: this watcher looks at them alone, beside the others. */
+      canaries: z.string().max(1_000).optional(),
+    })
     .refine(isPart, 'expected shard below shards'),
   output: z.strictObject({
     rounds: z.number().int().min(0),

@@ -8,6 +8,7 @@ import type { ChainConfig } from '../core/config/config.ts';
 import { BatonError } from '../core/errors.ts';
 import { decodeText } from '../runtime/text-file.ts';
 import { loadGuardConfig, type GuardConfig } from './config.ts';
+import { credentialsOf } from './credentials.ts';
 import { thisMachine, type Machine } from './machine-facts.ts';
 import { refuseUnsafe } from './preflight.ts';
 
@@ -104,7 +105,10 @@ export const heldHere = async (
   const region = config.region ?? process.env['AWS_REGION'];
   if (region === undefined) return 'unknown';
   try {
-    const client = guardDynamo(config.timing.readTimeoutMs, { region });
+    const client = guardDynamo(config.timing.readTimeoutMs, {
+      region,
+      ...credentialsOf(config, region, () => undefined),
+    });
     const lease = await new LeaseStore({ client, table: config.table }).read(
       config.validator,
       signal,

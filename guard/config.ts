@@ -4,6 +4,7 @@ import { registry } from '../chains/registry.ts';
 import { requireVisible } from '../core/config/as-typed.ts';
 import { checkTiming } from '../core/config/check-timing.ts';
 import type { ChainConfig } from '../core/config/config.ts';
+import { regionName } from '../core/config/site.ts';
 import { BatonError } from '../core/errors.ts';
 import { parseWith } from '../core/parse.ts';
 import { nodeId, validatorId } from '../core/safety/ids.ts';
@@ -27,9 +28,14 @@ export const guardConfig = z.strictObject({
   validator: validatorId,
   node: nodeId,
   /** Region of the table and the key; AWS_REGION when it is not given. */
-  region: z
+  region: regionName.optional(),
+  /**
+   * The node's role in the stack's account, which the guard assumes. Without it, the machine's own
+   * role is the node's.
+   */
+  role: z
     .string()
-    .regex(/^[a-z]{2}(-[a-z]+){1,2}-\d$/, 'expected an AWS Region, for example eu-central-1')
+    .regex(/^arn:aws[a-z-]*:iam::\d{12}:role\/[\w+=,.@-]{1,64}$/, 'expected the ARN of a role')
     .optional(),
   table: z.string().min(3).max(255),
   keyId: z.string().min(1),

@@ -299,6 +299,8 @@ install -m 0600 "$config" "$stage/installed/guard.json"
 printf '%s\n' "$facts" >"$stage/installed/facts"
 sees=yes
 if grep -Eq '"([^"]* )?(unix://)?/(home|root|run/user)/' "$config"; then sees=read-only; fi
+# The SSM agent of a hybrid node keeps the machine's credentials in /root/.aws.
+case "$(fact node)" in mi-*) sees=read-only ;; esac
 sed -e "s|^ExecStart=.*|ExecStart=$command --config /etc/baton/%i.json|" -e "s|^ProtectHome=.*|ProtectHome=$sees|" \
   "$stage/systemd/baton-guard@.service" >"$stage/installed/guard.service"
 # Some nodes keep their record of what they signed, or their keys, in files of their own user: the guard puts them there and gives them away.

@@ -20,6 +20,7 @@ import { randomHex, systemClock } from '../runtime/clock.ts';
 import { Systemctl } from '../runtime/commands.ts';
 import { answerOf } from './check.ts';
 import { loadGuardConfig, type GuardConfig } from './config.ts';
+import { credentialsOf } from './credentials.ts';
 import { Guard } from './guard.ts';
 import { lockGuard } from './lock.ts';
 import { thisMachine } from './machine-facts.ts';
@@ -93,14 +94,15 @@ type Runs = Pick<Guard, 'run'>;
  */
 const partsOf = (config: GuardConfig, notify: ServiceNotify, startAnew?: () => void) => {
   const region = regionOf(config);
+  const caller = credentialsOf(config, region, say);
   const table = {
-    client: guardDynamo(config.timing.readTimeoutMs, { region }),
+    client: guardDynamo(config.timing.readTimeoutMs, { region, ...caller }),
     table: config.table,
   };
   const records = new Records(table);
   const lease = new LeaseStore(table);
   const { stateDir } = config.paths;
-  const keys = new Keys({ client: kms({ region }), keyId: config.keyId });
+  const keys = new Keys({ client: kms({ region, ...caller }), keyId: config.keyId });
   const state = new StateFile(join(config.paths.stateDir, 'watermark.json'));
   const watchdog = new Watchdog({
     clock: systemClock,
@@ -139,7 +141,7 @@ const partsOf = (config: GuardConfig, notify: ServiceNotify, startAnew?: () => v
     termSeen: () => termSeen(stateDir),
     ...(startAnew ? { onWentBack: startAnew } : {}),
   });
-  return { table, lease, keys, state, watchdog, reporter };
+  return { caller, table, lease, keys, state, watchdog, reporter };
 };
 
 const guardOf = (
@@ -206,7 +208,7 @@ const memberGuardOf = (
     publicKey,
   }: { driverOf: (options: MemberDriverOptions) => MemberDriver; publicKey: string | null },
 ): Runs => {
-  const { table, keys, state, watchdog, reporter } = partsOf(config, notify);
+  const { caller, table, keys, state, watchdog, reporter } = partsOf(config, notify);
   const arbiter = new ArbiterStore(table);
   const members = new MemberStore(table);
   const { validator, node } = config;
@@ -227,7 +229,7 @@ const memberGuardOf = (
         restart: () => new Systemctl({ timeoutMs: config.timing.stopMs }).restart(config.unit),
       }),
     readMember: (signal) => members.read(validator, node, signal),
-    openKey: memberKeyOf({ config, keys, publicKey }),
+    openKey: memberKeyOf({ config, keys, publicKey, caller }),
     onCycle: (loop) => {
       watchdog.beat(loop);
     },

@@ -1,4 +1,4 @@
-import { signingKms } from '../aws/clients.ts';
+import { signingKms, type ClientPlace } from '../aws/clients.ts';
 import type { Keys } from '../aws/keys.ts';
 import { KmsKey } from '../aws/kms-key.ts';
 import type { MemberKey } from '../chains/member-driver.ts';
@@ -19,6 +19,7 @@ export interface MemberKeyOptions {
    * Of the validator, by the guard's own file; null where its chain has none that KMS could have.
    */
   readonly publicKey: string | null;
+  readonly caller?: Pick<ClientPlace, 'credentials'>;
   readonly clientFor?: typeof signingKms;
 }
 
@@ -27,7 +28,7 @@ export interface MemberKeyOptions {
  * says why.
  */
 export const memberKeyOf =
-  ({ config, keys, publicKey, clientFor = signingKms }: MemberKeyOptions) =>
+  ({ config, keys, publicKey, caller, clientFor = signingKms }: MemberKeyOptions) =>
   async ({ sealed, kmsKey }: Member, signal: AbortSignal): Promise<MemberKey> => {
     const { validator } = config;
     if (sealed !== null) return keys.open({ sealed, validator }, signal);
@@ -37,7 +38,7 @@ export const memberKeyOf =
       });
     }
     const key = new KmsKey({
-      client: clientFor({ region: regionOfKey(kmsKey) }),
+      client: clientFor({ region: regionOfKey(kmsKey), ...caller }),
       arn: kmsKey,
       publicKey,
     });

@@ -1,5 +1,6 @@
 import type { Health } from '../chains/driver.ts';
 import { BatonError } from '../core/errors.ts';
+import { withProtocols } from '../core/guard/builds.ts';
 import { longestReportMs } from '../core/guard/pace.ts';
 import type { Lease } from '../core/safety/lease.ts';
 import { newPromises, testimonyOf, type Promises } from '../core/safety/peer-promises.ts';
@@ -308,7 +309,7 @@ export class Reporter {
       ...told,
       synced: this.health.synced,
       height: this.health.height,
-      build: config.build,
+      build: withProtocols(config.build),
       distress: this.#distress(),
       diskFreeBytes: diskFreeBytes(),
     };

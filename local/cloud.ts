@@ -8,6 +8,7 @@ import { SNSClient } from '@aws-sdk/client-sns';
 import { SSMClient } from '@aws-sdk/client-ssm';
 import { STSClient } from '@aws-sdk/client-sts';
 import { join } from 'node:path';
+import { LambdaClient } from '@aws-sdk/client-lambda';
 import { AlertTests } from '../aws/alert-test.ts';
 import { Approvals } from '../aws/approvals.ts';
 import { ApprovalsEndpoint } from '../aws/approvals-endpoint.ts';
@@ -19,6 +20,7 @@ import { Keys } from '../aws/keys.ts';
 import { KmsKeys } from '../aws/kms-key.ts';
 import { LeaseStore } from '../aws/lease.ts';
 import { MemberStore } from '../aws/members.ts';
+import { elsewhere, homeBy } from '../aws/reach.ts';
 import { Records } from '../aws/records.ts';
 import { StackSecrets } from '../aws/secrets.ts';
 import { TableCheck } from '../aws/table.ts';
@@ -27,6 +29,7 @@ import { chains } from '../chains/index.ts';
 import type { Context } from '../cli/context.ts';
 import { lookBySdk } from '../cli/doctor/stack-reader-aws.ts';
 import type { Output } from '../cli/output.ts';
+import { isSameSite } from '../core/config/site.ts';
 import { BatonError } from '../core/errors.ts';
 import { durationMs, type Clock } from '../core/safety/time.ts';
 import { randomHex } from '../runtime/clock.ts';
@@ -39,7 +42,8 @@ import { localEc2 } from './aws/ec2.ts';
 import { alarmEvent, endEvent, targetsOf } from './aws/events.ts';
 import { LocalKms } from './aws/kms.ts';
 import { secureParameterOf } from './aws/parameters.ts';
-import { startAwsServer, type AwsServer, type OnCall } from './aws/server.ts';
+import { startAwsServer, type AwsServer, type OnCall, type Service } from './aws/server.ts';
+import { atEachSite, homeOnly, homeSite, namedIn } from './aws/sites.ts';
 import { localSns, localSts, type Published } from './aws/small.ts';
 import { documentOf, LocalSsm } from './aws/ssm.ts';
 import { localCloudFormation, localCloudWatch, localLambda, localScheduler } from './aws/stack.ts';
@@ -51,6 +55,7 @@ import { LambdaPool } from './lambda/pool.ts';
 import type { Machines } from './machines.ts';
 import { ownPace, type CloudPace } from './pace.ts';
 import { runSchedules } from './schedules.ts';
+import type { Resolved } from './template/index.ts';
 
 /**
  * AWS on one machine: what template.yaml makes of the code, behind loopback endpoints that the
@@ -111,6 +116,10 @@ export interface CloudOptions {
   readonly clock: Clock;
   readonly machines: Machines;
   readonly artifacts: Artifacts;
+  /** The stacks beside the home stack, in any account and Region. */
+  readonly stacks?: () => readonly Resolved[];
+  /** Adds services, or stands before the cloud's own. */
+  readonly extend?: (own: readonly Service[]) => Service[];
   /** Judges every call to a service before it is served. */
   readonly onCall?: OnCall;
   readonly pace?: CloudPace;
@@ -186,6 +195,7 @@ export const contextFor = (
     table: deployment.table,
   };
   const sts = new STSClient({ ...common, ...at('STS') });
+  const home = homeBy(deployment.stateMachineArn, deployment.custodyKey);
   const ssm = new SSMClient({ ...common, ...at('SSM') });
   const kms = new KMSClient({ ...common, ...at('KMS') });
   const endpoint = new ApprovalsEndpoint({
@@ -216,7 +226,12 @@ export const contextFor = (
     secrets: new StackSecrets({ ssm, kms, stack, clock }),
     chains,
     look: lookBySdk({
+      elsewhere: elsewhere({ home, sts, purpose: 'doctor' }, (place) => ({
+        ssm: new SSMClient({ ...place, ...at('SSM') }),
+        ec2: new EC2Client({ ...place, ...at('EC2') }),
+      })),
       clients: {
+        lambda: new LambdaClient({ ...common, ...at('STS') }),
         ssm,
         kms,
         cloudwatch: new CloudWatchClient({ ...common, ...at('STS') }),
@@ -254,12 +269,50 @@ const notStarted = {
   errorMessage: 'not started',
 } as const;
 
+const ssmOf = (options: CloudOptions, deployment: Deployment, signal: AbortSignal): Service => {
+  const { clock, stacks = () => [] } = options;
+  const parameters = Object.entries({
+    slack: options.slack?.parameter,
+    relay: options.relay,
+  }).flatMap(([name, value]) =>
+    value === undefined ? [] : [secureParameterOf(deployment, `/${stack}/${name}`, value)],
+  );
+  return atEachSite(options.machines, (machines, site) => {
+    const isHome = isSameSite(site, homeSite);
+    return new LocalSsm({
+      machines,
+      clock,
+      visibleAfterMs: 100,
+      parameters: isHome ? parameters : [],
+      signal,
+      get documents() {
+        const added = [
+          ...namedIn(
+            stacks().filter((one) => isSameSite(one, site)),
+            'AWS::SSM::Document',
+          ),
+        ].map(([name, { Content: content }]) => ({ name, content }));
+        return Object.fromEntries(
+          [...(isHome ? deployment.documents : []), ...added].map(({ name, content }) => [
+            name,
+            documentOf(content),
+          ]),
+        );
+      },
+    });
+  });
+};
+
 const servicesOf = (
   options: CloudOptions,
   deployment: Deployment,
-  of: { readonly published: Published[]; readonly signal: AbortSignal },
+  of: {
+    readonly published: Published[];
+    readonly signal: AbortSignal;
+    readonly open: AwsServer['principal'];
+  },
 ) => {
-  const { clock, machines, pace = ownPace } = options;
+  const { clock, pace = ownPace, stacks = () => [] } = options;
   const tokens = new TaskTokens(() => randomHex(40));
   const late: { lambda: LambdaPool | null; approvalsUrl: string } = {
     lambda: null,
@@ -309,27 +362,9 @@ const servicesOf = (
     policy: keyPolicyOf(deployment),
     grantDelayMs: 300_000,
   });
-  const documents = Object.fromEntries(
-    deployment.documents.map(({ name, content }) => [name, documentOf(content)]),
-  );
-  const parameters = Object.entries({
-    slack: options.slack?.parameter,
-    relay: options.relay,
-  }).flatMap(([name, value]) =>
-    value === undefined ? [] : [secureParameterOf(deployment, `/${stack}/${name}`, value)],
-  );
-  const ssm = new LocalSsm({
-    machines,
-    clock,
-    documents,
-    visibleAfterMs: 100,
-    parameters,
-    signal: of.signal,
-  });
-  const all = [
+  const atHome = [
     states,
     kms,
-    localSts(),
     localSns(
       onPublish,
       // Whoever runs the cloud gets every message too.
@@ -341,8 +376,14 @@ const servicesOf = (
     localCloudWatch(deployment, clock),
     localScheduler(deployment),
     localLambda(deployment, async (name, event) => late.lambda?.invoke(name, event) ?? notStarted),
-    localEc2({ machines, clock, settleMs: pace.settleMs, lagMs: pace.settleMs }),
-    ssm,
+  ];
+  const all = [
+    ...atHome.map(homeOnly),
+    localSts({ clock, open: of.open, stacks: () => [deployment.resolved, ...stacks()] }),
+    atEachSite(options.machines, (machines) =>
+      localEc2({ machines, clock, settleMs: pace.settleMs, lagMs: pace.settleMs }),
+    ),
+    ssmOf(options, deployment, of.signal),
   ];
   return { states, kms, all, late };
 };
@@ -356,12 +397,13 @@ export const startCloud = async (options: CloudOptions): Promise<Cloud> => {
   const { states, kms, all, late } = servicesOf(options, deployment, {
     published,
     signal: stop.signal,
+    open: (arn) => aws.principal(arn),
   });
-  const aws = await startAwsServer(all, onCall);
+  const aws: AwsServer = await startAwsServer(options.extend?.(all) ?? all, onCall);
   const front = onCall
     ? await startDynamoFront({
         upstream: dynamo.endpoint,
-        callerOf: (key) => aws.callerOf(key),
+        callerOf: (request) => aws.callerOf(request),
         onCall,
       })
     : null;

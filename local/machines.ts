@@ -1,3 +1,6 @@
+import type { Site } from '../core/config/site.ts';
+import { account, region, stack } from './deployment.ts';
+
 /**
  * The machines as SSM and EC2 reach them. The node sandbox implements it; tests bring their own.
  */
@@ -23,6 +26,18 @@ export interface LocalMachine {
   state(): 'running' | 'stopped' | 'terminated';
 }
 
+/** What AWS has on record about a machine. */
+export interface MachineRecord extends Site {
+  /** Its tag `baton`. */
+  readonly tag?: string | undefined;
+  readonly role?: string | undefined;
+}
+
 export interface Machines {
   get(nodeId: string): LocalMachine | undefined;
+  recordOf?(nodeId: string): MachineRecord | undefined;
 }
+
+/** Unless it is said otherwise, a machine stands at home and carries the stack's tag. */
+export const recordOf = (machines: Machines, nodeId: string): MachineRecord =>
+  machines.recordOf?.(nodeId) ?? { account, region, tag: stack };

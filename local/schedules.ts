@@ -8,14 +8,14 @@ import type { LambdaPool } from './lambda/pool.ts';
  * ended. Settles when what keeps functions warm has done so once.
  */
 export const runSchedules = async (
-  { schedules, functions }: Deployment,
+  { schedules }: Deployment,
   pool: LambdaPool,
   clock: Clock,
   signal: AbortSignal,
 ): Promise<void> => {
   const warmUps: Promise<unknown>[] = [];
   for (const { everyMs, target, input } of schedules) {
-    const name = functions.find(({ arn }) => arn === target)?.name;
+    const name = target.split(':function:')[1];
     if (name === undefined) throw new Error(`${target} is no function of the template`);
     const first = pool.invoke(name, input);
     if (isWarmUp(input)) warmUps.push(first);

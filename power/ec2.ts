@@ -1,3 +1,4 @@
+import type { NamedSite } from '../core/config/site.ts';
 import { BatonError } from '../core/errors.ts';
 import type { PowerTest } from '../core/fleet/fence-test.ts';
 import type { NodeId } from '../core/safety/ids.ts';
@@ -8,9 +9,9 @@ import type { PowerSwitch } from './switch.ts';
 /** What EC2's adapter can do. */
 export interface Ec2Power {
   /** @returns the state in EC2's own answer to the order. */
-  off(node: NodeId, signal?: AbortSignal): Promise<string>;
-  look(node: NodeId, signal?: AbortSignal): Promise<Ec2Shown>;
-  test(node: NodeId, signal?: AbortSignal): Promise<PowerTest>;
+  off(node: NodeId, signal?: AbortSignal, site?: NamedSite): Promise<string>;
+  look(node: NodeId, signal?: AbortSignal, site?: NamedSite): Promise<Ec2Shown>;
+  test(node: NodeId, signal?: AbortSignal, site?: NamedSite): Promise<PowerTest>;
 }
 
 /** EC2 takes seconds to stop a machine, and refuses who asks too often. */
@@ -45,7 +46,7 @@ const orders = new WeakMap<Ec2Power, Map<NodeId, Order>>();
  * asked again when the instance is shown as stopped, which also stops one that was started
  * meanwhile.
  */
-export const ec2Switch = (power: Ec2Power, clock: Clock): PowerSwitch => {
+export const ec2Switch = (power: Ec2Power, clock: Clock, site?: NamedSite): PowerSwitch => {
   const known = orders.get(power) ?? new Map<NodeId, Order>();
   orders.set(power, known);
   const nameOf = ({ validator, term }: PowerAsk): string => `${validator}/${term}`;
@@ -56,13 +57,15 @@ export const ec2Switch = (power: Ec2Power, clock: Clock): PowerSwitch => {
     if (last?.of === nameOf(ask) && elapsedMs(last.atMs, atMs) < betweenOrdersMs) {
       return last.answer;
     }
-    const answer = await power.off(ask.node, signal).catch((error: unknown) => error as Error);
+    const answer = await power
+      .off(ask.node, signal, site)
+      .catch((error: unknown) => error as Error);
     known.set(ask.node, { of: nameOf(ask), atMs, answer });
     return answer;
   };
   return {
     off: async (ask, signal) => {
-      const { state, hibernates } = await power.look(ask.node, signal);
+      const { state, hibernates } = await power.look(ask.node, signal, site);
       // It takes no order, and has nothing left to cut.
       if (state === 'terminated') return true;
       if (hibernates) throw leftAlone(ask);
@@ -72,13 +75,13 @@ export const ec2Switch = (power: Ec2Power, clock: Clock): PowerSwitch => {
     },
     state: async (ask, signal) => {
       const { node } = ask;
-      const shown = await power.look(node, signal);
+      const shown = await power.look(node, signal, site);
       const last = known.get(node);
       const told = last?.of === nameOf(ask) ? last.answer : null;
       const answer =
         shown.state === 'stopped' && told !== 'stopped' ? await order(ask, signal) : told;
       return { kind: 'ec2', node, shown, answered: answer instanceof Error ? null : answer };
     },
-    test: ({ node }, signal) => power.test(node, signal),
+    test: ({ node }, signal) => power.test(node, signal, site),
   };
 };

@@ -35,6 +35,8 @@ export const solana: Chain = {
     seal: 'staked-identity.json',
   },
   standbyRuns: true,
+  noOlderClient:
+    'The holder hands over its tower in its own client’s format, which an older one may not read.',
   commandsOf: (chain) => ({ command: nodeOf(chain).command }),
   // The tower.
   writesIn: (chain) => [nodeOf(chain).ledger],

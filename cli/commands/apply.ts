@@ -266,11 +266,12 @@ const asked = async (
 };
 
 /** Over what was shown and nothing else: a configuration that somebody wrote in between stays. */
-const writeOver = async (
+export const writeOver = async (
   context: Context,
-  { config, over }: Change,
-  before: readonly string[],
+  { config, over, before: replaced }: Change,
+  before: readonly string[] = [],
 ): Promise<void> => {
+  if (replaced && over !== hashOf(config)) await context.records.past.keep(replaced, config);
   if (await context.records.writeConfig(config, { over })) return;
   const done =
     before.length === 0 ? 'nothing was written' : `written before that: ${before.join('; ')}`;

@@ -28,12 +28,11 @@ export type AssessState = Omit<AssessInput, 'request' | 'verdict'>;
  * What Assess would read, but for the chain: vantages are often to be seen from the functions
  * alone.
  */
-export const readState = async (
+export const stateOf = async (
   context: Context,
-  name: string,
+  { config, hash }: { config: ValidatorConfig; hash: string },
 ): Promise<{ state: AssessState; verdict: VerdictState }> => {
   const { records, clock } = context;
-  const { config, hash } = await configOf(context, parseValidator(name));
   const signal = clock.timeout(readMs);
   const nodes = config.nodes.map(({ id }) => id);
   const before = await readReports(context, config.id, nodes, signal);
@@ -83,6 +82,9 @@ export const readState = async (
     },
   };
 };
+
+export const readState = async (context: Context, name: string): ReturnType<typeof stateOf> =>
+  stateOf(context, await configOf(context, parseValidator(name)));
 
 export const suppositions = [
   {

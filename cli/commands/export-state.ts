@@ -1,27 +1,25 @@
 import { chainOf } from '../../chains/registry.ts';
 import { stateWriterOf } from '../../chains/sign-states.ts';
+import { hashOf } from '../../core/canonical.ts';
+import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
 import { durationMs } from '../../core/safety/time.ts';
-import { nodeLabel, type Context } from '../context.ts';
+import type { Watermark } from '../../core/safety/watermark.ts';
+import { nodeLabel, type Context, configOf, parseValidator } from '../context.ts';
 import type { Answer } from '../output.ts';
 import { floorNow } from '../recover/next-step.ts';
-import { readState } from './explain-policy.ts';
+import { stateOf } from './explain-policy.ts';
 
 const headMs = durationMs(10_000);
 
 /**
- * What may have been signed, as the state file of another signer: for leaving Baton, or for a
- * signer beside it. Rounded up: the head and a margin, and never below the lease's floor. Refused
- * while the holder's guard says that it signs: what it signs afterwards would not be in the file.
+ * What may have been signed, rounded up: the head and a margin, and never below the lease's floor.
+ * @throws BatonError HolderSigns while the holder's guard says that it signs: later signatures
+ * would be missing.
  */
-export const exportStateOf = async (
-  context: Context,
-  name: string,
-  options: { readonly format: string },
-): Promise<Answer> => {
-  const { state } = await readState(context, name);
-  const { config, lease, reports, silent } = state;
-  const write = stateWriterOf(config, options.format);
+export const lastMarkOf = async (context: Context, config: ValidatorConfig): Promise<Watermark> => {
+  const { lease, reports, silent } = (await stateOf(context, { config, hash: hashOf(config) }))
+    .state;
   if (!lease) {
     throw new BatonError('LeaseMissing', `${config.id} is not enrolled`, {
       fix: `baton status ${config.id}`,
@@ -59,6 +57,22 @@ export const exportStateOf = async (
       },
     );
   }
+  return mark;
+};
+
+/**
+ * The last mark as the state file of another signer: for leaving Baton, or for a signer beside it.
+ */
+export const exportStateOf = async (
+  context: Context,
+  name: string,
+  options: { readonly format: string },
+): Promise<Answer> => {
+  const validator = parseValidator(name);
+  const { config } =
+    (await context.records.past.retirement(validator)) ?? (await configOf(context, validator));
+  const write = stateWriterOf(config, options.format);
+  const mark = await lastMarkOf(context, config);
   const text = write(mark);
   return {
     lines: text.split('\n'),

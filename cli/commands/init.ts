@@ -3,7 +3,7 @@ import { dirname } from 'node:path';
 import { registry } from '../../chains/registry.ts';
 import { timingArithmetic } from '../../core/config/check-timing.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
-import { parseValidatorsFile } from '../../core/config/validators-file.ts';
+import { parseDraftFile } from '../../core/config/validators-file.ts';
 import { BatonError } from '../../core/errors.ts';
 import { validatorId } from '../../core/safety/ids.ts';
 import { exitCodes } from '../exit-codes.ts';
@@ -138,7 +138,7 @@ const initWith = async (options: InitOptions, terminal: () => Terminal): Promise
   const known =
     before === undefined
       ? []
-      : parseValidatorsFile(valueOf(before, out), registry).validators.map(({ id }) => id);
+      : parseDraftFile(valueOf(before, out), registry).validators.map(({ id }) => id);
   const draft = async (at: () => Terminal) => {
     const answers =
       options.answers === undefined

@@ -3,7 +3,7 @@ import { condenseInterchange } from '../../chains/ethereum/condense-interchange.
 import { chainOf, registry } from '../../chains/registry.ts';
 import { importState } from '../../chains/sign-states.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
-import { parseValidatorsFile } from '../../core/config/validators-file.ts';
+import { parseDraftFile } from '../../core/config/validators-file.ts';
 import { BatonError } from '../../core/errors.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import { durationMs } from '../../core/safety/time.ts';
@@ -65,7 +65,7 @@ const intendedConfig = async (
     if (stored || !existsSync(usualFile)) return stored?.config;
   }
   const file = named ?? usualFile;
-  const { validators } = parseValidatorsFile(valueOf(await readText(file), file), registry);
+  const { validators } = parseDraftFile(valueOf(await readText(file), file), registry);
   const found = validators.find(({ id }) => id === validator);
   if (found || named === undefined) return found;
   throw new BatonError('ValidatorUnknown', `${file} names no validator ${validator}`, {

@@ -1,4 +1,5 @@
 import type { ValidatorConfig } from '../../core/config/config.ts';
+import { siteHint } from '../../core/config/site.ts';
 import { slackUserOf } from '../../core/config/slack-names.ts';
 import type { EpochMs } from '../../core/safety/time.ts';
 import { fail, not, ok, seenAs, type Finding, type Diagnosis, valueOf } from './finding.ts';
@@ -16,7 +17,7 @@ export const silentAlarmMs = 3_600_000;
 export const skewMs = { warn: 10_000, fail: 240_000 } as const;
 
 const right = 'Use a role with the policy of the stack for people (docs/permissions.md).';
-const deploy = 'sam build && sam deploy';
+const deploy = 'sam deploy';
 const namesOf = (all: readonly { readonly name: string }[]): string =>
   all.map(({ name }) => name).join(', ');
 
@@ -30,6 +31,46 @@ const tellDocuments = ({ documents }: StackFacts): Diagnosis =>
     }
     return ok(`${namesOf(found)} are those of this checkout.`);
   });
+
+const tellReach = (documents: StackFacts['documents'], validator: string): Diagnosis => {
+  const next = `baton upgrade ${validator} --skip-stack   (it deploys templates/reach.yaml there)`;
+  return seenAs(documents, next, (found) => {
+    const other = found.filter(({ same }) => !same);
+    if (other.length === 0) {
+      return ok('Its account and Region let Baton in, and have the documents.');
+    }
+    return not(
+      other.some(({ missing }) => missing) ? 'fail' : 'warn',
+      `Missing or outdated in its account and Region: ${namesOf(other)}.`,
+      next,
+    );
+  });
+};
+
+/**
+ * Schedules may all fire at once, and a watcher overlaps with the next. Failovers need room beside
+ * them.
+ */
+const spareConcurrency = 20;
+
+const tellConcurrency = ({ concurrency, schedules }: StackFacts): Diagnosis => {
+  const limit = valueOf(concurrency);
+  // The roles of an earlier stack may not ask.
+  if (limit === undefined) {
+    return not(
+      'unchecked',
+      'Not checked: Lambda does not tell its limit.',
+      'aws lambda get-account-settings',
+    );
+  }
+  const needed = 2 * (valueOf(schedules)?.length ?? 0) + spareConcurrency;
+  if (limit >= needed) return ok(`Lambda runs ${limit} functions at once here.`);
+  return not(
+    'warn',
+    `Lambda runs only ${limit} functions at once here, and this stack wants ${needed}. A failover may be throttled.`,
+    'aws service-quotas request-service-quota-increase --service-code lambda --quota-code L-B99A9384 --desired-value 1001',
+  );
+};
 
 const tellKey = ({ keyState }: StackFacts): Diagnosis =>
   seenAs(keyState, right, (state) =>
@@ -127,8 +168,13 @@ const tellSchedules = ({ schedules }: StackFacts): Diagnosis =>
   seenAs(schedules, right, (found) => {
     const off = found.filter(({ state }) => state !== 'ENABLED');
     if (found.length === 0) return fail('There is no schedule: nobody watches.', deploy);
-    return off.length > 0
-      ? fail(`Switched off: ${namesOf(off)}.`, deploy)
+    if (off.length > 0) return fail(`Switched off: ${namesOf(off)}.`, deploy);
+    return found.some(({ name }) => name.includes('-CanarySchedule-'))
+      ? not(
+          'warn',
+          'An upgrade is half done: only its canaries run the newest functions and parameters.',
+          'baton upgrade',
+        )
       : ok(`${found.length} schedules are enabled.`);
   });
 
@@ -152,6 +198,7 @@ export const judgeDeployed = (facts: StackFacts, nowMs: EpochMs): Finding[] => {
     ['subscriptions', tellSubscriptions(facts)],
     ['schedules', tellSchedules(facts)],
     ['clock', tellClock(facts)],
+    ['concurrency', tellConcurrency(facts)],
   ];
   return told.map(([check, one]) => ({ check, validator: null, node: null, ...one }));
 };
@@ -200,20 +247,21 @@ const tellAgent = (
 
 const tellMachine = (
   { machines, stack }: ValidatorFacts,
-  { id, power }: ValidatorConfig['nodes'][number],
+  { id, power, account, region }: ValidatorConfig['nodes'][number],
 ): Diagnosis =>
   seenAs(machines, right, (found) => {
     const machine = found[id];
+    const where = siteHint({ account, region });
     if (!machine) {
       return fail(
         'EC2 does not know it.',
-        'Mend its id in validators.yaml, then: baton plan validators.yaml',
+        'Mend its id, account or region in validators.yaml, then: baton plan validators.yaml',
       );
     }
     if (machine.tag !== stack) {
       return fail(
         `It lacks the tag baton=${stack}: no fence reaches it.`,
-        `aws ec2 create-tags --resources ${id} --tags Key=baton,Value=${stack}`,
+        `aws ec2 create-tags --resources ${id} --tags Key=baton,Value=${stack}${where}`,
       );
     }
     if (machine.hibernates) {
@@ -223,7 +271,11 @@ const tellMachine = (
       );
     }
     if (machine.state !== 'running') {
-      return not('warn', `It is ${machine.state}.`, `aws ec2 start-instances --instance-ids ${id}`);
+      return not(
+        'warn',
+        `It is ${machine.state}.`,
+        `aws ec2 start-instances --instance-ids ${id}${where}`,
+      );
     }
     return ok(
       power
@@ -247,11 +299,19 @@ export const judgeMachines = (facts: ValidatorFacts, config: ValidatorConfig): F
     ...config.nodes.map((node): [string, string, Diagnosis] => [
       'agent',
       node.name,
-      tellAgent(facts, node, config),
+      tellAgent({ ...facts, ...facts.away?.[node.id] }, node, config),
     ]),
     ...config.nodes
       .filter(({ id }) => id.startsWith('i-'))
-      .map((node): [string, string, Diagnosis] => ['machine', node.name, tellMachine(facts, node)]),
+      .map((node): [string, string, Diagnosis] => [
+        'machine',
+        node.name,
+        tellMachine({ ...facts, ...facts.away?.[node.id] }, node),
+      ]),
+    ...config.nodes.flatMap(({ id, name }): [string, string, Diagnosis][] => {
+      const there = facts.away?.[id];
+      return there ? [['reach', name, tellReach(there.documents, config.id)]] : [];
+    }),
   ];
   return told.map(([check, node, one]) => ({ check, validator: config.id, node, ...one }));
 };

@@ -8,6 +8,7 @@ import {
   type FenceTestRecord,
 } from '../../core/fleet/fence-test.ts';
 import { daysSince, silentIn, type ReportSnapshot } from '../../core/fleet/survey.ts';
+import { workTogether } from '../../core/guard/builds.ts';
 import type { NodeId, ValidatorId } from '../../core/safety/ids.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import type { EpochMs } from '../../core/safety/time.ts';
@@ -253,9 +254,11 @@ const tellBuilds = (config: ValidatorConfig, fresh: Fresh): Diagnosis => {
   if (builds.length === 0) {
     return not('unknown', 'No guard tells its build.', `baton status ${config.id}`);
   }
-  return builds.length === 1
-    ? ok(`Every guard is build ${builds.join()}.`)
-    : fail(`Guards are of builds ${builds.join(', ')}.`, 'Install one build on every node.');
+  if (builds.length === 1) return ok(`Every guard is build ${builds.join()}.`);
+  const mixed = `Guards are of builds ${builds.join(', ')}`;
+  return workTogether(builds)
+    ? ok(`${mixed}, which work together.`)
+    : fail(`${mixed}, which share no protocol.`, `baton upgrade ${config.id}`);
 };
 
 const tellNode = (

@@ -176,7 +176,8 @@ const lapsed = ({ lease, lost, config, to }: OutlookInput): ExplainedOutlook => 
 };
 
 /** Entries that stand for everybody who may take a role. */
-export const isGroup = (approver: string): boolean => /(^|:)role\//.test(approver);
+export const isGroup = (approver: string): boolean =>
+  /(^|:)role\/|^permission-set\//.test(approver);
 
 /** Whether enough people may answer beside the one who asks. */
 export const enoughBeside = (

@@ -9,7 +9,7 @@ import { publicKeyFor } from '../kms-key.ts';
 import { valueOf } from '../plan/text.ts';
 import type { Observed } from './finding.ts';
 import type { KmsKeyLook } from './judge-kms.ts';
-import type { DocumentSeen, StackFacts, ValidatorFacts } from './stack-reader.ts';
+import type { DocumentSeen, StackFacts, ValidatorFacts, StackLook } from './stack-reader.ts';
 
 /** Reads what judge-stack.ts judges. */
 
@@ -29,13 +29,13 @@ export const seenOf = async <T>(read: Promise<T>): Promise<Observed<T>> => {
   }
 };
 
-const documentsOf = (context: Context, signal: AbortSignal): Promise<DocumentSeen[]> =>
+const documentsOf = (look: StackLook, signal: AbortSignal): Promise<DocumentSeen[]> =>
   Promise.all(
     documentNames.map(async (name) => {
       const file = join(root, 'documents', `${name}.yaml`);
       const here = valueOf(await readFile(file, 'utf8'), file);
-      const full = `${context.look.stack}-${name}`;
-      const there = await context.look.document(full, signal);
+      const full = `${look.stack}-${name}`;
+      const there = await look.document(full, signal);
       return {
         name: full,
         missing: there === null,
@@ -52,17 +52,27 @@ const runbookNames = async (): Promise<string[]> =>
 export const readDeployed = async (context: Context): Promise<StackFacts> => {
   const signal = context.clock.timeout(readMs);
   const { look } = context;
-  const [documents, keyState, secrets, alarms, subscriptions, schedules, clockAheadMs, runbooks] =
-    await Promise.all([
-      seenOf(documentsOf(context, signal)),
-      seenOf(look.keyState(signal)),
-      seenOf(context.secrets.look(signal)),
-      seenOf(look.alarms(signal)),
-      seenOf(look.subscriptions(signal)),
-      seenOf(look.schedules(signal)),
-      seenOf(look.clockAheadMs(signal)),
-      runbookNames(),
-    ]);
+  const [
+    documents,
+    keyState,
+    secrets,
+    alarms,
+    subscriptions,
+    schedules,
+    clockAheadMs,
+    concurrency,
+    runbooks,
+  ] = await Promise.all([
+    seenOf(documentsOf(look, signal)),
+    seenOf(look.keyState(signal)),
+    seenOf(context.secrets.look(signal)),
+    seenOf(look.alarms(signal)),
+    seenOf(look.subscriptions(signal)),
+    seenOf(look.schedules(signal)),
+    seenOf(look.clockAheadMs(signal)),
+    seenOf(look.concurrency(signal)),
+    runbookNames(),
+  ]);
   return {
     stack: look.stack,
     documents,
@@ -72,6 +82,7 @@ export const readDeployed = async (context: Context): Promise<StackFacts> => {
     subscriptions,
     schedules,
     clockAheadMs,
+    concurrency,
     runbooks,
   };
 };
@@ -89,6 +100,29 @@ const readKmsKey = async (
   return { key, policy, publicKey: publicKeyFor(config) };
 };
 
+/** Many nodes share a site, whose documents are read once. */
+const documentsAt = new WeakMap<StackLook, Promise<Observed<DocumentSeen[]>>>();
+
+const readAway = async (
+  look: StackLook,
+  { nodes }: ValidatorConfig,
+  signal: AbortSignal,
+): Promise<NonNullable<ValidatorFacts['away']>> => {
+  const entries = nodes.map(async (node) => {
+    const there = look.at(node);
+    if (!there) return [];
+    const reading = documentsAt.get(there) ?? seenOf(documentsOf(there, signal));
+    documentsAt.set(there, reading);
+    const [documents, agents, machines] = await Promise.all([
+      reading,
+      seenOf(there.agents([node.id], signal)),
+      seenOf(there.machines([node.id], signal)),
+    ]);
+    return [[node.id, { documents, agents, machines }] as const];
+  });
+  return Object.fromEntries((await Promise.all(entries)).flat());
+};
+
 export const readMachines = async (
   context: Context,
   config: ValidatorConfig,
@@ -96,12 +130,13 @@ export const readMachines = async (
   const signal = context.clock.timeout(readMs);
   const { look, records, chains } = context;
   const nodes = config.nodes.map(({ id }) => id);
-  const [agents, machines, watched, head, kmsKey] = await Promise.all([
+  const [away, agents, machines, watched, head, kmsKey] = await Promise.all([
+    readAway(look, config, signal),
     seenOf(look.agents(nodes, signal)),
     seenOf(look.machines(nodes, signal)),
     seenOf(records.readWatch(config.id, 'home', signal).then((found) => found?.state)),
     seenOf(chains.headOf(config, signal)),
     readKmsKey(context, config, signal),
   ]);
-  return { stack: look.stack, agents, machines, watched, head, kmsKey };
+  return { stack: look.stack, away, agents, machines, watched, head, kmsKey };
 };

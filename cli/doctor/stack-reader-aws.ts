@@ -9,6 +9,8 @@ import {
   type SSMClient,
 } from '@aws-sdk/client-ssm';
 import { GetCallerIdentityCommand, type STSClient } from '@aws-sdk/client-sts';
+import { GetAccountSettingsCommand, type LambdaClient } from '@aws-sdk/client-lambda';
+import type { Elsewhere } from '../../aws/reach.ts';
 import { BatonError } from '../../core/errors.ts';
 import type { NodeId } from '../../core/safety/ids.ts';
 import type { Clock } from '../../core/safety/time.ts';
@@ -24,10 +26,12 @@ export interface LookClients {
   readonly scheduler: SchedulerClient;
   readonly sts: STSClient;
   readonly ec2: EC2Client;
+  readonly lambda: LambdaClient;
 }
 
 export interface LookOptions {
   readonly clients: LookClients;
+  readonly elsewhere?: Elsewhere<Pick<LookClients, 'ssm' | 'ec2'>>;
   readonly stack: string;
   readonly keyId: string;
   readonly topic: string | undefined;
@@ -184,8 +188,23 @@ const machineOf = async (
 
 export const lookBySdk = (options: LookOptions): StackLook => {
   const { clients, stack, keyId } = options;
+  const looks = new Map<object, StackLook>();
   return {
     stack,
+    at: (site) => {
+      const there = options.elsewhere?.(site);
+      if (there && !looks.has(there)) {
+        looks.set(there, lookBySdk({ ...options, clients: { ...clients, ...there } }));
+      }
+      return there && looks.get(there);
+    },
+    concurrency: (signal) =>
+      asked('lambda:GetAccountSettings', async () => {
+        const { AccountLimit } = await clients.lambda.send(new GetAccountSettingsCommand({}), {
+          abortSignal: signal,
+        });
+        return AccountLimit?.UnreservedConcurrentExecutions ?? 0;
+      }),
     document: (name, signal) =>
       asked(`ssm:GetDocument of ${name}`, async () => {
         const found = await clients.ssm

@@ -1,4 +1,5 @@
 import type { SecretsSeen } from '../../aws/secrets.ts';
+import type { NamedSite } from '../../core/config/site.ts';
 import type { NodeId } from '../../core/safety/ids.ts';
 import type { Observed } from './finding.ts';
 import type { KmsKeyLook } from './judge-kms.ts';
@@ -29,6 +30,13 @@ export interface MachineSeen {
 export interface StackLook {
   /** The stack's name, as the state machine's name begins. */
   readonly stack: string;
+  /**
+   * The same look, whose documents, agents and machines are those of another site; undefined at
+   * home.
+   */
+  at(site: NamedSite): StackLook | undefined;
+  /** How many functions without a reservation may run at once in the account. */
+  concurrency(signal: AbortSignal): Promise<number>;
   /** Content of a document, parsed. */
   document(name: string, signal: AbortSignal): Promise<unknown>;
   /** State of the custody key, `Enabled` when it can be used. */
@@ -73,9 +81,14 @@ export interface StackFacts {
   readonly subscriptions: Observed<{ readonly confirmed: number; readonly pending: number } | null>;
   readonly schedules: Observed<readonly { readonly name: string; readonly state: string }[]>;
   readonly clockAheadMs: Observed<number>;
+  readonly concurrency: Observed<number>;
 }
 
 export interface ValidatorFacts {
+  /** By id, what its own site says of each node that is not at home. */
+  readonly away?: Readonly<
+    Record<string, Pick<ValidatorFacts, 'agents' | 'machines'> & Pick<StackFacts, 'documents'>>
+  >;
   readonly stack: string;
   readonly agents: Observed<Readonly<Record<string, string | undefined>>>;
   readonly machines: Observed<Readonly<Record<string, MachineSeen | undefined>>>;

@@ -34,7 +34,7 @@ const told = (validators: number, perChain: number, watchers: number): string =>
 };
 const fleet = (validators: number, sets: number, watchers: number): string =>
   `${validators} validators with ${sets} different sets of chain and vantages; ${watchers} watchers share them`;
-const more = 'too few for a round each five seconds in 256 MB. sam deploy --parameter-overrides';
+const more = 'too few for a round each five seconds in 256 MB. sam deploy --save-params --parameter-overrides';
 
 describe('how many watchers a fleet needs', () => {
   test.each([
@@ -50,14 +50,14 @@ describe('how many watchers a fleet needs', () => {
       600,
       1,
       10,
-      `warn: ${fleet(600, 600, 10)}: more than ten have time for in 256 MB. sam deploy --parameter-overrides WatchMemoryMb=1769`,
+      `warn: ${fleet(600, 600, 10)}: more than ten have time for in 256 MB. sam deploy --save-params --parameter-overrides WatchMemoryMb=1769`,
     ],
   ])('%i validators, %i of each chain, %i watchers', (validators, perChain, watchers, expected) => {
     expect(told(validators, perChain, watchers)).toBe(expected);
   });
   test('far more than needed is said, with what each costs; somewhat more is not', () => {
     expect(told(500, 100, 2)).toBe(
-      `warn: ${fleet(500, 5, 2)}: 1 would do, and each costs $8.76 a month or more. sam deploy --parameter-overrides WatchShards=1`,
+      `warn: ${fleet(500, 5, 2)}: 1 would do, and each costs $8.76 a month or more. sam deploy --save-params --parameter-overrides WatchShards=1`,
     );
     expect(told(900, 100, 2)).toMatch(/^ok: /);
     expect(told(1_000, 100, 10)).toMatch(/^warn: .* 1 would do/);

@@ -32,7 +32,7 @@ export const tellWatchers = (
     const places = new Set(asking.map(({ asks }) => asks)).size;
     const fleet = `${configs.length} validators with ${places} different sets of chain and vantages; ${watchers} watchers share them`;
     const next = (count: number): string =>
-      `sam deploy --parameter-overrides WatchShards=${count}   (or more WatchMemoryMb: docs/deploy.md, Thousands of validators)`;
+      `sam deploy --save-params --parameter-overrides WatchShards=${count}   (or more WatchMemoryMb: docs/large-fleets.md)`;
     if (watchers < needed) {
       return not(
         'warn',
@@ -44,7 +44,7 @@ export const tellWatchers = (
       return not(
         'warn',
         `${fleet}: more than ten have time for in 256 MB.`,
-        'sam deploy --parameter-overrides WatchMemoryMb=1769',
+        'sam deploy --save-params --parameter-overrides WatchMemoryMb=1769',
       );
     }
     if (watchers > needed && load * idlePart <= watchers * oneWatcher) {

@@ -19,12 +19,14 @@ export const socket = z
 /** Named in the steps that come next, and in no other place. */
 const installed = { unit: unit.optional(), socket: socket.optional() };
 
+export const draftNode = node.partial({ id: true, principal: true });
+
 const aboutValidator = z.strictObject({
   validator: z.record(z.string(), z.unknown()),
   ...installed,
 });
 const aboutNode = z.strictObject({
-  node: z.strictObject({ validator: validatorId, ...node.shape }),
+  node: z.strictObject({ validator: validatorId, ...draftNode.shape }),
   ...installed,
 });
 

@@ -4,7 +4,7 @@ import { Document, isSeq } from 'yaml';
 import { registry } from '../../chains/registry.ts';
 import { canonicalJson } from '../../core/canonical.ts';
 import type { ValidatorsFile } from '../../core/config/config.ts';
-import { parseValidatorsFile } from '../../core/config/validators-file.ts';
+import { parseDraftFile } from '../../core/config/validators-file.ts';
 import { BatonError } from '../../core/errors.ts';
 import { randomHex } from '../../runtime/clock.ts';
 import { decodeText } from '../../runtime/text-file.ts';
@@ -41,7 +41,7 @@ export interface Made {
 
 const made = (text: string, file: string): Made => ({
   text,
-  file: parseValidatorsFile(valueOf(text, file), registry),
+  file: parseDraftFile(valueOf(text, file), registry),
 });
 
 /** A file that holds this validator alone. @throws BatonError as `apply` would. */
@@ -76,7 +76,7 @@ const addNode = (
  * @throws BatonError as `apply` would.
  */
 export const addedTo = (text: string, answers: InitAnswers, file: string): Made => {
-  const before = parseValidatorsFile(valueOf(text, file), registry);
+  const before = parseDraftFile(valueOf(text, file), registry);
   const document = documentOf(text, file);
   if ('node' in answers) addNode(document, answers.node, before);
   else if (isSeq(document.get('validators'))) {

@@ -1,6 +1,7 @@
 import { dirname, join } from 'node:path';
 import { chainOf } from '../../chains/registry.ts';
 import type { NodeConfig, ValidatorConfig } from '../../core/config/config.ts';
+import { hasId, hasPrincipal } from '../../core/config/draft.ts';
 import { version } from '../../runtime/installation.ts';
 
 /** What is to be done for exactly this validator before it can be failed over. */
@@ -24,7 +25,7 @@ export interface Install {
 
 export interface NodeSteps {
   readonly node: string;
-  /** Name of its role or user in IAM. */
+  /** Name of its role or user in IAM; empty until `baton node add` has made it. */
   readonly role: string;
   /** Tags of the role: they say which items of the table this node may read and write. */
   readonly tags: Readonly<Record<string, string>>;
@@ -59,7 +60,7 @@ const peersFor = ({ nodes, policy }: ValidatorConfig, id: string): Record<string
           nodes: nodes
             .filter((other) => other.id !== id)
             .map(({ id: node, name }) => ({
-              node,
+              node: hasId({ id: node }) ? node : `ID-OF-${name}`,
               address: `ADDRESS-OF-${name}:7946`,
               publicKey: 'BASE64',
             })),
@@ -67,19 +68,27 @@ const peersFor = ({ nodes, policy }: ValidatorConfig, id: string): Record<string
       }
     : {};
 
+/** Outputs of the stack that name the policies of this validator's nodes. */
+export const policiesOf = ({ custody, kmsKey }: ValidatorConfig): string[] => [
+  'NodePolicyArn',
+  ...(custody === 'gate' ? ['GateNodePolicyArn'] : []),
+  ...(kmsKey === undefined ? [] : ['SigningNodePolicyArn']),
+];
+
 export const nodeSteps = (
   config: ValidatorConfig,
-  { id, name, principal }: NodeConfig,
+  node: NodeConfig,
   install: Install,
 ): NodeSteps => {
+  const id = hasId(node) ? node.id : '';
   const { unit = 'NAME.service' } = install;
   const { setup, socketOf } = chainOf(config);
   const activeActive = config.custody === 'gate';
   const guardChain = setup.node(config.chain, install);
   const socket = socketOf ? ` --socket ${install.socket ?? '/run/NAME/privval.sock'}` : '';
   return {
-    node: name,
-    role: roleOf(principal),
+    node: node.name,
+    role: hasPrincipal(node) ? roleOf(node.principal) : '',
     tags: { 'baton-node': id, 'baton-validator': config.id },
     keys: [
       ...(activeActive
@@ -87,11 +96,7 @@ export const nodeSteps = (
         : [`lease#${config.id}`]),
       `node#${config.id}#${id}`,
     ],
-    policies: [
-      'NodePolicyArn',
-      ...(activeActive ? ['GateNodePolicyArn'] : []),
-      ...(config.kmsKey === undefined ? [] : ['SigningNodePolicyArn']),
-    ],
+    policies: policiesOf(config),
     guard: {
       validator: config.id,
       node: id,
@@ -104,7 +109,7 @@ export const nodeSteps = (
       paths: { keyDir: `/run/baton/${config.id}`, stateDir: `/var/lib/baton/${config.id}` },
       timing: config.timing,
       onControlPlaneLoss: config.policy.onControlPlaneLoss,
-      ...peersFor(config, id),
+      ...peersFor(config, node.id),
       build: version(),
     },
     install: `./install.sh --validator ${config.id} --config ${config.id}.json --unit ${unit}${socket}`,
@@ -117,6 +122,11 @@ const machineTag = (id: string): string =>
     : `aws ec2 create-tags --resources ${id} --tags Key=baton,Value=STACK`;
 
 const linesOf = (config: ValidatorConfig, steps: NodeSteps, out: string): string[] => {
+  if (steps.role === '') {
+    return [
+      `${guardFileOf(out, config.id, steps.node)} configures the guard of ${steps.node}. Fill in any word in CAPITALS.`,
+    ];
+  }
   const open = 'region' in steps.guard ? '' : 'region, table, keyId and ';
   const id = steps.tags['baton-node'] ?? '';
   return [
@@ -134,6 +144,15 @@ const linesOf = (config: ValidatorConfig, steps: NodeSteps, out: string): string
   ];
 };
 
+const addOf = ({ id, nodes }: ValidatorConfig, file: string): string[] => {
+  const names = nodes.filter((node) => !hasPrincipal(node)).map(({ name }) => name);
+  return names.length === 0
+    ? []
+    : [
+        `baton node add ${names.join(' ')} --validator ${id}${file === 'validators.yaml' ? '' : ` --file ${file}`}`,
+      ];
+};
+
 const sealOf = (config: ValidatorConfig): string =>
   `baton seal ${config.id} --key-file ${chainOf(config).setup.seal}`;
 
@@ -142,6 +161,7 @@ const sealOf = (config: ValidatorConfig): string =>
  * @param enrolled a node is added to it: its key is sealed, and nothing is to be stated.
  */
 export const commandsFor = (config: ValidatorConfig, file: string, enrolled: boolean): string[] => [
+  ...addOf(config, file),
   ...(enrolled || config.kmsKey !== undefined ? [] : [sealOf(config)]),
   `baton plan ${file}`,
   `baton apply ${file} --plan ID`,

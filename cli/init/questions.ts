@@ -3,10 +3,12 @@ import { registry } from '../../chains/registry.ts';
 import { checkValidator } from '../../core/config/check.ts';
 import { timingArithmetic } from '../../core/config/check-timing.ts';
 import { node, policy, validatorConfig, vantage } from '../../core/config/config.ts';
+import { withStandIns } from '../../core/config/draft.ts';
+import { accountId, type NamedSite, regionName } from '../../core/config/site.ts';
 import { evidenceKinds } from '../../core/safety/evidence.ts';
 import { nodeId, validatorId } from '../../core/safety/ids.ts';
 import { timing } from '../../core/safety/timing.ts';
-import { socket, unit, type InitAnswers } from './answers.ts';
+import { socket, unit, type InitAnswers, type draftNode } from './answers.ts';
 import { ask, askYes, listOf, untilAccepted, type Terminal } from './terminal.ts';
 
 /**
@@ -14,8 +16,8 @@ import { ask, askYes, listOf, untilAccepted, type Terminal } from './terminal.ts
  * each group through its checks.
  */
 
-type ValidatorDraft = z.input<typeof validatorConfig>;
-type Node = z.input<typeof node>;
+type Node = z.input<typeof draftNode>;
+type ValidatorDraft = Omit<z.input<typeof validatorConfig>, 'nodes'> & { nodes: Node[] };
 type PolicyDraft = z.input<typeof policy>;
 
 const name = node.shape.name;
@@ -37,7 +39,7 @@ const around = (part: Partial<ValidatorDraft>): void => {
     ],
     policy: { mode: 'watch' },
   };
-  checkValidator(validatorConfig.parse({ ...filler, ...part }), registry);
+  checkValidator(validatorConfig.parse(withStandIns({ ...filler, ...part })), registry);
 };
 
 const readers: Readonly<Record<string, (text: string) => unknown>> = {
@@ -94,19 +96,39 @@ const askCustody = async (terminal: Terminal, chain: ValidatorDraft['chain']): P
   return kmsKey === '' ? { custody } : { custody, kmsKey };
 };
 
+const askSite = async (terminal: Terminal): Promise<NamedSite> => {
+  const account = await ask(terminal, {
+    field: 'account',
+    about: 'Its AWS account, or Enter for the stack’s',
+    schema: accountId.or(z.literal('')),
+  });
+  const region = await ask(terminal, {
+    field: 'region',
+    about: 'Its AWS Region, or Enter for the stack’s',
+    schema: regionName.or(z.literal('')),
+  });
+  return { ...(account === '' ? {} : { account }), ...(region === '' ? {} : { region }) };
+};
+
 export const askNode = async (terminal: Terminal): Promise<Node> => {
   const { principal, url } = node.shape;
   const called = await ask(terminal, { field: 'name', about: 'Name of the node', schema: name });
   const id = await ask(terminal, {
     field: 'id',
-    about: 'Its instance id (i-…) or SSM managed node id (mi-…)',
-    schema: nodeId,
+    about:
+      'Its instance id (i-…) or SSM managed node id (mi-…), or Enter for a machine that AWS does not know yet',
+    schema: z.literal('').or(nodeId),
   });
-  const role = await ask(terminal, {
-    field: 'principal',
-    about: 'ARN of its own principal: arn:aws:sts::ACCOUNT:assumed-role/ROLE/SESSION',
-    schema: principal,
-  });
+  const role =
+    id === ''
+      ? ''
+      : await ask(terminal, {
+          field: 'principal',
+          about:
+            'Enter lets Baton make its role. For a role of your own: arn:aws:sts::ACCOUNT:assumed-role/ROLE/SESSION',
+          schema: z.literal('').or(principal),
+        });
+  const site = role === '' ? await askSite(terminal) : {};
   const power =
     id.startsWith('i-') &&
     (await askYes(
@@ -121,8 +143,9 @@ export const askNode = async (terminal: Terminal): Promise<Node> => {
   });
   return {
     name: called,
-    id,
-    principal: role,
+    ...(id === '' ? {} : { id }),
+    ...(role === '' ? {} : { principal: role }),
+    ...site,
     ...(power ? { power } : {}),
     ...(at === '' || at === undefined ? {} : { url: at }),
   };

@@ -18,6 +18,7 @@ import { adoptJson } from './adopt-table.ts';
 import { jsonOfAlerts } from './alerts.ts';
 import { gateJson } from './gate.ts';
 import { recoverJson } from './recover.ts';
+import { jsonOfUpkeep } from './upkeep.ts';
 
 /**
  * What `--json` prints, by command: published as docs/cli.schema.json. Fields are added, never
@@ -457,6 +458,7 @@ export const cliJson = {
   }),
   resume: z.object({ validator, paused: z.literal(false) }),
   ...jsonOfAlerts,
+  ...jsonOfUpkeep,
   'fence-test': fenceTestJson,
   gate: gateJson,
   completion: z.object({ shell: z.enum(['bash', 'zsh', 'fish']), script: text }),

@@ -25,6 +25,7 @@ export interface Change {
   readonly kind: ChangeKind;
   /** Hash of the configuration that is stored, or null: what is written replaces exactly this. */
   readonly over: string | null;
+  readonly before: ValidatorConfig | undefined;
   readonly fields: readonly (FieldChange & { readonly consequence: Consequence | null })[];
   /** The sum of the timing, in words. */
   readonly timing: string;
@@ -79,8 +80,18 @@ const requireKnown = (config: ValidatorConfig): void => {
   );
 };
 
-const changeOf = async (context: Reads, config: ValidatorConfig): Promise<StoredChange> => {
+export const changeOf = async (context: Reads, config: ValidatorConfig): Promise<StoredChange> => {
   const stored = await context.records.readConfig(config.id);
+  if (!stored && (await context.records.past.retirement(config.id))) {
+    throw new BatonError(
+      'ValidatorRetired',
+      `${config.id} is retired, and still stands in the file`,
+      {
+        field: config.id,
+        fix: `Take it out of the file, or bring it back: baton undo ${config.id}`,
+      },
+    );
+  }
   const lease = await context.lease.read(config.id);
   const found = await readLast(context, config);
   const activeActive = config.custody === 'gate';
@@ -107,6 +118,7 @@ const changeOf = async (context: Reads, config: ValidatorConfig): Promise<Stored
     config,
     kind,
     over,
+    before: stored?.config,
     fields:
       kind === 'unchanged'
         ? []
@@ -175,7 +187,7 @@ export const changeLines = ({ config, kind, fields, timing }: Change): string[] 
 export const keptLines = (kept: readonly ValidatorId[]): string[] =>
   kept.flatMap((id) => [
     `  ${id}: not in this file; it stays as it is stored, and is watched and moved as before`,
-    `      next: baton pause ${id}`,
+    `      next: baton pause ${id}, or for good: baton retire ${id}`,
   ]);
 
 const planDigits = /^[a-f0-9]{8,64}$/;

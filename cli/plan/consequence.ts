@@ -38,7 +38,7 @@ const evidence: Tell = ({ op, before, after }, { policy }) => {
 
 const approvers: Tell = ({ op, before, after }) => {
   if (op === '-') return plain(`${unquoted(before)} may approve nothing any more.`);
-  const group = unquoted(after).startsWith('role/')
+  const group = /^(role|permission-set)\//.test(unquoted(after))
     ? ', and with it everybody who may take that role'
     : '';
   return risky(`${unquoted(after)} may approve that the right to sign moves${group}.`);
@@ -148,6 +148,10 @@ const rules: readonly (readonly [RegExp, Tell])[] = [
       after === '"gate"'
         ? plain('Several nodes sign, and the arbiter decides each signature. This never changes.')
         : null,
+  ],
+  [
+    /^nodes\..*\.(account|region)$/,
+    (_, { id }) => risky(`Fences look for the machine there. Then: baton fence-test ${id}`),
   ],
   [/^nodes\./, nodes],
   [

@@ -25,7 +25,15 @@ export const readText = async (file: string): Promise<string> =>
   });
 
 /** Fields that hold text, also where it looks like a number: `system: 1`, `name: 007`. */
-const textFields: readonly unknown[] = ['id', 'name', 'holder', 'chainId', 'system', 'parameter'];
+const textFields: readonly unknown[] = [
+  'id',
+  'name',
+  'holder',
+  'chainId',
+  'system',
+  'parameter',
+  'account',
+];
 /** YAML reads a key or a hash without quotes as a number, and loses its digits. */
 const longHex = /^0x[0-9a-f]{32,}$/i;
 

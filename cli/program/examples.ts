@@ -7,6 +7,22 @@ export const examples: Readonly<Record<string, readonly string[]>> = {
   plan: ['baton plan validators.yaml', 'baton plan validators.yaml --detailed-exitcode'],
   cost: ['baton cost validators.yaml', 'baton cost validators.yaml --block-seconds 2'],
   apply: ['baton apply validators.yaml --plan 0123456789ab', 'baton apply validators.yaml'],
+  node: [
+    'baton node add amber birch',
+    'baton node add --all --profiles cosmos,metal',
+    'baton node remove cedar',
+  ],
+  upgrade: [
+    'baton upgrade hub-1 --canary',
+    'baton upgrade',
+    'baton upgrade hub-1 --skip-stack --client-path /usr/local/bin/gaiad --client-binary gaiad',
+  ],
+  undo: ['baton undo hub-1'],
+  retire: ['baton retire hub-1'],
+  'export-key': [
+    'baton export-key hub-1 --to arn:aws:kms:us-east-1:444455556666:key/11111111-2222-3333-4444-555555555555',
+  ],
+  'import-key': ['baton import-key hub-1.sealed.json'],
   'lock-secrets': ['baton lock-secrets'],
   'adopt-table': [
     'baton adopt-table validators.yaml',

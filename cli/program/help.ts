@@ -11,6 +11,7 @@ const groups: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     eject: 'write what `sam deploy` and the nodes need',
     init: 'write validators.yaml by answering questions',
     cost: 'estimate the monthly cost',
+    node: 'add or remove machines: role, tag and guard',
     seal: 'encrypt a key and store it',
     plan: 'show what apply would change',
     apply: 'store validators.yaml, and enrol new validators',
@@ -46,6 +47,13 @@ const groups: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     'lower-floor': 'let the holder sign what a halted chain waits for',
     'adopt-table': 'take a restored lease table into use',
     'export-state': 'write the sign state for another signer',
+  },
+  'Change:': {
+    upgrade: 'upgrade stack, guards and clients while they sign',
+    undo: 'take back the last apply, or a retirement',
+    retire: 'take a validator out of the fleet',
+    'export-key': 'seal a retired key for another stack',
+    'import-key': 'store a key from another stack',
   },
   'Keep:': { bundle: 'save the record of one incident', 'verify-bundle': 'check such a record' },
 };

@@ -116,7 +116,7 @@ const checkApprovers = (config: ValidatorConfig): void => {
       config,
       field,
       `${field} is "${approver}", which matches nobody`,
-      'Write one entry for each: [role/NAME, user/NAME, ROLE/SESSION, or an ARN].',
+      'Write one entry for each: [role/NAME, user/NAME, permission-set/NAME, ROLE/SESSION, or an ARN].',
     );
   }
 };

@@ -5,6 +5,7 @@ import { timing } from '../safety/timing.ts';
 import { dayWindow } from './daily-window.ts';
 import { kmsKeyArn } from './kms-key.ts';
 import { power } from './power.ts';
+import { accountId, regionName } from './site.ts';
 
 /**
  * `validators.yaml`, as the functions, the guard and the command line all read it. Times in
@@ -18,6 +19,11 @@ export const node = z.strictObject({
   /** For people. */
   name,
   id: nodeId,
+  /**
+   * Where EC2 or SSM knows this machine; the stack's own account and Region when they are left out.
+   */
+  account: accountId.optional(),
+  region: regionName.optional(),
   /** The IAM principal that is this machine and no other: KMS grants are given to it. */
   principal: z
     .string()
@@ -135,6 +141,8 @@ export type ValidatorConfig = z.infer<typeof validatorConfig>;
 export const validatorsFileOf = (itsChain: z.ZodType<ChainConfig>) =>
   z.strictObject({
     version: z.literal(1),
+    /** Lists of approvers by name. `group/NAME` in `policy.approvers` stands for one. */
+    groups: z.record(name, policy.shape.approvers.unwrap().min(1)).optional(),
     validators: z
       .array(validatorConfig.extend({ chain: itsChain }))
       .min(1)

@@ -5,6 +5,8 @@ import { asTyped } from './as-typed.ts';
 import { isRecord, rulesOf, withRisk, type ChainTable } from './chain-rules.ts';
 import { checkValidator, twice } from './check.ts';
 import { validatorsFileOf, type ChainConfig, type ValidatorsFile } from './config.ts';
+import { isDraft, withStandIns } from './draft.ts';
+import { withMembers } from './groups.ts';
 
 /** The validators of a file that may have any shape. */
 const listOf = (value: unknown): readonly unknown[] =>
@@ -70,10 +72,17 @@ export const parseValidatorsFile = (value: unknown, chains: ChainTable): Validat
           ),
         }
       : value;
-  const file = parseWith(validatorsFileOf(chainSchemaOf(chains)), told, {
+  const written = parseWith(validatorsFileOf(chainSchemaOf(chains)), told, {
     what: 'validators.yaml',
     code: 'ConfigInvalid',
+    ...(listOf(value).some(isDraft)
+      ? { fix: 'A node lacks its id or principal. This writes them: baton node add --all' }
+      : {}),
   });
+  const file = {
+    ...written,
+    validators: written.validators.map((config) => withMembers(config, written.groups)),
+  };
   const doubled = twice(file.validators.map(({ id }) => id));
   if (doubled !== undefined) {
     throw new BatonError('ConfigInvalid', `validator ${doubled} stands twice`, {
@@ -85,3 +94,12 @@ export const parseValidatorsFile = (value: unknown, chains: ChainTable): Validat
   checkKeysApart(file, chains);
   return file;
 };
+
+/** The same, where nodes may still wait for `baton node add`. */
+export const parseDraftFile = (value: unknown, chains: ChainTable): ValidatorsFile =>
+  parseValidatorsFile(
+    isRecord(value) && listOf(value).some(isDraft)
+      ? { ...value, validators: listOf(value).map(withStandIns) }
+      : value,
+    chains,
+  );

@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import type { ValidatorConfig } from '../config/config.ts';
+import { workTogether } from '../guard/builds.ts';
 import { nodeId, type NodeId } from '../safety/ids.ts';
 import type { Lease } from '../safety/lease.ts';
 import type { NodeReport } from '../safety/report.ts';
@@ -192,9 +193,9 @@ const judgeStandby = ({
     {
       gate: 'build',
       seen: report.build,
-      required: build ?? 'any',
+      required: build === undefined ? 'any' : `works with ${build}`,
       why:
-        build !== undefined && report.build !== build
+        build !== undefined && !workTogether([report.build, build])
           ? `its guard is build ${report.build}, the active's is ${build}`
           : null,
     },
@@ -463,8 +464,7 @@ export const chooseCandidate = (of: AssessInput, lease: Lease): Choice => {
   const { config, request } = of;
   const { to, onward } = request;
   const status = `baton status ${config.id}`;
-  // An upgrade goes through a switchover: the standby is of the new build, and the holder of the
-  // old one.
+  // An upgrade across several releases goes through a switchover, which a person asks for.
   const isUpgrade = request.kind === 'switchover' && request.cause.kind === 'operator';
   const build = isUpgrade || onward ? undefined : of.reports[lease.holder]?.build;
   // It signs nothing in this term any more: only a new one brings it back, and nobody else gets the

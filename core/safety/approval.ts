@@ -81,6 +81,8 @@ const matchesOf = (arn: string): readonly string[] => {
       `arn:${partition}:iam::${account}:role/${role}`,
       `arn:aws:iam::${account}:role/${role}`,
       `${role}/${name}`,
+      // IAM Identity Center draws the last part anew whenever it makes the role again.
+      `role/${role}`.replace(/role\/AWSReservedSSO_(.+)_[0-9a-f]{16}$/, 'permission-set/$1'),
     ];
   }
   const plain = /^arn:[\w-]+:iam::\d{12}:((?:user|role)\/[\w+=,.@/-]+)$/.exec(arn);
@@ -88,7 +90,8 @@ const matchesOf = (arn: string): readonly string[] => {
 };
 
 /**
- * True when `arn` is one of the approvers: by full ARN, `role/Name`, `user/Name` or `Role/session`.
+ * True when `arn` is one of the approvers: by full ARN, `role/Name`, `user/Name`,
+ * `permission-set/Name` or `Role/session`.
  */
 export const isApprover = (approvers: readonly string[], arn: string): boolean =>
   matchesOf(arn).some((name) =>

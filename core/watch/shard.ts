@@ -86,7 +86,7 @@ interface ShardGroup {
 }
 
 /**
- * In the order of the fleet, to which validators are only ever added: one more leaves every full
+ * In the order of the fleet, at whose end validators are added: one more leaves every full
  * group as it is.
  */
 const groupsOf = (fleet: readonly VantageQueries[]): ShardGroup[] => {
@@ -151,5 +151,7 @@ export const plannedShard = (
 /** The name under which a watcher's rounds are counted. */
 export const watcherName = (vantage: string, shard: number): string =>
   shard === 0 ? vantage : `${vantage}#${shard}`;
+
+export const canaryWatcher = (vantage: string): string => `${vantage}#canary`;
 
 export const homeVantage = 'home';

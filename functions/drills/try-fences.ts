@@ -1,5 +1,6 @@
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { powerOf } from '../../core/config/power.ts';
+import { siteOf } from '../../core/config/site.ts';
 import { BatonError } from '../../core/errors.ts';
 import {
   judgeStop,
@@ -47,14 +48,15 @@ const commandMs = durationMs(75_000);
 
 const stopped = async ({ deps, config, node, signal }: Trial): Promise<FenceVerdict> => {
   const { clock, inspectCommand } = deps;
+  const site = siteOf(config, node);
   let nonce = '';
   const result = await untilDone({
     clock,
     send: () => {
       nonce = deps.randomHex(nonceBytes);
-      return inspectCommand.sendOnce({ node, validator: config.id, nonce }, signal);
+      return inspectCommand.sendOnce({ node, site, validator: config.id, nonce }, signal);
     },
-    result: (commandId) => inspectCommand.result({ commandId, node }, signal),
+    result: (commandId) => inspectCommand.result({ commandId, node, site }, signal),
     isFinal: ({ outcome }) => outcome === 'failed',
     limitMs: commandMs,
     signal,
@@ -76,7 +78,7 @@ const poweredOff = async ({ deps, config, lease, node, signal }: Trial): Promise
   const found = config.nodes.find(({ id }) => id === node);
   const power = found && powerOf(found);
   if (!power) return { code: 'PowerUnusable', how: 'Its power cannot be switched.' };
-  const { works, code, how } = await switchOf(deps, power).test(
+  const { works, code, how } = await switchOf(deps, power, siteOf(config, node)).test(
     { validator: config.id, node, term: lease.term, power },
     signal,
   );

@@ -1,5 +1,6 @@
 import type { FenceIntent } from '../../aws/records.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
+import { siteOf } from '../../core/config/site.ts';
 import { nonceOf } from '../../core/failover/fence-nonce.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import { proofOfStop, type Proof } from '../../core/safety/proofs.ts';
@@ -35,7 +36,7 @@ export interface Tries {
 
 export interface FenceCommandLook {
   readonly deps: Pick<Deps, 'clock' | 'records' | 'fenceCommand'>;
-  readonly config: Pick<ValidatorConfig, 'timing'>;
+  readonly config: Pick<ValidatorConfig, 'timing' | 'nodes'>;
   readonly lease: Lease;
   readonly report: NodeReport | undefined;
   readonly waitedMs: number;
@@ -79,7 +80,13 @@ const send = async (look: FenceCommandLook, { sent }: Tries, attempt: number): P
   }
   sent[attempt] = intent;
   const commandId = await fenceCommand.sendOnce(
-    { node: lease.holder, validator: lease.validator, term: lease.term, nonce },
+    {
+      node: lease.holder,
+      site: siteOf(look.config, lease.holder),
+      validator: lease.validator,
+      term: lease.term,
+      nonce,
+    },
     signal,
   );
   sent[attempt] = { ...intent, commandId };
@@ -97,7 +104,10 @@ const resultOf = async (
   if (ended !== undefined) return none(ended);
   const { nonce = '', commandId } = sent[attempt] ?? {};
   if (commandId === undefined) return none('the command is not sent yet');
-  const result = await deps.fenceCommand.result({ commandId, node: lease.holder }, signal);
+  const result = await deps.fenceCommand.result(
+    { commandId, node: lease.holder, site: siteOf(look.config, lease.holder) },
+    signal,
+  );
   if (result.outcome === 'pending') return none('the command is on its way');
   const proof =
     result.outcome === 'done'

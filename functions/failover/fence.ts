@@ -110,7 +110,7 @@ export const handler = handlerOf({ name: 'Fence', ...contract, warm: 'config' },
   lease: make.lease,
   approvals: make.approvals,
   fenceCommand: make.fenceCommand,
-  power: make.power,
+  power: () => make.power('fence'),
   remotePower: make.remotePower,
   tableCheck: make.tableCheck,
 });

@@ -1,5 +1,6 @@
 import type { z } from 'zod';
 import { createHash } from 'node:crypto';
+import { siteOf } from '../../core/config/site.ts';
 import type { NodeId } from '../../core/safety/ids.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import { durationMs } from '../../core/safety/time.ts';
@@ -65,9 +66,10 @@ export const rejoin: Task<
   const { config } = await needConfig(deps, input.validator, signal);
   const node = config.nodes.find(({ id }) => id === input.node);
   if (!node) return quarantined('it is not a node of this validator any more');
+  const site = siteOf(config, input.node);
   if (
     node.power === true &&
-    downInstanceStates.includes(await deps.power.state(input.node, signal))
+    downInstanceStates.includes(await deps.power.state(input.node, signal, site))
   ) {
     return quarantined('it is powered off');
   }
@@ -89,6 +91,7 @@ export const rejoin: Task<
     deps.rejoinCommand.sendOnce(
       {
         node: input.node,
+        site,
         validator: input.validator,
         term: input.term,
         nonce: nonceOf(attempt),
@@ -100,7 +103,8 @@ export const rejoin: Task<
     const result = await untilDone({
       clock: deps.clock,
       send,
-      result: (commandId) => deps.rejoinCommand.result({ commandId, node: input.node }, signal),
+      result: (commandId) =>
+        deps.rejoinCommand.result({ commandId, node: input.node, site }, signal),
       // A node that refuses because of its record or the term would refuse every retry too.
       isFinal: (ended) => ended.outcome === 'failed' && (ended.code ?? 'Refused') !== 'Refused',
       limitMs: Math.min(waitMs, remainingMs()),
@@ -119,7 +123,7 @@ export const handler = handlerOf({ name: 'Rejoin', ...contract }, rejoin, {
   clock: make.clock,
   records: make.records,
   lease: make.lease,
-  power: make.power,
+  power: () => make.power('rejoin'),
   rejoinCommand: make.rejoinCommand,
   measure: make.measure,
 });

@@ -1,5 +1,6 @@
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { powerOf, type PowerConfig } from '../../core/config/power.ts';
+import { type NamedSite, siteOf } from '../../core/config/site.ts';
 import type { ApprovalRecord } from '../../core/safety/approval.ts';
 import type { EvidenceKind } from '../../core/safety/evidence.ts';
 import type { Lease } from '../../core/safety/lease.ts';
@@ -71,7 +72,7 @@ const powerOff = async ({
   if (!power) return none('its power cannot be switched');
   if (waitedMs < config.timing.powerOffAfterMs) return none('softer ways are tried first');
   const ask = { validator: lease.validator, node: lease.holder, term: lease.term, power };
-  const by = switchOf(deps, power);
+  const by = switchOf(deps, power, siteOf(config, lease.holder));
   pass.ordered = pass.ordered || (await by.off(ask, signal));
   const { ordered } = pass;
   const said = await by.state(ask, signal);
@@ -172,4 +173,5 @@ export const seekProof = async (
 export const switchOf = (
   { clock, power, remotePower }: Pick<Deps, 'clock' | 'power' | 'remotePower'>,
   { kind }: PowerConfig,
-): PowerSwitch => (kind === 'ec2' ? ec2Switch(power, clock) : remotePower[kind]);
+  site?: NamedSite,
+): PowerSwitch => (kind === 'ec2' ? ec2Switch(power, clock, site) : remotePower[kind]);

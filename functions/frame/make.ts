@@ -12,6 +12,7 @@ import { Notify } from '../../aws/notify.ts';
 import { SecretParameter } from '../../aws/parameter.ts';
 import { Power } from '../../aws/power.ts';
 import { PowerSightings } from '../../aws/power-sightings.ts';
+import { elsewhere, homeBy, type ReachPurpose } from '../../aws/reach.ts';
 import { Records } from '../../aws/records.ts';
 import { RelayLog } from '../../aws/relay-log.ts';
 import { Slack } from '../../aws/slack.ts';
@@ -66,21 +67,24 @@ export const limits = (): Limits => new Limits(table(), variable('BATON_FAILOVER
 export const fleetLimits = (): Limits =>
   new Limits(batched(), variable('BATON_FAILOVERS_PER_HOUR'));
 export const approvals = (): Approvals => new Approvals(table());
-export const fenceCommand = (): Command =>
+const reach = (purpose: ReachPurpose): Parameters<typeof elsewhere>[0] => ({
+  home: homeBy(variable('BATON_STATE_MACHINE'), variable('BATON_KMS_KEY')),
+  sts: clients.sts(),
+  purpose,
+});
+const command = (document: string, purpose: ReachPurpose): Command =>
   new Command({
     client: clients.ssm(),
-    document: variable('BATON_FENCE_DOCUMENT'),
+    elsewhere: elsewhere(reach(purpose), clients.ssm),
+    document,
     deliverySeconds,
   });
-export const rejoinCommand = (): Command =>
-  new Command({
-    client: clients.ssm(),
-    document: variable('BATON_REJOIN_DOCUMENT'),
-    deliverySeconds,
-  });
+export const fenceCommand = (): Command => command(variable('BATON_FENCE_DOCUMENT'), 'fence');
+export const rejoinCommand = (): Command => command(variable('BATON_REJOIN_DOCUMENT'), 'rejoin');
 export const keys = (): Keys =>
   new Keys({ client: clients.kms(), keyId: variable('BATON_KMS_KEY') });
-export const power = (): Power => new Power({ client: clients.ec2() });
+export const power = (purpose: ReachPurpose): Power =>
+  new Power({ client: clients.ec2(), elsewhere: elsewhere(reach(purpose), clients.ec2) });
 export const remotePower = (): RemoteSwitches => {
   const path = variable('BATON_POWER_PATH');
   const loopback = variable('BATON_RELAY_REACH') === 'loopback';
@@ -109,11 +113,7 @@ export const remotePower = (): RemoteSwitches => {
   };
 };
 export const inspectCommand = (): Command =>
-  new Command({
-    client: clients.ssm(),
-    document: variable('BATON_INSPECT_DOCUMENT'),
-    deliverySeconds,
-  });
+  command(variable('BATON_INSPECT_DOCUMENT'), 'fence-test');
 export const fenceTests = (): FenceTests => new FenceTests(table());
 let failovers: Workflow | undefined;
 export const workflow = (): Workflow =>

@@ -59,6 +59,11 @@ export const noteAndPage = async (
   if (before === null) return;
   const nowMs = deps.clock.epochMs();
   const after = new Map(before);
+  // A retired validator has no problems any more.
+  const fleet = new Set<string>(readings.map(({ validator }) => validator));
+  for (const [validator, note] of before) {
+    if (!fleet.has(validator)) after.set(validator, { ...note, problems: {} });
+  }
   const seen = readings.filter(({ trouble }) => !trouble.unseen);
   const all = await mapConcurrently(seen, mostAtOnce, async (reading) => {
     const snapshot = await snapshotOf(deps, { reading, facts, whole: false }, signal);

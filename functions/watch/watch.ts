@@ -1,7 +1,7 @@
 import { chainLabel } from '../../core/config/config.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import { durationMs, elapsedMs, type DurationMs } from '../../core/safety/time.ts';
-import { watcherName, homeVantage } from '../../core/watch/shard.ts';
+import { watcherName, homeVantage, canaryWatcher } from '../../core/watch/shard.ts';
 import { LastHeads } from '../between-calls/last-heads.ts';
 import { watch as contract } from '../contract.ts';
 import type { Deps } from '../frame/deps.ts';
@@ -73,13 +73,16 @@ export const watch: Task<typeof contract, WatchNeeds> = async (
   const { shard = 0, shards = 1 } = input;
   const sharing = new Shards(deps, { vantage, shard, shards });
   await sharing.begin(signal);
-  const fleet = await deps.records.readFleet(signal);
+  const canaries = input.canaries?.split(',');
+  const fleet = (await deps.records.readFleet(signal)).filter(
+    (id) => canaries?.includes(id) ?? true,
+  );
   // The only watcher reads all of each configuration: it looks at them all.
   const everyMs =
     shards === 1
       ? await smallestProbeMs(deps, fleet, signal)
       : Math.min(defaultProbeMs, (await sharing.share(fleet, signal)) ?? defaultProbeMs);
-  const name = watcherName(vantage, shard);
+  const name = canaries ? canaryWatcher(vantage) : watcherName(vantage, shard);
   const owner = deps.randomHex(8);
   await deps.records.takeWatcher(name, { owner, plan: sharing.plan() }, signal);
   const watching = new Watching(deps, vantage, signal);
@@ -102,7 +105,8 @@ export const watch: Task<typeof contract, WatchNeeds> = async (
       const mine = sharing.mine(fleet);
       looked = mine.length;
       await watching.round(mine, leftMs());
-      measureRound(deps.measure, watching.all(), sharing.whole());
+      // The canaries' rounds would hide that the fleet's watcher is silent.
+      if (!canaries) measureRound(deps.measure, watching.all(), sharing.whole());
       await tellAll(deps, watching.all(), signal);
       await clock.sleep(leftMs(), signal);
     }

@@ -1,6 +1,7 @@
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import { closeServer, listen } from '../loopback.ts';
-import { accessKeyOf, bodyOf, ServiceError, type Caller, type OnCall } from './server.ts';
+import { bodyOf, ServiceError, type Caller, type OnCall } from './server.ts';
+import { requireHome } from './sites.ts';
 
 /**
  * Stands before the local DynamoDB, which knows no callers: each call is judged, then handed on as
@@ -14,7 +15,7 @@ export interface DynamoFront {
 
 interface FrontOptions {
   readonly upstream: string;
-  readonly callerOf: (accessKeyId: string) => Caller;
+  readonly callerOf: (request: IncomingMessage) => Caller;
   readonly onCall: OnCall;
 }
 
@@ -33,12 +34,9 @@ const forward = async (
 ): Promise<void> => {
   const body = await bodyOf(request);
   const [target = '', action = ''] = String(request.headers['x-amz-target'] ?? '').split('.');
-  await onCall({
-    caller: callerOf(accessKeyOf(request)),
-    target,
-    action,
-    input: JSON.parse(body) as Record<string, unknown>,
-  });
+  const caller = callerOf(request);
+  requireHome(caller);
+  await onCall({ caller, target, action, input: JSON.parse(body) as Record<string, unknown> });
   const headers = Object.fromEntries(
     passed.flatMap((name) =>
       request.headers[name] === undefined ? [] : [[name, String(request.headers[name])]],

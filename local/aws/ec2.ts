@@ -1,6 +1,5 @@
 import { durationMs, type Clock, type SteadyMs } from '../../core/safety/time.ts';
-import { stack } from '../deployment.ts';
-import type { LocalMachine, Machines } from '../machines.ts';
+import { type LocalMachine, type Machines, recordOf } from '../machines.ts';
 import { ServiceError, textOf, type Service } from './server.ts';
 
 /**
@@ -148,14 +147,22 @@ class LocalEc2 {
     const state = this.#viewOf(id);
     const of = this.#launchedOf(id);
     const reason = of.reason ?? (this.#ordered.has(id) ? 'Client.UserInitiatedShutdown' : '');
-    // As docs/deploy.md has every node tagged.
+    const { account, role, tag: baton } = recordOf(this.#options.machines, id);
     const tags = Object.entries({
-      baton: stack,
+      ...(baton === undefined ? {} : { baton }),
       ...(of.group === undefined ? {} : { 'aws:autoscaling:groupName': of.group }),
     });
     const instance = [
       tag('instanceId', id),
       named('instanceState', state),
+      ...(role === undefined
+        ? []
+        : [
+            tag(
+              'iamInstanceProfile',
+              tag('arn', `arn:aws:iam::${account}:instance-profile/${role}`),
+            ),
+          ]),
       tag('rootDeviceType', of.instanceStore ? 'instance-store' : 'ebs'),
       tag('hibernationOptions', tag('configured', of.hibernates === true)),
       ...(reason === '' || state === 'running'

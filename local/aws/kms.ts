@@ -27,6 +27,8 @@ export interface LocalKmsOptions {
   readonly policy: Readonly<Record<string, readonly string[]>>;
   /** How long a grant takes to be seen without its token, in milliseconds. */
   readonly grantDelayMs: number;
+  /** Custody keys of other stacks in this Region. */
+  readonly others?: readonly LocalKms[];
   /** Validators' own keys. */
   readonly signing?: LocalSigning;
   /** Of an earlier life, so that what was sealed then opens; drawn when absent. */
@@ -152,13 +154,15 @@ export class LocalKms implements Service {
   }
 
   #reEncrypt(input: KmsInput, caller: Caller): unknown {
-    this.#checkKey(input, 'DestinationKeyId');
+    const target =
+      this.#options.others?.find((one) => one.#options.keyId === input['DestinationKeyId']) ?? this;
+    target.#checkKey(input, 'DestinationKeyId');
     const from = contextOf(input['SourceEncryptionContext']);
     const to = contextOf(input['DestinationEncryptionContext']);
     this.#authorize(caller, 'ReEncryptFrom', from);
-    this.#authorize(caller, 'ReEncryptTo', to);
-    const blob = this.#encrypt(this.#decrypt(text(input, 'CiphertextBlob'), from), to);
-    return { KeyId: this.#options.keyId, SourceKeyId: this.#options.keyId, CiphertextBlob: blob };
+    target.#authorize(caller, 'ReEncryptTo', to);
+    const blob = target.#encrypt(this.#decrypt(text(input, 'CiphertextBlob'), from), to);
+    return { KeyId: target.#options.keyId, SourceKeyId: this.#options.keyId, CiphertextBlob: blob };
   }
 
   #decryptFor(input: KmsInput, caller: Caller): unknown {

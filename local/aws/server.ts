@@ -8,6 +8,8 @@ import { bytesOf, closeServer, listen } from '../loopback.ts';
 
 export interface Caller {
   readonly arn: string;
+  /** The Region that the call was signed for. */
+  readonly region?: string | undefined;
 }
 
 /** An error as the service would answer it. */
@@ -52,8 +54,8 @@ export interface AwsServer {
   readonly endpoint: string;
   /** Credentials that make their caller known as `arn`. */
   principal(arn: string): { accessKeyId: string; secretAccessKey: string };
-  /** Whose key it is. @throws ServiceError when it is nobody's. */
-  callerOf(accessKeyId: string): Caller;
+  /** Who signed it. @throws ServiceError when the key is nobody's. */
+  callerOf(request: IncomingMessage): Caller;
   /** Whose access key it is. */
   holder(accessKeyId: string): { arn: string; secretAccessKey: string } | undefined;
   close(): Promise<void>;
@@ -74,9 +76,6 @@ export const bodyOf = async (request: IncomingMessage): Promise<string> =>
       () => new ServiceError('RequestEntityTooLarge', 'the body is too large'),
     )
   ).toString('utf8');
-
-export const accessKeyOf = (request: IncomingMessage): string =>
-  /Credential=([^/]+)\//.exec(request.headers.authorization ?? '')?.[1] ?? '';
 
 export const escapeXml = (text: string): string =>
   text.replace(/[<>&'"]/g, (char) => `&#${char.charCodeAt(0)};`);
@@ -109,12 +108,14 @@ const principals = (): Pick<AwsServer, 'principal' | 'callerOf' | 'holder'> => {
       known.set(accessKeyId, arn);
       return { accessKeyId, secretAccessKey: 'local' };
     },
-    callerOf: (accessKeyId) => {
+    callerOf: ({ headers }) => {
+      const [, accessKeyId = '', region] =
+        /Credential=([^/]+)\/(?:\d+\/([^/]+))?/.exec(headers.authorization ?? '') ?? [];
       const arn = known.get(accessKeyId);
       if (arn === undefined) {
         throw new ServiceError('UnrecognizedClientException', 'the access key is not known');
       }
-      return { arn };
+      return { arn, region };
     },
     holder: (accessKeyId) => {
       const arn = known.get(accessKeyId);
@@ -135,7 +136,7 @@ export const startAwsServer = async (
     action: string,
     input: Record<string, unknown>,
   ): Promise<unknown> => {
-    const caller = callers.callerOf(accessKeyOf(request));
+    const caller = callers.callerOf(request);
     await onCall?.({ caller, target: service.target, action, input });
     return service.handle(action, input, caller);
   };

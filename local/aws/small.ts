@@ -1,14 +1,46 @@
-import { ServiceError, textOf, type Service } from './server.ts';
+import type { Clock } from '../../core/safety/time.ts';
+import type { Resolved } from '../template/index.ts';
+import { ServiceError, textOf, type Service, type AwsServer } from './server.ts';
+import { namedIn, siteOfCall } from './sites.ts';
 
 /** STS and SNS: as much of them as Baton calls. */
 
-export const localSts = (): Service => ({
+interface Sessions {
+  readonly clock: Clock;
+  readonly stacks: () => readonly Resolved[];
+  readonly open: AwsServer['principal'];
+}
+
+const sessionMs = 3_600_000;
+
+/**
+ * The role must exist. Whether its trust policy lets the caller in is for whoever judges the calls.
+ */
+const assume = ({ clock, stacks, open }: Sessions, input: Record<string, unknown>): string => {
+  const [, account, role = ''] = /:(\d{12}):role\/(.+)/.exec(textOf(input, 'RoleArn')) ?? [];
+  if (
+    !namedIn(
+      stacks().filter((one) => one.account === account),
+      'AWS::IAM::Role',
+    ).has(role)
+  ) {
+    throw new ServiceError('AccessDenied', 'not authorized to perform: sts:AssumeRole');
+  }
+  const { accessKeyId, secretAccessKey } = open(
+    `arn:aws:sts::${account}:assumed-role/${role}/${textOf(input, 'RoleSessionName')}`,
+  );
+  const keys = `<AccessKeyId>${accessKeyId}</AccessKeyId><SecretAccessKey>${secretAccessKey}</SecretAccessKey><SessionToken>local</SessionToken>`;
+  return `<Credentials>${keys}<Expiration>${new Date(clock.epochMs() + sessionMs).toISOString()}</Expiration></Credentials>`;
+};
+
+export const localSts = (sessions?: Sessions): Service => ({
   target: '2011-06-15',
-  handle: async (action, _input, caller) => {
+  handle: async (action, input, caller) => {
+    if (action === 'AssumeRole' && sessions) return assume(sessions, input);
     if (action !== 'GetCallerIdentity') {
       throw new ServiceError('InvalidAction', `sts:${action} is not served here`);
     }
-    return `<Arn>${caller.arn}</Arn><UserId>LOCAL</UserId><Account>123456789012</Account>`;
+    return `<Arn>${caller.arn}</Arn><UserId>LOCAL</UserId><Account>${siteOfCall(caller).account}</Account>`;
   },
 });
 

@@ -3,7 +3,7 @@ import { parse } from 'yaml';
 import { z } from 'zod';
 import { durationMs, type Clock } from '../../core/safety/time.ts';
 import { randomHex } from '../../runtime/clock.ts';
-import type { Machines, ScriptResult } from '../machines.ts';
+import { type Machines, type ScriptResult, recordOf } from '../machines.ts';
 import { ServiceError, textOf, type Caller, type Service } from './server.ts';
 
 /**
@@ -325,8 +325,16 @@ export class LocalSsm implements Service {
     }
     const known = filter.Values.flatMap((id) => {
       const machine = this.#options.machines.get(id);
+      const IamRole = id.startsWith('mi-') ? recordOf(this.#options.machines, id).role : undefined;
       return machine
-        ? [{ InstanceId: id, PingStatus: machine.reachable() ? 'Online' : 'ConnectionLost' }]
+        ? [
+            {
+              InstanceId: id,
+              IamRole,
+              AgentVersion: '3.3.2746.0',
+              PingStatus: machine.reachable() ? 'Online' : 'ConnectionLost',
+            },
+          ]
         : [];
     });
     return { InstanceInformationList: known };

@@ -87,8 +87,14 @@ const invocation = /^\/2015-03-31\/functions\/([\w-]+)\/invocations$/;
 
 export const localLambda = ({ functions }: Deployment, invoke: LambdaPool['invoke']): Service => ({
   target: 'Lambda',
-  actionAt: (path) => (invocation.test(path) ? 'Invoke' : undefined),
-  handle: async (_action, input): Promise<RestReply> => {
+  actionAt: (path) => {
+    if (path.startsWith('/2016-08-19/account-settings')) return 'GetAccountSettings';
+    return invocation.test(path) ? 'Invoke' : undefined;
+  },
+  handle: async (action, input): Promise<RestReply> => {
+    if (action === 'GetAccountSettings') {
+      return { body: { AccountLimit: { UnreservedConcurrentExecutions: 1_000 } } };
+    }
     const [, name = ''] = invocation.exec(textOf(input, 'path')) ?? [];
     if (!functions.some((one) => one.name === name)) {
       throw new ServiceError('ResourceNotFoundException', `Function not found: ${name}`);

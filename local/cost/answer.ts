@@ -2,7 +2,7 @@ import { registry } from '../../chains/registry.ts';
 import type { Answer } from '../../cli/output.ts';
 import { readText, valueOf } from '../../cli/plan/text.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
-import { parseValidatorsFile } from '../../core/config/validators-file.ts';
+import { parseDraftFile } from '../../core/config/validators-file.ts';
 import { countMinute } from './minute.ts';
 import { dollars, ownMetrics, quorumUsd, stackLines, total, validatorLines } from './model.ts';
 import { readPrices, type Line } from './prices.ts';
@@ -66,6 +66,6 @@ export const costOf = async (configs: readonly ValidatorConfig[], blockMs: numbe
 };
 
 export const costOfFile = async (file: string, blockMs: number | undefined): Promise<Answer> => {
-  const { validators } = parseValidatorsFile(valueOf(await readText(file), file), registry);
+  const { validators } = parseDraftFile(valueOf(await readText(file), file), registry);
   return costOf(validators, blockMs);
 };

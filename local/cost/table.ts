@@ -16,7 +16,7 @@ import {
 import { readPrices, type Line } from './prices.ts';
 
 /**
- * The cost tables of docs/deploy.md: `npm run cost` prints them, `npm run cost -- --write` puts
+ * The cost tables of docs/costs.md: `npm run cost` prints them, `npm run cost -- --write` puts
  * them there.
  */
 
@@ -105,7 +105,7 @@ const markers = /<!-- cost -->[\s\S]*<!-- \/cost -->/;
 if (import.meta.main) {
   const table = await costTable();
   process.stdout.write(`${table}\n`);
-  const file = join(root, 'docs', 'deploy.md');
+  const file = join(root, 'docs', 'costs.md');
   if (process.argv.includes('--write')) {
     writeFileSync(
       file,

@@ -52,7 +52,7 @@ const bodyOf = async (request: IncomingMessage): Promise<unknown> => {
 };
 
 export class LambdaPool {
-  readonly #specs: ReadonlyMap<string, FunctionSpec>;
+  readonly #specs: Map<string, FunctionSpec>;
   readonly #clock: Clock;
   readonly #log: WriteStream;
   readonly #sandboxes = new Set<Sandbox>();
@@ -74,6 +74,11 @@ export class LambdaPool {
     this.#server.listen(0, '127.0.0.1');
     await once(this.#server, 'listening');
     this.#port = (this.#server.address() as AddressInfo).port;
+  }
+
+  /** From now on `NAME:ALIAS` can be invoked, in processes of its own. */
+  alias(name: string, alias: string): void {
+    this.#specs.set(`${name}:${alias}`, { ...this.#spec(name), name: `${name}:${alias}` });
   }
 
   #spec(name: string): FunctionSpec {

@@ -42,11 +42,13 @@ export const buildStack = async (folder: string): Promise<void> => {
   for (const path of [
     'statemachines',
     'documents',
+    'templates',
     'samconfig.toml',
     'validators.example.yaml',
     'docs/validators.schema.json',
   ]) {
     cpSync(join(root, path), join(folder, path), { recursive: true });
   }
+  cpSync(join(root, 'local/lambda/node-sums.txt'), join(folder, 'node-sums.txt'));
   await bundleGuard({ outdir: join(folder, 'guard') });
 };

@@ -1,4 +1,4 @@
-import { cpSync, existsSync, readdirSync } from 'node:fs';
+import { cpSync, existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Answer } from '../../cli/output.ts';
 import { BatonError } from '../../core/errors.ts';
@@ -41,8 +41,15 @@ export const eject = async (
   }
   return {
     lines: [
-      `${folder} holds the built stack of Baton ${version()}. Its folder guard/ goes to each node.`,
-      `  next: cd ${folder} && sam deploy${isOurs ? '' : ' --guided'}`,
+      `${folder} holds the built stack of Baton ${version()}, and the guard for the nodes.`,
+      ...(/^parameter_overrides.*DryRun=\W*true/m.test(
+        readFileSync(join(folder, 'samconfig.toml'), 'utf8'),
+      )
+        ? [
+            '! Your samconfig.toml sets DryRun=true, so a plain `sam deploy` switches failovers off. Delete that override.',
+          ]
+        : []),
+      `  next: cd ${folder} && ${isOurs ? 'baton upgrade' : 'sam deploy --guided'}`,
     ],
     json: { folder, version: version() },
   };

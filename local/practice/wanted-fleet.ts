@@ -1,7 +1,7 @@
 import { registry } from '../../chains/registry.ts';
 import { readText, valueOf } from '../../cli/plan/text.ts';
 import type { Policy } from '../../core/config/config.ts';
-import { parseValidatorsFile } from '../../core/config/validators-file.ts';
+import { parseDraftFile } from '../../core/config/validators-file.ts';
 import { BatonError } from '../../core/errors.ts';
 import { approverEntries } from '../slack/people.ts';
 
@@ -77,7 +77,7 @@ export const wantedFleet = async (
 ): Promise<WantedValidator[]> => {
   const { file } = of;
   if (file === undefined) return usualFleet(of.chain);
-  const { validators } = parseValidatorsFile(valueOf(await readText(file), file), registry);
+  const { validators } = parseDraftFile(valueOf(await readText(file), file), registry);
   const tooMany = (message: string): BatonError =>
     new BatonError('InputInvalid', message, {
       field: '--file',

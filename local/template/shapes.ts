@@ -97,6 +97,7 @@ export const shapes: Readonly<Record<string, Shape>> = {
   'AWS::DynamoDB::GlobalTable': table,
   'AWS::DynamoDB::Table': table,
   'AWS::Events::Rule': named('Name', 'events', 'rule'),
+  'AWS::IAM::InstanceProfile': { naming: 'InstanceProfileName', ref: name, attributes: {} },
   'AWS::IAM::ManagedPolicy': {
     naming: 'ManagedPolicyName',
     ref: policyArn,
@@ -121,6 +122,7 @@ export const shapes: Readonly<Record<string, Shape>> = {
   },
   'AWS::Logs::MetricFilter': nameless(),
   'AWS::Logs::QueryDefinition': nameless(uuid),
+  'AWS::S3::Bucket': nameless((one) => madeName(one).toLowerCase()),
   'AWS::SNS::Subscription': nameless(
     (one) => `${topicArn({ ...one, name: one.logicalId })}:${uuid(one)}`,
   ),

@@ -38,7 +38,10 @@ const names = [
   'Reinstate',
   'Conclude',
 ];
-const substitutions: Record<string, string> = { TopicArn: 'arn:aws:sns:us-east-1:1:t' };
+const substitutions: Record<string, string> = {
+  CanaryValidators: 'none',
+  TopicArn: 'arn:aws:sns:us-east-1:1:t',
+};
 for (const name of names) {
   substitutions[`${name}FunctionArn`] = `arn:aws:lambda:us-east-1:1:function:${name}`;
 }

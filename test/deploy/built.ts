@@ -1,14 +1,9 @@
 import { builtBySam } from '../../local/artifacts.ts';
-import { ServiceError, type Call as LocalCall } from '../../local/aws/server.ts';
-import type { Deployment } from '../../local/deployment.ts';
 import { runDrill } from '../../local/drill/run.ts';
 import type { ScenarioName } from '../../local/drill/scenarios.ts';
 import { systemClock } from '../../runtime/clock.ts';
-import { ask, type Who } from '../iam/ask.ts';
-import { questionsOf } from '../iam/questions.ts';
-import { stackOf, type Stack } from '../iam/stack.ts';
-import type { Call } from '../sim/clients.ts';
-import { keyId, tableName } from '../sim/guard-run.ts';
+import { Court } from '../iam/court.ts';
+import { stackOf } from '../iam/stack.ts';
 import { finding, type Finding } from './finding.ts';
 
 /**
@@ -23,113 +18,6 @@ export interface Driven {
   /** Calls that were judged, and different questions to IAM among them. */
   readonly calls: number;
   readonly questions: number;
-}
-
-const services: Readonly<Record<string, Call['service']>> = {
-  DynamoDB_20120810: 'dynamo',
-  AWSStepFunctions: 'sfn',
-  AmazonSSM: 'ssm',
-  TrentService: 'kms',
-  '2016-11-15': 'ec2',
-  '2010-03-31': 'sns',
-};
-/** Everybody may ask who they are. */
-const sts = '2011-06-15';
-
-const roles: Readonly<Record<string, string>> = {
-  requester: 'RequesterRole',
-  approver: 'ApproverRole',
-  custodian: 'CustodianRole',
-};
-
-const whoOf = (deployment: Deployment, arn: string): Who => {
-  const own = deployment.functions.find(({ principal }) => principal === arn);
-  if (own) return { role: `${own.logicalId.replace(/Function$/, '')}Role` };
-  const [, role = '', session = ''] = /:assumed-role\/([^/]+)\/([^/]+)$/.exec(arn) ?? [];
-  if (role.startsWith('baton-node-')) {
-    return {
-      policy: 'NodePolicy',
-      name: role,
-      tags: { 'baton-node': session, 'baton-validator': 'drill' },
-    };
-  }
-  const person = roles[role.replace('baton-', '')];
-  if (person === undefined) throw new Error(`${arn} is nobody of this stack`);
-  return { role: person, session };
-};
-
-/**
- * As the recorder of test/iam names table and key, and lists as lists where the query protocol
- * numbers them.
- */
-const plainInput = (
-  deployment: Deployment,
-  input: Record<string, unknown>,
-): Record<string, unknown> => {
-  const table = (name: unknown): unknown => (name === deployment.table ? tableName : name);
-  const named = Object.entries(input).map(([field, value]): [string, unknown] => {
-    if (field === 'TableName') return [field, table(value)];
-    if (field === 'RequestItems') {
-      return [
-        field,
-        Object.fromEntries(Object.entries(value as object).map(([name, of]) => [table(name), of])),
-      ];
-    }
-    if (/^(KeyId|SourceKeyId|DestinationKeyId)$/.test(field)) {
-      return [field, value === deployment.custodyKey ? keyId : value];
-    }
-    return [field, value];
-  });
-  const ids = named.filter(([field]) => field.startsWith('InstanceId.')).map(([, value]) => value);
-  return { ...Object.fromEntries(named), ...(ids.length > 0 ? { InstanceIds: ids } : {}) };
-};
-
-class Court {
-  readonly #stack: Stack;
-  readonly #deployment: Deployment;
-  readonly #known = new Map<string, boolean>();
-  readonly refused = new Set<string>();
-  calls = 0;
-
-  constructor(stack: Stack, deployment: Deployment) {
-    this.#stack = stack;
-    this.#deployment = deployment;
-  }
-
-  get questions(): number {
-    return this.#known.size;
-  }
-
-  /** @throws ServiceError AccessDeniedException. */
-  async judge({ caller, target, action, input }: LocalCall): Promise<void> {
-    const service = services[target];
-    if (target === sts) return;
-    if (!service) throw new Error(`${target} is not judged here`);
-    const who = whoOf(this.#deployment, caller.arn);
-    // A node decrypts by the grant of its term, which the local KMS holds it to.
-    if ('policy' in who && service === 'kms' && action === 'Decrypt') return;
-    this.calls += 1;
-    const call = {
-      service,
-      action,
-      input: plainInput(this.#deployment, input),
-      actor: caller.arn,
-      arn: caller.arn,
-    };
-    for (const question of questionsOf(this.#stack, who, call)) {
-      const shape = JSON.stringify(question);
-      const allowed = this.#known.get(shape) ?? (await ask(this.#stack, question)).allowed;
-      this.#known.set(shape, allowed);
-      if (allowed) continue;
-      this.refused.add(
-        `${caller.arn} may not ${question.action} on ${question.resource} with ${JSON.stringify(question.context ?? {}).slice(0, 400)}`,
-      );
-      throw new ServiceError(
-        'AccessDeniedException',
-        `not authorized to perform: ${question.action}`,
-      );
-    }
-  }
 }
 
 /** @param template the one that `sam build` wrote. */

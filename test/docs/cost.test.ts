@@ -10,7 +10,7 @@ import { readPrices } from '../../local/cost/prices.ts';
 import { costTable, resolvedStack } from '../../local/cost/table.ts';
 import { warmLine } from '../../local/cost/warm.ts';
 
-/** The costs in docs/deploy.md are those that the code, the template and the prices give today. */
+/** The costs in docs/costs.md are those that the code, the template and the prices give today. */
 
 test('a quiet minute of four validators with two nodes each, counted', async () => {
   const { validators, ...rest } = await countMinute(
@@ -91,10 +91,10 @@ test('seven functions are kept warm: 61,320 calls, of which each is a request, a
   expect(usd).toBeCloseTo(0.38785 + 0.02628, 4);
 });
 
-test('docs/deploy.md holds the table of `npm run cost -- --write`', async () => {
+test('docs/costs.md holds the table of `npm run cost -- --write`', async () => {
   const [, table] =
     /<!-- cost -->\n([\s\S]*?)\n<!-- \/cost -->/.exec(
-      readFileSync(join(import.meta.dirname, '..', '..', 'docs', 'deploy.md'), 'utf8'),
+      readFileSync(join(import.meta.dirname, '..', '..', 'docs', 'costs.md'), 'utf8'),
     ) ?? [];
   expect(table).toBe(await costTable());
 });

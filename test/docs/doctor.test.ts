@@ -65,6 +65,7 @@ const deployed: StackFacts = {
   subscriptions: unknown,
   schedules: unknown,
   clockAheadMs: unknown,
+  concurrency: unknown,
 };
 const machines: ValidatorFacts = {
   stack: 'baton',

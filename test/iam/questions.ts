@@ -138,7 +138,7 @@ const kms = (stack: Stack, { action, input }: Call): Asked[] => {
 };
 
 const arnOf = (stack: Stack, service: string, resource: string): string => {
-  const { partition, region } = stack.resolved;
+  const { partition, region, account } = stack.resolved;
   return `arn:${partition}:${service}:${region}:${account}:${resource}`;
 };
 
@@ -229,10 +229,12 @@ const scheduler = (_stack: Stack, { action }: Call): Asked[] => [
 ];
 
 const lambda = (stack: Stack, { action, input }: Call): Asked[] => [
-  {
-    action: `lambda:${action}Function`,
-    resource: arnOf(stack, 'lambda', `function:${String(input['FunctionName'])}`),
-  },
+  action === 'GetAccountSettings'
+    ? { action: `lambda:${action}`, resource: '*' }
+    : {
+        action: `lambda:${action}Function`,
+        resource: arnOf(stack, 'lambda', `function:${String(input['FunctionName'])}`),
+      },
 ];
 
 const translators = {

@@ -85,7 +85,10 @@ export const stackOf = (
     stack: of.stack ?? 'baton',
     parameters,
   });
-  const change = of.change ?? ((policy: Policy) => policy);
+  return policiesIn(resolved, of.change);
+};
+
+export const policiesIn = (resolved: Resolved, change = (policy: Policy) => policy): Stack => {
   const identity: Record<string, Policy[]> = {};
   const resource: Record<string, Policy> = {};
   const roleArn: Record<string, string> = {};

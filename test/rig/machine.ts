@@ -2,11 +2,12 @@ import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import type { Clock } from '../../core/safety/time.ts';
 import type { ScriptResult } from '../../local/machines.ts';
+import { trees } from './node.ts';
 import { bootArgv, initOf, runIn, waitUp } from './nspawn.ts';
 
 /**
  * A machine that systemd-nspawn boots, with real units and cgroups, and no network but its own
- * loopback.
+ * loopback, unless it shares this machine's.
  */
 
 export class RigMachine {
@@ -25,13 +26,33 @@ export class RigMachine {
     name: string;
     clock: Clock;
     binds?: readonly string[];
+    /**
+     * It reaches this machine's loopback, and boots in this cgroup so that others can run beside
+     * it.
+     */
+    sharedIn?: string;
   }): Promise<RigMachine> {
-    const { rootfs, name, clock, binds = [] } = options;
+    const { rootfs, name, clock, binds = [], sharedIn } = options;
     const argv = [
       '--volatile=overlay',
-      ...bootArgv({ name, root: rootfs, network: '--private-network', binds }),
+      ...bootArgv({
+        name,
+        root: rootfs,
+        network: sharedIn ? '--resolv-conf=off' : '--private-network',
+        binds,
+      }),
     ];
-    const machine = new RigMachine(spawn('systemd-nspawn', argv, { stdio: 'ignore' }));
+    const enter = sharedIn
+      ? trees.map(
+          (tree) =>
+            `mkdir -p ${tree}/${sharedIn}/${name}; echo 0 >${tree}/${sharedIn}/${name}/cgroup.procs;`,
+        )
+      : [];
+    const machine = new RigMachine(
+      spawn('sh', ['-ec', `${enter.join('')} exec systemd-nspawn "$@"`, 'sh', ...argv], {
+        stdio: 'ignore',
+      }),
+    );
     try {
       machine.#init = await waitUp(machine.#nspawn, name, clock);
       return machine;

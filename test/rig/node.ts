@@ -20,7 +20,7 @@ const rebooted = 133;
 const tree = existsSync('/sys/fs/cgroup/cgroup.controllers')
   ? '/sys/fs/cgroup'
   : '/sys/fs/cgroup/unified';
-const trees = [tree, '/sys/fs/cgroup/systemd'].filter((folder) =>
+export const trees = [tree, '/sys/fs/cgroup/systemd'].filter((folder) =>
   existsSync(join(folder, 'cgroup.procs')),
 );
 const mountMs = 10_000;

@@ -8,7 +8,14 @@ import { join } from 'node:path';
  * own mirror; machines only read it.
  */
 
-const rigPackages: readonly string[] = ['systemd', 'systemd-sysv', 'dbus', 'procps', 'libfaketime'];
+const rigPackages: readonly string[] = [
+  'systemd',
+  'systemd-sysv',
+  'dbus',
+  'procps',
+  'libfaketime',
+  'curl',
+];
 /** BATON_RIG_SUITE=bullseye is a machine with systemd 247. */
 const suite = process.env['BATON_RIG_SUITE'] ?? 'bookworm';
 const makeMs = 600_000;

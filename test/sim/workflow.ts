@@ -11,6 +11,7 @@ export const definition = loadDefinition(
   readFileSync(join(import.meta.dirname, '..', '..', 'statemachines', 'failover.asl.json'), 'utf8'),
   {
     TopicArn: topic,
+    CanaryValidators: 'none',
     ...Object.fromEntries(functionNames.map((name) => [`${name}FunctionArn`, functionArn(name)])),
   },
 );

@@ -16,6 +16,8 @@ export const lookWell = (): StackLook => ({
     parse(
       readFileSync(join(root, 'documents', `${name.replace('baton-', '')}.yaml`), 'utf8'),
     ) as unknown,
+  at: () => undefined,
+  concurrency: async () => 1_000,
   keyState: async () => 'Enabled',
   alarms: async () =>
     alarmNames.map((name) => ({

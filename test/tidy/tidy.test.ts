@@ -25,6 +25,7 @@ const folders = [
   'readers',
   'statemachines',
   'documents',
+  'templates',
   'aws',
   'console',
   'relay',

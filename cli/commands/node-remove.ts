@@ -1,0 +1,160 @@
+import { registry } from '../../chains/registry.ts';
+import { hashOf } from '../../core/canonical.ts';
+import { checkValidator } from '../../core/config/check.ts';
+import { hasId } from '../../core/config/draft.ts';
+import { BatonError } from '../../core/errors.ts';
+import { mayAsk } from '../../core/guard/member.ts';
+import type { NodeId } from '../../core/safety/ids.ts';
+import { mapConcurrently } from '../../runtime/map-concurrently.ts';
+import { type Context, requireYes } from '../context.ts';
+import { type Admin, type AdminOptions, adminOf, requireInstalls } from '../nodes/admin.ts';
+import {
+  chooseNodes,
+  dropEntry,
+  labelOf,
+  type NodeChoice,
+  type NodeEntry,
+} from '../nodes/entries.ts';
+import { requireAgent, runJob } from '../nodes/installer.ts';
+import { hasOwnRole, removeFromRole } from '../nodes/node-role.ts';
+import { deploySite, machineRole, sitesOf } from '../nodes/sites.ts';
+import { step } from '../nodes/step.ts';
+import type { Answer } from '../output.ts';
+import { changeOf } from '../plan/changes.ts';
+import { writeOver } from './apply.ts';
+
+export interface RemoveOptions extends AdminOptions, NodeChoice {
+  /** The machine is lost, so nothing is run on it. */
+  readonly gone?: boolean;
+}
+
+const mostAtOnce = 20;
+
+/** A node that may sign must stay where a fence reaches it. @throws BatonError StillInUse. */
+const requireStandby = async (context: Context, entry: NodeEntry): Promise<void> => {
+  const {
+    config: { id },
+    node,
+  } = entry;
+  if (await context.records.past.retirement(id)) return;
+  const inUse = (why: string, fix: string): BatonError =>
+    new BatonError('StillInUse', `${labelOf(entry)} ${why}`, { fix });
+  const lease = await context.lease.read(id);
+  if (lease?.holder === node.id) {
+    throw inUse('is the holder', `baton switchover ${id}, or for good: baton retire ${id}`);
+  }
+  if (lease?.candidate === node.id && lease.phase !== 'HELD') {
+    throw inUse('is about to take over', `baton status ${id}`);
+  }
+  if (mayAsk(await context.members.read(id, node.id))) {
+    throw inUse('is a member', `baton gate remove ${id} ${node.name}`);
+  }
+};
+
+/** Changes the stored configuration alone, so other edits of the file wait for their own apply. */
+export const unlist = async (context: Context, entry: NodeEntry): Promise<void> => {
+  const stored = await context.records.readConfig(entry.config.id);
+  const nodes = stored?.config.nodes.filter(({ id }) => id !== entry.node.id) ?? [];
+  if (!stored || nodes.length === stored.config.nodes.length) return;
+  const holder = (nodes.find(({ name }) => name === stored.config.holder) ?? nodes[0])?.name ?? '';
+  const config = checkValidator({ ...stored.config, nodes, holder }, registry);
+  await writeOver(context, { ...(await changeOf(context, config)).change, over: stored.hash });
+  try {
+    await requireStandby(context, entry);
+  } catch (error) {
+    // A failover chose it just before the write.
+    await context.records.writeConfig(stored.config, { over: hashOf(config) });
+    throw error;
+  }
+};
+
+const isListed = async ({ records }: Context, node: NodeId): Promise<boolean> => {
+  const all = await mapConcurrently(await records.readFleet(), mostAtOnce, (validator) =>
+    records.readConfig(validator),
+  );
+  return all.some((found) => found?.config.nodes.some(({ id }) => id === node));
+};
+
+/** @returns false when nothing could be run there. */
+const uninstall = async (admin: Admin, entry: NodeEntry): Promise<boolean> => {
+  const machine = await admin.at(entry.node).machines.find(entry.node.id);
+  // Without role and tag, an earlier run has come past this step.
+  if ((machine?.role ?? machine?.stack) === undefined) return false;
+  await requireAgent(admin, entry);
+  await runJob(admin, entry, {
+    act: 'uninstall',
+    stop: (await admin.records.past.retirement(entry.config.id)) ? 'yes' : 'no',
+  });
+  return true;
+};
+
+const takeIdentity = async (admin: Admin, entry: NodeEntry): Promise<void> => {
+  const { node } = entry;
+  const site = admin.at(node);
+  if ((await removeFromRole(admin, entry)).length > 0 || (await isListed(admin, node.id))) return;
+  const machine = await site.machines.find(node.id);
+  if (machine?.stack === admin.home.stack) await site.machines.untag(node.id);
+  if (machine?.role === machineRole(admin, site)) await site.machines.takeRole(node.id);
+};
+
+const removeOne = async (
+  admin: Admin,
+  entry: NodeEntry,
+  { file, gone }: RemoveOptions,
+): Promise<string[]> => {
+  const { config, node } = entry;
+  const label = labelOf(entry);
+  await step(admin, `${label}: 1/3 taking it out of the stored configuration`, () =>
+    unlist(admin, entry),
+  );
+  const uninstalled =
+    !gone &&
+    hasId(node) &&
+    (await step(admin, `${label}: 2/3 uninstalling the guard`, () => uninstall(admin, entry)));
+  if (hasId(node)) {
+    await step(admin, `${label}: 3/3 role and tag`, () => takeIdentity(admin, entry));
+  }
+  const stored = await admin.records.readConfig(config.id);
+  const dropped = stored !== undefined && (await dropEntry(file, entry, stored.config.holder));
+  return [
+    `${label} is removed. ${uninstalled ? 'Its validator unit stays stopped and masked.' : 'Nothing was run on the machine.'}`,
+    ...(dropped ? [] : [`  Take it out of ${file}.`]),
+    ...(hasOwnRole(admin, node) ? [`  The role that you made stays: ${node.principal}`] : []),
+  ];
+};
+
+/** Takes back what `node add` did. The stacks of a site stay, because other nodes use them. */
+export const removeNodes = async (
+  context: Context,
+  names: readonly string[],
+  options: RemoveOptions,
+): Promise<Answer> => {
+  const entries = await chooseNodes(names, options);
+  for (const entry of entries) await requireStandby(context, entry);
+  const admin = await adminOf(context, options);
+  requireInstalls(admin);
+  const sites = sitesOf(
+    admin,
+    entries.map(({ node }) => node),
+  );
+  await requireYes(
+    context,
+    options.yes === true,
+    `Stop and mask the validator on ${entries.map(labelOf).join(', ')}, and take guard, role and tag away?`,
+  );
+  // A node that was added by hand has no document to uninstall with yet.
+  for (const site of options.gone ? [] : sites) await deploySite(admin, site);
+  const lines: string[] = [];
+  for (const entry of entries) lines.push(...(await removeOne(admin, entry, options)));
+  return {
+    lines,
+    json: {
+      nodes: entries.map(({ config, node }) => ({
+        validator: config.id,
+        name: node.name,
+        id: hasId(node) ? node.id : null,
+        register: null,
+      })),
+    },
+  };
+};

@@ -1,0 +1,150 @@
+import { CloudFormationClient } from '@aws-sdk/client-cloudformation';
+import { IAMClient } from '@aws-sdk/client-iam';
+import { S3Client } from '@aws-sdk/client-s3';
+import { type ClientPlace, ec2, limits, ssm, sts } from '../../aws/clients.ts';
+import { whoAmI } from '../../aws/identity.ts';
+import { InstallBucket } from '../../aws/install-bucket.ts';
+import { MachineSetup } from '../../aws/machine-setup.ts';
+import { type Home, homeBy } from '../../aws/reach.ts';
+import { Command } from '../../aws/ssm-command.ts';
+import { type DeployedStack, Stacks } from '../../aws/stacks.ts';
+import { type NamedSite, type Site, siteFrom, siteName } from '../../core/config/site.ts';
+import { BatonError } from '../../core/errors.ts';
+import type { Context } from '../context.ts';
+import { credentialsOfProfile } from '../settings.ts';
+import { Ejected } from './ejected.ts';
+import { step } from './step.ts';
+
+export interface AdminOptions {
+  readonly from?: string;
+  /** AWS profiles of the nodes' other accounts, between commas. */
+  readonly profiles?: string;
+  /** ARNs of permissions boundaries in those accounts, between commas. */
+  readonly boundaries?: string;
+  readonly yes?: boolean;
+}
+
+export interface AdminSite extends Site {
+  readonly stacks: Stacks;
+  readonly machines: MachineSetup;
+  readonly install: Pick<Command, 'sendOnce' | 'result'>;
+  readonly boundary: string | undefined;
+}
+
+/**
+ * What an administrator works with. Installing is root's work on a node, so no role of the stack
+ * may do it.
+ */
+export interface Admin extends Context {
+  readonly home: Home;
+  readonly stack: DeployedStack;
+  readonly ejected: Ejected;
+  readonly bucket: InstallBucket;
+  /** @throws BatonError InputInvalid when no profile is of that account. */
+  readonly at: (site?: NamedSite) => AdminSite;
+}
+
+const requestMs = 30_000;
+const uploadMs = 600_000;
+
+export const betweenCommas = (text = ''): string[] =>
+  text
+    .split(',')
+    .map((one) => one.trim())
+    .filter((one) => one !== '');
+export const accountIn = (arn: string): string => arn.split(':')[4] ?? '';
+
+const callersOf = async (
+  context: Context,
+  profiles: readonly string[],
+): Promise<Map<string, ClientPlace>> => {
+  const callers = new Map<string, ClientPlace>();
+  for (const profile of profiles) {
+    const caller = { credentials: credentialsOfProfile(profile) };
+    const arn = await whoAmI(sts(caller)).catch((cause: unknown) => {
+      throw new BatonError('InputInvalid', `profile ${profile} gives no valid credentials`, {
+        cause,
+        field: '--profiles',
+        fix: `aws sso login --profile ${profile}`,
+      });
+    });
+    callers.set(accountIn(arn), caller);
+  }
+  return callers.set(accountIn(await context.whoAmI()), {});
+};
+
+/** Reads the home stack; again after it was deployed. */
+export const withStack = async (admin: Omit<Admin, 'stack' | 'bucket'>): Promise<Admin> => {
+  const { stack: name, region } = admin.home;
+  const stack = await step(admin, `Reading stack ${name}`, () => admin.at().stacks.read(name));
+  if (!stack) {
+    throw new BatonError('InputInvalid', `there is no stack ${name} in ${region}`, {
+      field: '--stack',
+      fix: 'Name yours with --stack and --region.',
+    });
+  }
+  const bucket = new InstallBucket(
+    new S3Client({ ...limits(uploadMs), region }),
+    stack.outputs['InstallBucketName'] ?? '',
+  );
+  return { ...admin, stack, bucket };
+};
+
+/** @throws BatonError InputInvalid for a stack of an earlier release. */
+export const requireInstalls = ({ stack, home }: Admin): void => {
+  if (stack.outputs['InstallBucketName'] !== undefined) return;
+  throw new BatonError('InputInvalid', `stack ${home.stack} is too old to install guards`, {
+    fix: 'baton upgrade',
+  });
+};
+
+export const adminOf = async (context: Context, options: AdminOptions): Promise<Admin> => {
+  const { BATON_LOCAL, BATON_STATE_MACHINE = '', BATON_KMS_KEY = '' } = process.env;
+  if (BATON_LOCAL !== undefined) {
+    throw new BatonError(
+      'InputInvalid',
+      'this terminal points at a local cloud, whose nodes are no machines',
+      { fix: 'Open a new terminal for your AWS stack.' },
+    );
+  }
+  const ejected = new Ejected(options.from);
+  const home = homeBy(BATON_STATE_MACHINE, BATON_KMS_KEY);
+  const callers = await callersOf(context, betweenCommas(options.profiles));
+  const open = (site: Site): AdminSite => {
+    const caller = callers.get(site.account);
+    if (!caller) {
+      throw new BatonError('InputInvalid', `you have no credentials for account ${site.account}`, {
+        field: '--profiles',
+        fix: 'Add --profiles NAME, with an administrator’s AWS profile of that account.',
+      });
+    }
+    const place = { ...caller, region: site.region };
+    return {
+      ...site,
+      stacks: new Stacks(
+        new CloudFormationClient({ ...limits(requestMs), ...place }),
+        context.clock,
+      ),
+      machines: new MachineSetup({
+        ec2: ec2(place),
+        ssm: ssm(place),
+        iam: new IAMClient({ ...limits(requestMs), ...place }),
+      }),
+      install: new Command({
+        client: ssm(place),
+        document: `${home.stack}-install`,
+        deliverySeconds: 60,
+        longestReason: 900,
+      }),
+      boundary: betweenCommas(options.boundaries).find((arn) => accountIn(arn) === site.account),
+    };
+  };
+  const sites = new Map<string, AdminSite>();
+  const at = (named?: NamedSite): AdminSite => {
+    const site = siteFrom(home, named);
+    const opened = sites.get(siteName(site)) ?? open(site);
+    sites.set(siteName(site), opened);
+    return opened;
+  };
+  return withStack({ ...context, home, ejected, at });
+};

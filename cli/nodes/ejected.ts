@@ -1,0 +1,108 @@
+import { execFile } from 'node:child_process';
+import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { create, extract } from 'tar';
+import { parse } from 'yaml';
+import { buffer } from 'node:stream/consumers';
+import { sha256Of } from '../../aws/install-bucket.ts';
+import { BatonError } from '../../core/errors.ts';
+import { version } from '../../runtime/installation.ts';
+import { failed } from './step.ts';
+
+export type TemplateName = 'reach' | 'machines' | 'node';
+
+/**
+ * A small template with its documents written in: CloudFormation itself includes files from S3
+ * only.
+ */
+export const templateIn = (folder: string, name: TemplateName): string => {
+  const read = (file: string): string => readFileSync(join(folder, 'templates', file), 'utf8');
+  return read(`${name}.yaml`).replaceAll(
+    /Fn::Transform: \{ Name: AWS::Include, Parameters: \{ Location: (\S+) \} \}/g,
+    (_, file: string) => JSON.stringify(parse(read(file))),
+  );
+};
+
+const nodeArchs: Readonly<Record<string, string>> = { x86_64: 'x64', aarch64: 'arm64' };
+
+/**
+ * The folder that `baton eject` wrote. What people read there is what gets deployed and installed.
+ */
+export class Ejected {
+  readonly folder: string;
+  /** Version and commit. */
+  readonly build: string;
+  /** The sum of SHA256SUMS, which stands for the whole guard. */
+  readonly release: string;
+  /** The Node that a machine without one gets, as `node-v24.21.0`. */
+  readonly runtime: string;
+  readonly #nodes = new Map<string, Promise<Buffer>>();
+
+  /** @throws BatonError InputInvalid. */
+  constructor(named: string | undefined) {
+    this.folder = named ?? (existsSync('guard/VERSION') ? '.' : 'baton-stack');
+    const isWhole = ['guard/VERSION', 'templates', 'node-sums.txt'].every((path) =>
+      existsSync(join(this.folder, path)),
+    );
+    this.build = (isWhole && /^version=([\w .+-]+)$/m.exec(this.#read('guard/VERSION'))?.[1]) || '';
+    if (this.build.split(' ')[0] !== version()) {
+      throw new BatonError(
+        'InputInvalid',
+        `the folder ${this.folder} holds no stack of Baton ${version()}`,
+        { field: '--from', fix: `baton eject ${this.folder} --force` },
+      );
+    }
+    this.release = sha256Of(this.#read('guard/SHA256SUMS'));
+    this.runtime = /node-v[\d.]+/.exec(this.#read('node-sums.txt'))?.[0] ?? '';
+  }
+
+  #read(path: string): string {
+    return readFileSync(join(this.folder, path), 'utf8');
+  }
+
+  guardArchive(): Promise<Buffer> {
+    const files = this.#read('guard/SHA256SUMS').match(/(?<= {2}).+/g) ?? [];
+    return buffer(
+      create({ cwd: join(this.folder, 'guard'), gzip: true, portable: true, noMtime: true }, [
+        'SHA256SUMS',
+        ...files,
+      ]),
+    );
+  }
+
+  /** @param machine as `uname -m` tells it. */
+  nodeArchive(machine: string): Promise<Buffer> {
+    const archive = this.#nodes.get(machine) ?? this.#packNode(nodeArchs[machine]);
+    this.#nodes.set(machine, archive);
+    return archive;
+  }
+
+  /**
+   * npm is the one source that every user of Baton reaches. The sum shows that the binary is the
+   * one from nodejs.org.
+   */
+  async #packNode(arch: string | undefined): Promise<Buffer> {
+    const byHand = 'Install Node 22 or later on the machine.';
+    if (arch === undefined) throw failed('Baton has Node for x64 and arm64 only', byHand);
+    const cwd = mkdtempSync(join(tmpdir(), 'baton-node-'));
+    try {
+      const name = `node-linux-${arch}@${this.runtime.replace('node-v', '')}`;
+      const { stdout } = await promisify(execFile)(
+        'npm',
+        ['pack', '--loglevel=error', '--prefer-offline', '--ignore-scripts', name],
+        { cwd },
+      );
+      const file = join(cwd, stdout.trim());
+      await extract({ file, cwd }, ['package/bin/node']);
+      const sum = sha256Of(readFileSync(join(cwd, 'package/bin/node')));
+      if (!this.#read('node-sums.txt').includes(`${sum}  ${this.runtime}-linux-${arch}`)) {
+        throw failed(`${name} from npm has another checksum than node-sums.txt lists`, byHand);
+      }
+      return readFileSync(file);
+    } finally {
+      rmSync(cwd, { recursive: true, force: true });
+    }
+  }
+}

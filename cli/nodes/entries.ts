@@ -1,0 +1,132 @@
+import { type Document, isAlias, isCollection, isMap, isSeq } from 'yaml';
+import { registry } from '../../chains/registry.ts';
+import { canonicalJson } from '../../core/canonical.ts';
+import type { NodeConfig, ValidatorConfig } from '../../core/config/config.ts';
+import { parseDraftFile } from '../../core/config/validators-file.ts';
+import { BatonError } from '../../core/errors.ts';
+import { writeWhole } from '../init/file.ts';
+import { documentOf, readText, valueOf } from '../plan/text.ts';
+import { failed } from './step.ts';
+
+/**
+ * Nodes as validators.yaml lists them: choosing some, and writing to their entries. Comments stay.
+ */
+
+export interface NodeEntry {
+  readonly config: ValidatorConfig;
+  readonly node: NodeConfig;
+}
+
+export interface NodeChoice {
+  readonly file: string;
+  readonly validator?: string;
+  readonly all?: boolean;
+}
+
+export const labelOf = ({ config, node }: NodeEntry): string => `${config.id}/${node.name}`;
+
+const validatorsIn = (text: string, file: string): ValidatorConfig[] =>
+  parseDraftFile(valueOf(text, file), registry).validators;
+
+/** @throws BatonError InputInvalid, ValidatorUnknown or HolderUnknown. */
+export const chooseNodes = async (
+  names: readonly string[],
+  { file, validator, all = false }: NodeChoice,
+): Promise<NodeEntry[]> => {
+  if (all === names.length > 0) {
+    throw new BatonError('InputInvalid', 'expected names of nodes, or --all', {
+      field: 'NAMES',
+      fix: 'baton node --help',
+    });
+  }
+  const entries = validatorsIn(await readText(file), file)
+    .filter(({ id }) => (validator ?? id) === id)
+    .flatMap((config) => config.nodes.map((node) => ({ config, node })));
+  if (entries.length === 0) {
+    throw new BatonError('ValidatorUnknown', `${file} names no validator ${validator}`, {
+      field: '--validator',
+      fix: 'baton init --add',
+    });
+  }
+  if (all) return entries;
+  return [...new Set(names)].flatMap((name) => {
+    const found = entries.filter(({ node }) => node.name === name || node.id === name);
+    if (found.length === 0) {
+      throw new BatonError('HolderUnknown', `${file} names no node ${name}`, {
+        field: 'NAMES',
+        fix: 'Check the name. To write a new node into the file: baton init --add',
+      });
+    }
+    if (found.length > 1) {
+      throw new BatonError('InputInvalid', `${name} could be ${found.map(labelOf).join(' or ')}`, {
+        field: '--validator',
+        fix: 'Add --validator ID.',
+      });
+    }
+    return found;
+  });
+};
+
+/** Follows aliases, which `getIn` does not. */
+const partAt = (document: Document, path: readonly (string | number)[]): unknown =>
+  path.reduce<unknown>((part, key) => {
+    const inner: unknown = isCollection(part) ? part.get(key, true) : undefined;
+    return isAlias(inner) ? inner.resolve(document) : inner;
+  }, document.contents);
+
+const open = async (file: string, { config, node }: NodeEntry) => {
+  const text = await readText(file);
+  const validators = validatorsIn(text, file);
+  const at = validators.findIndex(({ id }) => id === config.id);
+  const index = validators[at]?.nodes.findIndex(({ name }) => name === node.name) ?? -1;
+  return { text, validators, at, index, document: documentOf(text, file) };
+};
+
+export const writeField = async (
+  file: string,
+  entry: NodeEntry,
+  field: 'id' | 'principal',
+  value: string,
+): Promise<void> => {
+  const { text, validators, at, index, document } = await open(file, entry);
+  if (validators[at]?.nodes[index]?.[field] === value) return;
+  const node = partAt(document, ['validators', at, 'nodes', index]);
+  if (!isMap(node)) {
+    throw failed(
+      `${file} takes ${labelOf(entry)} from a merge key`,
+      `Write "${field}: ${value}" into that node.`,
+    );
+  }
+  node.set(field, value);
+  await writeWhole(document.toString({ lineWidth: 0 }), file, { exactly: text });
+};
+
+/**
+ * @returns false when a person must do it: other validators share the entry, or the rest would be
+ * invalid.
+ */
+export const dropEntry = async (
+  file: string,
+  entry: NodeEntry,
+  holder: string,
+): Promise<boolean> => {
+  const { text, validators, at, index, document } = await open(file, entry);
+  const validator = partAt(document, ['validators', at]);
+  const nodes = partAt(document, ['validators', at, 'nodes']);
+  if (!isMap(validator) || !isSeq(nodes) || !nodes.delete(index)) return false;
+  if (validators[at]?.holder === entry.node.name) validator.set('holder', holder);
+  let after: string;
+  try {
+    after = document.toString({ lineWidth: 0 });
+    if (
+      canonicalJson(validatorsIn(after, file).toSpliced(at, 1)) !==
+      canonicalJson(validators.toSpliced(at, 1))
+    ) {
+      return false;
+    }
+  } catch {
+    return false;
+  }
+  await writeWhole(after, file, { exactly: text });
+  return true;
+};

@@ -1,0 +1,48 @@
+import * as z from 'zod';
+import { chainOf } from '../../chains/registry.ts';
+import { BatonError } from '../../core/errors.ts';
+import { parseWith } from '../../core/parse.ts';
+import { readTextFile } from '../../runtime/text-file.ts';
+import { unit } from '../init/answers.ts';
+import { guardFileOf, nodeSteps } from '../init/next-steps.ts';
+import { valueOf } from '../plan/text.ts';
+import type { NodeEntry } from './entries.ts';
+
+export type GuardFile = Readonly<Record<string, unknown>> & { readonly unit: string };
+
+const textsIn = (value: unknown): string[] => {
+  if (typeof value === 'string') return [value];
+  return typeof value === 'object' && value !== null ? Object.values(value).flatMap(textsIn) : [];
+};
+
+/**
+ * The guard's configuration that `baton init` wrote. The guard itself checks the rest, on its node.
+ * @throws BatonError ConfigInvalid when it is missing, or still holds a placeholder.
+ */
+export const readGuardFile = (validatorsFile: string, { config, node }: NodeEntry): GuardFile => {
+  const file = guardFileOf(validatorsFile, config.id, node.name);
+  const text = readTextFile(file, {
+    field: 'guards',
+    maxBytes: 16_000_000,
+    code: 'ConfigInvalid',
+    fix: 'Copy that of another node, or write it as docs/add-a-node.md shows.',
+  });
+  const value = valueOf(text, file);
+  const known = new Set(textsIn(config));
+  const placeholders = textsIn(nodeSteps(config, node, {}).guard).filter(
+    (one) => /[A-Z]{4}/.test(one) && !known.has(one),
+  );
+  const left = textsIn(value).filter((one) => placeholders.includes(one));
+  if (left.length > 0) {
+    throw new BatonError('ConfigInvalid', `${file} still holds ${left.join(', ')}`, {
+      field: 'guards',
+      fix: 'Replace each word in CAPITALS, then run it again.',
+    });
+  }
+  parseWith(
+    z.looseObject({ validator: z.literal(config.id), unit, chain: chainOf(config).node }),
+    value,
+    { what: file, code: 'ConfigInvalid' },
+  );
+  return value as GuardFile;
+};

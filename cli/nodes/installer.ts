@@ -1,0 +1,110 @@
+import * as z from 'zod';
+import { siteHint } from '../../core/config/site.ts';
+import { BatonError } from '../../core/errors.ts';
+import { randomHex } from '../../runtime/clock.ts';
+import type { Admin } from './admin.ts';
+import { labelOf, type NodeEntry } from './entries.ts';
+import { failed, poll } from './step.ts';
+import { isOlder } from './versions.ts';
+
+/** Jobs for documents/install.yaml. */
+
+const text = z.string().max(100);
+/** A text is empty where the node has no such thing. */
+const installed = z.object({
+  nonce: text,
+  arch: text,
+  hasNode: z.boolean(),
+  /** Sums of the guard and of its configuration. */
+  release: text,
+  config: text,
+  /** systemd's states of the guard and of the validator. */
+  guard: text,
+  unit: text,
+  clientVersion: text,
+  clientMark: text,
+});
+export type Installed = z.infer<typeof installed>;
+
+export type Job = Readonly<Record<string, string | undefined>>;
+
+/** The document's time, and that of its delivery. */
+const jobMs = 1_000_000;
+/** The first that hands parameters over as variables. */
+const leastAgent = '3.3.2746.0';
+
+const encoded = (job: Job): string => {
+  const lines = Object.entries(job)
+    .map(([name, value = '']) => `${name}=${value}\n`)
+    .join('');
+  // Whole groups of three bytes need no padding.
+  return Buffer.from(lines + '\n'.repeat(3 - (Buffer.byteLength(lines) % 3))).toString('base64url');
+};
+
+export const requireAgent = async (admin: Admin, entry: NodeEntry, waitMs = 0): Promise<void> => {
+  const { node } = entry;
+  const version = await poll(
+    admin,
+    waitMs,
+    () => admin.at(node).machines.agentVersion(node.id),
+    Boolean,
+  );
+  if (version === undefined) {
+    throw failed(
+      `${labelOf(entry)}: its SSM agent is not online`,
+      'Its role needs AmazonSSMManagedInstanceCore. An agent that started without a role may need a restart. For a lost machine, node remove takes --gone.',
+    );
+  }
+  if (isOlder(version, leastAgent)) {
+    throw failed(
+      `${labelOf(entry)}: its SSM agent is ${version}: expected ${leastAgent} or later`,
+      `aws ssm send-command --document-name AWS-UpdateSSMAgent --instance-ids ${node.id}${siteHint(node)}  `,
+    );
+  }
+};
+
+/** @returns what is installed afterwards. */
+export const runJob = async (admin: Admin, entry: NodeEntry, job: Job): Promise<Installed> => {
+  const { install } = admin.at(entry.node);
+  const node = entry.node.id;
+  const nonce = randomHex(16);
+  const commandId = await install.sendOnce({
+    node,
+    validator: entry.config.id,
+    nonce,
+    more: { Job: encoded({ ...job, runtime: admin.ejected.runtime }) },
+  });
+  const result = await poll(
+    admin,
+    jobMs,
+    () => install.result({ commandId, node }),
+    ({ outcome }) => outcome !== 'pending',
+  );
+  const told = result.outcome === 'done' ? installed.safeParse(result.output).data : undefined;
+  if (told?.nonce === nonce) return told;
+  if (result.outcome === 'failed' && result.code === 'HolderSigns') {
+    throw new BatonError(
+      'StillInUse',
+      `${labelOf(entry)} has become the holder, and was left alone`,
+      { fix: `baton status ${entry.config.id}` },
+    );
+  }
+  throw failed(
+    `${labelOf(entry)}: ${'reason' in result ? result.reason : 'the node gave no answer'}`,
+    'Mend that.',
+  );
+};
+
+/** Puts a file into the stack's bucket. @returns the fields by which a job names it. */
+export const offer = async ({ bucket }: Admin, name: string, bytes: Uint8Array): Promise<Job> => {
+  const { url, sum } = await bucket.offer(bytes);
+  return { [`${name}Url`]: url, [`${name}Sum`]: sum };
+};
+
+/** The job that installs the ejected guard. Without a configuration the node keeps its own. */
+export const guardJob = async (admin: Admin, { hasNode, arch }: Installed): Promise<Job> => ({
+  act: 'guard',
+  build: admin.ejected.build,
+  ...(hasNode ? {} : await offer(admin, 'node', await admin.ejected.nodeArchive(arch))),
+  ...(await offer(admin, 'guard', await admin.ejected.guardArchive())),
+});

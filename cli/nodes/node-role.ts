@@ -1,0 +1,84 @@
+import type { NodeConfig, ValidatorConfig } from '../../core/config/config.ts';
+import { hasPrincipal } from '../../core/config/draft.ts';
+import { BatonError } from '../../core/errors.ts';
+import { policiesOf } from '../init/next-steps.ts';
+import { type Admin, betweenCommas } from './admin.ts';
+import { templateIn } from './ejected.ts';
+import type { NodeEntry } from './entries.ts';
+import { failed } from './step.ts';
+
+/** A node's role at home: one stack of templates/node.yaml for each machine. */
+
+/** NodePolicy knows so many tags. */
+const mostValidators = 4;
+
+const stackName = ({ home }: Admin, { id }: NodeConfig): string => `${home.stack}-node-${id}`;
+
+export const roleOf = (
+  { home, stack }: Admin,
+  { id }: NodeConfig,
+): { role: string; principal: string } => {
+  const name = `${stack.parameters['NodeRolePrefix']}${id}`;
+  return {
+    role: `arn:${home.partition}:iam::${home.account}:role/${name}`,
+    principal: `arn:${home.partition}:sts::${home.account}:assumed-role/${name}/${id}`,
+  };
+};
+
+/** The file names a role that somebody made by hand. Baton leaves it alone. */
+export const hasOwnRole = (admin: Admin, node: NodeConfig): boolean =>
+  hasPrincipal(node) && node.principal !== roleOf(admin, node).principal;
+
+/** @throws BatonError ConfigInvalid. */
+export const policyArnsOf = ({ stack }: Admin, config: ValidatorConfig): string[] =>
+  policiesOf(config).map((output) => {
+    const arn = stack.outputs[output];
+    if (arn !== undefined) return arn;
+    throw new BatonError(
+      'ConfigInvalid',
+      `the stack has no output ${output}, which ${config.id} needs`,
+      { field: 'kmsKey', fix: 'Deploy the stack with that key in SigningKeyArns.' },
+    );
+  });
+
+export const addToRole = async (admin: Admin, { config, node }: NodeEntry): Promise<void> => {
+  const { stacks } = admin.at();
+  const { account, region } = admin.at(node);
+  const { NodeRolePrefix, PermissionsBoundaryArn } = admin.stack.parameters;
+  const before = (await stacks.read(stackName(admin, node)))?.parameters ?? {};
+  const validators = new Set([...betweenCommas(before['Validators']), config.id]);
+  if (validators.size > mostValidators) {
+    throw failed(
+      `${node.name} serves ${before['Validators']} already, and at most ${mostValidators} fit`,
+      'Name another machine.',
+    );
+  }
+  const policies = new Set([
+    ...betweenCommas(before['PolicyArns']),
+    ...policyArnsOf(admin, config),
+  ]);
+  await stacks.deploy(stackName(admin, node), templateIn(admin.ejected.folder, 'node'), {
+    NodeId: node.id,
+    NodeAccount: account,
+    NodeRegion: region,
+    Validators: [...validators].join(),
+    PolicyArns: [...policies].join(),
+    NodeRolePrefix,
+    PermissionsBoundaryArn,
+  });
+};
+
+/** The role goes with its last validator. @returns the validators that it still serves. */
+export const removeFromRole = async (
+  admin: Admin,
+  { config, node }: NodeEntry,
+): Promise<string[]> => {
+  const { stacks } = admin.at();
+  const name = stackName(admin, node);
+  const left = betweenCommas((await stacks.read(name))?.parameters['Validators']).filter(
+    (id) => id !== config.id,
+  );
+  if (left.length === 0) await stacks.delete(name);
+  else await stacks.setParameter(name, 'Validators', left.join());
+  return left;
+};

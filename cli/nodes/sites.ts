@@ -1,0 +1,53 @@
+import { isSameSite, type NamedSite, type Site, siteName } from '../../core/config/site.ts';
+import type { Admin, AdminSite } from './admin.ts';
+import { templateIn } from './ejected.ts';
+import { failed, step } from './step.ts';
+
+/** The stacks that each site with nodes needs: `machines`, and away from home `reach`. */
+
+/** Role, instance profile and policy of templates/machines.yaml share this name. */
+export const machineRole = ({ home }: Admin, { region }: Site): string =>
+  `${home.stack}-machine-${region}`;
+
+export const sitesOf = (admin: Admin, nodes: readonly NamedSite[]): AdminSite[] => [
+  ...new Set(nodes.map((node) => admin.at(node))),
+];
+
+const templatesAt = ({ home }: Admin, site: Site): ('reach' | 'machines')[] =>
+  isSameSite(site, home) ? ['machines'] : ['reach', 'machines'];
+
+export const siteLine = (admin: Admin, site: Site): string =>
+  `${siteName(site)}: deploy ${templatesAt(admin, site)
+    .map((name) => `${admin.ejected.folder}/templates/${name}.yaml`)
+    .join(' and ')}`;
+
+export const deploySite = async (admin: Admin, site: AdminSite): Promise<void> => {
+  const { home, stack, ejected } = admin;
+  const { FenceRoleArn, RejoinRoleArn, FenceTestRoleArn } = stack.outputs;
+  const own = {
+    reach: { ExternalId: home.externalId, FenceRoleArn, RejoinRoleArn, FenceTestRoleArn },
+    machines: { NodeRolePrefix: stack.parameters['NodeRolePrefix'] },
+  };
+  for (const template of templatesAt(admin, site)) {
+    const name = `${home.stack}-${template}`;
+    await step(admin, `${siteName(site)}: deploying stack ${name}`, async () => {
+      const before = (await site.stacks.read(name))?.parameters ?? {};
+      const { HomeAccount = home.account, ExternalId = home.externalId } = before;
+      if (HomeAccount !== home.account || ExternalId !== home.externalId) {
+        throw failed(
+          `stack ${name} in ${siteName(site)} serves another Baton of the same name`,
+          'Delete it if that Baton has no node there any more.',
+        );
+      }
+      const usual = (site.account === home.account ? stack.parameters : before)[
+        'PermissionsBoundaryArn'
+      ];
+      await site.stacks.deploy(name, templateIn(ejected.folder, template), {
+        HomeStack: home.stack,
+        HomeAccount,
+        PermissionsBoundaryArn: site.boundary ?? usual ?? '',
+        ...own[template],
+      });
+    });
+  }
+};

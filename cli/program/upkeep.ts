@@ -1,0 +1,123 @@
+import { Argument, type Command, Option } from 'commander';
+import { flag, option, type Run } from './action.ts';
+
+/** Commands by which nodes and validators join, are upgraded, and leave. */
+
+const yes = ['--yes', 'go on without a question'] as const;
+
+const asAdministrator = (command: Command): Command =>
+  command
+    .option('--from <folder>', 'what baton eject wrote; this folder or baton-stack when not given')
+    .option(
+      '--profiles <names>',
+      'administrators’ AWS profiles of the nodes’ other accounts, between commas',
+    )
+    .option(
+      '--boundaries <arns>',
+      'permissions boundaries for new roles in those accounts, between commas',
+    )
+    .option(...yes);
+
+const registerNode = (program: Command, run: Run): void => {
+  const command = program
+    .command('node')
+    .description(
+      'as an administrator: give machines their role, tag and guard through SSM, or take them away',
+    )
+    .addArgument(new Argument('<what>').choices(['add', 'remove']))
+    .argument('[names...]')
+    .option('--all', 'every node of the file, or of --validator')
+    .option('--validator <id>', 'only nodes of this validator')
+    .option('--file <file>', 'where the nodes are listed', 'validators.yaml')
+    .option('--stop', 'add: install even where that stops a validator that signs')
+    .option('--gone', 'remove: the machine is lost, so run nothing on it');
+  asAdministrator(command).action(
+    run(async (context, what) => {
+      const act =
+        what === 'add'
+          ? (await import('../commands/node-add.ts')).addNodes
+          : (await import('../commands/node-remove.ts')).removeNodes;
+      return act(context, command.args.slice(1), command.opts());
+    }),
+  );
+};
+
+const registerUpgrade = (program: Command, run: Run): void => {
+  const command = program
+    .command('upgrade [validators...]')
+    .description(
+      'as an administrator: deploy the stack, then upgrade one validator after another while it signs',
+    )
+    .addOption(
+      new Option('--canary', 'give the new functions to the named validators only').conflicts(
+        'skipStack',
+      ),
+    )
+    .option('--skip-stack', 'leave the home stack as it is')
+    .option(
+      '--client-path <path>',
+      'the chain’s client on the nodes: compare its versions before a move',
+    )
+    .addOption(
+      new Option('--client-binary <file>', 'replace that program with this file').conflicts(
+        'clientPackage',
+      ),
+    )
+    .option('--client-package <package>', 'or install NAME=VERSION with apt or dnf')
+    .option('--allow-older', 'move onto an older client, where the chain allows it')
+    .option('--stop', 'upgrade a validator without a standby, which interrupts its signing')
+    .option('--wait <time>', 'how long a node may take to be ready again', '30m');
+  asAdministrator(command).action(
+    run(async (context) =>
+      (await import('../commands/upgrade.ts')).upgrade(context, command.args, command.opts()),
+    ),
+  );
+};
+
+export const registerUpkeep = (program: Command, run: Run): void => {
+  registerNode(program, run);
+  registerUpgrade(program, run);
+
+  const undoing = program
+    .command('undo <validator>')
+    .description('bring back the configuration before the last apply, or a retired validator')
+    .option(...yes);
+  undoing.action(
+    run(async (context, name = '') =>
+      (await import('../commands/undo.ts')).undo(context, name, { yes: flag(undoing, 'yes') }),
+    ),
+  );
+
+  const retiring = program
+    .command('retire <validator>')
+    .description('stop watching and moving a validator; its lease and its sealed key stay')
+    .option(...yes);
+  retiring.action(
+    run(async (context, name = '') =>
+      (await import('../commands/retire.ts')).retire(context, name, { yes: flag(retiring, 'yes') }),
+    ),
+  );
+
+  const exporting = program
+    .command('export-key <validator>')
+    .description('write the key of a retired validator, sealed for another stack of this Region')
+    .requiredOption('--to <arn>', 'CustodyKeyArn of that stack')
+    .option(...yes);
+  exporting.action(
+    run(async (context, name = '') =>
+      (await import('../commands/carry-key.ts')).exportKey(context, name, {
+        to: option(exporting, 'to') ?? '',
+        yes: flag(exporting, 'yes'),
+      }),
+    ),
+  );
+
+  program
+    .command('import-key <file>')
+    .description('store a key that export-key has sealed for this stack')
+    .action(
+      run(async (context, file = '') =>
+        (await import('../commands/carry-key.ts')).importKey(context, file),
+      ),
+    );
+};

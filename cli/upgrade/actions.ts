@@ -1,0 +1,148 @@
+import type { NodeConfig, ValidatorConfig } from '../../core/config/config.ts';
+import { notReady } from '../../core/failover/preconditions.ts';
+import { mayAsk } from '../../core/guard/member.ts';
+import { readState } from '../commands/explain-policy.ts';
+import { failover, follow } from '../commands/failover.ts';
+import type { Context } from '../context.ts';
+import { exitCodes } from '../exit-codes.ts';
+import type { Admin } from '../nodes/admin.ts';
+import { labelOf } from '../nodes/entries.ts';
+import { guardJob, type Installed, offer, requireAgent, runJob } from '../nodes/installer.ts';
+import { poll, step } from '../nodes/step.ts';
+import type { WantedClient } from './client.ts';
+import { type RollActions, stopped } from './roll.ts';
+
+/** What the steps of roll.ts do in AWS. */
+
+/** For a guard that an interrupted run has just restarted. */
+const firstLookMs = 20_000;
+
+/** Null when one node can be taken away now. */
+export const whyUnwell = async (context: Context, validator: string): Promise<string | null> => {
+  const { state, verdict } = await readState(context, validator);
+  const { config, lease, reports, head, silent, quarantined, paused, frozen } = state;
+  if (paused) return 'it is paused';
+  if (frozen) return 'all failovers are stopped';
+  if (config.custody === 'release' && lease?.phase !== 'HELD') {
+    return `its lease is ${lease?.phase ?? 'missing'}`;
+  }
+  let signers = 0;
+  for (const { id, name } of config.nodes) {
+    const report = reports[id];
+    const why = notReady({
+      config,
+      node: id,
+      report,
+      head,
+      build: undefined,
+      silent: silent.includes(id),
+      quarantined: quarantined.includes(id),
+    });
+    if (why !== null) return `${name} is not ready: ${why}`;
+    const mustSign = lease
+      ? lease.holder === id
+      : mayAsk(await context.members.read(config.id, id));
+    if (mustSign && !report?.signing) return `${name} does not sign`;
+    if (mustSign) signers += 1;
+  }
+  if (config.custody === 'gate' && signers < 2) return 'fewer than two members sign';
+  return verdict === 'healthy' ? null : `the vantages show it as ${verdict}`;
+};
+
+export const actionsOf = (
+  admin: Admin,
+  config: ValidatorConfig,
+  { client, waitMs }: { client: WantedClient | undefined; waitMs: number },
+): RollActions => {
+  const { id } = config;
+  const look = async (node: NodeConfig): Promise<Installed> => {
+    await requireAgent(admin, { config, node });
+    const found = await runJob(admin, { config, node }, { act: 'look', clientPath: client?.path });
+    if (found.release === '') {
+      throw stopped(
+        config,
+        `${node.name} has no installed guard`,
+        `Install one: baton node add ${node.name} --validator ${id}.`,
+      );
+    }
+    return found;
+  };
+  const isGuardDue = ({ release }: Installed): boolean => release !== admin.ejected.release;
+  const isClientDue = ({ clientMark }: Installed): boolean =>
+    client?.mark !== undefined && clientMark !== client.mark;
+  let patienceMs = Math.min(firstLookMs, waitMs);
+  return {
+    requireWell: async () => {
+      const lease = await admin.lease.read(id);
+      if (lease && lease.term > 1 && (await admin.workflow.isRunning(lease.claim))) {
+        await follow(admin, lease.claim);
+      }
+      const why = await step(admin, `${id}: waiting until it signs and every node is ready`, () =>
+        poll(
+          admin,
+          patienceMs,
+          () => whyUnwell(admin, id),
+          (seen) => seen === null,
+        ),
+      );
+      if (why !== null) throw stopped(config, why, `See baton doctor ${id}.`);
+      patienceMs = waitMs;
+      return (await admin.lease.read(id))?.holder;
+    },
+    look: async (node) => {
+      const found = await step(
+        admin,
+        `${labelOf({ config, node })}: looking what is installed`,
+        () => look(node),
+      );
+      if (client) {
+        admin.output.progress(
+          `${labelOf({ config, node })}: client ${found.clientVersion || 'tells no version'}`,
+        );
+      }
+      return {
+        isDue: isGuardDue(found) || isClientDue(found),
+        client: client && found.clientVersion,
+      };
+    },
+    upgrade: (node, as) =>
+      step(admin, `${labelOf({ config, node })}: upgrading`, async () => {
+        const stop = as === 'holder' ? 'yes' : 'no';
+        const found = await look(node);
+        if (isGuardDue(found)) {
+          await runJob(admin, { config, node }, { ...(await guardJob(admin, found)), stop });
+        }
+        if (!client || !isClientDue(found)) return;
+        const file = client.binary && (await offer(admin, 'client', client.binary));
+        await runJob(
+          admin,
+          { config, node },
+          {
+            act: 'client',
+            stop,
+            clientPath: client.path,
+            clientPackage: client.package,
+            clientMark: client.mark,
+            ...file,
+          },
+        );
+      }),
+    moveTo: async ({ name }) => {
+      const { exitCode, json } = await step(admin, `${id}: planned move to ${name}`, () =>
+        failover(admin, id, {
+          kind: 'switchover',
+          to: name,
+          reason: `Upgrade with Baton ${admin.ejected.build}`,
+          wait: true,
+        }),
+      );
+      if (exitCode !== exitCodes.done) {
+        throw stopped(
+          config,
+          `the planned move ended as ${String(json['error'])}`,
+          `See why: baton explain ${String(json['execution'])}.`,
+        );
+      }
+    },
+  };
+};

@@ -1,0 +1,45 @@
+import { BatonError } from '../errors.ts';
+import { requireVisible } from './as-typed.ts';
+import { policy, type ValidatorConfig, type ValidatorsFile } from './config.ts';
+
+/**
+ * The validator with each `group/NAME` replaced by its members. Plans and approvals name people, so
+ * a later change of a group never changes who may answer an open question.
+ * @throws BatonError ConfigInvalid.
+ */
+export const withMembers = (
+  config: ValidatorConfig,
+  groups: ValidatorsFile['groups'] = {},
+): ValidatorConfig => {
+  const field = `${config.id}.policy.approvers`;
+  const membersOf = (approver: string): string[] => {
+    if (!approver.startsWith('group/')) return [approver];
+    const name = approver.slice('group/'.length);
+    const members = Object.hasOwn(groups, name) ? groups[name] : undefined;
+    if (members === undefined) {
+      throw new BatonError(
+        'ConfigInvalid',
+        `${config.id}: "${approver}" matches nobody: the file has no such group`,
+        {
+          field,
+          fix: 'List its members under groups, at the top of the file. Baton cannot see groups of IAM.',
+        },
+      );
+    }
+    for (const member of members) requireVisible(member, `groups.${name}`);
+    return members;
+  };
+  if (!config.policy.approvers.some((one) => one.startsWith('group/'))) return config;
+  const approvers = [...new Set(config.policy.approvers.flatMap(membersOf))];
+  if (!policy.shape.approvers.safeParse(approvers).success) {
+    throw new BatonError(
+      'ConfigInvalid',
+      `${config.id}: its groups hold ${approvers.length} approvers: expected at most 50`,
+      {
+        field,
+        fix: 'Name a role or a permission set instead of single people.',
+      },
+    );
+  }
+  return { ...config, policy: { ...config.policy, approvers } };
+};

@@ -1,0 +1,71 @@
+AWSTemplateFormatVersion: '2010-09-09'
+Description: >-
+  The role of one node of Baton, in the account of the home stack. Only that machine may assume it, wherever it stands.
+
+Parameters:
+  NodeId:
+    Type: String
+    Description: The machine, as i-... or mi-...
+    AllowedPattern: '^m?i-[a-f0-9]{8,17}$'
+  NodeAccount:
+    Type: String
+    Description: Account of the machine.
+    AllowedPattern: '^\d{12}$'
+  NodeRegion:
+    Type: String
+    Description: Region of the machine, or of its hybrid activation.
+    AllowedPattern: '^[a-z]{2}(-[a-z]+){1,2}-\d$'
+  Validators:
+    Type: String
+    Description: One to four validators that it serves, between commas.
+    AllowedPattern: '^[a-z0-9-]{1,40}(,[a-z0-9-]{1,40}){0,3}$'
+  PolicyArns:
+    Type: CommaDelimitedList
+    Description: NodePolicyArn of the home stack; with custody gate also GateNodePolicyArn, and SigningNodePolicyArn for a key in KMS.
+    AllowedPattern: '^arn:aws[a-z-]*:iam::\d{12}:policy/[\w-]{1,128}$'
+  NodeRolePrefix:
+    Type: String
+    Description: As in the home stack.
+    Default: baton-node-
+    AllowedPattern: '^[A-Za-z0-9_-]{4,40}$'
+  PermissionsBoundaryArn:
+    Type: String
+    Description: A permissions boundary for every role of this stack. Empty for none.
+    Default: ''
+    AllowedPattern: '^$|^arn:aws[a-z-]*:iam::(\d{12}|aws):policy/[\w+=,.@/-]{1,512}$'
+    ConstraintDescription: empty or the ARN of an IAM policy
+
+Conditions:
+  HasBoundary: !Not [!Equals [!Ref PermissionsBoundaryArn, '']]
+  IsHybrid: !Equals [!Select [0, !Split ['-', !Ref NodeId]], mi]
+  HasValidator2: !Not [!Equals [!Select [1, !Split [',', !Sub '${Validators},,,']], '']]
+  HasValidator3: !Not [!Equals [!Select [2, !Split [',', !Sub '${Validators},,,']], '']]
+  HasValidator4: !Not [!Equals [!Select [3, !Split [',', !Sub '${Validators},,,']], '']]
+
+Resources:
+  NodeRole:
+    Type: AWS::IAM::Role
+    Properties:
+      RoleName: !Sub ${NodeRolePrefix}${NodeId}
+      AssumeRolePolicyDocument:
+        Version: '2012-10-17'
+        Statement:
+          # AWS writes the machine's ARN into the credentials that it hands to that machine. Session tags are not allowed: they would replace the role's.
+          - Effect: Allow
+            Principal: { AWS: !Sub 'arn:${AWS::Partition}:iam::${NodeAccount}:root' }
+            Action: sts:AssumeRole
+            Condition:
+              StringEquals: { sts:RoleSessionName: !Ref NodeId }
+              ArnEquals: !If
+                - IsHybrid
+                - ssm:SourceInstanceARN: !Sub arn:${AWS::Partition}:ssm:${NodeRegion}:${NodeAccount}:managed-instance/${NodeId}
+                - ec2:SourceInstanceARN: !Sub arn:${AWS::Partition}:ec2:${NodeRegion}:${NodeAccount}:instance/${NodeId}
+      PermissionsBoundary: !If [HasBoundary, !Ref PermissionsBoundaryArn, !Ref AWS::NoValue]
+      ManagedPolicyArns: !Ref PolicyArns
+      # They say which items of the table the node may read and write. The machine's own account cannot change them.
+      Tags:
+        - { Key: baton-node, Value: !Ref NodeId }
+        - { Key: baton-validator, Value: !Select [0, !Split [',', !Sub '${Validators},,,']] }
+        - !If [HasValidator2, { Key: baton-validator-2, Value: !Select [1, !Split [',', !Sub '${Validators},,,']] }, !Ref AWS::NoValue]
+        - !If [HasValidator3, { Key: baton-validator-3, Value: !Select [2, !Split [',', !Sub '${Validators},,,']] }, !Ref AWS::NoValue]
+        - !If [HasValidator4, { Key: baton-validator-4, Value: !Select [3, !Split [',', !Sub '${Validators},,,']] }, !Ref AWS::NoValue]

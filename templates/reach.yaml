@@ -1,0 +1,259 @@
+AWSTemplateFormatVersion: '2010-09-09'
+Description: >-
+  Lets Baton fence the nodes of this account and Region. Each role may do here what its function may do to machines at home.
+
+Parameters:
+  HomeStack:
+    Type: String
+    Description: Name of Baton's home stack.
+    AllowedPattern: '^[A-Za-z][A-Za-z0-9-]{0,31}$'
+  HomeAccount:
+    Type: String
+    Description: Account of the home stack.
+    AllowedPattern: '^\d{12}$'
+  ExternalId:
+    Type: String
+    Description: The id of the home stack's custody key, which is the last part of its output CustodyKeyArn.
+    AllowedPattern: '^[a-f0-9-]{36}$'
+  FenceRoleArn:
+    Type: String
+    Description: Output of the home stack.
+    AllowedPattern: '^arn:aws[a-z-]*:iam::\d{12}:role/[\w+=,.@-]{1,64}$'
+  RejoinRoleArn:
+    Type: String
+    Description: Output of the home stack.
+    AllowedPattern: '^arn:aws[a-z-]*:iam::\d{12}:role/[\w+=,.@-]{1,64}$'
+  FenceTestRoleArn:
+    Type: String
+    Description: Output of the home stack.
+    AllowedPattern: '^arn:aws[a-z-]*:iam::\d{12}:role/[\w+=,.@-]{1,64}$'
+  PermissionsBoundaryArn:
+    Type: String
+    Description: A permissions boundary for every role of this stack. Empty for none.
+    Default: ''
+    AllowedPattern: '^$|^arn:aws[a-z-]*:iam::(\d{12}|aws):policy/[\w+=,.@/-]{1,512}$'
+    ConstraintDescription: empty or the ARN of an IAM policy
+
+Conditions:
+  HasBoundary: !Not [!Equals [!Ref PermissionsBoundaryArn, '']]
+
+Resources:
+  FenceDocument:
+    Type: AWS::SSM::Document
+    Properties:
+      Name: !Sub ${HomeStack}-fence
+      DocumentType: Command
+      DocumentFormat: YAML
+      TargetType: /
+      UpdateMethod: NewVersion
+      Content:
+        Fn::Transform: { Name: AWS::Include, Parameters: { Location: ../documents/fence.yaml } }
+  RejoinDocument:
+    Type: AWS::SSM::Document
+    Properties:
+      Name: !Sub ${HomeStack}-rejoin
+      DocumentType: Command
+      DocumentFormat: YAML
+      TargetType: /
+      UpdateMethod: NewVersion
+      Content:
+        Fn::Transform: { Name: AWS::Include, Parameters: { Location: ../documents/rejoin.yaml } }
+  InspectDocument:
+    Type: AWS::SSM::Document
+    Properties:
+      Name: !Sub ${HomeStack}-inspect
+      DocumentType: Command
+      DocumentFormat: YAML
+      TargetType: /
+      UpdateMethod: NewVersion
+      Content:
+        Fn::Transform: { Name: AWS::Include, Parameters: { Location: ../documents/inspect.yaml } }
+  # Stops a validator, or its machine. Only machines with the tag baton are in reach.
+  FenceRole:
+    Type: AWS::IAM::Role
+    Properties:
+      RoleName: !Sub ${HomeStack}-reach-${AWS::Region}-fence
+      AssumeRolePolicyDocument:
+        Version: '2012-10-17'
+        Statement:
+          - Effect: Allow
+            Principal: { AWS: !Ref FenceRoleArn }
+            Action: sts:AssumeRole
+            Condition:
+              StringEquals: { sts:ExternalId: !Ref ExternalId }
+      PermissionsBoundary: !If [HasBoundary, !Ref PermissionsBoundaryArn, !Ref AWS::NoValue]
+      Policies:
+        - PolicyName: work
+          PolicyDocument:
+            Version: '2012-10-17'
+            Statement:
+              - Sid: SendThisDocument
+                Effect: Allow
+                Action: ssm:SendCommand
+                Resource: !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:document/${FenceDocument}
+              - Sid: ToMachinesOfThisStack
+                Effect: Allow
+                Action: ssm:SendCommand
+                Resource:
+                  - !Sub arn:${AWS::Partition}:ec2:${AWS::Region}:${AWS::AccountId}:instance/*
+                  - !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:managed-instance/*
+                Condition:
+                  StringEquals: { ssm:resourceTag/baton: !Ref HomeStack }
+              - Sid: FollowCommands
+                Effect: Allow
+                Action: [ssm:ListCommands, ssm:GetCommandInvocation]
+                Resource: '*'
+              - Sid: CutPower
+                Effect: Allow
+                Action: ec2:StopInstances
+                Resource: !Sub arn:${AWS::Partition}:ec2:${AWS::Region}:${AWS::AccountId}:instance/*
+                Condition:
+                  StringEquals: { ec2:ResourceTag/baton: !Ref HomeStack }
+              - Sid: SeePower
+                Effect: Allow
+                Action: ec2:DescribeInstances
+                Resource: '*'
+              - Sid: NeverOtherRegions
+                Effect: Deny
+                Action: [ec2:*, ssm:*]
+                Resource: '*'
+                Condition:
+                  StringNotEquals: { aws:RequestedRegion: !Ref AWS::Region }
+  # Makes a fenced node a standby.
+  RejoinRole:
+    Type: AWS::IAM::Role
+    Properties:
+      RoleName: !Sub ${HomeStack}-reach-${AWS::Region}-rejoin
+      AssumeRolePolicyDocument:
+        Version: '2012-10-17'
+        Statement:
+          - Effect: Allow
+            Principal: { AWS: !Ref RejoinRoleArn }
+            Action: sts:AssumeRole
+            Condition:
+              StringEquals: { sts:ExternalId: !Ref ExternalId }
+      PermissionsBoundary: !If [HasBoundary, !Ref PermissionsBoundaryArn, !Ref AWS::NoValue]
+      Policies:
+        - PolicyName: work
+          PolicyDocument:
+            Version: '2012-10-17'
+            Statement:
+              - Sid: SendThisDocument
+                Effect: Allow
+                Action: ssm:SendCommand
+                Resource: !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:document/${RejoinDocument}
+              - Sid: ToMachinesOfThisStack
+                Effect: Allow
+                Action: ssm:SendCommand
+                Resource:
+                  - !Sub arn:${AWS::Partition}:ec2:${AWS::Region}:${AWS::AccountId}:instance/*
+                  - !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:managed-instance/*
+                Condition:
+                  StringEquals: { ssm:resourceTag/baton: !Ref HomeStack }
+              - Sid: FollowCommands
+                Effect: Allow
+                Action: [ssm:ListCommands, ssm:GetCommandInvocation]
+                Resource: '*'
+              - Sid: SeePower
+                Effect: Allow
+                Action: ec2:DescribeInstances
+                Resource: '*'
+              - Sid: NeverOtherRegions
+                Effect: Deny
+                Action: [ec2:*, ssm:*]
+                Resource: '*'
+                Condition:
+                  StringNotEquals: { aws:RequestedRegion: !Ref AWS::Region }
+  # Tests the fences. A dry run of StopInstances needs the right itself.
+  FenceTestRole:
+    Type: AWS::IAM::Role
+    Properties:
+      RoleName: !Sub ${HomeStack}-reach-${AWS::Region}-fence-test
+      AssumeRolePolicyDocument:
+        Version: '2012-10-17'
+        Statement:
+          - Effect: Allow
+            Principal: { AWS: !Ref FenceTestRoleArn }
+            Action: sts:AssumeRole
+            Condition:
+              StringEquals: { sts:ExternalId: !Ref ExternalId }
+      PermissionsBoundary: !If [HasBoundary, !Ref PermissionsBoundaryArn, !Ref AWS::NoValue]
+      Policies:
+        - PolicyName: work
+          PolicyDocument:
+            Version: '2012-10-17'
+            Statement:
+              - Sid: SendThisDocument
+                Effect: Allow
+                Action: ssm:SendCommand
+                Resource: !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:document/${InspectDocument}
+              - Sid: ToMachinesOfThisStack
+                Effect: Allow
+                Action: ssm:SendCommand
+                Resource:
+                  - !Sub arn:${AWS::Partition}:ec2:${AWS::Region}:${AWS::AccountId}:instance/*
+                  - !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:managed-instance/*
+                Condition:
+                  StringEquals: { ssm:resourceTag/baton: !Ref HomeStack }
+              - Sid: FollowCommands
+                Effect: Allow
+                Action: [ssm:ListCommands, ssm:GetCommandInvocation]
+                Resource: '*'
+              - Sid: AskToCutPower
+                Effect: Allow
+                Action: ec2:StopInstances
+                Resource: !Sub arn:${AWS::Partition}:ec2:${AWS::Region}:${AWS::AccountId}:instance/*
+                Condition:
+                  StringEquals: { ec2:ResourceTag/baton: !Ref HomeStack }
+              - Sid: SeeStopProtection
+                Effect: Allow
+                Action: ec2:DescribeInstanceAttribute
+                Resource: !Sub arn:${AWS::Partition}:ec2:${AWS::Region}:${AWS::AccountId}:instance/*
+                Condition:
+                  StringEquals: { ec2:ResourceTag/baton: !Ref HomeStack }
+              - Sid: SeePower
+                Effect: Allow
+                Action: [ec2:DescribeInstances, ec2:DescribeSpotInstanceRequests]
+                Resource: '*'
+              - Sid: NeverOtherRegions
+                Effect: Deny
+                Action: [ec2:*, ssm:*]
+                Resource: '*'
+                Condition:
+                  StringNotEquals: { aws:RequestedRegion: !Ref AWS::Region }
+  # Reads only. DoctorPolicy of the home stack says who may assume it.
+  DoctorRole:
+    Type: AWS::IAM::Role
+    Properties:
+      RoleName: !Sub ${HomeStack}-reach-${AWS::Region}-doctor
+      AssumeRolePolicyDocument:
+        Version: '2012-10-17'
+        Statement:
+          - Effect: Allow
+            Principal: { AWS: !Sub 'arn:${AWS::Partition}:iam::${HomeAccount}:root' }
+            Action: sts:AssumeRole
+            Condition:
+              StringEquals: { sts:ExternalId: !Ref ExternalId }
+      PermissionsBoundary: !If [HasBoundary, !Ref PermissionsBoundaryArn, !Ref AWS::NoValue]
+      Policies:
+        - PolicyName: work
+          PolicyDocument:
+            Version: '2012-10-17'
+            Statement:
+              - Sid: SeeMachines
+                Effect: Allow
+                Action: [ssm:DescribeInstanceInformation, ec2:DescribeInstances]
+                Resource: '*'
+              - Sid: ReadDocuments
+                Effect: Allow
+                Action: ssm:GetDocument
+                Resource:
+                  - !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:document/${FenceDocument}
+                  - !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:document/${RejoinDocument}
+                  - !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:document/${InspectDocument}
+              - Sid: NeverOtherRegions
+                Effect: Deny
+                Action: [ec2:*, ssm:*]
+                Resource: '*'
+                Condition:
+                  StringNotEquals: { aws:RequestedRegion: !Ref AWS::Region }
