@@ -5034,7 +5034,6 @@ Resources:
             Effect: Allow
             Action:
               - logs:AssociateKmsKey
-              - logs:DescribeIndexPolicies
               - logs:GetDataProtectionPolicy
               - logs:ListTagsForResource
               - logs:PutRetentionPolicy
@@ -5058,6 +5057,7 @@ Resources:
               - kms:ListAliases
               - logs:CreateLogDelivery
               - logs:DeleteLogDelivery
+              - logs:DescribeIndexPolicies
               - logs:DescribeLogGroups
               - logs:DescribeResourcePolicies
               - logs:GetLogDelivery

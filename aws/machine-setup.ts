@@ -33,7 +33,7 @@ export interface FoundMachine {
   readonly stack: string | undefined;
 }
 
-export interface Activation {
+export interface HybridActivation {
   readonly id: string;
   readonly code: string;
 }
@@ -152,7 +152,7 @@ export class MachineSetup {
    * The machine that has registered under this name; else a new activation, which replaces the
    * unused ones. SSM shows a code only once.
    */
-  async register(name: string, role: string): Promise<NodeId | Activation> {
+  async register(name: string, role: string): Promise<NodeId | HybridActivation> {
     const { ssm } = this.#clients;
     const earlier: string[] = [];
     for await (const page of paginateDescribeActivations(

@@ -40,9 +40,9 @@ describe('the fleet', () => {
       {
         TableName: 'baton',
         Item: toItem({ pk: 'fleet', validators: ['hub-1', 'hub-2'] }),
-        ConditionExpression: 'attribute_not_exists(#pk) OR size(#validators) = :seen',
-        ExpressionAttributeNames: { '#pk': 'pk', '#validators': 'validators' },
-        ExpressionAttributeValues: { ':seen': { N: '1' } },
+        ConditionExpression: 'size(#validators) = :seen AND #validators[0] = :last',
+        ExpressionAttributeNames: { '#validators': 'validators' },
+        ExpressionAttributeValues: { ':seen': { N: '1' }, ':last': { S: 'hub-1' } },
         ReturnValuesOnConditionCheckFailure: 'ALL_OLD',
       },
     ]);

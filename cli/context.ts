@@ -153,11 +153,16 @@ const sendRequest = async (
   given: string | undefined,
   request: PersonRequest,
 ): Promise<RequestReply> => {
-  const url = given ?? (await variablesOfStack(context.look.stack))['BATON_APPROVALS_URL'];
   try {
+    const url = given ?? (await variablesOfStack(context.look.stack))['BATON_APPROVALS_URL'];
     return await endpointAt(url ?? '').request(request);
   } catch (error) {
-    if (error instanceof RouteMissing) return byOwnRights(context, request);
+    // The roles of the first release may not read the outputs either.
+    const mayNotRead =
+      error instanceof BatonError &&
+      error.field === '--stack' &&
+      (error.cause as Error | undefined)?.name === 'AccessDenied';
+    if (error instanceof RouteMissing || mayNotRead) return byOwnRights(context, request);
     throw error;
   }
 };

@@ -9,7 +9,7 @@ import type { Watermark } from '../../core/safety/watermark.ts';
 import { readTextFile } from '../../runtime/text-file.ts';
 import { forEachLane, wholeOf } from '../arbiter-lanes.ts';
 import { type Context, parseValidator, requireYes } from '../context.ts';
-import { writeWhole } from '../init/file.ts';
+import { writeWhole, textOf } from '../init/file.ts';
 import type { Answer } from '../output.ts';
 import { valueOf } from '../plan/text.ts';
 import { requireSilence } from '../require-silence.ts';
@@ -41,7 +41,7 @@ const signedUpTo = async (context: Context, config: ValidatorConfig): Promise<Wa
 export const exportKey = async (
   context: Context,
   name: string,
-  options: { readonly to: string; readonly yes: boolean },
+  options: { readonly to: string; readonly out?: string; readonly yes: boolean },
 ): Promise<Answer> => {
   const { records, keys } = context;
   const validator = parseValidator(name);
@@ -59,6 +59,13 @@ export const exportKey = async (
     throw new BatonError('InputInvalid', '--to is the custody key of this stack', {
       field: '--to',
       fix,
+    });
+  }
+  const file = options.out ?? `${validator}.sealed.json`;
+  if ((await textOf(file))?.includes('"keyArn"') === false) {
+    throw new BatonError('InputInvalid', `${file} is there, and is no exported key`, {
+      field: '--out',
+      fix: 'Name another file with --out.',
     });
   }
   const sealed = await records.readVault(validator);
@@ -85,7 +92,7 @@ export const exportKey = async (
       { fix: 'Export it from the stack that has it now.' },
     );
   }
-  const file = `${validator}.sealed.json`;
+
   const content: z.input<typeof carried> = {
     format: 1,
     validator,

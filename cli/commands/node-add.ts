@@ -1,5 +1,5 @@
 import { sha256Of } from '../../aws/install-bucket.ts';
-import type { Activation, FoundMachine } from '../../aws/machine-setup.ts';
+import type { HybridActivation, FoundMachine } from '../../aws/machine-setup.ts';
 import { hasId } from '../../core/config/draft.ts';
 import { siteName } from '../../core/config/site.ts';
 import { BatonError } from '../../core/errors.ts';
@@ -166,9 +166,11 @@ const addOne = async (
   await step(admin, `${label}: 2/4 waiting for its SSM agent`, () =>
     requireAgent(admin, entry, agentMs),
   );
+  const earlier = await read();
   await step(admin, `${label}: 3/4 installing the guard`, () => installGuard(admin, entry, stop));
   const before = await read();
-  const isNew = (report: typeof before): boolean => report?.sequence !== before?.sequence;
+  const isNew = (report: typeof before): boolean =>
+    report?.writer !== earlier?.writer || report?.sequence !== before?.sequence;
   if (
     isNew(
       await step(admin, `${label}: 4/4 waiting for its report`, () =>
@@ -184,7 +186,7 @@ const addOne = async (
   );
 };
 
-const registerCommand = ({ id, code }: Activation, region: string): string =>
+const registerCommand = ({ id, code }: HybridActivation, region: string): string =>
   `sudo ssm-setup-cli -register -activation-code '${code}' -activation-id ${id} -region ${region}`;
 
 /** Makes machines into nodes. None holds a key afterwards: a custodian seals and applies. */

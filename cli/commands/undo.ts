@@ -9,11 +9,9 @@ import { writeOver } from './apply.ts';
 
 const bringBack = async (context: Context, retired: Retirement, yes: boolean): Promise<Answer> => {
   const { id } = retired.config;
-  const refused = new BatonError(
-    'ValidatorRetired',
-    `the key of ${id} went to another stack, which may sign with it`,
-    { fix: 'Run it there. To come back, see docs/retire.md.' },
-  );
+  const refused = new BatonError('ValidatorRetired', `the key of ${id} went to another stack`, {
+    fix: 'Run it there. To come back, see docs/retire.md.',
+  });
   if (retired.carriedTo !== undefined) throw refused;
   await requireYes(
     context,

@@ -51,6 +51,9 @@ const requireCanaries = ({ stack }: Admin, names: readonly string[]): void => {
       'baton upgrade VALIDATOR --canary',
     );
   }
+  if (names.join() === 'none') {
+    throw wrong('the stack reads "none" as no canary', 'Name another validator, or one more.');
+  }
   if (!(canaryParameter in stack.parameters)) {
     throw wrong('the deployed stack is too old for canaries', 'Leave --canary out this once.');
   }

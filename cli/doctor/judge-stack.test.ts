@@ -29,6 +29,7 @@ const facts = (of: Partial<StackFacts> = {}): StackFacts => ({
   subscriptions: { value: { confirmed: 2, pending: 0 } },
   schedules: { value: [{ name: 'baton-WatchSchedule-1', state: 'ENABLED' }] },
   clockAheadMs: { value: 9_999 },
+  concurrency: { value: 1_000 },
   ...of,
 });
 const told = (check: string, findings: readonly Finding[]): string[] =>
@@ -50,6 +51,7 @@ describe('the stack', () => {
       'subscriptions: 2 are subscribed.',
       'schedules: 1 schedules are enabled.',
       'clock: This machine’s clock agrees with AWS’s.',
+      'concurrency: Lambda runs 1000 functions at once here.',
     ]);
     expect(
       judgeDeployed(facts(), nowMs).every(({ state, next }) => state === 'ok' && next === null),
@@ -66,7 +68,8 @@ describe('the stack', () => {
       schedules: unknown,
       clockAheadMs: unknown,
     };
-    const found = judgeDeployed(facts(nothing), nowMs);
+    const found = judgeDeployed(facts({ ...nothing, concurrency: unknown }), nowMs);
+    expect(found.pop()).toMatchObject({ check: 'concurrency', state: 'unchecked' });
     expect(found.map(({ state }) => state)).toEqual(Array.from({ length: 7 }, () => 'unknown'));
     expect(found.every(({ next }) => next?.includes('docs/permissions.md'))).toBe(true);
   });
@@ -281,4 +284,13 @@ describe('the machines', () => {
     ]);
     expect(about('slack', {})).toEqual([]);
   });
+});
+
+test('the small concurrency of a new account, and a half-done upgrade, are warnings', () => {
+  expect(one('concurrency', { concurrency: { value: 10 } })).toMatch(/^warn: Lambda runs only 10 /);
+  expect(
+    one('schedules', {
+      schedules: { value: [{ name: 'baton-CanarySchedule-1', state: 'ENABLED' }] },
+    }),
+  ).toMatch(/^warn: An upgrade is half done/);
 });

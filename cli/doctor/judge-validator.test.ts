@@ -430,11 +430,13 @@ describe('a guard', () => {
     ).toBe('ok');
   });
   test('of another build is told once, for all', () => {
-    const two = examined({ looks: looks({ birch: { build: 'b2' } }) });
+    const withBuild = (build: string) => examined({ looks: looks({ birch: { build } }) });
+    expect(found(withBuild('b2 (protocols 1-2)'), 'builds')[0]).toBe('ok');
+    const two = withBuild('b3 (protocols 2-3)');
     expect(found(two, 'builds')).toEqual([
       'fail',
-      'Guards are of builds b1, b2.',
-      'Install one build on every node.',
+      'Guards are of builds b1, b3 (protocols 2-3), which share no protocol.',
+      'baton upgrade hub-1',
     ]);
     expect(found(two, 'ready', 'birch')[0]).toBe('ok');
   });

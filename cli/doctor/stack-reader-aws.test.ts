@@ -6,6 +6,7 @@ import { SNSClient } from '@aws-sdk/client-sns';
 import { SSMClient } from '@aws-sdk/client-ssm';
 import { STSClient } from '@aws-sdk/client-sts';
 import { describe, expect, test } from 'vitest';
+import { LambdaClient } from '@aws-sdk/client-lambda';
 import { epochMs } from '../../core/safety/time.ts';
 import { amber, birch, cedar } from '../../test/support/core.ts';
 import { someSignal } from '../../test/support/wire.ts';
@@ -76,6 +77,7 @@ const looking = (
       scheduler: client(new SchedulerClient(options)),
       sts: of.sts ?? client(new STSClient(options)),
       ec2: client(new EC2Client(options)),
+      lambda: client(new LambdaClient(options)),
     },
     stack: 'baton',
     keyId: 'arn:aws:kms:us-east-1:123456789012:key/k',

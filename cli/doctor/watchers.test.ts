@@ -34,7 +34,8 @@ const told = (validators: number, perChain: number, watchers: number): string =>
 };
 const fleet = (validators: number, sets: number, watchers: number): string =>
   `${validators} validators with ${sets} different sets of chain and vantages; ${watchers} watchers share them`;
-const more = 'too few for a round each five seconds in 256 MB. sam deploy --save-params --parameter-overrides';
+const more =
+  'too few for a round each five seconds in 256 MB. sam deploy --save-params --parameter-overrides';
 
 describe('how many watchers a fleet needs', () => {
   test.each([

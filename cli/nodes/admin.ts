@@ -87,7 +87,9 @@ export const withStack = async (admin: Omit<Admin, 'stack' | 'bucket'>): Promise
     new S3Client({ ...limits(uploadMs), region }),
     stack.outputs['InstallBucketName'] ?? '',
   );
-  return { ...admin, stack, bucket };
+  // BATON_KMS_KEY may be an alias, and the functions take the external id from the key's ARN.
+  const { StateMachineArn = '', CustodyKeyArn = '' } = stack.outputs;
+  return { ...admin, home: homeBy(StateMachineArn, CustodyKeyArn), stack, bucket };
 };
 
 /** @throws BatonError InputInvalid for a stack of an earlier release. */

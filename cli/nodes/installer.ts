@@ -26,14 +26,14 @@ const installed = z.object({
 });
 export type Installed = z.infer<typeof installed>;
 
-export type Job = Readonly<Record<string, string | undefined>>;
+export type InstallJob = Readonly<Record<string, string | undefined>>;
 
 /** The document's time, and that of its delivery. */
 const jobMs = 1_000_000;
 /** The first that hands parameters over as variables. */
 const leastAgent = '3.3.2746.0';
 
-const encoded = (job: Job): string => {
+const encoded = (job: InstallJob): string => {
   const lines = Object.entries(job)
     .map(([name, value = '']) => `${name}=${value}\n`)
     .join('');
@@ -64,7 +64,11 @@ export const requireAgent = async (admin: Admin, entry: NodeEntry, waitMs = 0): 
 };
 
 /** @returns what is installed afterwards. */
-export const runJob = async (admin: Admin, entry: NodeEntry, job: Job): Promise<Installed> => {
+export const runJob = async (
+  admin: Admin,
+  entry: NodeEntry,
+  job: InstallJob,
+): Promise<Installed> => {
   const { install } = admin.at(entry.node);
   const node = entry.node.id;
   const nonce = randomHex(16);
@@ -96,13 +100,20 @@ export const runJob = async (admin: Admin, entry: NodeEntry, job: Job): Promise<
 };
 
 /** Puts a file into the stack's bucket. @returns the fields by which a job names it. */
-export const offer = async ({ bucket }: Admin, name: string, bytes: Uint8Array): Promise<Job> => {
+export const offer = async (
+  { bucket }: Admin,
+  name: string,
+  bytes: Uint8Array,
+): Promise<InstallJob> => {
   const { url, sum } = await bucket.offer(bytes);
   return { [`${name}Url`]: url, [`${name}Sum`]: sum };
 };
 
 /** The job that installs the ejected guard. Without a configuration the node keeps its own. */
-export const guardJob = async (admin: Admin, { hasNode, arch }: Installed): Promise<Job> => ({
+export const guardJob = async (
+  admin: Admin,
+  { hasNode, arch }: Installed,
+): Promise<InstallJob> => ({
   act: 'guard',
   build: admin.ejected.build,
   ...(hasNode ? {} : await offer(admin, 'node', await admin.ejected.nodeArchive(arch))),

@@ -1,5 +1,5 @@
 import { Argument, type Command, Option } from 'commander';
-import { flag, option, type Run } from './action.ts';
+import { flag, type Run } from './action.ts';
 
 /** Commands by which nodes and validators join, are upgraded, and leave. */
 
@@ -102,11 +102,12 @@ export const registerUpkeep = (program: Command, run: Run): void => {
     .command('export-key <validator>')
     .description('write the key of a retired validator, sealed for another stack of this Region')
     .requiredOption('--to <arn>', 'CustodyKeyArn of that stack')
+    .option('--out <file>', 'where it is written; VALIDATOR.sealed.json when not given')
     .option(...yes);
   exporting.action(
     run(async (context, name = '') =>
       (await import('../commands/carry-key.ts')).exportKey(context, name, {
-        to: option(exporting, 'to') ?? '',
+        ...exporting.opts<{ to: string }>(),
         yes: flag(exporting, 'yes'),
       }),
     ),

@@ -64,7 +64,6 @@ test.each([
   'kim',
   'role/',
   'role/*',
-  'group/ops',
   'arn:aws:iam::123456789012:group/ops',
   'x:rooted',
 ])('approver %s is refused', (approver) => {
@@ -72,7 +71,7 @@ test.each([
     refusal(
       'hub-1.policy.approvers.0',
       `hub-1: policy.approvers.0 is "${approver}", which matches nobody`,
-      'Write one entry for each: [role/NAME, user/NAME, ROLE/SESSION, or an ARN].',
+      'Write one entry for each: [role/NAME, user/NAME, permission-set/NAME, ROLE/SESSION, or an ARN].',
     ),
   );
 });

@@ -521,7 +521,9 @@ describe('a standby is not ready', () => {
     expect(reason({ diskFreeBytes: 999_999_999 })).toBe(
       '999999999 bytes of disk are free, 1000000000 needed',
     );
-    expect(reason({ build: 'b2' })).toBe("its guard is build b2, the active's is b1");
+    expect(reason({ build: 'b2 (protocols 2-3)' })).toBe(
+      "its guard is build b2 (protocols 2-3), the active's is b1",
+    );
   });
   test('or for none', () => {
     expect(reason({})).toBe(null);
@@ -533,7 +535,7 @@ describe('a standby is not ready', () => {
       notReady({
         config: configOf(),
         node: birch,
-        report: reportOf({ build: 'b2' }),
+        report: reportOf({ build: 'b2 (protocols 2-3)' }),
         head: 105,
         build: undefined,
       }),

@@ -31,7 +31,7 @@ const assessed = (
     lease: leaseOf({ holder: birch, term: t(2), phase: 'RELEASED' }),
     reports: {
       [amber]: reportOf(),
-      [birch]: reportOf({ node: birch, build: 'b2' }),
+      [birch]: reportOf({ node: birch, build: 'b2 (protocols 2-3)' }),
       [cedar]: reportOf({ node: cedar, height: 99 }),
     },
     silent: [],

@@ -224,7 +224,7 @@ describe('a standby', () => {
     ['never reported', null],
     ['is not synced', { synced: false }],
     ['is behind the holder', { height: 94 }],
-    ['is of another build', { build: 'b2' }],
+    ['is of another build', { build: 'b2 (protocols 2-3)' }],
   ])('that %s is not ready', (_, of) => {
     expect(notReady(of)).toBe(true);
   });

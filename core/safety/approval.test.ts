@@ -388,3 +388,17 @@ test('a role with a path matches its own ARN', () => {
   const arn = 'arn:aws:iam::123456789012:role/team/ops';
   expect(isApprover([arn], arn)).toBe(true);
 });
+
+test.each([
+  ['AWSReservedSSO_on_call_0123456789abcdef', true],
+  ['AWSReservedSSO_on_call_fedcba9876543210', true],
+  ['AWSReservedSSO_on_call_x_0123456789abcdef', false],
+  ['AWSReservedSSO_on_0123456789abcdef_call', false],
+  ['myAWSReservedSSO_on_call_0123456789abcdef', false],
+  ['AWSReservedSSO_on_call_0', false],
+  ['on_call', false],
+])('role %s is of the permission set on_call: %s', (role, matches) => {
+  expect(
+    isApprover(['permission-set/on_call'], `arn:aws:sts::123456789012:assumed-role/${role}/alex`),
+  ).toBe(matches);
+});

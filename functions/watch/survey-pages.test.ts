@@ -38,7 +38,7 @@ const rig = async () => {
     }
     return sent;
   };
-  return { world, fleet, state, minutes };
+  return { world, deps, fleet, state, minutes };
 };
 
 test('each problem pages once, whatever else rings, and a common cause is one page', async () => {
@@ -96,4 +96,12 @@ test('a short outage and a paused validator page nobody', async () => {
   expect(await minutes(1)).toEqual([]);
   world.paused = { by: robin, reason: 'Work.', atMs: 1 };
   expect(await minutes(5)).toEqual([]);
+});
+
+test('the page of a retired validator closes', async () => {
+  const { deps, fleet, state, minutes } = await rig();
+  state.down.add(String(fleet[0]));
+  expect(await minutes(8)).toHaveLength(1);
+  deps.records.readFleet = async () => fleet.slice(1);
+  expect(await minutes(2)).toMatchObject([{ over: true }]);
 });

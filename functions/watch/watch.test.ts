@@ -301,3 +301,27 @@ describe('the frame of every function', () => {
     });
   });
 });
+
+test.each([
+  ['hub-1,hub-9', 1],
+  ['hub-10', 0],
+])(
+  'the watcher of canaries %s looks at them alone, under its own name, and counts no round',
+  async (canaries, started) => {
+    const world = new World();
+    world.observe = () => 'failing';
+    const deps = world.deps();
+    const [taken, added] = [vi.spyOn(deps.records, 'takeWatcher'), vi.fn()];
+    await world.clock.run(
+      watch(
+        { canaries },
+        { ...deps, measure: { ...deps.measure, add: added } },
+        never,
+        () => 60_000 - world.clock.steadyMs(),
+      ),
+    );
+    expect(world.started).toHaveLength(started);
+    expect(taken.mock.calls.map(([name]) => name)).toEqual(['home#canary']);
+    expect(added).not.toHaveBeenCalledWith('WatchRounds', expect.anything());
+  },
+);

@@ -274,10 +274,10 @@ Outputs:
     expect(resolve(text, {}, 'us-gov-west-1').partition).toBe('aws-us-gov');
   });
   test.each([
-    ['Resources: { A: { Type: AWS::S3::Bucket } }', 'Resources.A: unknown type AWS::S3::Bucket'],
+    ['Resources: { A: { Type: AWS::EC2::VPC } }', 'Resources.A: unknown type AWS::EC2::VPC'],
     [
-      'Conditions: { Never: !Equals [a, b] }\nResources: { A: { Type: AWS::S3::Bucket, Condition: Never } }',
-      'unknown type AWS::S3::Bucket',
+      'Conditions: { Never: !Equals [a, b] }\nResources: { A: { Type: AWS::EC2::VPC, Condition: Never } }',
+      'unknown type AWS::EC2::VPC',
     ],
     ['Resources: { A: { Type: AWS::SNS::Topic, Colour: red } }', 'unknown key Colour'],
     [

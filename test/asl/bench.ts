@@ -143,7 +143,11 @@ interface Ran {
   readonly states: string[];
 }
 
-export const execute = async (script: Script, more: Record<string, unknown> = {}): Promise<Ran> => {
+export const execute = async (
+  script: Script,
+  more: Record<string, unknown> = {},
+  CanaryValidators?: string,
+): Promise<Ran> => {
   const clock = new VirtualClock();
   let count = 0;
   const tokens = new TaskTokens(() => `token-${(count += 1)}`);
@@ -190,7 +194,9 @@ export const execute = async (script: Script, more: Record<string, unknown> = {}
     return { ok: true, result: {} };
   };
   const run = new Interpretation({
-    definition,
+    definition: CanaryValidators
+      ? loadDefinition(text, { ...substitutions, CanaryValidators })
+      : definition,
     clock,
     tokens,
     invoke,

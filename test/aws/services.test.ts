@@ -7,6 +7,7 @@ import { SSMClient } from '@aws-sdk/client-ssm';
 import { STSClient } from '@aws-sdk/client-sts';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { LambdaClient } from '@aws-sdk/client-lambda';
 import { whoAmI } from '../../aws/identity.ts';
 import { Keys, maxPlaintextBytes } from '../../aws/keys.ts';
 import { Notify } from '../../aws/notify.ts';
@@ -341,6 +342,7 @@ describe('what the doctor asks', () => {
       cloudwatch: new CloudWatchClient(options),
       sns: new SNSClient(options),
       scheduler: new SchedulerClient(options),
+      lambda: new LambdaClient(options),
       sts: new STSClient(options),
       ec2: new EC2Client(options),
     };

@@ -58,7 +58,7 @@ describe('doctor', () => {
       statesOf('unchecked'),
       statesOf('warn'),
     ]).toEqual([[], [], [], ['alert-test', 'drill', 'fences']]);
-    expect(told['counts']).toEqual({ ok: 30, warn: 3, fail: 0, unknown: 0, unchecked: 0 });
+    expect(told['counts']).toEqual({ ok: 31, warn: 3, fail: 0, unknown: 0, unchecked: 0 });
     expect(await new LeaseStore({ client, table: 'baton' }).read(hub)).toEqual(before);
   });
   test('without --vault looks at no key, and says so', async () => {
@@ -122,6 +122,7 @@ describe('doctor', () => {
         subscriptions: down,
         schedules: down,
         clockAheadMs: down,
+        concurrency: down,
       },
     });
     parameters.beforeCall = down;
@@ -161,7 +162,7 @@ describe('doctor', () => {
     expect(lines).toContain(
       'not checked  hub-1 key                     Not checked: only a custodian may see whether the key is sealed.',
     );
-    expect(lines.slice(-2)).toEqual(['27 ok, 3 warnings, 1 failed, 1 unknown, 1 not checked.', '']);
+    expect(lines.slice(-2)).toEqual(['28 ok, 3 warnings, 1 failed, 1 unknown, 1 not checked.', '']);
   });
   test('hides no ringing alarm, misses none that is optional, and knows a missing document', async () => {
     await well();

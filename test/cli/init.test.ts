@@ -240,7 +240,7 @@ describe('init --answers', () => {
     ['another field', { validator: plain, colour: 'red' }, 'InputInvalid', 'colour'],
     [
       'a node that is none',
-      { validator: { ...plain, nodes: [{ name: 'amber' }] } },
+      { validator: { ...plain, nodes: [{ name: 'amber', id: 'amber' }] } },
       'ConfigInvalid',
       'validators.0.nodes.0.id',
     ],

@@ -176,7 +176,8 @@ describe('plan', () => {
     expect(told).toMatchObject({ counts: { enrol: 1, kept: 1 }, kept: ['hub-1'] });
     await inWords('plan', path);
     expect(text).toContain(
-      '  hub-1: not in this file; it stays as it is stored, and is watched and moved as before\n      next: baton pause hub-1\n',
+      '  hub-1: not in this file; it stays as it is stored, and is watched and moved as before\n' +
+        '      next: baton pause hub-1, or for good: baton retire hub-1\n',
     );
     await baton('seal', 'hub-2', '--key-file', file('key', hubKey.file));
     expect(await baton('apply', path, '--yes', '--attest', statement)).toBe(0);

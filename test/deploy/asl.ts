@@ -17,10 +17,13 @@ const serviceErrors = [
   'Lambda.ServiceException',
   'Lambda.AWSLambdaException',
   'Lambda.SdkClientException',
+  'Lambda.ClientExecutionTimeoutException',
   'Lambda.Unknown',
   'Sandbox.Timedout',
   'SNS.ThrottledException',
   'SNS.InternalErrorException',
+  'SNS.SdkClientException',
+  'SNS.AmazonSNSException',
   'States.Timeout',
 ];
 const blindErrors = ['States.ALL', 'States.TaskFailed'];

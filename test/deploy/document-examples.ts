@@ -76,6 +76,10 @@ export const documentExamples: Readonly<Record<string, Examples>> = {
       `${'a'.repeat(32)};`,
     ],
   },
+  Job: {
+    valid: ['YWN0PWxvb2sK', 'a-_0', 'A'.repeat(8_000)],
+    invalid: ['', 'YQ==', 'a/b+', 'a b', 'YWN0\n', '$(x)'],
+  },
   Least: marks,
   Most: marks,
 };

@@ -27,7 +27,7 @@ const withPattern = (parameter: 'Validator' | 'Term', allowedPattern: string): S
 };
 
 test('the documents are these', () => {
-  expect(names).toEqual(['fence', 'inspect', 'rejoin']);
+  expect(names).toEqual(['fence', 'inspect', 'install', 'rejoin']);
 });
 
 test.each(names)('nothing is wrong with %s', (name) => {

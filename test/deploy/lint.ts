@@ -1,10 +1,13 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { z } from 'zod';
+import { templateIn } from '../../cli/nodes/ejected.ts';
 import type { Resolved, Template } from '../../local/template/index.ts';
+import { readYaml } from '../../local/template/read.ts';
 import { checkovFindings, checkovReport, lintIgnoreFindings } from './checkov.ts';
 import { deployments, resolved } from './deployments.ts';
 import { finding, treeAt, type Finding } from './finding.ts';
+import { smallTemplates } from './first-deploy.ts';
 import { checkovSkips, lintIgnores } from './skips.ts';
 import type { Tools } from './tools.ts';
 
@@ -54,6 +57,13 @@ export const lintFindings = async (
   };
   for (const [index, deployment] of deployments.entries()) {
     add(deployment.name, `deployment-${index}.json`, literal(resolved(template, deployment)));
+  }
+  for (const name of smallTemplates) {
+    add(
+      `templates/${name}.yaml`,
+      `${name}.json`,
+      readYaml(templateIn(template.folder, name), { tags: true }),
+    );
   }
   add('planted', 'planted.json', planted);
   const { stdout, said } = await tools.run(
@@ -136,7 +146,12 @@ export const checkovScan = async (tools: Tools, template: Template): Promise<Sca
   const ignores = lintIgnoreFindings(template.tree, lintIgnores);
   try {
     const report = checkovReport(
-      (await checkov(tools, 'cloudformation', ['template.yaml'])).stdout,
+      (
+        await checkov(tools, 'cloudformation', [
+          'template.yaml',
+          ...smallTemplates.map((name) => `templates/${name}.yaml`),
+        ])
+      ).stdout,
     );
     const secrets = treeAt(
       JSON.parse(

@@ -148,13 +148,14 @@ const secrets: Rule = (template) => {
 const keptTypes = ['AWS::DynamoDB::GlobalTable', 'AWS::DynamoDB::Table', 'AWS::KMS::Key'];
 const kept: Rule = (template) => {
   const found = resourcesOf(template, ...keptTypes).flatMap(([id, resource]) =>
-    ['DeletionPolicy', 'UpdateReplacePolicy']
-      .filter((key) => resource[key] !== 'Retain')
-      .map((key) =>
+    // What a failed first deploy made holds nothing yet.
+    Object.entries({ DeletionPolicy: 'RetainExceptOnCreate', UpdateReplacePolicy: 'Retain' })
+      .filter(([key, wanted]) => resource[key] !== wanted)
+      .map(([key, wanted]) =>
         finding(
           'NotRetained',
           `${id}.${key}`,
-          'Retain: with it go the leases, or the only way to open the sealed keys',
+          `${wanted}: with it go the leases, or the only way to open the sealed keys`,
         ),
       ),
   );

@@ -3,15 +3,23 @@ import { basename, join } from 'node:path';
 import { loadDefinition } from '../../local/asl/definition.ts';
 import { readDocument, scriptOf } from '../../local/aws/ssm.ts';
 import { loadTemplate, type Template } from '../../local/template/index.ts';
+import { released, releasedTree } from '../released/tree.ts';
 import { aslFindings, substitutionFindings } from './asl.ts';
 import { driveBuilt } from './built.ts';
 import { budgetOf, bundleFindings, clientsOf, loadFindings, readBuild } from './bundles.ts';
 import { commandFindings } from './commands.ts';
 import { countAlarms, countPermissions, type Counted } from './counts.ts';
 import { dashboardFindings } from './dashboard.ts';
-import { deployments, resolved } from './deployments.ts';
+import { deployments, resolved, type Deployment } from './deployments.ts';
 import { countExamples, documentFindings, headFindings } from './documents.ts';
 import { finding, treeAt, type Finding, type Tree } from './finding.ts';
+import {
+  bodyFindings,
+  burstFindings,
+  causeFindings,
+  lengthFindings,
+  samconfigFindings,
+} from './first-deploy.ts';
 import { functionNames } from './function-names.ts';
 import {
   buildFindings,
@@ -26,6 +34,7 @@ import { scheduleFindings } from './schedule.ts';
 import { serviceFindings, servicesOf } from './services.ts';
 import { ensureVenv, Tools } from './tools.ts';
 import { exposureFindings, exposureOf, verifyUnits } from './units.ts';
+import { handlerFindings, replacementFindings, schemasOf } from './updates.ts';
 
 /**
  * Everything that can be known about a deployment without an account. Prints each step, all
@@ -132,6 +141,37 @@ const bundles = (folder: string, template: Template): Finding[] => {
   ];
 };
 
+/** Each check must also find what is wrong with the first release. */
+const beyondLinters = async (tools: Tools, template: Template): Promise<void> => {
+  const old = loadTemplate(join(releasedTree(), 'template.yaml'));
+  const everything = deployments[1] as Deployment;
+  const schemas = await schemasOf(tools, resolved(template, everything));
+  const checks: Record<string, (of: Template) => Finding[]> = {
+    'the deployer, against the handlers of each resource type': (of) =>
+      handlerFindings(resolved(of, everything), schemas),
+    'samconfig.toml': ({ folder }) =>
+      samconfigFindings(readFileSync(join(folder, 'samconfig.toml'), 'utf8')),
+    'lengths of policies and names, with many keys': lengthFindings,
+    'late events': burstFindings,
+  };
+  const blind = (name: string, control: Finding[]): Finding[] =>
+    control.length > 0 ? [] : [finding('CheckBlind', name, 'it does not see a known fault')];
+  for (const [name, check] of Object.entries(checks)) {
+    await step(name, () => [...check(template), ...blind(name, check(old))]);
+  }
+  await step(`an update from ${released} replaces no table, key or role`, () => {
+    const moved = structuredClone(template);
+    Object.assign(treeAt(moved.tree, 'Resources', 'FenceRole', 'Properties'), { Path: '/baton/' });
+    const from = (to: Template): Finding[] =>
+      deployments.flatMap((one) =>
+        replacementFindings(resolved(old, one), resolved(to, one), schemas),
+      );
+    return [...from(template), ...blind('replacements', from(moved))];
+  });
+  await step('the small templates fit into a request', bodyFindings);
+  await step('empty and prose causes', causeFindings);
+};
+
 const main = async (): Promise<void> => {
   const tools = new Tools(root, await ensureVenv(root, say));
   const template = loadTemplate(pathOf('template.yaml'));
@@ -154,6 +194,7 @@ const main = async (): Promise<void> => {
     ),
   );
   await step('the workflow', () => workflow(template.tree));
+  await beyondLinters(tools, template);
   await step('SSM documents', documents(tools));
   await step('units of the guard', units);
   await step('permissions, by every call that is made', async () => take(await countPermissions()));

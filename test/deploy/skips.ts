@@ -41,6 +41,12 @@ export const checkovSkips: readonly Skip[] = [
     reason:
       'The environment holds names and switches, and no secret; Lambda encrypts it with its own key. Own rule SecretInline looks for secrets.',
   },
+  ...['CKV_AWS_18', 'CKV_AWS_21'].map((check) => ({
+    check,
+    resources: ['InstallBucket'],
+    reason:
+      'It holds no secret, and only for a week. A file is named by its sum, which the node checks, so it has no versions.',
+  })),
   {
     check: 'CKV_AWS_111',
     resources: ['DeployerServicesPolicy'],

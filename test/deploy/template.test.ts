@@ -182,7 +182,7 @@ describe('what breaks a rule is found', () => {
     [
       'a custody key that is deleted',
       'Resources/CustodyKey/DeletionPolicy',
-      'RetainExceptOnCreate',
+      'Delete',
       ['NotRetained CustodyKey.DeletionPolicy'],
     ],
     ['no custody key', 'Resources/CustodyKey', undefined, ['Absent CustodyKey']],

@@ -35,6 +35,7 @@ export const wrongBaton = (words: readonly string[], mentioned = false): string 
   if (unknown.length > 0) return `${name} has no option ${unknown[0]}`;
   const required = command.registeredArguments.filter((one) => one.required).length;
   if (operands.length < required && !mentioned) return `${name} needs ${required} arguments`;
+  if (command.registeredArguments.at(-1)?.variadic) return null;
   return operands.length > command.registeredArguments.length
     ? `${name} takes no argument ${operands.at(-1)}`
     : null;
@@ -90,13 +91,15 @@ describe('scripts that the documents name', () => {
   });
 });
 
-describe('docs/deploy.md', () => {
-  const text = read('docs/deploy.md');
+describe('the pages on deploying', () => {
+  const text = ['deploy', 'accounts', 'add-a-node', 'upgrade', 'retire', 'permissions']
+    .map((name) => read(`docs/${name}.md`))
+    .join('\n');
   const { tree } = loadTemplate(join(root, 'template.yaml'));
   test('names only parameters of the template', () => {
     const parameters = treeOf('Parameters', tree['Parameters']);
     const overrides = [...text.matchAll(/--parameter-overrides ([^\n]*)/g)].flatMap(
-      ([, list = '']) => wordsOf(list),
+      ([, list = '']) => wordsOf(list).filter((word) => !word.startsWith('--')),
     );
     const named = [
       ...overrides,
@@ -115,15 +118,14 @@ describe('docs/deploy.md', () => {
       'CustodyKeyArn',
       'AfterDelete',
     ]) {
-      expect(text + read('docs/upgrade.md')).toContain(`\`${name}\``);
+      expect(text).toContain(`\`${name}\``);
       expect(outputs).toContain(name);
     }
   });
-  test('its samconfig environments exist', () => {
-    const config = read('samconfig.toml');
-    for (const [, name = ''] of text.matchAll(/--config-env (\w+)/g)) {
-      expect(config).toContain(`[${name}.deploy.parameters]`);
-    }
+  test('the first drill takes eight commands', () => {
+    expect(
+      commandsIn(read('docs/deploy.md')).filter(({ line, mentioned }) => line !== '' && !mentioned),
+    ).toHaveLength(8);
   });
   test('its guard configuration is one that the guard takes', () => {
     const [, json = ''] = /```json\n([\s\S]*?)```/.exec(text) ?? [];

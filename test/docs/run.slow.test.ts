@@ -118,8 +118,11 @@ const commands = [
   const words = batonWords(line.replace(/\s+#.*$/, ''));
   return words === null ? [] : [words];
 });
-/** Each makes a world or a folder of its own: test/package types them. */
-const apart = ['drill', 'local', 'eject', '--help'];
+/**
+ * Each needs a world of its own: test/package, test/rig/lifecycle.rig.test.ts and
+ * test/cli/carry-key.test.ts type them.
+ */
+const apart = ['drill', 'local', 'eject', '--help', 'node', 'upgrade', 'import-key'];
 /** What asks at a terminal: test/cli/init.test.ts and adopt-table.test.ts answer there. */
 const asks = (words: readonly string[]): boolean =>
   (words[0] === 'init' && !words.includes('--answers')) || words.includes('--without');

@@ -21,7 +21,10 @@ export const wordsOf = (line: string): string[] =>
 /** The words after `baton`; null when the line is another command. */
 export const batonWords = (line: string): string[] | null => {
   const words = wordsOf(line);
-  if (words[0] === 'baton') return words.slice(1);
+  // Every command takes a profile.
+  if (words[0] === 'baton') {
+    return words.slice(1).filter((word, before) => ![word, words[before]].includes('--profile'));
+  }
   const at = words.indexOf('--');
   return words[0] === 'npm' && words[1] === 'run' && words.includes('baton') && at >= 0
     ? words.slice(at + 1)

@@ -12,6 +12,7 @@ const { resources } = stackOf({
   SlackEnabled: 'true',
   RelayEnabled: 'true',
   DrillsEnabled: 'true',
+  CarryToKeyArn: signingKeys[0] ?? '',
   SigningKeyArns: signingKeys.join(','),
 }).resolved;
 const kinds = ['AWS::IAM::Role', 'AWS::IAM::ManagedPolicy', 'AWS::KMS::Key'];
@@ -20,7 +21,7 @@ const held = Object.entries(resources).flatMap(([id, { Type }]) =>
 );
 
 test('every role, policy and key of the template is named', () => {
-  expect(held.length).toBe(41);
+  expect(held.length).toBe(42);
   expect(held.filter((id) => !new RegExp(`\\b${id}\\b`).test(text))).toEqual([]);
 });
 

@@ -41,11 +41,13 @@ const runtime = (stack: Stack, role: string, properties: Properties): Named[] =>
 const workflow = (stack: Stack, properties: Properties): Named[] => {
   const given = Object.entries(properties['DefinitionSubstitutions'] as Record<string, string>);
   const who = { role: 'FailoverRole' };
-  const asked = given.flatMap(([name, arn]) =>
-    name === 'TopicArn'
-      ? [{ action: 'sns:Publish', resource: arn }, through(stack, 'sns', 'GenerateDataKey')]
-      : [{ action: 'lambda:InvokeFunction', resource: arn }],
-  );
+  const asked = given
+    .filter(([name]) => name.endsWith('Arn'))
+    .flatMap(([name, arn]) =>
+      name === 'TopicArn'
+        ? [{ action: 'sns:Publish', resource: arn }, through(stack, 'sns', 'GenerateDataKey')]
+        : [arn, `${arn}:stable`].map((resource) => ({ action: 'lambda:InvokeFunction', resource })),
+    );
   const traced = [
     'GetSamplingRules',
     'GetSamplingTargets',
@@ -140,7 +142,6 @@ const inTheirName = (stack: Stack): Named[] => {
         who: { service: 'events.amazonaws.com' },
         action: 'kms:GenerateDataKey',
         resource: key,
-        context: from,
       },
     },
     ...groups.map(([id]) => {

@@ -26,6 +26,14 @@ export const unseen: Readonly<Record<string, string>> = {
   ...(Object.fromEntries(askingFields) as Record<string, string>),
   'DoctorPolicy FindStack ':
     'asked before a command has its context; test/cli/first-mistakes.test.ts makes the call',
+  ...Object.fromEntries(
+    ['FenceRole', 'RejoinRole', 'FenceTestRole', 'DoctorPolicy'].map((holder) => [
+      `${holder} Reach `,
+      'the simulator has one account; test/accounts makes these calls',
+    ]),
+  ),
+  'CustodianPolicy ReadItems dynamodb:BatchGetItem ':
+    'the same items as GetItem; a statement of its own would not fit into the policy',
   'GateNodePolicy ': gate,
   'CustodianPolicy OpenAndClose ': gate,
   'CustodianPolicy StoreKeyAndConfig dynamodb:PutItem member#*': gate,

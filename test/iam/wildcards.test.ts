@@ -36,6 +36,7 @@ const wholeResource: Readonly<Record<string, string>> = {
   'SlackRole WakeExecution': 'as AnswerRole',
   'DoctorPolicy SeeMachinesAndAlarms': noResources,
   'DoctorPolicy SeeSchedules': noResources,
+  'DoctorPolicy SeeConcurrency': noResources,
   'DoctorPolicy SeeParameters': noResources,
   'NodePolicy NeverMeasure': noResources,
   'RequesterPolicy NeverStart': whole,
@@ -66,6 +67,8 @@ const partResource: Readonly<Record<string, string>> = {
   'arn:aws:dynamodb:us-east-1:123456789012:table/baton-':
     'the table and its backups, denied, or tables of this stack',
   'arn:aws:iam::123456789012:role/baton-': 'roles of this stack, or of nodes, denied',
+  'arn:aws:iam::*:role/baton-reach-':
+    'one role at any site, whose own trust policy names the caller',
   'arn:aws:iam::123456789012:policy/baton-': 'policies of this stack',
   'arn:aws:cloudformation:us-east-1:123456789012:stack/':
     'one stack, whose id ends in letters of chance',
@@ -88,6 +91,12 @@ const compositeOnly: readonly string[] = [
 ];
 
 const wholeAction: Readonly<Record<string, string>> = {
+  ...Object.fromEntries(
+    ['Node', 'Requester', 'Approver', 'Custodian', 'Deployer'].map((one) => [
+      `${one}Policy NeverSecrets`,
+      'everything about these parameters is denied',
+    ]),
+  ),
   'DeployerPolicy NeverPeopleOrNodes': 'denied but for reads',
   'DeployerServicesPolicy NeverNeighbours': 'denied but for reads',
   'DeadLetterQueuePolicy OnlyEncrypted': 'everything over plain HTTP is denied',

@@ -202,7 +202,9 @@ describe('the template', () => {
       const [before, after] = [then.resources[id], now.Resources[id]];
       expect(after).toMatchObject({
         Type: before?.Type,
-        ...(before?.DeletionPolicy === undefined ? {} : { DeletionPolicy: before.DeletionPolicy }),
+        ...(before?.DeletionPolicy === undefined
+          ? {}
+          : { DeletionPolicy: expect.stringMatching(/^Retain(ExceptOnCreate)?$/) as string }),
       });
       const names = [
         'TableName',

@@ -13,7 +13,7 @@ import { basename, join } from 'node:path';
 import { generateIdentity, identityToRecipient } from 'age-encryption';
 import { build } from 'esbuild';
 import { afterAll, beforeAll, beforeEach, expect, test, vi } from 'vitest';
-import { parseDocument } from 'yaml';
+import { parseDocument, parse, stringify } from 'yaml';
 import { aliased } from '../../aws/stable-alias.ts';
 import { cliJson } from '../../cli/json/index.ts';
 import { validatorId } from '../../core/safety/ids.ts';
@@ -28,6 +28,7 @@ import { credentialsFile, otherAccount, startEmptyAccount } from '../accounts/em
 import { typeIn, type Typing } from '../accounts/terminal.ts';
 import { ensureVenv } from '../deploy/tools.ts';
 import { commandsIn, read, root } from '../docs/typed.ts';
+import { releasedTree } from '../released/tree.ts';
 import { RigMachine } from './machine.ts';
 import { removeGroup } from './node.ts';
 import { rootfs } from './rootfs.ts';
@@ -387,6 +388,61 @@ test('node remove spares the holder until it is retired, and goes on after a kil
     await chain.view.findings({ from: 0, switchedAt: head, oldNode: 'amber', newNode: null }),
   ).toMatchObject({ doubleSigned: 0 });
   expect([...aws.court.refused]).toEqual([]);
+});
+
+test('a machine with a role of its own serves two validators: one runs today, one has the first release’s guard', async () => {
+  const template = readFileSync(join(cwd, 'guards/amber/hub-1.json'), 'utf8');
+  const [one] = (
+    parse(readFileSync(join(cwd, 'validators.yaml'), 'utf8')) as { validators: [{ chain: object }] }
+  ).validators;
+  const validators = ['hub-2', 'hub-3'].map((id) => ({
+    ...one,
+    id,
+    chain: { ...one.chain, progressPath: `/${id}` },
+    nodes: [{ name: 'amber', id: ids.amber }],
+  }));
+  writeFileSync(join(cwd, 'validators.yaml'), stringify({ version: 1, validators }));
+  for (const { id } of validators) {
+    const config = template
+      .replaceAll('hub-1', id)
+      .replace('tickd.service', `${id}.service`)
+      .replace('{', '{"region":"us-east-1",');
+    for (const folder of ['stack/guards/amber', 'tick']) {
+      writeFileSync(join(dir, folder, `${id}.json`), config);
+    }
+    await on(
+      'amber',
+      `echo '[Service]\nExecStart=/bin/sleep 9999' >/usr/lib/systemd/system/${id}.service; systemctl start ${id}`,
+    );
+  }
+  const { bundleGuard } = (await import(join(releasedTree(), 'local/lambda/bundle-guard.ts'))) as {
+    bundleGuard: (of: object) => Promise<string>;
+  };
+  await bundleGuard({ outdir: join(dir, 'tick/old') });
+
+  expect(
+    await on(
+      'amber',
+      'sh /opt/tick/old/install.sh --validator hub-3 --unit hub-3.service --config /opt/tick/hub-3.json 2>&1',
+    ),
+  ).toContain('The guard of hub-3 runs');
+  aws.inventory.records.set(ids.amber, { ...homeSite, role: 'ours', tag: 'baton-prod' });
+  expect(await must('baton node add --all --yes', {}, 2)).toContain('gives it to stack baton-prod');
+  aws.inventory.records.set(ids.amber, { ...homeSite, role: 'ours' });
+  expect(await must('baton node add --all --yes', {}, 4)).toContain('add --stop');
+  expect(await on('amber', 'systemctl is-active hub-2')).toBe('active');
+  await must('baton node add --all --yes --stop');
+  expect(await on('amber', 'tail -n 1 /opt/baton/hub-3/current/VERSION')).toBe('note=two');
+
+  await must('baton node remove amber --validator hub-2 --yes');
+  expect(
+    aws.cloudFormation.live().flatMap(({ parameters: { Validators } }) => Validators ?? []),
+  ).toEqual(['hub-3']);
+  expect(aws.inventory.records.get(ids.amber)?.tag).toBe('baton');
+  expect(await must('baton node remove amber --validator hub-3 --gone --yes')).toContain(
+    'Nothing was run',
+  );
+  expect(aws.inventory.records.get(ids.amber)).toEqual({ ...homeSite, role: 'ours' });
 });
 
 test('a profile with a second factor asks for its code once', async () => {

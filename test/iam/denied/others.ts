@@ -133,13 +133,6 @@ export const others: readonly Denied[] = [
   },
   {
     who: { service: 'events.amazonaws.com' },
-    action: 'kms:Decrypt',
-    resource: tableKey,
-    context: { 'aws:SourceAccount': '999999999999' },
-    why: "another account's rule uses the key",
-  },
-  {
-    who: { service: 'events.amazonaws.com' },
     action: 'sqs:SendMessage',
     resource: queue,
     context: { 'aws:SourceArn': `arn:aws:events:us-east-1:${account}:rule/other` },

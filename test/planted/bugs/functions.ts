@@ -30,13 +30,13 @@ export const functionBugs: readonly Bug[] = [
       },
       {
         file: fenceCommand,
-        find: 'sendOnce({ node: lease.holder, validator',
-        replace: 'sendOnce({ node: activeOf(look), validator',
+        find: 'sendOnce({ node: lease.holder, site',
+        replace: 'sendOnce({ node: activeOf(look), site',
       },
       {
         file: fenceCommand,
-        find: 'result({ commandId, node: lease.holder }',
-        replace: 'result({ commandId, node: activeOf(look) }',
+        find: 'result({ commandId, node: lease.holder, site',
+        replace: 'result({ commandId, node: activeOf(look), site',
       },
     ],
     fenceTests,

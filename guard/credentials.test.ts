@@ -1,0 +1,86 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { guardDynamo } from '../aws/clients.ts';
+import { durationMs } from '../core/safety/time.ts';
+import { VirtualClock } from '../test/support/virtual-clock.ts';
+import type { GuardConfig } from './config.ts';
+import { credentialsOf, renewing } from './credentials.ts';
+
+const bench = () => {
+  const clock = new VirtualClock();
+  const sts = { calls: 0, tookMs: 100, down: false };
+  const fetch = async () => {
+    sts.calls += 1;
+    await clock.sleep(durationMs(sts.tookMs));
+    if (sts.down) throw new Error('down');
+    return {
+      accessKeyId: `key-${sts.calls}`,
+      secretAccessKey: 's',
+      expiration: new Date(clock.epochMs() + 3_600_000),
+    };
+  };
+  const client = guardDynamo(1_000, {
+    region: 'us-east-1',
+    credentials: renewing({ fetch, clock, waitMs: durationMs(1_000), say: () => undefined }),
+  });
+  /** The key that the SDK would sign with after so long, and how long it waited for it. */
+  const after = async (seconds: number) => {
+    await clock.run(clock.sleep(durationMs(seconds * 1_000)));
+    const askedMs = clock.steadyMs();
+    const key = await clock.run(client.config.credentials()).then(
+      ({ accessKeyId }) => accessKeyId,
+      () => null,
+    );
+    return [key, clock.steadyMs() - askedMs];
+  };
+  return { sts, after };
+};
+
+test('no read waits for a renewal, also while STS hangs for 50 minutes', async () => {
+  const { sts, after } = bench();
+  expect([await after(0), await after(299), await after(2), await after(1)]).toEqual([
+    ['key-1', 100],
+    ['key-1', 0],
+    ['key-1', 0],
+    ['key-2', 0],
+  ]);
+  Object.assign(sts, { down: true, tookMs: 9_000 });
+  for (let minute = 0; minute < 50; minute += 1) expect(await after(60)).toEqual(['key-2', 0]);
+  sts.down = false;
+  await after(60);
+  expect(await after(60)).toEqual([`key-${sts.calls}`, 0]);
+});
+
+test('without credentials a read fails within its own time, and STS is not asked at each read', async () => {
+  const { sts, after } = bench();
+  Object.assign(sts, { down: true, tookMs: 3_000 });
+  expect([await after(0), await after(5), await after(1), sts.calls]).toEqual([
+    [null, 1_000],
+    [null, 0],
+    [null, 0],
+    1,
+  ]);
+});
+
+test('a hybrid node reads the file that its agent has replaced', async () => {
+  const dir = mkdtempSync(join(tmpdir(), 'agent-'));
+  onTestFinished(() => {
+    vi.unstubAllEnvs();
+    rmSync(dir, { recursive: true });
+  });
+  vi.stubEnv('AWS_SHARED_CREDENTIALS_FILE', join(dir, 'credentials'))
+    .stubEnv('AWS_CONFIG_FILE', '/dev/null')
+    .stubEnv('AWS_PROFILE', 'default');
+  const config = { node: 'mi-0b0b0000000000002', timing: { readTimeoutMs: 60_000 } } as GuardConfig;
+  for (const key of ['first', 'second']) {
+    writeFileSync(
+      join(dir, 'credentials'),
+      `[default]\naws_access_key_id=${key}\naws_secret_access_key=s\n`,
+    );
+    expect(await credentialsOf(config, 'us-east-1', () => undefined).credentials?.()).toMatchObject(
+      { accessKeyId: key },
+    );
+  }
+});
