@@ -25,6 +25,24 @@ export interface HttpLimits {
 export const pathOf = (base: string, path: string): URL =>
   new URL(path.replace(/^\//, ''), base.endsWith('/') ? base : `${base}/`);
 
+const reasons: readonly (readonly [RegExp, string])[] = [
+  [/^(ENOTFOUND|EAI_AGAIN)$/, 'its name does not resolve'],
+  [/^ECONNREFUSED$/, 'nothing listens on its port'],
+  [/CERT|^UNABLE_TO_VERIFY/, 'its certificate is not trusted'],
+  [/^ERR_SSL/, 'its port does not speak this TLS'],
+];
+
+/**
+ * `fetch` says "fetch failed" for every cause. Only the cause's code is shown, because a URL may
+ * hold a token.
+ */
+const withReason = (error: unknown): unknown => {
+  const code: unknown = (error as { cause?: { code?: unknown } } | undefined)?.cause?.code;
+  if (!(error instanceof TypeError) || typeof code !== 'string') return error;
+  const reason = reasons.find(([pattern]) => pattern.test(code))?.[1] ?? 'the connection failed';
+  return new Error(`${reason} (${code})`, { cause: error });
+};
+
 /**
  * One request: GET, or POST of `body` as JSON. Its time begins with its turn.
  * @throws Error when there is no whole answer.
@@ -51,6 +69,8 @@ export const request = async (
     }
     await response.body?.cancel();
     return { status: response.status, text: '' };
+  } catch (error) {
+    throw withReason(error);
   } finally {
     done();
   }

@@ -4,20 +4,11 @@ import { heightOf, type Watermark } from '../../core/safety/watermark.ts';
 import type { Health } from '../driver.ts';
 import { Horizon } from '../horizon.ts';
 import type { getJson } from '../http.ts';
+import { replyOf, syncInfo } from './reply.ts';
 
 /** What the CometBFT node on this machine says of itself, and for how long it has been away. */
 
-const status = z.object({
-  result: z.object({
-    sync_info: z.object({
-      latest_block_height: z
-        .string()
-        .regex(/^\d{1,15}$/)
-        .transform(Number),
-      catching_up: z.boolean(),
-    }),
-  }),
-});
+const status = replyOf({ sync_info: syncInfo });
 
 /** How long the node may be away from the signer until the guard asks for help. */
 const awayMs = 3_000;
@@ -46,10 +37,7 @@ export class NodeHealth {
       fastestMs: 100,
       passesWithoutBlocks: false,
       look: async (signal) =>
-        headAt(
-          status.parse(await of.ask(of.rpc, '/status', signal)).result.sync_info
-            .latest_block_height,
-        ),
+        headAt(status.parse(await of.ask(of.rpc, '/status', signal)).sync_info.latest_block_height),
       signed: () => {
         const mark = of.signed();
         return mark === null ? 0 : heightOf(mark);
@@ -64,14 +52,23 @@ export class NodeHealth {
     if (connected) this.#lastSeenMs = now;
     const away = elapsedMs(this.#lastSeenMs, now);
     try {
-      const { sync_info: sync } = status.parse(await ask(rpc, '/status', signal)).result;
+      const { sync_info: sync } = status.parse(await ask(rpc, '/status', signal));
       this.horizon.saw(headAt(sync.latest_block_height));
       const distress =
         away > awayMs
           ? `SignerNotDialled: the node has not listened for ${Math.round(away / 1_000)} s.`
           : null;
       return { synced: !sync.catching_up, height: sync.latest_block_height, distress };
-    } catch {
+    } catch (error) {
+      // A node that dials the signer signs, whatever its RPC says: distress would count it as down.
+      if (away > awayMs && (error instanceof z.ZodError || error instanceof SyntaxError)) {
+        return {
+          synced: false,
+          height: null,
+          distress:
+            'NodeUnreadable: chain.rpc answers, but not with the /status of a CometBFT node.',
+        };
+      }
       return {
         synced: false,
         height: null,

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import * as z from 'zod';
 import type { ValidatorConfig } from '../../core/config/config.ts';
-import { getJson } from '../http.ts';
+import { jsonOf, pathOf, request } from '../http.ts';
 import {
   moved,
   stillHead,
@@ -12,6 +12,7 @@ import {
 } from '../probe.ts';
 import { atOf, type At } from '../round-cache.ts';
 import { configOf } from './config.ts';
+import { digits, replyOf, syncInfo } from './reply.ts';
 import { lacksVoteOf, waitingIn } from './round.ts';
 
 /**
@@ -19,45 +20,33 @@ import { lacksVoteOf, waitingIn } from './round.ts';
  * commits?
  */
 
-const digits = z
-  .string()
-  .regex(/^\d{1,15}$/)
-  .transform(Number);
-const status = z.object({
-  result: z.object({
-    sync_info: z.object({ latest_block_height: digits, catching_up: z.boolean() }),
-    node_info: z.object({ network: z.string() }),
-  }),
-});
+const status = replyOf({ sync_info: syncInfo, node_info: z.object({ network: z.string() }) });
 const signature = z.object({
   block_id_flag: z.union([z.literal(1), z.literal(2), z.literal(3)]),
   validator_address: z.string(),
 });
-const commit = z.object({
-  result: z.object({
-    signed_header: z.object({
-      header: z.object({ height: digits, evidence_hash: z.string().max(100).prefault('') }),
-      commit: z.object({ signatures: z.array(signature).max(10_000) }),
-    }),
+const commit = replyOf({
+  signed_header: z.object({
+    header: z.object({ height: digits, evidence_hash: z.string().max(100).prefault('') }),
+    commit: z.object({ signatures: z.array(signature).max(10_000) }),
   }),
 });
 const address = z.string().max(100);
+const culprits = z.array(z.looseObject({ address })).max(10_000).nullish();
 const evidenceOf = z.looseObject({
   value: z.looseObject({
     vote_a: z.looseObject({ validator_address: address }).optional(),
-    byzantine_validators: z.array(z.looseObject({ address })).max(10_000).nullish(),
+    byzantine_validators: culprits,
+    /** Its name before 1.0. */
+    ByzantineValidators: culprits,
   }),
 });
-const block = z.object({
-  result: z.object({
-    block: z.object({ evidence: z.object({ evidence: z.array(evidenceOf).max(1_000).nullish() }) }),
-  }),
+const block = replyOf({
+  block: z.object({ evidence: z.object({ evidence: z.array(evidenceOf).max(1_000).nullish() }) }),
 });
-const validators = z.object({
-  result: z.object({
-    validators: z.array(z.object({ address: z.string() })).max(100),
-    total: digits,
-  }),
+const validators = replyOf({
+  validators: z.array(z.object({ address: z.string() })).max(100),
+  total: digits,
 });
 
 /**
@@ -87,20 +76,29 @@ const chainOf = (config: ValidatorConfig): { chainId: string; address: string } 
   return { chainId, address: addressOf(publicKey) };
 };
 
+/** Behind a balancer, the next question may reach a node that lacks the height, and says 500. */
+const mostTries = 5;
+
+const fromAnyNode = async ({ url, signal }: At, path: string): Promise<unknown> => {
+  for (let tries = 1; ; tries += 1) {
+    const reply = await request(pathOf(url, path), {}, signal);
+    if (reply.status !== 500 || !path.includes('height=') || tries === mostTries) {
+      return jsonOf(reply);
+    }
+  }
+};
+
 /**
  * Parsed, and asked once of each place in a round: all validators of a chain look at the same
  * blocks.
  */
-const told = <T>(
-  { url, signal, answers }: At,
-  path: string,
-  read: (value: unknown) => T,
-): Promise<T> => answers.once(path, async () => read(await getJson(url, path, signal)));
+const told = <T>(at: At, path: string, read: (value: unknown) => T): Promise<T> =>
+  at.answers.once(path, async () => read(await fromAnyNode(at, path)));
 
 const readHead = async (config: ValidatorConfig, at: At): Promise<number> => {
-  const { sync_info: sync, node_info: node } = (
-    await told(at, '/status', (value) => status.parse(value))
-  ).result;
+  const { sync_info: sync, node_info: node } = await told(at, '/status', (value) =>
+    status.parse(value),
+  );
   if (node.network !== chainOf(config).chainId) throw new Error(`it is on chain ${node.network}`);
   if (sync.catching_up) throw new Error('it is catching up');
   return sync.latest_block_height;
@@ -114,7 +112,7 @@ interface Commit {
 
 const commitAt = (at: At, height: number): Promise<Commit> =>
   told(at, `/commit?height=${height}`, (value) => {
-    const { header, commit: found } = commit.parse(value).result.signed_header;
+    const { header, commit: found } = commit.parse(value).signed_header;
     if (header.height !== height) {
       throw new Error(`asked for commit ${height}, got ${header.height}`);
     }
@@ -127,11 +125,11 @@ const commitAt = (at: At, height: number): Promise<Commit> =>
 
 /** Whom the block's evidence names. */
 const namedIn = (value: unknown): ReadonlySet<string> => {
-  const { evidence } = block.parse(value).result.block.evidence;
+  const { evidence } = block.parse(value).block.evidence;
   const named = (evidence ?? []).flatMap(
-    ({ value: { vote_a: vote, byzantine_validators: byzantine } }) => [
+    ({ value: { vote_a: vote, byzantine_validators: byzantine, ByzantineValidators } }) => [
       ...(vote === undefined ? [] : [vote.validator_address]),
-      ...(byzantine ?? []).map((one) => one.address),
+      ...(byzantine ?? ByzantineValidators ?? []).map((one) => one.address),
     ],
   );
   return new Set(named);
@@ -170,7 +168,7 @@ const inValidatorSet = async (at: At, height: number, address: string): Promise<
       at,
       `/validators?height=${height}&page=${page}&per_page=100`,
       (value) => {
-        const { result } = validators.parse(value);
+        const result = validators.parse(value);
         return {
           addresses: new Set(result.validators.map((one) => one.address)),
           count: result.validators.length,

@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import type { Watermark } from '../../core/safety/watermark.ts';
+import { replyOf } from './reply.ts';
 
 /**
  * The round in progress, as a node's `/consensus_state` shows it: whose votes it has, and whose it
@@ -15,12 +16,10 @@ const roundVotes = z.object({
   precommits: strings,
   precommits_bit_array: z.string().max(20_000),
 });
-const state = z.object({
-  result: z.object({
-    round_state: z.object({
-      'height/round/step': z.string().regex(/^\d{1,15}\/\d{1,10}\/\d$/),
-      height_vote_set: z.array(roundVotes).max(10_000),
-    }),
+const state = replyOf({
+  round_state: z.object({
+    'height/round/step': z.string().regex(/^\d{1,15}\/\d{1,10}\/\d$/),
+    height_vote_set: z.array(roundVotes).max(10_000),
   }),
 });
 
@@ -57,8 +56,7 @@ const powerOf = (bits: string): { readonly voted: number; readonly total: number
  * @throws Error when the answer has another shape.
  */
 export const waitingIn = (value: unknown): AwaitedRound | null => {
-  const { 'height/round/step': at, height_vote_set: rounds } =
-    state.parse(value).result.round_state;
+  const { 'height/round/step': at, height_vote_set: rounds } = state.parse(value).round_state;
   const [height = 0, round = 0, step = 0] = at.split('/').map(Number);
   const found = rounds.find((one) => one.round === round);
   if (!found || step < prevoteStep || step >= commitStep) return null;

@@ -2,6 +2,7 @@ import type { Chains, ProbeMemory, RoundCache } from '../../chains/index.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { oneLine } from '../../core/safety/text.ts';
 import { durationMs, elapsedMs } from '../../core/safety/time.ts';
+import { gather, type Gathered } from '../../core/watch/gather.ts';
 import { agreedOn, type WaitsFor } from '../../core/watch/standstill.ts';
 import {
   verdict,
@@ -14,6 +15,8 @@ import type { Deps } from '../frame/deps.ts';
 
 export interface ProbeRound {
   readonly sample: Sample;
+  /** Vantages that can tell nothing only because they have no new block. */
+  readonly idle: readonly string[];
   readonly memories: Memories;
   readonly head: number | null;
   readonly lastSigned: number | null;
@@ -61,6 +64,12 @@ export const probeAll = async (
   return {
     lastSigned: signed.length === 0 ? null : Math.max(...signed),
     sample: { observations },
+    idle: looks
+      .filter(
+        ({ result, memory }) =>
+          result.observation === 'unobservable' && result.head !== null && memory.stillMs > 0,
+      )
+      .map(({ name }) => name),
     memories,
     head: heads.length === 0 ? null : Math.max(...heads),
     waitsFor: agreedOn(
@@ -107,6 +116,7 @@ export const probeUntilVerdict = async (
   signal: AbortSignal,
 ): Promise<FreshVerdict> => {
   let memories: Memories = {};
+  let gathered: Gathered = { sample: null, uncounted: [] };
   let first: number | null = null;
   let told: FreshVerdict = { state: 'unobservable', head: null, waitsFor: null };
   const betweenMs = durationMs(Math.min(betweenLooksMs, Math.ceil(config.timing.probeMs / 2)));
@@ -122,8 +132,9 @@ export const probeUntilVerdict = async (
     lookedMs = deps.clock.steadyMs();
     const seen = await probeAll(deps.chains, config, { memories, agoMs }, signal);
     memories = seen.memories;
+    gathered = gather(seen, gathered.uncounted, config.policy.verdict);
     const { state } = verdict(
-      [seen.sample],
+      [gathered.sample ?? seen.sample],
       { ...config.policy.verdict, failing: 1, window: 1, healthy: 1 },
       'suspect',
     );

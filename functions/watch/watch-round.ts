@@ -9,6 +9,7 @@ import { alertMs } from '../../core/guard/pace.ts';
 import type { ExecutionName, ValidatorId } from '../../core/safety/ids.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import { durationMs, elapsedMs, type SteadyMs } from '../../core/safety/time.ts';
+import { gather, type Gathered } from '../../core/watch/gather.ts';
 import { ongoing, withRound } from '../../core/watch/outage.ts';
 import { homeVantage } from '../../core/watch/shard.ts';
 import {
@@ -35,6 +36,7 @@ import { seeHolder, wordOf, type HolderSeen } from './standstill.ts';
 /** What a watcher remembers of one validator between its rounds. */
 export interface Watched {
   readonly samples: readonly Sample[];
+  readonly uncounted: Gathered['uncounted'];
   readonly memories: Memories;
   /** When it was looked at last, on this watcher's steady clock; null before the first look. */
   readonly lookedMs: SteadyMs | null;
@@ -66,6 +68,7 @@ export interface Watched {
 
 export const unwatched: Watched = {
   samples: [],
+  uncounted: [],
   memories: {},
   lookedMs: null,
   state: 'healthy',
@@ -271,7 +274,10 @@ export const watchOne = async (
       ? deps.lastHeads.carriedOn(heads, seen.memories, lookedMs)
       : seen.memories;
   deps.lastHeads.keep(heads, memories, lookedMs);
-  const samples = [...before.samples, seen.sample].slice(-keptSamples(config.policy.verdict));
+  const { sample, uncounted } = gather(seen, before.uncounted, config.policy.verdict);
+  const samples = [...before.samples, ...(sample ? [sample] : [])].slice(
+    -keptSamples(config.policy.verdict),
+  );
   const now = verdict(samples, config.policy.verdict, before.state);
   const episode = now.state === 'healthy' ? '' : before.episode || deps.randomHex(4);
   // Custody gate has no lease, and nothing that moves.
@@ -353,6 +359,7 @@ export const watchOne = async (
   }
   const after = {
     samples,
+    uncounted,
     memories,
     lookedMs,
     state: now.state,

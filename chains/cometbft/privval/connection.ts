@@ -6,7 +6,14 @@ import type { Horizon } from '../../horizon.ts';
 import { FrameReader } from './frames.ts';
 import { readRequest, type Proposal, type PrivvalRequest, type Vote } from './read.ts';
 import type { SignOutcome } from './signer.ts';
-import { pongFrame, pubKeyFrame, refusalFrame, signedFrame, refusalCodes } from './write.ts';
+import {
+  pongFrame,
+  pubKeyFrame,
+  refusalFrame,
+  signedFrame,
+  refusalCodes,
+  unsupportedFrame,
+} from './write.ts';
 
 /**
  * The signer's side of one privval socket: it dials the node, answers its requests one after the
@@ -47,6 +54,7 @@ export class Connection {
   #answer(request: PrivvalRequest): Buffer | Promise<Buffer> {
     const { signer, publicKey } = this.#options;
     if (request.kind === 'ping') return pongFrame();
+    if (request.kind === 'other') return unsupportedFrame(request.field);
     // The public key is no secret: without an answer the node would not start, and a standby must
     // run.
     if (request.kind === 'pubKey') return pubKeyFrame(publicKey);

@@ -1,6 +1,7 @@
 /** Splits a byte stream into frames: an unsigned varint length, then that many bytes. */
 
-export const maxFrameBytes = 1_048_576;
+/** CometBFT's largest vote extension, and the vote around it. */
+export const maxFrameBytes = 1_048_576 + 4_096;
 const maxLengthBytes = 4;
 
 export class FrameReader {

@@ -1,6 +1,6 @@
 import { BinaryReader, WireType } from '@bufbuild/protobuf/wire';
 
-/** Reading CometBFT's privval requests (proto/tendermint/privval/types.proto, v0.38). */
+/** Reading CometBFT's privval requests of 0.37 to 1.x. */
 
 export interface Timestamp {
   readonly seconds: bigint;
@@ -38,7 +38,13 @@ export interface Proposal {
 export type PrivvalRequest =
   | { readonly kind: 'pubKey'; readonly chainId: string }
   | { readonly kind: 'sign'; readonly duty: Vote | Proposal; readonly chainId: string }
-  | { readonly kind: 'ping' };
+  | { readonly kind: 'ping' }
+  /** One that a later version or a fork has added, by its field. */
+  | { readonly kind: 'other'; readonly field: number };
+
+/** Requests have odd fields. 9 is SignBytes in 1.x. */
+const firstOther = 9;
+const lastField = 2 ** 29 - 1;
 
 export const voteTypes = { prevote: 1, precommit: 2, proposal: 32 } as const;
 
@@ -240,6 +246,15 @@ export const readRequest = (bytes: Uint8Array): PrivvalRequest => {
       found = { kind: 'ping' };
     }),
   });
-  if (!found) throw new Error('not a request');
-  return found;
+  if (found) return found;
+  const [field, wire] = bytes.length === 0 ? [0] : new BinaryReader(bytes).tag();
+  if (
+    field >= firstOther &&
+    field < lastField &&
+    field % 2 === 1 &&
+    wire === WireType.LengthDelimited
+  ) {
+    return { kind: 'other', field };
+  }
+  throw new Error('not a request');
 };

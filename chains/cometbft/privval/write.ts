@@ -115,7 +115,8 @@ const writeVote = (writer: BinaryWriter, vote: Vote, signed: Signed): void => {
   writeBytes(writer, 6, vote.address);
   writeInt(writer, 7, vote.index);
   writeBytes(writer, 8, signed.signature);
-  writeBytes(writer, 9, vote.extension);
+  // Not the extension: a node reads at most 10,240 bytes, and takes only signatures and time from
+  // them.
   if (signed.extensionSignature) writeBytes(writer, 10, signed.extensionSignature);
 };
 
@@ -146,6 +147,9 @@ export const pubKeyFrame = (publicKey: Uint8Array): Buffer =>
       writeMessage(answer, 1, (key) => {
         writeBytes(key, 1, publicKey);
       });
+      // 1.x reads these two instead. Each version skips what it does not know.
+      writeBytes(answer, 3, publicKey);
+      answer.tag(4, WireType.LengthDelimited).string('ed25519');
     });
   });
 
@@ -174,15 +178,31 @@ export const refusalCodes = {
   state: 4,
   arbiter: 5,
   key: 6,
+  unsupported: 7,
 } as const;
+
+const writeError = (answer: BinaryWriter, code: number, description: string): void => {
+  writeMessage(answer, 2, (error) => {
+    writeInt(error, 1, code);
+    error.tag(2, WireType.LengthDelimited).string(description);
+  });
+};
 
 export const refusalFrame = (duty: Vote | Proposal, code: number, description: string): Buffer =>
   framed((writer) => {
     writeMessage(writer, duty.kind === 'vote' ? 4 : 6, (answer) => {
       writeMessage(answer, 1, () => undefined);
-      writeMessage(answer, 2, (error) => {
-        writeInt(error, 1, code);
-        error.tag(2, WireType.LengthDelimited).string(description);
-      });
+      writeError(answer, code, description);
+    });
+  });
+
+/**
+ * Bytes of the node's choice could be a vote, past the watermark. An answer has the field after its
+ * request's.
+ */
+export const unsupportedFrame = (requestField: number): Buffer =>
+  framed((writer) => {
+    writeMessage(writer, requestField + 1, (answer) => {
+      writeError(answer, refusalCodes.unsupported, 'Baton signs votes and proposals only');
     });
   });

@@ -1,0 +1,35 @@
+import type { Policy } from '../config/config.ts';
+import { judgeSample, type Sample } from './verdict.ts';
+
+/**
+ * Vantages get a block at different moments, and a slow chain has none for several rounds. So one
+ * sample may take more than one round:
+ *
+ *     east   failing   no block   no block
+ *     west   no block  no block   failing    ──▶  one failing sample
+ *
+ * Each miss counts once. A signature, a halt or too many blind vantages end the wait.
+ */
+
+export interface Gathered {
+  /** Null while vantages that answer still wait for their next block. */
+  readonly sample: Sample | null;
+  /** Vantages whose miss is in no sample yet. */
+  readonly uncounted: readonly string[];
+}
+
+/** @param round.idle vantages that answer, have no new block, and saw no signature in the last. */
+export const gather = (
+  round: { readonly sample: Sample; readonly idle: readonly string[] },
+  uncounted: readonly string[],
+  rule: Policy['verdict'],
+): Gathered => {
+  const observations = { ...round.sample.observations };
+  for (const name of round.idle) if (uncounted.includes(name)) observations[name] = 'failing';
+  const failing = Object.keys(observations).filter((name) => observations[name] === 'failing');
+  const mayAgree = new Set([...failing, ...round.idle]).size >= rule.vantages;
+  if (mayAgree && judgeSample({ observations }, rule) === 'unobservable') {
+    return { sample: null, uncounted: failing };
+  }
+  return { sample: { observations }, uncounted: [] };
+};
