@@ -7,7 +7,7 @@ import { configOf } from '../../test/support/core.ts';
 import { chainRoot, publicKeys } from '../../test/support/ethereum.ts';
 import { chains } from '../index.ts';
 import type { Before, ProbeReading } from '../probe.ts';
-import recorded from './fixtures/lodestar-1.5.1.json' with { type: 'json' };
+import recorded from './fixtures/prysm.json' with { type: 'json' };
 
 /**
  * A beacon node that can tell the truth, nothing, or nonsense. Two keys: 3 votes in slot 3 of each

@@ -10,7 +10,7 @@ import { nodeOf, type SolanaNode } from './config.ts';
 import { keysOf, startsWith, type SolanaKeys } from './keys.ts';
 import { healthAt, identityAt, slotAt } from './node-rpc.ts';
 import { slotsWithoutTower } from './rules.ts';
-import { hasTower, isTower, readTower, setAside, writeTower } from './tower.ts';
+import { hasVotes, areVotes, readVotes, setAside, writeVotes } from './saved-votes.ts';
 
 /**
  * Solana: the validator runs on active and standby alike, under the node's own identity without
@@ -107,7 +107,7 @@ export class SolanaDriver implements Driver {
     // Of this very term nobody else has voted: the tower of this node is the record.
     const own = this.#record.load();
     if (own !== null && own.term === term && own.exact) {
-      const tower = readTower(ledger, identity);
+      const tower = readVotes(ledger, identity);
       if (tower === null) {
         throw new Error(
           `GuardRefused: the tower of term ${term} is gone; switch over to begin a new term`,
@@ -120,8 +120,8 @@ export class SolanaDriver implements Driver {
     }
     setAside(ledger, identity);
     // What the holder before handed over knows nothing of what this node may have voted since.
-    if (again !== true && handover && isTower(handover, identity)) {
-      writeTower(ledger, identity, handover);
+    if (again !== true && handover && areVotes(handover, identity)) {
+      writeVotes(ledger, identity, handover);
       return true;
     }
     await this.#waitFor(of, signal);
@@ -222,17 +222,17 @@ export class SolanaDriver implements Driver {
       return false;
     }
     const stopped = (await this.#isQuiet(leftMs(), ending)) && (await isSpare());
-    if (stopped && voted) this.#left = readTower(chain.ledger, chain.identity);
+    if (stopped && voted) this.#left = readVotes(chain.ledger, chain.identity);
     return stopped;
   }
 
   /** No vote has been written for a while. */
   async #isQuiet(longestMs: number, signal: AbortSignal): Promise<boolean> {
     const { chain, clock } = this.#options;
-    let last = readTower(chain.ledger, chain.identity);
+    let last = readVotes(chain.ledger, chain.identity);
     let sinceMs = clock.steadyMs();
     return within({ clock, longestMs, signal, everyMs: tickMs }, async () => {
-      const now = readTower(chain.ledger, chain.identity);
+      const now = readVotes(chain.ledger, chain.identity);
       if (!(now === null ? last === null : last !== null && now.equals(last))) {
         [last, sinceMs] = [now, clock.steadyMs()];
       }
@@ -245,7 +245,7 @@ export class SolanaDriver implements Driver {
     const own = this.#record.load();
     const bytes =
       this.#standing.isDemoted && own?.exact === true
-        ? readTower(this.#options.chain.ledger, this.#options.chain.identity)
+        ? readVotes(this.#options.chain.ledger, this.#options.chain.identity)
         : null;
     return own === null || bytes === null ? null : { term: own.term, bytes };
   }
@@ -259,7 +259,7 @@ export class SolanaDriver implements Driver {
     const own = this.#record.load();
     return (
       own === null ||
-      (own.exact && !hasTower(this.#options.chain.ledger, this.#options.chain.identity))
+      (own.exact && !hasVotes(this.#options.chain.ledger, this.#options.chain.identity))
     );
   }
 

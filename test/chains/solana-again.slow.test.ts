@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { RecordFile } from '../../chains/own-record.ts';
 import { SolanaDriver } from '../../chains/solana/driver.ts';
-import { towerFile } from '../../chains/solana/tower.ts';
+import { votesFile } from '../../chains/solana/saved-votes.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { keypairFile } from '../../local/chains/solana/server.ts';
 import { systemClock } from '../../runtime/clock.ts';
@@ -40,7 +40,7 @@ const nextLife = ({ units, node }: SolanaSide): SolanaDriver =>
 
 describe('in the same term', () => {
   test.each<[string, (side: SolanaSide, copy: string) => void]>([
-    ['the tower', ({ node }, copy) => cpSync(copy, towerFile(node.ledger, node.identity))],
+    ['the tower', ({ node }, copy) => cpSync(copy, votesFile(node.ledger, node.identity))],
     [
       'the record of the term, of before it voted,',
       ({ node }) => new RecordFile(join(node.ledger, 'state')).save({ term, exact: false }),
@@ -57,7 +57,7 @@ describe('in the same term', () => {
       await side.driver.activate({ key: made.key(), floor, term, again: false }, made.never);
       await made.more('amber', 3);
       const copy = join(made.root, 'tower');
-      cpSync(towerFile(side.node.ledger, side.node.identity), copy);
+      cpSync(votesFile(side.node.ledger, side.node.identity), copy);
       await made.more('amber', 20);
       const after = nextLife(side);
       await after.demote(made.never);

@@ -1,7 +1,7 @@
 import { sign } from 'node:crypto';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { fromBase58 } from '../../../chains/base58.ts';
-import { readTower, towerFile } from '../../../chains/solana/tower.ts';
+import { readVotes, votesFile } from '../../../chains/solana/saved-votes.ts';
 import { durationMs, type Clock } from '../../../core/safety/time.ts';
 import { RpcError, serveRpc, type Endpoint } from '../rpc-server.ts';
 import { serveAdmin, type AdminSocket } from './admin.ts';
@@ -72,7 +72,7 @@ export class SolanaNodeStandIn {
   /** @throws RpcError as agave does. */
   setIdentity(pair: Pair, requireTower: boolean): void {
     if (this.deaf) return;
-    const saved = readTower(this.ledger, pair.address);
+    const saved = readVotes(this.ledger, pair.address);
     if (requireTower && saved === null) {
       throw new RpcError(
         -32602,
@@ -103,7 +103,7 @@ export class SolanaNodeStandIn {
     }
     if (this.behind || (this.lastVote !== null && slot <= this.lastVote)) return;
     this.lastVote = slot;
-    writeFileSync(towerFile(this.ledger, identity.address), towerOf(identity, slot));
+    writeFileSync(votesFile(this.ledger, identity.address), towerOf(identity, slot));
     this.#cluster.take({ slot, node: this.name });
   }
 

@@ -3,8 +3,8 @@ import { ArbiterStore } from '../../../aws/arbiter.ts';
 import { nodeId } from '../../../core/safety/ids.ts';
 import type { Watermark } from '../../../core/safety/watermark.ts';
 import { localCredentials, startDynamo } from '../../../local/dynamo.ts';
-import { conflictsIn } from '../../../local/lodestar/conflicts.ts';
-import { slotsPerEpoch, type LodestarNet } from '../../../local/lodestar/net.ts';
+import { conflictsIn } from '../../../local/prysm/conflicts.ts';
+import { slotsPerEpoch, type PrysmNet } from '../../../local/prysm/net.ts';
 import { memberMachine, keyFileOf, openLanes, type MemberMachine } from './team.ts';
 
 /**
@@ -49,7 +49,7 @@ const missedIn = (
 };
 
 const started = async (
-  net: LodestarNet,
+  net: PrysmNet,
   of: { indices: readonly number[]; arbiter: ArbiterStore },
 ): Promise<MemberMachine[]> => {
   const owed = new Map<string, number>();
@@ -76,7 +76,7 @@ const started = async (
 
 /** @param of.indices which of the chain's validators are on all three. */
 export const runActiveActive = async (
-  net: LodestarNet,
+  net: PrysmNet,
   of: { say: (line: string) => void; indices: readonly number[] },
 ): Promise<GateReport> => {
   await net.start();

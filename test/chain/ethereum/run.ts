@@ -1,10 +1,10 @@
 import { parseArgs } from 'node:util';
 import { durationMs, elapsedMs } from '../../../core/safety/time.ts';
 import { highest, watermarkAfter, type Watermark } from '../../../core/safety/watermark.ts';
-import { conflictsIn, type PublishedDuty } from '../../../local/lodestar/conflicts.ts';
-import { installLodestar } from '../../../local/lodestar/install.ts';
-import { LodestarNet, slotsPerEpoch } from '../../../local/lodestar/net.ts';
-import type { RecordingProxy } from '../../../local/lodestar/proxy.ts';
+import { conflictsIn, type PublishedDuty } from '../../../local/prysm/conflicts.ts';
+import { installLodestar } from '../../../local/prysm/install.ts';
+import { PrysmNet, slotsPerEpoch } from '../../../local/prysm/net.ts';
+import type { RecordingProxy } from '../../../local/prysm/proxy.ts';
 import { systemClock } from '../../../runtime/clock.ts';
 import { runActiveActive } from './gate.ts';
 import {
@@ -58,10 +58,10 @@ interface Move {
   readonly floor: Watermark;
 }
 
-const epochNow = async (net: LodestarNet): Promise<number> =>
+const epochNow = async (net: PrysmNet): Promise<number> =>
   Math.floor((await net.nowSlot()) / slotsPerEpoch);
 
-const planned = async (net: LodestarNet, team: Team): Promise<Move> => {
+const planned = async (net: PrysmNet, team: Team): Promise<Move> => {
   const [from, to] = team.machines;
   const fromEpoch = await epochNow(net);
   const startedMs = systemClock.steadyMs();
@@ -89,7 +89,7 @@ const planned = async (net: LodestarNet, team: Team): Promise<Move> => {
 };
 
 /** The second machine loses its power; the floor is told by the head alone. */
-const crashed = async (net: LodestarNet, team: Team, before: Watermark): Promise<Move> => {
+const crashed = async (net: PrysmNet, team: Team, before: Watermark): Promise<Move> => {
   const [to, from] = team.machines;
   const fromEpoch = await epochNow(net);
   const startedMs = systemClock.steadyMs();
@@ -150,7 +150,7 @@ const teamReport = (team: Team, moves: readonly Move[], of: { steady: number; en
 };
 
 const start = async (
-  net: LodestarNet,
+  net: PrysmNet,
 ): Promise<{ signer: Team; keymanager: Team; owed: Map<string, number> }> => {
   await net.start();
   say(`The chain answers at ${net.url}; logs in ${net.folder}`);
@@ -185,7 +185,7 @@ const controlReport = (machines: readonly { readonly proxy: RecordingProxy }[]) 
   };
 };
 
-const runControl = async (net: LodestarNet): Promise<unknown> => {
+const runControl = async (net: PrysmNet): Promise<unknown> => {
   await net.start();
   const owed = new Map<string, number>();
   const control = await Promise.all(
@@ -195,7 +195,7 @@ const runControl = async (net: LodestarNet): Promise<unknown> => {
   return { control: controlReport(control) };
 };
 
-const run = async (net: LodestarNet): Promise<unknown> => {
+const run = async (net: PrysmNet): Promise<unknown> => {
   const { signer, keymanager, owed } = await start(net);
   const steady = (await epochNow(net)) + 1;
   await net.untilSlot(steady * slotsPerEpoch);
@@ -234,7 +234,7 @@ interface Report {
 
 const main = async (): Promise<void> => {
   const lodestar = await installLodestar(say);
-  const net = new LodestarNet({
+  const net = new PrysmNet({
     lodestar,
     clock: systemClock,
     validators: 20,

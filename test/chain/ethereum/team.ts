@@ -12,9 +12,9 @@ import { StateFile } from '../../../chains/watermark-file.ts';
 import { attemptId, validatorId, type NodeId } from '../../../core/safety/ids.ts';
 import { timing } from '../../../core/safety/timing.ts';
 import type { Watermark } from '../../../core/safety/watermark.ts';
-import { type LodestarNet, slotsPerEpoch } from '../../../local/lodestar/net.ts';
-import { RecordingProxy } from '../../../local/lodestar/proxy.ts';
 import { freePort } from '../../../local/loopback.ts';
+import { type PrysmNet, slotsPerEpoch } from '../../../local/prysm/net.ts';
+import { RecordingProxy } from '../../../local/prysm/proxy.ts';
 import { systemClock } from '../../../runtime/clock.ts';
 import { interopSecret } from './keys.ts';
 
@@ -47,7 +47,7 @@ export const publicKeysOf = async (indices: readonly number[]): Promise<string[]
 };
 
 const configOf = (
-  net: LodestarNet,
+  net: PrysmNet,
   name: string,
   chain: EthereumNode,
 ): DriverConfig<EthereumNode> => ({
@@ -60,7 +60,7 @@ const configOf = (
 const feeRecipient = ['--suggestedFeeRecipient', `0x${'11'.repeat(20)}`];
 
 interface Places {
-  readonly net: LodestarNet;
+  readonly net: PrysmNet;
   readonly owed: Map<string, number>;
   readonly indices: readonly number[];
 }

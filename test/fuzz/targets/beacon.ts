@@ -1,4 +1,4 @@
-import recorded from '../../../chains/ethereum/fixtures/lodestar-1.5.1.json' with { type: 'json' };
+import recorded from '../../../chains/ethereum/fixtures/prysm.json' with { type: 'json' };
 import { chains, type Before } from '../../../chains/index.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { configOf } from '../../support/core.ts';

@@ -33,7 +33,7 @@ export interface NetOptions {
 /** Ends its child when the process that holds its standard input goes away, in whatever way. */
 const keeper = '"$@" & pid=$!; cat >/dev/null; kill -9 "$pid"';
 
-export class LodestarNet {
+export class PrysmNet {
   readonly #options: NetOptions;
   readonly #children: ChildProcess[] = [];
   readonly folder = mkdtempSync(join(tmpdir(), 'baton-lodestar-'));

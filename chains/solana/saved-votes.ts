@@ -15,14 +15,14 @@ import { fromBase58 } from '../base58.ts';
 export const maxTowerBytes = 16_384;
 const headBytes = 4 + 64 + 8;
 
-export const towerFile = (ledger: string, identity: string): string =>
+export const votesFile = (ledger: string, identity: string): string =>
   join(ledger, `tower-1_9-${identity}.bin`);
 
 /**
  * True when these bytes are a tower that the holder of this identity signed. A wrong one is of no
  * use, an old one is worse than none.
  */
-export const isTower = (bytes: Buffer, identity: string): boolean => {
+export const areVotes = (bytes: Buffer, identity: string): boolean => {
   if (
     bytes.length > maxTowerBytes ||
     bytes.length < headBytes + 32 ||
@@ -41,26 +41,26 @@ export const isTower = (bytes: Buffer, identity: string): boolean => {
 };
 
 /** Null when there is none that holds. */
-export const readTower = (ledger: string, identity: string): Buffer | null => {
+export const readVotes = (ledger: string, identity: string): Buffer | null => {
   try {
-    const file = towerFile(ledger, identity);
+    const file = votesFile(ledger, identity);
     if (statSync(file).size > maxTowerBytes) return null;
     const bytes = readFileSync(file);
-    return isTower(bytes, identity) ? bytes : null;
+    return areVotes(bytes, identity) ? bytes : null;
   } catch {
     return null;
   }
 };
 
-export const hasTower = (ledger: string, identity: string): boolean =>
-  existsSync(towerFile(ledger, identity));
+export const hasVotes = (ledger: string, identity: string): boolean =>
+  existsSync(votesFile(ledger, identity));
 
 /**
  * Puts a tower where the validator looks for it, for the validator's user. Durable when it returns.
  */
-export const writeTower = (ledger: string, identity: string, bytes: Buffer): void => {
+export const writeVotes = (ledger: string, identity: string, bytes: Buffer): void => {
   const { uid, gid } = statSync(ledger);
-  replaceForUser(towerFile(ledger, identity), bytes, { uid, gid, mode: 0o600 });
+  replaceForUser(votesFile(ledger, identity), bytes, { uid, gid, mode: 0o600 });
 };
 
 /**
@@ -68,7 +68,7 @@ export const writeTower = (ledger: string, identity: string, bytes: Buffer): voi
  * kept aside for people.
  */
 export const setAside = (ledger: string, identity: string): void => {
-  if (hasTower(ledger, identity)) {
-    renameSync(towerFile(ledger, identity), `${towerFile(ledger, identity)}.old`);
+  if (hasVotes(ledger, identity)) {
+    renameSync(votesFile(ledger, identity), `${votesFile(ledger, identity)}.old`);
   }
 };

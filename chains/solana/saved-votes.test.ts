@@ -5,7 +5,7 @@ import { afterEach, beforeEach, expect, test } from 'vitest';
 import { pairOf } from '../../local/chains/solana/pair.ts';
 import { towerOf } from '../../local/chains/solana/server.ts';
 import { keysOf } from './keys.ts';
-import { hasTower, isTower, readTower, setAside, towerFile, writeTower } from './tower.ts';
+import { hasVotes, areVotes, readVotes, setAside, votesFile, writeVotes } from './saved-votes.ts';
 
 const me = pairOf();
 const other = pairOf();
@@ -24,7 +24,7 @@ const changed = (change: (bytes: Buffer) => void): Buffer => {
 };
 
 test('a tower that the identity signed holds', () => {
-  expect(isTower(tower, me.address)).toBe(true);
+  expect(areVotes(tower, me.address)).toBe(true);
 });
 test.each<[string, Buffer]>([
   ['of another identity', towerOf(other, 5)],
@@ -41,19 +41,19 @@ test.each<[string, Buffer]>([
   ['too large', Buffer.concat([tower, Buffer.alloc(16_384)])],
   ['empty', Buffer.alloc(0)],
 ])('one %s does not', (_, bytes) => {
-  expect(isTower(bytes, me.address)).toBe(false);
-  writeFileSync(towerFile(ledger, me.address), bytes);
-  expect(readTower(ledger, me.address)).toBe(null);
+  expect(areVotes(bytes, me.address)).toBe(false);
+  writeFileSync(votesFile(ledger, me.address), bytes);
+  expect(readVotes(ledger, me.address)).toBe(null);
 });
 test('is written whole for the owner alone, read back, and set aside', () => {
-  expect(readTower(ledger, me.address)).toBe(null);
+  expect(readVotes(ledger, me.address)).toBe(null);
   setAside(ledger, me.address);
-  writeTower(ledger, me.address, tower);
-  expect(statSync(towerFile(ledger, me.address)).mode & 0o777).toBe(0o600);
-  expect(readTower(ledger, me.address)).toEqual(tower);
+  writeVotes(ledger, me.address, tower);
+  expect(statSync(votesFile(ledger, me.address)).mode & 0o777).toBe(0o600);
+  expect(readVotes(ledger, me.address)).toEqual(tower);
   setAside(ledger, me.address);
-  expect(hasTower(ledger, me.address)).toBe(false);
-  expect(readFileSync(`${towerFile(ledger, me.address)}.old`)).toEqual(tower);
+  expect(hasVotes(ledger, me.address)).toBe(false);
+  expect(readFileSync(`${votesFile(ledger, me.address)}.old`)).toEqual(tower);
 });
 
 test('keys: one for both, or one for each; wiped when dropped', () => {
@@ -75,7 +75,7 @@ test('keys: one for both, or one for each; wiped when dropped', () => {
 test('a link in the ledger makes root write no other file', () => {
   const other = join(ledger, 'of-root');
   writeFileSync(other, 'kept');
-  symlinkSync(other, `${towerFile(ledger, me.address)}.baton`);
-  writeTower(ledger, me.address, tower);
-  expect([readFileSync(other, 'utf8'), readTower(ledger, me.address)]).toEqual(['kept', tower]);
+  symlinkSync(other, `${votesFile(ledger, me.address)}.baton`);
+  writeVotes(ledger, me.address, tower);
+  expect([readFileSync(other, 'utf8'), readVotes(ledger, me.address)]).toEqual(['kept', tower]);
 });
