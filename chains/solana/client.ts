@@ -1,18 +1,28 @@
 import type { RunProgram } from '../node.ts';
 import type { SolanaNode } from './config.ts';
+import type { SolanaConsensus } from './saved-votes.ts';
 
 /**
  * The commands of the two clients. Every one of them is bounded; true only when it ended with 0.
  */
 
+export interface EarlierVotes {
+  readonly consensus: SolanaConsensus;
+  /** The ledger has the saved votes. Otherwise the floor has passed. */
+  readonly isSaved: boolean;
+}
+
 export interface Client {
   /** Takes the voters away (Agave), then the staked identity. */
   toSpare(timeoutMs: number): Promise<boolean>;
   addVoter(key: Buffer, timeoutMs: number): Promise<boolean>;
-  toStaked(key: Buffer, of: { requireTower: boolean; timeoutMs: number }): Promise<boolean>;
+  toStaked(key: Buffer, of: { remembered: EarlierVotes; timeoutMs: number }): Promise<boolean>;
 }
 
-const tower = (requireTower: boolean): string[] => (requireTower ? ['--require-tower'] : []);
+const tower = ({ consensus, isSaved }: EarlierVotes): string[] =>
+  consensus === 'tower' && isSaved ? ['--require-tower'] : [];
+const history = ({ consensus, isSaved }: EarlierVotes): string[] =>
+  consensus === 'alpenglow' && !isSaved ? ['--do-not-require-vote-history'] : [];
 
 const agave = ({ command, ledger, spareKeypair }: SolanaNode, run: RunProgram): Client => {
   const ask = async (
@@ -33,8 +43,8 @@ const agave = ({ command, ledger, spareKeypair }: SolanaNode, run: RunProgram): 
     addVoter: async (key, timeoutMs) =>
       (await ask(['authorized-voter', 'remove-all'], timeoutMs / 2)) &&
       ask(['authorized-voter', 'add'], timeoutMs / 2, key),
-    toStaked: (key, { requireTower, timeoutMs }) =>
-      ask(['set-identity', ...tower(requireTower)], timeoutMs, key),
+    toStaked: (key, { remembered, timeoutMs }) =>
+      ask(['set-identity', ...tower(remembered), ...history(remembered)], timeoutMs, key),
   };
 };
 
@@ -56,9 +66,9 @@ const firedancer = ({ command, configFile, spareKeypair }: SolanaNode, run: RunP
       (await set([spareKeypair], timeoutMs / 2)) || set([spareKeypair, '--force'], timeoutMs / 2),
     // Its voters stand in its configuration file.
     addVoter: async () => true,
-    toStaked: async (key, { requireTower, timeoutMs }) =>
-      (await set([...tower(requireTower), '-'], timeoutMs / 2, key)) ||
-      set([...tower(requireTower), '--force', '-'], timeoutMs / 2, key),
+    toStaked: async (key, { remembered, timeoutMs }) =>
+      (await set([...tower(remembered), '-'], timeoutMs / 2, key)) ||
+      set([...tower(remembered), '--force', '-'], timeoutMs / 2, key),
   };
 };
 

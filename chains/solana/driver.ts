@@ -5,17 +5,28 @@ import type { Activation, Driver, DriverOptions, Handover, Health } from '../dri
 import { bringDown, EarlierLife, partsOf, Standing, within, type NodeParts } from '../node.ts';
 import { RecordFile } from '../own-record.ts';
 import { callRpc, type Ask } from '../rpc.ts';
-import { clientOf, type Client } from './client.ts';
+import { clientOf, type Client, type EarlierVotes } from './client.ts';
 import { nodeOf, type SolanaNode } from './config.ts';
 import { keysOf, startsWith, type SolanaKeys } from './keys.ts';
-import { healthAt, identityAt, slotAt } from './node-rpc.ts';
+import { consensusAt, healthAt, identityAt, slotAt } from './node-rpc.ts';
 import { slotsWithoutTower } from './rules.ts';
-import { hasVotes, areVotes, readVotes, setAside, writeVotes } from './saved-votes.ts';
+import {
+  areVotes,
+  formats,
+  hasVotes,
+  newestVotes,
+  readVotes,
+  setAside,
+  stampOf,
+  writeVotes,
+  type SolanaConsensus,
+} from './saved-votes.ts';
 
 /**
  * Solana: the validator runs on active and standby alike, under the node's own identity without
  * stake. The staked identity is put into its memory and taken from it through its admin socket; it
- * is in no file, so a validator that starts anew does not vote. What was voted is in the tower.
+ * is in no file, so a validator that starts anew does not vote. What was voted is in the tower,
+ * or under Alpenglow in the vote history; what is said here of the tower holds for both.
  */
 
 /**
@@ -90,10 +101,11 @@ export class SolanaDriver implements Driver {
         throw new Error('the validator does not show its spare identity');
       }
       await healthAt(this.#ask, chain.rpc, signal);
-      const requireTower = await this.#remember(of, signal);
+      const consensus = await consensusAt(this.#ask, chain.rpc, signal);
+      const remembered = { consensus, isSaved: await this.#remember(of, consensus, signal) };
       if (this.#standing.isClosing) throw new Error('closed before it was started');
       this.#record.save({ term, exact: true });
-      await this.#toStaked({ keys, requireTower, term }, signal);
+      await this.#toStaked({ keys, remembered, term }, signal);
       this.#standing.open();
     } finally {
       keys.drop();
@@ -101,58 +113,68 @@ export class SolanaDriver implements Driver {
   }
 
   /** Every earlier vote is in the tower, or too old to bind. True when there is a tower. */
-  async #remember(of: Activation, signal: AbortSignal): Promise<boolean> {
-    const { ledger, identity } = this.#options.chain;
+  async #remember(
+    of: Activation,
+    consensus: SolanaConsensus,
+    signal: AbortSignal,
+  ): Promise<boolean> {
+    const { ledger, identity, client } = this.#options.chain;
     const { handover, term, again } = of;
     // Of this very term nobody else has voted: the tower of this node is the record.
     const own = this.#record.load();
     if (own !== null && own.term === term && own.exact) {
-      const tower = readVotes(ledger, identity);
+      const tower = readVotes(ledger, identity, consensus);
       if (tower === null) {
         throw new Error(
-          `GuardRefused: the tower of term ${term} is gone; switch over to begin a new term`,
+          `GuardRefused: the ${formats[consensus].name} of term ${term} is gone; switch over to begin a new term`,
         );
       }
       // It may be older than the last vote: its file is not synced before a vote leaves, and can be
       // put back from a copy.
-      if (again === true && this.#left?.equals(tower) !== true) await this.#waitFor(of, signal);
+      if (again === true && this.#left?.equals(tower) !== true) {
+        await this.#waitFor(of, consensus, signal);
+      }
       return true;
     }
     setAside(ledger, identity);
+    // Only agave is known to load a vote history.
+    const loads = consensus === 'tower' || client === 'agave';
     // What the holder before handed over knows nothing of what this node may have voted since.
-    if (again !== true && handover && areVotes(handover, identity)) {
-      writeVotes(ledger, identity, handover);
+    if (again !== true && handover && loads && areVotes(handover, identity, consensus)) {
+      writeVotes(ledger, identity, handover, consensus);
       return true;
     }
-    await this.#waitFor(of, signal);
+    await this.#waitFor(of, consensus, signal);
     return false;
   }
 
-  async #waitFor(of: Activation, signal: AbortSignal): Promise<void> {
+  async #waitFor(of: Activation, consensus: SolanaConsensus, signal: AbortSignal): Promise<void> {
     const { chain, clock } = this.#options;
     const behind = this.#wasDown === false ? 0 : healthySlots;
     const floor = await this.#earlier.floorOf(
       of,
       async () => (await slotAt(this.#ask, chain.rpc, signal)) + behind,
     );
+    // Under Alpenglow a validator may vote on any slot above its root.
+    const commitment = consensus === 'alpenglow' ? 'finalized' : 'confirmed';
     let head = 0;
     const passed = await within(
       { clock, longestMs: longestWaitMs, signal, everyMs: tickMs },
       async () => {
         if (this.#standing.isClosing) throw new Error('closed before it was started');
-        head = await slotAt(this.#ask, chain.rpc, signal).catch(() => head);
+        head = await slotAt(this.#ask, chain.rpc, signal, commitment).catch(() => head);
         return head > floor;
       },
     );
     if (!passed) {
       throw new Error(
-        `TowerMissing: without a tower that is surely the last one it votes only after slot ${floor}; the node is at ${head}`,
+        `TowerMissing: without a ${formats[consensus].name} that is surely the last one it votes only after slot ${floor}; the node is at ${head}`,
       );
     }
   }
 
   async #toStaked(
-    { keys, requireTower, term }: { keys: SolanaKeys; requireTower: boolean; term: Term },
+    { keys, remembered, term }: { keys: SolanaKeys; remembered: EarlierVotes; term: Term },
     signal: AbortSignal,
   ): Promise<void> {
     const { chain, clock } = this.#options;
@@ -161,11 +183,14 @@ export class SolanaDriver implements Driver {
     }
     if (
       !(await this.#client.toStaked(keys.identityText, {
-        requireTower,
+        remembered,
         timeoutMs: longestCommandMs,
       }))
     ) {
-      if ((await this.#identity(signal).catch(() => '')) === chain.spareIdentity && !requireTower) {
+      if (
+        (await this.#identity(signal).catch(() => '')) === chain.spareIdentity &&
+        !remembered.isSaved
+      ) {
         this.#record.save({ term, exact: false });
       }
       throw new Error('set-identity failed');
@@ -222,18 +247,18 @@ export class SolanaDriver implements Driver {
       return false;
     }
     const stopped = (await this.#isQuiet(leftMs(), ending)) && (await isSpare());
-    if (stopped && voted) this.#left = readVotes(chain.ledger, chain.identity);
+    if (stopped && voted) this.#left = newestVotes(chain.ledger, chain.identity);
     return stopped;
   }
 
   /** No vote has been written for a while. */
   async #isQuiet(longestMs: number, signal: AbortSignal): Promise<boolean> {
     const { chain, clock } = this.#options;
-    let last = readVotes(chain.ledger, chain.identity);
+    let last = stampOf(chain.ledger, chain.identity);
     let sinceMs = clock.steadyMs();
     return within({ clock, longestMs, signal, everyMs: tickMs }, async () => {
-      const now = readVotes(chain.ledger, chain.identity);
-      if (!(now === null ? last === null : last !== null && now.equals(last))) {
+      const now = stampOf(chain.ledger, chain.identity);
+      if (now !== last) {
         [last, sinceMs] = [now, clock.steadyMs()];
       }
       return elapsedMs(sinceMs, clock.steadyMs()) >= quietMs;
@@ -245,7 +270,7 @@ export class SolanaDriver implements Driver {
     const own = this.#record.load();
     const bytes =
       this.#standing.isDemoted && own?.exact === true
-        ? readVotes(this.#options.chain.ledger, this.#options.chain.identity)
+        ? newestVotes(this.#options.chain.ledger, this.#options.chain.identity)
         : null;
     return own === null || bytes === null ? null : { term: own.term, bytes };
   }

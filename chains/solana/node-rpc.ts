@@ -1,16 +1,53 @@
 import * as z from 'zod';
-import type { Ask } from '../rpc.ts';
+import { RpcRefused, type Ask } from '../rpc.ts';
+import type { SolanaConsensus } from './saved-votes.ts';
 
 /** What a Solana RPC says, parsed. @throws Error when it says nothing that can be read. */
 
 const slot = z.number().int().min(0).max(Number.MAX_SAFE_INTEGER);
-const identity = z.strictObject({ identity: z.string().max(44) });
+const identity = z.object({ identity: z.string().max(44) });
 
 export const identityAt = async (ask: Ask, url: string, signal: AbortSignal): Promise<string> =>
   identity.parse(await ask(url, { method: 'getIdentity' }, signal)).identity;
 
-export const slotAt = async (ask: Ask, url: string, signal: AbortSignal): Promise<number> =>
-  slot.parse(await ask(url, { method: 'getSlot', params: [{ commitment: 'confirmed' }] }, signal));
+export const slotAt = async (
+  ask: Ask,
+  url: string,
+  signal: AbortSignal,
+  commitment: 'confirmed' | 'finalized' = 'confirmed',
+): Promise<number> =>
+  slot.parse(await ask(url, { method: 'getSlot', params: [{ commitment }] }, signal));
+
+const noSuchMethod = -32601;
+const noLeaderSlots = -32022;
+const refusedAs =
+  (code: number, value: unknown) =>
+  (error: unknown): unknown => {
+    if (error instanceof RpcRefused && error.code === code) return value;
+    throw error;
+  };
+
+/** A cluster has this certificate once it has migrated. */
+export const consensusAt = async (
+  ask: Ask,
+  url: string,
+  signal: AbortSignal,
+): Promise<SolanaConsensus> => {
+  const told = await ask(url, { method: 'getAgGenesisCert' }, signal).catch(
+    refusedAs(noSuchMethod, null),
+  );
+  return z.object({}).nullable().parse(told) === null ? 'tower' : 'alpenglow';
+};
+
+const samples = z.tuple([z.object({ numSlots: slot.min(1), samplePeriodSecs: slot.min(1) })]);
+
+/** How long slots took in the last minute. */
+export const slotMsAt = async (ask: Ask, url: string, signal: AbortSignal): Promise<number> => {
+  const [last] = samples.parse(
+    await ask(url, { method: 'getRecentPerformanceSamples', params: [1] }, signal),
+  );
+  return Math.ceil((last.samplePeriodSecs * 1_000) / last.numSlots);
+};
 
 /** @throws RpcRefused -32005 when the node is behind. */
 export const healthAt = async (ask: Ask, url: string, signal: AbortSignal): Promise<void> => {
@@ -47,7 +84,11 @@ export const leaderSlotsAt = async (
   signal: AbortSignal,
 ): Promise<number[] | null> => {
   const params = [of.start, { commitment: 'confirmed', identity: of.identity }];
-  const told = schedule.parse(await ask(of.url, { method: 'getLeaderSchedule', params }, signal));
+  const told = schedule.parse(
+    await ask(of.url, { method: 'getLeaderSchedule', params }, signal).catch(
+      refusedAs(noLeaderSlots, {}),
+    ),
+  );
   return told === null ? null : (told[of.identity] ?? []).map((index) => of.start + index);
 };
 
@@ -72,7 +113,8 @@ const account = z.looseObject({
   nodePubkey: z.string(),
   activatedStake: z.number().min(0),
   lastVote: slot,
-  epochCredits: z.array(z.tuple([slot, slot, slot])).max(100),
+  /** An entry of 2^64 - 1 marks the migration to Alpenglow. */
+  epochCredits: z.array(z.array(z.number().min(0)).length(3)).max(100),
 });
 const accounts = z.looseObject({
   current: z.array(account).max(10_000),
@@ -107,6 +149,6 @@ export const voteAccountAt = async (
     node: one.nodePubkey,
     staked: one.activatedStake > 0,
     delinquent: current.every(({ votePubkey }) => votePubkey !== of.vote),
-    credits: one.epochCredits.at(-1)?.[1] ?? 0,
+    credits: one.epochCredits.findLast(([epoch]) => Number.isSafeInteger(epoch))?.[1] ?? 0,
   };
 };

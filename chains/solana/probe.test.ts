@@ -127,7 +127,7 @@ describe('a look', () => {
       observation: 'unobservable',
       sentence: `LowBalance: ${identity} has 4999 lamports left to pay for votes; send it some, a failover cures nothing.`,
     });
-    expect(world.asked.at(-1)?.params).toEqual([identity, { commitment: 'confirmed' }]);
+    expect(world.asked.at(-2)?.params).toEqual([identity, { commitment: 'confirmed' }]);
     replies.getBalance.value = 20_000_000;
     expect((await look()).result.observation).toBe('failing');
   });
@@ -281,5 +281,29 @@ describe('when no leader slot is near', () => {
       world.bad = bad;
       expect(await quietIn()).toBe(null);
     }
+  });
+});
+
+describe('after the migration to Alpenglow', () => {
+  const seen = async () => (await solanaProbe.look(of, atOf(world.url, signal), null)).result;
+  test('the marker among the credits changes nothing', async () => {
+    const before = await seen();
+    account().epochCredits.push([2 ** 64, 2 ** 64, 2 ** 64]);
+    expect(await seen()).toEqual({ ...before, observation: 'signing' });
+  });
+  test('an empty identity is no excuse for missing votes', async () => {
+    replies.getSlot += 100;
+    replies.getBalance.value = 0;
+    expect((await seen()).sentence).toMatch(/^LowBalance/);
+    Object.assign(replies, { getAgGenesisCert: { block: {} } });
+    expect((await seen()).observation).toBe('failing');
+  });
+  test('a leader slot in 400 slots of 200 ms is too near for a planned move', async () => {
+    Object.assign(replies, {
+      getEpochInfo: { absoluteSlot: 1_000, slotIndex: 1_000, slotsInEpoch: 432_000 },
+      getLeaderSchedule: { [identity]: [1_400] },
+      getRecentPerformanceSamples: [{ numSlots: 300, samplePeriodSecs: 60 }],
+    });
+    expect(await solanaProbe.quietIn?.(of, world.url, durationMs(600_000), signal)).toBe(401 * 200);
   });
 });

@@ -15,11 +15,13 @@ import { callRpc, type Ask } from '../rpc.ts';
 import { configOf, type SolanaChain } from './config.ts';
 import {
   balanceAt,
+  consensusAt,
   epochAt,
   genesisAt,
   healthAt,
   leaderSlotsAt,
   slotAt,
+  slotMsAt,
   voteAccountAt,
   type VoteAccount,
 } from './node-rpc.ts';
@@ -36,10 +38,10 @@ const freshSlots = 32;
 /** Fewer new slots than this tell nothing: forks and skipped leaders keep votes back that long. */
 const tellingSlots = 8;
 
-/** As slots are meant to be; whoever waits looks again. */
-const slotMs = 400;
+/** As slots are meant to be at most; whoever waits looks again. */
+const longestSlotMs = 400;
 /** Two minutes: `--min-idle-time 2` of the operators' guide. */
-const quietSlots = 300;
+const quietMs = 120_000;
 
 interface SolanaLook {
   readonly chain: SolanaChain;
@@ -102,7 +104,11 @@ const judge = async (
     return told(unobservable(`Only ${head - known} slots since ${known}.`, before));
   }
   const lamports = await balanceAt(callRpc, { url: of.url, account: chain.identity }, signal);
-  if (lamports < chain.minBalanceLamports) {
+  // Under Alpenglow a vote is no transaction, and the identity pays nothing for it.
+  if (
+    lamports < chain.minBalanceLamports &&
+    (await consensusAt(callRpc, of.url, signal).catch(() => 'tower')) === 'tower'
+  ) {
     return told(
       unobservable(
         `LowBalance: ${chain.identity} has ${lamports} lamports left to pay for votes; send it some, a failover cures nothing.`,
@@ -182,6 +188,11 @@ const probe = {
       await readHead(config, callRpc, url, signal);
       const { head, start, end } = await epochAt(callRpc, url, signal);
       const of = { url, identity: config.chain.identity };
+      const slotMs = Math.min(
+        longestSlotMs,
+        await slotMsAt(callRpc, url, signal).catch(() => Infinity),
+      );
+      const quietSlots = Math.ceil(quietMs / slotMs);
       const within = Math.floor(withinMs / slotMs);
       const due = await leaderSlotsAt(callRpc, { ...of, start }, signal);
       if (due === null) return null;

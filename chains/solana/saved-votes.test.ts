@@ -24,7 +24,7 @@ const changed = (change: (bytes: Buffer) => void): Buffer => {
 };
 
 test('a tower that the identity signed holds', () => {
-  expect(areVotes(tower, me.address)).toBe(true);
+  expect(areVotes(tower, me.address, 'tower')).toBe(true);
 });
 test.each<[string, Buffer]>([
   ['of another identity', towerOf(other, 5)],
@@ -41,19 +41,19 @@ test.each<[string, Buffer]>([
   ['too large', Buffer.concat([tower, Buffer.alloc(16_384)])],
   ['empty', Buffer.alloc(0)],
 ])('one %s does not', (_, bytes) => {
-  expect(areVotes(bytes, me.address)).toBe(false);
-  writeFileSync(votesFile(ledger, me.address), bytes);
-  expect(readVotes(ledger, me.address)).toBe(null);
+  expect(areVotes(bytes, me.address, 'tower')).toBe(false);
+  writeFileSync(votesFile(ledger, me.address, 'tower'), bytes);
+  expect(readVotes(ledger, me.address, 'tower')).toBe(null);
 });
 test('is written whole for the owner alone, read back, and set aside', () => {
-  expect(readVotes(ledger, me.address)).toBe(null);
+  expect(readVotes(ledger, me.address, 'tower')).toBe(null);
   setAside(ledger, me.address);
-  writeVotes(ledger, me.address, tower);
-  expect(statSync(votesFile(ledger, me.address)).mode & 0o777).toBe(0o600);
-  expect(readVotes(ledger, me.address)).toEqual(tower);
+  writeVotes(ledger, me.address, tower, 'tower');
+  expect(statSync(votesFile(ledger, me.address, 'tower')).mode & 0o777).toBe(0o600);
+  expect(readVotes(ledger, me.address, 'tower')).toEqual(tower);
   setAside(ledger, me.address);
   expect(hasVotes(ledger, me.address)).toBe(false);
-  expect(readFileSync(`${votesFile(ledger, me.address)}.old`)).toEqual(tower);
+  expect(readFileSync(`${votesFile(ledger, me.address, 'tower')}.old`)).toEqual(tower);
 });
 
 test('keys: one for both, or one for each; wiped when dropped', () => {
@@ -75,7 +75,10 @@ test('keys: one for both, or one for each; wiped when dropped', () => {
 test('a link in the ledger makes root write no other file', () => {
   const other = join(ledger, 'of-root');
   writeFileSync(other, 'kept');
-  symlinkSync(other, `${votesFile(ledger, me.address)}.baton`);
-  writeVotes(ledger, me.address, tower);
-  expect([readFileSync(other, 'utf8'), readVotes(ledger, me.address)]).toEqual(['kept', tower]);
+  symlinkSync(other, `${votesFile(ledger, me.address, 'tower')}.baton`);
+  writeVotes(ledger, me.address, tower, 'tower');
+  expect([readFileSync(other, 'utf8'), readVotes(ledger, me.address, 'tower')]).toEqual([
+    'kept',
+    tower,
+  ]);
 });

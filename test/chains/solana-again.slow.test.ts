@@ -40,7 +40,7 @@ const nextLife = ({ units, node }: SolanaSide): SolanaDriver =>
 
 describe('in the same term', () => {
   test.each<[string, (side: SolanaSide, copy: string) => void]>([
-    ['the tower', ({ node }, copy) => cpSync(copy, votesFile(node.ledger, node.identity))],
+    ['the tower', ({ node }, copy) => cpSync(copy, votesFile(node.ledger, node.identity, 'tower'))],
     [
       'the record of the term, of before it voted,',
       ({ node }) => new RecordFile(join(node.ledger, 'state')).save({ term, exact: false }),
@@ -57,7 +57,7 @@ describe('in the same term', () => {
       await side.driver.activate({ key: made.key(), floor, term, again: false }, made.never);
       await made.more('amber', 3);
       const copy = join(made.root, 'tower');
-      cpSync(votesFile(side.node.ledger, side.node.identity), copy);
+      cpSync(votesFile(side.node.ledger, side.node.identity, 'tower'), copy);
       await made.more('amber', 20);
       const after = nextLife(side);
       await after.demote(made.never);

@@ -81,15 +81,15 @@ describe('activation', () => {
     );
     await made.more('birch', 1);
     expect(made.cluster.votes.at(0)?.slot).toBeGreaterThan(floor.slot);
-    expect(readVotes(node.ledger, node.identity)).not.toBe(null);
+    expect(readVotes(node.ledger, node.identity, 'tower')).not.toBe(null);
   });
   test('a tower of an earlier term of this node is set aside', async () => {
     const { driver, node } = await made.side('amber');
     const old = towerOf(made.cluster.identity, 7);
-    writeFileSync(votesFile(node.ledger, node.identity), old);
+    writeFileSync(votesFile(node.ledger, node.identity, 'tower'), old);
     const floor = made.floor(40);
     await driver.activate({ key: made.key(), floor, term: t(3) }, made.never);
-    expect(readFileSync(`${votesFile(node.ledger, node.identity)}.old`)).toEqual(old);
+    expect(readFileSync(`${votesFile(node.ledger, node.identity, 'tower')}.old`)).toEqual(old);
     await made.more('amber', 1);
     expect(made.cluster.votes.at(0)?.slot).toBeGreaterThan(floor.slot);
   });
@@ -114,7 +114,7 @@ describe('activation', () => {
     await stand.stop();
     await stand.start();
     (node as { rpc: string }).rpc = stand.url;
-    await runCommand(['rm', votesFile(node.ledger, node.identity)], { timeoutMs: 5_000 });
+    await runCommand(['rm', votesFile(node.ledger, node.identity, 'tower')], { timeoutMs: 5_000 });
     expect(driver.lostWatermark()).toBe(true);
     await expect(
       driver.activate({ key: made.key(), floor: low, term: t(1) }, made.never),
@@ -240,7 +240,7 @@ test('the validator is started again on active and standby alike, and stays down
 
 describe('the tower of this node', () => {
   const tower = (side: Awaited<ReturnType<SolanaBench['side']>>): string =>
-    votesFile(side.node.ledger, side.node.identity);
+    votesFile(side.node.ledger, side.node.identity, 'tower');
   test('is handed over with the term in which it voted, and only then', async () => {
     const amber = await made.side('amber');
     writeFileSync(tower(amber), towerOf(made.cluster.identity, 7));

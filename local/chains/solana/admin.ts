@@ -13,7 +13,7 @@ interface Administered {
   locked: boolean;
   readonly wedged: boolean;
   voters: Pair[];
-  setIdentity(pair: Pair, requireTower: boolean): void;
+  setIdentity(pair: Pair, requireTower: boolean, requireHistory: boolean): void;
   addVoter(pair: Pair): void;
 }
 
@@ -26,7 +26,7 @@ const invalid = (message: string): RpcError => new RpcError(-32602, message);
 const answer =
   (node: Administered) =>
   (method: string, params: unknown): unknown => {
-    const [first, second] = Array.isArray(params) ? (params as unknown[]) : [];
+    const [first, second, third] = Array.isArray(params) ? (params as unknown[]) : [];
     const pair = () => {
       try {
         return readPair(
@@ -39,7 +39,7 @@ const answer =
     if (method === 'isLocked') return node.locked;
     if (method === 'setIdentity' || method === 'setIdentityFromBytes') {
       if (typeof second !== 'boolean') throw invalid('expected a boolean');
-      node.setIdentity(pair(), second);
+      node.setIdentity(pair(), second, third !== false);
       node.locked = false;
       return null;
     }

@@ -4,7 +4,7 @@ import { askAdmin, asProgram } from './ask-admin.ts';
 import { readPair } from './pair.ts';
 
 /**
- * Stands in for `agave-validator`: the subcommands that Baton uses, with their own arguments and no
+ * Stands in for `agave-validator` 4.4: the subcommands that Baton uses, with their arguments and no
  * others, against `admin.rpc` of the ledger. From
  * validator/src/commands/{set_identity,authorized_voter}/mod.rs. clap 2 ends wrong usage with 1.
  */
@@ -49,9 +49,17 @@ export const agaveValidator = async (args: readonly string[], input: string): Pr
   }
   const [, ledger = '', command, ...rest] = args;
   if (command === 'set-identity') {
-    const { values, positionals } = parse(rest, { 'require-tower': { type: 'boolean' } }, 1);
+    const { values, positionals } = parse(
+      rest,
+      { 'require-tower': { type: 'boolean' }, 'do-not-require-vote-history': { type: 'boolean' } },
+      1,
+    );
     const [by, key] = keypair(positionals[0], input);
-    await askAdmin(ledger, `setIdentity${by}`, [key, values['require-tower'] === true]);
+    await askAdmin(ledger, `setIdentity${by}`, [
+      key,
+      values['require-tower'] === true,
+      values['do-not-require-vote-history'] !== true,
+    ]);
     return;
   }
   if (command === 'authorized-voter' && rest[0] === 'remove-all') {

@@ -1,7 +1,7 @@
 import { sign } from 'node:crypto';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { fromBase58 } from '../../../chains/base58.ts';
-import { readVotes, votesFile } from '../../../chains/solana/saved-votes.ts';
+import { readVotes, votesFile, type SolanaConsensus } from '../../../chains/solana/saved-votes.ts';
 import { durationMs, type Clock } from '../../../core/safety/time.ts';
 import { RpcError, serveRpc, type Endpoint } from '../rpc-server.ts';
 import { serveAdmin, type AdminSocket } from './admin.ts';
@@ -9,7 +9,7 @@ import { pairOf, type Pair } from './pair.ts';
 
 /**
  * A Solana cluster that follows the protocol where a driver can see it: slots, one vote account,
- * nodes with an identity, voters and a tower, `admin.rpc` and JSON-RPC as in agave v3
+ * nodes with an identity, voters and a tower, `admin.rpc` and JSON-RPC as in agave 4.4
  * (`validator/src/admin_rpc_service.rs`, `rpc/src/rpc.rs`). It keeps every vote with the node that
  * made it, and so sees what the real one would punish.
  */
@@ -70,10 +70,19 @@ export class SolanaNodeStandIn {
   }
 
   /** @throws RpcError as agave does. */
-  setIdentity(pair: Pair, requireTower: boolean): void {
+  setIdentity(pair: Pair, requireTower: boolean, requireHistory: boolean): void {
     if (this.deaf) return;
-    const saved = readVotes(this.ledger, pair.address);
-    if (requireTower && saved === null) {
+    const { consensus, identity } = this.#cluster;
+    const saved = readVotes(this.ledger, pair.address, consensus);
+    if (
+      requireHistory &&
+      consensus === 'alpenglow' &&
+      pair.address === identity.address &&
+      saved === null
+    ) {
+      throw new RpcError(-32602, `Unable to load vote history file for identity ${pair.address}`);
+    }
+    if (requireTower && readVotes(this.ledger, pair.address, 'tower') === null) {
       throw new RpcError(
         -32602,
         `Unable to load tower file for identity ${pair.address}: IO Error: No such file`,
@@ -93,7 +102,7 @@ export class SolanaNodeStandIn {
   }
 
   voteOn(slot: number): void {
-    const { identity, voter } = this.#cluster;
+    const { identity, voter, consensus } = this.#cluster;
     if (
       !this.up ||
       this.identity.address !== identity.address ||
@@ -103,7 +112,10 @@ export class SolanaNodeStandIn {
     }
     if (this.behind || (this.lastVote !== null && slot <= this.lastVote)) return;
     this.lastVote = slot;
-    writeFileSync(votesFile(this.ledger, identity.address), towerOf(identity, slot));
+    writeFileSync(
+      votesFile(this.ledger, identity.address, consensus),
+      (consensus === 'tower' ? towerOf : voteHistoryOf)(identity, slot),
+    );
     this.#cluster.take({ slot, node: this.name });
   }
 
@@ -120,8 +132,8 @@ export class SolanaNodeStandIn {
 }
 
 /** `SavedTowerVersions::Current`, with the last vote where a whole tower would follow. */
-export const towerOf = (identity: Pair, slot: number): Buffer => {
-  const data = Buffer.alloc(40);
+export const towerOf = (identity: Pair, slot: number, size = 40): Buffer => {
+  const data = Buffer.alloc(size);
   fromBase58(identity.address).copy(data);
   data.writeBigUInt64LE(BigInt(slot), 32);
   const head = Buffer.alloc(4 + 64 + 8);
@@ -131,6 +143,9 @@ export const towerOf = (identity: Pair, slot: number): Buffer => {
   return Buffer.concat([head, data]);
 };
 
+/** `SavedVoteHistoryVersions::Current`: the same frame, as version 0. */
+export const voteHistoryOf: typeof towerOf = (...of) => towerOf(...of).fill(0, 0, 4);
+
 export class SolanaCluster {
   readonly identity = pairOf();
   readonly voter: Pair = this.identity;
@@ -138,6 +153,9 @@ export class SolanaCluster {
   readonly genesisHash = genesisHash;
   readonly nodes: SolanaNodeStandIn[] = [];
   readonly votes: SolanaVote[] = [];
+  consensus: SolanaConsensus = 'tower';
+  /** How many slots finality is behind. */
+  unfinalized = 2;
   slot = 1_000;
   landed = 990;
   credits = 5_000;
@@ -198,7 +216,8 @@ export class SolanaCluster {
 
   answer(method: string, params: unknown): unknown {
     const [first] = Array.isArray(params) ? (params as unknown[]) : [];
-    if (method === 'getSlot') return this.slot;
+    if (method === 'getSlot') return this.#slotAt(first as { commitment?: string } | undefined);
+    if (method === 'getAgGenesisCert') return this.consensus === 'tower' ? null : { block: {} };
     if (method === 'getGenesisHash') return this.genesisHash;
     if (method === 'getBalance' && typeof first === 'string') {
       return {
@@ -216,16 +235,25 @@ export class SolanaCluster {
         transactionCount: 1,
       };
     }
-    if (method === 'getLeaderSchedule') {
-      const asked = (params as [unknown, { identity?: unknown }?])[1]?.identity;
-      // The next epoch is not planned.
-      if (typeof first === 'number' && first >= epochSlots) return null;
-      return asked === this.identity.address ? { [this.identity.address]: this.leaderSlots } : {};
-    }
+    if (method === 'getLeaderSchedule') return this.#leaderSchedule(params as unknown[]);
     if (method === 'getVoteAccounts') {
       return this.#voteAccounts((first as { votePubkey?: unknown } | undefined)?.votePubkey);
     }
     throw new RpcError(-32601, 'Method not found');
+  }
+
+  #slotAt({ commitment = 'finalized' } = {}): number {
+    return this.slot - (commitment === 'finalized' ? this.unfinalized : 0);
+  }
+
+  #leaderSchedule([slot, options]: unknown[]): unknown {
+    // The next epoch is not planned.
+    if (typeof slot === 'number' && slot >= epochSlots) return null;
+    const asked = (options as { identity?: unknown } | undefined)?.identity;
+    if (asked !== this.identity.address || this.leaderSlots.length === 0) {
+      throw new RpcError(-32022, 'the identity is not in the leader schedule');
+    }
+    return { [this.identity.address]: this.leaderSlots };
   }
 
   #voteAccounts(vote: unknown): unknown {
