@@ -25,7 +25,7 @@ beforeEach(async () => {
   mkdirSync(join(home, 'run'));
   writeFileSync(
     join(home, 'config.json'),
-    JSON.stringify({ validator_key_file: join(home, 'run', 'validator_key.json') }),
+    `// neard allows comments\n${JSON.stringify({ validator_key_file: join(home, 'run', 'validator_key.json') })}`,
   );
 });
 afterEach(() => {

@@ -19,6 +19,7 @@ import {
 } from '../node.ts';
 import { bestWindow } from '../quiet-time.ts';
 import { nodeOf, type NearNode } from './config.ts';
+import { settingsIn, withShutdownAt } from './config-file.ts';
 import { readStatus, type Status } from './node-rpc.ts';
 import { maintenanceWindows } from './windows.ts';
 
@@ -140,7 +141,7 @@ export class NearDriver implements Driver {
     try {
       const { validator_key_file: file } = z
         .looseObject({ validator_key_file: z.string() })
-        .parse(JSON.parse(readFileSync(this.#configFile(), 'utf8')));
+        .parse(settingsIn(readFileSync(this.#configFile(), 'utf8')));
       return resolve(chain.home, file) === resolve(paths.keyDir, keyName);
     } catch {
       return false;
@@ -311,13 +312,9 @@ export class NearDriver implements Driver {
 
   #writeShutdown(height: number | null): void {
     const file = this.#configFile();
-    const config = z.record(z.string(), z.unknown()).parse(JSON.parse(readFileSync(file, 'utf8')));
-    if ((config['expected_shutdown'] ?? null) === height) return;
-    replaceForUser(
-      file,
-      `${JSON.stringify({ ...config, expected_shutdown: height }, null, 2)}\n`,
-      statSync(file),
-    );
+    const text = readFileSync(file, 'utf8');
+    if ((settingsIn(text)['expected_shutdown'] ?? null) === height) return;
+    replaceForUser(file, withShutdownAt(text, height), statSync(file));
   }
 
   /** A neard that finds a height there which is past ends itself again within a second. */

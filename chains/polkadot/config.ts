@@ -6,7 +6,7 @@ import type { ChainConfig } from '../../core/config/config.ts';
 const hash = z.string().regex(/^0x[0-9a-f]{64}$/, 'expected 0x and 64 hexadecimal digits');
 const keysText = z
   .string()
-  .regex(/^0x([0-9a-f]{2}){64,400}$/, 'expected what author_rotateKeys printed');
+  .regex(/^0x([0-9a-f]{2}){64,400}$/, 'expected the keys that author_rotateKeysWithOwner printed');
 /**
  * `distinct-keys`: each node has keys of its own, and the stash says on chain which count.
  * `insert-key`: one set of keys moves.

@@ -140,12 +140,13 @@ export class PolkadotDriver implements Driver {
     const { rpc, sessionKeys, stash } = this.#options.chain;
     if (!(await hasSessionKeysAt(this.#ask, { url: rpc, keys: sessionKeys }, signal))) {
       throw new Error(
-        'SessionKeysMissing: the keystore of the node has not the keys of its configuration; run author_rotateKeys and write them there',
+        'SessionKeysMissing: the keystore of the node has not the keys of its configuration; run author_rotateKeysWithOwner and write them there',
       );
     }
     if ((await storedAt(this.#ask, { url: rpc, key: nextKeysOf(stash) }, signal)) !== sessionKeys) {
       throw new Error(
-        `SetKeysNeeded: sign session.setKeys(keys: ${sessionKeys}, proof: 0x) with the stash or its staking proxy; it counts from the session after next`,
+        `SetKeysNeeded: sign stakingRcClient.setKeys(keys: ${sessionKeys}, proof: as author_rotateKeysWithOwner gave it) on the Hub ` +
+          'with the stash or its staking proxy; it counts from the session after next',
       );
     }
   }

@@ -55,6 +55,6 @@ export const polkadotKey: KeyFormat = {
     const isOwn = (joined: string | null): boolean =>
       joined?.length === own.join('').length + 2 &&
       own.reduce((left, one) => left.replace(one, ''), joined) === '0x';
-    return answers.some(isOwn) ? null : (answers[0] ?? 'not set yet (session.setKeys)');
+    return answers.some(isOwn) ? null : (answers[0] ?? 'not set yet (stakingRcClient.setKeys)');
   },
 };

@@ -36,7 +36,7 @@ describe('distinct keys', () => {
   test('a node whose keys the stash has not set tells the call that a person must sign, and signs nothing', async () => {
     const { driver, keys } = await made.side('birch');
     await expect(driver.activate({ key: nothing, floor: low }, made.never)).rejects.toThrow(
-      `SetKeysNeeded: sign session.setKeys(keys: ${keys.all}, proof: 0x) with the stash`,
+      `SetKeysNeeded: sign stakingRcClient.setKeys(keys: ${keys.all}, proof: as author_rotateKeysWithOwner gave it) on the Hub with the stash`,
     );
     made.chain.setKeys(keys);
     await driver.activate({ key: nothing, floor: low }, made.never);
