@@ -25,6 +25,9 @@ const syncing = z.object({
   }),
 });
 const genesis = z.object({ data: z.object({ genesis_validators_root: root }) });
+const forkVersion = z.object({
+  data: z.object({ genesis_fork_version: z.string().regex(/^0x[0-9a-fA-F]{8}$/) }),
+});
 const checkpoints = z.object({ data: z.object({ finalized: z.object({ epoch: count }) }) });
 const validators = z.object({
   data: z
@@ -116,6 +119,9 @@ export const beacon = {
     (await at.answers.once('health', () => ask(at, '/eth/v1/node/health'))).status === 200,
   genesisRoot: async (at: At): Promise<string> =>
     (await told(at, '/eth/v1/beacon/genesis', genesis)).data.genesis_validators_root.toLowerCase(),
+  genesisForkVersion: async ({ url, signal }: At): Promise<string> =>
+    forkVersion.parse(await getJson(url, '/eth/v1/beacon/genesis', signal)).data
+      .genesis_fork_version,
   finalizedEpoch: async (at: At): Promise<number> =>
     (await told(at, '/eth/v1/beacon/states/head/finality_checkpoints', checkpoints)).data.finalized
       .epoch,
@@ -144,11 +150,18 @@ export const beacon = {
       if (message.slot !== slot) throw new Error(`asked for block ${slot}, got ${message.slot}`);
       return message;
     }),
-  /** Sizes of the committees of a slot, by their index. */
-  committeeSizes: async (at: At, slot: number): Promise<ReadonlyMap<number, number>> => {
+  /**
+   * Sizes of the committees of a slot, by their index. Without `epoch`, nodes answer for the
+   * head's.
+   */
+  committeeSizes: async (
+    at: At,
+    slot: number,
+    epoch: number,
+  ): Promise<ReadonlyMap<number, number>> => {
     const { data } = await told(
       at,
-      `/eth/v1/beacon/states/head/committees?slot=${slot}`,
+      `/eth/v1/beacon/states/head/committees?slot=${slot}&epoch=${epoch}`,
       committees,
     );
     return new Map(

@@ -70,11 +70,11 @@ export const node = z.strictObject({
     .array(z.string().regex(/^0x[0-9a-fA-F]{40}$/, 'expected 0x and 40 hex digits'))
     .max(1_000)
     .optional(),
-  /** Of the network, for registrations at relays. */
+  /** Of the network, for registrations at relays. Left out, the beacon node tells. */
   genesisForkVersion: z
     .string()
     .regex(/^0x[0-9a-f]{8}$/)
-    .prefault('0x00000000'),
+    .optional(),
   /** With mode keymanager: the validator client's own API. */
   keymanager: z
     .strictObject({

@@ -32,7 +32,7 @@ let client: TestClient;
 beforeEach(async () => {
   client = new TestClient(folder);
   await client.listen();
-  writeFileSync(join(folder, 'token'), `${token}\n`);
+  writeFileSync(join(folder, 'token'), `a-secret-of-prysm\n${token}\n`);
 });
 afterEach(() => client.close());
 

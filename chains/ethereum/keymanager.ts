@@ -31,6 +31,13 @@ export interface KeymanagerOptions {
   readonly timeoutMs: number;
 }
 
+/** The last line: older files of Prysm have a secret on the line before. */
+const tokenIn = (file: string): string =>
+  decodeText(readFileSync(file))
+    .trim()
+    .split(/[\r\n]/)
+    .at(-1) ?? '';
+
 const normal = (key: string): string => `0x${key.toLowerCase().replace(/^0x/, '')}`;
 
 /** What is known of keys that a client was told to give up. */
@@ -59,9 +66,7 @@ export class Keymanager {
       headers: {
         accept: 'application/json',
         ...(body === undefined ? {} : { 'content-type': 'application/json' }),
-        ...(tokenFile === null
-          ? {}
-          : { authorization: `Bearer ${decodeText(readFileSync(tokenFile)).trim()}` }),
+        ...(tokenFile === null ? {} : { authorization: `Bearer ${tokenIn(tokenFile)}` }),
       },
       ...(body === undefined ? {} : { body: JSON.stringify(body) }),
     });

@@ -43,7 +43,10 @@ const lookAt = async (
   const owed = duties.filter(({ slot }) => slot === due);
   for (let slot = due + 1; slot <= Math.min(head, due + readAfter); slot += 1) {
     const block = await beacon.block(at, slot);
-    if (block !== null && (await lastIn(at, { block, duties: owed, indices: [] })) !== null) {
+    if (
+      block !== null &&
+      (await lastIn(at, { block, duties: owed, indices: [], slotsPerEpoch })) !== null
+    ) {
       return moved(head, due, true, `Voted for slot ${due}, head ${head}.`);
     }
   }

@@ -112,7 +112,7 @@ const readVotes = async (
   let lastSigned: number | null = null;
   for (let slot = of.from; slot <= of.to; slot += 1) {
     const block = await beacon.block(at, slot);
-    const landed = block === null ? null : await lastIn(at, { block, duties, indices: of.indices });
+    const landed = block === null ? null : await lastIn(at, { ...of, block, duties });
     lastSigned = landed === null ? lastSigned : Math.max(lastSigned ?? 0, landed);
   }
   return { duties, lastSigned };
@@ -120,7 +120,12 @@ const readVotes = async (
 
 export const lastIn = async (
   at: At,
-  of: { block: BeaconBlock; duties: readonly AttesterDuty[]; indices: readonly number[] },
+  of: {
+    block: BeaconBlock;
+    duties: readonly AttesterDuty[];
+    indices: readonly number[];
+    slotsPerEpoch: number;
+  },
 ): Promise<number | null> => {
   const { block, duties } = of;
   const found: number[] = of.indices.includes(block.proposer_index) ? [block.slot] : [];
@@ -130,7 +135,7 @@ export const lastIn = async (
     if (owed.length === 0) continue;
     const { slot } = vote.data;
     if (vote.committee_bits !== undefined && !sizes.has(slot)) {
-      sizes.set(slot, await beacon.committeeSizes(at, slot));
+      sizes.set(slot, await beacon.committeeSizes(at, slot, epochOf(slot, of.slotsPerEpoch)));
     }
     if (owed.some((duty) => holds(vote, duty, sizes.get(slot) ?? new Map()))) found.push(slot);
   }

@@ -1,42 +1,40 @@
-import { spawn, type ChildProcess } from 'node:child_process';
-import { once } from 'node:events';
-import { mkdirSync, mkdtempSync, openSync, rmSync } from 'node:fs';
+import { execFileSync, type ChildProcess } from 'node:child_process';
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { beacon } from '../../chains/ethereum/beacon.ts';
 import { atOf } from '../../chains/round-cache.ts';
 import { durationMs, type Clock } from '../../core/safety/time.ts';
+import { endKept, keptProcess } from '../kept-process.ts';
 import { freePort } from '../loopback.ts';
-import type { Lodestar } from './install.ts';
+import { chainId, epochLengths, writeGenesis, type GenesisOptions } from './genesis.ts';
 
-/**
- * A real Ethereum chain on this machine: one Lodestar beacon node that also runs some validators,
- * and validator clients beside it.
- */
+/** A real Ethereum chain on 127.0.0.1: geth, Prysm's beacon node, and its validator clients. */
 
-export const slotsPerEpoch = 8;
 const pollMs = durationMs(250);
-/**
- * Since the second epoch clients send headers of blocks to signers, as on every network of today.
- */
-const bellatrixEpoch = 1;
+const common = [
+  '--accept-terms-of-use',
+  '--chain-config-file=config.yml',
+  '--disable-monitoring',
+  `--suggested-fee-recipient=0x${'11'.repeat(20)}`,
+];
 
-export interface NetOptions {
-  readonly lodestar: Lodestar;
+export interface NetOptions extends GenesisOptions {
   readonly clock: Clock;
-  readonly validators: number;
-  /** Run by the beacon node itself: indices from 0 on. */
-  readonly ownValidators: number;
-  readonly secondsPerSlot: number;
+  /** One client runs the validators from this index on, and so keeps the chain going. */
+  readonly firstOwn: number;
 }
 
-/** Ends its child when the process that holds its standard input goes away, in whatever way. */
-const keeper = '"$@" & pid=$!; cat >/dev/null; kill -9 "$pid"';
+/** Arguments of a client that has these development keys itself. */
+export const withKeys = (first: number, count: number): string[] => [
+  `--interop-start-index=${first}`,
+  `--interop-num-validators=${count}`,
+];
 
 export class PrysmNet {
   readonly #options: NetOptions;
   readonly #children: ChildProcess[] = [];
-  readonly folder = mkdtempSync(join(tmpdir(), 'baton-lodestar-'));
+  readonly folder = mkdtempSync(join(tmpdir(), 'baton-prysm-'));
   url = '';
   genesisValidatorsRoot = '';
 
@@ -44,66 +42,59 @@ export class PrysmNet {
     this.#options = options;
   }
 
-  get #params(): string[] {
-    return [
-      '--params.SECONDS_PER_SLOT',
-      String(this.#options.secondsPerSlot),
-      '--params.ALTAIR_FORK_EPOCH',
-      '0',
-      '--params.BELLATRIX_FORK_EPOCH',
-      String(bellatrixEpoch),
-    ];
+  get slotsPerEpoch(): number {
+    return epochLengths[this.#options.fork];
   }
 
-  /**
-   * Starts Lodestar with these arguments. It is ended by SIGKILL: it needs long to end by itself.
-   */
-  run(name: string, args: readonly string[]): ChildProcess {
-    const { node, script } = this.#options.lodestar;
-    const log = openSync(join(this.folder, `${name}.log`), 'a');
-    const cwd = join(this.folder, name);
-    mkdirSync(cwd, { recursive: true });
-    const env = { ...process.env, NODE_BACKEND: 'js', LODESTAR_PRESET: 'minimal' };
-    const child = spawn('sh', ['-c', keeper, 'keeper', node, script, ...args], {
-      cwd,
-      env,
-      stdio: ['pipe', log, log],
-    });
-    child.stdin?.on('error', () => undefined);
+  #run(name: string, args: readonly string[]): ChildProcess {
+    const child = keptProcess(this.folder, name, args);
     this.#children.push(child);
     return child;
   }
 
-  async start(): Promise<void> {
-    const { validators, ownValidators, clock } = this.#options;
+  async #startNodes(): Promise<void> {
+    const { programs, fork } = this.#options;
+    const engine = await freePort();
     const rest = await freePort();
-    const p2p = await freePort();
     this.url = `http://127.0.0.1:${rest}`;
-    const own =
-      ownValidators === 0
-        ? []
-        : ['--startValidators', `0..${ownValidators - 1}`, '--beaconNodes', this.url];
-    this.run('beacon', [
-      'dev',
-      ...['--genesisValidators', String(validators), ...own, ...this.#params],
-      ...[
-        '--execution.engineMock',
-        '--listenAddress',
-        '127.0.0.1',
-        '--port',
-        String(p2p),
-        '--discv5',
-        'false',
-      ],
-      ...[
-        '--rest.port',
-        String(rest),
-        '--rest.namespace',
-        '*',
-        '--dataDir',
-        join(this.folder, 'beacon', 'data'),
-      ],
+    this.#run('geth', [
+      programs.geth,
+      '--datadir=geth',
+      `--networkid=${chainId}`,
+      '--syncmode=full',
+      '--config=geth.toml',
+      '--nat=none',
+      '--ipcdisable',
+      '--cache=64',
+      '--authrpc.addr=127.0.0.1',
+      `--authrpc.port=${engine}`,
+      '--authrpc.jwtsecret=jwt',
     ]);
+    const ports = ['rpc', 'p2p-tcp', 'p2p-udp', 'p2p-quic'].map(
+      async (name) => `--${name}-port=${await freePort()}`,
+    );
+    this.#run('beacon', [
+      programs.beacon,
+      ...common,
+      ...['--datadir=beacon', '--genesis-state=genesis.ssz', '--subscribe-all-subnets'],
+      ...['--min-sync-peers=0', '--minimum-peers-per-subnet=0'],
+      ...['--bootstrap-node=', '--no-discovery'],
+      ...['--contract-deployment-block=0', '--interop-eth1data-votes'],
+      ...[`--chain-id=${chainId}`, `--network-id=${chainId}`],
+      ...[`--execution-endpoint=http://127.0.0.1:${engine}`, '--jwt-secret=jwt'],
+      ...['http-host', 'rpc-host', 'p2p-local-ip', 'p2p-host-ip'].map(
+        (name) => `--${name}=127.0.0.1`,
+      ),
+      `--http-port=${rest}`,
+      ...(await Promise.all(ports)),
+      ...(fork === 'fulu' ? ['--supernode'] : []),
+    ]);
+  }
+
+  async start(): Promise<void> {
+    const { validators, firstOwn, clock } = this.#options;
+    writeGenesis(this.folder, this.#options);
+    await this.#startNodes();
     await this.until(
       'the beacon node answers',
       async () =>
@@ -113,22 +104,34 @@ export class PrysmNet {
     this.genesisValidatorsRoot = await beacon.genesisRoot(
       atOf(this.url, clock.timeout(durationMs(2_000))),
     );
+    this.client('own', { url: this.url, args: withKeys(firstOwn, validators - firstOwn) });
   }
 
   /** A validator client on the beacon node at `url`. */
   client(name: string, of: { url: string; args: readonly string[] }): ChildProcess {
-    const args = [
-      'validator',
-      '--network',
-      'dev',
-      '--dataDir',
-      join(this.folder, name, 'data'),
-      '--beaconNodes',
-      of.url,
-      ...this.#params,
+    return this.#run(name, [
+      this.#options.programs.validator,
+      ...common,
+      `--datadir=${join(this.folder, name, 'data')}`,
+      `--graffiti=${name}`,
+      '--enable-beacon-rest-api',
+      `--beacon-rest-api-provider=${of.url}`,
       ...of.args,
-    ];
-    return this.run(name, args);
+    ]);
+  }
+
+  /** Makes an empty wallet in NAME/wallet. @returns the arguments that open it. */
+  wallet(name: string): string[] {
+    const home = join(this.folder, name);
+    mkdirSync(home, { recursive: true });
+    writeFileSync(join(home, 'password'), 'of-a-test-chain');
+    const args = [`--wallet-dir=${home}/wallet`, `--wallet-password-file=${home}/password`];
+    execFileSync(
+      this.#options.programs.validator,
+      ['wallet', 'create', '--accept-terms-of-use', '--keymanager-kind=imported', ...args],
+      { stdio: 'pipe', env: { ...process.env, HOME: home } },
+    );
+    return args;
   }
 
   async headSlot(): Promise<number> {
@@ -159,16 +162,8 @@ export class PrysmNet {
     );
   }
 
-  /** At once, like a lost machine. */
-  async kill(child: ChildProcess): Promise<void> {
-    if (child.exitCode !== null || child.signalCode !== null) return;
-    const ended = once(child, 'exit');
-    child.stdin?.end();
-    await ended;
-  }
-
-  async close(): Promise<void> {
-    await Promise.all(this.#children.map((child) => this.kill(child)));
-    rmSync(this.folder, { recursive: true, force: true });
+  async close({ keepLogs }: { keepLogs: boolean }): Promise<void> {
+    await Promise.all(this.#children.map((child) => endKept(child)));
+    if (!keepLogs) rmSync(this.folder, { recursive: true, force: true });
   }
 }

@@ -16,20 +16,11 @@ describe('the recorder', () => {
     const asked: string[] = [];
     const node = createServer((request, response) => {
       asked.push(`${request.method} ${request.url}`);
-      const duty = {
-        validator_index: '8',
-        slot: '19',
-        committee_index: '0',
-        validator_committee_index: '2',
-      };
-      response
-        .setHeader('content-type', 'application/json')
-        .end(JSON.stringify({ data: request.url?.includes('duties') ? [duty] : 'ok' }));
+      response.setHeader('content-type', 'application/json').end(JSON.stringify({ data: 'ok' }));
     });
     const proxy = new RecordingProxy({
       name: 'amber',
       target: await listen(node),
-      owed: new Map(),
     });
     const url = await proxy.start();
     const post = async (path: string, body: unknown): Promise<unknown> =>
@@ -41,15 +32,16 @@ describe('the recorder', () => {
         })
       ).json();
     expect(await (await fetch(`${url}/eth/v1/node/version?x=1`)).json()).toEqual({ data: 'ok' });
-    await post('/eth/v1/validator/duties/attester/2', ['8']);
-    // Four members: bit 2 is set, bit 4 is the end.
-    expect(
-      await post('/eth/v1/beacon/pool/attestations', [{ aggregation_bits: '0x14', data }]),
-    ).toEqual({ data: 'ok' });
+    expect(await post('/eth/v2/beacon/pool/attestations', [{ attester_index: '8', data }])).toEqual(
+      { data: 'ok' },
+    );
     await post('/eth/v1/beacon/pool/attestations', [{ aggregation_bits: '0x11', data }]);
-    await post('/eth/v1/beacon/blocks', {
-      message: { slot: '20', proposer_index: '8', body: {} },
-      signature: '0x',
+    const block = Buffer.from(BigUint64Array.of(20n, 8n).buffer);
+    const offsets = Buffer.from(Uint32Array.of(12, 128, 128, 100).buffer);
+    await fetch(`${url}/eth/v2/beacon/blocks`, {
+      method: 'POST',
+      headers: { 'content-type': 'application/octet-stream' },
+      body: Buffer.concat([offsets, Buffer.alloc(96), block]),
     });
     await post('/eth/v1/beacon/pool/sync_committees', []);
     expect(proxy.published).toEqual([
@@ -67,11 +59,11 @@ describe('the recorder', () => {
         by: 'amber',
         validator: 8,
         slot: 20,
-        data: '{"slot":"20","proposer_index":"8","body":{}}',
+        data: block.toString('base64'),
       },
     ]);
     expect(proxy.unknown).toBe(1);
-    expect(asked).toHaveLength(6);
+    expect(asked).toHaveLength(5);
     await proxy.stop();
     await closeServer(node);
     expect((await fetch(url).catch(() => null)) === null).toBe(true);

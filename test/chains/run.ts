@@ -87,7 +87,7 @@ const cometbft = async (): Promise<Row> => {
   };
 };
 
-/** By the command of its own: it makes a chain of Lodestar, and has one JSON line at its end. */
+/** By the command of its own: it makes a chain of Prysm, and has one JSON line at its end. */
 const ethereum = async (): Promise<Row[]> => {
   say('ethereum: npm run chains:ethereum');
   const child = spawn(
@@ -111,7 +111,7 @@ const ethereum = async (): Promise<Row[]> => {
     const [planned, crash] = moves;
     return {
       chain: `ethereum, ${mode}`,
-      against: 'real Lodestar 1.5.1, recorders at each client; drivers without a lease',
+      against: 'real Prysm and geth, recorders at each client; drivers without a lease',
       probe: 'recorded replies: npm test -- chains/ethereum/probe.test.ts',
       planned: `${conflicts.length} conflicts, ${missedVotes.plannedSwitch} votes of ${keys} keys missed, closed to open ${planned?.closedToOpenMs ?? '?'} ms`,
       crash: `${missedVotes.crash} votes of ${keys} keys missed`,

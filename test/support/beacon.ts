@@ -4,7 +4,7 @@ import { chainRoot } from './ethereum.ts';
 
 /**
  * A beacon node that can tell the truth, nothing, or nonsense. Replies have the shapes that
- * Lodestar gives. Each validator of the test is the only one that votes in its slot of each epoch:
+ * Prysm gives. Each validator of the test is the only one that votes in its slot of each epoch:
  * validator n in slot n of 8; two committees a slot, it is third in the second one.
  */
 
@@ -156,6 +156,8 @@ const replyOf = (world: BeaconWorld, url: URL, body: string): unknown => {
   }
   if (path.endsWith('/states/head/committees')) {
     const slot = query.get('slot') ?? '';
+    const epoch = Number(query.get('epoch') ?? Math.floor(world.head / slotsPerEpoch));
+    if (epoch !== Math.floor(Number(slot) / slotsPerEpoch)) return null;
     return {
       data: place.sizes.map((size, index) => ({
         index: String(index),

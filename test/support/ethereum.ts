@@ -92,7 +92,7 @@ export const signerOf = (
   new EthereumSigner({
     publicKeys,
     genesisValidatorsRoot: chainRoot,
-    genesisForkVersion: '0x00000001',
+    genesisForkVersion: () => '0x00000001',
     slotsPerEpoch: 8,
     store: new HistoryStore({
       file: join(folder, 'signed.jsonl'),

@@ -21,6 +21,7 @@ import { StateFile } from '../../watermark-file.ts';
 import { nodeOf } from '../config.ts';
 import { SignerDriver } from '../driver-signer.ts';
 import { EthereumMemberDriver } from '../member-driver.ts';
+import { rooted, signingRootOf, signRequest } from './duties.ts';
 
 /** What a user of the node gets from the signer, while the beacon node is at slot 40. */
 
@@ -95,6 +96,14 @@ describe.each(['release', 'gate'])('custody %s', (custody) => {
       await sign(registration(ours.toLowerCase())),
       await sign(registration(`0x${'cd'.repeat(20)}`)),
     ]).toEqual([200, 412]);
+  });
+
+  test('a registration is signed for the network of the beacon node, unless the file names one', async () => {
+    const duty = rooted(signRequest.parse(registration(ours)), () => 0);
+    const root = signingRootOf({ duty, fork: undefined, genesisForkVersion: '0x00000001' });
+    const asked = { ...registration(ours), signingRoot: `0x${root.toString('hex')}` };
+    expect(await (await opened()).sign(asked)).toBe(200);
+    expect(await (await opened({ genesisForkVersion: '0x00000000' })).sign(asked)).toBe(400);
   });
 
   test('another user than the unit’s gets nothing, and the node says so until its client has come', async () => {

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import type { Clock } from '../../../core/safety/time.ts';
+import { durationMs, type Clock } from '../../../core/safety/time.ts';
 import { untilAborted, type Health, type DriverOptions } from '../../driver.ts';
 import { Horizon } from '../../horizon.ts';
 import { atOf } from '../../round-cache.ts';
@@ -14,6 +14,8 @@ import { serveSigner, type Served } from './server.ts';
 import { EthereumSigner, slashable } from './signer.ts';
 import { HistoryStore } from './store.ts';
 
+const mainnetForkVersion = '0x00000000';
+
 const markOf = (state: SignState | null): EthereumMark | null =>
   state === null ? null : ethereumMark(state.watermark);
 
@@ -25,6 +27,8 @@ export class SignerHost {
   readonly signer: EthereumSigner;
   readonly store: HistoryStore;
   readonly #chain: EthereumNode;
+  readonly #clock: Clock;
+  #forkVersion: string | undefined;
   readonly #horizon: Horizon;
   readonly #callers: Callers;
   #serves = false;
@@ -43,6 +47,8 @@ export class SignerHost {
   }) {
     const { chain, stateDir, state, isOpen } = of;
     this.#chain = chain;
+    this.#clock = of.clock;
+    this.#forkVersion = chain.genesisForkVersion;
     const { unitUid = async () => process.getuid?.() ?? null } = of;
     this.#callers = new Callers(async () => chain.clientUid ?? unitUid());
     this.#horizon = new Horizon({
@@ -60,7 +66,7 @@ export class SignerHost {
     this.signer = new EthereumSigner({
       publicKeys: chain.publicKeys,
       genesisValidatorsRoot: chain.genesisValidatorsRoot,
-      genesisForkVersion: chain.genesisForkVersion,
+      genesisForkVersion: () => this.#forkVersion ?? mainnetForkVersion,
       slotsPerEpoch: chain.slotsPerEpoch,
       store: this.store,
       mark: {
@@ -87,6 +93,9 @@ export class SignerHost {
   async #objection(body: unknown): Promise<string | null> {
     const { data: duty } = signRequest.safeParse(body);
     if (duty?.type === 'VALIDATOR_REGISTRATION') {
+      this.#forkVersion ??= await beacon
+        .genesisForkVersion(atOf(this.#chain.beacon, this.#clock.timeout(durationMs(1_000))))
+        .catch(() => undefined);
       const recipient = duty.validator_registration.fee_recipient.toLowerCase();
       const isAllowed =
         this.#chain.feeRecipients?.some((one) => one.toLowerCase() === recipient) ?? true;

@@ -50,7 +50,7 @@ export interface SignerOptions {
   readonly publicKeys: readonly string[];
   /** `0x` and 64 hex in lower case. */
   readonly genesisValidatorsRoot: string;
-  readonly genesisForkVersion: string;
+  readonly genesisForkVersion: () => string;
   readonly slotsPerEpoch: number;
   readonly store: HistoryStore;
   /**
@@ -192,7 +192,7 @@ export class EthereumSigner {
       root = signingRootOf({
         duty: rooted(request, (slot) => epochOf(slot, slotsPerEpoch)),
         fork,
-        genesisForkVersion,
+        genesisForkVersion: genesisForkVersion(),
       });
     } catch (error) {
       return refused(400, `cannot be verified: ${(error as Error).message}`);

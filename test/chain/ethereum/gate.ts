@@ -4,11 +4,11 @@ import { nodeId } from '../../../core/safety/ids.ts';
 import type { Watermark } from '../../../core/safety/watermark.ts';
 import { localCredentials, startDynamo } from '../../../local/dynamo.ts';
 import { conflictsIn } from '../../../local/prysm/conflicts.ts';
-import { slotsPerEpoch, type PrysmNet } from '../../../local/prysm/net.ts';
+import type { PrysmNet } from '../../../local/prysm/net.ts';
 import { memberMachine, keyFileOf, openLanes, type MemberMachine } from './team.ts';
 
 /**
- * Active-active on a real Lodestar chain: three machines with the same keys, every block and vote
+ * Active-active on a real Prysm chain: three machines with the same keys, every block and vote
  * decided by the arbiter. One is killed, and then another one's way to the arbiter is cut. Nothing
  * may conflict, and while one is left every key must vote in every epoch.
  */
@@ -52,14 +52,12 @@ const started = async (
   net: PrysmNet,
   of: { indices: readonly number[]; arbiter: ArbiterStore },
 ): Promise<MemberMachine[]> => {
-  const owed = new Map<string, number>();
   await openLanes(of.arbiter, of.indices, zero);
   const machines: MemberMachine[] = [];
   for (const [at, name] of ['amber', 'birch', 'cedar'].entries()) {
     const machine = await memberMachine(
       {
         net,
-        owed,
         indices: of.indices,
         arbiter: of.arbiter,
         node: nodes[at] ?? nodeId.parse('i-00000000'),
@@ -80,6 +78,7 @@ export const runActiveActive = async (
   of: { say: (line: string) => void; indices: readonly number[] },
 ): Promise<GateReport> => {
   await net.start();
+  const { slotsPerEpoch } = net;
   let writes = 0;
   const dynamo = await startDynamo('baton', (action) => {
     if (action === 'UpdateItem') writes += 1;

@@ -2,11 +2,13 @@ import { parseArgs } from 'node:util';
 import { durationMs, elapsedMs } from '../../../core/safety/time.ts';
 import { highest, watermarkAfter, type Watermark } from '../../../core/safety/watermark.ts';
 import { conflictsIn, type PublishedDuty } from '../../../local/prysm/conflicts.ts';
-import { installLodestar } from '../../../local/prysm/install.ts';
-import { PrysmNet, slotsPerEpoch } from '../../../local/prysm/net.ts';
+import { epochLengths } from '../../../local/prysm/genesis.ts';
+import { ethereumClients, installEthereum } from '../../../local/prysm/install.ts';
+import { PrysmNet } from '../../../local/prysm/net.ts';
 import type { RecordingProxy } from '../../../local/prysm/proxy.ts';
 import { systemClock } from '../../../runtime/clock.ts';
 import { runActiveActive } from './gate.ts';
+import { observedUntil, recordLook } from './probe.ts';
 import {
   keymanagerMachine,
   open,
@@ -18,20 +20,25 @@ import {
 } from './team.ts';
 
 /**
- * `npm run chains:ethereum`: a real Lodestar chain; two sets of keys, each between two validator
+ * `npm run chains:ethereum`: a real Prysm chain; two sets of keys, each between two validator
  * clients, one through the guard's signer and one through the clients' keymanagers. A planned
  * switch and a crash of each; a third set of keys without a guard must be found to conflict.
  * `-- --control`: the third alone. `-- --gate`: active-active, three machines with the same keys.
- * `-- --slot-seconds N`: for a machine with other work.
+ * `-- --slot-seconds N`: for a machine with other work. `-- --fulu`: instead of Electra.
+ * `-- --record`: writes the probe's recording anew.
  */
 
 const { values } = parseArgs({
   options: {
     'slot-seconds': { type: 'string', default: '2' },
     control: { type: 'boolean', default: false },
+    fulu: { type: 'boolean', default: false },
+    record: { type: 'boolean', default: false },
     gate: { type: 'boolean', default: false },
   },
 });
+const fork = values.fulu ? 'fulu' : 'electra';
+const slotsPerEpoch = epochLengths[fork];
 const secondsPerSlot = Number(values['slot-seconds']);
 const say = (line: string): void => {
   process.stderr.write(`${line}\n`);
@@ -43,10 +50,11 @@ const range = (from: number, count: number): number[] =>
   Array.from({ length: count }, (_, at) => from + at);
 const setSize = 4;
 const sets = {
-  own: range(0, 8),
-  signer: range(8, setSize),
-  keymanager: range(12, setSize),
-  control: range(16, setSize),
+  signer: range(0, setSize),
+  keymanager: range(4, setSize),
+  control: range(8, setSize),
+  /** Nobody runs them: the probe must say so. */
+  dead: range(12, 3),
 };
 
 interface Move {
@@ -86,6 +94,17 @@ const planned = async (net: PrysmNet, team: Team): Promise<Move> => {
     `${from.name} → ${to.name} planned, ${move.closedToOpenMs} ms, floor ${JSON.stringify(mark)}`,
   );
   return move;
+};
+
+/**
+ * A switch that is taken back: the floor is the client's own last vote, for which Prysm may ban a
+ * key.
+ */
+const takenBack = async ({ machines: [holder], indices }: Team): Promise<void> => {
+  const floor = await relinquish(holder);
+  if (floor === null) throw new Error(`${holder.name} does not know what it signed`);
+  await open(holder, { indices, floor });
+  say(`${holder.name} has its keys back, floor ${JSON.stringify(floor)}`);
 };
 
 /** The second machine loses its power; the floor is told by the head alone. */
@@ -140,6 +159,11 @@ const teamReport = (team: Team, moves: readonly Move[], of: { steady: number; en
     blocks: Object.fromEntries(team.machines.map((one) => [one.name, blocks(one)])),
     unknown: team.machines.reduce((sum, { proxy }) => sum + proxy.unknown, 0),
     conflicts: conflictsIn(all),
+    isBack:
+      team.machines.every((one) => votes(one) > 0) &&
+      team.indices.every(
+        (index) => missedIn(all, { indices: [index], from: of.end - 2, to: of.end }) < 2,
+      ),
     missedVotes: {
       before: missed(of.steady, switched.fromEpoch),
       plannedSwitch: missed(switched.fromEpoch, crash.fromEpoch),
@@ -149,19 +173,16 @@ const teamReport = (team: Team, moves: readonly Move[], of: { steady: number; en
   };
 };
 
-const start = async (
-  net: PrysmNet,
-): Promise<{ signer: Team; keymanager: Team; owed: Map<string, number> }> => {
+const start = async (net: PrysmNet): Promise<{ signer: Team; keymanager: Team }> => {
   await net.start();
   say(`The chain answers at ${net.url}; logs in ${net.folder}`);
-  const owed = new Map<string, number>();
   const [a, b] = [
-    await signerMachine({ net, owed, indices: sets.signer }, 'amber'),
-    await signerMachine({ net, owed, indices: sets.signer }, 'birch'),
+    await signerMachine({ net, indices: sets.signer }, 'amber'),
+    await signerMachine({ net, indices: sets.signer }, 'birch'),
   ];
   const [c, d] = [
-    await keymanagerMachine({ net, owed, indices: sets.keymanager }, 'cedar'),
-    await keymanagerMachine({ net, owed, indices: sets.keymanager }, 'dogwood'),
+    await keymanagerMachine({ net, indices: sets.keymanager }, 'cedar'),
+    await keymanagerMachine({ net, indices: sets.keymanager }, 'dogwood'),
   ];
   const [signer, keymanager]: Team[] = [
     { indices: sets.signer, machines: [a, b] },
@@ -171,7 +192,7 @@ const start = async (
   for (const team of [signer, keymanager]) {
     await open(team.machines[0], { indices: team.indices, floor: zero });
   }
-  return { signer, keymanager, owed };
+  return { signer, keymanager };
 };
 
 const controlReport = (machines: readonly { readonly proxy: RecordingProxy }[]) => {
@@ -187,25 +208,25 @@ const controlReport = (machines: readonly { readonly proxy: RecordingProxy }[]) 
 
 const runControl = async (net: PrysmNet): Promise<unknown> => {
   await net.start();
-  const owed = new Map<string, number>();
   const control = await Promise.all(
-    ['elm', 'fir'].map((name) => plainMachine({ net, owed, indices: sets.control }, name)),
+    ['elm', 'fir'].map((name) => plainMachine({ net, indices: sets.control }, name)),
   );
   await net.untilSlot(((await epochNow(net)) + 5) * slotsPerEpoch);
   return { control: controlReport(control) };
 };
 
 const run = async (net: PrysmNet): Promise<unknown> => {
-  const { signer, keymanager, owed } = await start(net);
+  const { signer, keymanager } = await start(net);
   const steady = (await epochNow(net)) + 1;
   await net.untilSlot(steady * slotsPerEpoch);
   say('Beside them two clients with the same keys and no guard.');
   const control = await Promise.all(
-    ['elm', 'fir'].map((name) => plainMachine({ net, owed, indices: sets.control }, name)),
+    ['elm', 'fir'].map((name) => plainMachine({ net, indices: sets.control }, name)),
   );
   // In the middle of an epoch: nobody chooses when a machine fails.
   const middle = slotsPerEpoch / 2;
   await net.untilSlot((steady + 1) * slotsPerEpoch + middle);
+  await takenBack(keymanager);
   const switches = [await planned(net, signer), await planned(net, keymanager)] as const;
   const crashEpoch = (await epochNow(net)) + 2;
   await net.untilSlot(crashEpoch * slotsPerEpoch + middle);
@@ -214,13 +235,27 @@ const run = async (net: PrysmNet): Promise<unknown> => {
     await crashed(net, keymanager, switches[1].floor),
   ] as const;
   const end = crashEpoch + 4;
-  await net.untilSlot(end * slotsPerEpoch);
+  const [alive, dead] = await Promise.all(
+    [sets.control, sets.dead].map((indices) => observedUntil(net, indices, end * slotsPerEpoch)),
+  );
+  await net.untilSlot(end * slotsPerEpoch + 2);
+  if (values.record) {
+    await recordLook(net, sets.signer, () =>
+      signer.machines[0].proxy.published.map(({ slot }) => slot),
+    );
+  }
   return {
     chain: {
-      client: 'Lodestar 1.5.1',
+      client: ethereumClients,
+      fork,
       secondsPerSlot,
       slotsPerEpoch,
       headSlot: await net.headSlot(),
+    },
+    probe: {
+      alive,
+      dead,
+      isRight: Boolean(alive?.['signing'] && dead?.['failing'] && !dead['signing']),
     },
     signer: teamReport(signer, [switches[0], crashes[0]], { steady, end }),
     keymanager: teamReport(keymanager, [switches[1], crashes[1]], { steady, end }),
@@ -230,15 +265,18 @@ const run = async (net: PrysmNet): Promise<unknown> => {
 
 interface Report {
   readonly conflicts: readonly unknown[];
+  readonly isBack: boolean;
+  readonly unknown: number;
 }
 
 const main = async (): Promise<void> => {
-  const lodestar = await installLodestar(say);
   const net = new PrysmNet({
-    lodestar,
+    programs: await installEthereum(say),
+    fork,
     clock: systemClock,
-    validators: 20,
-    ownValidators: sets.own.length,
+    // More than two thirds vote while both guarded sets wait.
+    validators: values.fulu ? 64 : 40,
+    firstOwn: Object.values(sets).flat().length,
     secondsPerSlot,
   });
   const ends = ['SIGINT', 'SIGTERM'] as const;
@@ -257,16 +295,24 @@ const main = async (): Promise<void> => {
       signer?: Report;
       keymanager?: Report;
       control: { conflicts: number };
+      probe?: { isRight: boolean };
     };
     const guarded = [found.signer, found.keymanager].flatMap((report) => report?.conflicts ?? []);
-    const good = guarded.length === 0 && found.control.conflicts > 0;
+    const works = [found.signer, found.keymanager].every(
+      (report) => !report || (report.isBack && report.unknown === 0),
+    );
+    const good =
+      guarded.length === 0 &&
+      works &&
+      found.probe?.isRight !== false &&
+      found.control.conflicts > 0;
     process.stdout.write(`${JSON.stringify({ ok: good, ...found })}\n`);
     // Three is what a drill ends with too: two signatures for one duty. A control that found
     // nothing shows that this machine was too slow to tell.
-    if (!good) process.exitCode = guarded.length > 0 ? 3 : 1;
+    process.exitCode = good ? 0 : guarded.length > 0 ? 3 : 1;
   } finally {
     await systemClock.sleep(durationMs(100));
-    await net.close();
+    await net.close({ keepLogs: process.exitCode !== 0 });
   }
 };
 

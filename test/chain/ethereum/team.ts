@@ -1,4 +1,3 @@
-import type { ChildProcess } from 'node:child_process';
 import { join } from 'node:path';
 import type { ArbiterStore } from '../../../aws/arbiter.ts';
 import type { Driver, DriverConfig } from '../../../chains/driver.ts';
@@ -12,10 +11,12 @@ import { StateFile } from '../../../chains/watermark-file.ts';
 import { attemptId, validatorId, type NodeId } from '../../../core/safety/ids.ts';
 import { timing } from '../../../core/safety/timing.ts';
 import type { Watermark } from '../../../core/safety/watermark.ts';
+import { endKept } from '../../../local/kept-process.ts';
 import { freePort } from '../../../local/loopback.ts';
-import { type PrysmNet, slotsPerEpoch } from '../../../local/prysm/net.ts';
+import { type PrysmNet, withKeys } from '../../../local/prysm/net.ts';
 import { RecordingProxy } from '../../../local/prysm/proxy.ts';
 import { systemClock } from '../../../runtime/clock.ts';
+import { unitOf } from '../../support/process-unit.ts';
 import { interopSecret } from './keys.ts';
 
 /**
@@ -57,19 +58,21 @@ const configOf = (
   timing: timing.parse({}),
 });
 
-const feeRecipient = ['--suggestedFeeRecipient', `0x${'11'.repeat(20)}`];
+const withSigner = (port: number): string[] => [
+  `--validators-external-signer-url=http://127.0.0.1:${port}`,
+  `--validators-external-signer-public-keys=http://127.0.0.1:${port}/api/v1/eth2/publicKeys`,
+];
 
 interface Places {
   readonly net: PrysmNet;
-  readonly owed: Map<string, number>;
   readonly indices: readonly number[];
 }
 
 const proxyOf = async (
-  { net, owed }: Places,
+  { net }: Places,
   name: string,
 ): Promise<{ proxy: RecordingProxy; url: string }> => {
-  const proxy = new RecordingProxy({ name, target: net.url, owed });
+  const proxy = new RecordingProxy({ name, target: net.url });
   return { proxy, url: await proxy.start() };
 };
 
@@ -78,9 +81,8 @@ const nodeOf = async (of: Places, more: Record<string, unknown>): Promise<Ethere
     kind: 'ethereum',
     publicKeys: await publicKeysOf(of.indices),
     genesisValidatorsRoot: of.net.genesisValidatorsRoot,
-    slotsPerEpoch,
+    slotsPerEpoch: of.net.slotsPerEpoch,
     beacon: of.net.url,
-    genesisForkVersion: '0x00000001',
     ...more,
   });
 
@@ -100,12 +102,7 @@ export const signerMachine = async (of: Places, name: string): Promise<Machine> 
   await driver.demote();
   const client = of.net.client(name, {
     url,
-    args: [
-      '--externalSigner.url',
-      `http://127.0.0.1:${signerPort}`,
-      '--externalSigner.fetch',
-      ...feeRecipient,
-    ],
+    args: withSigner(signerPort),
   });
   const machine: Machine = {
     name,
@@ -113,7 +110,7 @@ export const signerMachine = async (of: Places, name: string): Promise<Machine> 
     proxy,
     maySign: false,
     crash: async () => {
-      await of.net.kill(client);
+      await endKept(client);
       stop.abort();
       await running;
     },
@@ -159,14 +156,7 @@ export const memberMachine = async (
   const running = driver.run(stop.signal);
   const client = of.net.client(name, {
     url,
-    args: [
-      '--externalSigner.url',
-      `http://127.0.0.1:${signerPort}`,
-      '--externalSigner.fetch',
-      '--graffiti',
-      name,
-      ...feeRecipient,
-    ],
+    args: withSigner(signerPort),
   });
   const machine: MemberMachine = {
     name,
@@ -174,7 +164,7 @@ export const memberMachine = async (
     proxy,
     reaches: true,
     crash: async () => {
-      await of.net.kill(client);
+      await endKept(client);
       stop.abort();
       await running;
     },
@@ -201,49 +191,25 @@ export const openLanes = async (
   }
 };
 
-/** What systemd is to a client on a node, of a process on this machine. */
-const unitOf = (start: () => ChildProcess, kill: (child: ChildProcess) => Promise<void>) => {
-  let child: ChildProcess | null = null;
-  const end = async (): Promise<void> => {
-    if (child !== null) await kill(child);
-    child = null;
-  };
-  return {
-    start: async () => {
-      child ??= start();
-      return true;
-    },
-    stop: end,
-    kill: end,
-    isDown: async () => child === null,
-    property: async () => (child === null ? 'inactive' : 'active'),
-  };
-};
-
 /** Mode keymanager: keys are put into the client, and taken out of it. */
 export const keymanagerMachine = async (of: Places, name: string): Promise<Machine> => {
   const { proxy, url } = await proxyOf(of, name);
   const port = await freePort();
-  const data = join(of.net.folder, name, 'data');
+  const home = join(of.net.folder, name);
   const keymanager = {
     url: `http://127.0.0.1:${port}`,
-    tokenFile: null,
+    tokenFile: join(home, 'api', 'token'),
     restartProves: true,
-    keystoreDirs: [join(data, 'keystores'), join(data, 'secrets')],
+    keystoreDirs: [join(home, 'wallet', 'direct', 'accounts')],
   };
   const config = configOf(of.net, name, await nodeOf(of, { mode: 'keymanager', keymanager }));
   const args = [
-    '--keymanager',
-    '--keymanager.authEnabled',
-    'false',
-    '--keymanager.port',
-    String(port),
-    '--force',
+    ...of.net.wallet(name),
+    '--rpc',
+    `--http-port=${port}`,
+    `--keymanager-token-file=${keymanager.tokenFile}`,
   ];
-  const unit = unitOf(
-    () => of.net.client(name, { url, args: [...args, ...feeRecipient] }),
-    (child) => of.net.kill(child),
-  );
+  const unit = unitOf(() => of.net.client(name, { url, args }), 'KILL');
   const driver = new KeymanagerDriver({
     config,
     state: new StateFile(join(config.paths.stateDir, 'watermark.json')),
@@ -254,7 +220,7 @@ export const keymanagerMachine = async (of: Places, name: string): Promise<Machi
   await unit.start();
   await of.net.until(
     `the keymanager of ${name} answers`,
-    async () => (await fetch(`${keymanager.url}/eth/v1/keystores`)).ok,
+    async () => (await fetch(`${keymanager.url}/eth/v1/keystores`)).status === 401,
     120_000,
   );
   return { name, driver, proxy, maySign: false, crash: unit.kill };
@@ -269,11 +235,7 @@ export const plainMachine = async (
   name: string,
 ): Promise<{ proxy: RecordingProxy }> => {
   const { proxy, url } = await proxyOf(of, name);
-  const indices = `${of.indices[0]}..${of.indices.at(-1)}`;
-  of.net.client(name, {
-    url,
-    args: ['--interopIndexes', indices, '--graffiti', name, ...feeRecipient],
-  });
+  of.net.client(name, { url, args: withKeys(of.indices[0] ?? 0, of.indices.length) });
   return { proxy };
 };
 

@@ -31,6 +31,7 @@ const beaconConfig: ValidatorConfig = {
     slotsPerEpoch: 8,
   },
 };
+const head = Number(recorded.replies['GET /eth/v1/node/syncing'].body.data.head_slot);
 const never = new AbortController().signal;
 
 export const beacon = target<{
@@ -38,7 +39,7 @@ export const beacon = target<{
   before: Before | null;
 }>({
   name: 'beacon',
-  about: 'chains/ethereum/probe.ts, beacon.ts on recorded replies of Lodestar',
+  about: 'chains/ethereum/probe.ts, beacon.ts on recorded replies of Prysm',
   make: (random, valid) => ({
     replies: Object.fromEntries(
       Object.entries(replies).map(([path, { status, body }]) => [
@@ -55,8 +56,8 @@ export const beacon = target<{
         : {
             agoMs: 5_000,
             memory: {
-              head: 60 - random.between(0, 9),
-              lastSigned: 50,
+              head: head - random.between(0, 9),
+              lastSigned: head - 10,
               stillMs: 0,
               observation: 'signing',
             },
@@ -82,7 +83,7 @@ export const beacon = target<{
       result.observation !== 'signing' || !nothing || input.before !== null,
       'signing that no block shows',
     );
-    const landed = await chains.landed(beaconConfig, 'east', 55, never);
+    const landed = await chains.landed(beaconConfig, 'east', head - 5, never);
     hold(!landed.signed || (landed.head !== null && !nothing), 'a vote that no block shows');
     return result.observation === 'unobservable' ? 'refused' : 'accepted';
   },

@@ -269,7 +269,7 @@ const web3signer = target<string[]>({
     const signer = new EthereumSigner({
       publicKeys: keys.slice(0, 1),
       genesisValidatorsRoot: chain,
-      genesisForkVersion: '0x00000001',
+      genesisForkVersion: () => '0x00000001',
       slotsPerEpoch: 8,
       store: new HistoryStore({ file: '/signed.jsonl', chain, disk: memoryDisk }),
       mark: {
