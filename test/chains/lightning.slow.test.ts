@@ -42,6 +42,8 @@ const lines = [
   '[db]',
   'db.backend=postgres',
   ' db.postgres.dsn = postgresql://lnd@db/lnd ',
+  'db.etcd.host=127.0.0.1:2379',
+  'db.etcd.disabletls=true',
   '[cluster]',
   'cluster.enable-leader-election=1',
   'cluster.id=amber',
@@ -78,7 +80,7 @@ const run = (script: string, args: readonly string[] = []) => {
 const check = () =>
   run('lnd-state-check.sh', [join(root, 'ln-1.json'), join(root, 'lnd', 'lnd.conf')]);
 const without = (start: string): string[] => lines.filter((line) => !line.trim().startsWith(start));
-const etcd = (): string[] => [...without('db.'), 'db.backend=etcd', 'db.etcd.host=127.0.0.1:2379'];
+const etcd = (): string[] => [...without('db.postgres'), 'db.backend=etcd'];
 
 beforeEach(() => {
   root = mkdtempSync(join(tmpdir(), 'ln-'));
@@ -99,7 +101,7 @@ describe('the state check', () => {
     expect(check()).toEqual({ status: 0, stdout: '', said: '' });
     conf(etcd());
     expect(check()).toEqual({ status: 0, stdout: '', said: '' });
-    conf([...without('cluster.enable'), 'cluster.enable-leader-election']);
+    conf([...without('cluster.'), 'cluster.enable-leader-election']);
     expect(check().status).toBe(0);
   });
   test.each<[string, () => void, string]>([
@@ -130,7 +132,7 @@ describe('the state check', () => {
       () => conf([...lines, 'cluster.enable-leader-election=false']),
       'cluster.enable-leader-election is not set',
     ],
-    ['no name in the election', () => conf(without('cluster.id')), 'cluster.id is not set'],
+    ['postgres without etcd', () => conf(without('db.etcd')), 'db.etcd.host is not set'],
     ['custody gate', () => guard({ custody: 'gate' }), 'custody is gate: expected release'],
     [
       'another kind of chain',
@@ -242,9 +244,11 @@ describe('the page', () => {
     expect(chain.stateCheckCommand[0]).toBe('/usr/local/lib/baton/lnd-state-check.sh');
   });
   test('has an lnd.conf that passes', () => {
-    const text = block('ini')
-      .replace('/run/baton/ln-1', join(root, 'run'))
-      .replace('postgresql://lnd@db.internal/lnd?sslmode=verify-full', 'postgresql://lnd@db/lnd');
+    const text = block('ini').replace('/run/baton/ln-1', join(root, 'run'));
+    bin(
+      'etcdctl',
+      '[ "$2 $3 $4" = "--insecure-transport=false --cert=/etc/lnd/etcd/cert.pem --key=/etc/lnd/etcd/key.pem" ]',
+    );
     conf(text.trim().split('\n'));
     expect(check()).toEqual({ status: 0, stdout: '', said: '' });
   });

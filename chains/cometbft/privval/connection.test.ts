@@ -112,7 +112,7 @@ describe('over the socket', () => {
             socket,
             request(1, (writer) => writer.tag(1, WireType.LengthDelimited).string('c')),
           ),
-        ).toEqual({ field: 2, inner: [1] });
+        ).toEqual({ field: 2, inner: [1, 3, 4] });
         expect(
           await node.ask(
             socket,

@@ -1,7 +1,7 @@
 #!/bin/sh
 # The state check of an lnd node (`stateCheckCommand`): exits 0 only where a second lnd on the same channels cannot lose funds.
 # usage: lnd-state-check.sh GUARD_FILE LND_CONF [UNIT]
-# Needs jq, systemctl, and psql or etcdctl of the state store. Reads only. Answers within the stop time of the guard, or is killed: no answer is no.
+# Needs jq, systemctl, etcdctl, and psql where the state is in postgres. Reads only. Answers within the stop time of the guard, or is killed: no answer is no.
 set -eu
 
 refuse() {
@@ -18,6 +18,7 @@ guard=$1 conf=$2 unit=${3:-lnd.service}
 option() {
   sed -n 's/^[[:space:]]*'"$(printf '%s' "$1" | sed 's/\./\\./g')"'[[:space:]]*\(=[[:space:]]*\(.*[^[:space:]]\)\)\{0,1\}[[:space:]]*$/\2 /p' "$conf" | tail -n 1 | sed 's/^ $/true/; s/ $//'
 }
+is_on() { [ "$(option "$1")" = true ] || [ "$(option "$1")" = 1 ]; }
 
 # What moves is the wallet's password; the state stays in a store that all nodes share. Two signers at once are never right here.
 kind=$(jq -er '.chain.kind' "$guard") || refuse "$guard names no chain"
@@ -45,18 +46,23 @@ lnd_dir=$(option lnddir)
 left=$(find "${lnd_dir:-$(dirname "$conf")}" -name channel.db -type f 2>/dev/null | head -n 1)
 [ -z "$left" ] || refuse "$left is a channel state in a file: move it away once it is migrated"
 
-case $(option cluster.enable-leader-election) in
-  true | 1) ;;
-  *) refuse 'cluster.enable-leader-election is not set: lnd itself must refuse to be the second one' ;;
-esac
-[ -n "$(option cluster.id)" ] || refuse 'cluster.id is not set: two nodes of one name are one to the election'
+is_on cluster.enable-leader-election || refuse 'cluster.enable-leader-election is not set: lnd itself must refuse to be the second one'
 
-if [ "$backend" = etcd ]; then
-  host=$(option db.etcd.host)
-  [ -n "$host" ] || refuse 'db.etcd.host is not set'
-  etcdctl --endpoints="$host" endpoint health >/dev/null 2>&1 || refuse "etcd at $host is not well"
-  exit 0
+# lnd elects by etcd only, wherever its state is.
+host=$(option db.etcd.host)
+[ -n "$host" ] || refuse 'db.etcd.host is not set: lnd elects its leader in etcd'
+if is_on db.etcd.disabletls; then
+  set -- --endpoints="$host"
+else
+  set -- --endpoints="$host" --insecure-transport=false
+  [ -z "$(option db.etcd.cert_file)" ] || set -- "$@" --cert="$(option db.etcd.cert_file)" --key="$(option db.etcd.key_file)"
+  if is_on db.etcd.insecure_skip_verify; then set -- "$@" --insecure-skip-tls-verify; fi
 fi
+user=$(option db.etcd.user)
+# Every user of the machine can read a command's arguments.
+[ -z "$user" ] || { ETCDCTL_USER="$user:$(option db.etcd.pass)" && export ETCDCTL_USER; }
+etcdctl "$@" endpoint health >/dev/null 2>&1 || refuse "etcd at $host is not well"
+[ "$backend" = postgres ] || exit 0
 
 dsn=$(option db.postgres.dsn)
 [ -n "$dsn" ] || refuse 'db.postgres.dsn is not set'

@@ -1,0 +1,68 @@
+import { execFile } from 'node:child_process';
+import { cpSync, existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { Connection } from '../../chains/cometbft/privval/connection.ts';
+import { Signer } from '../../chains/cometbft/privval/signer.ts';
+import { StateFile } from '../../chains/watermark-file.ts';
+import { systemClock as clock } from '../../runtime/clock.ts';
+import { privateKeyOf, rawPublicKeyOf } from '../../runtime/ed25519.ts';
+import { root } from '../../runtime/installation.ts';
+
+/** Builds CometBFT's own privval client, and lets it question the guard's signer. */
+
+const run = promisify(execFile);
+
+const build = async (version: string): Promise<string> => {
+  const cwd = join(root, '.cache', 'clients', `privval-${version}`);
+  cpSync(join(import.meta.dirname, 'privval'), cwd, { recursive: true });
+  if (!existsSync(join(cwd, 'go.mod'))) {
+    writeFileSync(
+      join(cwd, 'go.mod'),
+      `module privval\ngo 1.22\nrequire github.com/cometbft/cometbft ${version}\n`,
+    );
+  }
+  await run(
+    'go',
+    [
+      'build',
+      '-mod=mod',
+      '-buildvcs=false',
+      '-tags',
+      version.replace(/\.\d+$/, ''),
+      '-o',
+      'privval',
+    ],
+    { cwd },
+  );
+  return join(cwd, 'privval');
+};
+
+export const privvalChecks = async (version: string): Promise<string[]> => {
+  const program = await build(version);
+  const dir = mkdtempSync(join(tmpdir(), 'privval-'));
+  const [path, seed, stop] = [join(dir, 's'), Buffer.alloc(32, 7), new AbortController()];
+  const signer = new Signer({
+    chainId: 'c',
+    state: new StateFile(join(dir, 'watermark.json')),
+    isOpen: () => true,
+  });
+  signer.load(seed, { kind: 'consensus', height: 4, round: 0, step: 3 });
+  const publicKey = rawPublicKeyOf(privateKeyOf(seed));
+  const serving = new Connection({
+    path,
+    publicKey,
+    signer,
+    clock,
+    horizon: { refusal: async () => null },
+    signal: stop.signal,
+  }).run();
+  try {
+    return (await run(program, [path], { timeout: 180_000 })).stdout.trim().split('\n');
+  } finally {
+    stop.abort();
+    await serving;
+    rmSync(dir, { recursive: true });
+  }
+};
