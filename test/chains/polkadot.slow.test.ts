@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { Driver } from '../../chains/driver.ts';
 import { rules } from '../../chains/polkadot/rules.ts';
+import { callRpc } from '../../chains/rpc.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { systemClock } from '../../runtime/clock.ts';
 import { configOf } from '../support/core.ts';
@@ -42,6 +43,23 @@ describe('distinct keys', () => {
     await driver.activate({ key: nothing, floor: low }, made.never);
     expect(await driver.health(true, made.never)).toMatchObject({ synced: true, distress: null });
     expect([await driver.watermark(), driver.lostWatermark()]).toEqual([null, false]);
+  });
+  test('the chain takes new keys only with the proof that the node made for this stash', async () => {
+    const { stand } = await made.side('birch');
+    const rotate = async (owner: string) => {
+      const call = { method: 'author_rotateKeysWithOwner', params: [owner] };
+      const told = (await callRpc(stand.url, call, made.never)) as { keys: string; proof: string };
+      return { all: told.keys, proof: told.proof };
+    };
+    const ofAnother = await rotate(`0x${'11'.repeat(32)}`);
+    const own = await rotate(made.chain.stash);
+    for (const wrong of [ofAnother, { ...own, proof: '0x' }, { ...own, proof: made.keys.proof }]) {
+      expect(() => made.chain.setKeys(wrong)).toThrow('InvalidProof');
+    }
+    expect(made.chain.next).toBe(made.keys.all);
+    made.chain.setKeys(own);
+    await made.more('birch', 1);
+    expect(made.chain.current).toBe(own.all);
   });
   test('a node without its keys is no standby', async () => {
     const { driver, stand } = await made.side('birch');

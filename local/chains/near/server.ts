@@ -9,6 +9,9 @@ import { RpcError, serveRpc, type Endpoint } from '../rpc-server.ts';
  * GET /status and JSON-RPC (docs.near.org/api/rpc). It keeps who signed for which height.
  */
 
+/** By the crates that are published with it: near-primitives and near-dyn-configs 0.38.0. */
+export const standsFor = { client: 'nearcore', version: '2.14.0' } as const;
+
 export interface Produced {
   readonly height: number;
   readonly node: string;
@@ -149,9 +152,10 @@ export class NearStandIn {
   status(node: NearNodeStandIn): unknown {
     return {
       chain_id: 'mainnet',
-      node_key: null,
+      latest_protocol_version: 88,
+      node_key: node.signer?.public_key ?? null,
       node_public_key: 'ed25519:9BQxKLV1Yrd6gSwwPzGZ2oSmwJmPRcTvTKMMB9XVLDhs',
-      protocol_version: 73,
+      protocol_version: 88,
       rpc_addr: '0.0.0.0:3030',
       sync_info: {
         epoch_start_height: this.#epochStart,
@@ -161,6 +165,12 @@ export class NearStandIn {
       validator_account_id: node.signer?.account_id ?? null,
       validator_public_key: node.signer?.public_key ?? null,
       validators: [{ account_id: this.account }],
+      version: {
+        version: standsFor.version,
+        build: standsFor.version,
+        commit: '0'.repeat(40),
+        rustc_version: '1.95.0',
+      },
     };
   }
 

@@ -16,7 +16,11 @@ import { RpcError, serveRpc, type Endpoint } from '../rpc-server.ts';
  * polkadot-sdk (`sc-rpc-api` author, chain, state, system). It keeps who authored with which key.
  */
 
+/** By its crates: polkadot-cli 42.0.0, sc-rpc-api 0.61.0 and pallet-session 50.0.0. */
+export const standsFor = { client: 'polkadot', version: '1.25.1' } as const;
+
 const hex = (text: string): string => createHash('sha256').update(text).digest('hex');
+const stash = `0x${hex('stash')}`;
 const sessionBlocks = 20;
 /** Its own stash and three others. */
 const authorities = 4;
@@ -32,11 +36,16 @@ export interface SessionKeys {
   readonly all: string;
   readonly grandpa: string;
   readonly babe: string;
+  /** Holds for these keys and one account only. */
+  readonly proof: string;
 }
-export const sessionKeysOf = (name: string): SessionKeys => {
+/** A real proof is a signature of the owner's account by each key. */
+const proofOf = (keys: string, owner: string): string => `0x${hex(`${keys} of ${owner}`)}`;
+export const sessionKeysOf = (name: string, owner: string = stash): SessionKeys => {
   const grandpa = hex(`${name} gran`);
   const babe = hex(`${name} babe`);
-  return { all: `0x${grandpa}${babe}`, grandpa: `0x${grandpa}`, babe: `0x${babe}` };
+  const all = `0x${grandpa}${babe}`;
+  return { all, grandpa: `0x${grandpa}`, babe: `0x${babe}`, proof: proofOf(all, owner) };
 };
 
 export class PolkadotNodeStandIn {
@@ -78,7 +87,7 @@ export class PolkadotNodeStandIn {
     this.#endpoint = null;
   }
 
-  /** As `author_rotateKeys` leaves them. */
+  /** As `author_rotateKeysWithOwner` leaves them. */
   keep(type: string, publicKey: string): void {
     writeFileSync(
       join(this.keystore, `${Buffer.from(type).toString('hex')}${publicKey.slice(2)}`),
@@ -88,11 +97,25 @@ export class PolkadotNodeStandIn {
     this.keys.add(publicKey.slice(2));
   }
 
+  #rotateKeys(owner: unknown): { keys: string; proof: string } {
+    if (typeof owner !== 'string' || !/^0x([0-9a-f]{2})*$/.test(owner)) {
+      throw new RpcError(-32602, 'Invalid params');
+    }
+    const { all, grandpa, babe, proof } = sessionKeysOf(`${this.name} ${this.keys.size}`, owner);
+    this.keep('gran', grandpa);
+    this.keep('babe', babe);
+    return { keys: all, proof };
+  }
+
   #answer(method: string, params: readonly unknown[]): unknown {
     const [first, second, third] = params;
     if (method === 'system_health') {
       return { peers: 12, isSyncing: this.syncing, shouldHavePeers: true };
     }
+    if (method === 'system_name') return 'Parity Polkadot';
+    // The version and the commit.
+    if (method === 'system_version') return `${standsFor.version}-${hex('commit').slice(0, 11)}`;
+    if (method === 'author_rotateKeysWithOwner') return this.#rotateKeys(first);
     if (method === 'system_nodeRoles') return [this.authority ? 'Authority' : 'Full'];
     if (method === 'author_insertKey') {
       if (typeof first !== 'string' || typeof second !== 'string' || typeof third !== 'string') {
@@ -113,7 +136,7 @@ export class PolkadotNodeStandIn {
 
 export class PolkadotStandIn {
   readonly genesisHash = '0x91b171bb158e2d3848fa23a9f1c25182fb8e20313b2c1eb49219da7a70ce90c3';
-  readonly stash = `0x${hex('stash')}`;
+  readonly stash = stash;
   readonly others = Array.from({ length: authorities - 1 }, (_, index) => ({
     stash: `0x${hex(`other ${index}`)}`,
     keys: sessionKeysOf(`other ${index}`),
@@ -138,9 +161,10 @@ export class PolkadotStandIn {
     return made;
   }
 
-  /** What a person signs with the stash. */
-  setKeys(keys: SessionKeys): void {
-    this.next = keys.all;
+  /** What a person signs with the stash. @throws Error as pallet_session does. */
+  setKeys({ all, proof }: Pick<SessionKeys, 'all' | 'proof'>): void {
+    if (proof !== proofOf(all, this.stash)) throw new Error('InvalidProof');
+    this.next = all;
   }
 
   run(clock: Clock, blockMs: number): void {

@@ -14,6 +14,8 @@ import { pairOf, type Pair } from './pair.ts';
  * made it, and so sees what the real one would punish.
  */
 
+export const standsFor = { client: 'agave', version: '4.4.0' } as const;
+
 const epochSlots = 432_000;
 const landingSlots = 2;
 const delinquentSlots = 128;
@@ -121,6 +123,7 @@ export class SolanaNodeStandIn {
 
   #answer(method: string, params: unknown): unknown {
     if (method === 'getIdentity') return { identity: this.identity.address };
+    if (method === 'getVersion') return { 'feature-set': 1, 'solana-core': standsFor.version };
     if (method === 'getHealth') {
       if (this.behind) {
         throw new RpcError(-32005, 'Node is behind by 42 slots', { numSlotsBehind: 42 });
