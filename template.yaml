@@ -3701,6 +3701,7 @@ Resources:
                 dynamodb:LeadingKeys:
                   - node#${aws:PrincipalTag/baton-validator}#${aws:PrincipalTag/baton-node}
                   - node#${aws:PrincipalTag/baton-validator}#${aws:PrincipalTag/baton-node}#table
+                  - node#${aws:PrincipalTag/baton-validator}#${aws:PrincipalTag/baton-node}#client
                 dynamodb:Attributes:
                   [
                     pk,
@@ -3725,6 +3726,7 @@ Resources:
                     relinquished,
                     table,
                     term,
+                    client,
                   ]
               'Null':
                 dynamodb:LeadingKeys: 'false'
@@ -3750,6 +3752,7 @@ Resources:
                 dynamodb:LeadingKeys:
                   - node#${aws:PrincipalTag/baton-validator-2}#${aws:PrincipalTag/baton-node}
                   - node#${aws:PrincipalTag/baton-validator-2}#${aws:PrincipalTag/baton-node}#table
+                  - node#${aws:PrincipalTag/baton-validator-2}#${aws:PrincipalTag/baton-node}#client
                 dynamodb:Attributes:
                   [
                     pk,
@@ -3774,6 +3777,7 @@ Resources:
                     relinquished,
                     table,
                     term,
+                    client,
                   ]
               'Null':
                 dynamodb:LeadingKeys: 'false'
@@ -3799,6 +3803,7 @@ Resources:
                 dynamodb:LeadingKeys:
                   - node#${aws:PrincipalTag/baton-validator-3}#${aws:PrincipalTag/baton-node}
                   - node#${aws:PrincipalTag/baton-validator-3}#${aws:PrincipalTag/baton-node}#table
+                  - node#${aws:PrincipalTag/baton-validator-3}#${aws:PrincipalTag/baton-node}#client
                 dynamodb:Attributes:
                   [
                     pk,
@@ -3823,6 +3828,7 @@ Resources:
                     relinquished,
                     table,
                     term,
+                    client,
                   ]
               'Null':
                 dynamodb:LeadingKeys: 'false'
@@ -3848,6 +3854,7 @@ Resources:
                 dynamodb:LeadingKeys:
                   - node#${aws:PrincipalTag/baton-validator-4}#${aws:PrincipalTag/baton-node}
                   - node#${aws:PrincipalTag/baton-validator-4}#${aws:PrincipalTag/baton-node}#table
+                  - node#${aws:PrincipalTag/baton-validator-4}#${aws:PrincipalTag/baton-node}#client
                 dynamodb:Attributes:
                   [
                     pk,
@@ -3872,6 +3879,7 @@ Resources:
                     relinquished,
                     table,
                     term,
+                    client,
                   ]
               'Null':
                 dynamodb:LeadingKeys: 'false'

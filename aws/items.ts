@@ -34,6 +34,7 @@ export const keyOf = {
   member: (validator: string, node: string) => `member#${validator}#${node}`,
   node: (validator: string, node: string) => `node#${validator}#${node}`,
   rest: (validator: string, node: string) => `node#${validator}#${node}#table`,
+  client: (validator: string, node: string) => `node#${validator}#${node}#client`,
   config: (validator: string) => `config#${validator}`,
   configBefore: (validator: string) => `config#${validator}#before`,
   fleet: () => 'fleet',

@@ -15,6 +15,7 @@ import {
 import { pauseRecord, type Pause } from '../core/failover/pause.ts';
 import { plannedMove, type PlannedMove } from '../core/failover/planned-move.ts';
 import { quarantine, type Quarantine } from '../core/failover/quarantine.ts';
+import { clientSeen, type ClientSeen } from '../core/guard/client.ts';
 import {
   validatorId,
   type ExecutionName,
@@ -68,6 +69,7 @@ export const vault = z.strictObject({
   publicKey: z.string().optional(),
   watermark: watermark.optional(),
 });
+const clientItem = z.strictObject({ client: clientSeen });
 const fenceIntent = z.strictObject({
   nonce: z.string().regex(/^[a-f0-9]{32}$/),
   commandId: z.string().max(64).optional(),
@@ -154,6 +156,24 @@ export class Records {
     signal?: AbortSignal,
   ): Promise<void> {
     return this.#put(keyOf.rest(of.validator, of.node), where, signal);
+  }
+
+  /** In an item of its own: a guard that is rolled back refuses a report with another field. */
+  writeClient(
+    of: Pick<NodeReport, 'validator' | 'node'>,
+    client: ClientSeen,
+    signal?: AbortSignal,
+  ): Promise<void> {
+    return this.#put(keyOf.client(of.validator, of.node), { client }, signal);
+  }
+
+  async readClient(
+    validator: ValidatorId,
+    node: NodeId,
+    signal?: AbortSignal,
+  ): Promise<ClientSeen | undefined> {
+    return (await readParsed(this.#table, keyOf.client(validator, node), clientItem, signal))
+      ?.client;
   }
 
   /** @param over what it may replace; whatever stands there when it is not given. */

@@ -3,6 +3,7 @@ import type { ChainRules } from '../core/config/chain-rules.ts';
 import type { ChainConfig } from '../core/config/config.ts';
 import type { Lane } from '../core/safety/arbiter.ts';
 import type { Watermark } from '../core/safety/watermark.ts';
+import type { ClientCheck } from './client-check.ts';
 import type { Driver, DriverOptions } from './driver.ts';
 import type { MemberDriver, MemberDriverOptions } from './member-driver.ts';
 import type { ChainProbe } from './probe.ts';
@@ -27,6 +28,8 @@ export interface Chain extends ChainRules {
   readonly driver: () => Promise<(options: DriverOptions) => Driver>;
   /** Custody `gate`: the signer that asks the arbiter. There where the rules say `arbiter`. */
   readonly memberDriver?: () => Promise<(options: MemberDriverOptions) => MemberDriver>;
+  /** Loaded by the guard alone: what `baton doctor` is told of the node's client. */
+  readonly clientCheck?: () => Promise<ClientCheck>;
   /** Custody `gate`: what the arbiter keeps apart, where it is more than one order of duties. */
   readonly lanes?: (chain: ChainConfig) => Lanes;
   /**

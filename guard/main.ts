@@ -15,10 +15,12 @@ import { chainOf } from '../chains/registry.ts';
 import { StateFile } from '../chains/watermark-file.ts';
 import { timingArithmetic } from '../core/config/check-timing.ts';
 import { BatonError } from '../core/errors.ts';
+import type { ClientSeen } from '../core/guard/client.ts';
 import { durationMs } from '../core/safety/time.ts';
 import { randomHex, systemClock } from '../runtime/clock.ts';
 import { Systemctl } from '../runtime/commands.ts';
 import { answerOf } from './check.ts';
+import { launchOf, watchClient } from './client-watch.ts';
 import { loadGuardConfig, type GuardConfig } from './config.ts';
 import { credentialsOf } from './credentials.ts';
 import { Guard } from './guard.ts';
@@ -141,7 +143,20 @@ const partsOf = (config: GuardConfig, notify: ServiceNotify, startAnew?: () => v
     termSeen: () => termSeen(stateDir),
     ...(startAnew ? { onWentBack: startAnew } : {}),
   });
-  return { caller, table, lease, keys, state, watchdog, reporter };
+  const withClientWatch = (guard: Runs): Runs => ({
+    run: async (signal) => {
+      const check = await chainOf({ id: config.validator, chain: config.chain }).clientCheck?.();
+      const systemctl = new Systemctl({ timeoutMs: config.timing.stopMs });
+      const watch = {
+        chain: config.chain,
+        clock: systemClock,
+        launch: () => launchOf(systemctl, config.unit),
+        write: (seen: ClientSeen) => records.writeClient(config, seen, timeout()),
+      };
+      await Promise.all([guard.run(signal), check && watchClient({ ...watch, check }, signal)]);
+    },
+  });
+  return { caller, table, lease, keys, state, watchdog, reporter, withClientWatch };
 };
 
 const guardOf = (
@@ -149,9 +164,13 @@ const guardOf = (
   notify: ServiceNotify,
   { driverOf, startAnew }: { driverOf: (options: DriverOptions) => Driver; startAnew: () => void },
 ): Runs => {
-  const { lease, keys, state, watchdog, reporter } = partsOf(config, notify, startAnew);
+  const { lease, keys, state, watchdog, reporter, withClientWatch } = partsOf(
+    config,
+    notify,
+    startAnew,
+  );
   const { peers } = config;
-  return new Guard({
+  const guard = new Guard({
     config,
     peers:
       peers &&
@@ -195,6 +214,7 @@ const guardOf = (
       notify.send('READY=1');
     },
   });
+  return withClientWatch(guard);
 };
 
 /**
@@ -208,11 +228,14 @@ const memberGuardOf = (
     publicKey,
   }: { driverOf: (options: MemberDriverOptions) => MemberDriver; publicKey: string | null },
 ): Runs => {
-  const { caller, table, keys, state, watchdog, reporter } = partsOf(config, notify);
+  const { caller, table, keys, state, watchdog, reporter, withClientWatch } = partsOf(
+    config,
+    notify,
+  );
   const arbiter = new ArbiterStore(table);
   const members = new MemberStore(table);
   const { validator, node } = config;
-  return new MemberGuard({
+  const guard = new MemberGuard({
     config,
     clock: systemClock,
     reporter,
@@ -237,6 +260,7 @@ const memberGuardOf = (
       notify.send('READY=1');
     },
   });
+  return withClientWatch(guard);
 };
 
 /** For planned work beside the guard that runs: it activates and demotes nothing. */

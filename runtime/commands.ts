@@ -110,6 +110,10 @@ export const isDownBy = (
   );
 };
 
+/** The processes in the tree that `systemctl status` draws, with or without Unicode. */
+export const commandLinesIn = (status: string): string[] =>
+  [...status.matchAll(/^[ │|]*(?:[├└]─|[|`]-) *\d+ (.+)$/gm)].map(([, line = '']) => line);
+
 /** Older versions print this for a unit without a user. */
 const noUid = 4_294_967_295;
 
@@ -145,6 +149,12 @@ export class Systemctl {
     const uid = Number.parseInt(told.get('UID') ?? '', 10);
     if (uid < noUid) return uid;
     return ['', 'root', '0'].includes(told.get('User') ?? 'unknown') ? 0 : null;
+  }
+
+  /** Of the processes in the unit. systemd tells them, because the guard cannot see into /proc. */
+  async commandLines(unit: string): Promise<string[]> {
+    const argv = ['systemctl', 'status', '--full', '--no-pager', '--lines=0', unit];
+    return commandLinesIn((await runCommand(argv, { timeoutMs: this.#timeoutMs })).stdout);
   }
 
   async start(unit: string): Promise<boolean> {

@@ -18,6 +18,7 @@ export const cometbft: Chain = {
         config: { ...options.config, chain: nodeOf(options.config.chain) },
       });
   },
+  clientCheck: async () => (await import('./client-check.ts')).clientCheck,
   publicKeyOf: (chain) => publicKey.parse(chain['publicKey']),
   setup: {
     node: (chain, { socket }) => {

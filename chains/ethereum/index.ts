@@ -46,6 +46,7 @@ export const ethereum: Chain = {
         config: { ...options.config, chain: nodeOf(options.config.chain) },
       });
   },
+  clientCheck: async () => (await import('./client-check.ts')).clientCheck,
   warningOf: (chain) => {
     const { mode, feeRecipients } = nodeOf(chain);
     if (mode !== 'signer' || feeRecipients?.length) return '';

@@ -16,6 +16,7 @@ export const near: Chain = {
   node,
   probe: nearProbe,
   driver: async () => (await import('./driver.ts')).nearDriver,
+  clientCheck: async () => (await import('./client-check.ts')).clientCheck,
   publicKeyOf: () => null,
   setup: {
     node: (chain) => ({

@@ -8,6 +8,7 @@ export const polkadot: Chain = {
   node,
   probe: polkadotProbe,
   driver: async () => (await import('./driver.ts')).polkadotDriver,
+  clientCheck: async () => (await import('./client-check.ts')).clientCheck,
   publicKeyOf: () => null,
   setup: {
     node: (chain) => ({

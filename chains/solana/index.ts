@@ -20,6 +20,7 @@ export const solana: Chain = {
   node,
   probe: solanaProbe,
   driver: async () => (await import('./driver.ts')).solanaDriver,
+  clientCheck: async () => (await import('./client-check.ts')).clientCheck,
   publicKeyOf: () => null,
   setup: {
     node: (chain) => ({

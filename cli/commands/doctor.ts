@@ -10,6 +10,7 @@ import { isDriven } from '../../readers/validator.ts';
 import { mapConcurrently } from '../../runtime/map-concurrently.ts';
 import { parseValidator, type Context } from '../context.ts';
 import { countsOf, valueOf, worstOf, type Finding, type Observed } from '../doctor/finding.ts';
+import { judgeClients } from '../doctor/judge-client.ts';
 import { judgeDeployed, judgeMachines } from '../doctor/judge-stack.ts';
 import {
   judgeStack,
@@ -17,7 +18,7 @@ import {
   type StackSeen,
   type ValidatorSeen,
 } from '../doctor/judge-validator.ts';
-import { readDeployed, readMachines, seenOf } from '../doctor/read.ts';
+import { readClients, readDeployed, readMachines, seenOf } from '../doctor/read.ts';
 import { judgeWatchers } from '../doctor/watchers.ts';
 import { exitCodes } from '../exit-codes.ts';
 import type { Answer } from '../output.ts';
@@ -146,7 +147,12 @@ export const findingsOf = async (
   const watched = await Promise.all(read.map((one) => watchOne(context, one)));
   const machines = await mapConcurrently(read, most, async ({ config }) => {
     const found = valueOf(config);
-    return found ? judgeMachines(await readMachines(context, found), found) : [];
+    if (!found) return [];
+    const [facts, clients] = await Promise.all([
+      readMachines(context, found),
+      readClients(context, found),
+    ]);
+    return [...judgeMachines(facts, found), ...judgeClients(found, clients)];
   });
   const nowMs = context.clock.epochMs();
   const ofValidators = watched.flatMap((one, index) => [

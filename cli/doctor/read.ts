@@ -3,6 +3,8 @@ import { join } from 'node:path';
 import { canonicalJson } from '../../core/canonical.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
+import type { ClientSeen } from '../../core/guard/client.ts';
+import type { NodeId } from '../../core/safety/ids.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import type { Context } from '../context.ts';
 import { publicKeyFor } from '../kms-key.ts';
@@ -139,4 +141,15 @@ export const readMachines = async (
     readKmsKey(context, config, signal),
   ]);
   return { stack: look.stack, away, agents, machines, watched, head, kmsKey };
+};
+
+export const readClients = async (
+  { records, clock }: Context,
+  { id, nodes }: ValidatorConfig,
+): Promise<Record<NodeId, Observed<ClientSeen | undefined>>> => {
+  const signal = clock.timeout(readMs);
+  const entries = nodes.map(
+    async (node) => [node.id, await seenOf(records.readClient(id, node.id, signal))] as const,
+  );
+  return Object.fromEntries(await Promise.all(entries));
 };

@@ -33,10 +33,16 @@ const reports = async (nodes: readonly (typeof amber)[]): Promise<void> => {
     );
   }
 };
+const runs = (node: typeof amber, version: string, state: 'off' | 'on' | 'unknown') =>
+  records().writeClient(
+    { validator: hub, node },
+    { release: { name: 'CometBFT', version }, setting: { state, sentence: 'Why.', fix: 'How.' } },
+  );
 /** A validator that is enrolled, with guards that report whenever the doctor waits. */
 const well = async (alive: readonly (typeof amber)[] = [amber, birch]): Promise<void> => {
   await enrolled();
   await reports([amber, birch]);
+  for (const node of [amber, birch]) await runs(node, '0.38.19', 'off');
   set({ onSleep: () => reports(alive) });
 };
 const findings = (): Finding[] => told['findings'] as Finding[];
@@ -58,8 +64,30 @@ describe('doctor', () => {
       statesOf('unchecked'),
       statesOf('warn'),
     ]).toEqual([[], [], [], ['alert-test', 'drill', 'fences']]);
-    expect(told['counts']).toEqual({ ok: 31, warn: 3, fail: 0, unknown: 0, unchecked: 0 });
+    expect(told['counts']).toEqual({ ok: 35, warn: 3, fail: 0, unknown: 0, unchecked: 0 });
     expect(await new LeaseStore({ client, table: 'baton' }).read(hub)).toEqual(before);
+  });
+  test('warns of a client that was not tested, and fails a setting that stops a standby', async () => {
+    await well();
+    await runs(amber, '2.0.0-rc1', 'unknown');
+    await runs(birch, '1.0.0', 'on');
+    expect(await baton('doctor', 'hub-1', '--vault')).toBe(7);
+    expect(statesOf('unchecked')).toEqual(['client-settings amber']);
+    expect(findings().filter(({ state }) => state === 'fail')).toMatchObject([
+      { check: 'client-settings', node: 'birch', sentence: 'Why.', next: 'How.' },
+    ]);
+    expect(findings().filter(({ check }) => check === 'client')).toMatchObject([
+      {
+        state: 'warn',
+        sentence: expect.stringMatching(/runs CometBFT 2\.0\.0-rc1.*only with.*0\.38/) as string,
+      },
+      { state: 'ok', sentence: 'It runs CometBFT 1.0.0. Baton was tested with CometBFT 1.0.1.' },
+    ]);
+  });
+  test('leaves the client of an older guard unchecked', async () => {
+    await enrolled();
+    await baton('doctor', 'hub-1', '--vault');
+    expect(statesOf('unchecked')).toEqual(['client amber', 'client birch']);
   });
   test('without --vault looks at no key, and says so', async () => {
     await well();
@@ -162,7 +190,7 @@ describe('doctor', () => {
     expect(lines).toContain(
       'not checked  hub-1 key                     Not checked: only a custodian may see whether the key is sealed.',
     );
-    expect(lines.slice(-2)).toEqual(['28 ok, 3 warnings, 1 failed, 1 unknown, 1 not checked.', '']);
+    expect(lines.slice(-2)).toEqual(['32 ok, 3 warnings, 1 failed, 1 unknown, 1 not checked.', '']);
   });
   test('hides no ringing alarm, misses none that is optional, and knows a missing document', async () => {
     await well();

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { registry } from '../../chains/registry.ts';
 import { healthStates } from '../../cli/doctor/finding.ts';
+import { judgeClients } from '../../cli/doctor/judge-client.ts';
 import {
   judgeDeployed,
   judgeMachines,
@@ -89,6 +90,9 @@ test('names every check, in their order', () => {
       { nowMs: epochMs(1), chains: registry },
     ),
     ...judgeMachines(machines, config),
+    ...judgeClients(config, {
+      [amber]: { value: { release: null, setting: { state: 'off', sentence: '', fix: '' } } },
+    }),
   ];
   const names = [...new Set(checks.map(({ check }) => check))];
   expect(rows.filter((name) => !healthStates.some((state) => state === name))).toEqual(names);

@@ -1,8 +1,9 @@
 import { beforeAll, describe, expect, test } from 'vitest';
+import { keyOf } from '../../aws/items.ts';
 import { nodeReport } from '../../core/safety/report.ts';
 import { rest } from '../../core/safety/table-identity.ts';
 import { ask } from './ask.ts';
-import { custody, guardItem, stacks, vaulted } from './denied/names.ts';
+import { attributes, custody, guardItem, node, stacks, table, vaulted } from './denied/names.ts';
 import { grainsOf, unusedOf } from './grains.ts';
 import { record, stacksForCalls, type Asked, type Recorder } from './record.ts';
 import { unseen } from './unseen.ts';
@@ -75,6 +76,14 @@ describe('what is called', () => {
     const sealing = { who, action: 'kms:GenerateDataKey', resource: custody, context: vaulted };
     expect((await ask(stacks.home, sealing)).allowed).toBe(true);
   });
+  test.each([
+    ['i-0a11ce0000000001', true],
+    ['i-0b17c40000000002', false],
+  ])('amber names the client of %s: %s', async (id, allowed) => {
+    const context = attributes(keyOf.client('hub-1', id), 'client');
+    const write = { who: node(), action: 'dynamodb:PutItem', resource: table, context };
+    expect((await ask(stacks.home, write)).allowed).toBe(allowed);
+  });
   test('a node decrypts by a grant of its own term and by nothing else', async () => {
     const decrypts = await recorder.decrypts();
     expect(decrypts.length).toBeGreaterThanOrEqual(2);
@@ -95,9 +104,9 @@ describe('what is allowed', () => {
     const found = new Set(unusedOf(home, asked).map(listed));
     expect(Object.keys(unseen).filter((begin) => !found.has(begin))).toEqual([]);
   });
-  test('to a node are the fields of its report and of its place, and their key', () => {
+  test('to a node are the fields of its report, its place and its client, and their key', () => {
     expect([...guardItem].sort()).toEqual(
-      ['pk', ...Object.keys(nodeReport.shape), ...Object.keys(rest.shape)].sort(),
+      ['pk', 'client', ...Object.keys(nodeReport.shape), ...Object.keys(rest.shape)].sort(),
     );
   });
 });

@@ -14,6 +14,17 @@ const askingFields = ['Report', 'Report2', 'Report3', 'Report4'].flatMap((sid) =
   ['asks', 'promised'].map((field) => [`NodePolicy ${sid} dynamodb:PutItem .${field}`, asking]),
 );
 
+const noClient =
+  'the simulator runs no client; test/iam/allowed.test.ts asks for this write by itself';
+const clientItems = ['', '2', '3', '4'].flatMap((place) => {
+  const statement = `NodePolicy Report${place} dynamodb:PutItem`;
+  const validator = `\${aws:PrincipalTag/baton-validator${place && `-${place}`}}`;
+  return [
+    [`${statement} .client`, noClient],
+    [`${statement} node#${validator}#\${aws:PrincipalTag/baton-node}#client`, noClient],
+  ];
+});
+
 const shards = 'the simulator has one watcher; functions/watch/shards.test.ts shows several';
 const gate =
   'no validator of the simulator has custody gate; test/iam/gate.test.ts asks each of these with its real input';
@@ -23,7 +34,7 @@ const attesting =
 export const unseen: Readonly<Record<string, string>> = {
   'DeployerPolicy ': cloudFormation,
   'DeployerServicesPolicy ': cloudFormation,
-  ...(Object.fromEntries(askingFields) as Record<string, string>),
+  ...(Object.fromEntries([...askingFields, ...clientItems]) as Record<string, string>),
   'DoctorPolicy FindStack ':
     'asked before a command has its context; test/cli/first-mistakes.test.ts makes the call',
   ...Object.fromEntries(

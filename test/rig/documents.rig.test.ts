@@ -3,6 +3,7 @@ import { fenceOutput } from '../../core/safety/proofs.ts';
 import { scriptOf } from '../../local/aws/ssm.ts';
 import { factsOf } from '../../local/node/facts.ts';
 import { systemClock } from '../../runtime/clock.ts';
+import { commandLinesIn } from '../../runtime/commands.ts';
 import { documentOf, environmentOf, ranOf, type Ran } from '../documents/document.ts';
 import { RigMachine } from './machine.ts';
 import { missingFor, rootfs } from './rootfs.ts';
@@ -189,3 +190,15 @@ test('inspect tells what runs, and changes nothing', async () => {
   });
   expect(await processesOf('20003')).toBe('1');
 }, 120_000);
+
+test.each(['C', 'C.UTF-8'])(
+  'systemd tells the options that a script hides, in locale %s',
+  async (locale) => {
+    const validator = `scripted-${locale.length}`;
+    await install(validator, { service: 'ExecStart=/bin/sh -c "sleep 2000$((2+3)); true"' });
+    const status = await sh(
+      `LC_ALL=${locale} systemctl status --full --no-pager --lines=0 ${validator}`,
+    );
+    expect(commandLinesIn(status)).toContain('sleep 20005');
+  },
+);

@@ -117,6 +117,7 @@ export const guardItem = [
   'relinquished',
   'table',
   'term',
+  'client',
 ];
 
 export const item = (key: string): Context => ({ 'dynamodb:LeadingKeys': [key] });

@@ -1,0 +1,13 @@
+import * as z from 'zod';
+import type { ClientCheck } from '../client-check.ts';
+import { callRpc } from '../rpc.ts';
+import { nodeOf } from './config.ts';
+
+const status = z.object({ version: z.object({ version: z.string() }) });
+
+export const clientCheck: ClientCheck = {
+  release: async (node, signal) => {
+    const told = await callRpc(nodeOf(node).rpc, { method: 'status', params: [] }, signal);
+    return { name: 'nearcore', version: status.parse(told).version.version };
+  },
+};

@@ -1,0 +1,13 @@
+import * as z from 'zod';
+import type { ClientCheck } from '../client-check.ts';
+import { callRpc } from '../rpc.ts';
+import { nodeOf } from './config.ts';
+
+export const clientCheck: ClientCheck = {
+  release: async (node, signal) => {
+    const ask = async (method: string): Promise<string> =>
+      z.string().parse(await callRpc(nodeOf(node).rpc, { method, params: [] }, signal));
+    const name = (await ask('system_name')).replace(/^Parity /, '');
+    return { name, version: await ask('system_version') };
+  },
+};

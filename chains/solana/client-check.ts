@@ -1,0 +1,14 @@
+import * as z from 'zod';
+import type { ClientCheck } from '../client-check.ts';
+import { callRpc } from '../rpc.ts';
+import { nodeOf } from './config.ts';
+
+const reply = z.object({ 'solana-core': z.string() });
+
+export const clientCheck: ClientCheck = {
+  release: async (node, signal) => {
+    const { client, rpc } = nodeOf(node);
+    const told = reply.parse(await callRpc(rpc, { method: 'getVersion' }, signal));
+    return { name: client, version: told['solana-core'] };
+  },
+};

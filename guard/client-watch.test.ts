@@ -1,0 +1,97 @@
+import { execFileSync } from 'node:child_process';
+import { mkdirSync, mkdtempSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { clientCheck as cometbft } from '../chains/cometbft/client-check.ts';
+import { clientCheck as ethereum } from '../chains/ethereum/client-check.ts';
+import type { ClientSeen } from '../core/guard/client.ts';
+import { launchOf, watchClient } from './client-watch.ts';
+
+const folder = mkdtempSync(join(tmpdir(), 'baton-client-'));
+const saved = (name: string, text: string): string => {
+  mkdirSync(join(folder, name, '..'), { recursive: true });
+  writeFileSync(join(folder, name), text);
+  return join(folder, name);
+};
+const home = (name: string, text: string): string =>
+  join(saved(`${name}/config/config.toml`, text), '..', '..');
+
+const launch = (start: string, environment = '', running: string[] = []) =>
+  launchOf(
+    {
+      properties: async () =>
+        new Map([
+          ['ExecStart', `{ path=/x ; argv[]=${start} ; ignore_errors=no ; pid=0 }`],
+          ['Environment', environment],
+        ]),
+      commandLines: async () => running,
+    },
+    'a.service',
+  );
+
+const pipe = join(folder, 'pipe');
+execFileSync('mkfifo', [pipe]);
+
+test.each<[string, string, string?, string[]?]>([
+  ['on', 'validator --enable-doppelganger --web'],
+  ['off', 'validator --enable-doppelganger=false'],
+  ['on', 'lighthouse vc --enable-doppelganger-protection'],
+  ['on', 'lodestar validator --doppelgangerProtection true'],
+  ['off', 'teku vc --doppelganger-detection-enabled false'],
+  ['on', 'teku vc --network=hoodi', 'A=1 TEKU_DOPPELGANGER_DETECTION_ENABLED=true'],
+  ['on', `teku --config-file=${saved('teku.yaml', 'doppelganger-detection-enabled: true\r\n')}`],
+  ['off', `validator --config-file ${saved('off.yaml', '# enable-doppelganger: true\n')}`],
+  ['on', `lodestar --rcConfig ${saved('rc.json', '{"a": 1, "doppelgangerProtection": true}')}`],
+  ['on', '/usr/bin/nimbus_validator_client --data-dir=/d'],
+  ['off', '/usr/bin/nimbus_validator_client --doppelganger-detection=off'],
+  ['off', `nimbus_beacon_node --config-file=${saved('n.toml', 'doppelganger-detection = false')}`],
+  ['on', '/opt/start.sh', '', ['validator --web --enable-doppelganger']],
+  ['unknown', '/opt/start.sh'],
+  ['unknown', `validator --config-file=${pipe}`],
+])('doppelganger detection is %s in %s', async (state, start, environment, running) => {
+  expect(ethereum.setting?.(await launch(start, environment, running)).state).toBe(state);
+});
+
+test.each<[string, string, string?]>([
+  ['on', `gaiad start --home ${home('a', '[consensus]\ndouble_sign_check_height = 10\n')}`],
+  [
+    'off',
+    `gaiad start --home=${home('b', '# double_sign_check_height = 9\ndouble_sign_check_height = 0')}`,
+  ],
+  ['on', 'cosmovisor run start', `DAEMON_NAME=gaiad DAEMON_HOME=${join(folder, 'a')}`],
+  ['on', `gaiad start --home ${join(folder, 'b')} --consensus.double_sign_check_height=5`],
+  ['unknown', 'gaiad start'],
+  ['unknown', `gaiad start --home ${join(folder, 'none')}`],
+])('double_sign_check_height is %s in %s', async (state, start, environment) => {
+  expect(cometbft.setting?.(await launch(start, environment)).state).toBe(state);
+});
+
+test('the guard writes each change once, again after a refusal, and keeps a silent client’s version', async () => {
+  const answers = [null, '1', '1', '1', null, '2'];
+  const stop = new AbortController();
+  const written: ClientSeen['release'][] = [];
+  await watchClient(
+    {
+      chain: { kind: 'near' },
+      check: {
+        release: async () => {
+          const version = answers.shift();
+          if (!version) throw new Error('no answer');
+          return { name: 'n', version };
+        },
+      },
+      launch: () => launch(''),
+      write: async ({ release }) => {
+        if (written.push(release) === 2) throw new Error('refused');
+      },
+      clock: {
+        sleep: async () => {
+          if (answers.length === 0) stop.abort();
+        },
+      },
+    },
+    stop.signal,
+  );
+  expect(written.map((release) => release?.version)).toEqual([undefined, '1', '1', '2']);
+});
