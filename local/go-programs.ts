@@ -45,7 +45,7 @@ export const goPrograms = async (
     ...packages,
   ];
   try {
-    await promisify(execFile)('go', args, { cwd, timeout: 900_000 });
+    await promisify(execFile)('go', args, { cwd, timeout: 1_800_000 });
   } catch (cause) {
     throw new BatonError('DrillFailed', `Go could not build ${name} ${version}`, {
       cause,

@@ -6,6 +6,7 @@ import {
   voterAddresses,
   type RoundShown,
 } from '../../test/support/cometbft-round.ts';
+import { statusOf } from '../../test/support/cometbft-rpc.ts';
 import { VirtualClock } from '../../test/support/virtual-clock.ts';
 import { Reminder } from './reminder.ts';
 
@@ -29,6 +30,7 @@ const watched = async (of: {
   head?: (atMs: number) => number;
   forMs?: number;
   power?: string;
+  bare?: boolean;
 }) => {
   const clock = new VirtualClock();
   const starts: number[] = [];
@@ -38,7 +40,8 @@ const watched = async (of: {
     address: own,
     ask: async (_, path) => {
       if (path === '/status') {
-        return { result: { validator_info: { voting_power: of.power ?? '10' } } };
+        const result = statusOf({ head: 15, power: of.power ?? '10' });
+        return of.bare ? result : { result };
       }
       const shown = of.round(clock.steadyMs());
       if (shown === null) throw new Error('no answer');
@@ -83,6 +86,9 @@ describe('a node whose vote a standing round lacks', () => {
     expect((await watched({ round: () => ({ ...prevote, height: 15 }) })).starts).toEqual([]);
     // It is jailed, or not bonded.
     expect((await watched({ round: () => prevote, power: '0' })).starts).toEqual([]);
+  });
+  test('is left alone when it is jailed and answers without the envelope', async () => {
+    expect((await watched({ round: () => prevote, power: '0', bare: true })).starts).toEqual([]);
   });
   test('is left alone where the vote is late, and comes', async () => {
     const late = (atMs: number): RoundShown =>

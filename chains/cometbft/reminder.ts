@@ -3,6 +3,7 @@ import { durationMs, elapsedMs, type Clock, type SteadyMs } from '../../core/saf
 import { covers, dutyOf, markWord, type Watermark } from '../../core/safety/watermark.ts';
 import { floorHolds } from '../../core/watch/standstill.ts';
 import type { getJson } from '../http.ts';
+import { replyOf } from './reply.ts';
 import { lacksVoteOf, waitingIn, type AwaitedRound } from './round.ts';
 
 /**
@@ -12,8 +13,8 @@ import { lacksVoteOf, waitingIn, type AwaitedRound } from './round.ts';
  */
 
 /** `/status` of a node: the power of the key that its signer has told it. */
-const ownPower = z.object({
-  result: z.object({ validator_info: z.object({ voting_power: z.string().regex(/^\d{1,19}$/) }) }),
+const ownPower = replyOf({
+  validator_info: z.object({ voting_power: z.string().regex(/^\d{1,19}$/) }),
 });
 
 /**
@@ -64,7 +65,7 @@ export class Reminder {
   async #isInSet(signal: AbortSignal): Promise<boolean> {
     const { ask, rpc } = this.#of;
     const told = ownPower.safeParse(await ask(rpc, '/status', signal).catch(() => null));
-    return !told.success || Number(told.data.result.validator_info.voting_power) > 0;
+    return !told.success || Number(told.data.validator_info.voting_power) > 0;
   }
 
   /**

@@ -9,6 +9,7 @@ import { type Clock, epochMs, steadyMs, durationMs } from '../../core/safety/tim
 import { probeUntilVerdict } from '../../functions/watch/probe-vantages.ts';
 import { unwatched, watchOne } from '../../functions/watch/watch-round.ts';
 import { closeServer, freePort, listen } from '../../local/loopback.ts';
+import { blockOf, commitOf, statusOf, validatorsOf } from '../support/cometbft-rpc.ts';
 import { configOf, v } from '../support/core.ts';
 import { never, World } from '../support/deps.ts';
 import { VirtualClock } from '../support/virtual-clock.ts';
@@ -47,20 +48,11 @@ const chainOf = async (
       const head =
         100 + Math.floor((nowMs - lateMs) / blockMs) - Number(lags[(turn += 1) % lags.length]);
       const height = Number(searchParams.get('height'));
-      const signatures = signs(height) ? [{ block_id_flag: 2, validator_address: own }] : [];
       const result = {
-        '/status': {
-          sync_info: { latest_block_height: String(head), catching_up: false },
-          node_info: { network: configOf().chain['chainId'] },
-        },
-        '/commit': {
-          signed_header: {
-            header: { height: String(height), evidence_hash: evidence ? 'AB' : '' },
-            commit: { signatures },
-          },
-        },
-        '/validators': { validators: [{ address: own }], total: '1' },
-        '/block': { block: { evidence: { evidence: [{ value: evidence }] } } },
+        '/status': statusOf({ head }),
+        '/commit': commitOf({ height, signer: signs(height) ? own : null, evidence: !!evidence }),
+        '/validators': validatorsOf([own]),
+        '/block': blockOf(evidence ?? {}),
       }[pathname];
       response
         .writeHead(!result || height > head ? 500 : 200)

@@ -6,15 +6,29 @@ import { promisify } from 'node:util';
 import { Connection } from '../../chains/cometbft/privval/connection.ts';
 import { Signer } from '../../chains/cometbft/privval/signer.ts';
 import { StateFile } from '../../chains/watermark-file.ts';
+import { goPrograms } from '../../local/go-programs.ts';
 import { systemClock as clock } from '../../runtime/clock.ts';
 import { privateKeyOf, rawPublicKeyOf } from '../../runtime/ed25519.ts';
 import { root } from '../../runtime/installation.ts';
 
-/** Builds CometBFT's own privval client, and lets it question the guard's signer. */
+/** Builds CometBFT's node and its own privval client, and lets the client question the signer. */
+
+export const cometbftVersions = ['v0.37.18', 'v0.38.26', 'v0.39.4', 'v0.40.1', 'v1.0.1'];
+export const wholeNodes = ['v0.37.18', 'v0.38.26', 'v1.0.1'];
+
+/** Go's build cache holds nearly all of it once the privval client of this version is built. */
+export const nodeProgram = async (
+  version: string,
+  say: (line: string) => void,
+): Promise<string> => {
+  const module = 'github.com/cometbft/cometbft';
+  const programs = ['cmd/cometbft'];
+  return join(await goPrograms({ name: 'cometbft', module, version, programs }, say), 'cometbft');
+};
 
 const run = promisify(execFile);
 
-const build = async (version: string): Promise<string> => {
+export const privvalProgram = async (version: string): Promise<string> => {
   const cwd = join(root, '.cache', 'clients', `privval-${version}`);
   cpSync(join(import.meta.dirname, 'privval'), cwd, { recursive: true });
   if (!existsSync(join(cwd, 'go.mod'))) {
@@ -39,10 +53,11 @@ const build = async (version: string): Promise<string> => {
   return join(cwd, 'privval');
 };
 
-export const privvalChecks = async (version: string): Promise<string[]> => {
-  const program = await build(version);
+export const privvalChecks = async (program: string): Promise<string[]> => {
   const dir = mkdtempSync(join(tmpdir(), 'privval-'));
-  const [path, seed, stop] = [join(dir, 's'), Buffer.alloc(32, 7), new AbortController()];
+  const path = join(dir, 's');
+  const seed = Buffer.alloc(32, 7);
+  const stop = new AbortController();
   const signer = new Signer({
     chainId: 'c',
     state: new StateFile(join(dir, 'watermark.json')),

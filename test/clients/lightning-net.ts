@@ -47,6 +47,12 @@ const etcdPrograms = (): string => {
   return join(cwd, 'usr/bin');
 };
 
+export const lightningPrograms = async (say: (line: string) => void) => ({
+  lnd: await goPrograms(lnd, say),
+  btcd: await goPrograms(btcd, say),
+  etcd: etcdPrograms(),
+});
+
 export const soon = <T>(what: string, look: () => Promise<T>) =>
   until(systemClock, 60_000, what, look);
 const address = async () => `127.0.0.1:${await freePort()}`;
@@ -76,23 +82,54 @@ export class LightningNet {
   }
 
   async start(say: (line: string) => void) {
-    this.bin = {
-      lnd: await goPrograms(lnd, say),
-      btcd: await goPrograms(btcd, say),
-      etcd: etcdPrograms(),
-    };
-    [this.etcd, this.#rpc] = [await address(), await address()];
-    this.#run('etcd', [
+    this.bin = await lightningPrograms(say);
+    this.#rpc = await address();
+    this.etcd = await this.#startEtcd('etcd');
+    await this.startBtcd();
+  }
+
+  async #startEtcd(name: string): Promise<string> {
+    const host = await address();
+    this.#run(name, [
       `${this.bin.etcd}/etcd`,
-      '--data-dir=etcd',
+      `--data-dir=${name}`,
       '--auto-tls',
       '--max-txn-ops=16384',
       '--max-request-bytes=104857600',
-      `--listen-client-urls=https://${this.etcd}`,
-      `--advertise-client-urls=https://${this.etcd}`,
+      `--listen-client-urls=https://${host}`,
+      `--advertise-client-urls=https://${host}`,
       `--listen-peer-urls=http://${await address()}`,
     ]);
-    await this.startBtcd();
+    await soon(name, () => this.#etcdctl(host, 'endpoint', 'health'));
+    return host;
+  }
+
+  #etcdctl(host: string, ...args: string[]): Promise<string> {
+    return printed(`${this.bin.etcd}/etcdctl`, [
+      `--endpoints=https://${host}`,
+      '--insecure-skip-tls-verify',
+      ...args,
+    ]);
+  }
+
+  async clusterId(): Promise<string> {
+    const fields = await this.#etcdctl(this.etcd, 'endpoint', 'status', '--write-out=fields');
+    return /^"ClusterID" : (\d+)$/m.exec(fields)?.[1] ?? 'not told';
+  }
+
+  /** Starts a second etcd from a snapshot of the first. @returns its address. */
+  async copyOfEtcd(): Promise<string> {
+    const file = join(this.folder, 'snapshot.db');
+    await this.#etcdctl(this.etcd, 'snapshot', 'save', file);
+    await this.#etcdctl(
+      this.etcd,
+      'snapshot',
+      'restore',
+      file,
+      `--data-dir=${join(this.folder, 'copy')}`,
+      '--initial-cluster-token=copy',
+    );
+    return this.#startEtcd('copy');
   }
 
   async startBtcd(...more: string[]) {

@@ -1,67 +1,87 @@
-import { spawnSync } from 'node:child_process';
-import { join } from 'node:path';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
-import { ethereumClients } from '../../local/prysm/install.ts';
-import { privvalChecks } from './cometbft.ts';
-import { lightningChecks } from './lightning.ts';
-import { lnd } from './lightning-net.ts';
+import { elapsedMs } from '../../core/safety/time.ts';
+import { systemClock as clock } from '../../runtime/clock.ts';
+import { meetings, type Meeting } from './meetings.ts';
+import { pageFile, pageWith, tableOf } from './table.ts';
 
 /**
- * `npm run clients [-- --only CHAIN,… --quick]`: builds the real clients, runs Baton against them,
- * and prints the table of docs/clients.md.
+ * `npm run clients [-- --only CHAIN,… --quick --record --write]`: builds the real clients, runs
+ * Baton against them, and prints the table of docs/clients.md.
  */
 
-const { values } = parseArgs({ options: { quick: { type: 'boolean' }, only: { type: 'string' } } });
+const { values } = parseArgs({
+  options: {
+    only: { type: 'string' },
+    quick: { type: 'boolean', default: false },
+    record: { type: 'boolean', default: false },
+    write: { type: 'boolean', default: false },
+  },
+});
 const say = (line: string): void => void process.stderr.write(`${line}\n`);
+const options = { say, quick: values.quick, record: values.record };
 
-const ethereumRun =
-  (...args: string[]) =>
-  async () => {
-    const { status, stdout } = spawnSync(
-      process.execPath,
-      [join(import.meta.dirname, '../chain/ethereum/run.ts'), ...args],
-      { encoding: 'utf8', stdio: ['ignore', 'pipe', 'inherit'] },
-    );
-    return [`${status === 0 ? 'ok' : 'failed'} ${stdout}`];
-  };
-
-const cometbft = values.quick
-  ? ['v0.38.26', 'v1.0.1']
-  : ['v0.37.18', 'v0.38.26', 'v0.39.4', 'v0.40.1', 'v1.0.1'];
-const meetings = [
-  ...cometbft.map((version) => ({
-    chain: 'cometbft',
-    client: `CometBFT ${version}`,
-    met: 'its own privval client questions the signer',
-    run: () => privvalChecks(version),
-  })),
-  {
-    chain: 'ethereum',
-    client: ethereumClients,
-    met: 'Electra, signer and keymanager: planned move, crash, keys that come back, probe, control',
-    run: ethereumRun(),
-  },
-  {
-    chain: 'lightning',
-    client: `lnd ${lnd.version}`,
-    met: 'on etcd: a payment after a planned move, a crash, and the old node’s return',
-    run: () => lightningChecks(say),
-  },
-];
-
-const known = [...new Set(meetings.map(({ chain }) => chain))];
-const only = values.only?.split(',') ?? known;
-if (only.some((chain) => !known.includes(chain))) {
-  say(`--only is ${values.only}: expected some of ${known.join(',')}`);
+const refuse = (why: string): never => {
+  say(why);
   process.exit(2);
+};
+
+const offered = meetings.filter(({ isQuick }) => isQuick === true || !values.quick);
+const known = [...new Set(offered.map(({ chain }) => chain))];
+const only = values.only?.split(',');
+if (only?.some((chain) => !known.includes(chain))) {
+  refuse(`--only is ${values.only}: expected some of ${known.join(',')}`);
 }
-process.stdout.write('| chain | client | met for real | result |\n|---|---|---|---|\n');
-for (const { chain, client, met, run } of meetings.filter((one) => only.includes(one.chain))) {
-  const checks = await run().catch((error: Error) => [`failed: ${error.message.slice(-600)}`]);
+if (values.quick && values.write) refuse('--write needs whole runs: leave out --quick');
+
+const chosen = offered.filter(({ chain }) => only?.includes(chain) ?? true);
+const results = new Map(chosen.map((one) => [one, 'not run']));
+const nameOf = ({ client, version }: Meeting): string => `${client} ${version}`;
+const unbuilt = only === undefined ? chosen.filter((one) => one.isBuilt?.() === false) : [];
+for (const one of unbuilt) {
+  say(`${nameOf(one)} takes long to build. Next: npm run clients -- --only ${one.chain}`);
+}
+
+const fail = (meeting: Meeting, lines: readonly string[]): void => {
+  for (const line of lines) say(`${nameOf(meeting)} ${line}`);
+  results.set(meeting, 'failed');
+  process.exitCode = 1;
+};
+
+/** Takes two at a time, and goes on after one that fails. */
+const inPairs = async (list: readonly Meeting[], work: (one: Meeting) => Promise<unknown>) => {
+  const queue = list.values();
+  const lane = async (): Promise<void> => {
+    for (const one of queue) {
+      await work(one).catch((error: Error) => fail(one, [`failed: ${error.message.slice(-600)}`]));
+    }
+  };
+  await Promise.all([lane(), lane()]);
+};
+
+const meet = async (meeting: Meeting): Promise<void> => {
+  const startedMs = clock.steadyMs();
+  const checks = await meeting.run(options);
   const failed = checks.filter((line) => !line.startsWith('ok '));
-  process.stdout.write(
-    `| ${chain} | ${client} | ${met} | ${failed.length > 0 ? 'failed' : 'passed'} |\n`,
-  );
-  for (const line of failed) say(`${client} ${line}`);
-  if (failed.length > 0) process.exitCode = 1;
+  if (failed.length > 0) fail(meeting, failed);
+  else results.set(meeting, 'passed');
+  const seconds = Math.round(elapsedMs(startedMs, clock.steadyMs()) / 1_000);
+  say(`${nameOf(meeting)}: ${results.get(meeting)}, ${checks.length} checks, ${seconds} s`);
+};
+
+// The longest goes first. All is built before anything runs: Ethereum misses slots beside a compiler.
+const wanted = chosen
+  .filter((one) => !unbuilt.includes(one))
+  .toSorted((a, b) => Number(b.chain === 'ethereum') - Number(a.chain === 'ethereum'));
+await inPairs(wanted, async (one) => one.build?.(options));
+await inPairs(
+  wanted.filter((one) => results.get(one) !== 'failed'),
+  meet,
+);
+
+process.stdout.write(tableOf(results));
+if (values.quick) say('--quick has run whole nodes of the last version only.');
+if (values.write) {
+  for (const one of unbuilt) results.delete(one);
+  writeFileSync(pageFile, pageWith(readFileSync(pageFile, 'utf8'), meetings, results));
 }

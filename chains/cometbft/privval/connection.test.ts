@@ -146,6 +146,17 @@ describe('over the socket', () => {
       },
     );
   });
+  test('a request for raw bytes gets an error, and the same connection signs on', async () => {
+    await talk(
+      () => true,
+      async (node) => {
+        const socket = await node.socket(0);
+        const raw = request(9, (writer) => writer.tag(1, WireType.LengthDelimited).string('x'));
+        expect(await node.ask(socket, raw)).toEqual({ field: 10, inner: [2] });
+        expect(await node.ask(socket, signVote(5, 1))).toEqual({ field: 4, inner: [1] });
+      },
+    );
+  });
   test('garbage ends the connection, and the signer dials again', async () => {
     await talk(
       () => true,
