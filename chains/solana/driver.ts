@@ -9,9 +9,9 @@ import { clientOf, type Client, type EarlierVotes } from './client.ts';
 import { nodeOf, type SolanaNode } from './config.ts';
 import { keysOf, startsWith, type SolanaKeys } from './keys.ts';
 import { consensusAt, healthAt, identityAt, slotAt } from './node-rpc.ts';
+import { packVotes, unpackVotes } from './packed-votes.ts';
 import { slotsWithoutTower } from './rules.ts';
 import {
-  areVotes,
   formats,
   hasVotes,
   newestVotes,
@@ -140,8 +140,10 @@ export class SolanaDriver implements Driver {
     // Only agave is known to load a vote history.
     const loads = consensus === 'tower' || client === 'agave';
     // What the holder before handed over knows nothing of what this node may have voted since.
-    if (again !== true && handover && loads && areVotes(handover, identity, consensus)) {
-      writeVotes(ledger, identity, handover, consensus);
+    const votes =
+      again !== true && handover && loads ? unpackVotes(handover, identity, consensus) : null;
+    if (votes !== null) {
+      writeVotes(ledger, identity, votes, consensus);
       return true;
     }
     await this.#waitFor(of, consensus, signal);
@@ -272,7 +274,7 @@ export class SolanaDriver implements Driver {
       this.#standing.isDemoted && own?.exact === true
         ? newestVotes(this.#options.chain.ledger, this.#options.chain.identity)
         : null;
-    return own === null || bytes === null ? null : { term: own.term, bytes };
+    return own === null || bytes === null ? null : { term: own.term, bytes: packVotes(bytes) };
   }
 
   /** Votes leave before they land, so nothing outside the tower knows the last one exactly. */

@@ -112,6 +112,7 @@ const account = z.looseObject({
   votePubkey: z.string(),
   nodePubkey: z.string(),
   activatedStake: z.number().min(0),
+  epochVoteAccount: z.boolean().prefault(true),
   lastVote: slot,
   /** An entry of 2^64 - 1 marks the migration to Alpenglow. */
   epochCredits: z.array(z.array(z.number().min(0)).length(3)).max(100),
@@ -125,6 +126,8 @@ export interface VoteAccount {
   readonly lastVote: number;
   readonly node: string;
   readonly staked: boolean;
+  /** It is among the vote accounts of this epoch. */
+  readonly admitted: boolean;
   readonly delinquent: boolean;
   /** All the credits it has ever earned. */
   readonly credits: number;
@@ -148,6 +151,7 @@ export const voteAccountAt = async (
     lastVote: one.lastVote,
     node: one.nodePubkey,
     staked: one.activatedStake > 0,
+    admitted: one.epochVoteAccount,
     delinquent: current.every(({ votePubkey }) => votePubkey !== of.vote),
     credits: one.epochCredits.findLast(([epoch]) => Number.isSafeInteger(epoch))?.[1] ?? 0,
   };

@@ -72,7 +72,7 @@ describe('a look', () => {
       sentence: 'Voted on 147, head 148, 192 credits.',
     });
     expect(memory.counts).toEqual({ credits: 192 });
-    expect(world.asked.at(-1)).toEqual({
+    expect(world.asked).toContainEqual({
       method: 'getVoteAccounts',
       params: [{ commitment: 'confirmed', votePubkey: vote, keepUnstakedDelinquents: true }],
     });
@@ -297,6 +297,28 @@ describe('after the migration to Alpenglow', () => {
     expect((await seen()).sentence).toMatch(/^LowBalance/);
     Object.assign(replies, { getAgGenesisCert: { block: {} } });
     expect((await seen()).observation).toBe('failing');
+  });
+  test('a vote account that may not pay its next ticket is told, and still is signing', async () => {
+    replies.getBalance.value = 1_627_074_399;
+    expect((await seen()).sentence).not.toContain('LowTicket');
+    Object.assign(replies, { getAgGenesisCert: { block: {} } });
+    expect(await seen()).toMatchObject({
+      observation: 'signing',
+      sentence: expect.stringContaining('LowTicket: the vote account has 1627074399') as unknown,
+    });
+    expect(world.asked.at(-1)?.params).toEqual([vote, { commitment: 'confirmed' }]);
+    replies.getBalance.value += 1;
+    expect((await seen()).sentence).not.toContain('LowTicket');
+    Object.assign(replies, { getBalance: refusal(-32603, 'Internal error') });
+    expect((await seen()).observation).toBe('signing');
+  });
+  test('a vote account that this epoch has not admitted is no failure that a failover cures', async () => {
+    replies.getSlot += 100;
+    Object.assign(account(), { epochVoteAccount: false });
+    expect(await seen()).toMatchObject({
+      observation: 'unobservable',
+      sentence: expect.stringMatching(/^NotAdmitted/) as unknown,
+    });
   });
   test('a leader slot in 400 slots of 200 ms is too near for a planned move', async () => {
     Object.assign(replies, {

@@ -43,6 +43,12 @@ const longestSlotMs = 400;
 /** Two minutes: `--min-idle-time 2` of the operators' guide. */
 const quietMs = 120_000;
 
+/**
+ * Under Alpenglow each epoch takes an admission ticket from the vote account: 1.6 SOL with slots of
+ * 400 ms, less with shorter ones. The rent of its 3,762 bytes must stay.
+ */
+const ticketLamports = 1_600_000_000 + 27_074_400;
+
 interface SolanaLook {
   readonly chain: SolanaChain;
   readonly policy: Pick<Policy, 'haltAfterMs'>;
@@ -77,12 +83,29 @@ const isVoting = (account: VoteAccount, head: number, before: Before | null): bo
   );
 };
 
+/** A warning to add to a sentence, or nothing. It never changes what is observed. */
+const ticketWarning = async (
+  { voteAccount }: SolanaChain,
+  { url, signal, answers }: At,
+): Promise<string> => {
+  try {
+    if ((await consensusAt(onceOf(answers, callRpc), url, signal)) === 'tower') return '';
+    const lamports = await balanceAt(callRpc, { url, account: voteAccount }, signal);
+    return lamports >= ticketLamports
+      ? ''
+      : ` LowTicket: the vote account has ${lamports} lamports, and the next epoch's admission needs up to ${ticketLamports}; send it some.`;
+  } catch {
+    return '';
+  }
+};
+
 const judge = async (
   config: SolanaLook,
-  of: { url: string; head: number; account: VoteAccount; before: Before | null },
-  signal: AbortSignal,
+  of: { head: number; account: VoteAccount; before: Before | null },
+  at: At,
 ): Promise<ProbeReading> => {
   const { head, account, before } = of;
+  const { url, signal } = at;
   const { chain } = config;
   const counts = { credits: account.credits };
   const told = (look: ProbeReading): ProbeReading => ({
@@ -90,12 +113,21 @@ const judge = async (
     memory: { ...look.memory, counts },
   });
   if (isVoting(account, head, before)) {
+    const warning = await ticketWarning(chain, at);
     return told(
       moved(
         head,
         account.lastVote,
         true,
-        `Voted on ${account.lastVote}, head ${head}, ${account.credits} credits.`,
+        `Voted on ${account.lastVote}, head ${head}, ${account.credits} credits.${warning}`,
+      ),
+    );
+  }
+  if (!account.admitted) {
+    return told(
+      unobservable(
+        `NotAdmitted: ${chain.voteAccount} has no vote in this epoch, and a failover cures nothing. It needs active stake, a BLS key and the money for its admission ticket.`,
+        before,
       ),
     );
   }
@@ -103,11 +135,11 @@ const judge = async (
   if (known !== null && head - known < tellingSlots) {
     return told(unobservable(`Only ${head - known} slots since ${known}.`, before));
   }
-  const lamports = await balanceAt(callRpc, { url: of.url, account: chain.identity }, signal);
+  const lamports = await balanceAt(callRpc, { url, account: chain.identity }, signal);
   // Under Alpenglow a vote is no transaction, and the identity pays nothing for it.
   if (
     lamports < chain.minBalanceLamports &&
-    (await consensusAt(callRpc, of.url, signal).catch(() => 'tower')) === 'tower'
+    (await consensusAt(callRpc, url, signal).catch(() => 'tower')) === 'tower'
   ) {
     return told(
       unobservable(
@@ -155,7 +187,7 @@ const probe = {
       if (!account.staked) {
         return unobservable(`${config.chain.voteAccount} has no stake in this epoch.`, before);
       }
-      return await judge(config, { url, head, account, before }, signal);
+      return await judge(config, { head, account, before }, { url, signal, answers });
     } catch (error) {
       return unobservable(why(error), before);
     }

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { pairOf } from '../../local/chains/solana/pair.ts';
-import { towerOf } from '../../local/chains/solana/server.ts';
+import { towerOf } from '../../local/chains/solana/saved.ts';
 import { keysOf } from './keys.ts';
 import { hasVotes, areVotes, readVotes, setAside, votesFile, writeVotes } from './saved-votes.ts';
 

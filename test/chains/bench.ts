@@ -22,10 +22,11 @@ export abstract class ChainBench {
     this.root = mkdtempSync(join(tmpdir(), prefix));
   }
 
+  abstract key(): Buffer;
   /** Every duty, in order. */
   protected abstract done(): readonly Done[];
   /** Duties done by two nodes at once, or against what was done before. */
-  protected abstract conflicts(): number;
+  abstract conflicts(): number;
   protected abstract head(): number;
   protected abstract end(): Promise<void>;
 

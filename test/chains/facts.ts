@@ -29,6 +29,13 @@ export interface Probed {
   readonly after: Observation;
 }
 
+export interface ReturnFacts {
+  /** Must be 0. */
+  readonly conflicts: number;
+  /** The same without a guard: must be more. */
+  readonly control: number;
+}
+
 export interface ChainFacts {
   readonly chain: string;
   /** What stood in for the chain and its programs. */
@@ -39,6 +46,10 @@ export interface ChainFacts {
     readonly floor: number;
     readonly probe: Probed;
   };
+  /** The holder loses its power and its last writes, and returns in its term. */
+  readonly powerCut: ReturnFacts;
+  /** An earlier holder gets a new term, with its home of then. */
+  readonly oldHome: ReturnFacts;
   /** Both nodes with the key at once: what the server must see. */
   readonly negative: { readonly conflicts: number };
 }

@@ -17,17 +17,23 @@ afterEach(() => made.close());
 
 const low = { kind: 'slot', slot: 0 } as const;
 
-test('planned switch, crash and negative control', async () => {
-  const { planned, crash, negative } = await nearFacts();
-  expect(planned).toMatchObject({ conflicts: 0, newHolder: 'birch' });
-  expect(crash).toMatchObject({
-    conflicts: 0,
-    newHolder: 'birch',
-    probe: { healthy: 'signing', down: 'failing', after: 'signing' },
-  });
-  expect(crash.first).toBeGreaterThan(crash.floor);
-  expect(negative.conflicts).toBeGreaterThan(0);
-});
+test(
+  'planned switch, crash, power cut, old home and their controls',
+  { timeout: 120_000 },
+  async () => {
+    const { planned, crash, powerCut, oldHome, negative } = await nearFacts();
+    expect(planned).toMatchObject({ conflicts: 0, newHolder: 'birch' });
+    expect(crash).toMatchObject({
+      conflicts: 0,
+      newHolder: 'birch',
+      probe: { healthy: 'signing', down: 'failing', after: 'signing' },
+    });
+    expect(crash.first).toBeGreaterThan(crash.floor);
+    expect(negative.conflicts).toBeGreaterThan(0);
+    expect([powerCut.conflicts, oldHome.conflicts]).toEqual([0, 0]);
+    expect(Math.min(powerCut.control, oldHome.control)).toBeGreaterThan(0);
+  },
+);
 
 describe('activation', () => {
   test('puts the key in place for the owner alone and hangs up; neard then says what it is', async () => {

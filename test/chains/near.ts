@@ -1,14 +1,17 @@
+import { writeFileSync } from 'node:fs';
 import { userInfo } from 'node:os';
 import { join } from 'node:path';
 import type { NearNode } from '../../chains/near/config.ts';
 import { NearDriver } from '../../chains/near/driver.ts';
 import { durationMs } from '../../core/safety/time.ts';
-import { NearStandIn, type NearNodeStandIn } from '../../local/chains/near/server.ts';
+import { NearStandIn, standsFor, type NearNodeStandIn } from '../../local/chains/near/server.ts';
 import type { NodeUnits } from '../../local/chains/units.ts';
 import { systemClock } from '../../runtime/clock.ts';
 import { runCommand } from '../../runtime/commands.ts';
+import { wipe } from '../../runtime/key-files.ts';
 import { ChainBench, unitsOf, type Done } from './bench.ts';
 import { proberOf, type ChainFacts } from './facts.ts';
+import { returnFacts, type Returning } from './returns.ts';
 
 /** Two neards of one pool on a protocol server, each under its own driver. */
 
@@ -19,6 +22,8 @@ export interface NearSide {
   readonly stand: NearNodeStandIn;
   readonly units: NodeUnits;
   readonly driver: NearDriver;
+  /** The driver of a new guard on this node. */
+  boot(): NearDriver;
   /** Where its RPC is now: a stand-in that starts anew has another port. */
   follow(): void;
   readonly keyDir: string;
@@ -55,25 +60,26 @@ export class NearBench extends ChainBench {
     };
     const units = unitsOf(unit, stand, node);
     units.properties['User'] = userInfo().username;
-    const driver = new NearDriver({
-      unit,
-      stopMs: durationMs(of.stopMs ?? 3_000),
-      paths: { keyDir, stateDir: join(home, 'state') },
-      clock: systemClock,
-      units,
-      run: runCommand,
-      forget: () => undefined,
-      chain: node,
-      hangUp: () => stand.hangUp(),
-    });
-    return { stand, units, driver, follow, keyDir };
+    const boot = (): NearDriver =>
+      new NearDriver({
+        unit,
+        stopMs: durationMs(of.stopMs ?? 3_000),
+        paths: { keyDir, stateDir: join(home, 'state') },
+        clock: systemClock,
+        units,
+        run: runCommand,
+        forget: () => undefined,
+        chain: node,
+        hangUp: () => stand.hangUp(),
+      });
+    return { stand, units, driver: boot(), boot, follow, keyDir };
   }
 
   protected done(): readonly Done[] {
     return this.chain.produced.map(({ node, height }) => ({ node, at: height }));
   }
 
-  protected conflicts(): number {
+  conflicts(): number {
     return this.chain.doubles;
   }
 
@@ -101,7 +107,30 @@ const bench = async <T>(
   }
 };
 
-/** Takes about five seconds. */
+const returning = (made: NearBench, amber: NearSide, birch: NearSide): Returning => ({
+  made,
+  birch: birch.driver,
+  margin: 2,
+  // Twenty blocks, of the thirty that the driver allows for.
+  lostDuties: 10,
+  copyHome: () => {
+    const { height } = made.chain;
+    return async () => {
+      await amber.stand.stop();
+      wipe(amber.keyDir);
+      amber.stand.head.backTo(height);
+    };
+  },
+  stopBirch: () => birch.stand.stop(),
+  boot: () => amber.boot(),
+  start: async () => void (await amber.units.start(unit)),
+  startWithKey: () => {
+    writeFileSync(join(amber.keyDir, 'validator_key.json'), made.key());
+    return amber.stand.start();
+  },
+});
+
+/** Takes about ten seconds. */
 export const nearFacts = async (): Promise<ChainFacts> => {
   const planned = await bench(async (made, amber, birch) => {
     await amber.driver.demote(made.never);
@@ -125,5 +154,7 @@ export const nearFacts = async (): Promise<ChainFacts> => {
     await made.more('birch', 5);
     return { conflicts: made.chain.doubles };
   });
-  return { chain: 'near', against: 'protocol server', planned, crash, negative };
+  const returns = await returnFacts((act) => bench((...sides) => act(returning(...sides))));
+  const against = `stand-in for ${standsFor.client} ${standsFor.version}`;
+  return { chain: 'near', against, planned, crash, ...returns, negative };
 };

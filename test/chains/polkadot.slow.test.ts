@@ -21,17 +21,23 @@ afterEach(() => made.close());
 const low = { kind: 'slot', slot: 0 } as const;
 const nothing = Buffer.from('{}');
 
-test('planned switch, crash and negative control', async () => {
-  const { planned, crash, negative } = await polkadotFacts();
-  expect(planned).toMatchObject({ conflicts: 0, newHolder: 'birch', gap: 3 });
-  expect(crash).toMatchObject({
-    conflicts: 0,
-    newHolder: 'birch',
-    probe: { healthy: 'signing', down: 'failing', after: 'signing' },
-  });
-  expect(crash.first).toBeGreaterThan(crash.floor);
-  expect(negative.conflicts).toBeGreaterThan(0);
-});
+test(
+  'planned switch, crash, power cut, old home and their controls',
+  { timeout: 120_000 },
+  async () => {
+    const { planned, crash, powerCut, oldHome, negative } = await polkadotFacts();
+    expect(planned).toMatchObject({ conflicts: 0, newHolder: 'birch', gap: 3 });
+    expect(crash).toMatchObject({
+      conflicts: 0,
+      newHolder: 'birch',
+      probe: { healthy: 'signing', down: 'failing', after: 'signing' },
+    });
+    expect(crash.first).toBeGreaterThan(crash.floor);
+    expect(negative.conflicts).toBeGreaterThan(0);
+    expect([powerCut.conflicts, oldHome.conflicts]).toEqual([0, 0]);
+    expect(Math.min(powerCut.control, oldHome.control)).toBeGreaterThan(0);
+  },
+);
 
 describe('distinct keys', () => {
   test('a node whose keys the stash has not set tells the call that a person must sign, and signs nothing', async () => {

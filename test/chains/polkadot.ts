@@ -5,14 +5,17 @@ import { durationMs } from '../../core/safety/time.ts';
 import {
   PolkadotStandIn,
   sessionKeysOf,
+  standsFor,
   type PolkadotNodeStandIn,
   type SessionKeys,
 } from '../../local/chains/polkadot/server.ts';
 import type { NodeUnits } from '../../local/chains/units.ts';
 import { systemClock } from '../../runtime/clock.ts';
 import { runCommand } from '../../runtime/commands.ts';
+import { wipe } from '../../runtime/key-files.ts';
 import { ChainBench, unitsOf, type Done } from './bench.ts';
 import { proberOf, type ChainFacts } from './facts.ts';
+import { returnFacts, type Returning } from './returns.ts';
 
 /** Two nodes of one stash on a protocol server, each under its own driver, in both modes. */
 
@@ -23,6 +26,8 @@ export interface PolkadotSide {
   readonly stand: PolkadotNodeStandIn;
   readonly units: NodeUnits;
   readonly driver: PolkadotDriver;
+  /** The driver of a new guard on this node. */
+  boot(): PolkadotDriver;
   readonly keys: SessionKeys;
   readonly keyDir: string;
 }
@@ -80,24 +85,25 @@ export class PolkadotBench extends ChainBench {
     units.properties['ExecStart'] =
       of.execStart ??
       `{ path=/usr/bin/polkadot ; argv[]=/usr/bin/polkadot --validator --keystore-path ${keyDir} ; }`;
-    const driver = new PolkadotDriver({
-      unit,
-      stopMs: durationMs(of.stopMs ?? 3_000),
-      paths: { keyDir, stateDir: join(this.root, name, 'state') },
-      clock: systemClock,
-      units,
-      run: runCommand,
-      forget: () => undefined,
-      chain: node,
-    });
-    return { stand, units, driver, keys, keyDir };
+    const boot = (): PolkadotDriver =>
+      new PolkadotDriver({
+        unit,
+        stopMs: durationMs(of.stopMs ?? 3_000),
+        paths: { keyDir, stateDir: join(this.root, name, 'state') },
+        clock: systemClock,
+        units,
+        run: runCommand,
+        forget: () => undefined,
+        chain: node,
+      });
+    return { stand, units, driver: boot(), boot, keys, keyDir };
   }
 
   protected done(): readonly Done[] {
     return this.chain.authored.map(({ node, height }) => ({ node, at: height }));
   }
 
-  protected conflicts(): number {
+  conflicts(): number {
     return this.chain.doubles;
   }
 
@@ -128,8 +134,33 @@ const bench = async <T>(
   }
 };
 
+const returning = (made: PolkadotBench, amber: PolkadotSide, birch: PolkadotSide): Returning => ({
+  made,
+  birch: birch.driver,
+  margin: 10,
+  // Up to four blocks, of the ten that the driver allows for.
+  lostDuties: 1,
+  copyHome: () => {
+    // Its last finality votes are not on the disk yet.
+    const height = made.chain.height - 2;
+    return async () => {
+      await amber.stand.stop();
+      wipe(amber.keyDir);
+      amber.stand.head.backTo(height);
+    };
+  },
+  stopBirch: () => birch.stand.stop(),
+  boot: () => amber.boot(),
+  start: async () => void (await amber.units.start(unit)),
+  startWithKey: () => {
+    amber.stand.keep('gran', made.keys.grandpa);
+    amber.stand.keep('babe', made.keys.babe);
+    return amber.stand.start();
+  },
+});
+
 /**
- * Takes about ten seconds. Planned by distinct keys, crash by keys that move: the two ways there
+ * Takes about ten seconds. Planned by distinct keys, the rest by keys that move: the two ways there
  * are.
  */
 export const polkadotFacts = async (): Promise<ChainFacts> => {
@@ -164,5 +195,9 @@ export const polkadotFacts = async (): Promise<ChainFacts> => {
     await made.more('birch', 3);
     return { conflicts: made.chain.doubles };
   });
-  return { chain: 'polkadot', against: 'protocol server', planned, crash, negative };
+  const returns = await returnFacts((act) =>
+    bench('insert-key', (...sides) => act(returning(...sides))),
+  );
+  const against = `stand-in for ${standsFor.client} ${standsFor.version}`;
+  return { chain: 'polkadot', against, planned, crash, ...returns, negative };
 };

@@ -4,7 +4,7 @@ import { parseArgs } from 'node:util';
 import type { DrillResult } from '../../local/drill/options.ts';
 import { runDrill } from '../../local/drill/run.ts';
 import { systemClock } from '../../runtime/clock.ts';
-import type { ChainFacts } from './facts.ts';
+import type { ChainFacts, ReturnFacts } from './facts.ts';
 import { nearFacts } from './near.ts';
 import { polkadotFacts } from './polkadot.ts';
 import { solanaFacts } from './solana.ts';
@@ -12,6 +12,7 @@ import { solanaFacts } from './solana.ts';
 /**
  * `npm run chains [-- --only near,solana]`: for each chain a planned switch, a crash, and the
  * negative control, with what the probe told from outside and what the new holder signed first.
+ * On stand-ins also a power cut and an old home that comes back, each with a control of its own.
  * Says what each was tried against. The last line is one JSON object; exit code 1 unless all is as
  * it must be.
  */
@@ -24,6 +25,8 @@ interface Row {
   readonly probe: string;
   readonly planned: string;
   readonly crash: string;
+  readonly powerCut?: string;
+  readonly oldHome?: string;
   readonly watermark: string;
   readonly negative: string;
   readonly good: boolean;
@@ -33,7 +36,11 @@ const say = (line: string): void => {
   process.stderr.write(`${line}\n`);
 };
 
-const rowOf = ({ chain, against, planned, crash, negative }: ChainFacts, unit: string): Row => {
+const returned = ({ conflicts, control }: ReturnFacts): string =>
+  `${conflicts} conflicts, ${control} without a guard`;
+
+const rowOf = (facts: ChainFacts, unit: string): Row => {
+  const { chain, against, planned, crash, powerCut, oldHome, negative } = facts;
   const { healthy, down, after } = crash.probe;
   const probed = healthy === 'signing' && down === 'failing' && after === 'signing';
   const above = crash.first > crash.floor;
@@ -43,10 +50,15 @@ const rowOf = ({ chain, against, planned, crash, negative }: ChainFacts, unit: s
     probe: `${healthy}, ${down}, ${after}`,
     planned: `${planned.conflicts} conflicts, ${planned.gap} ${unit} between`,
     crash: `${crash.conflicts} conflicts, ${crash.gap} ${unit} between`,
+    powerCut: returned(powerCut),
+    oldHome: returned(oldHome),
     watermark: `floor ${crash.floor}, first ${crash.first}`,
     negative: `${negative.conflicts} conflicts`,
     good:
-      probed && above && planned.conflicts === 0 && crash.conflicts === 0 && negative.conflicts > 0,
+      probed &&
+      above &&
+      [planned, crash, powerCut, oldHome].every(({ conflicts }) => conflicts === 0) &&
+      [negative.conflicts, powerCut.control, oldHome.control].every((count) => count > 0),
   };
 };
 
@@ -132,17 +144,32 @@ interface TeamReport {
 const chains: Readonly<Record<string, () => Promise<Row[]>>> = {
   cometbft: async () => [await cometbft()],
   ethereum,
-  solana: async () => [rowOf(await solanaFacts(), 'slots of 10 ms')],
+  solana: async () => [
+    rowOf(await solanaFacts('tower'), 'slots of 10 ms'),
+    rowOf(await solanaFacts('alpenglow'), 'slots of 10 ms'),
+  ],
   near: async () => [rowOf(await nearFacts(), 'blocks')],
   polkadot: async () => [rowOf(await polkadotFacts(), 'blocks')],
 };
 
-const columns = ['chain', 'against', 'probe', 'planned', 'crash', 'watermark', 'negative'] as const;
+const columns = [
+  'chain',
+  'against',
+  'probe',
+  'planned',
+  'crash',
+  'powerCut',
+  'oldHome',
+  'watermark',
+  'negative',
+] as const;
 
 const table = (rows: readonly Row[]): string[] => [
-  '| chain | tried against | probe: before, dead, after | planned switch | crash | watermark | negative control |',
+  '| chain | tried against | probe: before, dead, after | planned switch | crash | power cut and return | old home back | watermark | negative control |',
   `|${columns.map(() => '---|').join('')}`,
-  ...rows.map((row) => `| ${columns.map((column) => row[column]).join(' | ')} |`),
+  ...rows.map(
+    (row) => `| ${columns.map((column) => row[column] ?? 'not in this run').join(' | ')} |`,
+  ),
 ];
 
 const main = async (): Promise<void> => {

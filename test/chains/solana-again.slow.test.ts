@@ -2,13 +2,12 @@ import { cpSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { RecordFile } from '../../chains/own-record.ts';
-import { SolanaDriver } from '../../chains/solana/driver.ts';
 import { votesFile } from '../../chains/solana/saved-votes.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { keypairFile } from '../../local/chains/solana/server.ts';
 import { systemClock } from '../../runtime/clock.ts';
 import { t } from '../support/core.ts';
-import { SolanaBench, slotMs, type SolanaSide, runInside } from './solana.ts';
+import { SolanaBench, slotMs, type SolanaSide } from './solana.ts';
 
 /**
  * A validator that voted in this term comes back with an older record of it, and one whose guard
@@ -24,19 +23,6 @@ afterEach(() => made.close());
 
 const floor = { kind: 'slot', slot: 0 } as const;
 const term = t(1);
-
-/** A new guard of the same node. */
-const nextLife = ({ units, node }: SolanaSide): SolanaDriver =>
-  new SolanaDriver({
-    unit: 'sol.service',
-    stopMs: durationMs(10_000),
-    paths: { keyDir: join(node.ledger, 'run'), stateDir: join(node.ledger, 'state') },
-    clock: systemClock,
-    units,
-    run: runInside,
-    forget: () => undefined,
-    chain: node,
-  });
 
 describe('in the same term', () => {
   test.each<[string, (side: SolanaSide, copy: string) => void]>([
@@ -59,7 +45,7 @@ describe('in the same term', () => {
       const copy = join(made.root, 'tower');
       cpSync(votesFile(side.node.ledger, side.node.identity, 'tower'), copy);
       await made.more('amber', 20);
-      const after = nextLife(side);
+      const after = side.boot();
       await after.demote(made.never);
       putBack(side, copy);
       const { slot } = made.cluster;
@@ -78,7 +64,7 @@ test('a guard that only was restarted goes on at once, with the tower that its v
   side.driver.prepare(floor, term);
   await side.driver.activate({ key: made.key(), floor, term, again: false }, made.never);
   await made.more('amber', 5);
-  const after = nextLife(side);
+  const after = side.boot();
   await after.demote(made.never);
   const { slot } = made.cluster;
   const before = made.cluster.votes.length;

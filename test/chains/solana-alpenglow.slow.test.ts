@@ -1,7 +1,7 @@
-import { existsSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { votesFile } from '../../chains/solana/saved-votes.ts';
-import { towerOf, voteHistoryOf } from '../../local/chains/solana/server.ts';
+import { towerOf, voteHistoryOf } from '../../local/chains/solana/saved.ts';
 import { systemClock } from '../../runtime/clock.ts';
 import { t } from '../support/core.ts';
 import { SolanaBench, slotMs, type SolanaSide } from './solana.ts';
@@ -38,6 +38,19 @@ test('a planned move carries the vote history, and the next holder votes at once
   expect([conflicts(), birch.driver.lostWatermark()]).toEqual([0, false]);
 });
 
+test('a history that is larger than a report goes over packed', async () => {
+  await amber.driver.demote(made.never);
+  const history = voteHistoryOf(made.cluster.identity, made.cluster.slot, 250);
+  writeFileSync(historyOf(amber), history);
+  const handover = (await amber.driver.handover())?.bytes;
+  expect(history.length).toBeGreaterThan(40_000);
+  expect(handover?.length).toBeLessThanOrEqual(16_384);
+  // It writes no history of its own while it votes on nothing.
+  birch.stand.voteOn = () => undefined;
+  await open(birch, 2, made.floor(1_000_000), { handover });
+  expect(readFileSync(historyOf(birch))).toEqual(history);
+});
+
 test('after a crash, neither a tower nor an old history counts: the floor does', async () => {
   await amber.stand.stop();
   writeFileSync(historyOf(birch), voteHistoryOf(made.cluster.identity, 7));
@@ -63,7 +76,7 @@ test('a history that is cut off is not handed over, nor is the tower', async () 
 
 test('in its own term a large history is the record, and the tower does not replace a lost one', async () => {
   await amber.driver.demote(made.never);
-  writeFileSync(historyOf(amber), voteHistoryOf(made.cluster.identity, made.cluster.slot, 20_000));
+  writeFileSync(historyOf(amber), voteHistoryOf(made.cluster.identity, made.cluster.slot, 200));
   await open(amber, 1, made.floor(1_000_000));
   await made.more('amber', 2);
   await amber.driver.demote(made.never);

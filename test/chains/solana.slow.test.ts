@@ -6,7 +6,7 @@ import { forgetRecord } from '../../chains/own-record.ts';
 import { readVotes, votesFile } from '../../chains/solana/saved-votes.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { pairOf } from '../../local/chains/solana/pair.ts';
-import { towerOf } from '../../local/chains/solana/server.ts';
+import { towerOf } from '../../local/chains/solana/saved.ts';
 import { systemClock } from '../../runtime/clock.ts';
 import { runCommand } from '../../runtime/commands.ts';
 import { t } from '../support/core.ts';
@@ -27,19 +27,25 @@ afterEach(() => made.close());
 
 const low = { kind: 'slot', slot: 0 } as const;
 
-test('planned switch, crash and negative control', async () => {
-  const { planned, crash, negative } = await solanaFacts();
-  expect(planned).toMatchObject({ conflicts: 0, newHolder: 'birch' });
-  expect(crash).toMatchObject({
-    conflicts: 0,
-    newHolder: 'birch',
-    probe: { healthy: 'signing', down: 'failing', after: 'signing' },
-  });
-  expect(crash.first).toBeGreaterThan(crash.floor);
-  expect(crash.gap).toBeGreaterThanOrEqual(200);
-  expect(planned.gap).toBeLessThan(crash.gap);
-  expect(negative.conflicts).toBeGreaterThan(0);
-});
+test(
+  'planned switch, crash, power cut, old home and their controls',
+  { timeout: 120_000 },
+  async () => {
+    const { planned, crash, powerCut, oldHome, negative } = await solanaFacts();
+    expect(planned).toMatchObject({ conflicts: 0, newHolder: 'birch' });
+    expect(crash).toMatchObject({
+      conflicts: 0,
+      newHolder: 'birch',
+      probe: { healthy: 'signing', down: 'failing', after: 'signing' },
+    });
+    expect(crash.first).toBeGreaterThan(crash.floor);
+    expect(crash.gap).toBeGreaterThanOrEqual(200);
+    expect(planned.gap).toBeLessThan(crash.gap);
+    expect(negative.conflicts).toBeGreaterThan(0);
+    expect([powerCut.conflicts, oldHome.conflicts]).toEqual([0, 0]);
+    expect(Math.min(powerCut.control, oldHome.control)).toBeGreaterThan(0);
+  },
+);
 
 describe('activation', () => {
   test('the key goes through standard input into memory, and is in no file', async () => {

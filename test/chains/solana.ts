@@ -1,8 +1,9 @@
-import { writeFileSync } from 'node:fs';
+import { cpSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { NodeParts, RunProgram } from '../../chains/node.ts';
 import type { SolanaNode } from '../../chains/solana/config.ts';
 import { SolanaDriver } from '../../chains/solana/driver.ts';
+import { votesFile, type SolanaConsensus } from '../../chains/solana/saved-votes.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { agaveValidator } from '../../local/chains/solana/agave-validator.ts';
 import type { Program } from '../../local/chains/solana/ask-admin.ts';
@@ -10,6 +11,7 @@ import { fdctl } from '../../local/chains/solana/fdctl.ts';
 import {
   keypairFile,
   SolanaCluster,
+  standsFor,
   type SolanaNodeStandIn,
 } from '../../local/chains/solana/server.ts';
 import type { NodeUnits } from '../../local/chains/units.ts';
@@ -18,6 +20,7 @@ import { runCommand } from '../../runtime/commands.ts';
 import { t } from '../support/core.ts';
 import { ChainBench, unitsOf, type Done } from './bench.ts';
 import { proberOf, type ChainFacts } from './facts.ts';
+import { returnFacts, type Returning } from './returns.ts';
 
 /**
  * Two validators of one vote account on a protocol server, each under its own driver with the
@@ -54,6 +57,8 @@ export interface SolanaSide {
   readonly stand: SolanaNodeStandIn;
   readonly units: NodeUnits;
   readonly driver: SolanaDriver;
+  /** The driver of a new guard on this node. */
+  boot(): SolanaDriver;
   readonly node: SolanaNode;
 }
 
@@ -101,14 +106,15 @@ export class SolanaBench extends ChainBench {
       run: of.asProcess === true ? runCommand : runInside,
       forget: () => undefined,
     };
-    return { stand, units, node, driver: new SolanaDriver({ ...parts, chain: node }) };
+    const boot = (): SolanaDriver => new SolanaDriver({ ...parts, chain: node });
+    return { stand, units, node, driver: boot(), boot };
   }
 
   protected done(): readonly Done[] {
     return this.cluster.votes.map(({ node, slot }) => ({ node, at: slot }));
   }
 
-  protected conflicts(): number {
+  conflicts(): number {
     return this.cluster.doubles + this.cluster.forgotten;
   }
 
@@ -121,26 +127,56 @@ export class SolanaBench extends ChainBench {
   }
 }
 
-const bench = async <T>(
-  act: (bench: SolanaBench, amber: SolanaSide, birch: SolanaSide) => Promise<T>,
-): Promise<T> => {
-  const made = new SolanaBench();
-  try {
-    const [amber, birch] = [await made.side('amber'), await made.side('birch')];
-    made.cluster.run(systemClock, slotMs);
-    await amber.driver.activate(
-      { key: made.key(), floor: { kind: 'slot', slot: 0 }, term: t(1) },
-      made.never,
-    );
-    await made.more('amber', 5);
-    return await act(made, amber, birch);
-  } finally {
-    await made.close();
-  }
-};
+const benchOf =
+  (consensus: SolanaConsensus) =>
+  async <T>(
+    act: (bench: SolanaBench, amber: SolanaSide, birch: SolanaSide) => Promise<T>,
+  ): Promise<T> => {
+    const made = new SolanaBench();
+    made.cluster.consensus = consensus;
+    try {
+      const [amber, birch] = [await made.side('amber'), await made.side('birch')];
+      made.cluster.run(systemClock, slotMs);
+      await amber.driver.activate(
+        { key: made.key(), floor: { kind: 'slot', slot: 0 }, term: t(1) },
+        made.never,
+      );
+      await made.more('amber', 5);
+      return await act(made, amber, birch);
+    } finally {
+      await made.close();
+    }
+  };
 
-/** Takes about eight seconds. */
-export const solanaFacts = async (): Promise<ChainFacts> => {
+const returning = (made: SolanaBench, amber: SolanaSide, birch: SolanaSide): Returning => ({
+  made,
+  birch: birch.driver,
+  margin: 200,
+  lostDuties: 100,
+  copyHome: () => {
+    const { slot, consensus } = made.cluster;
+    const { ledger, identity } = amber.node;
+    const kept = [votesFile(ledger, identity, consensus), join(ledger, 'state')];
+    for (const path of kept) cpSync(path, `${path}.copy`, { recursive: true });
+    return async () => {
+      await amber.stand.stop();
+      for (const path of kept) cpSync(`${path}.copy`, path, { recursive: true });
+      amber.stand.head.backTo(slot);
+    };
+  },
+  stopBirch: () => birch.stand.stop(),
+  boot: () => amber.boot(),
+  start: async () => void (await amber.units.start(unit)),
+  startWithKey: async () => {
+    await amber.stand.start();
+    amber.stand.addVoter(made.cluster.voter);
+    amber.stand.setIdentity(made.cluster.identity, false, true);
+  },
+});
+
+/** Takes about twenty seconds. */
+export const solanaFacts = async (consensus: SolanaConsensus = 'tower'): Promise<ChainFacts> => {
+  const bench = benchOf(consensus);
   const planned = await bench(async (made, amber, birch) => {
     await amber.driver.demote(made.never);
     const handover = (await amber.driver.handover())?.bytes ?? null;
@@ -172,10 +208,11 @@ export const solanaFacts = async (): Promise<ChainFacts> => {
     return { conflicts: made.facts('amber', 'birch').conflicts };
   });
   return {
-    chain: 'solana',
-    against: 'protocol server and strict agave-validator',
+    chain: `solana, ${consensus}`,
+    against: `stand-in for ${standsFor.client} ${standsFor.version}`,
     planned,
     crash,
+    ...(await returnFacts((act) => bench((...sides) => act(returning(...sides))))),
     negative,
   };
 };

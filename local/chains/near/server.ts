@@ -1,6 +1,7 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { durationMs, type Clock } from '../../../core/safety/time.ts';
+import { NodeHead, repeatsIn } from '../node-head.ts';
 import { RpcError, serveRpc, type Endpoint } from '../rpc-server.ts';
 
 /**
@@ -28,6 +29,7 @@ const dueEvery = 2;
 export class NearNodeStandIn {
   readonly name: string;
   readonly home: string;
+  readonly head = new NodeHead();
   readonly #chain: NearStandIn;
   signer: Key | null = null;
   up = false;
@@ -127,26 +129,23 @@ export class NearStandIn {
 
   async tick(): Promise<void> {
     this.height += 1;
-    const isDue = this.height % dueEvery === 0;
-    if (isDue) this.expected += 1;
-    const signers = this.nodes.filter(
-      ({ up, syncing, signer }) => up && !syncing && signer?.public_key === this.key.public_key,
-    );
-    if (isDue) {
-      for (const { name } of signers) this.produced.push({ height: this.height, node: name });
-      this.made += signers.length > 0 ? 1 : 0;
+    if (this.height % dueEvery === 0) this.expected += 1;
+    const before = this.produced.length;
+    for (const { name, head, syncing, signer } of this.nodes.filter(({ up }) => up)) {
+      const due = head.advance(this.height).filter((height) => height % dueEvery === 0);
+      if (syncing || signer?.public_key !== this.key.public_key) continue;
+      for (const height of due) this.produced.push({ height, node: name });
     }
+    if (this.produced.slice(before).some(({ height }) => height === this.height)) this.made += 1;
     for (const node of this.nodes) {
       const { expected_shutdown: at } = node.config;
       if (node.up && at !== null && this.height >= at) await node.stop();
     }
   }
 
-  /** Heights for which two nodes signed. */
+  /** Signatures for a height that had one already. */
   get doubles(): number {
-    return this.produced.filter(({ height, node }) =>
-      this.produced.some((other) => other.height === height && other.node < node),
-    ).length;
+    return repeatsIn(this.produced.map(({ height }) => height));
   }
 
   status(node: NearNodeStandIn): unknown {
@@ -159,7 +158,7 @@ export class NearStandIn {
       rpc_addr: '0.0.0.0:3030',
       sync_info: {
         epoch_start_height: this.#epochStart,
-        latest_block_height: this.height,
+        latest_block_height: node.head.at(this.height),
         syncing: node.syncing,
       },
       validator_account_id: node.signer?.account_id ?? null,

@@ -8,6 +8,7 @@ import {
   sessionValidators,
 } from '../../../chains/polkadot/storage.ts';
 import { durationMs, type Clock } from '../../../core/safety/time.ts';
+import { NodeHead, repeatsIn } from '../node-head.ts';
 import { RpcError, serveRpc, type Endpoint } from '../rpc-server.ts';
 
 /**
@@ -52,6 +53,7 @@ export class PolkadotNodeStandIn {
   readonly name: string;
   /** Where `author_insertKey` puts keys, and where they are read at start. */
   readonly keystore: string;
+  readonly head = new NodeHead();
   readonly #chain: PolkadotStandIn;
   up = false;
   syncing = false;
@@ -130,7 +132,7 @@ export class PolkadotNodeStandIn {
       }
       return (first.slice(2).match(/.{64}/g) ?? []).every((key) => this.keys.has(key));
     }
-    return this.#chain.answer(method, params);
+    return this.#chain.answer(method, params, this.head.at(this.#chain.height));
   }
 }
 
@@ -143,6 +145,8 @@ export class PolkadotStandIn {
   }));
   readonly nodes: PolkadotNodeStandIn[] = [];
   readonly authored: AuthoredBlock[] = [];
+  /** Votes of GRANDPA, one a block. */
+  readonly voted: AuthoredBlock[] = [];
   /** By height, from 0: the index of its author. */
   readonly blocks: number[] = [0];
   next: string | null;
@@ -187,6 +191,7 @@ export class PolkadotStandIn {
       this.current = this.queued;
       this.queued = this.next ?? this.queued;
     }
+    this.#vote(height);
     const babe = this.current.slice(66);
     const mine = height % authorities === 0;
     const able = mine
@@ -199,23 +204,31 @@ export class PolkadotStandIn {
     this.blocks.push(able.length > 0 ? 0 : 1 + (height % (authorities - 1)));
   }
 
-  /** Heights at which two nodes authored with one key: what is slashed. */
-  get doubles(): number {
-    return this.authored.filter(({ height, key, node }) =>
-      this.authored.some(
-        (other) => other.height === height && other.key === key && other.node < node,
-      ),
-    ).length;
+  #vote(newest: number): void {
+    const key = this.current.slice(2, 66);
+    for (const { name, head, syncing, authority, keys } of this.nodes.filter(({ up }) => up)) {
+      const heights = head.advance(newest);
+      if (syncing || !authority || !keys.has(key)) continue;
+      for (const height of heights) this.voted.push({ height, node: name, key });
+    }
   }
 
-  answer(method: string, params: readonly unknown[]): unknown {
+  /** Blocks and finality votes for a height that the same key had signed for: what is slashed. */
+  get doubles(): number {
+    return repeatsIn(
+      [...this.authored, ...this.voted].map(({ height, key }) => `${height} ${key}`),
+    );
+  }
+
+  /** @param head of the node that is asked. */
+  answer(method: string, params: readonly unknown[], head: number): unknown {
     const [first] = params;
     if (method === 'chain_getBlockHash') {
       return first === 0 ? this.genesisHash : this.#hash(Number(first));
     }
-    if (method === 'chain_getFinalizedHead') return this.#hash(Math.max(0, this.height - 1));
+    if (method === 'chain_getFinalizedHead') return this.#hash(Math.max(0, head - 1));
     if (method === 'chain_getHeader') {
-      return this.#header(first === undefined ? this.height : this.#heightOf(first));
+      return this.#header(first === undefined ? head : this.#heightOf(first));
     }
     if (method === 'state_getStorage') return this.#stored(first);
     throw new RpcError(-32601, 'Method not found');

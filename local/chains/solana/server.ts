@@ -1,11 +1,11 @@
-import { sign } from 'node:crypto';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { fromBase58 } from '../../../chains/base58.ts';
 import { readVotes, votesFile, type SolanaConsensus } from '../../../chains/solana/saved-votes.ts';
 import { durationMs, type Clock } from '../../../core/safety/time.ts';
+import { NodeHead, repeatsIn } from '../node-head.ts';
 import { RpcError, serveRpc, type Endpoint } from '../rpc-server.ts';
 import { serveAdmin, type AdminSocket } from './admin.ts';
 import { pairOf, type Pair } from './pair.ts';
+import { lastVoteIn, towerOf, voteHistoryOf } from './saved.ts';
 
 /**
  * A Solana cluster that follows the protocol where a driver can see it: slots, one vote account,
@@ -30,6 +30,7 @@ export class SolanaNodeStandIn {
   readonly name: string;
   readonly ledger: string;
   readonly spare: Pair;
+  readonly head = new NodeHead();
   readonly #cluster: SolanaCluster;
   identity: Pair;
   voters: Pair[] = [];
@@ -93,7 +94,9 @@ export class SolanaNodeStandIn {
     this.identity = pair;
     // Without a tower it is built from what has landed on chain.
     this.lastVote =
-      saved === null ? this.#cluster.landed : Number(saved.readBigUInt64LE(4 + 64 + 8 + 32));
+      saved === null
+        ? Math.min(this.#cluster.landed, this.head.at(this.#cluster.slot))
+        : lastVoteIn(saved);
   }
 
   addVoter(pair: Pair): void {
@@ -130,24 +133,9 @@ export class SolanaNodeStandIn {
       }
       return 'ok';
     }
-    return this.#cluster.answer(method, params);
+    return this.#cluster.answer(method, params, this.head.at(this.#cluster.slot));
   }
 }
-
-/** `SavedTowerVersions::Current`, with the last vote where a whole tower would follow. */
-export const towerOf = (identity: Pair, slot: number, size = 40): Buffer => {
-  const data = Buffer.alloc(size);
-  fromBase58(identity.address).copy(data);
-  data.writeBigUInt64LE(BigInt(slot), 32);
-  const head = Buffer.alloc(4 + 64 + 8);
-  head.writeUInt32LE(1, 0);
-  sign(null, data, identity.privateKey).copy(head, 4);
-  head.writeBigUInt64LE(BigInt(data.length), 68);
-  return Buffer.concat([head, data]);
-};
-
-/** `SavedVoteHistoryVersions::Current`: the same frame, as version 0. */
-export const voteHistoryOf: typeof towerOf = (...of) => towerOf(...of).fill(0, 0, 4);
 
 export class SolanaCluster {
   readonly identity = pairOf();
@@ -187,7 +175,9 @@ export class SolanaCluster {
 
   tick(): void {
     this.slot += 1;
-    for (const node of this.nodes) node.voteOn(this.slot);
+    for (const node of this.nodes.filter(({ up }) => up)) {
+      for (const slot of node.head.advance(this.slot)) node.voteOn(slot);
+    }
     const last = this.votes.findLast(({ slot }) => slot <= this.slot - landingSlots);
     if (last !== undefined && last.slot > this.landed) {
       this.landed = last.slot;
@@ -199,11 +189,9 @@ export class SolanaCluster {
     this.votes.push(vote);
   }
 
-  /** Slots on which two nodes voted: two active identities at once. */
+  /** Votes on a slot that had one already. */
   get doubles(): number {
-    return this.votes.filter((vote) =>
-      this.votes.some((other) => other.slot === vote.slot && other.node < vote.node),
-    ).length;
+    return repeatsIn(this.votes.map(({ slot }) => slot));
   }
 
   /** Votes that some other node had voted beyond already: what a tower keeps a validator from. */
@@ -217,15 +205,17 @@ export class SolanaCluster {
     return count;
   }
 
-  answer(method: string, params: unknown): unknown {
+  /** @param head of the node that is asked. */
+  answer(method: string, params: unknown, head: number): unknown {
     const [first] = Array.isArray(params) ? (params as unknown[]) : [];
-    if (method === 'getSlot') return this.#slotAt(first as { commitment?: string } | undefined);
+    if (method === 'getSlot')
+      return this.#slotAt(head, first as { commitment?: string } | undefined);
     if (method === 'getAgGenesisCert') return this.consensus === 'tower' ? null : { block: {} };
     if (method === 'getGenesisHash') return this.genesisHash;
     if (method === 'getBalance' && typeof first === 'string') {
       return {
         context: { slot: this.slot },
-        value: first === this.identity.address ? this.lamports : 0,
+        value: [this.identity.address, this.voteAccount].includes(first) ? this.lamports : 0,
       };
     }
     if (method === 'getEpochInfo') {
@@ -245,8 +235,8 @@ export class SolanaCluster {
     throw new RpcError(-32601, 'Method not found');
   }
 
-  #slotAt({ commitment = 'finalized' } = {}): number {
-    return this.slot - (commitment === 'finalized' ? this.unfinalized : 0);
+  #slotAt(head: number, { commitment = 'finalized' } = {}): number {
+    return head - (commitment === 'finalized' ? this.unfinalized : 0);
   }
 
   #leaderSchedule([slot, options]: unknown[]): unknown {
