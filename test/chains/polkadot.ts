@@ -138,7 +138,7 @@ const returning = (made: PolkadotBench, amber: PolkadotSide, birch: PolkadotSide
   made,
   birch: birch.driver,
   margin: 10,
-  // Up to four blocks, of the ten that the driver allows for.
+  // Up to six blocks, of the ten that the driver allows for.
   lostDuties: 1,
   copyHome: () => {
     // Its last finality votes are not on the disk yet.

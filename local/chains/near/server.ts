@@ -184,7 +184,7 @@ export class NearStandIn {
       method === 'maintenance_windows' &&
       (params as { account_id?: unknown }).account_id === this.account
     ) {
-      return this.windows;
+      return this.windows.map(([start, end]) => ({ start, end }));
     }
     if (method === 'block') return this.#block((params as { block_id?: unknown }).block_id);
     throw new RpcError(-32601, 'Method not found');

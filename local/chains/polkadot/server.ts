@@ -196,7 +196,8 @@ export class PolkadotStandIn {
     const mine = height % authorities === 0;
     const able = mine
       ? this.nodes.filter(
-          ({ up, syncing, authority, keys }) => up && !syncing && authority && keys.has(babe),
+          ({ up, syncing, authority, keys, head }) =>
+            up && !syncing && authority && keys.has(babe) && head.at(height) === height,
         )
       : [];
     for (const { name } of able) this.authored.push({ height, node: name, key: babe });

@@ -228,6 +228,10 @@ export class SolanaCluster {
         transactionCount: 1,
       };
     }
+    if (method === 'getRecentPerformanceSamples') {
+      const counts = { numNonVoteTransactions: 0, numTransactions: 150 };
+      return [{ ...counts, numSlots: 150, samplePeriodSecs: 60, slot: this.slot }];
+    }
     if (method === 'getLeaderSchedule') return this.#leaderSchedule(params as unknown[]);
     if (method === 'getVoteAccounts') {
       return this.#voteAccounts((first as { votePubkey?: unknown } | undefined)?.votePubkey);
