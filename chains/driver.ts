@@ -2,7 +2,7 @@ import type { ChainConfig } from '../core/config/config.ts';
 import type { Term } from '../core/safety/ids.ts';
 import type { Clock } from '../core/safety/time.ts';
 import type { Timing } from '../core/safety/timing.ts';
-import type { Watermark } from '../core/safety/watermark.ts';
+import type { Ceiling, Watermark } from '../core/safety/watermark.ts';
 import type { Systemctl } from '../runtime/commands.ts';
 import type { StateFile } from './watermark-file.ts';
 
@@ -13,6 +13,8 @@ export interface Health {
   readonly distress: string | null;
   /** It holds the term but has stopped signing by itself: it must be closed and opened anew. */
   readonly stalled?: boolean;
+  /** What `declare` says has changed: report now. */
+  readonly wantsReport?: boolean;
 }
 
 export interface Activation {
@@ -43,6 +45,13 @@ export interface Handover {
   readonly bytes: Buffer;
 }
 
+/** A promise of the driver, for one report. It binds the driver before that report is sent. */
+export interface Declaration {
+  readonly word: { readonly ceiling?: Ceiling };
+  /** The table has acknowledged that report, so no earlier one can stand there any more. */
+  readonly acknowledged: () => void;
+}
+
 /** How the guard opens and closes one kind of validator. */
 export interface Driver {
   /** Runs until the signal: what must be there on active and standby alike. */
@@ -69,6 +78,8 @@ export interface Driver {
   lostWatermark(): boolean;
   /** Asked after `demote`; null when it is not whole and final. */
   handover?(): Promise<Handover | null>;
+  /** Asked for every report, in the order in which they are written. */
+  declare?(releasedTerm: Term | undefined): Declaration;
   health(active: boolean, signal: AbortSignal): Promise<Health>;
   /**
    * Planned work, asked for on the node: the validator restarts when the chain has nothing due of

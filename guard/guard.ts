@@ -345,10 +345,10 @@ export class Guard {
 
   async #report(word: Partial<Word>, signal?: AbortSignal): Promise<void> {
     const { reporter } = this.#options;
-    await reporter.write(
-      { ...word, floor: this.#hold.floor, signing: this.#active && this.#maySignNow() },
-      signal,
-    );
+    const promise = this.#driver.declare?.(reporter.lease?.releasedTerm);
+    const signing = this.#active && this.#maySignNow();
+    await reporter.write({ ...word, ...promise?.word, floor: this.#hold.floor, signing }, signal);
+    promise?.acknowledged();
     // What was said in this node's name before holds for this guard too.
     const { floor, relinquished } = reporter.word ?? { floor: 0 };
     if (this.#hold.term === null && relinquished) {
@@ -381,7 +381,7 @@ export class Guard {
       this.#tellLostTerm();
       const now = `${health.synced} ${health.distress ?? ''} ${reporter.distress ?? ''}`;
       const everyMs = this.#pacer.reportEveryMs(holds, failed);
-      const isDue = elapsedMs(lastMs, clock.steadyMs()) >= everyMs;
+      const isDue = health.wantsReport === true || elapsedMs(lastMs, clock.steadyMs()) >= everyMs;
       if (this.#pacer.takeWanted() || unproven || now !== told || isDue) {
         told = now;
         lastMs = clock.steadyMs();

@@ -38,7 +38,7 @@ import type { Memory } from './writer-file.ts';
 
 export type Word = Pick<
   NodeReport,
-  'armedTerm' | 'armed' | 'asks' | 'leaseMs' | 'signing' | 'floor' | 'relinquished'
+  'armedTerm' | 'armed' | 'asks' | 'leaseMs' | 'signing' | 'floor' | 'relinquished' | 'ceiling'
 >;
 
 export interface ReporterOptions {
@@ -305,6 +305,8 @@ export class Reporter {
       ...(armedTerm === undefined ? {} : { armedTerm }),
       ...(asks === undefined ? {} : { asks }),
       ...(relinquished === undefined ? {} : { relinquished }),
+      // Never from the last report: only the process that enforces a ceiling may name it.
+      ...(word.ceiling === undefined ? {} : { ceiling: word.ceiling }),
       signing: word.signing ?? false,
       ...told,
       synced: this.health.synced,

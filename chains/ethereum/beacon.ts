@@ -28,6 +28,9 @@ const genesis = z.object({ data: z.object({ genesis_validators_root: root }) });
 const forkVersion = z.object({
   data: z.object({ genesis_fork_version: z.string().regex(/^0x[0-9a-fA-F]{8}$/) }),
 });
+const spec = z.object({
+  data: z.object({ CAPELLA_FORK_VERSION: z.string().regex(/^0x[0-9a-fA-F]{8}$/) }),
+});
 const checkpoints = z.object({ data: z.object({ finalized: z.object({ epoch: count }) }) });
 const validators = z.object({
   data: z
@@ -122,6 +125,8 @@ export const beacon = {
   genesisForkVersion: async ({ url, signal }: At): Promise<string> =>
     forkVersion.parse(await getJson(url, '/eth/v1/beacon/genesis', signal)).data
       .genesis_fork_version,
+  capellaForkVersion: async ({ url, signal }: At): Promise<string> =>
+    spec.parse(await getJson(url, '/eth/v1/config/spec', signal)).data.CAPELLA_FORK_VERSION,
   finalizedEpoch: async (at: At): Promise<number> =>
     (await told(at, '/eth/v1/beacon/states/head/finality_checkpoints', checkpoints)).data.finalized
       .epoch,

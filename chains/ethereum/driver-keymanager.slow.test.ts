@@ -37,7 +37,13 @@ beforeEach(async () => {
 afterEach(() => client.close());
 
 const driverOf = (
-  of: { beacon?: string; restartProves?: boolean; stopMs?: number; keystoreDirs?: string[] } = {},
+  of: {
+    beacon?: string;
+    restartProves?: boolean;
+    stopMs?: number;
+    keystoreDirs?: string[];
+    proposers?: object;
+  } = {},
 ): KeymanagerDriver =>
   new KeymanagerDriver({
     config: {
@@ -54,6 +60,7 @@ const driverOf = (
           restartProves: of.restartProves ?? true,
           keystoreDirs: of.keystoreDirs ?? [client.keystoreDir],
           importMs: 5_000,
+          proposers: of.proposers,
         },
       }),
       unit: 'client.service',
@@ -71,6 +78,38 @@ const opened = async (of: Parameters<typeof driverOf>[0] = {}): Promise<Keymanag
   await driver.activate({ key: keyFile(), floor }, signal);
   return driver;
 };
+
+describe('what the keys carry with them', () => {
+  const [usual, own] = ['ab', 'cd'].map((fill) => `0x${fill.repeat(20)}`);
+  const proposers = {
+    default: { feeRecipient: usual, gasLimit: 45_000_000 },
+    [second]: { feeRecipient: own, graffiti: 'ours' },
+  };
+  const distressAfterImport = async (): Promise<string | null> => {
+    const beacon = await serveBeacon(beaconWorld());
+    const driver = await opened({ proposers, beacon: beacon.url });
+    return (await driver.health(true, signal).finally(beacon.close)).distress;
+  };
+
+  test("is set after the import, a key's own value over the default", async () => {
+    expect(await distressAfterImport()).toBe(null);
+    expect(Object.fromEntries(client.settings)).toEqual({
+      [`${first}/feerecipient`]: { ethaddress: usual },
+      [`${first}/gas_limit`]: { gas_limit: '45000000' },
+      [`${second}/feerecipient`]: { ethaddress: own },
+      [`${second}/gas_limit`]: { gas_limit: '45000000' },
+      [`${second}/graffiti`]: { graffiti: 'ours' },
+    });
+  });
+  test.each([
+    ['noBuilder', `gasLimit of ${first} is not 45000000: the client answers HTTP 500`],
+    ['forgetsSettings', `feeRecipient of ${first} is not ${usual}: the client tells another`],
+  ] as const)('calls a person, and the keys vote: %s', async (fault, why) => {
+    client.faults[fault] = true;
+    expect(await distressAfterImport()).toContain(`ProposerNotSet: ${why}`);
+    expect(client.signsWith).toEqual([...publicKeys]);
+  });
+});
 
 describe('a switch', () => {
   test('imports the keys at their floor, and gives the exact mark when they go', async () => {

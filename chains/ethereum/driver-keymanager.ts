@@ -19,6 +19,7 @@ import { beaconHealth } from './health.ts';
 import { Keymanager, type GivenUp } from './keymanager.ts';
 import { sealKeystore } from './keystore.ts';
 import { ethereumMark, type EthereumMark } from './mark.ts';
+import { setProposers } from './proposers.ts';
 import { loadBls } from './signer/bls.ts';
 import { sealedKeys } from './signer/sealed-keys.ts';
 
@@ -53,6 +54,8 @@ export class KeymanagerDriver implements Driver {
   readonly #floorFile: string;
   #closing = false;
   #activating = false;
+  /** Ends the setting of `proposers`: a demotion must not wait for it. */
+  #setting = new AbortController();
   /** From the import until it is verified that the keys are gone. */
   #open = false;
   /**
@@ -62,6 +65,8 @@ export class KeymanagerDriver implements Driver {
   #exported: EthereumMark | null = null;
   /** Why the client was stopped and wiped; null when it was not. */
   #wiped: string | null = null;
+  /** What the client did not take of `proposers` at the last import. */
+  #unset: string | null = null;
 
   constructor(options: KeymanagerDriverOptions) {
     this.#options = options;
@@ -69,10 +74,8 @@ export class KeymanagerDriver implements Driver {
     if (chain.keymanager === undefined) throw new Error('keymanager is not set');
     this.#settings = chain.keymanager;
     this.#floorFile = pathOf(paths.stateDir, 'given-floor.json');
-    const { url, tokenFile } = chain.keymanager;
     this.#keymanager = new Keymanager({
-      url,
-      tokenFile,
+      ...chain.keymanager,
       clock: options.clock,
       timeoutMs: timing.stopMs / 2,
     });
@@ -116,6 +119,18 @@ export class KeymanagerDriver implements Driver {
     } finally {
       this.#activating = false;
     }
+    // Votes do not depend on these, so a refusal calls a person and takes no key away.
+    const { config, clock } = this.#options;
+    const { proposers = {}, importMs } = this.#settings;
+    this.#setting = new AbortController();
+    this.#unset = null;
+    const until = [signal, this.#setting.signal, clock.timeout(durationMs(importMs))];
+    if (this.#isClosing()) return;
+    this.#unset = await setProposers(
+      this.#settings,
+      { publicKeys: config.chain.publicKeys, proposers },
+      AbortSignal.any(until),
+    );
   }
 
   async #import({ key, floor, again }: Activation, signal: AbortSignal): Promise<void> {
@@ -204,6 +219,7 @@ export class KeymanagerDriver implements Driver {
   // not go on behind it.
   closeGate(): void {
     this.#closing = true;
+    this.#setting.abort();
     if (this.#activating) void this.#options.systemctl.kill(this.#options.config.unit);
   }
 
@@ -300,6 +316,10 @@ export class KeymanagerDriver implements Driver {
     const state = active ? await systemctl.property(config.unit, 'ActiveState') : 'not asked';
     if (active && state !== 'active') {
       return { synced, height, distress: `ValidatorDown: ${config.unit} is ${state}.` };
+    }
+    if (active && answers && this.#unset !== null) {
+      const next = 'Mend the client or chain.keymanager.proposers, then restart the guard.';
+      return { synced, height, distress: `ProposerNotSet: ${this.#unset.slice(0, 350)}. ${next}` };
     }
     return {
       synced,

@@ -1,10 +1,11 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { timing } from '../../core/safety/timing.ts';
 import { freePort } from '../../local/loopback.ts';
 import { systemClock } from '../../runtime/clock.ts';
 import { beaconWorld, serveBeacon } from '../../test/support/beacon.ts';
+import { t } from '../../test/support/core.ts';
 import {
   blockOf,
   chainRoot,
@@ -62,8 +63,8 @@ const made = async (chain: Record<string, unknown>): Promise<Driver> => {
   });
 };
 
-const up = async (): Promise<void> => {
-  driver = await made({ mode: 'signer', signerPort: port });
+const up = async (more: object = {}): Promise<void> => {
+  driver = await made({ mode: 'signer', signerPort: port, ...more });
   stop = new AbortController();
   running = driver.run(stop.signal);
   await driver.demote(never);
@@ -91,7 +92,7 @@ const sign = async (body: unknown): Promise<number> =>
     })
   ).status;
 const open = async (of = floor): Promise<void> => {
-  driver.prepare(of);
+  driver.prepare(of, t(1));
   await driver.activate({ key: keyFile(), floor: of }, never);
 };
 
@@ -134,6 +135,38 @@ describe('the gate', () => {
     expect(await sign(voteOf(4, 6))).toBe(412);
     world.head = 56;
     expect(await sign(voteOf(4, 7))).toBe(200);
+  });
+});
+
+describe('while the chain justifies nothing', () => {
+  const declaring = async (): Promise<void> => {
+    stop.abort();
+    await running;
+    await up({ declareSource: true });
+    await open();
+    expect(await sign(voteOf(1, 4))).toBe(200);
+  };
+  const wantsReport = async (): Promise<unknown> => (await driver.health(true, never)).wantsReport;
+
+  test('nothing is declared unless the file says so', async () => {
+    await open();
+    expect(await sign(voteOf(1, 4))).toBe(200);
+    expect(driver.declare?.(t(1)).word).toEqual({});
+  });
+  test('a higher source is refused from the moment the ceiling is handed to a report', async () => {
+    await declaring();
+    expect(driver.declare?.(t(1)).word).toEqual({ ceiling: { term: 1, source: 1 } });
+    expect([await sign(voteOf(1, 5)), await sign(blockOf(41))]).toEqual([200, 200]);
+    expect(await sign(voteOf(5, 6))).toBe(412);
+  });
+  test('the waiting vote is signed once the withdrawal is acknowledged', async () => {
+    await declaring();
+    driver.declare?.(t(1)).acknowledged();
+    expect(await wantsReport()).toBeUndefined();
+    const waiting = sign(voteOf(4, 5));
+    await vi.waitUntil(wantsReport, 30_000);
+    driver.declare?.(t(1)).acknowledged();
+    expect(await waiting).toBe(200);
   });
 });
 

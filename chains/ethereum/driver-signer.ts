@@ -1,9 +1,14 @@
+import type { Term } from '../../core/safety/ids.ts';
+import { durationMs, elapsedMs } from '../../core/safety/time.ts';
 import type { Watermark } from '../../core/safety/watermark.ts';
-import type { Driver, DriverOptions, Health } from '../driver.ts';
+import type { Declaration, Driver, DriverOptions, Health } from '../driver.ts';
 import type { EthereumNode } from './config.ts';
 import { ethereumMark } from './mark.ts';
 import { loadBls } from './signer/bls.ts';
+import { SourceCeiling } from './signer/ceiling.ts';
+import { signRequest } from './signer/duties.ts';
 import { SignerHost } from './signer/host.ts';
+import { slashable, type BlsOutcome } from './signer/signer.ts';
 
 /**
  * The guard is the signer: validator clients run on active and standby alike, and only the gate
@@ -15,9 +20,14 @@ export type SignerDriverOptions = Pick<
   'config' | 'state' | 'clock' | 'maySign' | 'unitUid'
 >;
 
+/** A third of a slot: a vote that waits longer for the table is late anyway. */
+const longestWaitMs = 4_000;
+const pollMs = durationMs(20);
+
 export class SignerDriver implements Driver {
   readonly #options: SignerDriverOptions;
   readonly #host: SignerHost;
+  readonly #ceiling = new SourceCeiling(() => this.#host.signer.watermark());
   #gate = false;
 
   constructor(options: SignerDriverOptions) {
@@ -29,16 +39,42 @@ export class SignerDriver implements Driver {
       state: options.state,
       clock: options.clock,
       unitUid: options.unitUid,
-      isOpen: () => this.#gate && options.maySign(),
+      isOpen: () => this.#isOpen(),
     });
   }
 
   run(signal: AbortSignal): Promise<void> {
-    return this.#host.run((publicKey, body) => this.#host.signer.sign(publicKey, body), signal);
+    return this.#host.run((publicKey, body) => this.#sign(publicKey, body), signal);
   }
 
-  prepare(floor: Watermark): void {
+  #isOpen(): boolean {
+    return this.#gate && this.#options.maySign();
+  }
+
+  // Nothing is awaited between the last look at the ceiling and the signature.
+  async #sign(publicKey: string, body: unknown): Promise<BlsOutcome> {
+    const { clock } = this.#options;
+    const { data: duty } = signRequest.safeParse(body);
+    const mark = duty && slashable(duty);
+    const startedMs = clock.steadyMs();
+    while (mark && !this.#ceiling.allows(mark)) {
+      if (!this.#isOpen() || elapsedMs(startedMs, clock.steadyMs()) >= longestWaitMs) {
+        const reason = `source ${mark.source} is above the ceiling in this node's report, and the table has not acknowledged a new one`;
+        return { ok: false, status: 412, reason };
+      }
+      this.#ceiling.ask(mark);
+      await clock.sleep(pollMs);
+    }
+    return this.#host.signer.sign(publicKey, body);
+  }
+
+  prepare(floor: Watermark, term?: Term): void {
     this.#host.signer.raise(ethereumMark(floor));
+    if (this.#options.config.chain.declareSource) this.#ceiling.begin(term);
+  }
+
+  declare(releasedTerm: Term | undefined): Declaration {
+    return this.#ceiling.declare(releasedTerm);
   }
 
   async activate({ key, floor }: { key: Buffer; floor: Watermark }): Promise<void> {
@@ -66,7 +102,11 @@ export class SignerDriver implements Driver {
     return this.#options.state.load() === null || this.#host.store.load() === null;
   }
 
-  health(active: boolean, signal: AbortSignal): Promise<Health> {
-    return this.#host.health({ isOpened: active && this.#gate, trouble: null }, signal);
+  async health(active: boolean, signal: AbortSignal): Promise<Health> {
+    const health = await this.#host.health(
+      { isOpened: active && this.#gate, trouble: null },
+      signal,
+    );
+    return this.#ceiling.wantsReport ? { ...health, wantsReport: true } : health;
   }
 }

@@ -5,7 +5,7 @@ import type { EthereumMark } from './mark.ts';
  * A floor in the words of a client that has a record of its own. Two readings of EIP-3076 meet
  * here:
  *
- * - Prysm and Lodestar hold a new message against the *lowest* that they know, so one high message
+ * - Prysm holds a new message against the *lowest* that it knows, so one high message
  * bars nothing below it. What lies between the client's own last message and the floor is named one
  * by one.
  * - Prysm takes a message that it has already, without its signing root, for a second one, and bans

@@ -12,6 +12,9 @@ import { rules } from './rules.ts';
 /** Not Web3Signer's 9000, on which beacon nodes listen for their peers. */
 const signerPort = 7_450;
 
+const noProposers =
+  'Fee recipients, gas limits and graffiti set in the client do not move with the keys. Name them in chain.keymanager.proposers.';
+
 const needs = (field: string, chain: EthereumNode): BatonError =>
   new BatonError('ConfigInvalid', `chain.${field} is not set: mode ${chain.mode} needs it`, {
     field: `chain.${field}`,
@@ -48,8 +51,9 @@ export const ethereum: Chain = {
   },
   clientCheck: async () => (await import('./client-check.ts')).clientCheck,
   warningOf: (chain) => {
-    const { mode, feeRecipients } = nodeOf(chain);
-    if (mode !== 'signer' || feeRecipients?.length) return '';
+    const { mode, feeRecipients, keymanager } = nodeOf(chain);
+    if (mode === 'keymanager') return keymanager?.proposers === undefined ? noProposers : '';
+    if (feeRecipients?.length) return '';
     return `chain.feeRecipients lists no address, so the signer signs ${feeRecipients ? 'no' : 'any'} registration at relays. List yours.`;
   },
   lanes: (chain) => lanesOf(configOf(chain).publicKeys),

@@ -1,11 +1,9 @@
-import { readFileSync } from 'node:fs';
 import * as z from 'zod';
 import { durationMs, type Clock } from '../../core/safety/time.ts';
-import { textOf } from '../../runtime/reply.ts';
-import { decodeText } from '../../runtime/text-file.ts';
 import { noHistory, type KeyHistory } from './eip3076.ts';
 import { messagesUpTo, oneAbove, type FloorReach } from './floor.ts';
 import { markOfExport, readInterchange, writeMessages } from './interchange.ts';
+import { askKeymanager, type KeymanagerPlace } from './keymanager-api.ts';
 import type { EthereumMark } from './mark.ts';
 
 /**
@@ -20,23 +18,13 @@ const listed = z.object({
 const status = z.object({ status: z.string().max(50), message: z.string().max(10_000).nullish() });
 const imported = z.object({ data: z.array(status).max(100_000) });
 const deleted = z.object({ data: z.array(status).max(100_000), slashing_protection: z.unknown() });
-const maxReplyBytes = 500_000_000;
 
-export interface KeymanagerOptions {
-  /** On loopback. */
-  readonly url: string;
-  /** The file with the bearer token; null where the client wants none. */
-  readonly tokenFile: string | null;
+export interface KeymanagerOptions extends KeymanagerPlace {
   readonly clock: Clock;
   readonly timeoutMs: number;
+  /** The fuzzer answers in the client's place. */
+  readonly ask?: typeof askKeymanager;
 }
-
-/** The last line: older files of Prysm have a secret on the line before. */
-const tokenIn = (file: string): string =>
-  decodeText(readFileSync(file))
-    .trim()
-    .split(/[\r\n]/)
-    .at(-1) ?? '';
 
 const normal = (key: string): string => `0x${key.toLowerCase().replace(/^0x/, '')}`;
 
@@ -58,22 +46,13 @@ export class Keymanager {
     body?: unknown,
     timeoutMs = this.#options.timeoutMs,
   ): Promise<unknown> {
-    const { url, tokenFile, clock } = this.#options;
-    const response = await fetch(new URL('/eth/v1/keystores', url), {
-      method,
-      redirect: 'error',
-      signal: clock.timeout(durationMs(timeoutMs)),
-      headers: {
-        accept: 'application/json',
-        ...(body === undefined ? {} : { 'content-type': 'application/json' }),
-        ...(tokenFile === null ? {} : { authorization: `Bearer ${tokenIn(tokenFile)}` }),
-      },
-      ...(body === undefined ? {} : { body: JSON.stringify(body) }),
-    });
-    const text = await textOf(response, maxReplyBytes);
-    if (response.status !== 200) {
-      throw new Error(`the keymanager answers ${method} with HTTP ${response.status}`);
-    }
+    const { ask = askKeymanager } = this.#options;
+    const { status: code, text } = await ask(
+      this.#options,
+      { method, path: '/eth/v1/keystores', body },
+      this.#options.clock.timeout(durationMs(timeoutMs)),
+    );
+    if (code !== 200) throw new Error(`the keymanager answers ${method} with HTTP ${code}`);
     return JSON.parse(text);
   }
 
@@ -166,8 +145,8 @@ export class Keymanager {
    * @param of.floor what each of them was given, or null when that is not known: then no mark is
    * taken from the export.
    * @param of.restart starts the client anew, and resolves once it answers; null where its word is
-   * enough. Lodestar 1.5.1 says "deleted" and goes on with the key in memory, Prysm (12281) deleted
-   * in memory alone: what was signed is asked again after it, when no key can have signed since.
+   * enough. A client may say "deleted" and go on with the key in memory, or delete in memory alone
+   * (prysm#12281): what was signed is asked again after it, when no key can have signed since.
    * @throws when it says anything else, or the export of keys that were active is not whole.
    */
   async give(of: {

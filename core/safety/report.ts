@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import { nodeId, term, validatorId } from './ids.ts';
 import { oneLine } from './text.ts';
-import { watermark } from './watermark.ts';
+import { ceiling, watermark } from './watermark.ts';
 
 /** 16 KB in base64. */
 const handedOver = z.base64().max(21_848);
@@ -48,6 +48,8 @@ export const nodeReport = z.strictObject({
    * a floor, it stays so. Absent: unknown.
    */
   promised: z.boolean().optional(),
+  /** Stands only while the chain justifies nothing. Each report says it anew, or withdraws it. */
+  ceiling: ceiling.optional(),
   /** Whether the gate was open when this was written. */
   signing: z.boolean(),
   /** Highest term seen. */

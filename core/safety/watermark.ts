@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { term } from './ids.ts';
 
 /** The largest counter that any command, document or item carries. */
 const counter = z.number().int().min(0).max(Number.MAX_SAFE_INTEGER);
@@ -30,6 +31,13 @@ export const watermark = z.discriminatedUnion('kind', [
   eip3076,
 ]);
 export type Watermark = z.infer<typeof watermark>;
+
+/**
+ * Ethereum: a holder's promise that it has signed no source epoch above this one, and signs none
+ * while the promise stands in its report.
+ */
+export const ceiling = z.strictObject({ term, source: counter });
+export type Ceiling = z.infer<typeof ceiling>;
 
 /** The counter of a mark that the head of its chain is compared with: its height or its slot. */
 export const heightOf = (mark: Watermark): number =>
@@ -170,14 +178,53 @@ export const watermarkAfter = (of: {
 };
 
 /**
+ * The source above which the recorded active has signed nothing, by its own promise for the term in
+ * which it was released. A holder that may still sign may still withdraw it, so it must be fenced,
+ * or have written this report after it saw that its term is over.
+ * @param report read after the lease.
+ */
+export const promisedSource = (
+  report:
+    | { readonly node: string; readonly floor: number; readonly ceiling?: Ceiling | undefined }
+    | undefined,
+  lease: {
+    readonly holder: string;
+    readonly releasedTerm: number;
+    readonly phase: string;
+  },
+): number | undefined => {
+  if (report?.node !== lease.holder || report.ceiling?.term !== lease.releasedTerm)
+    return undefined;
+  const isOver = lease.phase === 'FENCED' || report.floor > lease.releasedTerm;
+  return isOver ? report.ceiling.source : undefined;
+};
+
+/** A promise below what is known to be signed or barred is false, and counts for nothing. */
+const underPromise = (
+  reached: Watermark,
+  before: Watermark | null,
+  source: number | undefined,
+): Watermark => {
+  if (reached.kind !== 'eip3076' || source === undefined) return reached;
+  if (before?.kind === 'eip3076' && source < before.source) return reached;
+  return { ...reached, source: Math.min(reached.source, source) };
+};
+
+/**
  * The floor that a new term is given: what may have been signed, and never below the floor of the
  * term before. Null: no release.
+ * @param of.promised see promisedSource. It replaces the source that the head gives.
  * @throws RangeError when the floor before is of another kind: nobody can tell which is higher.
  */
 export const floorAfter = (
-  of: Parameters<typeof watermarkAfter>[0] & { readonly before: Watermark | null },
+  of: Parameters<typeof watermarkAfter>[0] & {
+    readonly before: Watermark | null;
+    readonly promised?: number | undefined;
+  },
 ): Watermark | null => {
-  const reached = watermarkAfter(of);
+  const found = watermarkAfter(of);
+  const isByHead = found !== null && found !== of.evidence.watermark;
+  const reached = isByHead ? underPromise(found, of.before, of.promised) : found;
   return reached === null ? null : highest(of.before, reached);
 };
 

@@ -4,11 +4,13 @@ import { BatonError } from '../../core/errors.ts';
 import { farAhead, reachOf } from '../../core/failover/far-mark.ts';
 import type { Lease, Sealed } from '../../core/safety/lease.ts';
 import { type NodeReport, handoverOf } from '../../core/safety/report.ts';
+import { placeOf } from '../../core/safety/table-identity.ts';
 import {
   endOf,
   floorAfter,
   highest,
   markUpTo,
+  promisedSource,
   soundMark,
   type NodeHeights,
   type Watermark,
@@ -39,6 +41,23 @@ const lastReportOf = async (
     if (error instanceof BatonError && error.code === 'LeaseInvalid') return undefined;
     throw error;
   }
+};
+
+/**
+ * The fenced node's promise about its sources. A restored table may show one that the node withdrew
+ * later, so it counts only from a guard that rests on this very table.
+ */
+const promisedHere = async (
+  { records, tableCheck }: Pick<Deps, 'records' | 'tableCheck'>,
+  lease: Lease,
+  signal: AbortSignal,
+): Promise<number | undefined> => {
+  const [table, report] = await Promise.all([
+    tableCheck.identity(signal),
+    records.readPlaced(lease.validator, lease.holder, signal),
+  ]);
+  const isHere = table !== null && placeOf(report, table) === 'here';
+  return isHere ? promisedSource(report, lease) : undefined;
 };
 
 /** Fewer blocks than one probe reads, which leaves room for those that arrive meanwhile. */
@@ -96,7 +115,7 @@ const needNear = ({ config, mark, before, head }: ClaimedMark): void => {
  * @throws BatonError WatermarkUnknown.
  */
 export const needFloor = async (
-  deps: Pick<Deps, 'records' | 'chains'>,
+  deps: Pick<Deps, 'records' | 'chains' | 'tableCheck'>,
   of: {
     readonly config: ValidatorConfig;
     readonly lease: Lease;
@@ -118,7 +137,9 @@ export const needFloor = async (
   const evidence = sound === undefined ? {} : { watermark: sound };
   // The node's record may be too low but never too high, so it is a lower bound.
   const least = highest(before, mark ?? null);
+  const hasPromised = promisedSource(fenced, lease) !== undefined;
   const floor = floorAfter({
+    promised: hasPromised ? await promisedHere(deps, lease, signal) : undefined,
     before: least,
     duty,
     evidence,

@@ -8,6 +8,9 @@ import { chainRoot } from './ethereum.ts';
  * validator n in slot n of 8; two committees a slot, it is third in the second one.
  */
 
+/** test/chain/ethereum/stand-ins.test.ts holds it to a recording of this client. */
+export const beaconStandsFor = 'Prysm v7.1.2';
+
 export interface BeaconWorld {
   head: number;
   /** Slots that passed since the head. */
@@ -138,6 +141,7 @@ const replyOf = (world: BeaconWorld, url: URL, body: string): unknown => {
       },
     };
   }
+  if (path === '/eth/v1/config/spec') return { data: { CAPELLA_FORK_VERSION: '0x03000001' } };
   if (path === '/eth/v1/node/syncing') {
     return {
       data: {
@@ -213,7 +217,7 @@ export const serveBeacon = async (
       const status = reply === null ? 404 : 200;
       response
         .writeHead(status, { 'content-type': 'application/json' })
-        .end(JSON.stringify(reply ?? { statusCode: 404, message: 'not found' }));
+        .end(JSON.stringify(reply ?? { code: 404, message: 'not found' }));
     });
   });
   return { url: await listen(server), close: () => closeServer(server) };

@@ -17,14 +17,15 @@ import { chainRoot } from './ethereum.ts';
  * is `imported`.
  */
 
+/** test/chain/ethereum/stand-ins.test.ts holds it to a recording of this client. */
+export const keymanagerStandsFor = 'Prysm v7.1.2';
+
 export const token = 'api-token-0x12';
 
 export interface Faults {
   /** prysm#12281: deleted in memory alone, back after a restart. */
   deletesInMemoryOnly: boolean;
-  /**
-   * Lodestar 1.5.1: says that it is deleted, and goes on with the key in memory until a restart.
-   */
+  /** It says that it is deleted, and goes on with the key in memory until a restart. */
   keepsInMemory: boolean;
   /** prysm#17408: an export without what was signed. */
   emptyExport: 'no' | 'null' | 'empty' | 'no votes';
@@ -38,6 +39,10 @@ export interface Faults {
   /** It dies after it has taken the keys. */
   diesAtImport: boolean;
   doesNotStart: boolean;
+  /** Prysm without a builder refuses a gas limit. */
+  noBuilder: boolean;
+  /** It accepts a setting of a key, and keeps the old one. */
+  forgetsSettings: boolean;
 }
 
 const root = `0x${'5a'.repeat(32)}`;
@@ -94,6 +99,8 @@ export const noFaults = (): Faults => ({
   hangs: false,
   diesAtImport: false,
   doesNotStart: false,
+  noBuilder: false,
+  forgetsSettings: false,
 });
 
 interface Body {
@@ -102,6 +109,8 @@ interface Body {
   slashing_protection?: string;
   pubkeys?: string[];
 }
+
+const settingPath = /^\/eth\/v1\/validator\/(0x[0-9a-f]{96})\/(feerecipient|gas_limit|graffiti)$/;
 
 const bodyOf = async (request: IncomingMessage): Promise<Body> => {
   const chunks: Buffer[] = [];
@@ -116,6 +125,8 @@ export class TestClient {
   readonly #messages = new Map<string, Messages>();
   /** Keys that it gives no duties any more. */
   readonly banned = new Set<string>();
+  /** Fee recipient, gas limit and graffiti, by `KEY/ROUTE`. */
+  readonly settings = new Map<string, Body>();
   /** How many messages the last import named. */
   imported = 0;
   readonly faults = noFaults();
@@ -279,6 +290,13 @@ export class TestClient {
       reply(401, { message: 'no token' });
       return;
     }
+    const [, key, route] = settingPath.exec(request.url ?? '') ?? [];
+    if (key !== undefined && route !== undefined) {
+      const given = request.method === 'POST' ? await bodyOf(request) : null;
+      const [status, body] = this.#setting(key, route, given);
+      reply(status, body);
+      return;
+    }
     if (request.url !== '/eth/v1/keystores') throw new Error(`no such path ${request.url}`);
     if (request.method === 'GET') {
       const names = this.faults.stillLists ? [...this.histories.keys()] : [...this.#memory];
@@ -306,6 +324,16 @@ export class TestClient {
     }
     if (request.method !== 'DELETE') throw new Error(`no such method ${request.method}`);
     reply(200, this.#give(body));
+  }
+
+  #setting(pubkey: string, route: string, given: Body | null): [number, unknown] {
+    const name = `${pubkey}/${route}`;
+    if (given === null) return [200, { data: { pubkey, ...this.settings.get(name) } }];
+    if (route === 'gas_limit' && this.faults.noBuilder) {
+      return [500, { message: 'Gas limit changes only apply when builder is enabled' }];
+    }
+    if (!this.faults.forgetsSettings) this.settings.set(name, given);
+    return [route === 'graffiti' ? 200 : 202, undefined];
   }
 
   async #take({

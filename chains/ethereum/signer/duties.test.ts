@@ -1,8 +1,9 @@
 import { describe, expect, test } from 'vitest';
+import oracle from '../fixtures/roots.json' with { type: 'json' };
 import { rooted, signRequest, signingRootOf } from './duties.ts';
 import { bitlistRoot, hexOf, merkleize, uint64Root, vectorRoot } from './ssz.ts';
 
-/** Roots as @lodestar/types 1.5.1 and @chainsafe/ssz compute them. */
+/** Roots as @lodestar/types and @chainsafe/ssz compute them. */
 
 const of = (fill: string, bytes = 32): string => `0x${fill.repeat(bytes)}`;
 const chain = of('0a');
@@ -41,6 +42,7 @@ const rootOf = (body: unknown): string => {
       duty: rooted(request, epochOf),
       fork: request.fork_info,
       genesisForkVersion: '0x00000000',
+      capellaForkVersion: '0x03000001',
     }),
   );
 };
@@ -125,6 +127,9 @@ describe('the signing root of', () => {
       }),
     ).toBe(root);
   });
+  test.each(oracle.cases)('$request.type, of Gloas or an exit', ({ request, root }) => {
+    expect(rootOf({ ...request, fork_info: fork })).toBe(root);
+  });
   test('a vote before the fork has the version before it', () => {
     const before = {
       ...fork,
@@ -143,7 +148,15 @@ describe('the signing root of', () => {
 describe('what cannot be verified is no request', () => {
   test.each([
     ['an unknown type', { type: 'BLOCK' }],
-    ['an exit', { type: 'VOLUNTARY_EXIT', voluntary_exit: { epoch: '1', validator_index: '1' } }],
+    [
+      'a duty of a fork after Gloas',
+      {
+        type: 'BUILDER_REQUEST_AUTH',
+        builder_request_auth: { version: 'HEZE', data: { data: '0x', slot: '1' } },
+      },
+    ],
+    ['a deposit', { type: 'DEPOSIT' }],
+    ["a builder's bid", { type: 'EXECUTION_PAYLOAD_BID' }],
     [
       'a block without its header',
       { type: 'BLOCK_V2', beacon_block: { version: 'ALTAIR', block: header } },

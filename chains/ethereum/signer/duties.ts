@@ -1,24 +1,22 @@
 import * as z from 'zod';
-import { bitlistRoot, bytesOf, containerRoot, uint64Root, vectorRoot } from './ssz.ts';
+import { envelope, envelopeRoot } from './envelope.ts';
+import { byteList, count, hexBytes, root, signature, uint64 } from './fields.ts';
+import {
+  bitlistRoot,
+  byteListRoot,
+  bytesOf,
+  containerRoot,
+  progressiveBitlistRoot,
+  progressiveContainerRoot,
+  uint64Root,
+  vectorRoot,
+} from './ssz.ts';
 
 /**
  * What a validator client asks to have signed, in the bodies of Web3Signer's API, and the root of
  * each by the consensus specification.
  */
 
-const hexBytes = (bytes: number): z.ZodString =>
-  z.string().regex(new RegExp(`^0x[0-9a-fA-F]{${bytes * 2}}$`));
-const root = hexBytes(32);
-const signature = hexBytes(96);
-const uint64 = z
-  .string()
-  .regex(/^\d{1,20}$/, { abort: true })
-  .refine((text) => BigInt(text) < 2n ** 64n);
-/** A slot or an epoch that is compared: far beyond any chain's age, and exact. */
-const count = z
-  .string()
-  .regex(/^\d{1,15}$/)
-  .transform(Number);
 const bits = z.string().regex(/^0x([0-9a-fA-F]{2}){1,20000}$/);
 
 const checkpoint = z.object({ epoch: count, root });
@@ -61,6 +59,11 @@ const contribution = z.object({
  */
 const beaconBlock = z.object({ version: z.string().max(20), block_header: header });
 
+const authBytes = 4_096;
+/** A later fork may give the same fields another root, so only this one is signed. */
+const ofGloas = <S extends z.ZodType>(data: S) =>
+  z.object({ version: z.string().regex(/^gloas$/i), data });
+
 const duty = z.discriminatedUnion('type', [
   z.object({ type: z.literal('ATTESTATION'), attestation: attestationData }),
   z.object({ type: z.literal('BLOCK_V2'), beacon_block: beaconBlock }),
@@ -68,7 +71,10 @@ const duty = z.discriminatedUnion('type', [
   z.object({ type: z.literal('AGGREGATE_AND_PROOF'), aggregate_and_proof: aggregateAndProof }),
   z.object({
     type: z.literal('AGGREGATE_AND_PROOF_V2'),
-    aggregate_and_proof: z.object({ data: aggregateAndProof }),
+    aggregate_and_proof: z.object({
+      version: z.string().max(20).optional(),
+      data: aggregateAndProof,
+    }),
   }),
   z.object({ type: z.literal('RANDAO_REVEAL'), randao_reveal: z.object({ epoch: count }) }),
   z.object({
@@ -96,8 +102,55 @@ const duty = z.discriminatedUnion('type', [
       pubkey: hexBytes(48),
     }),
   }),
+  z.object({
+    type: z.literal('VOLUNTARY_EXIT'),
+    voluntary_exit: z.object({ epoch: count, validator_index: uint64 }),
+  }),
+  z.object({
+    type: z.literal('PAYLOAD_ATTESTATION_MESSAGE'),
+    payload_attestation_message: ofGloas(
+      z.object({
+        beacon_block_root: root,
+        slot: count,
+        payload_present: z.boolean(),
+        blob_data_available: z.boolean(),
+      }),
+    ),
+  }),
+  z.object({
+    type: z.literal('PROPOSER_PREFERENCES'),
+    proposer_preferences: ofGloas(
+      z.object({
+        dependent_root: root,
+        proposal_slot: count,
+        validator_index: uint64,
+        fee_recipient: hexBytes(20),
+        target_gas_limit: uint64,
+      }),
+    ),
+  }),
+  z.object({
+    type: z.literal('BUILDER_REQUEST_AUTH'),
+    builder_request_auth: ofGloas(z.object({ data: byteList(authBytes), slot: count })),
+  }),
+  z.object({
+    type: z.literal('EXECUTION_PAYLOAD_ENVELOPE'),
+    execution_payload_envelope: ofGloas(envelope),
+  }),
 ]);
 export type SigningRequest = z.infer<typeof duty>;
+
+/** It is signed for builders, under the genesis fork version, and names no chain. */
+export const isForBuilders = ({ type }: SigningRequest): boolean =>
+  type === 'VALIDATOR_REGISTRATION' || type === 'BUILDER_REQUEST_AUTH';
+
+/** The address to which this signature tells builders to pay. */
+export const feeRecipientOf = (of: SigningRequest): string | undefined => {
+  if (of.type === 'VALIDATOR_REGISTRATION') return of.validator_registration.fee_recipient;
+  return of.type === 'PROPOSER_PREFERENCES'
+    ? of.proposer_preferences.data.fee_recipient
+    : undefined;
+};
 
 const version = hexBytes(4);
 export const forkInfo = z.object({
@@ -136,6 +189,11 @@ const domains = {
   SYNC_COMMITTEE_SELECTION_PROOF: '08000000',
   SYNC_COMMITTEE_CONTRIBUTION_AND_PROOF: '09000000',
   VALIDATOR_REGISTRATION: '00000001',
+  VOLUNTARY_EXIT: '04000000',
+  EXECUTION_PAYLOAD_ENVELOPE: '0b000000',
+  PAYLOAD_ATTESTATION_MESSAGE: '0c000000',
+  PROPOSER_PREFERENCES: '0d000000',
+  BUILDER_REQUEST_AUTH: '0b000001',
 } as const satisfies Record<SigningRequest['type'], string>;
 
 // 2048 members of a committee; since Electra of all 64 committees of a slot together.
@@ -177,10 +235,21 @@ const aggregateRoot = (of: z.infer<typeof aggregate>): Buffer =>
         vectorRoot(of.committee_bits),
       );
 
-const aggregateAndProofRoot = (of: z.infer<typeof aggregateAndProof>): Buffer =>
+/** Gloas keeps the fields of Electra, and hashes them in another way. */
+const gloasAggregateRoot = (of: z.infer<typeof aggregate>): Buffer => {
+  if (of.committee_bits === undefined) throw new RangeError('an aggregate without committee_bits');
+  return progressiveContainerRoot(
+    progressiveBitlistRoot(of.aggregation_bits, allCommitteesBits),
+    attestationRoot(of.data),
+    vectorRoot(of.signature),
+    vectorRoot(of.committee_bits),
+  );
+};
+
+const aggregateAndProofRoot = (of: z.infer<typeof aggregateAndProof>, fork = ''): Buffer =>
   containerRoot(
     uint64Root(of.aggregator_index),
-    aggregateRoot(of.aggregate),
+    fork.toLowerCase() === 'gloas' ? gloasAggregateRoot(of.aggregate) : aggregateRoot(of.aggregate),
     vectorRoot(of.selection_proof),
   );
 
@@ -193,11 +262,60 @@ const contributionRoot = (of: z.infer<typeof contribution>): Buffer =>
     vectorRoot(of.signature),
   );
 
-const objectOf = (
-  of: SigningRequest,
-  epochOf: (slot: number) => number,
-): { objectRoot: Buffer; epoch: number | null } => {
+type RootedObject = Omit<Rooted, 'domainType'>;
+type GloasRequest = Extract<
+  SigningRequest,
+  { type: `${'PAYLOAD' | 'PROPOSER' | 'BUILDER' | 'EXECUTION'}_${string}` }
+>;
+
+const gloasObjectOf = (of: GloasRequest, epochOf: (slot: number) => number): RootedObject => {
   switch (of.type) {
+    case 'PAYLOAD_ATTESTATION_MESSAGE': {
+      const { data } = of.payload_attestation_message;
+      const objectRoot = containerRoot(
+        bytesOf(data.beacon_block_root),
+        uint64Root(data.slot),
+        uint64Root(Number(data.payload_present)),
+        uint64Root(Number(data.blob_data_available)),
+      );
+      return { objectRoot, epoch: epochOf(data.slot) };
+    }
+    case 'PROPOSER_PREFERENCES': {
+      const { data } = of.proposer_preferences;
+      const objectRoot = containerRoot(
+        bytesOf(data.dependent_root),
+        uint64Root(data.proposal_slot),
+        uint64Root(data.validator_index),
+        vectorRoot(data.fee_recipient),
+        uint64Root(data.target_gas_limit),
+      );
+      return { objectRoot, epoch: epochOf(data.proposal_slot) };
+    }
+    case 'BUILDER_REQUEST_AUTH': {
+      const { data, slot } = of.builder_request_auth.data;
+      return {
+        objectRoot: containerRoot(byteListRoot(data, authBytes), uint64Root(slot)),
+        epoch: null,
+      };
+    }
+    case 'EXECUTION_PAYLOAD_ENVELOPE': {
+      const { data } = of.execution_payload_envelope;
+      return { objectRoot: envelopeRoot(data), epoch: epochOf(data.payload.slot_number) };
+    }
+  }
+};
+
+const objectOf = (of: SigningRequest, epochOf: (slot: number) => number): RootedObject => {
+  switch (of.type) {
+    case 'PAYLOAD_ATTESTATION_MESSAGE':
+    case 'PROPOSER_PREFERENCES':
+    case 'BUILDER_REQUEST_AUTH':
+    case 'EXECUTION_PAYLOAD_ENVELOPE':
+      return gloasObjectOf(of, epochOf);
+    case 'VOLUNTARY_EXIT': {
+      const { epoch, validator_index: index } = of.voluntary_exit;
+      return { objectRoot: containerRoot(uint64Root(epoch), uint64Root(index)), epoch };
+    }
     case 'ATTESTATION':
       return { objectRoot: attestationRoot(of.attestation), epoch: of.attestation.target.epoch };
     case 'BLOCK_V2':
@@ -217,7 +335,10 @@ const objectOf = (
       };
     case 'AGGREGATE_AND_PROOF_V2':
       return {
-        objectRoot: aggregateAndProofRoot(of.aggregate_and_proof.data),
+        objectRoot: aggregateAndProofRoot(
+          of.aggregate_and_proof.data,
+          of.aggregate_and_proof.version,
+        ),
         epoch: epochOf(of.aggregate_and_proof.data.aggregate.data.slot),
       };
     case 'RANDAO_REVEAL':
@@ -273,18 +394,25 @@ export const signingRootOf = (of: {
   readonly duty: Rooted;
   readonly fork: z.infer<typeof forkInfo> | undefined;
   readonly genesisForkVersion: string;
+  /** For exits. */
+  readonly capellaForkVersion?: string | undefined;
 }): Buffer => {
   const { objectRoot, domainType, epoch } = of.duty;
   // Registrations are for relays, on every fork alike.
-  const [forkVersion, chain] =
-    epoch === null || of.fork === undefined
-      ? [of.genesisForkVersion, Buffer.alloc(32)]
-      : [
-          BigInt(epoch) < BigInt(of.fork.fork.epoch)
-            ? of.fork.fork.previous_version
-            : of.fork.fork.current_version,
-          bytesOf(of.fork.genesis_validators_root),
-        ];
+  let forkVersion = of.genesisForkVersion;
+  let chain: Buffer = Buffer.alloc(32);
+  if (epoch !== null && of.fork !== undefined) {
+    const { fork } = of.fork;
+    forkVersion = BigInt(epoch) < BigInt(fork.epoch) ? fork.previous_version : fork.current_version;
+    chain = bytesOf(of.fork.genesis_validators_root);
+  }
+  // EIP-7044: since Deneb an exit is signed under Capella's version, whichever fork the client names.
+  if (domainType === domains.VOLUNTARY_EXIT) {
+    if (of.capellaForkVersion === undefined) {
+      throw new Error('the beacon node has not told CAPELLA_FORK_VERSION');
+    }
+    forkVersion = of.capellaForkVersion;
+  }
   const forkDataRoot = containerRoot(vectorRoot(forkVersion), chain);
   const domain = Buffer.concat([bytesOf(domainType), forkDataRoot.subarray(0, 28)]);
   return containerRoot(objectRoot, domain);

@@ -12,12 +12,14 @@ import {
   chainRoot,
   floor,
   folder,
+  fork,
   keyFile,
   publicKeys,
   useEthereumFolder,
   voteOf,
 } from '../../../test/support/ethereum.ts';
 import { StateFile } from '../../watermark-file.ts';
+import oracle from '../fixtures/roots.json' with { type: 'json' };
 import { nodeOf } from '../config.ts';
 import { SignerDriver } from '../driver-signer.ts';
 import { EthereumMemberDriver } from '../member-driver.ts';
@@ -37,6 +39,11 @@ const registration = (recipient: string) => ({
     pubkey: publicKeys[0],
   },
 });
+
+const withRoot = (type: string): object => {
+  const found = oracle.cases.find(({ request }) => request.type === type);
+  return { ...found?.request, fork_info: fork, signingRoot: found?.root };
+};
 
 describe.each(['release', 'gate'])('custody %s', (custody) => {
   const opened = async (more: object = {}, unit = { uid: me }) => {
@@ -104,6 +111,20 @@ describe.each(['release', 'gate'])('custody %s', (custody) => {
     const asked = { ...registration(ours), signingRoot: `0x${root.toString('hex')}` };
     expect(await (await opened()).sign(asked)).toBe(200);
     expect(await (await opened({ genesisForkVersion: '0x00000000' })).sign(asked)).toBe(400);
+  });
+
+  test("a proposer's preferences are signed for a listed fee recipient only", async () => {
+    const preferences = withRoot('PROPOSER_PREFERENCES');
+    const listed = await opened({ feeRecipients: [`0x${'06'.repeat(20)}`] });
+    expect(await listed.sign(preferences)).toBe(200);
+    expect(await (await opened({ feeRecipients: [ours] })).sign(preferences)).toBe(412);
+  });
+
+  test("an exit is signed for a listed key only, under Capella's fork version", async () => {
+    const exit = withRoot('VOLUNTARY_EXIT');
+    expect(await (await opened()).sign(exit)).toBe(412);
+    expect(await (await opened({ exitKeys: [publicKeys[1]] })).sign(exit)).toBe(412);
+    expect(await (await opened({ exitKeys: [publicKeys[0]] })).sign(exit)).toBe(200);
   });
 
   test('another user than the unit’s gets nothing, and the node says so until its client has come', async () => {

@@ -2,14 +2,14 @@ import { join } from 'node:path';
 import { durationMs, type Clock } from '../../../core/safety/time.ts';
 import { untilAborted, type Health, type DriverOptions } from '../../driver.ts';
 import { Horizon } from '../../horizon.ts';
-import { atOf } from '../../round-cache.ts';
+import { atOf, type At } from '../../round-cache.ts';
 import type { SignState, StateFile } from '../../watermark-file.ts';
 import { beacon } from '../beacon.ts';
 import type { EthereumNode } from '../config.ts';
 import { beaconHealth } from '../health.ts';
 import { ethereumMark, type EthereumMark } from '../mark.ts';
 import { Callers } from './callers.ts';
-import { signRequest } from './duties.ts';
+import { feeRecipientOf, isForBuilders, signRequest } from './duties.ts';
 import { serveSigner, type Served } from './server.ts';
 import { EthereumSigner, slashable } from './signer.ts';
 import { HistoryStore } from './store.ts';
@@ -29,6 +29,7 @@ export class SignerHost {
   readonly #chain: EthereumNode;
   readonly #clock: Clock;
   #forkVersion: string | undefined;
+  #capellaVersion: string | undefined;
   readonly #horizon: Horizon;
   readonly #callers: Callers;
   #serves = false;
@@ -67,6 +68,7 @@ export class SignerHost {
       publicKeys: chain.publicKeys,
       genesisValidatorsRoot: chain.genesisValidatorsRoot,
       genesisForkVersion: () => this.#forkVersion ?? mainnetForkVersion,
+      capellaForkVersion: () => this.#capellaVersion,
       slotsPerEpoch: chain.slotsPerEpoch,
       store: this.store,
       mark: {
@@ -90,18 +92,27 @@ export class SignerHost {
    * Why not even the client gets this signed, or null. The signer itself refuses what it cannot
    * parse.
    */
-  async #objection(body: unknown): Promise<string | null> {
+  async #objection(publicKey: string, body: unknown): Promise<string | null> {
     const { data: duty } = signRequest.safeParse(body);
-    if (duty?.type === 'VALIDATOR_REGISTRATION') {
-      this.#forkVersion ??= await beacon
-        .genesisForkVersion(atOf(this.#chain.beacon, this.#clock.timeout(durationMs(1_000))))
-        .catch(() => undefined);
-      const recipient = duty.validator_registration.fee_recipient.toLowerCase();
+    if (duty === undefined) return null;
+    const node = (): At => atOf(this.#chain.beacon, this.#clock.timeout(durationMs(1_000)));
+    if (duty.type === 'VOLUNTARY_EXIT') {
+      const key = `0x${publicKey.slice(-96).toLowerCase()}`;
+      if (this.#chain.exitKeys?.includes(key) !== true) {
+        return `${key} is not in chain.exitKeys of the guard: an exit cannot be taken back`;
+      }
+      this.#capellaVersion ??= await beacon.capellaForkVersion(node()).catch(() => undefined);
+    }
+    if (isForBuilders(duty)) {
+      this.#forkVersion ??= await beacon.genesisForkVersion(node()).catch(() => undefined);
+    }
+    const recipient = feeRecipientOf(duty)?.toLowerCase();
+    if (recipient !== undefined) {
       const isAllowed =
         this.#chain.feeRecipients?.some((one) => one.toLowerCase() === recipient) ?? true;
       return isAllowed ? null : `${recipient} is not in chain.feeRecipients of the guard`;
     }
-    const mark = duty && slashable(duty);
+    const mark = slashable(duty);
     return mark ? this.#horizon.refusal(this.#slotOf(mark)) : null;
   }
 
@@ -114,7 +125,7 @@ export class SignerHost {
         publicKeys: this.signer.publicKeys,
         admits: (caller) => this.#callers.admits(caller),
         sign: async (publicKey, body) => {
-          const reason = await this.#objection(body);
+          const reason = await this.#objection(publicKey, body);
           return reason === null ? sign(publicKey, body) : { ok: false, status: 412, reason };
         },
       },

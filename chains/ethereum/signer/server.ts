@@ -5,7 +5,8 @@ import type { BlsOutcome } from './signer.ts';
 
 /** The signer over HTTP, in the API of Web3Signer, on loopback only. */
 
-const maxBodyBytes = 1_000_000;
+/** Since Gloas a request may hold a whole execution payload, in hex. */
+const maxBodyBytes = 8_000_000;
 const headersTimeoutMs = 5_000;
 const requestTimeoutMs = 10_000;
 

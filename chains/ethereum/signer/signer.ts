@@ -10,6 +10,7 @@ import {
 import { epochOf, type EthereumMark } from '../mark.ts';
 import type { BlsKey } from './bls.ts';
 import {
+  isForBuilders,
   rooted,
   signRequest,
   signingRootOf,
@@ -51,6 +52,8 @@ export interface SignerOptions {
   /** `0x` and 64 hex in lower case. */
   readonly genesisValidatorsRoot: string;
   readonly genesisForkVersion: () => string;
+  /** Without it no exit is signed. */
+  readonly capellaForkVersion?: () => string | undefined;
   readonly slotsPerEpoch: number;
   readonly store: HistoryStore;
   /**
@@ -176,7 +179,7 @@ export class EthereumSigner {
     const { genesisValidatorsRoot, genesisForkVersion, slotsPerEpoch } = this.#options;
     const { fork_info: fork } = request;
     if (
-      request.type !== 'VALIDATOR_REGISTRATION' &&
+      !isForBuilders(request) &&
       fork?.genesis_validators_root.toLowerCase() !== genesisValidatorsRoot
     ) {
       return refused(400, `this signer is for chain ${genesisValidatorsRoot}`);
@@ -193,6 +196,7 @@ export class EthereumSigner {
         duty: rooted(request, (slot) => epochOf(slot, slotsPerEpoch)),
         fork,
         genesisForkVersion: genesisForkVersion(),
+        capellaForkVersion: this.#options.capellaForkVersion?.(),
       });
     } catch (error) {
       return refused(400, `cannot be verified: ${(error as Error).message}`);

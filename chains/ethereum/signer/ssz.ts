@@ -58,11 +58,18 @@ export const uint64Root = (value: string | number | bigint): Buffer => {
   return chunk;
 };
 
+export const uint256Root = (value: string): Buffer =>
+  bytesOf(
+    BigInt(value)
+      .toString(16)
+      .padStart(chunkBytes * 2, '0'),
+  ).reverse();
+
 /**
- * Root of a bit list with room for `limitBits`. Its highest set bit tells where it ends.
- * @throws RangeError when there is none.
+ * The chunks of a bit list, and its length. Its highest set bit tells where it ends.
+ * @throws RangeError when there is none, or it is too long.
  */
-export const bitlistRoot = (hex: string, limitBits: number): Buffer => {
+const bitsOf = (hex: string, limitBits: number): { chunks: Buffer[]; length: number } => {
   const bytes = bytesOf(hex);
   const last = bytes.at(-1) ?? 0;
   if (last === 0) throw new RangeError('a bit list without its end');
@@ -72,12 +79,50 @@ export const bitlistRoot = (hex: string, limitBits: number): Buffer => {
     throw new RangeError(`a bit list of ${length} bits, expected at most ${limitBits}`);
   }
   bytes[bytes.length - 1] = last & ~(1 << endBit);
-  const used = bytes.subarray(0, Math.ceil(length / 8));
+  return { chunks: chunked(bytes.subarray(0, Math.ceil(length / 8))), length };
+};
+
+/** Root of a bit list with room for `limitBits`. @throws RangeError as `bitsOf`. */
+export const bitlistRoot = (hex: string, limitBits: number): Buffer => {
+  const { chunks, length } = bitsOf(hex, limitBits);
+  return sha256(merkleize(chunks, Math.ceil(limitBits / (chunkBytes * 8))), uint64Root(length));
+};
+
+export const byteListRoot = (hex: string, limitBytes: number): Buffer => {
+  const bytes = bytesOf(hex);
   return sha256(
-    merkleize(chunked(used), Math.ceil(limitBits / (chunkBytes * 8))),
-    uint64Root(length),
+    merkleize(chunked(bytes), Math.ceil(limitBytes / chunkBytes)),
+    uint64Root(bytes.length),
   );
 };
+
+/** EIP-7916: trees of 1, 4, 16, … leaves, each beside the root of those that follow. */
+const progressive = (chunks: readonly Uint8Array[], leaves = 1): Buffer =>
+  chunks.length === 0
+    ? zeroAt(0)
+    : sha256(
+        merkleize(chunks.slice(0, leaves), leaves),
+        progressive(chunks.slice(leaves), leaves * 4),
+      );
+
+/** Root of a progressive list, from the roots of its members. */
+export const progressiveListRoot = (roots: readonly Uint8Array[]): Buffer =>
+  sha256(progressive(roots), uint64Root(roots.length));
+
+export const progressiveBytesRoot = (hex: string): Buffer => {
+  const bytes = bytesOf(hex);
+  return sha256(progressive(chunked(bytes)), uint64Root(bytes.length));
+};
+
+/** @throws RangeError as `bitsOf`. */
+export const progressiveBitlistRoot = (hex: string, limitBits: number): Buffer => {
+  const { chunks, length } = bitsOf(hex, limitBits);
+  return sha256(progressive(chunks), uint64Root(length));
+};
+
+/** EIP-7495, for a container whose fields are all active. */
+export const progressiveContainerRoot = (...fields: readonly Uint8Array[]): Buffer =>
+  sha256(progressive(fields), uint64Root(2n ** BigInt(fields.length) - 1n));
 
 /** Root of a container: of the roots of its fields, in their order. */
 export const containerRoot = (...fields: readonly Uint8Array[]): Buffer => merkleize(fields);

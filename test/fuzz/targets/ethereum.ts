@@ -12,7 +12,6 @@ import { HistoryStore, type StoreDisk } from '../../../chains/ethereum/signer/st
 import { systemClock } from '../../../runtime/clock.ts';
 import { mutate, mutateText, noise } from '../mutate.ts';
 import type { Random } from '../random.ts';
-import { answerWith, restore } from '../replies.ts';
 import { hold, same, target, type Outcome, type Target } from '../target.ts';
 
 /**
@@ -147,12 +146,12 @@ const keymanager = target<Replies>({
     status: valid || !random.once(10) ? 200 : random.pick([204, 400, 401, 500]),
   }),
   run: async ({ list, remove, status }) => {
-    answerWith((_, body) => ({ status, body: body === '' ? list : remove }));
     const manager = new Keymanager({
       url: 'http://127.0.0.1:1',
       tokenFile: null,
       clock: systemClock,
       timeoutMs: 1_000,
+      ask: async (_, { method }) => ({ status, text: method === 'GET' ? list : remove }),
     });
     const given = await manager.give({
       publicKeys: keys,
@@ -182,7 +181,6 @@ const keymanager = target<Replies>({
   },
   // Whatever it says that is not clear counts as not done.
   refuses: () => true,
-  close: restore,
 });
 
 const memoryDisk: StoreDisk = {

@@ -31,6 +31,19 @@ export const ethereumBugs: readonly Bug[] = [
     oracle,
   ),
   of(
+    'ceiling-ends-when-the-report-is-sent',
+    'The new report is on its way, so the old ceiling is as good as gone.',
+    [
+      {
+        file: 'chains/ethereum/signer/ceiling.ts',
+        find: 'this.#reports += 1;',
+        replace: 'this.#reports += 1;\n    this.#standing.clear();',
+      },
+    ],
+    'chains/ethereum/signer/ceiling.test.ts',
+    'the next floor covers every source that it signed',
+  ),
+  of(
     'signer-trusts-the-root',
     'Clients compute the signing root themselves, so it is not computed again: a vote passes a closed gate as a selection proof.',
     [
@@ -59,7 +72,7 @@ export const ethereumBugs: readonly Bug[] = [
   ),
   of(
     'keymanager-takes-the-first-export',
-    'The first deletion has given the export already; the one after the restart only proves it. Lodestar 1.5.1 goes on with the key in between.',
+    'The first deletion has given the export already; the one after the restart only proves it. A client may go on with the key in between.',
     [
       {
         file: keymanager,

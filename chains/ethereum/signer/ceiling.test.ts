@@ -1,0 +1,135 @@
+import fc from 'fast-check';
+import { describe, expect, test } from 'vitest';
+import { floorAfter, promisedSource } from '../../../core/safety/watermark.ts';
+import { t } from '../../../test/support/core.ts';
+import type { Declaration } from '../../driver.ts';
+import { join } from '../eip3076.ts';
+import type { EthereumMark } from '../mark.ts';
+import { SourceCeiling } from './ceiling.ts';
+
+const vote = (source: number, target: number): EthereumMark => ({
+  kind: 'eip3076',
+  slot: 0,
+  source,
+  target,
+});
+
+/** A holder, its reports on their way, and the table. A report never replaces a later one. */
+class Holder {
+  signed = vote(0, 0);
+  ceiling = this.#started();
+  table: Declaration['word'] = {};
+  #sent: Declaration[] = [];
+
+  #started(): SourceCeiling {
+    const ceiling = new SourceCeiling(() => this.signed);
+    ceiling.begin(t(1));
+    return ceiling;
+  }
+
+  sign(mark: EthereumMark): void {
+    if (this.ceiling.allows(mark)) this.signed = join(this.signed, mark);
+    else this.ceiling.ask(mark);
+  }
+
+  send(): void {
+    this.#sent.push(this.ceiling.declare(t(1)));
+  }
+
+  land(which: number, isAnswered: boolean): void {
+    const report = this.#sent.splice(0, which + 1).at(-1);
+    if (report === undefined) return;
+    this.table = report.word;
+    if (isAnswered) report.acknowledged();
+  }
+
+  report(): void {
+    this.send();
+    this.land(this.#sent.length, true);
+  }
+
+  /** A new guard opens only after a report of its own. */
+  restart(): void {
+    this.ceiling = this.#started();
+    this.report();
+  }
+}
+
+const step = fc.oneof(
+  fc.tuple(fc.nat(3), fc.integer({ min: 1, max: 4 })).map(([rise, lag]) => (holder: Holder) => {
+    const source = holder.signed.source + rise;
+    holder.sign(vote(source, Math.max(source + lag, holder.signed.target + 1)));
+  }),
+  fc.constant((holder: Holder) => {
+    holder.send();
+  }),
+  fc.tuple(fc.nat(2), fc.boolean()).map(([which, isAnswered]) => (holder: Holder) => {
+    holder.land(which, isAnswered);
+  }),
+  fc.constant((holder: Holder) => {
+    holder.restart();
+  }),
+);
+
+test('whenever the holder dies, the next floor covers every source that it signed', () => {
+  let lowered = 0;
+  fc.assert(
+    fc.property(fc.array(step, { maxLength: 40, size: 'max' }), (steps) => {
+      const holder = new Holder();
+      for (const take of steps) {
+        take(holder);
+        const floor = floorAfter({
+          before: vote(0, 0),
+          duty: { kind: 'eip3076', slotsPerEpoch: 8 },
+          evidence: {},
+          head: holder.signed.target * 8,
+          margin: 0,
+          promised: promisedSource(
+            { node: 'amber', floor: 1, ...holder.table },
+            { holder: 'amber', releasedTerm: 1, phase: 'FENCED' },
+          ),
+        }) as EthereumMark;
+        expect(floor.source).toBeGreaterThanOrEqual(holder.signed.source);
+        if (floor.source < holder.signed.target) lowered += 1;
+      }
+    }),
+    { numRuns: 500 },
+  );
+  expect(lowered).toBeGreaterThan(0);
+});
+
+describe('a ceiling', () => {
+  const lagging = (): Holder => {
+    const holder = new Holder();
+    holder.sign(vote(3, 5));
+    holder.report();
+    return holder;
+  };
+
+  test('is not declared while each epoch is justified', () => {
+    const holder = new Holder();
+    holder.sign(vote(4, 5));
+    expect(holder.ceiling.wantsReport).toBe(false);
+    holder.report();
+    expect(holder.table).toEqual({});
+  });
+
+  test.each([
+    ['raised', vote(4, 9), { ceiling: { term: 1, source: 4 } }],
+    ['withdrawn', vote(8, 9), {}],
+  ])('is %s for a higher source, which waits for the answer', (_, higher, word) => {
+    const holder = lagging();
+    expect(holder.table).toEqual({ ceiling: { term: 1, source: 3 } });
+    holder.sign(higher);
+    holder.send();
+    holder.land(0, false);
+    expect([holder.ceiling.allows(higher), holder.ceiling.wantsReport]).toEqual([false, true]);
+    holder.report();
+    expect([holder.ceiling.allows(higher), holder.ceiling.wantsReport]).toEqual([true, false]);
+    expect(holder.table).toEqual(word);
+  });
+
+  test('leaves the report once a later term is released', () => {
+    expect(lagging().ceiling.declare(t(2)).word).toEqual({});
+  });
+});

@@ -1,0 +1,23 @@
+import * as z from 'zod';
+
+/** The basic types of SSZ, as the JSON of a request writes them. */
+
+export const hexBytes = (bytes: number): z.ZodString =>
+  z.string().regex(new RegExp(`^0x[0-9a-fA-F]{${bytes * 2}}$`));
+export const root = hexBytes(32);
+export const signature = hexBytes(96);
+export const uint64 = z
+  .string()
+  .regex(/^\d{1,20}$/, { abort: true })
+  .refine((text) => BigInt(text) < 2n ** 64n);
+/** A slot or an epoch that is compared: far beyond any chain's age, and exact. */
+export const count = z
+  .string()
+  .regex(/^\d{1,15}$/)
+  .transform(Number);
+export const byteList = (most: number): z.ZodString =>
+  z
+    .string()
+    .max(2 + most * 2)
+    .regex(/^0x[0-9a-fA-F]*$/)
+    .refine((text) => text.length % 2 === 0);

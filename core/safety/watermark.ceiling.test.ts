@@ -1,0 +1,58 @@
+import { describe, expect, test } from 'vitest';
+import { t } from '../../test/support/core.ts';
+import { floorAfter, promisedSource, type Watermark } from './watermark.ts';
+
+describe('a ceiling counts', () => {
+  const report = { node: 'amber', floor: 2, ceiling: { term: t(2), source: 40 } };
+  const fenced = { holder: 'amber', releasedTerm: 2, phase: 'FENCED' };
+  const fencing = { ...fenced, phase: 'FENCING' };
+
+  test('once the holder cannot withdraw it', () => {
+    expect(promisedSource(report, fenced)).toBe(40);
+    expect(promisedSource({ ...report, floor: 3 }, fencing)).toBe(40);
+    expect(promisedSource(report, fencing)).toBeUndefined();
+  });
+  test('only from the recorded active, for the term of its release', () => {
+    expect(promisedSource(undefined, fenced)).toBeUndefined();
+    expect(promisedSource({ node: 'amber', floor: 2 }, fenced)).toBeUndefined();
+    expect(promisedSource({ ...report, node: 'birch' }, fenced)).toBeUndefined();
+    expect(promisedSource(report, { ...fenced, releasedTerm: 3 })).toBeUndefined();
+  });
+});
+
+describe('the floor under a promised source', () => {
+  const mark = (slot: number, source: number, target: number): Watermark => ({
+    kind: 'eip3076',
+    slot,
+    source,
+    target,
+  });
+  const crash = {
+    duty: { kind: 'eip3076', slotsPerEpoch: 8 },
+    evidence: {},
+    head: 800,
+    margin: 2,
+    before: mark(160, 20, 21),
+  } as const;
+
+  test.each([
+    [undefined, 100],
+    [19, 100],
+    [20, 20],
+    [40, 40],
+    [101, 100],
+  ])('of %s has the source %i, and the slot and target of the head', (promised, source) => {
+    expect(floorAfter({ ...crash, promised })).toEqual(mark(802, source, 101));
+  });
+  test('needs no floor before', () => {
+    expect(floorAfter({ ...crash, before: null, promised: 40 })).toEqual(mark(802, 40, 101));
+  });
+  test('never lies below an exact record', () => {
+    const evidence = { watermark: mark(790, 50, 99) };
+    expect(floorAfter({ ...crash, evidence, promised: 40 })).toEqual(evidence.watermark);
+  });
+  test('means nothing on another chain', () => {
+    const floor = floorAfter({ ...crash, duty: { kind: 'slot' }, before: null, promised: 40 });
+    expect(floor).toEqual({ kind: 'slot', slot: 802 });
+  });
+});
