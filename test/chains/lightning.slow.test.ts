@@ -123,6 +123,11 @@ describe('the state check', () => {
       'channel.db is a channel state in a file',
     ],
     [
+      'a channel.sqlite that is left',
+      () => writeFileSync(join(root, 'lnd', 'data', 'channel.sqlite'), ''),
+      'channel.sqlite is a channel state in a file',
+    ],
+    [
       'no leader election',
       () => conf(without('cluster.enable')),
       'cluster.enable-leader-election is not set',
@@ -193,9 +198,26 @@ describe('the state check', () => {
     expect(said.startsWith('LndUnsafe: ')).toBe(true);
     expect(status).toBe(1);
   });
+  test('refuses an etcd of another cluster, to the last digit, and one that does not tell', () => {
+    const pinned = (id: string) =>
+      run('lnd-state-check.sh', [join(root, 'ln-1.json'), join(root, 'lnd', 'lnd.conf'), '', id]);
+    expect(pinned('7').said).toContain('is cluster unknown: expected 7');
+    bin(
+      'etcdctl',
+      `[ "$3" = health ] && exit 0
+[ "$2 $3 $4" = "endpoint status --write-out=fields" ] || exit 128
+echo '"ClusterID" : 14841639068965178418'
+echo '"MemberID" : 10276657743932975437'`,
+    );
+    expect(pinned('14841639068965178418').status).toBe(0);
+    expect(pinned('14841639068965178419')).toMatchObject({
+      status: 1,
+      said: expect.stringContaining('a copy may hold an old channel state') as string,
+    });
+  });
   test('refuses to be asked in another way', () => {
     expect(run('lnd-state-check.sh').status).toBe(1);
-    expect(run('lnd-state-check.sh', ['a', 'b', 'c', 'd']).said).toContain('usage:');
+    expect(run('lnd-state-check.sh', ['a', 'b', 'c', 'd', 'e']).said).toContain('usage:');
   });
 });
 

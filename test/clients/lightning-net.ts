@@ -107,6 +107,7 @@ export class LightningNet {
   #etcdctl(host: string, ...args: string[]): Promise<string> {
     return printed(`${this.bin.etcd}/etcdctl`, [
       `--endpoints=https://${host}`,
+      '--insecure-transport=false',
       '--insecure-skip-tls-verify',
       ...args,
     ]);

@@ -1,4 +1,5 @@
-import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { spawnSync } from 'node:child_process';
+import { copyFileSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { nodeOf } from '../../chains/systemd/config.ts';
 import { SystemdDriver, type SystemdOptions } from '../../chains/systemd/driver.ts';
@@ -18,12 +19,12 @@ import { LightningNet, soon } from './lightning-net.ts';
 const page = readFileSync(join(root, 'docs', 'lightning.md'), 'utf8');
 const password = 'of-a-test-wallet';
 
-const guarded = async (net: LightningNet, name: string) => {
+const guarded = async (net: LightningNet, name: string, etcd = net.etcd) => {
   const paths = { keyDir: join(net.folder, name, 'run'), stateDir: join(net.folder, name) };
   const conf = (/```ini\n([^`]*)/.exec(page)?.[1] ?? '')
     .replace('amber', name)
     .replace('/run/baton/ln-1', paths.keyDir)
-    .replace('etcd.internal:2379', net.etcd)
+    .replace('etcd.internal:2379', etcd)
     .replaceAll('/etc/lnd/etcd', join(net.folder, 'etcd/fixtures/client'));
   // etcd signs its own certificate here, and a short session saves time.
   const node = await net.node(
@@ -37,29 +38,53 @@ const guarded = async (net: LightningNet, name: string) => {
     join(root, 'chains/systemd/examples', script),
   ];
   const file = join(node.home, 'guard.json');
+  const stateCheck = [
+    ...example('lnd-state-check.sh'),
+    file,
+    join(node.home, 'lnd.conf'),
+    'lnd.service',
+    await net.clusterId(),
+  ];
   const chain = nodeOf({
     kind: 'systemd',
     healthCommand: example('lnd-health.sh'),
     readinessCommand: example('lnd-ready.sh'),
     watermarkCommand: null,
-    stateCheckCommand: [...example('lnd-state-check.sh'), file, join(node.home, 'lnd.conf')],
+    stateCheckCommand: stateCheck,
   });
   const config = { chain, paths, unit: 'lnd.service', timing: timing.parse({}) };
   writeFileSync(file, JSON.stringify(config));
   const unit = unitOf(node.start, 'TERM');
-  const driver = new SystemdDriver({
-    config,
-    clock,
-    systemctl: unit as unknown as SystemdOptions['systemctl'],
-    state: new StateFile(join(node.home, 'watermark.json')),
-  });
-  const open = () =>
+  const newDriver = () =>
+    new SystemdDriver({
+      config,
+      clock,
+      systemctl: unit as unknown as SystemdOptions['systemctl'],
+      state: new StateFile(join(node.home, 'watermark.json')),
+    });
+  let driver = newDriver();
+  const open = (again = false) =>
     driver.activate(
-      { key: Buffer.from(password), floor: { kind: 'slot', slot: 0 } },
+      { key: Buffer.from(password), floor: { kind: 'slot', slot: 0 }, again },
       new AbortController().signal,
     );
-  return { ...node, unit, driver, open };
+  /** The folder of the key is a tmpfs on a real node. */
+  const cutPower = async () => {
+    await unit.kill();
+    rmSync(paths.keyDir, { recursive: true });
+    driver = newDriver();
+  };
+  /** @throws unless the driver keeps lnd down, and the state check gives this reason. */
+  const isRefused = async (reason: RegExp) => {
+    const refusal = await open().then(() => 'none', String);
+    const { stderr } = spawnSync('env', stateCheck.slice(1), { encoding: 'utf8' });
+    if (!refusal.includes('state check') || !reason.test(stderr) || !(await unit.isDown())) {
+      throw new Error(`${name} must be refused for ${reason}; the refusal: ${refusal} ${stderr}`);
+    }
+  };
+  return { ...node, paths, unit, open, cutPower, isRefused, demote: () => driver.demote() };
 };
+type Guarded = Awaited<ReturnType<typeof guarded>>;
 type Lnd = Awaited<ReturnType<LightningNet['node']>>;
 
 const reaches = (node: Lnd, state: string) =>
@@ -96,6 +121,36 @@ const fundedPeer = async (net: LightningNet) => {
   return peer;
 };
 
+/** An old home has a database of its own: in a file that is left, or by its lnd.conf. */
+const refusesLocalState = async (node: Guarded, realFile: string) => {
+  const left = join(node.home, 'data', 'channel.db');
+  copyFileSync(realFile, left);
+  await node.isRefused(/is a channel state in a file/);
+  rmSync(left);
+  const file = join(node.home, 'lnd.conf');
+  const conf = readFileSync(file, 'utf8');
+  writeFileSync(file, conf.replace('db.backend=etcd', 'db.backend=bolt'));
+  await node.isRefused(/db.backend is bolt/);
+  writeFileSync(file, conf);
+};
+
+const closedChannels = async (peer: Lnd) =>
+  (await peer.ask<{ channels: { close_type: string }[] }>('closedchannels')).channels;
+
+/** Without Baton, a second lnd starts on the copy and publishes its state. The peer punishes it. */
+const control = async (net: LightningNet, stale: Guarded, peer: Lnd) => {
+  writeFileSync(join(stale.paths.keyDir, 'key'), password);
+  await stale.unit.start();
+  await reaches(stale, 'SERVER_ACTIVE');
+  const { channels } = await stale.ask<{ channels: { channel_point: string }[] }>('listchannels');
+  const [funding = '', index = ''] = channels[0]?.channel_point.split(':') ?? [];
+  await stale.ask('closechannel', '--force', funding, index);
+  await soon('a breach in the eyes of the peer', async () => {
+    await net.btcctl('generate', '1');
+    return (await closedChannels(peer))[0]?.close_type === 'BREACH_CLOSE';
+  });
+};
+
 const moves = async function* (net: LightningNet) {
   const peer = await fundedPeer(net);
   const [amber, birch] = [await guarded(net, 'amber'), await guarded(net, 'birch')];
@@ -122,7 +177,8 @@ const moves = async function* (net: LightningNet) {
   };
   await isPaid(amber, 1_000);
   yield 'the example starts, and is paid';
-  await amber.driver.demote();
+  const stale = await guarded(net, 'cedar', await net.copyOfEtcd());
+  await amber.demote();
   await birch.open();
   await isPaid(birch, 2_000);
   yield 'planned move';
@@ -135,6 +191,17 @@ const moves = async function* (net: LightningNet) {
   await isPaid(amber, 4_000);
   await reaches(birch, 'WAITING_TO_START');
   yield 'the old node returns with its password, and waits';
+  await birch.cutPower();
+  await amber.cutPower();
+  await amber.open(true);
+  await isPaid(amber, 5_000);
+  yield 'power cut and return';
+  await refusesLocalState(birch, join(peer.home, 'data/graph/simnet/channel.db'));
+  await stale.isRefused(/a copy may hold an old channel state/);
+  await isPaid(amber, 6_000);
+  yield 'an old home with a local database, or with a copy of etcd, is refused';
+  await control(net, stale, peer);
+  yield 'the control loses the channel';
 };
 
 /** @throws at the first check that fails, and then keeps the logs. */

@@ -1,6 +1,6 @@
 #!/bin/sh
 # The state check of an lnd node (`stateCheckCommand`): exits 0 only where a second lnd on the same channels cannot lose funds.
-# usage: lnd-state-check.sh GUARD_FILE LND_CONF [UNIT]
+# usage: lnd-state-check.sh GUARD_FILE LND_CONF [UNIT [ETCD_CLUSTER_ID]]
 # Needs jq, systemctl, etcdctl, and psql where the state is in postgres. Reads only. Answers within the stop time of the guard, or is killed: no answer is no.
 set -eu
 
@@ -9,8 +9,8 @@ refuse() {
   exit 1
 }
 
-if [ $# -lt 2 ] || [ $# -gt 3 ]; then refuse 'usage: lnd-state-check.sh GUARD_FILE LND_CONF [UNIT]'; fi
-guard=$1 conf=$2 unit=${3:-lnd.service}
+if [ $# -lt 2 ] || [ $# -gt 4 ]; then refuse 'usage: lnd-state-check.sh GUARD_FILE LND_CONF [UNIT [ETCD_CLUSTER_ID]]'; fi
+guard=$1 conf=$2 unit=${3:-lnd.service} cluster=${4:-}
 [ -r "$guard" ] || refuse "$guard cannot be read"
 [ -r "$conf" ] || refuse "$conf cannot be read"
 
@@ -43,7 +43,7 @@ case ${backend:-bolt} in
   *) refuse "db.backend is ${backend:-bolt}: expected postgres or etcd, because a channel state in a file is not there on the other node" ;;
 esac
 lnd_dir=$(option lnddir)
-left=$(find "${lnd_dir:-$(dirname "$conf")}" -name channel.db -type f 2>/dev/null | head -n 1)
+left=$(find "${lnd_dir:-$(dirname "$conf")}" \( -name channel.db -o -name channel.sqlite \) -type f 2>/dev/null | head -n 1)
 [ -z "$left" ] || refuse "$left is a channel state in a file: move it away once it is migrated"
 
 is_on cluster.enable-leader-election || refuse 'cluster.enable-leader-election is not set: lnd itself must refuse to be the second one'
@@ -62,6 +62,11 @@ user=$(option db.etcd.user)
 # Every user of the machine can read a command's arguments.
 [ -z "$user" ] || { ETCDCTL_USER="$user:$(option db.etcd.pass)" && export ETCDCTL_USER; }
 etcdctl "$@" endpoint health >/dev/null 2>&1 || refuse "etcd at $host is not well"
+# An etcd that was restored from a snapshot is another cluster. jq would round the number.
+if [ -n "$cluster" ]; then
+  found=$(etcdctl "$@" endpoint status --write-out=fields 2>/dev/null | sed -n 's/^"ClusterID" : //p' | sort -u)
+  [ "$found" = "$cluster" ] || refuse "etcd at $host is cluster ${found:-unknown}: expected $cluster, because a copy may hold an old channel state"
+fi
 [ "$backend" = postgres ] || exit 0
 
 dsn=$(option db.postgres.dsn)
