@@ -98,7 +98,7 @@ describe('what the keys carry with them', () => {
       [`${first}/gas_limit`]: { gas_limit: '45000000' },
       [`${second}/feerecipient`]: { ethaddress: own },
       [`${second}/gas_limit`]: { gas_limit: '45000000' },
-      [`${second}/graffiti`]: { graffiti: 'ours' },
+      [`${second}/graffiti`]: { graffiti: 'ours'.padEnd(32, '\0') },
     });
   });
   test.each([

@@ -21,6 +21,13 @@ const told = z.object({ data: z.record(z.string(), z.unknown()) });
 const normal = ({ name }: ProposerField, value: string): string =>
   name === 'feeRecipient' ? value.toLowerCase() : value.replace(/\0+$/, '');
 
+/**
+ * A block holds graffiti as 32 bytes, filled up with zeroes. Prysm 7.1.2 passes a shorter one on as
+ * it is: its beacon node's REST API refuses that, and the key proposes no block.
+ */
+const onWire = ({ name }: ProposerField, value: string): string =>
+  name === 'graffiti' ? value + '\0'.repeat(32 - Buffer.byteLength(value)) : value;
+
 /** @throws when the client does not tell this very value afterwards. */
 const setField = async (
   place: KeymanagerPlace,
@@ -28,7 +35,7 @@ const setField = async (
   signal: AbortSignal,
 ): Promise<void> => {
   const path = `/eth/v1/validator/${key}/${field.route}`;
-  const body = { [field.wire]: value };
+  const body = { [field.wire]: onWire(field, value) };
   const { status } = await askKeymanager(place, { method: 'POST', path, body }, signal);
   if (status < 200 || status > 299) throw new Error(`the client answers HTTP ${status}`);
   const { text } = await askKeymanager(place, { method: 'GET', path }, signal);

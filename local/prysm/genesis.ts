@@ -29,6 +29,8 @@ const consensusConfig = ({ fork, secondsPerSlot }: GenesisOptions): string =>
       `${name.toUpperCase()}_FORK_VERSION: 0x2000009${at}`,
       `${name.toUpperCase()}_FORK_EPOCH: ${at <= forks.indexOf(fork) ? 0 : farEpoch}`,
     ]),
+    // A validator may exit at once.
+    'SHARD_COMMITTEE_PERIOD: 0',
     'TERMINAL_TOTAL_DIFFICULTY: 0',
     `SECONDS_PER_SLOT: ${secondsPerSlot}`,
     `SLOT_DURATION_MS: ${secondsPerSlot * 1_000}`,

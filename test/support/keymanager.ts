@@ -304,7 +304,6 @@ export class TestClient {
         data: names.map((key) => ({
           validating_pubkey: key,
           derivation_path: '',
-          readonly: false,
         })),
       });
       return;

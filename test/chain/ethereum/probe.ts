@@ -2,17 +2,21 @@ import { writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
+import type { KeymanagerPlace } from '../../../chains/ethereum/keymanager-api.ts';
 import { chains, type Before } from '../../../chains/index.ts';
 import { closeServer, listen } from '../../../local/loopback.ts';
 import { ethereumClients } from '../../../local/prysm/install.ts';
 import type { PrysmNet } from '../../../local/prysm/net.ts';
 import { root } from '../../../runtime/installation.ts';
 import { configOf } from '../../support/core.ts';
+import { keymanagerExchanges } from '../../support/keymanager-exchanges.ts';
 import { publicKeysOf } from './team.ts';
 
-/** The watch's probe at the real beacon node. */
+/** The watch's probe at the real beacon node, and the recordings of both APIs. */
 
 const never = new AbortController().signal;
+
+const source = `${ethereumClients}: npm run chains:ethereum -- --record`;
 
 const watched = async (net: PrysmNet, indices: readonly number[], url: string) => {
   const { genesisValidatorsRoot, slotsPerEpoch } = net;
@@ -68,9 +72,17 @@ export const recordLook = async (
   });
   await chains.look(await watched(net, indices, await listen(server)), 'east', null, never);
   await closeServer(server);
-  const source = `${ethereumClients}: npm run chains:ethereum -- --record`;
   writeFileSync(
     join(root, 'chains/ethereum/fixtures/prysm.json'),
     `${JSON.stringify({ source, duties: duties(), replies }, null, 2)}\n`,
+  );
+};
+
+/** Keeps what a real client answers, for the test of its stand-in. */
+export const recordKeymanager = async (net: PrysmNet, api: KeymanagerPlace): Promise<void> => {
+  const exchanges = await keymanagerExchanges(api, net.genesisValidatorsRoot);
+  writeFileSync(
+    join(root, 'chains/ethereum/fixtures/prysm-keymanager.json'),
+    `${JSON.stringify({ source, exchanges }, null, 2)}\n`,
   );
 };

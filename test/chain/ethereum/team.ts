@@ -4,15 +4,18 @@ import type { Driver, DriverConfig } from '../../../chains/driver.ts';
 import { type EthereumNode, node as nodeSchema } from '../../../chains/ethereum/config.ts';
 import { KeymanagerDriver } from '../../../chains/ethereum/driver-keymanager.ts';
 import { SignerDriver } from '../../../chains/ethereum/driver-signer.ts';
+import type { KeymanagerPlace } from '../../../chains/ethereum/keymanager-api.ts';
 import { lanesOf } from '../../../chains/ethereum/lanes.ts';
 import { EthereumMemberDriver } from '../../../chains/ethereum/member-driver.ts';
+import type { EthereumMark } from '../../../chains/ethereum/mark.ts';
 import { loadBls } from '../../../chains/ethereum/signer/bls.ts';
 import { StateFile } from '../../../chains/watermark-file.ts';
-import { attemptId, validatorId, type NodeId } from '../../../core/safety/ids.ts';
+import { attemptId, validatorId, type NodeId, type Term } from '../../../core/safety/ids.ts';
 import { timing } from '../../../core/safety/timing.ts';
 import type { Watermark } from '../../../core/safety/watermark.ts';
 import { endKept } from '../../../local/kept-process.ts';
 import { freePort } from '../../../local/loopback.ts';
+import type { PublishedDuty } from '../../../local/prysm/conflicts.ts';
 import { type PrysmNet, withKeys } from '../../../local/prysm/net.ts';
 import { RecordingProxy } from '../../../local/prysm/proxy.ts';
 import { systemClock } from '../../../runtime/clock.ts';
@@ -24,15 +27,34 @@ import { interopSecret } from './keys.ts';
  * with the driver of a guard.
  */
 
+const signal = new AbortController().signal;
+
 export interface Machine {
   readonly name: string;
-  readonly driver: Driver;
+  /** Its disk: the guard's state, and the client's database and wallet. */
+  readonly home: string;
+  driver: Driver;
   readonly proxy: RecordingProxy;
   /** The hold rule of its guard. */
   maySign: boolean;
   /** Ends client and driver at once, as when its power is cut. */
   readonly crash: () => Promise<void>;
+  /** A new guard starts on what the disk holds, and the client after it. */
+  readonly powerOn: () => Promise<void>;
 }
+
+/** The guard's file names it in mode keymanager. */
+export const graffiti = 'moves with the key';
+
+export const zero: EthereumMark = { kind: 'eip3076', slot: 0, source: 0, target: 0 };
+
+/** How many of these duties the floor forbids. */
+export const barredBy = (floor: EthereumMark, duties: readonly PublishedDuty[]): number =>
+  duties.filter((one) =>
+    one.kind === 'block'
+      ? one.slot <= floor.slot
+      : one.target <= floor.target || one.source < floor.source,
+  ).length;
 
 export interface Team {
   readonly indices: readonly number[];
@@ -86,35 +108,57 @@ const nodeOf = async (of: Places, more: Record<string, unknown>): Promise<Ethere
     ...more,
   });
 
+/** The client's keymanager API, and the arguments that open it. */
+const apiOf = async (home: string): Promise<{ api: KeymanagerPlace; apiArgs: string[] }> => {
+  const port = await freePort();
+  const tokenFile = join(home, 'api', 'token');
+  return {
+    api: { url: `http://127.0.0.1:${port}`, tokenFile },
+    apiArgs: ['--rpc', `--http-port=${port}`, `--keymanager-token-file=${tokenFile}`],
+  };
+};
+
 /** Mode signer: the client asks the guard for each signature. */
-export const signerMachine = async (of: Places, name: string): Promise<Machine> => {
+export const signerMachine = async (
+  of: Places,
+  name: string,
+  settings: Partial<EthereumNode> = {},
+): Promise<Machine> => {
   const { proxy, url } = await proxyOf(of, name);
-  const signerPort = await freePort();
-  const config = configOf(of.net, name, await nodeOf(of, { mode: 'signer', signerPort }));
-  const stop = new AbortController();
-  const driver = new SignerDriver({
-    config,
-    state: new StateFile(join(config.paths.stateDir, 'watermark.json')),
-    clock: systemClock,
-    maySign: () => machine.maySign,
-  });
-  const running = driver.run(stop.signal);
-  await driver.demote();
-  const client = of.net.client(name, {
-    url,
-    args: withSigner(signerPort),
-  });
+  const signerPort = settings.signerPort ?? (await freePort());
+  const home = join(of.net.folder, name);
+  const chain = await nodeOf(of, { mode: 'signer', signerPort, ...settings });
+  const config = configOf(of.net, name, chain);
+  const newDriver = (): Driver =>
+    new SignerDriver({
+      config,
+      state: new StateFile(join(config.paths.stateDir, 'watermark.json')),
+      clock: systemClock,
+      maySign: () => machine.maySign,
+    });
+  let end = async (): Promise<void> => undefined;
   const machine: Machine = {
     name,
-    driver,
+    home,
+    driver: newDriver(),
     proxy,
     maySign: false,
-    crash: async () => {
-      await endKept(client);
-      stop.abort();
-      await running;
+    crash: () => end(),
+    powerOn: async () => {
+      const stop = new AbortController();
+      machine.maySign = false;
+      machine.driver = newDriver();
+      const running = machine.driver.run(stop.signal);
+      await machine.driver.demote(stop.signal);
+      const client = of.net.client(name, { url, args: withSigner(signerPort) });
+      end = async () => {
+        await endKept(client);
+        stop.abort();
+        await running;
+      };
     },
   };
+  await machine.powerOn();
   return machine;
 };
 
@@ -191,39 +235,53 @@ export const openLanes = async (
   }
 };
 
+type KeymanagerMachine = Machine & { readonly api: KeymanagerPlace };
+
 /** Mode keymanager: keys are put into the client, and taken out of it. */
-export const keymanagerMachine = async (of: Places, name: string): Promise<Machine> => {
+export const keymanagerMachine = async (of: Places, name: string): Promise<KeymanagerMachine> => {
   const { proxy, url } = await proxyOf(of, name);
-  const port = await freePort();
   const home = join(of.net.folder, name);
+  const { api, apiArgs } = await apiOf(home);
   const keymanager = {
-    url: `http://127.0.0.1:${port}`,
-    tokenFile: join(home, 'api', 'token'),
+    ...api,
     restartProves: true,
     keystoreDirs: [join(home, 'wallet', 'direct', 'accounts')],
+    proposers: {
+      default: { feeRecipient: `0x${'ab'.repeat(20)}`, gasLimit: 45_000_000, graffiti },
+    },
   };
   const config = configOf(of.net, name, await nodeOf(of, { mode: 'keymanager', keymanager }));
-  const args = [
-    ...of.net.wallet(name),
-    '--rpc',
-    `--http-port=${port}`,
-    `--keymanager-token-file=${keymanager.tokenFile}`,
-  ];
+  // Without a builder, Prysm takes no gas limit.
+  const args = [...of.net.wallet(name), ...apiArgs, '--enable-builder'];
   const unit = unitOf(() => of.net.client(name, { url, args }), 'KILL');
-  const driver = new KeymanagerDriver({
-    config,
-    state: new StateFile(join(config.paths.stateDir, 'watermark.json')),
-    clock: systemClock,
-    systemctl: unit,
-  });
-  await driver.demote();
-  await unit.start();
-  await of.net.until(
-    `the keymanager of ${name} answers`,
-    async () => (await fetch(`${keymanager.url}/eth/v1/keystores`)).status === 401,
-    120_000,
-  );
-  return { name, driver, proxy, maySign: false, crash: unit.kill };
+  const newDriver = (): Driver =>
+    new KeymanagerDriver({
+      config,
+      state: new StateFile(join(config.paths.stateDir, 'watermark.json')),
+      clock: systemClock,
+      systemctl: unit,
+    });
+  const machine: KeymanagerMachine = {
+    name,
+    home,
+    api,
+    driver: newDriver(),
+    proxy,
+    maySign: false,
+    crash: unit.kill,
+    powerOn: async () => {
+      machine.driver = newDriver();
+      await machine.driver.demote(signal);
+      await unit.start();
+      await of.net.until(
+        `the keymanager of ${name} answers`,
+        async () => (await fetch(`${api.url}/eth/v1/keystores`)).status === 401,
+        120_000,
+      );
+    },
+  };
+  await machine.powerOn();
+  return machine;
 };
 
 /**
@@ -239,18 +297,18 @@ export const plainMachine = async (
   return { proxy };
 };
 
-const signal = new AbortController().signal;
-
 /** As the guard opens a gate. */
 export const open = async (
   machine: Machine,
-  of: { indices: readonly number[]; floor: Watermark },
+  of: { indices: readonly number[]; floor: Watermark; term?: Term; again?: boolean },
 ): Promise<void> => {
   const key = keyFileOf(of.indices);
-  machine.driver.prepare(of.floor);
+  machine.driver.prepare(of.floor, of.term);
   machine.maySign = true;
-  await machine.driver.activate({ key, floor: of.floor }, signal);
+  await machine.driver.activate({ key, floor: of.floor, again: of.again ?? false }, signal);
   key.fill(0);
+  const { distress } = await machine.driver.health(true, signal);
+  if (distress?.startsWith('ProposerNotSet') === true) throw new Error(distress);
 };
 
 /** As the guard relinquishes. @returns the exact mark. */
