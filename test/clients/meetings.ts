@@ -1,11 +1,13 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { standsFor as near } from '../../local/chains/near/server.ts';
 import { standsFor as polkadot } from '../../local/chains/polkadot/server.ts';
 import { standsFor as solana } from '../../local/chains/solana/server.ts';
 import { ethereumClients, installEthereum } from '../../local/prysm/install.ts';
+import { root } from '../../runtime/installation.ts';
 import { nodeChecks } from './cometbft-nodes.ts';
 import {
   cometbftVersions,
@@ -16,6 +18,8 @@ import {
 } from './cometbft.ts';
 import { lightningPrograms, lnd } from './lightning-net.ts';
 import { lightningChecks } from './lightning.ts';
+import { testValidator } from './solana-build.ts';
+import { agave, solanaChecks } from './solana.ts';
 
 /** Each client that Baton meets, and how: the rows of docs/clients.md. */
 
@@ -23,6 +27,8 @@ export interface MeetingOptions {
   readonly say: (line: string) => void;
   readonly record: boolean;
   readonly quick: boolean;
+  /** Of the Ethereum chain. */
+  readonly slotSeconds: string;
 }
 
 export interface Meeting {
@@ -37,6 +43,8 @@ export interface Meeting {
   readonly isQuick?: boolean;
   /** Whether it is built already, for a client that is too slow to build unasked. */
   readonly isBuilt?: () => boolean;
+  /** Its run blocks this process, so no other may be under way. */
+  readonly runsAlone?: boolean;
   build?(options: MeetingOptions): Promise<unknown>;
   /** @returns one line for each check. Those that passed begin with `ok `. */
   run(options: MeetingOptions): Promise<string[]>;
@@ -101,9 +109,14 @@ export const meetings: readonly Meeting[] = [
     client: 'Prysm',
     version: prysmVersion,
     real: `Electra with ${executionClient}, signer and keymanager: ${moves}, probe`,
-    recorded: 'probe',
+    recorded: 'probe, keymanager API',
     build: ({ say }) => installEthereum(say),
-    run: ({ record }) => ran('chain/ethereum/run.ts', ...(record ? ['--record'] : [])),
+    run: ({ record, slotSeconds }) =>
+      ran(
+        'chain/ethereum/run.ts',
+        `--slot-seconds=${slotSeconds}`,
+        ...(record ? ['--record'] : []),
+      ),
   },
   {
     chain: 'lightning',
@@ -113,6 +126,17 @@ export const meetings: readonly Meeting[] = [
     recorded: 'nothing',
     build: ({ say }) => lightningPrograms(say),
     run: ({ say }) => lightningChecks(say),
+  },
+  {
+    chain: 'solana',
+    client: 'agave',
+    version: agave.version,
+    real: 'its test validator, with a tower and under Alpenglow: probe and readers; no move',
+    recorded: 'nothing',
+    isBuilt: () => existsSync(join(root, '.cache', 'clients', `agave-${agave.version}`, 'bin')),
+    runsAlone: true,
+    build: ({ say }) => testValidator(say),
+    run: ({ say, record }) => solanaChecks(say, { record }),
   },
   standIn('solana', solana),
   standIn('near', near),

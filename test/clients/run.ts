@@ -6,8 +6,8 @@ import { meetings, type Meeting } from './meetings.ts';
 import { pageFile, pageWith, tableOf } from './table.ts';
 
 /**
- * `npm run clients [-- --only CHAIN,… --quick --record --write]`: builds the real clients, runs
- * Baton against them, and prints the table of docs/clients.md.
+ * `npm run clients [-- --only CHAIN,… --quick --record --write --slot-seconds N]`: builds the
+ * real clients, runs Baton against them, and prints the table of docs/clients.md.
  */
 
 const { values } = parseArgs({
@@ -15,11 +15,17 @@ const { values } = parseArgs({
     only: { type: 'string' },
     quick: { type: 'boolean', default: false },
     record: { type: 'boolean', default: false },
+    'slot-seconds': { type: 'string', default: '2' },
     write: { type: 'boolean', default: false },
   },
 });
 const say = (line: string): void => void process.stderr.write(`${line}\n`);
-const options = { say, quick: values.quick, record: values.record };
+const options = {
+  say,
+  quick: values.quick,
+  record: values.record,
+  slotSeconds: values['slot-seconds'],
+};
 
 const refuse = (why: string): never => {
   say(why);
@@ -31,6 +37,9 @@ const known = [...new Set(offered.map(({ chain }) => chain))];
 const only = values.only?.split(',');
 if (only?.some((chain) => !known.includes(chain))) {
   refuse(`--only is ${values.only}: expected some of ${known.join(',')}`);
+}
+if (!/^([2-9]|1[0-2])$/.test(options.slotSeconds)) {
+  refuse(`--slot-seconds is ${options.slotSeconds}: expected a whole number from 2 to 12`);
 }
 if (values.quick && values.write) refuse('--write needs whole runs: leave out --quick');
 
@@ -74,10 +83,12 @@ const wanted = chosen
   .filter((one) => !unbuilt.includes(one))
   .toSorted((a, b) => Number(b.chain === 'ethereum') - Number(a.chain === 'ethereum'));
 await inPairs(wanted, async (one) => one.build?.(options));
+const built = wanted.filter((one) => results.get(one) !== 'failed');
 await inPairs(
-  wanted.filter((one) => results.get(one) !== 'failed'),
+  built.filter(({ runsAlone }) => !runsAlone),
   meet,
 );
+for (const one of built.filter(({ runsAlone }) => runsAlone)) await inPairs([one], meet);
 
 process.stdout.write(tableOf(results));
 if (values.quick) say('--quick has run whole nodes of the last version only.');

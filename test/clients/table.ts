@@ -20,7 +20,7 @@ export const tableOf = (results: Results): string =>
   ].join('');
 
 /** What the page says of this very row. */
-const resultIn = (page: string, meeting: Meeting): string | undefined =>
+export const resultIn = (page: string, meeting: Meeting): string | undefined =>
   page
     .split('\n')
     .find((line) => line.startsWith(startOf(meeting)))
