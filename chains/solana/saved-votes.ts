@@ -11,7 +11,7 @@ import { fromBase58 } from '../base58.ts';
  * signature, 8 bytes length, and the data, which begins with the identity.
  */
 
-/** A tower has about 1 KB. A vote history grows while the cluster finalises nothing. */
+/** A tower has about 2 KB. A vote history grows while the cluster finalises nothing. */
 export const formats = {
   tower: { name: 'tower', prefix: 'tower-1_9', version: 1, maxBytes: 16_384 },
   alpenglow: { name: 'vote history', prefix: 'vote_history', version: 0, maxBytes: 16_000_000 },

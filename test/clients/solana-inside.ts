@@ -101,7 +101,10 @@ const checkTower = (identity: string): string => {
 };
 
 const flags = ['--ledger', ledger, '--log', '--bind-address', '127.0.0.1'];
-if (consensus === 'alpenglow') flags.push('--alpenglow');
+// The only validator leads every slot, and a list of 432,000 is more than the probe reads.
+flags.push('--slots-per-epoch', '8192');
+// With a tower, this unoptimised build needs seconds for the usual 64 ticks.
+flags.push(...(consensus === 'alpenglow' ? ['--alpenglow'] : ['--ticks-per-slot', '16']));
 const validator = keptProcess(folder, 'validator', [...command, ...flags]);
 try {
   // It takes its first sample after a minute.

@@ -21,6 +21,12 @@ const landingSlots = 2;
 const delinquentSlots = 128;
 const genesisHash = '5eykt4UsFv8P8NJdTREpY1vzqKqZKvdpKuc147dw2N9d';
 
+const zeros = (length: number): number[] => Array.from({ length }, () => 0);
+const genesisCert = {
+  block: { block_id: zeros(32), slot: 0 },
+  signature: { bitmap: [0], signature: zeros(192) },
+};
+
 export interface SolanaVote {
   readonly slot: number;
   readonly node: string;
@@ -210,11 +216,11 @@ export class SolanaCluster {
     const [first] = Array.isArray(params) ? (params as unknown[]) : [];
     if (method === 'getSlot')
       return this.#slotAt(head, first as { commitment?: string } | undefined);
-    if (method === 'getAgGenesisCert') return this.consensus === 'tower' ? null : { block: {} };
+    if (method === 'getAgGenesisCert') return this.consensus === 'tower' ? null : genesisCert;
     if (method === 'getGenesisHash') return this.genesisHash;
     if (method === 'getBalance' && typeof first === 'string') {
       return {
-        context: { slot: this.slot },
+        context: { apiVersion: standsFor.version, slot: this.slot },
         value: [this.identity.address, this.voteAccount].includes(first) ? this.lamports : 0,
       };
     }
@@ -257,8 +263,10 @@ export class SolanaCluster {
     const account = {
       activatedStake: 42_000_000_000,
       commission: 0,
-      epochCredits: [[0, this.credits, 0]],
+      // The real one showed none early in its first epoch under Alpenglow.
+      epochCredits: this.consensus === 'tower' ? [[0, this.credits, 0]] : [],
       epochVoteAccount: true,
+      inflationRewardsCommissionBps: 0,
       lastVote: this.landed,
       nodePubkey: this.identity.address,
       rootSlot: this.landed - 31,
