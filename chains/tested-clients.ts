@@ -7,7 +7,10 @@ export const testedClients: Readonly<Record<string, readonly TestedClient[]>> = 
     version,
   })),
   ethereum: [{ name: 'Prysm', version: '7.1.2' }],
-  solana: [{ name: 'agave', version: '4.4.0', standIn: true }],
+  solana: [
+    { name: 'agave', version: '4.2.2' },
+    { name: 'agave', version: '4.4.0', standIn: true },
+  ],
   near: [{ name: 'nearcore', version: '2.14.0', standIn: true }],
   polkadot: [{ name: 'polkadot', version: '1.25.1', standIn: true }],
 };

@@ -63,7 +63,7 @@ export const ethereum: Chain = {
       const { kind, mode, publicKeys, genesisValidatorsRoot, slotsPerEpoch } = configOf(chain);
       const held =
         mode === 'signer'
-          ? { signerPort, feeRecipients: [] }
+          ? { signerPort, feeRecipients: [], declareSource: true }
           : {
               keymanager: {
                 url: 'http://127.0.0.1:5062',

@@ -132,7 +132,7 @@ export const meetings: readonly Meeting[] = [
     client: 'agave',
     version: agave.version,
     real: 'its test validator, with a tower and under Alpenglow: probe and readers; no move',
-    recorded: 'nothing',
+    recorded: 'probe, readers, tower',
     isBuilt: () => existsSync(join(root, '.cache', 'clients', `agave-${agave.version}`, 'bin')),
     runsAlone: true,
     build: ({ say }) => testValidator(say),

@@ -16,11 +16,12 @@ const askingFields = ['Report', 'Report2', 'Report3', 'Report4'].flatMap((sid) =
 
 const noClient =
   'the simulator runs no client; test/iam/allowed.test.ts asks for this write by itself';
-const clientItems = ['', '2', '3', '4'].flatMap((place) => {
+const chainItems = ['', '2', '3', '4'].flatMap((place) => {
   const statement = `NodePolicy Report${place} dynamodb:PutItem`;
   const validator = `\${aws:PrincipalTag/baton-validator${place && `-${place}`}}`;
   return [
     [`${statement} .client`, noClient],
+    [`${statement} .ceiling`, 'the simulator has no Ethereum signer, which alone writes it'],
     [`${statement} node#${validator}#\${aws:PrincipalTag/baton-node}#client`, noClient],
   ];
 });
@@ -34,7 +35,7 @@ const attesting =
 export const unseen: Readonly<Record<string, string>> = {
   'DeployerPolicy ': cloudFormation,
   'DeployerServicesPolicy ': cloudFormation,
-  ...(Object.fromEntries([...askingFields, ...clientItems]) as Record<string, string>),
+  ...(Object.fromEntries([...askingFields, ...chainItems]) as Record<string, string>),
   'DoctorPolicy FindStack ':
     'asked before a command has its context; test/cli/first-mistakes.test.ts makes the call',
   ...Object.fromEntries(

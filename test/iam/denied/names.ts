@@ -105,6 +105,7 @@ export const guardItem = [
   'armedTerm',
   'asks',
   'promised',
+  'ceiling',
   'armed',
   'leaseMs',
   'signing',
