@@ -99,6 +99,8 @@ const ticketWarning = async (
   }
 };
 
+const admission = 'It needs active stake, a BLS key and the money for its admission ticket.';
+
 const judge = async (
   config: SolanaLook,
   of: { head: number; account: VoteAccount; before: Before | null },
@@ -126,7 +128,7 @@ const judge = async (
   if (!account.admitted) {
     return told(
       unobservable(
-        `NotAdmitted: ${chain.voteAccount} has no vote in this epoch, and a failover cures nothing. It needs active stake, a BLS key and the money for its admission ticket.`,
+        `NotAdmitted: ${chain.voteAccount} has no vote in this epoch, and a failover cures nothing. ${admission}`,
         before,
       ),
     );

@@ -25,7 +25,7 @@ const run = async (program: string, ...args: string[]): Promise<void> => {
       `${program} failed in the build of agave ${agave.version}`,
       {
         cause,
-        fix: `It needs Rust 1.95, Maven, unzip, libclang-dev, libudev-dev and protobuf-compiler. Try by hand, in ${cwd}: ROCKSDB_LIB_DIR=${lib} ${program} ${args.join(' ')}`,
+        fix: `docs/clients.md names what it needs. Try by hand, in ${cwd}: ROCKSDB_LIB_DIR=${lib} ${program} ${args.join(' ')}`,
       },
     );
   }
