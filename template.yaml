@@ -2142,7 +2142,7 @@ Resources:
                 Action: dynamodb:GetItem
                 Resource: !GetAtt LeaseTable.Arn
                 Condition:
-                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [lease#*, node#*, config#*, approval#*, fence#*] }
+                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [lease#*, node#*, config#*, approval#*, fence#*, watch#*#silent#home] }
                   'Null': { dynamodb:LeadingKeys: 'false' }
               # What it is about to send, before it is sent.
               - Sid: StoreIntent
@@ -3441,6 +3441,13 @@ Resources:
                         ],
                     }
                   'Null': { dynamodb:LeadingKeys: 'false' }
+              - Sid: HearBell
+                Effect: Allow
+                Action: dynamodb:GetItem
+                Resource: !If [Home, !GetAtt LeaseTable.Arn, !Sub '${HomeTableArn}']
+                Condition:
+                  ForAllValues:StringEquals: { dynamodb:LeadingKeys: [bell] }
+                  'Null': { dynamodb:LeadingKeys: 'false' }
               - Sid: Remember
                 Effect: Allow
                 Action: [dynamodb:PutItem, dynamodb:DeleteItem]
@@ -3702,6 +3709,8 @@ Resources:
                   - node#${aws:PrincipalTag/baton-validator}#${aws:PrincipalTag/baton-node}
                   - node#${aws:PrincipalTag/baton-validator}#${aws:PrincipalTag/baton-node}#table
                   - node#${aws:PrincipalTag/baton-validator}#${aws:PrincipalTag/baton-node}#client
+                  # All nodes share it. A ring only makes the watch look sooner.
+                  - bell
                 dynamodb:Attributes:
                   [
                     pk,

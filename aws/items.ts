@@ -23,6 +23,8 @@ export interface Table {
   readonly table: string;
   /** Whole items are read through it where it is given: for whoever reads very many. */
   readonly batch?: BatchReads;
+  /** Keys that are read eventually consistently, at half the price. */
+  readonly mayLag?: RegExp;
 }
 
 export const keyOf = {
@@ -55,6 +57,9 @@ export const keyOf = {
   history: (validator: string) => `history#${validator}`,
   attempts: (validator: string) => `history#${validator}#attempts`,
   outage: (validator: string, vantage: string) => `watch#${validator}#outage#${vantage}`,
+  silence: (validator: string, vantage: string) => `watch#${validator}#silent#${vantage}`,
+  /** One for all guards. */
+  bell: () => 'bell',
   survey: (sheet: string) => `survey#${sheet}`,
   alertTest: () => 'alert-test',
   fenceTest: (validator: string) => `fence-test#${validator}`,
@@ -62,6 +67,9 @@ export const keyOf = {
   /** What Slack shows about an execution; about no execution when it is empty. */
   slack: (execution: string) => `slack#${execution}`,
 } as const;
+
+/** The survey only counts and tells by these items, so a copy that lags a second will do. */
+export const surveyMayLag = /^(config|history|quarantine|fence-test|pause|watch)#/;
 
 export const toItem = (value: Record<string, unknown>): Item =>
   marshall(value, { removeUndefinedValues: true });
@@ -138,12 +146,12 @@ const onlyParts = (only: readonly string[]) => ({
  * @throws BatonError LeaseUnreachable when the table gives no answer.
  */
 export const readItem = async (
-  { client, table, batch }: Table,
+  { client, table, batch, mayLag }: Table,
   pk: string,
   signal?: AbortSignal,
   {
     only,
-    eventual = false,
+    eventual = mayLag?.test(pk) ?? false,
   }: { readonly only?: readonly string[]; readonly eventual?: boolean } = {},
 ): Promise<Item | undefined> => {
   try {

@@ -3,6 +3,7 @@ import { BatonError } from '../core/errors.ts';
 import { attempt, type Attempt, withAttempt } from '../core/failover/attempts.ts';
 import { sheetOf, surveyNote, type SurveyNote } from '../core/fleet/survey-notes.ts';
 import type { ValidatorId } from '../core/safety/ids.ts';
+import { nameOfReport, reportName, type ReportName } from '../core/watch/holder-word.ts';
 import { outage, type Outage } from '../core/watch/outage.ts';
 import { absent, keyOf, putItem, readParsed, type Table } from './items.ts';
 
@@ -17,7 +18,8 @@ const unlessBroken = (error: unknown): undefined => {
 };
 
 /**
- * What Baton notes for people: attempts, outages and the survey's notes. No release rests on it.
+ * Notes on which no release rests. For people: attempts, outages and the survey's notes. For speed:
+ * the guards' bell, and which holder is silent.
  */
 export class Journal {
   readonly #table: Table;
@@ -69,6 +71,29 @@ export class Journal {
     signal?: AbortSignal,
   ): Promise<void> {
     await putItem(this.#table, keyOf.outage(validator, vantage), record, null, signal);
+  }
+
+  async ring(report: ReportName, signal?: AbortSignal): Promise<void> {
+    await putItem(this.#table, keyOf.bell(), nameOfReport(report), null, signal);
+  }
+
+  /** Who rang last. */
+  readBell(signal?: AbortSignal): Promise<ReportName | undefined> {
+    return readParsed({ ...this.#table, mayLag: /^/ }, keyOf.bell(), reportName, signal);
+  }
+
+  /** This report stood still although its guard was called. */
+  async noteSilence(report: ReportName, vantage: string, signal?: AbortSignal): Promise<void> {
+    const pk = keyOf.silence(report.validator, vantage);
+    await putItem(this.#table, pk, nameOfReport(report), null, signal);
+  }
+
+  readSilence(
+    validator: ValidatorId,
+    vantage: string,
+    signal?: AbortSignal,
+  ): Promise<ReportName | undefined> {
+    return readParsed(this.#table, keyOf.silence(validator, vantage), reportName, signal);
   }
 
   /** By validator; it may hold others than those asked for. */

@@ -15,6 +15,8 @@ export interface Health {
   readonly stalled?: boolean;
   /** What `declare` says has changed: report now. */
   readonly wantsReport?: boolean;
+  /** The node's own view of the chain lacks the validator's newest duties. */
+  readonly doubts?: boolean;
 }
 
 export interface Activation {

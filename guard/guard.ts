@@ -16,6 +16,7 @@ import { recordLost } from '../core/safety/sole-writer.ts';
 import { durationMs, elapsedMs } from '../core/safety/time.ts';
 import { highest, type Watermark } from '../core/safety/watermark.ts';
 import { ActionQueue } from './action-queue.ts';
+import { Bell, worryOf } from './bell.ts';
 import { declared, handedOver, isOther, type GuardOptions } from './options.ts';
 import { Pacer } from './pacer.ts';
 import type { GuardView } from './peers/peers.ts';
@@ -40,6 +41,7 @@ export class Guard {
   readonly #driver: Driver;
   readonly #actions: ActionQueue;
   readonly #pacer: Pacer;
+  readonly #bell = new Bell();
   #hold: HoldState;
   #active = false;
   #owed: number = 0;
@@ -133,7 +135,7 @@ export class Guard {
       await this.#cycle(signal);
       this.#options.onCycle?.('read');
       await this.#options.clock
-        .sleep(this.#pacer.readInMs(this.#readFailed), signal)
+        .sleep(this.#pacer.readInMs(this.#readFailed), AbortSignal.any([signal, this.#pacer.woken]))
         .catch(() => undefined);
     }
   }
@@ -375,6 +377,9 @@ export class Guard {
         .catch(() => ({ synced: false, height: null, distress: 'HealthUnknown: no answer.' }));
       reporter.health = health;
       if (health.stalled === true) this.#reopen();
+      const worry = worryOf(health, this.#active);
+      const rings = this.#bell.isDue(worry, this.#pacer.lease?.call, clock.steadyMs());
+      if (rings) this.#pacer.wake();
       const holds = this.#active || this.#hold.term !== null;
       const unproven =
         (reporter.waits || this.#pacer.isAwake(holds)) && reporter.whyUnproven() !== null;
@@ -387,6 +392,8 @@ export class Guard {
         lastMs = clock.steadyMs();
         failed = !(await this.#tryReport(signal));
       }
+      // After the report, which the watch reads first. A lost ring only costs time.
+      if (rings && reporter.word) this.#options.ring?.(reporter.word).catch(() => undefined);
       this.#options.onCycle?.('report');
       const pauseMs = durationMs(Math.min(distressEveryMs, everyMs / 2));
       const wakeUp = AbortSignal.any([signal, this.#pacer.wanted]);

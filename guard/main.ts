@@ -16,6 +16,7 @@ import { StateFile } from '../chains/watermark-file.ts';
 import { timingArithmetic } from '../core/config/check-timing.ts';
 import { BatonError } from '../core/errors.ts';
 import type { ClientSeen } from '../core/guard/client.ts';
+import type { NodeReport } from '../core/safety/report.ts';
 import { durationMs } from '../core/safety/time.ts';
 import { randomHex, systemClock } from '../runtime/clock.ts';
 import { Systemctl } from '../runtime/commands.ts';
@@ -83,10 +84,13 @@ const waitsForTable = (watchdog: Watchdog): void => {
   saidWaiting = true;
 };
 
-const unitUidOf =
-  ({ unit, timing }: GuardConfig) =>
-  (): Promise<number | null> =>
-    new Systemctl({ timeoutMs: timing.stopMs }).uid(unit);
+/** A guard that signs by itself needs little `stopMs`, but systemd still needs its time. */
+const leastSystemctlMs = 3_000;
+const systemctlOf = ({ timing }: GuardConfig): Systemctl =>
+  new Systemctl({ timeoutMs: Math.max(leastSystemctlMs, timing.stopMs) });
+
+const unitUidOf = (config: GuardConfig) => (): Promise<number | null> =>
+  systemctlOf(config).uid(config.unit);
 
 type Runs = Pick<Guard, 'run'>;
 
@@ -146,7 +150,7 @@ const partsOf = (config: GuardConfig, notify: ServiceNotify, startAnew?: () => v
   const withClientWatch = (guard: Runs): Runs => ({
     run: async (signal) => {
       const check = await chainOf({ id: config.validator, chain: config.chain }).clientCheck?.();
-      const systemctl = new Systemctl({ timeoutMs: config.timing.stopMs });
+      const systemctl = systemctlOf(config);
       const watch = {
         chain: config.chain,
         clock: systemClock,
@@ -156,7 +160,8 @@ const partsOf = (config: GuardConfig, notify: ServiceNotify, startAnew?: () => v
       await Promise.all([guard.run(signal), check && watchClient({ ...watch, check }, signal)]);
     },
   });
-  return { caller, table, lease, keys, state, watchdog, reporter, withClientWatch };
+  const ring = (report: NodeReport): Promise<void> => records.journal.ring(report, timeout());
+  return { caller, table, lease, keys, state, watchdog, reporter, ring, withClientWatch };
 };
 
 const guardOf = (
@@ -164,7 +169,7 @@ const guardOf = (
   notify: ServiceNotify,
   { driverOf, startAnew }: { driverOf: (options: DriverOptions) => Driver; startAnew: () => void },
 ): Runs => {
-  const { lease, keys, state, watchdog, reporter, withClientWatch } = partsOf(
+  const { lease, keys, state, watchdog, reporter, ring, withClientWatch } = partsOf(
     config,
     notify,
     startAnew,
@@ -183,13 +188,14 @@ const guardOf = (
       }),
     clock: systemClock,
     reporter,
+    ring,
     say,
     driver: (maySign) =>
       driverOf({
         config,
         state,
         clock: systemClock,
-        systemctl: new Systemctl({ timeoutMs: config.timing.stopMs }),
+        systemctl: systemctlOf(config),
         maySign,
         unitUid: unitUidOf(config),
       }),
@@ -249,7 +255,7 @@ const memberGuardOf = (
         unitUid: unitUidOf(config),
         claim: (claim, signal) => arbiter.claim(claim, signal),
         look: ({ validator: of, lane }, signal) => arbiter.read(of, signal, lane),
-        restart: () => new Systemctl({ timeoutMs: config.timing.stopMs }).restart(config.unit),
+        restart: () => systemctlOf(config).restart(config.unit),
       }),
     readMember: (signal) => members.read(validator, node, signal),
     openKey: memberKeyOf({ config, keys, publicKey, caller }),
@@ -271,7 +277,7 @@ const driverFor = async (config: GuardConfig): Promise<Driver> => {
     config,
     state,
     clock: systemClock,
-    systemctl: new Systemctl({ timeoutMs: config.timing.stopMs }),
+    systemctl: systemctlOf(config),
     maySign: () => false,
   });
 };

@@ -20,6 +20,8 @@ export interface GuardOptions {
   readonly peekLease: (signal: AbortSignal) => Promise<Lease | undefined>;
   readonly openKey: (lease: Lease, signal: AbortSignal) => Promise<Buffer>;
   readonly reporter: Reporter;
+  /** Asks the watch to look at this validator now. */
+  readonly ring?: (report: NodeReport) => Promise<void>;
   /** Keeps on the disk that this term is held here, before its first signature. */
   readonly keepTerm?: (term: Term) => void;
   readonly driver: (maySign: () => boolean) => Driver;

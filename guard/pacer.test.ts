@@ -95,3 +95,37 @@ describe('pace', () => {
     });
   });
 });
+
+describe('the bell', () => {
+  test('a standby that doubts wakes at once, and rings three times when nobody calls', async () => {
+    await withGuard(async (bench) => {
+      bench.lease = leaseOf({ holder: birch });
+      await bench.during(40_000);
+      const { reads } = bench;
+      bench.driver.worry = { doubts: true };
+      await bench.during(1_000);
+      expect(bench.reads - reads).toBeGreaterThan(2);
+      await bench.during(20_000);
+      expect([bench.rings.length, bench.opens]).toEqual([3, 0]);
+    });
+  });
+  test('a holder reports its distress first, rings until it is called, and signs on', async () => {
+    await withGuard(async (bench) => {
+      await bench.during(40_000);
+      bench.driver.worry = { distress: 'ValidatorDown: 4 s' };
+      await bench.during(600);
+      bench.lease = leaseOf({ call: '0123456789abcdef' });
+      bench.driver.worry = { distress: 'ValidatorDown: 5 s' };
+      await bench.during(10_000);
+      expect([bench.rings, signs(bench)]).toEqual([['ValidatorDown: 4 s'], true]);
+    });
+  });
+  test('the distress of a standby rings nobody', async () => {
+    await withGuard(async (bench) => {
+      bench.lease = leaseOf({ holder: birch });
+      bench.driver.worry = { distress: 'ValidatorDown: 4 s' };
+      await bench.during(10_000);
+      expect(bench.rings).toEqual([]);
+    });
+  });
+});

@@ -4,6 +4,7 @@ import {
   mayPeek,
   newPace,
   onCall,
+  onRing,
   readInMs,
   reportEveryMs,
   type Pace,
@@ -29,6 +30,7 @@ export class Pacer {
   #lease: Lease | undefined;
   #peeks = 0;
   #wanted = new AbortController();
+  #woken = new AbortController();
 
   constructor(options: PacerOptions) {
     this.#options = options;
@@ -49,6 +51,18 @@ export class Pacer {
     this.#pace = onCall(before, lease, this.#options.clock.steadyMs());
     if (this.#pace !== before) this.#wanted.abort();
     this.#lease = lease;
+  }
+
+  /** The guard expects a failover, and does not wait for its call. */
+  wake(): void {
+    this.#pace = onRing(this.#pace, this.#options.clock.steadyMs());
+    this.#woken.abort();
+    this.#woken = new AbortController();
+  }
+
+  /** Aborted when the next read is not to wait. */
+  get woken(): AbortSignal {
+    return this.#woken.signal;
   }
 
   /**

@@ -130,7 +130,13 @@ describe('stopped', () => {
         reason: 'EC2 shows the instance as stopped, but answered the order with stopping',
       });
     }
-    expect(orders()).toBe(3);
+    // One a second, and the first that was to confirm the stop.
+    expect(orders()).toBe(4);
+  });
+  test('is confirmed at once, also within a second of the order', async () => {
+    const { power } = ec2With({ answers: ['stopping', 'stopped'], views: ['running', 'stopped'] });
+    await ec2Switch(power, clock).off(ask, signal);
+    expect(await look(power)).toMatchObject({ outcome: 'proof' });
   });
   test('is none when asking again is refused', async () => {
     const { power } = ec2With({

@@ -22,6 +22,8 @@ interface Order {
   readonly of: string;
   readonly atMs: SteadyMs;
   readonly answer: string | Error;
+  /** It was given because EC2 showed the instance as stopped. */
+  readonly confirms: boolean;
 }
 
 /** To cut the power of a machine whose `stopped` proves nothing would only cost its signatures. */
@@ -50,17 +52,24 @@ export const ec2Switch = (power: Ec2Power, clock: Clock, site?: NamedSite): Powe
   const known = orders.get(power) ?? new Map<NodeId, Order>();
   orders.set(power, known);
   const nameOf = ({ validator, term }: PowerAsk): string => `${validator}/${term}`;
-  /** What EC2 answers to an order of this term; the last answer while that is young. */
-  const order = async (ask: PowerAsk, signal: AbortSignal): Promise<string | Error> => {
+  /**
+   * What EC2 answers to an order of this term; the last answer while that is young. The first order
+   * that is to confirm a stop does not wait.
+   */
+  const order = async (
+    ask: PowerAsk,
+    signal: AbortSignal,
+    confirms = false,
+  ): Promise<string | Error> => {
     const last = known.get(ask.node);
     const atMs = clock.steadyMs();
-    if (last?.of === nameOf(ask) && elapsedMs(last.atMs, atMs) < betweenOrdersMs) {
-      return last.answer;
-    }
+    const isYoung = last?.of === nameOf(ask) && elapsedMs(last.atMs, atMs) < betweenOrdersMs;
+    const isNews = confirms && last?.answer === 'stopping' && !last.confirms;
+    if (isYoung && !isNews) return last.answer;
     const answer = await power
       .off(ask.node, signal, site)
       .catch((error: unknown) => error as Error);
-    known.set(ask.node, { of: nameOf(ask), atMs, answer });
+    known.set(ask.node, { of: nameOf(ask), atMs, answer, confirms });
     return answer;
   };
   return {
@@ -79,7 +88,7 @@ export const ec2Switch = (power: Ec2Power, clock: Clock, site?: NamedSite): Powe
       const last = known.get(node);
       const told = last?.of === nameOf(ask) ? last.answer : null;
       const answer =
-        shown.state === 'stopped' && told !== 'stopped' ? await order(ask, signal) : told;
+        shown.state === 'stopped' && told !== 'stopped' ? await order(ask, signal, true) : told;
       return { kind: 'ec2', node, shown, answered: answer instanceof Error ? null : answer };
     },
     test: ({ node }, signal) => power.test(node, signal, site),

@@ -89,9 +89,10 @@ export const callAndWait = async (
   const before = await readReports(deps, validator, nodes, signal);
   // Read first, then call: a higher sequence then shows a live guard. A lost call only costs time.
   await deps.lease.call(validator, deps.randomHex(8), signal);
+  const pollMs = durationMs(Math.min(timing.fencePollMs, Math.ceil(timing.movingPollMs / 2)));
   return untilRisen(
     deps,
-    { validator, nodes, watched, before, withinMs: calledMs(timing), pollMs: timing.fencePollMs },
+    { validator, nodes, watched, before, withinMs: calledMs(timing), pollMs },
     signal,
   );
 };

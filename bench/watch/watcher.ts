@@ -70,7 +70,7 @@ const lockStep = (fleet: readonly ValidatorId[]) => {
       validator,
       vantage: homeVantage,
       before: known.get(validator) ?? unwatched,
-      round: new RoundCache(),
+      by: new RoundCache(),
     };
     known.set(validator, (await watchOne(own, of, systemClock.timeout(longestRoundMs))).after);
   };
@@ -90,7 +90,7 @@ const fleet = await deps.records.readFleet(never);
 const watching =
   process.env['BENCH_MODE'] === 'lock-step'
     ? lockStep(fleet)
-    : new Watching(deps, homeVantage, never);
+    : new Watching(deps, { vantage: homeVantage, isOurs: async () => true }, never);
 const [shard = 0, shards = 1] = String(process.env['BENCH_SHARD']).split('/').map(Number);
 const owner = make.randomHex()(8);
 let beats = 0;

@@ -1,11 +1,14 @@
 import type { Term } from '../../core/safety/ids.ts';
 import { isSameMark, type Watermark } from '../../core/safety/watermark.ts';
+import { deadForGood } from '../../core/watch/holder-word.ts';
 import { privateKeyOf, rawPublicKeyOf } from '../../runtime/ed25519.ts';
+import { Death } from '../death.ts';
 import type { Activation, Driver, DriverOptions, Handover, Health } from '../driver.ts';
 import { getJson } from '../http.ts';
 import { RecordFile } from '../own-record.ts';
 import type { StateFile } from '../watermark-file.ts';
 import { nodeOf, type CometbftNode } from './config.ts';
+import { Doubt } from './doubt.ts';
 import { lastVoteOf, takeOver } from './last-vote.ts';
 import { NodeHealth } from './node-health.ts';
 import { orderIn, OwnVote } from './own-vote.ts';
@@ -31,6 +34,8 @@ export interface CometbftOptions extends Pick<
   readonly ask?: typeof getJson;
   /** Starts the node anew when it runs. Without it nobody does. */
   readonly restart?: () => Promise<unknown>;
+  /** Without it the guard is never sure that its node is dead. */
+  readonly death?: Pick<Death, 'look'>;
   /**
    * Keeps the term over a restart of the guard: without it the last vote is not handed over then.
    */
@@ -45,6 +50,7 @@ export class CometbftDriver implements Driver {
   readonly #state: StateFile;
   readonly #node: NodeHealth;
   readonly #reminder: Reminder;
+  readonly #doubt: Doubt;
   #gate = false;
   /** In which this node was opened last; null when nobody knows. */
   #term: Term | null;
@@ -57,7 +63,9 @@ export class CometbftDriver implements Driver {
     const { clock, config, ask = getJson, restart = async () => false } = options;
     const { rpc, publicKey } = config.chain;
     this.#node = new NodeHealth({ clock, rpc, ask, signed: () => this.#signer.watermark() });
-    this.#reminder = new Reminder({ clock, rpc, ask, restart, address: addressOf(publicKey) });
+    const address = addressOf(publicKey);
+    this.#reminder = new Reminder({ clock, rpc, ask, restart, address });
+    this.#doubt = new Doubt({ clock, rpc, ask, address });
     this.#signer = new Signer({
       chainId: options.config.chain.chainId,
       state: options.state,
@@ -127,8 +135,18 @@ export class CometbftDriver implements Driver {
     return this.#state.load() === null;
   }
 
+  async #nodeHealth(active: boolean, signal: AbortSignal): Promise<Health> {
+    const connected = this.#connection?.connected === true;
+    const health = await this.#node.look(connected, signal);
+    const isAway = active && !connected && health.height === null;
+    if (await this.#options.death?.look(isAway)) return { ...health, distress: deadForGood };
+    const doubts =
+      health.synced && health.height !== null && (await this.#doubt.look(health.height, signal));
+    return doubts ? { ...health, doubts } : health;
+  }
+
   async health(active: boolean, signal: AbortSignal): Promise<Health> {
-    const health = await this.#node.look(this.#connection?.connected === true, signal);
+    const health = await this.#nodeHealth(active, signal);
     this.#reminder.saw(health.height);
     if (!active || !this.#gate) return health;
     if (!this.#signer.loaded) {
@@ -153,6 +171,7 @@ export const driverOf = (options: DriverOptions): CometbftDriver => {
     ...options,
     config: { ...config, chain: nodeOf(config.chain) },
     restart: () => systemctl.restart(config.unit),
+    death: new Death(systemctl, config.unit),
     record: new RecordFile(stateDir),
     ownVote: new OwnVote({ stateDir, state }),
   });

@@ -11,6 +11,7 @@ import {
   type ProbeReading,
 } from '../probe.ts';
 import { atOf, type At } from '../round-cache.ts';
+import { commitIn, type Commit } from './commit.ts';
 import { configOf } from './config.ts';
 import { digits, replyOf, syncInfo } from './reply.ts';
 import { lacksVoteOf, waitingIn } from './round.ts';
@@ -21,16 +22,6 @@ import { lacksVoteOf, waitingIn } from './round.ts';
  */
 
 const status = replyOf({ sync_info: syncInfo, node_info: z.object({ network: z.string() }) });
-const signature = z.object({
-  block_id_flag: z.union([z.literal(1), z.literal(2), z.literal(3)]),
-  validator_address: z.string(),
-});
-const commit = replyOf({
-  signed_header: z.object({
-    header: z.object({ height: digits, evidence_hash: z.string().max(100).prefault('') }),
-    commit: z.object({ signatures: z.array(signature).max(10_000) }),
-  }),
-});
 const address = z.string().max(100);
 const culprits = z.array(z.looseObject({ address })).max(10_000).nullish();
 const evidenceOf = z.looseObject({
@@ -49,19 +40,9 @@ const validators = replyOf({
   total: digits,
 });
 
-/**
- * SHA-256 of nothing is what the header of a block without evidence says; older versions say
- * nothing.
- */
-const noEvidence: readonly string[] = [
-  '',
-  'E3B0C44298FC1C149AFBF4C8996FB92427AE41E4649B934CA495991B7852B855',
-];
 /** Most commits looked at in one look. */
 const maxCommits = 5;
 const maxValidatorPages = 10;
-/** A vote for the block or for nil: both are signatures. */
-const signedFlags: readonly number[] = [2, 3];
 
 /** Upper-case hex of the first 20 bytes of the key's SHA-256. */
 export const addressOf = (publicKey: string): string =>
@@ -104,24 +85,8 @@ const readHead = async (config: ValidatorConfig, at: At): Promise<number> => {
   return sync.latest_block_height;
 };
 
-interface Commit {
-  /** Addresses whose signature it holds. */
-  readonly signers: ReadonlySet<string>;
-  readonly evidence: boolean;
-}
-
 const commitAt = (at: At, height: number): Promise<Commit> =>
-  told(at, `/commit?height=${height}`, (value) => {
-    const { header, commit: found } = commit.parse(value).signed_header;
-    if (header.height !== height) {
-      throw new Error(`asked for commit ${height}, got ${header.height}`);
-    }
-    const signed = found.signatures.filter(({ block_id_flag: flag }) => signedFlags.includes(flag));
-    return {
-      signers: new Set(signed.map((one) => one.validator_address)),
-      evidence: !noEvidence.includes(header.evidence_hash.toUpperCase()),
-    };
-  });
+  told(at, `/commit?height=${height}`, (value) => commitIn(value, height));
 
 /** Whom the block's evidence names. */
 const namedIn = (value: unknown): ReadonlySet<string> => {

@@ -7,6 +7,7 @@ import { withStandIns } from '../../core/config/draft.ts';
 import { accountId, type NamedSite, regionName } from '../../core/config/site.ts';
 import { evidenceKinds } from '../../core/safety/evidence.ts';
 import { nodeId, validatorId } from '../../core/safety/ids.ts';
+import { shortLease } from '../../core/config/short-lease.ts';
 import { timing } from '../../core/safety/timing.ts';
 import { socket, unit, type InitAnswers, type draftNode } from './answers.ts';
 import { ask, askYes, listOf, untilAccepted, type Terminal } from './terminal.ts';
@@ -251,10 +252,13 @@ const askPolicy = async (terminal: Terminal, custody: Custody['custody']): Promi
   return { mode, approvers, quorum, ...evidence, onControlPlaneLoss };
 };
 
-const askTiming = async (terminal: Terminal): Promise<ValidatorDraft['timing']> => {
-  const plain = timing.parse({});
+const askTiming = async (
+  terminal: Terminal,
+  offered: ValidatorDraft['timing'],
+): Promise<ValidatorDraft['timing']> => {
+  const plain = timing.parse(offered ?? {});
   terminal.say(`Timing: ${timingArithmetic(plain).sentence}.`);
-  if (!(await askYes(terminal, 'Change it?', false))) return undefined;
+  if (!(await askYes(terminal, 'Change it?', false))) return offered;
   const given: Record<string, number> = {};
   for (const field of ['pollMs', 'readTimeoutMs', 'stopMs', 'marginMs', 'leaseMs'] as const) {
     const schema = timing.shape[field];
@@ -330,7 +334,7 @@ export const askValidator = async (
   );
   const itsTiming = await untilAccepted(
     terminal,
-    () => askTiming(terminal),
+    () => askTiming(terminal, itsPolicy?.evidence?.includes('lapsed') ? shortLease : undefined),
     (given) => {
       around(given === undefined ? {} : { timing: given });
     },

@@ -6,7 +6,8 @@ import type { Timing } from '../safety/timing.ts';
 /**
  * How often a guard reads and reports. Quiet costs little; a *call* wakes every guard of a
  * validator before anything moves: the watch calls at the first bad round, Assess when it begins.
- * It is a value in the lease item that changes, and says nothing about who may sign.
+ * It is a value in the lease item that changes, and says nothing about who may sign. A guard that
+ * rings the watch wakes itself.
  *
  *     quiet ──(another call, a moving phase)──► alert ──(nothing new for alertMs)──► quiet
  */
@@ -41,6 +42,11 @@ export const onCall = (pace: Pace, lease: Lease | undefined, nowMs: SteadyMs): P
   if (lease === undefined || (lease.call ?? '') === pace.call) return pace;
   return { call: lease.call ?? '', alertUntilMs: addMs(nowMs, alertMs) };
 };
+
+export const onRing = (pace: Pace, nowMs: SteadyMs): Pace => ({
+  ...pace,
+  alertUntilMs: addMs(nowMs, alertMs),
+});
 
 /** @param lease the last good read. */
 export const isAlert = (pace: Pace, lease: Lease | undefined, nowMs: SteadyMs): boolean =>

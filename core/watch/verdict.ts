@@ -58,6 +58,10 @@ export const verdict = (samples: readonly Sample[], rule: Rule, before: VerdictS
       sentence: `Failing: ${failing} of the last ${window.length} probes saw no signature (${rule.failing} of ${rule.window} needed).`,
     };
   }
+  // A verdict that a dead holder let fall early stands while the misses go on.
+  if (before === 'failing' && last === 'failing') {
+    return { state: 'failing', sentence: 'Failing: the last probe saw no signature either.' };
+  }
   if (last === 'unobservable') {
     return {
       state: 'unobservable',

@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { durationMs } from '../../core/safety/time.ts';
-import { robin, run } from '../../test/support/core.ts';
+import { deadForGood } from '../../core/watch/holder-word.ts';
+import { amber, reportOf, robin, run } from '../../test/support/core.ts';
 import { never, World } from '../../test/support/deps.ts';
 import { assess } from './assess.ts';
 
@@ -65,3 +66,27 @@ test.each(['failover', 'switchover'] as const)(
     });
   },
 );
+
+describe('a first look', () => {
+  const dead = (world: World): void => {
+    world.reports.set(amber, reportOf({ distress: deadForGood }));
+  };
+  const quickly = (change: (world: World) => void) => (world: World) => {
+    // The chain has no new block for a minute.
+    world.observe = () => (world.clock.steadyMs() === 0 ? 'failing' : 'unobservable');
+    change(world);
+  };
+  test('that shows a miss confirms the watch', async () => {
+    expect(await asked(quickly(() => undefined))).toEqual({ decision: 'proceed', afterMs: 1_000 });
+  });
+  test('that shows the last signature of a dead holder confirms the watch', async () => {
+    expect(await asked(dead)).toEqual({ decision: 'proceed', afterMs: 1_000 });
+  });
+  test('that shows nothing confirms nothing, whatever the holder says', async () => {
+    const { decision } = await asked((world) => {
+      dead(world);
+      world.observe = () => 'unobservable';
+    });
+    expect(decision).toBe('refused');
+  });
+});

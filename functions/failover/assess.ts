@@ -4,9 +4,12 @@ import type { AssessInput } from '../../core/failover/assess-input.ts';
 import { basisOf, begun } from '../../core/failover/attempts.ts';
 import { holding } from '../../core/failover/pause.ts';
 import { stillStands } from '../../core/failover/planned-move.ts';
+import type { Lease } from '../../core/safety/lease.ts';
 import { accepts } from '../../core/safety/proofs.ts';
 import { epochMs, durationMs } from '../../core/safety/time.ts';
+import { deadForGood } from '../../core/watch/holder-word.ts';
 import { homeVantage } from '../../core/watch/shard.ts';
+import type { VerdictState } from '../../core/watch/verdict.ts';
 import { frozenNow } from '../../readers/breaker.ts';
 import { quarantinedOf } from '../../readers/quarantine.ts';
 import { callAndWait, readReports } from '../../readers/reports.ts';
@@ -32,6 +35,21 @@ const windowOf = async (
         notAfterMs: epochMs(Date.parse(notAfter)),
         cancelled: !stillStands(await records.readPlanned(validator, signal), execution),
       };
+
+/**
+ * The watch has just seen missed duties, so a first look that shows one more is enough. That look
+ * may also show the last signature of a holder whose guard knows it dead.
+ */
+const confirming = async (
+  { records }: Pick<Deps, 'records'>,
+  { cause, onward }: z.output<typeof contract.input>,
+  lease: Lease | undefined,
+  signal: AbortSignal,
+): Promise<VerdictState[]> => {
+  if (cause.kind !== 'verdict' || onward || lease?.phase !== 'HELD') return [];
+  const report = await records.readReport(lease.validator, lease.holder, signal);
+  return report?.distress === deadForGood ? ['failing', 'healthy'] : ['failing'];
+};
 
 /**
  * Looks afresh, reads what is stored, and lets core decide. A refusal is an answer, not an error.
@@ -69,7 +87,9 @@ const decide: Task<
     input.lowerFloor === true || (input.kind === 'failover' && input.cause.kind !== 'operator');
   // Nobody signs meanwhile: the chain is looked at while the standbys' reports rise.
   const [told, risen] = await Promise.all([
-    probeUntilVerdict(deps, { config, anew, halted: seen?.state === 'halted' }, signal),
+    confirming(deps, input, lease, signal).then((confirms) =>
+      probeUntilVerdict(deps, { config, anew, halted: seen?.state === 'halted', confirms }, signal),
+    ),
     callAndWait(deps, { config, nodes, watched }, signal),
   ]);
   const moving = lease !== undefined && lease.phase !== 'HELD' && lease.claim !== input.execution;

@@ -134,7 +134,7 @@ const resultOf = async (
 /** How long after TakeTerm the next command may be sent. */
 const nextMs = ({ config }: FenceCommandLook, { sent, ends }: Tries): number => {
   const last = sent.length - 1;
-  if (last < 0) return config.timing.softFenceMs;
+  if (last < 0) return 0;
   const sentMs = sent[last]?.waitedMs ?? config.timing.softFenceMs;
   return sentMs + (ends.has(last) ? againMs * 2 ** last : lostMs);
 };

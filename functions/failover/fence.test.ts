@@ -57,6 +57,36 @@ describe('fence', () => {
     });
     expect(world.sent).toEqual([]);
   });
+  test.each<[string, object, object, number, boolean]>([
+    ['is skipped for a guard that the watch saw silent', {}, {}, 1, true],
+    ['holds when the guard has reported since', { sequence: 6 }, {}, 0, false],
+    ['holds when another node was silent', { node: birch }, {}, 0, false],
+    ['holds where the operator has made it longer', {}, { powerOffAfterMs: 10_001 }, 0, true],
+  ])('the wait before the power is cut %s', async (_, noted, timing, offs, sentAtOnce) => {
+    const world = worldOf();
+    Object.assign(world.config.timing, timing);
+    world.journal.silence = reportOf(noted);
+    const passing = fence(input, world.deps(), never, remaining);
+    await world.clock.run(world.clock.sleep(durationMs(100)));
+    expect(world.sent.length > 0).toBe(sentAtOnce);
+    // An order is no proof, however early it is given.
+    expect(await world.clock.run(passing)).toMatchObject({ state: 'pending' });
+    expect([world.powerOffs, world.lease?.phase]).toEqual([offs, 'FENCING']);
+  });
+  test.each<[string, number, string[], string]>([
+    ['stopping', 20 * 60_000, ['powered-off'], 'pending'],
+    ['stopping', 24 * 60_000, ['powered-off'], 'exhausted'],
+    ['running', 120_000, ['powered-off'], 'exhausted'],
+    ['stopping', 120_000, ['powered-off', 'attested'], 'exhausted'],
+  ])(
+    'a machine that EC2 shows as %s after %i ms, with %j, is %s',
+    async (shown, waitedMs, evidence, state) => {
+      const world = worldOf();
+      Object.assign(world.config.policy, { evidence });
+      world.powerState = shown;
+      expect(await call(world, fence, { ...input, waitedMs })).toMatchObject({ state });
+    },
+  );
   test('sends the command once, two seconds later, and the power-off after ten', async () => {
     const world = worldOf();
     expect(await call(world, fence, { ...input, waitedMs: 0 })).toMatchObject({
@@ -152,9 +182,16 @@ describe('fence', () => {
       evidence: ['lapsed'],
       assumptions: { lapsed: 'Clocks run within five percent.' },
     });
-    expect(await call(world, fence, { ...input, waitedMs: 14_000 })).toMatchObject({
+    expect(await call(world, fence, { ...input, waitedMs: 0 })).toMatchObject({
       state: 'pending',
+      waitedMs: 3_000,
     });
+    // A pass waits for a lapse that is near, and takes it at its very moment.
+    expect(await call(world, fence, { ...input, waitedMs: 4_000 })).toMatchObject({
+      state: 'fenced',
+      waitedMs: 18_579,
+    });
+    world.lease = fencing();
     expect(await call(world, fence, { ...input, waitedMs: 18_579 })).toMatchObject({
       state: 'fenced',
       kind: 'lapsed',

@@ -1,7 +1,11 @@
+import type { ValidatorConfig } from '../../core/config/config.ts';
 import { attemptId } from '../../core/safety/ids.ts';
 import { recordProof } from '../../core/safety/lease.ts';
+import { accepts } from '../../core/safety/proofs.ts';
 import type { NodeReport } from '../../core/safety/report.ts';
 import { durationMs, elapsedMs } from '../../core/safety/time.ts';
+import { lapseMs } from '../../core/safety/timing.ts';
+import { homeVantage } from '../../core/watch/shard.ts';
 import { endAll } from '../../power/switch.ts';
 import { needConfig, needDriven } from '../../readers/validator.ts';
 import { fence as contract } from '../contract.ts';
@@ -12,6 +16,22 @@ import { seekProof, type Pass } from './seek-proof.ts';
 /** How long one pass looks before it hands back to the state machine. */
 const passMs = durationMs(3_000);
 const maxLooks = 60;
+/** Time between two passes does not count towards a lapse, so a pass waits for one that is near. */
+const longestPassMs = 15_000;
+/** EC2 has taken 19 minutes to stop bare metal. The default deadline becomes 24 minutes. */
+const deadlinesWhileStopping = 12;
+/** After the deadline EC2 is asked less often. */
+const latePollMs = durationMs(1_000);
+
+/** When to look for a lapse; proofOfLapse alone decides whether there is one. */
+const lapseDueMs = (
+  { policy, timing }: ValidatorConfig,
+  report: NodeReport | undefined,
+): number => {
+  if (!report?.armed || !accepts(policy, 'lapsed')) return Infinity;
+  const dueMs = lapseMs(durationMs(report.leaseMs), timing);
+  return dueMs <= timing.fenceDeadlineMs ? dueMs : Infinity;
+};
 
 /** Seeks proof that the recorded active cannot sign, and records the first one in the lease. */
 const seek: Task<
@@ -28,9 +48,10 @@ const seek: Task<
 > = async (input, deps, signal) => {
   const { clock, records } = deps;
   const startedMs = clock.steadyMs();
-  const [driven, { config }] = await Promise.all([
+  const [driven, { config }, silence] = await Promise.all([
     needDriven(deps, input, signal),
     needConfig(deps, input.validator, signal),
+    records.journal.readSilence(input.validator, homeVantage, signal).catch(() => undefined),
   ]);
   const waitedMs = (): number => input.waitedMs + elapsedMs(startedMs, clock.steadyMs());
   const progress = () => ({ pass: input.pass + 1, waitedMs: waitedMs() });
@@ -41,7 +62,7 @@ const seek: Task<
   let lastReport: NodeReport | undefined;
   let lease = driven;
   let reason = '';
-  const pass: Pass = { ordered: false };
+  const pass: Pass = { ordered: false, silence };
   const of = { deps, config, attestation, pass, signal };
   for (let look = 0; look < maxLooks; look += 1) {
     if (look > 0) lease = await needDriven(deps, input, signal);
@@ -73,11 +94,20 @@ const seek: Task<
       return { state: 'fenced', kind: evidence.kind, ...progress(), sentence };
     }
     reason = proof.reason;
-    if (elapsedMs(startedMs, clock.steadyMs()) >= passMs) break;
-    await clock.sleep(config.timing.fencePollMs, signal);
+    const passedMs = elapsedMs(startedMs, clock.steadyMs());
+    const leftMs = lapseDueMs(config, lastReport) - waitedMs();
+    const isNear = leftMs > 0 && passedMs + leftMs < longestPassMs;
+    if (passedMs >= passMs && !isNear) break;
+    const isLate = pass.stopping === true && waitedMs() >= config.timing.fenceDeadlineMs;
+    const pollMs = isLate ? latePollMs : config.timing.fencePollMs;
+    await clock.sleep(durationMs(isNear ? Math.min(pollMs, Math.ceil(leftMs)) : pollMs), signal);
   }
 
-  if (waitedMs() < config.timing.fenceDeadlineMs) {
+  const attestable = config.policy.evidence.includes('attested');
+  // People who may attest are asked at the usual time.
+  const waitsForEc2 = pass.stopping === true && (!attestable || input.approvalId !== null);
+  const deadlineMs = config.timing.fenceDeadlineMs * (waitsForEc2 ? deadlinesWhileStopping : 1);
+  if (waitedMs() < deadlineMs) {
     return { state: 'pending', ...progress(), sentence: `No proof yet. ${reason}` };
   }
   const holderAlive =
@@ -86,11 +116,11 @@ const seek: Task<
     lastReport.sequence > firstReport.sequence;
   return {
     state: 'exhausted',
-    attestable: config.policy.evidence.includes('attested'),
+    attestable,
     attestSeconds: Math.ceil(config.policy.approvalMs / 1_000),
     holderAlive,
     ...progress(),
-    sentence: `No accepted proof within ${config.timing.fenceDeadlineMs / 1_000} s. ${reason}`,
+    sentence: `No accepted proof within ${deadlineMs / 1_000} s. ${reason}`,
   };
 };
 

@@ -14,6 +14,8 @@ import {
 } from '../../core/safety/proofs.ts';
 import type { NodeReport } from '../../core/safety/report.ts';
 import { whyNoLapse } from '../../core/safety/table-identity.ts';
+import { timing } from '../../core/safety/timing.ts';
+import { isSameReport, type ReportName } from '../../core/watch/holder-word.ts';
 import { ec2Switch } from '../../power/ec2.ts';
 import type { PowerSwitch } from '../../power/switch.ts';
 import type { Deps } from '../frame/deps.ts';
@@ -36,6 +38,10 @@ export interface Pass {
   ordered: boolean;
   /** The commands of this term; read by the first look that needs them. */
   tries?: Tries;
+  /** The holder's report that the watch saw standing still after a call. */
+  readonly silence?: ReportName | undefined;
+  /** EC2 is still stopping the machine. */
+  stopping?: boolean;
 }
 
 export interface ProofSearch {
@@ -52,30 +58,38 @@ export interface ProofSearch {
 
 const none = (reason: string): Proof => ({ outcome: 'none', reason });
 
+const defaults = timing.parse({});
+
+/**
+ * These waits give the guard time to relinquish. A guard that is silent will not, so nobody waits
+ * for it. An operator who has set a longer wait than the default gets all of it.
+ */
+const waitsForGuard = (
+  { config, waitedMs, pass, report }: ProofSearch,
+  wait: 'softFenceMs' | 'powerOffAfterMs',
+): boolean => {
+  const isSkipped = isSameReport(report, pass.silence) && config.timing[wait] <= defaults[wait];
+  return !isSkipped && waitedMs < config.timing[wait];
+};
+
 const stop = async (search: ProofSearch): Promise<Proof> => {
-  if (search.waitedMs < search.config.timing.softFenceMs) return none('the guard is asked first');
+  if (waitsForGuard(search, 'softFenceMs')) return none('the guard is asked first');
   search.pass.tries ??= await readTries(search);
   return stopByCommand(search, search.pass.tries);
 };
 
-const powerOff = async ({
-  deps,
-  config,
-  lease,
-  report,
-  waitedMs,
-  pass,
-  signal,
-}: ProofSearch): Promise<Proof> => {
+const powerOff = async (search: ProofSearch): Promise<Proof> => {
+  const { deps, config, lease, report, pass, signal } = search;
   const node = config.nodes.find(({ id }) => id === lease.holder);
   const power = node && powerOf(node);
   if (!power) return none('its power cannot be switched');
-  if (waitedMs < config.timing.powerOffAfterMs) return none('softer ways are tried first');
+  if (waitsForGuard(search, 'powerOffAfterMs')) return none('softer ways are tried first');
   const ask = { validator: lease.validator, node: lease.holder, term: lease.term, power };
   const by = switchOf(deps, power, siteOf(config, lease.holder));
   pass.ordered = pass.ordered || (await by.off(ask, signal));
   const { ordered } = pass;
   const said = await by.state(ask, signal);
+  pass.stopping = said.kind === 'ec2' && [said.shown.state, said.answered].includes('stopping');
   return proofOfPower(lease, { ask, ordered, said, report, atMs: deps.clock.epochMs() });
 };
 

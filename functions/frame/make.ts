@@ -5,7 +5,7 @@ import { BatchReads } from '../../aws/batch.ts';
 import * as clients from '../../aws/clients.ts';
 import { FenceTests } from '../../aws/fence-tests.ts';
 import { Limits } from '../../aws/hourly-limit.ts';
-import type { Table } from '../../aws/items.ts';
+import { surveyMayLag, type Table } from '../../aws/items.ts';
 import { Keys } from '../../aws/keys.ts';
 import { LeaseStore } from '../../aws/lease.ts';
 import { Notify } from '../../aws/notify.ts';
@@ -58,6 +58,9 @@ export const settings = (): Settings => ({
 export const measure = (): Measure => sparing(emf());
 export const lease = (): LeaseStore => new LeaseStore(table());
 export const records = (): Records => new Records(table());
+const lagging = (): Table => ({ ...table(), mayLag: surveyMayLag });
+export const surveyRecords = (): Records => new Records(lagging());
+export const surveyFenceTests = (): FenceTests => new FenceTests(lagging());
 let many: Table | undefined;
 const batched = (): Table => (many ??= { ...table(), batch: new BatchReads(table()) });
 /** For whoever reads the items of the whole fleet again and again. */

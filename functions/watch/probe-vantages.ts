@@ -105,6 +105,7 @@ export interface FreshVerdict {
  * so in a block that came since.
  * @param of.halted the watch has seen the whole chain stand still: what stands on has halted,
  * however long that takes to show.
+ * @param of.confirms which states of the first look confirm a failure without the next block.
  */
 export const probeUntilVerdict = async (
   deps: Pick<Deps, 'chains' | 'clock'>,
@@ -112,7 +113,13 @@ export const probeUntilVerdict = async (
     config,
     anew,
     halted = false,
-  }: { readonly config: ValidatorConfig; readonly anew: boolean; readonly halted?: boolean },
+    confirms = [],
+  }: {
+    readonly config: ValidatorConfig;
+    readonly anew: boolean;
+    readonly halted?: boolean;
+    readonly confirms?: readonly VerdictState[];
+  },
   signal: AbortSignal,
 ): Promise<FreshVerdict> => {
   let memories: Memories = {};
@@ -139,6 +146,7 @@ export const probeUntilVerdict = async (
       'suspect',
     );
     told = { state, head: seen.head, waitsFor: seen.waitsFor };
+    if (look === 0 && confirms.includes(state)) return { ...told, state: 'failing' };
     first ??= seen.head;
     const stands = first !== null && seen.head === first;
     if (halted && stands && state !== 'failing' && elapsedMs(startedMs, lookedMs) >= standsMs) {

@@ -85,13 +85,13 @@ export const survey: Task<
 
 export const handler = handlerOf({ name: 'Survey', ...contract }, survey, {
   clock: make.clock,
-  records: make.records,
+  records: make.surveyRecords,
   lease: make.lease,
   approvals: make.approvals,
   workflow: make.workflow,
   tableCheck: make.tableCheck,
   alertTests: make.alertTests,
-  fenceTests: make.fenceTests,
+  fenceTests: make.surveyFenceTests,
   validatorsMeasured: make.validatorsMeasured,
   notify: make.notify,
   watchShards: make.watchShards,

@@ -23,6 +23,7 @@ import { readStanding } from '../../readers/snapshot.ts';
 import type { Memories } from '../between-calls/last-heads.ts';
 import type { Deps } from '../frame/deps.ts';
 import { startByItself, type HeldBackBy } from './hourly-limit.ts';
+import type { CloseVerdict } from './look-closer.ts';
 import { noteOutage, type NotedOutage } from './note-outage.ts';
 import { page } from './page-people.ts';
 import { probeAll } from './probe-vantages.ts';
@@ -247,15 +248,13 @@ const callAgain = async (
   return nowMs;
 };
 
-export const watchOne = async (
+/** One look from every vantage, and the verdict with the looks before. */
+const lookAgain = async (
   deps: Pick<Deps, WatchNeeds>,
-  of: { validator: ValidatorId; vantage: string; before: Watched; round: RoundCache },
+  { config, before, round }: { config: ValidatorConfig; before: Watched; round: RoundCache },
   signal: AbortSignal,
-): Promise<{ after: Watched; started: ExecutionName | null }> => {
-  const { before, validator } = of;
-  const kept = await configOf(deps, validator, before, signal);
-  if (!kept) return { after: { ...before, kept: null }, started: null };
-  const { config } = kept;
+): Promise<CloseVerdict & Pick<Gathered, 'uncounted'>> => {
+  const rule = config.policy.verdict;
   const lookedMs = deps.clock.steadyMs();
   const agoMs = before.lookedMs === null ? 0 : elapsedMs(before.lookedMs, lookedMs);
   const seen = await probeAll(
@@ -263,22 +262,38 @@ export const watchOne = async (
     config,
     { memories: before.memories, agoMs },
     signal,
-    of.round,
+    round,
   );
   // The watch may have been taken over meanwhile: then this is another's to tell.
   signal.throwIfAborted();
   deps.measure.add('ProbeMs', elapsedMs(lookedMs, deps.clock.steadyMs()));
+  const { sample, uncounted } = gather(seen, before.uncounted, rule);
+  const samples = [...before.samples, ...(sample ? [sample] : [])].slice(-keptSamples(rule));
+  return { verdict: verdict(samples, rule, before.state), samples, seen, lookedMs, uncounted };
+};
+
+/** @param of.by the round to look in, or what a closer look has found already. */
+export const watchOne = async (
+  deps: Pick<Deps, WatchNeeds>,
+  of: { validator: ValidatorId; vantage: string; before: Watched; by: RoundCache | CloseVerdict },
+  signal: AbortSignal,
+): Promise<{ after: Watched; started: ExecutionName | null }> => {
+  const { before, validator } = of;
+  const isClose = 'verdict' in of.by;
+  const kept = await configOf(deps, validator, isClose ? unwatched : before, signal);
+  if (!kept) return { after: { ...before, kept: null }, started: null };
+  const { config } = kept;
+  const looked =
+    'verdict' in of.by
+      ? { ...of.by, uncounted: [] }
+      : await lookAgain(deps, { config, before, round: of.by }, signal);
+  const { verdict: now, samples, seen, lookedMs, uncounted } = looked;
   const heads = `${validator} ${of.vantage}`;
   const memories =
     before.lookedMs === null
       ? deps.lastHeads.carriedOn(heads, seen.memories, lookedMs)
       : seen.memories;
   deps.lastHeads.keep(heads, memories, lookedMs);
-  const { sample, uncounted } = gather(seen, before.uncounted, config.policy.verdict);
-  const samples = [...before.samples, ...(sample ? [sample] : [])].slice(
-    -keptSamples(config.policy.verdict),
-  );
-  const now = verdict(samples, config.policy.verdict, before.state);
   const episode = now.state === 'healthy' ? '' : before.episode || deps.randomHex(4);
   // Custody gate has no lease, and nothing that moves.
   const bad = config.custody === 'release' && (now.state === 'suspect' || now.state === 'failing');

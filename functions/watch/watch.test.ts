@@ -120,15 +120,16 @@ describe('watch', () => {
     expect(world.calls).toEqual([]);
     world.observe = () => 'failing';
     await world.clock.run(look(world, () => 80_000 - world.clock.steadyMs()));
-    expect(world.calls).toEqual(['hub-1', 'hub-1', 'hub-1', 'hub-1']);
+    // The closer look calls once more.
+    expect(world.calls).toEqual(Array(6).fill('hub-1'));
   });
   test.each<[string, 'signing' | 'failing', number]>([
     [
       'while all is well, the configuration is read once by a watcher, and again when it has looked by it for most of a minute',
       'signing',
-      3,
+      2,
     ],
-    ['what is not well is judged by what is configured now', 'failing', 18],
+    ['what is not well is judged by what is configured now', 'failing', 19],
   ])('%s', async (_, observed, reads) => {
     const world = new World();
     world.observe = () => observed;
@@ -138,7 +139,6 @@ describe('watch', () => {
       watch({}, deps, never, () => 92_000 - world.clock.steadyMs()),
     );
     expect(rounds).toBe(17);
-    // The first is asked how often to look.
     expect(read).toHaveBeenCalledTimes(reads);
   });
   test('a change to mode watch is followed before the verdict falls', async () => {

@@ -17,19 +17,24 @@ const headsHere = new LastHeads();
 const defaultProbeMs = durationMs(5_000);
 const maxRounds = 600;
 
-const smallestProbeMs = async (
-  deps: Pick<Deps, 'records'>,
+type KeptConfigs = ReadonlyMap<ValidatorId, NonNullable<Watched['kept']>>;
+
+const readConfigs = async (
+  { records, clock }: Pick<Deps, 'records' | 'clock'>,
   fleet: readonly ValidatorId[],
   signal: AbortSignal,
-): Promise<number> => {
+): Promise<KeptConfigs> => {
+  const atMs = clock.steadyMs();
   const configs = await Promise.all(
-    fleet.map((id) => deps.records.readConfig(id, signal).catch(() => undefined)),
+    fleet.map((id) => records.readConfig(id, signal).catch(() => undefined)),
   );
-  return Math.min(
-    defaultProbeMs,
-    ...configs.flatMap((found) => (found ? [found.config.timing.probeMs] : [])),
+  return new Map(
+    configs.flatMap((found) => (found ? [[found.config.id, { config: found.config, atMs }]] : [])),
   );
 };
+
+const smallestProbeMs = (kept: KeptConfigs): number =>
+  Math.min(...[...kept.values()].map(({ config }) => config.timing.probeMs));
 
 /**
  * Of each chain whose failovers are held back, people are told once. What cannot be told now is
@@ -78,14 +83,15 @@ export const watch: Task<typeof contract, WatchNeeds> = async (
     (id) => canaries?.includes(id) ?? true,
   );
   // The only watcher reads all of each configuration: it looks at them all.
-  const everyMs =
-    shards === 1
-      ? await smallestProbeMs(deps, fleet, signal)
-      : Math.min(defaultProbeMs, (await sharing.share(fleet, signal)) ?? defaultProbeMs);
+  const kept: KeptConfigs = shards === 1 ? await readConfigs(deps, fleet, signal) : new Map();
+  const askedMs = shards === 1 ? smallestProbeMs(kept) : await sharing.share(fleet, signal);
+  const everyMs = Math.min(defaultProbeMs, askedMs ?? defaultProbeMs);
   const name = canaries ? canaryWatcher(vantage) : watcherName(vantage, shard);
   const owner = deps.randomHex(8);
   await deps.records.takeWatcher(name, { owner, plan: sharing.plan() }, signal);
-  const watching = new Watching(deps, vantage, signal);
+  const isOurs = (): Promise<boolean> =>
+    deps.records.keepWatcher(name, { owner, atMs: clock.epochMs() }, signal);
+  const watching = new Watching(deps, { vantage, isOurs, kept }, signal);
   let rounds = 0;
   let looked = fleet.length;
   const told = (how: string) => ({
@@ -98,17 +104,22 @@ export const watch: Task<typeof contract, WatchNeeds> = async (
       const roundMs = clock.steadyMs();
       const leftMs = (): DurationMs =>
         durationMs(Math.max(0, everyMs - elapsedMs(roundMs, clock.steadyMs())));
-      if (!(await deps.records.keepWatcher(name, { owner, atMs: clock.epochMs() }, signal))) {
+      if (!(await isOurs())) {
         return told('the next watcher took over');
       }
       await sharing.look(signal);
       const mine = sharing.mine(fleet);
       looked = mine.length;
-      await watching.round(mine, leftMs());
-      // The canaries' rounds would hide that the fleet's watcher is silent.
-      if (!canaries) measureRound(deps.measure, watching.all(), sharing.whole());
-      await tellAll(deps, watching.all(), signal);
-      await clock.sleep(leftMs(), signal);
+      const round = async (): Promise<void> => {
+        await watching.round(mine, leftMs());
+        // The canaries' rounds would hide that the fleet's watcher is silent.
+        if (!canaries) measureRound(deps.measure, watching.all(), sharing.whole());
+        await tellAll(deps, watching.all(), signal);
+      };
+      // The bell costs reads, so only the home watch listens.
+      const rest =
+        vantage === homeVantage ? watching.listen(leftMs) : clock.sleep(leftMs(), signal);
+      await Promise.all([round(), rest]);
     }
     return told('nobody took over in time');
   } finally {

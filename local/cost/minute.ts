@@ -8,6 +8,7 @@ import { marshall } from '@aws-sdk/util-dynamodb';
 import { AlertTests } from '../../aws/alert-test.ts';
 import { Approvals } from '../../aws/approvals.ts';
 import { FenceTests } from '../../aws/fence-tests.ts';
+import { surveyMayLag } from '../../aws/items.ts';
 import { LeaseStore } from '../../aws/lease.ts';
 import { Records } from '../../aws/records.ts';
 import type { Chains } from '../../chains/index.ts';
@@ -210,7 +211,8 @@ const countingTable = (
       const pk = String(command.input.Key?.['pk']?.S);
       const value = stored(pk);
       const item = value && marshall({ ...value, pk }, { removeUndefinedValues: true });
-      add(counts.reads, pk, unitsOf(pk === 'fleet' ? { validators: names } : value));
+      const share = command.input.ConsistentRead ? 1 : 0.5;
+      add(counts.reads, pk, share * unitsOf(pk === 'fleet' ? { validators: names } : value));
       return { Item: item };
     }
     if (command instanceof UpdateItemCommand) {
@@ -340,6 +342,8 @@ export const countMinute = async (configs: readonly ValidatorConfig[]): Promise<
     executions: { find: async () => undefined, history: async () => [] },
     settings: { dryRun: false, approvalRequired: true },
   } as unknown as Deps;
+  const lagging = { ...table, mayLag: surveyMayLag };
+  const ofSurvey = { records: new Records(lagging), fenceTests: new FenceTests(lagging) };
   const { signal } = new AbortController();
   let surveySeconds = 0;
   for (let minute = 0; minute <= minutesBefore; minute += 1) {
@@ -348,7 +352,7 @@ export const countMinute = async (configs: readonly ValidatorConfig[]): Promise<
     const startedMs = nowMs;
     await watch({}, deps, signal, () => startedMs + 60_000 + 2 * 5_000 - nowMs);
     const surveyedMs = nowMs;
-    await survey({}, deps, signal, () => 50_000);
+    await survey({}, { ...deps, ...ofSurvey }, signal, () => 50_000);
     surveySeconds = (nowMs - surveyedMs) / 1_000;
   }
   const before = { ...counts.reads };

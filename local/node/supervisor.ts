@@ -32,7 +32,8 @@ type UnitFile = z.infer<typeof unitSchema>;
 interface Unit {
   readonly name: string;
   child: ChildProcess | null;
-  active: 'active' | 'inactive' | 'failed';
+  active: 'active' | 'activating' | 'inactive' | 'failed';
+  restarts: number;
   wanted: boolean;
   pgid: number | null;
 }
@@ -50,6 +51,7 @@ const unitOf = (name: string): Unit => {
     name,
     child: null,
     active: 'inactive' as const,
+    restarts: 0,
     wanted: false,
     pgid: null,
   };
@@ -91,13 +93,17 @@ const savePids = (): void => {
 
 const ended = async (unit: Unit, code: number | null): Promise<void> => {
   unit.child = null;
-  unit.active = unit.wanted && code !== 0 ? 'failed' : 'inactive';
+  const restarts = (): boolean => unit.wanted && fileOf(unit.name)?.restart === 'always';
+  const resting = unit.wanted && code !== 0 ? 'failed' : 'inactive';
+  unit.active = restarts() ? 'activating' : resting;
   for (const other of units.values()) {
     if (other.wanted && fileOf(other.name)?.bindsTo === unit.name) await stop(other);
   }
-  if (!unit.wanted || fileOf(unit.name)?.restart !== 'always') return;
+  if (!restarts()) return;
   await systemClock.sleep(restartMs);
-  if (unit.wanted && unit.child === null && !isMasked(unit.name)) launch(unit);
+  if (!unit.wanted || unit.child !== null) return;
+  unit.restarts += 1;
+  if (!launch(unit)) unit.active = resting;
 };
 
 const launch = (unit: Unit): boolean => {
@@ -163,9 +169,11 @@ const commandOf = ({ name }: Unit): string => {
     : `{ path=${argv[0] ?? ''} ; argv[]=${argv.join(' ')} ; ignore_errors=no ; pid=0 }`;
 };
 
-const subStateOf = (active: string): string => {
-  if (active === 'active') return 'running';
-  return active === 'inactive' ? 'dead' : active;
+const subStates = {
+  active: 'running',
+  activating: 'auto-restart',
+  inactive: 'dead',
+  failed: 'failed',
 };
 
 const loadStateOf = (name: string): string => {
@@ -179,7 +187,8 @@ const show = (
 ): string => {
   const values: Record<string, string> = {
     ActiveState: unit.active,
-    SubState: subStateOf(unit.active),
+    SubState: subStates[unit.active],
+    NRestarts: String(unit.restarts),
     LoadState: loadStateOf(unit.name),
     TasksCurrent: groupLives(unit.pgid) ? '1' : '0',
     MainPID: String(unit.child?.pid ?? 0),

@@ -73,7 +73,7 @@ const chainOf = async (
     for (let before = unwatched; nowMs < 180_000; nowMs += 5_000) {
       const { after, started } = await watchOne(
         deps,
-        { validator: v, vantage: 'home', before, round: new RoundCache() },
+        { validator: v, vantage: 'home', before, by: new RoundCache() },
         never,
       );
       if (started) return nowMs;

@@ -142,7 +142,8 @@ describe('init at a terminal', () => {
     expect(said.some((line) => line.startsWith('  policy.assumptions.lapsed: '))).toBe(true);
     expect(read().validators[0]).toMatchObject({
       policy: { mode: 'auto', evidence: ['stopped', 'lapsed'], assumptions: { lapsed: words } },
-      timing: { leaseMs: 20_000 },
+      // The short lease is offered.
+      timing: { leaseMs: 20_000, stopMs: 500, marginMs: 1_000 },
     });
   });
   test('timing that is unsafe is asked again', async () => {

@@ -17,7 +17,8 @@ test('a quiet minute of four validators with two nodes each, counted', async () 
     ['hub-1', 'hub-2', 'hub-3', 'hub-4'].map(plainConfig),
   );
   expect(rest).toEqual({
-    stackReads: 10,
+    // The bell is read 240 times, at half a unit.
+    stackReads: 130,
     stackWrites: 17,
     stackMetrics: 12,
     validatorMetrics: 1,
@@ -26,7 +27,11 @@ test('a quiet minute of four validators with two nodes each, counted', async () 
     pageSeconds: expect.closeTo(0, 0) as number,
   });
   expect([...validators.values()]).toEqual(
-    [0, 1, 2, 3].map(() => ({ watchReads: 14, pageReads: 12, guards: { reads: 31, writes: 14 } })),
+    [0, 1, 2, 3].map(() => ({
+      watchReads: 10.5,
+      pageReads: 12,
+      guards: { reads: 31, writes: 14 },
+    })),
   );
 });
 

@@ -92,6 +92,13 @@ export class Chain {
     });
   }
 
+  /** `/commit` of a node. */
+  commit(height: number): unknown {
+    const own = { block_id_flag: 2, validator_address: addressOf(publicKey) };
+    const signatures = this.#commits.has(height) ? [own] : [];
+    return { signed_header: { header: { height: String(height) }, commit: { signatures } } };
+  }
+
   #await(height: number, step: number): void {
     this.#awaited = { height, step };
     this.#asked.clear();

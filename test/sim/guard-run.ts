@@ -53,6 +53,7 @@ export interface MachineOptions {
   readonly say: (sentence: string) => void;
   /** What its node tells of the round in progress. */
   readonly round: () => unknown;
+  readonly commit: (height: number) => unknown;
   readonly onSigned: (duty: Vote | Proposal, signature: string) => void;
   readonly onDurable: (text: string) => void;
 }
@@ -227,6 +228,7 @@ export class GuardRun {
       config,
       clock,
       reporter,
+      ring: (report) => records.journal.ring(report, clock.timeout(config.timing.readTimeoutMs)),
       deadlineTickMs,
       say: (sentence) => {
         if (sentence.startsWith('NodeCloned: another guard has this node identity')) {
@@ -289,6 +291,8 @@ export class GuardRun {
       ask: async (_, path) => {
         if (!machine.nodeUp) throw new Error('the node is down');
         if (path === '/consensus_state') return machine.options.round();
+        const asked = /^\/commit\?height=(\d+)$/.exec(path)?.[1];
+        if (asked !== undefined) return machine.options.commit(Number(asked));
         const height = machine.synced
           ? machine.options.head()
           : Math.max(1, machine.options.head() - 10);

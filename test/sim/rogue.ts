@@ -56,7 +56,7 @@ export const startRogue = (world: World, machine: Machine, alsoAsHolder: boolean
   };
   const loop = async (): Promise<void> => {
     for (;;) {
-      await proc.clock.sleep(durationMs(900));
+      await proc.clock.sleep(durationMs(alsoAsHolder ? 200 : 900));
       await lie().catch(() => undefined);
       if (world.healing) return;
     }

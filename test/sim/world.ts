@@ -231,7 +231,9 @@ export class World {
 
   ownKeysOf(arn: string): readonly string[] | null {
     const node = this.config.nodes.find(({ principal }) => principal === arn);
-    return node ? [keyOf.node(validator, node.id), keyOf.rest(validator, node.id)] : null;
+    return node
+      ? [keyOf.node(validator, node.id), keyOf.rest(validator, node.id), keyOf.bell()]
+      : null;
   }
 
   #publish(subject: string, message: string): unknown {
@@ -370,6 +372,7 @@ const machineOf = (world: World, node: NodeConfig): Machine => {
       world.say(sentence);
     },
     round: () => world.chain.round(),
+    commit: (height) => world.chain.commit(height),
     onSigned: (duty, signature) => {
       world.judge.onSigned(machine, duty, signature);
       world.chain.onSigned(node.name, duty);

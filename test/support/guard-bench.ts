@@ -43,6 +43,7 @@ class TestDriver implements Driver {
   failActivate = false;
   failDemote = false;
   stalled = false;
+  worry: Partial<Health> = {};
   onActivate: () => void = () => undefined;
   readonly log: string[] = [];
   activations: Omit<Activation, 'key'>[] = [];
@@ -93,6 +94,7 @@ class TestDriver implements Driver {
       height: 60,
       distress: this.stalled ? 'SignerStopped: x' : null,
       stalled: this.stalled,
+      ...this.worry,
     };
   }
 }
@@ -140,6 +142,8 @@ export interface Bench {
   /** Times that this guard was told to end, for its table was put back. */
   wentBack: number;
   said: string[];
+  /** The distress in the table at each ring. */
+  rings: (string | null | undefined)[];
   memory: Memory;
   onCycle: (loop: Loop) => void;
   during: (ms: number) => Promise<void>;
@@ -179,6 +183,7 @@ export const withGuard = async (
     marked: [],
     wentBack: 0,
     said: [],
+    rings: [],
     memory: of.memory ?? new TestMemory(of.stored),
     onCycle: () => undefined,
     during: (ms) => clock.sleep(durationMs(ms)),
@@ -225,6 +230,9 @@ export const withGuard = async (
     peers: of.peers,
     clock,
     reporter,
+    ring: async () => {
+      bench.rings.push(bench.stored?.distress);
+    },
     say: (sentence) => {
       bench.said.push(sentence);
     },

@@ -26,6 +26,13 @@ const report = (key: string): Context => ({
 export const nodes: readonly Denied[] = [
   {
     who: own,
+    action: 'dynamodb:PutItem',
+    resource: table,
+    context: report('watch#hub-1#silent#home'),
+    why: 'a node says that the holder is silent, so that its power is cut at once',
+  },
+  {
+    who: own,
     action: 'dynamodb:UpdateItem',
     resource: table,
     context: item('lease#hub-1'),

@@ -1,0 +1,40 @@
+import { expect, test } from 'vitest';
+import { steadyMs } from '../../core/safety/time.ts';
+import { Doubt } from './doubt.ts';
+
+/** `s`: signed, `-`: missed, `e`: the node gives an error, `h`: signed an hour later. */
+const doubts = async (commits: string, step = 1): Promise<string> => {
+  let nowMs = 0;
+  const doubt = new Doubt({
+    clock: { steadyMs: () => steadyMs(nowMs) },
+    rpc: '',
+    address: 'A',
+    ask: async (_, path) => {
+      const height = Number(path.split('=')[1]);
+      const mark = commits[height - 1];
+      if (mark === 'e') throw new Error('HTTP 500');
+      const signatures = [{ block_id_flag: mark === '-' ? 1 : 2, validator_address: 'A' }];
+      return { signed_header: { header: { height: String(height) }, commit: { signatures } } };
+    },
+  });
+  let told = '';
+  for (let final = 1; final <= commits.length; final += step) {
+    if (commits[final - 1] === 'h') nowMs += 3_600_001;
+    told += (await doubt.look(final + 1, new AbortController().signal)) ? '!' : '.';
+  }
+  return told;
+};
+
+test.each([
+  ['three misses are a doubt', 's--s----', '......!!'],
+  ['a validator that never signed is none', '-----', '.....'],
+  ['a doubt that passed raises the bar', 's---s-----', '...!.....!'],
+  ['the bar falls after an hour', 's---sh---', '...!....!'],
+  ['an error is no miss', 'seeee', '.....'],
+])('%s', async (_, commits, expected) => {
+  expect(await doubts(commits)).toBe(expected);
+});
+
+test('commits between two looks count', async () => {
+  expect(await doubts('s--s--s--s---', 4)).toBe('...!');
+});

@@ -1,0 +1,121 @@
+import { expect, test } from 'vitest';
+import type { NodeReport } from '../../core/safety/report.ts';
+import { durationMs } from '../../core/safety/time.ts';
+import { deadForGood } from '../../core/watch/holder-word.ts';
+import { amber, birch, configOf, fencing, reportOf } from '../../test/support/core.ts';
+import { never, World } from '../../test/support/deps.ts';
+import { watch } from './watch.ts';
+
+/** The validator fails just after a round. Rounds alone would find that 14.9 s later. */
+
+const faultMs = 5_100;
+
+const failing = async (change: (world: World) => void, rings = true) => {
+  const world = new World();
+  const deps = world.deps();
+  const start = deps.workflow.start.bind(deps.workflow);
+  let afterMs: number | null = null;
+  deps.workflow.start = (...asked) => {
+    afterMs ??= world.clock.steadyMs() - faultMs;
+    return start(...asked);
+  };
+  const states: string[] = [];
+  const write = deps.records.writeWatch.bind(deps.records);
+  deps.records.writeWatch = (...asked) => {
+    if (asked[2] && asked[2].state !== states.at(-1)) states.push(asked[2].state);
+    return write(...asked);
+  };
+  const fault = async (): Promise<void> => {
+    await world.clock.sleep(durationMs(faultMs));
+    world.observe = () => 'failing';
+    if (rings) await deps.records.journal.ring(reportOf({ node: birch }));
+    change(world);
+  };
+  const watching = watch({}, deps, never, () => 45_000 - world.clock.steadyMs());
+  await world.clock.run(Promise.all([fault(), watching]));
+  return { world, afterMs, states };
+};
+
+const reports = (report: Partial<NodeReport>) => (world: World) => {
+  world.silent.clear();
+  world.reports.set(amber, reportOf(report));
+};
+
+test.each<[string, (world: World) => void, number, string]>([
+  ['is silent', () => undefined, 3_450, 'does not answer'],
+  ['knows its node dead', reports({ distress: deadForGood }), 250, 'systemd cannot keep'],
+  ['reports distress', reports({ distress: 'DiskFull: x' }), 1_150, 'reports: DiskFull'],
+  ['does not sign', reports({ signing: false }), 1_150, 'it does not sign'],
+  ['is well', reports({}), 14_900, '3 of the last 4'],
+  ['has a node that is not synced', reports({ synced: false }), 14_900, '3 of the last 4'],
+  ['is held by its floor', reports({ distress: 'FloorHolds: x' }), 14_900, '3 of the last 4'],
+  ['has never reported', (world) => world.reports.delete(amber), 14_900, '3 of the last 4'],
+])('after a ring, one failover starts when the holder’s guard %s', async (_, change, ms, why) => {
+  const { world, afterMs, states } = await failing(change);
+  expect(afterMs).toBe(ms);
+  expect(world.inputs).toMatchObject([
+    { cause: { reason: expect.stringContaining(why) as string } },
+  ]);
+  expect(states.slice(states.indexOf('failing'))).toEqual(['failing']);
+  expect(world.journal.silence?.node).toBe(why === 'does not answer' ? amber : undefined);
+});
+
+test('a dead holder is failing before the commit that lacks it is final', async () => {
+  const { afterMs, states } = await failing((world) => {
+    reports({ distress: deadForGood })(world);
+    world.observe = () => (world.clock.steadyMs() < faultMs + 11_000 ? 'signing' : 'failing');
+  });
+  expect(afterMs).toBe(250);
+  expect(states).toEqual(['failing', 'suspect', 'failing']);
+});
+
+test('without a ring the first bad round begins the closer look', async () => {
+  expect((await failing(() => undefined, false)).afterMs).toBe(4_900 + 3_300);
+});
+
+test('the operator’s K of N counts for close looks too', async () => {
+  const { afterMs } = await failing((world) => {
+    Object.assign(world.config.policy.verdict, { failing: 6, window: 6 });
+    reports({ distress: 'DiskFull: x' })(world);
+  });
+  expect(afterMs).toBe(150 + 5 * 500);
+});
+
+test.each<[string, (world: World) => void]>([
+  [
+    'the chain shows its signatures',
+    (world) => Object.assign(world, { observe: () => 'signing', signedAbove: true }),
+  ],
+  [
+    'too few vantages show the newest block',
+    (world) => Object.assign(world, { observe: () => 'signing', signedAbove: null }),
+  ],
+  [
+    'one vantage sees them',
+    (world) => {
+      world.observe = (at) => (at === 'east' ? 'signing' : 'failing');
+      world.signedAbove = true;
+    },
+  ],
+  ['no vantage can tell', (world) => (world.observe = () => 'unobservable')],
+  ['a term is moving', (world) => (world.lease = fencing())],
+  ['it is paused', (world) => (world.paused = { by: 'x', reason: 'x', atMs: 1 })],
+  [
+    'the mode is watch',
+    (world) => (world.config = configOf((one) => (one['policy'] = { mode: 'watch' }))),
+  ],
+  ['another watcher has taken over', (world) => (world.watcher.owner = 'next')],
+])('a ring and a dead holder start nothing when %s', async (name, change) => {
+  const { world } = await failing((own) => {
+    reports({ distress: deadForGood })(own);
+    change(own);
+  });
+  expect([name, world.started]).toEqual([name, []]);
+});
+
+test('a ring from before this watcher calls nobody', async () => {
+  const world = new World();
+  world.journal.bell = reportOf();
+  await world.clock.run(watch({}, world.deps(), never, () => 30_000 - world.clock.steadyMs()));
+  expect(world.calls).toEqual([]);
+});
