@@ -283,6 +283,7 @@ const ssmOf = (options: CloudOptions, deployment: Deployment, signal: AbortSigna
       machines,
       clock,
       visibleAfterMs: 100,
+      beginsAfterMs: options.pace?.commandBeginsMs,
       parameters: isHome ? parameters : [],
       signal,
       get documents() {

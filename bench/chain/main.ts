@@ -13,7 +13,7 @@ import { drilled, activeActive, restart } from './ways.ts';
  * What a validator misses on a real CometBFT chain when it moves or its node is killed, beside a
  * restart of a node with a key file, in turns. `npm run bench:chain` prints a table, and at last
  * one line of JSON. It fails with 3 when a duty was signed twice, and with 1 when a run did not end
- * as it must. `-n` is how often; `--quick` is once, and without custody `gate`.
+ * as it must. `-n` is how often, and `--only` names ways; `--quick` is once, and without custody `gate`.
  */
 
 const clock = systemClock;
@@ -28,6 +28,7 @@ const { values } = parseArgs({
   options: {
     runs: { type: 'string', short: 'n', default: '3' },
     quick: { type: 'boolean' },
+    only: { type: 'string' },
     write: { type: 'boolean' },
   },
 });
@@ -42,12 +43,20 @@ const note = (sample: Sample): void => {
   samples.push(sample);
   tell(JSON.stringify(sample));
 };
+const ways: Readonly<Record<Sample['way'], (turn: number) => Promise<Sample>>> = {
+  restart: () => restart(clock, tell),
+  switchover: () => drilled(clock, tell, 'switchover'),
+  crash: () => drilled(clock, tell, 'crash'),
+  gate: (turn) => activeActive(clock, tell, turn),
+};
+const names = Object.keys(ways);
+const only = values.only?.split(',') ?? names.filter((name) => !quick || name !== 'gate');
+if (only.some((name) => !names.includes(name))) {
+  throw new Error(`--only ${values.only}: give some of ${names.join(',')}`);
+}
 // In turns: what else the machine does meets all of them.
 for (let turn = 0; turn < runs; turn += 1) {
-  note(await restart(clock, tell));
-  note(await drilled(clock, tell, 'switchover'));
-  note(await drilled(clock, tell, 'crash'));
-  if (!quick) note(await activeActive(clock, tell, turn));
+  for (const [name, run] of Object.entries(ways)) if (only.includes(name)) note(await run(turn));
 }
 
 const rows = rowsOf(samples);

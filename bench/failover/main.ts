@@ -11,6 +11,7 @@ import { endRuns, runOne } from './one.ts';
 import { profileNames, profileSentence } from './profile.ts';
 import {
   breakdownOf,
+  defaultsPage,
   lineOf,
   partsOf,
   summaryOf,
@@ -23,7 +24,7 @@ import type { Outcome } from './result.ts';
 import { scenarioNames, scenarios, type Scenario } from './scenarios.ts';
 import { buildBaton, buildSigner, builtFolder, install, systemOf, versionsOf } from './systems.ts';
 import type { Tool } from './tool.ts';
-import { tools } from './tools.ts';
+import { atDefaults, tools } from './tools.ts';
 
 /**
  * `npm run bench:failover`: every tool through every scenario, several times, on machines of its
@@ -31,16 +32,17 @@ import { tools } from './tools.ts';
  */
 
 const root = join(import.meta.dirname, '..', '..');
-const usage = `Usage: npm run bench:failover -- [-n RUNS] [--only TOOL,TOOL] [--scenarios NAME,NAME] [--profile aws|zero] [--fence MS] [--quick] [--write]
+const usage = `Usage: npm run bench:failover -- [OPTIONS]
 
   -n RUNS          runs of each tool through each scenario (5)
   --only TOOLS     ${tools.map(({ name }) => name).join(' ')}
   --scenarios S    ${scenarioNames.join(' ')}
   --profile P      latencies of AWS that are added for Baton: aws, or zero (aws)
   --fence MS       how long the power switch takes, for every tool (500)
-  --jobs N         runs side by side of what is mostly waiting, 1 to 6 (3)
+  --jobs N         runs side by side, 1 to 6 (3 of freezes and cuts, else 1)
+  --defaults       each tool at its default settings, also behind a switch as slow as EC2
   --quick          one run of crash and freeze by baton, pacemaker and etcd, with a short pause
-  --write          the result into docs/performance.md and docs/img/failover.svg
+  --write          the result into docs/performance.md; with --defaults also docs/img/failover.svg
 `;
 const { values } = parseArgs({
   options: {
@@ -49,7 +51,8 @@ const { values } = parseArgs({
     scenarios: { type: 'string' },
     profile: { type: 'string', default: 'aws' },
     fence: { type: 'string', default: '500' },
-    jobs: { type: 'string', default: '3' },
+    jobs: { type: 'string' },
+    defaults: { type: 'boolean', default: false },
     quick: { type: 'boolean', default: false },
     write: { type: 'boolean', default: false },
     help: { type: 'boolean', default: false },
@@ -66,6 +69,7 @@ const slow: ReadonlySet<string> = new Set(
 );
 const timings = {
   full: { pauseMs: 60_000, limitMs: 130_000 },
+  defaults: { pauseMs: 25_000, limitMs: 90_000 },
   quick: { pauseMs: 12_000, limitMs: 60_000 },
 } as const;
 
@@ -110,6 +114,7 @@ interface Asked {
 }
 
 const belongs = (tool: Tool, scenario: Scenario, asked: boolean): boolean => {
+  if (values.defaults) return atDefaults[scenario.name]?.includes(tool.name) === true;
   if (tool.control) return controlScenarios.includes(scenario.name);
   return asked || tool.all || fewScenarios.includes(scenario.name);
 };
@@ -132,13 +137,14 @@ const askedOf = (): Asked => {
         .filter((tool) => belongs(tool, scenario, only !== null && !values.quick))
         .map((tool) => [tool, scenario] as const),
     );
+  const whole = values.defaults ? timings.defaults : timings.full;
   return {
     runs: numberOf(values.n ?? (values.quick ? '1' : '5'), '-n', [1, 100]),
     fenceMs: numberOf(values.fence, '--fence', [0, 60_000]),
-    jobs: numberOf(values.jobs, '--jobs', [1, 6]),
+    jobs: numberOf(values.jobs ?? '3', '--jobs', [1, 6]),
     profile,
     pairs,
-    window: values.quick ? timings.quick : timings.full,
+    window: values.quick ? timings.quick : whole,
   };
 };
 
@@ -173,7 +179,8 @@ const runAll = async (asked: Asked, system: string): Promise<Cell[]> => {
       profile: asked.profile,
       tree,
     };
-    const once = (): Promise<Outcome> => runOne({ ...of, fenceMs: asked.fenceMs, ...asked.window });
+    const fenceMs = cell.tool.fenceMs ?? asked.fenceMs;
+    const once = (): Promise<Outcome> => runOne({ ...of, fenceMs, ...asked.window });
     try {
       // A busy machine may miss a time limit before there is anything to judge. What was judged is
       // never tried again.
@@ -190,10 +197,9 @@ const runAll = async (asked: Asked, system: string): Promise<Cell[]> => {
   // One after the other, each tool in turn: what disturbs the machine for a while disturbs all of
   // them.
   const turns = Array.from({ length: asked.runs }, () => cells).flat();
-  const queues = [
-    turns.filter(({ scenario }) => !slow.has(scenario)),
-    turns.filter(({ scenario }) => slow.has(scenario)),
-  ] as const;
+  const isBeside = ({ scenario }: Filled): boolean =>
+    values.jobs !== undefined || slow.has(scenario);
+  const queues = [turns.filter((cell) => !isBeside(cell)), turns.filter(isBeside)] as const;
   const work = async (queue: Filled[]): Promise<void> => {
     for (let cell = queue.shift(); cell; cell = queue.shift()) await run(cell);
   };
@@ -248,20 +254,17 @@ const main = async (): Promise<number> => {
   const cells = await runAll(asked, system);
   say(`\n${tableOf(cells)}\n`);
   for (const cell of cells.filter(
-    ({ tool, scenario }) => tool.name.startsWith('baton') && scenario === 'crash',
+    ({ tool, scenario }) => tool.name.startsWith('baton') && ['crash', 'dies'].includes(scenario),
   )) {
-    say(`${cell.tool.name}: ${JSON.stringify(breakdownOf(cell))}`);
+    say(`${cell.tool.name} ${cell.scenario}: ${JSON.stringify(breakdownOf(cell))}`);
   }
   const summary = summaryOf(cells);
   if (values.write) {
-    for (const [name, part] of Object.entries(
-      partsOf(cells, made, (scenario) => slow.has(scenario)),
-    )) {
-      writePart(name, part);
-    }
-    if (cells.some(({ scenario }) => scenario === 'crash')) {
-      writePlot('failover', svgOf(cells, made));
-    }
+    const parts = values.defaults
+      ? { 'failover-defaults': defaultsPage(cells, made) }
+      : partsOf(cells, made, (scenario) => slow.has(scenario));
+    for (const [name, part] of Object.entries(parts)) writePart(name, part);
+    if (values.defaults) writePlot('failover', svgOf(cells, made));
   }
   say(JSON.stringify({ ...summary, profile: asked.profile, skipped }));
   return summary.lateLines > 0 ||

@@ -11,12 +11,14 @@ const assumed = z.strictObject({ ms: z.number().min(0).max(10_000), source: z.st
 const services = ['DynamoDB', 'SFN', 'SSM', 'KMS', 'EC2', 'SNS'] as const;
 const aws = z.strictObject({
   betweenTasks: assumed,
+  commandBegins: assumed,
   ...(Object.fromEntries(services.map((name) => [name, assumed])) as Record<
     Service,
     typeof assumed
   >),
 });
-const file = z.strictObject({ date: z.iso.date(), about: z.string(), aws });
+const ec2Stop = assumed.extend({ ms: z.number().min(0) });
+const file = z.strictObject({ date: z.iso.date(), about: z.string(), aws, ec2Stop });
 type Service = (typeof services)[number];
 
 export const profileNames = ['aws', 'zero'] as const;
@@ -39,6 +41,7 @@ const latencies = file.parse(
 export const paceOf = (name: ProfileName): CloudPace => ({
   settleMs: 0,
   betweenTasksMs: name === 'zero' ? 0 : latencies.aws.betweenTasks.ms,
+  commandBeginsMs: name === 'zero' ? 0 : latencies.aws.commandBegins.ms,
 });
 
 /**
@@ -47,6 +50,9 @@ export const paceOf = (name: ProfileName): CloudPace => ({
  */
 export const powerCallMs = (name: ProfileName): DurationMs =>
   durationMs(name === 'zero' ? 0 : latencies.aws.EC2.ms);
+
+/** From the order until EC2 says `stopped`. */
+export const ec2StopMs = latencies.ec2Stop.ms;
 
 /** One request to DynamoDB. */
 export const dynamoMs = durationMs(latencies.aws.DynamoDB.ms);

@@ -191,14 +191,43 @@ const crashText = (cells: readonly Cell[]): string => {
 /** A machine, or the signer, is gone, or is to move. */
 const fastPage = (cells: readonly Cell[], made: Made): string => `## Beside other tools
 
-![Downtime when a whole machine is lost](img/failover.svg)
-
 Two machines, one dummy signer that writes a line each 100 ms, one record, one power switch for all tools that can use one. A *late line* was written by a
 node after another had taken over and before that one was done: on a chain, each is a double signature. Figures are least / **median** / most.
 
 ${tableOf(cells)}
 
 ${sumText(cells)}${crashText(cells)}
+
+${madeText(made)}
+`;
+
+const timesTable = (cells: readonly Cell[]): string => {
+  const names = phases.map(([name]) => name);
+  const rows = cells
+    .filter((cell) => isBaton(cell) && cell.scenario !== 'cut-both')
+    .map((cell) => [
+      cell.tool.label,
+      cell.scenario,
+      ...Object.values(breakdownOf(cell)).map(seconds),
+    ]);
+  const columns = ['tool', 'scenario', ...names];
+  return [columns, columns.map(() => '---'), ...rows]
+    .map((row) => `| ${row.join(' | ')} |`)
+    .join('\n');
+};
+
+export const defaultsPage = (cells: readonly Cell[], made: Made): string => `## At default settings
+
+![Downtime when a whole machine is lost](img/failover.svg)
+
+In \`crash\` a machine loses its power. In \`dies\` the signer's process cannot start again. In \`cut-both\` no packet passes.
+Figures are least / **median** / most.
+
+${tableOf(cells)}
+
+Baton's time by step, as medians in seconds:
+
+${timesTable(cells)}
 
 ${madeText(made)}
 `;

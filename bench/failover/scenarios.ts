@@ -1,12 +1,13 @@
 import { durationMs, elapsedMs } from '../../core/safety/time.ts';
+import { randomHex } from '../../runtime/clock.ts';
 import { isHeld } from './held.ts';
 import type { Running } from './tool.ts';
-import { pidPath, type Bench } from './world.ts';
+import { pidPath, signerProgram, type Bench } from './world.ts';
 
 /** What happens to amber, which signs; and for how long one looks afterwards. */
 
 export interface Scenario {
-  readonly name: string;
+  readonly name: ScenarioName;
   readonly about: string;
   readonly fault: (bench: Bench, running: Running) => Promise<void>;
   /** What ends the fault, after so long; null for what stays broken. */
@@ -20,6 +21,7 @@ export interface Scenario {
 export const scenarioNames = [
   'crash',
   'kill',
+  'dies',
   'planned',
   'freeze',
   'cut-both',
@@ -53,6 +55,12 @@ export const scenarios: readonly Scenario[] = [
     fault: async ({ amber }) => {
       await amber.must(`kill -9 "$(cat ${pidPath})"`);
     },
+  }),
+  one('dies', 'the signer’s process is killed, and cannot start again', {
+    fault: async ({ amber }) => {
+      await amber.must(`rm ${signerProgram} && kill -9 "$(cat ${pidPath})"`);
+    },
+    moves: true,
   }),
   one('planned', 'a planned move to birch', {
     fault: (_bench, running) => running.planned(),
@@ -90,6 +98,7 @@ export const scenarios: readonly Scenario[] = [
   }),
 ];
 
+const longestPeriodMs = 5_000;
 const lookMs = durationMs(50);
 /** How long somebody must sign without a gap until it counts as over. */
 const heldMs = 3_000;
@@ -112,6 +121,8 @@ export const play = async (
   of: Window,
 ): Promise<{ faultMs: number; endMs: number }> => {
   const { clock } = bench;
+  // A fault that followed the start at once would always meet the same moment of a tool's period.
+  await clock.sleep(durationMs(Number.parseInt(randomHex(2), 16) % longestPeriodMs));
   const startedMs = clock.steadyMs();
   const faultMs = clock.epochMs();
   await scenario.fault(bench, running);

@@ -18,6 +18,7 @@ const { values } = parseArgs({
     record: { type: 'string', default: '' },
     pid: { type: 'string', default: '' },
     socket: { type: 'string' },
+    chain: { type: 'string', default: '' },
     rpc: { type: 'string', default: '0' },
   },
 });
@@ -25,11 +26,19 @@ const { node, record, pid, socket } = values;
 
 const heightNow = (): number => Math.floor(systemClock.epochMs() / tickMs);
 
-/** What a CometBFT node says of itself. */
+/** What a CometBFT node says of itself, and of the commits that it has from the chain. */
+const answerTo = async (path: string): Promise<string> => {
+  if (path.startsWith('/commit')) return (await fetch(`${values.chain}${path}`)).text();
+  const result = { sync_info: { latest_block_height: String(heightNow()), catching_up: false } };
+  return JSON.stringify({ result });
+};
+
 const serveStatus = (): void => {
-  createServer((_request, response) => {
-    const result = { sync_info: { latest_block_height: String(heightNow()), catching_up: false } };
-    response.writeHead(200, { 'content-type': 'application/json' }).end(JSON.stringify({ result }));
+  createServer((request, response) => {
+    answerTo(request.url ?? '/').then(
+      (text) => response.writeHead(200, { 'content-type': 'application/json' }).end(text),
+      () => response.writeHead(500).end(),
+    );
   }).listen(Number(values.rpc), '127.0.0.1');
 };
 

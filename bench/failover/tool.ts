@@ -23,6 +23,8 @@ export interface Tool {
   readonly settings: string;
   /** Compared on every scenario, or on `crash` and `cut-both` alone. */
   readonly all: boolean;
+  /** Its power switch, where that is not the one of `--fence`. */
+  readonly fenceMs?: number;
   /** Why it cannot run here, or null. @param built the folder of what was installed. */
   missing?(built: string): string | null;
   /** It lacks what keeps it from signing twice: the judge must see that. */

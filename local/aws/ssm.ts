@@ -125,6 +125,8 @@ export interface LocalSsmOptions {
   readonly documents: Readonly<Record<string, SsmDocument>>;
   /** How long GetCommandInvocation does not know a new command, in milliseconds. */
   readonly visibleAfterMs: number;
+  /** From SendCommand until the agent begins it. */
+  readonly beginsAfterMs?: number | undefined;
   readonly parameters?: readonly SecureParameter[];
   /** Ends what is waited for: no machine is reached after it. */
   readonly signal?: AbortSignal;
@@ -149,13 +151,14 @@ export class LocalSsm implements Service {
     env: Record<string, string>,
     limits: { deliveryMs: number; runMs: number },
   ): Promise<void> {
-    const { machines, clock, whim, signal } = this.#options;
+    const { machines, clock, whim, signal, beginsAfterMs = 0 } = this.#options;
     const machine = machines.get(one.node);
     const { lateMs = 0, times = 1 } = whim?.({ node: one.node, document: one.document }) ?? {};
     if (machine === undefined || machine.state() === 'terminated') {
       one.status = 'Undeliverable';
       return;
     }
+    if (beginsAfterMs > 0) await clock.sleep(durationMs(beginsAfterMs));
     // The service waits for the time to deliver and the time to run.
     while (!machine.reachable()) {
       if (signal?.aborted) return;

@@ -4,6 +4,8 @@ import { join } from 'node:path';
 import { stepsOf } from '../../../cli/commands/explain.ts';
 import { failover } from '../../../cli/commands/failover.ts';
 import type { Context } from '../../../cli/context.ts';
+import { shortLease } from '../../../core/config/short-lease.ts';
+import { alertMs } from '../../../core/guard/pace.ts';
 import { executionName, validatorId } from '../../../core/safety/ids.ts';
 import { timing } from '../../../core/safety/timing.ts';
 import { builtHere } from '../../../local/artifacts.ts';
@@ -12,6 +14,7 @@ import { drillTiming, enrol, ids, silent, validator } from '../../../local/drill
 import { until } from '../../../local/drill/until.ts';
 import type { LocalMachine } from '../../../local/machines.ts';
 import { rawPublicKeyOf } from '../../../runtime/ed25519.ts';
+import { cloudAddress } from '../../../test/rig/net.ts';
 import type { RigNode } from '../../../test/rig/node.ts';
 import { installGuard } from '../../../test/rig/world.ts';
 import { startChain } from '../chain.ts';
@@ -78,9 +81,10 @@ const withoutWatchdog = async (node: RigNode): Promise<void> => {
 
 const fit = async (
   node: RigNode,
-  of: { cloud: Cloud; publicKey: string; variant: Variant },
+  of: { cloud: Cloud; publicKey: string; variant: Variant; chain: string },
 ): Promise<void> => {
-  const argv = [...signerArgv(node.name), '--socket', socket, '--rpc', String(rpcPort)];
+  const asNode = ['--socket', socket, '--rpc', String(rpcPort), '--chain', of.chain];
+  const argv = [...signerArgv(node.name), ...asNode];
   node.write(
     `/etc/systemd/system/${unit}`,
     `[Service]\nExecStart=${argv.join(' ')}\nRuntimeDirectory=signer\nRestart=always\nTimeoutStopSec=2\n[Install]\nWantedBy=multi-user.target\n`,
@@ -115,13 +119,16 @@ const healthy = async (bench: Bench, cloud: Cloud, context: Context): Promise<vo
       (await context.records.readReport(id, ids.birch))?.synced === true &&
       (await context.records.readReport(id, ids.amber))?.signing === true,
   );
+  // A guard is alert after its start. A real fault finds it quiet.
+  const quiet = clock.sleep(alertMs);
   await cloud.startSchedules();
   await until(
     clock,
     readyMs,
     'the watch',
-    async () => ((await context.records.readWatcher('home'))?.round ?? 0) >= 5,
+    async () => ((await context.records.readWatcher('home'))?.round ?? 0) >= 2,
   );
+  await quiet;
 };
 
 /** The states of the newest execution, as they were entered, each once. */
@@ -152,7 +159,9 @@ const tool = (variant: Variant): Tool => ({
       pace: paceOf(profile),
       onCall: delayOf(profile, clock),
     });
-    await Promise.all(nodes.map((node) => fit(node, { cloud, publicKey: key.publicKey, variant })));
+    const seenByNodes = (urls[0] ?? '').replace('127.0.0.1', cloudAddress);
+    const fitting = { cloud, publicKey: key.publicKey, variant, chain: seenByNodes };
+    await Promise.all(nodes.map((node) => fit(node, fitting)));
     const note = (line: string): void => {
       writeFileSync(join(dir, 'notes'), `${line}\n`, { flag: 'a' });
     };
@@ -201,6 +210,9 @@ const four = { mode: 'auto', maxLag: 100, verdict: { failing: 4, window: 4 } };
 const byPower = ['relinquished', 'stopped', 'powered-off'];
 const byLapse = { evidence: ['relinquished', 'stopped', 'lapsed'], assumptions: { lapsed } };
 const { drift: _drift, ...defaults } = timing.parse({});
+const asItComes = { ...drillTiming, ...defaults, coolDownMs: 1_000 };
+/** The default lag of 5 blocks is half a second on this chain. */
+const auto = { mode: 'auto', maxLag: 100 };
 
 const variants: readonly Variant[] = [
   {
@@ -223,22 +235,38 @@ const variants: readonly Variant[] = [
   },
   {
     name: 'baton-default',
-    label: 'Baton, default timing',
-    settings:
-      'as it comes, mode auto: probes each 5 s, 3 of 4; soft fence 2 s, power off after 10 s; lease 15 s',
-    timing: { ...drillTiming, ...defaults, coolDownMs: 1_000 },
-    policy: { mode: 'auto', maxLag: 100, evidence: byPower },
+    label: 'Baton, defaults',
+    settings: 'default timing and evidence, mode auto',
+    timing: asItComes,
+    policy: { ...auto, evidence: byPower },
     power: true,
     all: false,
   },
   {
     name: 'baton-lapse-default',
-    label: 'Baton, default timing, without any power switch: lapse',
-    settings:
-      'as it comes, mode auto; nothing can power nodes off, and the lapse of an armed guard is accepted',
-    timing: { ...drillTiming, ...defaults, coolDownMs: 1_000 },
-    policy: { mode: 'auto', maxLag: 100, ...byLapse },
+    label: 'Baton, lapse alone, lease of 15 s',
+    settings: 'default timing, mode auto; no power switch, and lapsed is accepted',
+    timing: asItComes,
+    policy: { ...auto, ...byLapse },
     power: false,
+    all: false,
+  },
+  {
+    name: 'baton-lapse-init',
+    label: 'Baton, lapse alone, as baton init sets it',
+    settings: 'the same with a lease of 11.5 s, which baton init writes where lapsed is accepted',
+    timing: { ...asItComes, ...shortLease },
+    policy: { ...auto, ...byLapse },
+    power: false,
+    all: false,
+  },
+  {
+    name: 'baton-both-init',
+    label: 'Baton, power and lapse, as baton init sets it',
+    settings: 'the same with a power switch; the first proof counts',
+    timing: { ...asItComes, ...shortLease },
+    policy: { ...auto, ...byLapse, evidence: [...byPower, 'lapsed'] },
+    power: true,
     all: false,
   },
 ];

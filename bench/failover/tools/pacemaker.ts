@@ -42,7 +42,7 @@ while read -r line; do
   esac
 done
 case "$action" in
-  off | reboot) curl -fsS -m 20 -X POST "${url}/off/$port" >/dev/null ;;
+  off | reboot) curl -fsS -m 50 -X POST "${url}/off/$port" >/dev/null ;;
   on | start | stop) exit 0 ;;
   status) [ "$(curl -fsS -m 5 "${url}/state/$port")" = on ] || exit 2 ;;
   monitor) curl -fsS -m 5 "${url}/state/amber" >/dev/null ;;
