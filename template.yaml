@@ -3684,6 +3684,40 @@ Resources:
             Resource: '*'
             Condition:
               StringEquals: { cloudwatch:namespace: Baton }
+          # One list for all four Report statements: four would not fit into the policy.
+          - Sid: OnlyGuardFields
+            Effect: Deny
+            Action: dynamodb:PutItem
+            Resource: !GetAtt LeaseTable.Arn
+            Condition:
+              ForAnyValue:StringNotEquals:
+                dynamodb:Attributes:
+                  [
+                    pk,
+                    validator,
+                    node,
+                    sequence,
+                    writer,
+                    after,
+                    rival,
+                    asks,
+                    promised,
+                    ceiling,
+                    armedTerm,
+                    armed,
+                    leaseMs,
+                    signing,
+                    floor,
+                    synced,
+                    height,
+                    build,
+                    distress,
+                    diskFreeBytes,
+                    relinquished,
+                    table,
+                    term,
+                    client,
+                  ]
           # Which table it is: one that was restored is another one.
           - Sid: SeeTable
             Effect: Allow
@@ -3711,33 +3745,6 @@ Resources:
                   - node#${aws:PrincipalTag/baton-validator}#${aws:PrincipalTag/baton-node}#client
                   # All nodes share it. A ring only makes the watch look sooner.
                   - bell
-                dynamodb:Attributes:
-                  [
-                    pk,
-                    validator,
-                    node,
-                    sequence,
-                    writer,
-                    after,
-                    rival,
-                    asks,
-                    promised,
-                    ceiling,
-                    armedTerm,
-                    armed,
-                    leaseMs,
-                    signing,
-                    floor,
-                    synced,
-                    height,
-                    build,
-                    distress,
-                    diskFreeBytes,
-                    relinquished,
-                    table,
-                    term,
-                    client,
-                  ]
               'Null':
                 dynamodb:LeadingKeys: 'false'
                 dynamodb:Attributes: 'false'
@@ -3763,33 +3770,6 @@ Resources:
                   - node#${aws:PrincipalTag/baton-validator-2}#${aws:PrincipalTag/baton-node}
                   - node#${aws:PrincipalTag/baton-validator-2}#${aws:PrincipalTag/baton-node}#table
                   - node#${aws:PrincipalTag/baton-validator-2}#${aws:PrincipalTag/baton-node}#client
-                dynamodb:Attributes:
-                  [
-                    pk,
-                    validator,
-                    node,
-                    sequence,
-                    writer,
-                    after,
-                    rival,
-                    asks,
-                    promised,
-                    ceiling,
-                    armedTerm,
-                    armed,
-                    leaseMs,
-                    signing,
-                    floor,
-                    synced,
-                    height,
-                    build,
-                    distress,
-                    diskFreeBytes,
-                    relinquished,
-                    table,
-                    term,
-                    client,
-                  ]
               'Null':
                 dynamodb:LeadingKeys: 'false'
                 dynamodb:Attributes: 'false'
@@ -3815,33 +3795,6 @@ Resources:
                   - node#${aws:PrincipalTag/baton-validator-3}#${aws:PrincipalTag/baton-node}
                   - node#${aws:PrincipalTag/baton-validator-3}#${aws:PrincipalTag/baton-node}#table
                   - node#${aws:PrincipalTag/baton-validator-3}#${aws:PrincipalTag/baton-node}#client
-                dynamodb:Attributes:
-                  [
-                    pk,
-                    validator,
-                    node,
-                    sequence,
-                    writer,
-                    after,
-                    rival,
-                    asks,
-                    promised,
-                    ceiling,
-                    armedTerm,
-                    armed,
-                    leaseMs,
-                    signing,
-                    floor,
-                    synced,
-                    height,
-                    build,
-                    distress,
-                    diskFreeBytes,
-                    relinquished,
-                    table,
-                    term,
-                    client,
-                  ]
               'Null':
                 dynamodb:LeadingKeys: 'false'
                 dynamodb:Attributes: 'false'
@@ -3867,33 +3820,6 @@ Resources:
                   - node#${aws:PrincipalTag/baton-validator-4}#${aws:PrincipalTag/baton-node}
                   - node#${aws:PrincipalTag/baton-validator-4}#${aws:PrincipalTag/baton-node}#table
                   - node#${aws:PrincipalTag/baton-validator-4}#${aws:PrincipalTag/baton-node}#client
-                dynamodb:Attributes:
-                  [
-                    pk,
-                    validator,
-                    node,
-                    sequence,
-                    writer,
-                    after,
-                    rival,
-                    asks,
-                    promised,
-                    ceiling,
-                    armedTerm,
-                    armed,
-                    leaseMs,
-                    signing,
-                    floor,
-                    synced,
-                    height,
-                    build,
-                    distress,
-                    diskFreeBytes,
-                    relinquished,
-                    table,
-                    term,
-                    client,
-                  ]
               'Null':
                 dynamodb:LeadingKeys: 'false'
                 dynamodb:Attributes: 'false'

@@ -62,7 +62,7 @@ const controls: readonly (readonly [key: string, why: string, change: Change])[]
   [
     'dynamodb:Attributes',
     "a node writes an attribute that is not the guard's",
-    without('dynamodb:Attributes'),
+    withoutDenial('OnlyGuardFields'),
   ],
   ['dynamodb:Attributes', 'take-term names a holder', without('dynamodb:Attributes')],
   ['dynamodb:Attributes', 'who asks reads the task token', without('dynamodb:Attributes')],

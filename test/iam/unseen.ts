@@ -8,22 +8,12 @@ const cloudFormation = 'made by CloudFormation while it deploys, which nothing h
 const freezes =
   'in the simulator the survey freezes the fleet; functions/failover/breaker.test.ts shows the watch';
 
-const asking =
-  'no run of the simulator has policy ask; guard/peer-promises.test.ts shows what such a guard writes';
-const askingFields = ['Report', 'Report2', 'Report3', 'Report4'].flatMap((sid) =>
-  ['asks', 'promised'].map((field) => [`NodePolicy ${sid} dynamodb:PutItem .${field}`, asking]),
-);
-
 const noClient =
   'the simulator runs no client; test/iam/allowed.test.ts asks for this write by itself';
-const chainItems = ['', '2', '3', '4'].flatMap((place) => {
+const clientItems = ['', '2', '3', '4'].flatMap((place) => {
   const statement = `NodePolicy Report${place} dynamodb:PutItem`;
   const validator = `\${aws:PrincipalTag/baton-validator${place && `-${place}`}}`;
-  return [
-    [`${statement} .client`, noClient],
-    [`${statement} .ceiling`, 'the simulator has no Ethereum signer, which alone writes it'],
-    [`${statement} node#${validator}#\${aws:PrincipalTag/baton-node}#client`, noClient],
-  ];
+  return [[`${statement} node#${validator}#\${aws:PrincipalTag/baton-node}#client`, noClient]];
 });
 
 const shards = 'the simulator has one watcher; functions/watch/shards.test.ts shows several';
@@ -35,7 +25,7 @@ const attesting =
 export const unseen: Readonly<Record<string, string>> = {
   'DeployerPolicy ': cloudFormation,
   'DeployerServicesPolicy ': cloudFormation,
-  ...(Object.fromEntries([...askingFields, ...chainItems]) as Record<string, string>),
+  ...(Object.fromEntries(clientItems) as Record<string, string>),
   'DoctorPolicy FindStack ':
     'asked before a command has its context; test/cli/first-mistakes.test.ts makes the call',
   ...Object.fromEntries(
