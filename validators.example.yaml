@@ -1,30 +1,31 @@
 # yaml-language-server: $schema=docs/validators.schema.json
-# One file for the whole fleet: `baton apply validators.yaml` validates all of it, shows what would change, and only then writes.
+# One file describes the whole fleet. docs/validators.md lists every field.
+# `baton apply validators.yaml` validates it and shows the changes before it writes.
 version: 1
 validators:
   - id: hub-1
     chain:
       kind: cometbft
       chainId: cosmoshub-4
-      publicKey: bjmAUf0BvrKRp3EMLyFLZ5PJbkJQ1HLGJcMsQ8rGzTQ=   # from: cometbft show-validator
-    holder: amber            # who signs at first; afterwards the lease knows
+      publicKey: bjmAUf0BvrKRp3EMLyFLZ5PJbkJQ1HLGJcMsQ8rGzTQ=   # printed by: cometbft show-validator
+    holder: amber            # the node that signs first; only the first apply reads this
     nodes:
       - name: amber
         id: i-0a1b2c3d4e5f60718
         principal: arn:aws:sts::123456789012:assumed-role/baton-node-amber/i-0a1b2c3d4e5f60718
-        power: true          # EC2 may power it off when nothing else proves that it stopped
+        power: true          # Baton may stop this EC2 instance to fence it
         url: http://10.0.1.10:26657
       - name: birch
         id: mi-0123456789abcdef0
         principal: arn:aws:sts::123456789012:assumed-role/baton-node-birch/mi-0123456789abcdef0
-        power:               # bare metal, by its own controller; or kind: webhook (docs/fences.md)
+        power:               # bare metal: a Redfish controller or a webhook (docs/fences.md)
           kind: redfish
           url: https://bmc-birch.example.com
           system: 437XR1138R2
           uuid: 38947555-7742-3448-3784-823347823834
-          parameter: birch   # the secret is /STACK/power/birch, never here
+          parameter: birch   # names the SSM parameter /STACK/power/birch, which holds the secret
         url: http://10.0.2.10:26657
-    vantages:                # from where the chain is seen; at least two, none of them one of the nodes
+    vantages:                # at least two chain endpoints, independent of the nodes above
       - {name: sentry-1, url: 'http://10.0.3.10:26657'}
       - {name: sentry-2, url: 'http://10.0.4.10:26657'}
     policy:
@@ -32,4 +33,4 @@ validators:
       approvers: ['role/baton-approver']
       quorum: 1
       evidence: [relinquished, stopped, powered-off]
-      # drill: {everyDays: 30, window: {from: '03:00', to: '05:00'}}   # UTC; moved there and back by the stack's schedule (DrillsEnabled)
+      # drill: {everyDays: 30, window: {from: '03:00', to: '05:00'}}   # UTC; needs the stack parameter DrillsEnabled
