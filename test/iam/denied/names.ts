@@ -35,7 +35,7 @@ const switchedOn = {
 const home = stackOf(switchedOn);
 const { resolved } = home;
 
-/** The key policy that docs/ways-to-run.md gives for such a key, which is not of the stack. */
+/** The key policy that docs/active-active.md gives for such a key, which is not of the stack. */
 const signingPolicies = (
   change: (policy: Policy) => Policy = (policy) => policy,
 ): Record<string, Policy> => {
