@@ -1,5 +1,3 @@
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { systemClock } from '../../runtime/clock.ts';
 import { commandOf, patchesOf, plant, type Bug, type Catcher } from './bug.ts';
@@ -7,10 +5,9 @@ import { endChildren, runCatcher, type Found } from './catch.ts';
 import { newCopy, removeCopies } from './copy.ts';
 import { museum } from './museum.ts';
 import { notParsed } from './parses.ts';
-import { table, type Verdict } from './table.ts';
 
 /**
- * npm run planted -- [--bug NAME]… [--part 1/3] [--list] [--markdown] [--workers N]
+ * npm run planted -- [--bug NAME]… [--part 1/3] [--list] [--workers N]
  * Plants each bug in a scratch copy and requires a catcher to find it there, and to find nothing
  * without it. The last line is one JSON object.
  */
@@ -21,12 +18,20 @@ const { values } = parseArgs({
     /** Every third, say, beginning with the first. */
     part: { type: 'string', default: '1/1' },
     list: { type: 'boolean', default: false },
-    markdown: { type: 'boolean', default: false },
     workers: { type: 'string', default: '2' },
   },
 });
 
-const lastRun = join(import.meta.dirname, '..', '..', '.cache', 'planted.json');
+/** What became of one bug. */
+interface Verdict {
+  readonly name: string;
+  readonly caught: boolean;
+  readonly kind: Catcher['kind'] | null;
+  readonly how: string;
+  readonly command: string;
+  /** Catchers that were asked before and did not find it, and why. */
+  readonly tried: readonly string[];
+}
 
 const [part = 0, parts = 0] = values.part.split('/').map(Number);
 const named =
@@ -47,22 +52,10 @@ if (!Number.isInteger(workers) || workers < 1 || workers > 16) {
   refuse(`--workers is "${values.workers}": expected 1 to 16.`);
 }
 
-const known = (): Verdict[] => {
-  try {
-    return JSON.parse(readFileSync(lastRun, 'utf8')) as Verdict[];
-  } catch {
-    return [];
-  }
-};
-
 if (values.list) {
   for (const { name, area, story } of museum) {
     console.log(`${area.padEnd(10)} ${name.padEnd(36)} ${story}`);
   }
-  process.exit(0);
-}
-if (values.markdown && values.bug === undefined && known().length > 0) {
-  console.log(table(museum, known()));
   process.exit(0);
 }
 
@@ -140,10 +133,6 @@ try {
 } finally {
   leave();
 }
-const kept = known().filter(({ name }) => !verdicts.some((verdict) => verdict.name === name));
-mkdirSync(join(lastRun, '..'), { recursive: true });
-writeFileSync(lastRun, `${JSON.stringify([...kept, ...verdicts])}\n`);
-if (values.markdown) console.log(table(chosen, verdicts));
 const caught = verdicts.filter((verdict) => verdict.caught);
 const by = (kind: Catcher['kind']): number =>
   caught.filter((verdict) => verdict.kind === kind).length;
