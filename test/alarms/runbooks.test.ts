@@ -11,15 +11,9 @@ const books = readdirSync(folder)
   .filter((file) => file.endsWith('.md') && file !== 'README.md')
   .map((file) => ({ id: file.slice(0, -3), text: readFileSync(join(folder, file), 'utf8') }));
 const alarms = alarmsOf(home);
+const index = readFileSync(join(folder, 'README.md'), 'utf8');
 
-const sections = [
-  'What it means',
-  'Is there a risk of two signers',
-  'Do now',
-  'How to stop Baton',
-  'Verify',
-  'Why',
-];
+const sections = ['Meaning', 'Risk of two signers', 'Steps', 'Verify', 'Trigger'];
 
 const program = programFor();
 
@@ -64,7 +58,16 @@ describe('runbooks', () => {
         .filter((body) => body.trim().length < 4),
     ).toEqual([]);
   });
-  test.each(books)('$id: every command can be typed', ({ text }) => {
+  test('each links to how to stop Baton, which the index tells', () => {
+    const without = books.filter(({ text }) => !text.includes('](README.md#how-to-stop-baton)'));
+    expect(without.map(({ id }) => id)).toEqual([]);
+    const [, section = ''] = /^## How to stop Baton\n([^]*?)^## /m.exec(index) ?? [];
+    for (const way of ['baton pause ', 'stop-execution ', 'baton breaker --trip ']) {
+      expect(blocksOf(section).join('\n')).toContain(way);
+    }
+  });
+  const pages = [...books, { id: 'README', text: index }];
+  test.each(pages)('$id: every command can be typed', ({ text }) => {
     const lines = blocksOf(text);
     expect(lines.length).toBeGreaterThan(0);
     expect(
@@ -120,7 +123,6 @@ describe('runbooks', () => {
     ).toEqual([]);
   });
   test('the index names each once', () => {
-    const index = readFileSync(join(folder, 'README.md'), 'utf8');
     expect(
       [...index.matchAll(/^\| \[([A-Za-z]+)\]\(\1\.md\)/gm)].map(([, id]) => id).sort(),
     ).toEqual([...alarms.keys()].sort());
@@ -145,7 +147,7 @@ describe('descriptions of the alarms', () => {
       .filter(([, { description }]) => description.includes('signers: YES'))
       .map(([id]) => id);
     const bold = books
-      .filter(({ text }) => /risk of two signers\n\n\*\*Yes/.test(text))
+      .filter(({ text }) => /Risk of two signers\n\n\*\*Yes/.test(text))
       .map(({ id }) => id);
     expect(yes).toEqual(['TwoSignersSuspected', 'TableUnsafe']);
     expect([...bold].sort()).toEqual([...yes].sort());
