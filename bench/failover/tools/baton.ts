@@ -254,7 +254,7 @@ const variants: readonly Variant[] = [
   {
     name: 'baton-lapse-init',
     label: 'Baton, lapse alone, as baton init sets it',
-    settings: 'the same with a lease of 11.5 s, which baton init writes where lapsed is accepted',
+    settings: 'the same with a lease of 11.3 s, which baton init writes where lapsed is accepted',
     timing: { ...asItComes, ...shortLease },
     policy: { ...auto, ...byLapse },
     power: false,

@@ -2,6 +2,7 @@ import { spawn } from 'node:child_process';
 import { existsSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { startDynamoFront } from '../../../local/aws/dynamo-front.ts';
+import { homeSite } from '../../../local/aws/sites.ts';
 import { startDynamo } from '../../../local/dynamo.ts';
 import { chainAddress, cloudAddress, nodeAddress } from '../../../test/rig/net.ts';
 import type { RigNode } from '../../../test/rig/node.ts';
@@ -137,7 +138,7 @@ const dynamo: Tool = {
     const onCall = delayOf(bench.profile, bench.clock);
     const { endpoint } = await startDynamoFront({
       upstream: table.endpoint,
-      callerOf: () => ({ arn: 'node' }),
+      callerOf: () => ({ arn: `arn:aws:iam::${homeSite.account}:role/node` }),
       onCall,
     });
     const environment = {
