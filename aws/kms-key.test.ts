@@ -26,7 +26,7 @@ const theirs = {
   KeyUsage: 'SIGN_VERIFY',
 };
 const serviceFix =
-  'See that the key is enabled, and that its policy and the role allow it: docs/ways-to-run.md.';
+  'See that the key is enabled, and that its policy and the role allow it: docs/active-active.md.';
 
 const keyWith = (answer: Answer) => {
   const { sent, options } = wired(() => answer);

@@ -5,8 +5,7 @@ import { dirname, join } from 'node:path';
 
 const root = join(import.meta.dirname, '..');
 const page = join(root, 'docs', 'performance.md');
-const beginning =
-  '# Performance\n\nWritten by the benches themselves ([bench/README.md](../bench/README.md)), each between its own markers.\n';
+const beginning = '# Performance\n';
 
 /** The text with this part in it, in place of the one before. */
 export const withPart = (text: string, name: string, part: string): string => {

@@ -65,11 +65,10 @@ const command = [
   'npm run bench:chain',
   ...(process.argv.length > 2 ? ['--', ...process.argv.slice(2)] : []),
 ].join(' ');
-const day = new Intl.DateTimeFormat('sv-SE', { timeZone: 'UTC' }).format(clock.epochMs());
 // What else the machine did, too: times and blocks grow with it.
 const machine = `${availableParallelism()} × ${cpus()[0]?.model ?? 'CPU'}, load average ${(loadavg()[1] ?? 0).toFixed(1)}`;
 const version = execFileSync(await cometbftBinary(tell), ['version'], { encoding: 'utf8' }).trim();
-const caption = `${day}, ${command}, Node ${process.versions.node}, CometBFT ${version}, ${machine}`;
+const caption = `${command}, Node ${process.versions.node}, CometBFT ${version}, ${machine}`;
 if (values.write === true && !doubleSigned) writePart('chain', partOf(rows, caption));
 process.stdout.write(`${tableOf(rows)}\n${JSON.stringify({ quick, ...figuresOf(samples) })}\n`);
 process.exitCode = doubleSigned ? exitCodes.signedTwice : exitCodes.done;

@@ -138,12 +138,8 @@ export const figuresOf = (samples: readonly Sample[]): Record<string, unknown> =
 export const partOf = (rows: readonly Row[], caption: string): string =>
   [
     '## On a real chain',
-    'A validator stops signing on one node and goes on: blocks missed, and the time until the chain shows its next signature, which is at the earliest in',
-    'the block after. CometBFT, four validators, a fresh chain for each run, `timeout_commit` 500 ms, the timing of `npm run drill` (the watch asks each',
-    'second, and calls a node failing at the third bad answer of four). The restart is what an operator with no tool does at best: the same node with the',
-    'key on its disk is killed and started at once; nobody had to notice, the machine was there, and the chain is so short that nothing is replayed. A',
-    'switchover has no verdict: it counts from the start of its execution. After a crash a person is asked, and here says yes as soon as the drill sees the',
-    'question. No run signed twice.',
+    "Each run starts a new CometBFT chain of four validators, with `timeout_commit` 500 ms and the timing of `npm run drill`.",
+    "The restart shows the best case without any tool. After a crash the drill approves at once. No run signed twice.",
     '',
     tableOf(rows),
     '',

@@ -1,7 +1,6 @@
 import { cpus, release, totalmem } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { systemClock } from '../../runtime/clock.ts';
 import { plant } from '../../test/planted/bug.ts';
 import { newCopy, removeCopies } from '../../test/planted/copy.ts';
 import { codeRemoved } from '../../test/rig/control.ts';
@@ -210,7 +209,6 @@ const runAll = async (asked: Asked, system: string): Promise<Cell[]> => {
 
 const madeOf = (asked: Asked, versions: Made['versions'], skipped: Made['skipped']): Made => ({
   machine: `${cpus().length} × ${cpus()[0]?.model.trim() ?? 'unknown'}, ${Math.round(totalmem() / 2 ** 30)} GB, Linux ${release()}`,
-  date: new Date(systemClock.epochMs()).toISOString().slice(0, 10),
   command: [
     'npm run bench:failover',
     ...(process.argv.length > 2 ? ['--', ...process.argv.slice(2)] : []),

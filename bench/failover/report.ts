@@ -15,7 +15,6 @@ export interface Cell {
 
 export interface Made {
   readonly machine: string;
-  readonly date: string;
   readonly command: string;
   readonly versions: Readonly<Record<string, string>>;
   readonly settings: readonly string[];
@@ -58,11 +57,11 @@ const rowOf = (cell: Cell): string[] => {
   ];
 };
 
+const markdownOf = (columns: readonly string[], rows: readonly (readonly string[])[]): string =>
+  [columns, columns.map(() => '---'), ...rows].map((row) => `| ${row.join(' | ')} |`).join('\n');
+
 /** In Markdown: min / **median** / max. */
-export const tableOf = (cells: readonly Cell[]): string =>
-  [head, head.map(() => '---'), ...cells.map(rowOf)]
-    .map((line) => `| ${line.join(' | ')} |`)
-    .join('\n');
+export const tableOf = (cells: readonly Cell[]): string => markdownOf(head, cells.map(rowOf));
 
 export const lineOf = (cell: Cell, outcome: Outcome): string => {
   const { downtimeMs, overlapMs, lateLines } = outcome;
@@ -136,7 +135,7 @@ export const summaryOf = (cells: readonly Cell[]): Summary => {
   };
 };
 
-const captionOf = ({ machine, date }: Made): string => `${machine}; ${date}. Lines: least to most.`;
+const captionOf = ({ machine }: Made): string => `${machine}. Lines: least to most.`;
 
 export const svgOf = (cells: readonly Cell[], made: Made): string =>
   plotOf({
@@ -163,40 +162,36 @@ export const svgOf = (cells: readonly Cell[], made: Made): string =>
       }),
   });
 
-const madeText = (made: Made): string => {
-  const points = [
-    ...made.settings,
-    ...Object.entries(made.skipped).map(([name, why]) => `${name} was left out: ${why}`),
-  ];
-  const versions = Object.entries(made.versions).map(([name, version]) => `${name} ${version}`);
-  return `${points.map((line) => `* ${line}`).join('\n')}
-
-*${made.date}, ${made.command}, ${made.machine}; ${versions.join(', ')}*`;
+/** The command prints each tool's settings. */
+const madeText = ({ command, machine, versions, skipped }: Made): string => {
+  const named = Object.entries(versions).map(([name, version]) => `${name} ${version}`);
+  const left = Object.entries(skipped).map(([name, why]) => ` ${name} was left out: ${why}.`);
+  return `*\`${command}\`, ${machine}. With ${named.join(', ')}.${left.join('')}*`;
 };
 
-const sumText = (cells: readonly Cell[]): string => {
-  const { lateLines, overlapMs } = summaryOf(cells);
-  const runs = cells.filter(isBaton).reduce((sum, { outcomes }) => sum + outcomes.length, 0);
-  return `Of Baton in its ${runs} runs of these together: ${lateLines} late lines, ${seconds(overlapMs)} s in which both signed.`;
-};
-
-const crashText = (cells: readonly Cell[]): string => {
-  const crash = cells.find(({ tool, scenario }) => tool.name === 'baton' && scenario === 'crash');
-  const { crashRatioToPacemaker: ratio } = summaryOf(cells);
-  if (!crash || ratio === null) return '';
-  const parts = Object.entries(breakdownOf(crash)).map(([name, ms]) => `${name} ${seconds(ms)} s`);
-  return ` Its crash takes ${ratio} times as long as Pacemaker's; where the time goes (medians): ${parts.join(', ')}.`;
+/** One row for each tool, one column for each scenario. */
+const gridOf = (cells: readonly Cell[]): string => {
+  const scenarios = [...new Set(cells.map(({ scenario }) => scenario))];
+  const textOf = (cell: Cell | undefined): string => {
+    const downtime = cell && downtimeOf(cell).range;
+    if (!cell || !downtime) return '—';
+    const late = rangeOf(cell.outcomes.map(({ lateLines }) => lateLines))?.max ?? 0;
+    return `${seconds(downtime.median)}${late > 0 ? `, up to ${late} late` : ''}`;
+  };
+  const rows = [...Map.groupBy(cells, ({ tool }) => tool.label)].map(([label, own]) => [
+    label,
+    ...scenarios.map((name) => textOf(own.find(({ scenario }) => scenario === name))),
+  ]);
+  return markdownOf(['tool', ...scenarios], rows);
 };
 
 /** A machine, or the signer, is gone, or is to move. */
-const fastPage = (cells: readonly Cell[], made: Made): string => `## Beside other tools
+const fastPage = (cells: readonly Cell[], made: Made): string => `## With tuned timing
 
-Two machines, one dummy signer that writes a line each 100 ms, one record, one power switch for all tools that can use one. A *late line* was written by a
-node after another had taken over and before that one was done: on a chain, each is a double signature. Figures are least / **median** / most.
+Here Baton and Pacemaker probe four times a second. A cell shows the median downtime in seconds.
+[The method](../bench/README.md) explains the scenarios and late lines.
 
-${tableOf(cells)}
-
-${sumText(cells)}${crashText(cells)}
+${gridOf(cells)}
 
 ${madeText(made)}
 `;
@@ -210,10 +205,7 @@ const timesTable = (cells: readonly Cell[]): string => {
       cell.scenario,
       ...Object.values(breakdownOf(cell)).map(seconds),
     ]);
-  const columns = ['tool', 'scenario', ...names];
-  return [columns, columns.map(() => '---'), ...rows]
-    .map((row) => `| ${row.join(' | ')} |`)
-    .join('\n');
+  return markdownOf(['tool', 'scenario', ...names], rows);
 };
 
 export const defaultsPage = (cells: readonly Cell[], made: Made): string => `## At default settings
@@ -233,18 +225,12 @@ ${madeText(made)}
 `;
 
 /** A machine stands still or hears nobody, and comes back. */
-const slowPage = (
-  cells: readonly Cell[],
-  made: Made,
-): string => `## Beside other tools: a machine that comes back
+const slowPage = (cells: readonly Cell[], made: Made): string => `## A machine that comes back
 
-The same machines and the same signer, which goes on when its machine does: here a tool that only waits signs twice. Several runs stand side by side, so the
-downtimes are rough; what counts is the column of late lines. Who is cut off signs on until it is fenced or, under Baton, until its lease is
-over. *Control*: Baton with the gate taken out of its guard, whose late lines must be seen.
+The signer goes on when its machine does, so a tool that only waits signs twice. A cell shows the median downtime in seconds, and late lines.
+Several runs share the machine, so these times are rough.
 
-${tableOf(cells)}
-
-${sumText(cells)}
+${gridOf(cells)}
 
 ${madeText(made)}
 `;

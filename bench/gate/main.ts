@@ -135,8 +135,7 @@ const captionOf = (): string => {
     'npm run bench:gate',
     ...(process.argv.length > 2 ? ['--', ...process.argv.slice(2)] : []),
   ].join(' ');
-  const day = new Intl.DateTimeFormat('sv-SE', { timeZone: 'UTC' }).format(clock.epochMs());
-  return `${day}, ${command}, Node ${process.versions.node}, ${availableParallelism()} × ${cpus()[0]?.model ?? 'CPU'}`;
+  return `${command}, Node ${process.versions.node}, ${availableParallelism()} × ${cpus()[0]?.model ?? 'CPU'}`;
 };
 
 if (import.meta.main) {

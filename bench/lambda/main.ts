@@ -5,7 +5,6 @@ import { parseArgs } from 'node:util';
 import { deploymentOf, type DeployedFunction } from '../../local/deployment.ts';
 import { templateFile } from '../../local/lambda/built.ts';
 import { bundleFunctions } from '../../local/lambda/bundle.ts';
-import { systemClock } from '../../runtime/clock.ts';
 import { rangeOf, type Range } from '../figures.ts';
 import { writePart, writePlot } from '../page.ts';
 import { partOf, plot, tableOf, type Row } from './report.ts';
@@ -117,8 +116,7 @@ if (import.meta.main) {
     'npm run bench:lambda',
     ...(process.argv.length > 2 ? ['--', ...process.argv.slice(2)] : []),
   ].join(' ');
-  const day = new Intl.DateTimeFormat('sv-SE', { timeZone: 'UTC' }).format(systemClock.epochMs());
-  const caption = `${day}, ${command}, Node ${process.versions.node}, ${availableParallelism()} × ${cpus()[0]?.model ?? 'CPU'}`;
+  const caption = `${command}, Node ${process.versions.node}, ${availableParallelism()} × ${cpus()[0]?.model ?? 'CPU'}`;
   if (values.write === true) {
     writePart('lambda', partOf(rows, caption));
     writePlot('lambda', plot(rows, caption));

@@ -5,14 +5,13 @@ import { deploymentOf } from '../../local/deployment.ts';
 import { startDynamo } from '../../local/dynamo.ts';
 import { templateFile } from '../../local/lambda/built.ts';
 import { bundleFunctions } from '../../local/lambda/bundle.ts';
-import { systemClock } from '../../runtime/clock.ts';
 import { rangeOf, type Range } from '../figures.ts';
 import { writePart } from '../page.ts';
 import { told } from './report.ts';
 import { startOnce } from './sandboxes.ts';
 
 /**
- * What the functions of a failover save by a warm-up (docs/decisions/0057): the beginning of a
+ * What the functions of a failover save by a warm-up: the beginning of a
  * process, and how much longer its first event takes than one after a warm-up. In turns, against a
  * local DynamoDB that holds nothing: the event ends at its first reads. `npm run bench:warm`.
  */
@@ -111,9 +110,7 @@ const tableOf = (rows: readonly Row[]): string =>
 const partOf = (rows: readonly Row[], caption: string): string =>
   [
     '## Kept warm',
-    'What a failover does not wait for, since a schedule calls its functions every five minutes ([0057](decisions/0057-warm-functions.md)).',
-    'A local DynamoDB that holds nothing answers, so an event ends at its first reads. On Lambda a process also waits for its code, and has a part of',
-    'a processor: it takes longer than here.',
+    "A schedule calls the functions of a failover every five minutes. The table shows the time that this saves, in milliseconds.",
     '',
     tableOf(rows),
     '',
@@ -130,8 +127,7 @@ if (import.meta.main) {
     'npm run bench:warm',
     ...(process.argv.length > 2 ? ['--', ...process.argv.slice(2)] : []),
   ].join(' ');
-  const day = new Intl.DateTimeFormat('sv-SE', { timeZone: 'UTC' }).format(systemClock.epochMs());
-  const caption = `${day}, ${command}, Node ${process.versions.node}, ${availableParallelism()} × ${cpus()[0]?.model ?? 'CPU'}`;
+  const caption = `${command}, Node ${process.versions.node}, ${availableParallelism()} × ${cpus()[0]?.model ?? 'CPU'}`;
   if (values.write === true) writePart('warm', partOf(rows, caption));
   process.stdout.write(`${JSON.stringify({ bench: 'warm', rows })}\n`);
 }

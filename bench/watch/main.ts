@@ -4,7 +4,6 @@ import { once, on } from 'node:events';
 import { availableParallelism, cpus } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { systemClock } from '../../runtime/clock.ts';
 import { answered } from '../answered.ts';
 import { rangeOf } from '../figures.ts';
 import { writePart, writePlot } from '../page.ts';
@@ -220,9 +219,8 @@ if (import.meta.main) {
     'npm run bench:watch',
     ...(process.argv.length > 2 ? ['--', ...process.argv.slice(2)] : []),
   ].join(' ');
-  const day = new Intl.DateTimeFormat('sv-SE', { timeZone: 'UTC' }).format(systemClock.epochMs());
   const machine = `${availableParallelism()} × ${cpus()[0]?.model ?? 'CPU'}, ${pinned ? 'one core each' : 'not pinned'}`;
-  const caption = `${day}, ${command}, Node ${process.versions.node}, ${machine}`;
+  const caption = `${command}, Node ${process.versions.node}, ${machine}`;
   if (values.write === true) {
     writePart('watch', partOf(rows, { caption, heapMb, perChain }));
     writePlot('watch', plot(rows, caption));

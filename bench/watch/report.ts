@@ -115,18 +115,13 @@ export const partOf = (
 ): string =>
   [
     '## The watch',
-    `One round: every validator looked at from two vantages. CometBFT chains of ${of.perChain} validators each, a block a second, commits of 100`,
-    `signatures; the table and the chains are another process than the watcher, which has one core and a heap of ${of.heapMb} MB, as Lambda starts Node`,
-    'in 256 MB. Told is what the rounds after the first took. "In lock-step": the same code without what makes it scale, in the same run on the same',
-    'servers: every validator asks for itself and reads its own items, twenty at a time. "Growth" is the slope to the row before on logarithmic axes.',
-    'One in a hundred validators fails, and is found. Several watchers are measured one after the other, and the slowest counts.',
+    `One round probes every validator from two vantages. Each CometBFT chain has ${of.perChain} validators and a block a second.`,
+    `The watcher has one core and a heap of ${of.heapMb} MB. *Lock-step* is the same round without shared requests.`,
+    "*Growth* is the slope from the row before, on logarithmic axes. The number of different chains and vantages bounds the time.",
     '',
     tableOf(rows),
     '',
     '![One round of the watch](img/watch.svg)',
-    '',
-    'What bounds it are the questions: what counts is how many different chains and vantages there are, more than how many',
-    'validators. A fleet in which no two validators share a chain gains nothing from asking once.',
     '',
     `*${of.caption}*`,
   ].join('\n');

@@ -1,16 +1,14 @@
-import { readdirSync, readFileSync } from 'node:fs';
+import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 /** What the documents tell people to type. */
 
 export const root = join(import.meta.dirname, '..', '..');
 export const read = (file: string): string => readFileSync(join(root, file), 'utf8');
-export const documents = [
-  'README.md',
-  ...readdirSync(join(root, 'docs'), { recursive: true, encoding: 'utf8' }).map((file) =>
-    join('docs', file),
-  ),
-].filter((file) => file.endsWith('.md') && !file.startsWith('docs/decisions'));
+export const documents = globSync(
+  ['*.md', 'docs/**/*.md', 'chains/*/README.md', 'core/safety/README.md', 'bench/README.md'],
+  { cwd: root },
+).sort();
 
 /** Splits a line as a shell does, as far as the documents need it. */
 export const wordsOf = (line: string): string[] =>
