@@ -55,7 +55,10 @@ class CloseLooks {
   }
 }
 
-/** A probe waits until a commit is final, which takes one more block. A validator outside the set owes none. */
+/**
+ * A probe waits until a commit is final, which takes one more block. What the probe cannot judge,
+ * such as a validator outside the set, lacks nothing.
+ */
 const lacksNewest = async (
   { chains }: CloseNeeds,
   config: ValidatorConfig,
@@ -110,8 +113,9 @@ export const lookCloser = async (
       const { last } = looks;
       const { state, sentence } = verdict(last.samples, config.policy.verdict, 'suspect');
       const says = sayWord(word, now);
-      if (state === 'failing')
+      if (state === 'failing') {
         return { ...last, verdict: { state, sentence: `${sentence} ${says}` } };
+      }
       if (word === 'dead' && last !== asked) {
         asked = last;
         if (await lacksNewest(deps, config, last.seen, signal)) {

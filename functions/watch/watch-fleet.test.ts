@@ -67,6 +67,13 @@ test('a look that ends after the watch does has no effect', async () => {
   expect(watching.all()).toMatchObject([{ unseen: true }]);
 });
 
+test('of many that fail at once, ten are looked at more closely at a time', async () => {
+  const { world, deps, looked } = slowWorld(new Set(), 0);
+  world.observe = () => 'failing';
+  await world.clock.run(watch({}, deps, never, () => 14_000 - world.clock.steadyMs()));
+  expect([...looked.values()].filter((looks) => looks > 2)).toHaveLength(10);
+});
+
 /**
  * A validator that fails, and how often its failover was asked for; the first so many times in
  * vain.

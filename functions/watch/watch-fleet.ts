@@ -8,6 +8,8 @@ import { lookCloser, type CloseVerdict } from './look-closer.ts';
 import { resume, unwatched, watchOne, type Watched, type WatchNeeds } from './watch-round.ts';
 
 const listenMs = 250;
+/** Closer looks share no answers, so more of them would crowd the rounds out at the vantages. */
+const mostDoubts = 10;
 
 const hasMissed = ({ state, samples, kept }: Watched): boolean => {
   const last = samples.at(-1);
@@ -110,6 +112,7 @@ export class Watching {
     const known = this.#known.get(validator);
     if (known?.kept?.config.custody !== 'release' || this.#doubted.has(validator)) return;
     if (known.state === 'failing' || known.paused || this.#signal.aborted) return;
+    if (this.#doubted.size >= mostDoubts) return;
     const { vantage, isOurs } = this.#options;
     const closer = async (): Promise<void> => {
       const found = await lookCloser(this.#deps, { validator, vantage }, this.#signal);
