@@ -138,8 +138,8 @@ export const figuresOf = (samples: readonly Sample[]): Record<string, unknown> =
 export const partOf = (rows: readonly Row[], caption: string): string =>
   [
     '## On a real chain',
-    "Each run starts a new CometBFT chain of four validators, with `timeout_commit` 500 ms and the timing of `npm run drill`.",
-    "The restart shows the best case without any tool. After a crash the drill approves at once. No run signed twice.",
+    'Each run starts a new CometBFT chain of four validators, with `timeout_commit` 500 ms and the timing of `npm run drill`.',
+    'The restart shows the best case without any tool. After a crash the drill approves at once. No run signed twice.',
     '',
     tableOf(rows),
     '',

@@ -111,8 +111,9 @@ export const summaryOf = (cells: readonly Cell[]): Summary => {
     const cell = cells.find(({ tool, scenario }) => tool.name === name && scenario === 'crash');
     return cell ? (downtimeOf(cell).range?.median ?? null) : null;
   };
-  const ours = crash('baton');
-  const theirs = crash('pacemaker');
+  const isTuned = crash('baton') !== null;
+  const ours = crash(isTuned ? 'baton' : 'baton-default');
+  const theirs = crash(isTuned ? 'pacemaker' : 'pacemaker-default');
   const batons = cells.filter(isBaton).flatMap(({ outcomes }) => outcomes);
   const controls = cells.filter(({ tool }) => tool.control === true);
   const medians: Record<string, Record<string, number | null>> = {};

@@ -56,12 +56,14 @@ export const plot = (rows: readonly Row[], caption: string): string =>
 export const partOf = (rows: readonly Row[], caption: string): string =>
   [
     '## The functions',
-    "The table shows the processor time from the start of a process until it asks for its first event.",
-    "The ratio compares it with an empty function that creates the same SDK clients. The command prints more columns.",
+    'The table shows the processor time from the start of a process until it asks for its first event.',
+    'The ratio compares it with an empty function that creates the same SDK clients. The command prints more columns.',
     '',
     '| function | median, ms | ratio |',
     '|---|---|---|',
-    ...rows.map(({ name, cpuMs, ratio }) => `| ${name} | ${cpuMs.median.toFixed(0)} | ${ratio.toFixed(2)} |`),
+    ...rows.map(
+      ({ name, cpuMs, ratio }) => `| ${name} | ${cpuMs.median.toFixed(0)} | ${ratio.toFixed(2)} |`,
+    ),
     '',
     '![A function begins](img/lambda.svg)',
     '',

@@ -110,7 +110,7 @@ const tableOf = (rows: readonly Row[]): string =>
 const partOf = (rows: readonly Row[], caption: string): string =>
   [
     '## Kept warm',
-    "A schedule calls the functions of a failover every five minutes. The table shows the time that this saves, in milliseconds.",
+    'A schedule calls the functions of a failover every five minutes. The table shows the time that this saves, in milliseconds.',
     '',
     tableOf(rows),
     '',

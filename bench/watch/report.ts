@@ -117,7 +117,7 @@ export const partOf = (
     '## The watch',
     `One round probes every validator from two vantages. Each CometBFT chain has ${of.perChain} validators and a block a second.`,
     `The watcher has one core and a heap of ${of.heapMb} MB. *Lock-step* is the same round without shared requests.`,
-    "*Growth* is the slope from the row before, on logarithmic axes. The number of different chains and vantages bounds the time.",
+    '*Growth* is the slope from the row before, on logarithmic axes. The number of different chains and vantages bounds the time.',
     '',
     tableOf(rows),
     '',
