@@ -2,14 +2,14 @@ AWSTemplateFormatVersion: '2010-09-09'
 Transform: AWS::Serverless-2016-10-31
 Description: >-
   Baton: only the holder signs. Watches blockchain validators from outside, moves the right to sign to a healthy standby, and never lets two nodes
-  sign. As it comes it moves nothing (DryRun) and asks a person for everything (ApprovalRequired).
+  sign. By default it moves nothing (DryRun), and every failover needs approval (ApprovalRequired).
 
 Metadata:
   AWS::CloudFormation::Interface:
     ParameterGroups:
       - Label: { default: What Baton may do }
         Parameters: [DryRun, ApprovalRequired, FailoversPerHour, NodeRolePrefix, SigningKeyArns, DrillsEnabled]
-      - Label: { default: Whom it calls }
+      - Label: { default: Alerts }
         Parameters:
           [
             AlertEmail,
@@ -21,7 +21,7 @@ Metadata:
             AlertTestAnswerHours,
             FenceTestEvery,
           ]
-      - Label: { default: Power switches in a network of yours }
+      - Label: { default: Power switches in your network }
         Parameters: [PowerSubnetIds, PowerSecurityGroupIds]
       - Label: { default: People }
         Parameters: [CreateHumanRoles, PipelineRoleArn, PermissionsBoundaryArn, ApprovalsPerSecond, SlackEnabled]
@@ -31,98 +31,113 @@ Metadata:
         Parameters: [Mode, VantageName, HomeRegion, HomeTableArn, HomeTableKeyArn, HomeStateMachineArn]
       - Label: { default: Upgrading and moving }
         Parameters: [CanaryValidators, CarryToKeyArn, CarryFromRoleArn]
-      - Label: { default: What it costs }
+      - Label: { default: Costs }
         Parameters: [WatchMemoryMb, WatchShards, ValidatorsMeasured, LogRetentionDays, RunbooksUrl]
 
 Parameters:
   Mode:
     Type: String
-    Description: 'home: the whole of Baton. vantage: only a watcher in another Region, which looks from there and starts failovers at home.'
+    Description: >-
+      home: deploys all of Baton. vantage: deploys only a watcher in another Region, which probes from there and starts failovers in the home
+      stack.
     Default: home
     AllowedValues: [home, vantage]
   DryRun:
     Type: String
-    Description: 'true: every failover ends after Assess and tells what it would have done. A real drill needs false.'
+    Description: 'true: every failover ends after Assess and reports what it would have done. A real drill needs false.'
     Default: 'true'
     AllowedValues: ['true', 'false']
   ApprovalRequired:
     Type: String
-    Description: 'true: a person must approve every failover, also of validators whose policy is auto.'
+    Description: 'true: a person must approve every failover, even for validators whose policy is auto.'
     Default: 'true'
     AllowedValues: ['true', 'false']
   FailoversPerHour:
     Type: Number
-    Description: So many failovers of one chain start by themselves within an hour; baton breaker --lift lets the rest start. Vantages that are wrong in the same way move no more. The same in each stack of a vantage.
+    Description: >-
+      Maximum number of automatic failovers on one chain in an hour. It limits the harm when several vantages have the same fault. baton
+      breaker --lift lets the rest start. Use the same value in every vantage stack.
     Default: 5
     MinValue: 1
     MaxValue: 100
   NodeRolePrefix:
     Type: String
-    Description: Names of the nodes' own IAM roles begin with this; keys are released to no other role.
+    Description: Prefix of the names of the nodes' IAM roles. Baton releases keys only to roles with this prefix.
     Default: baton-node-
     AllowedPattern: '^[A-Za-z0-9_-]{4,40}$'
     ConstraintDescription: 4 to 40 of A-Z, a-z, 0-9, _ and -
   SigningKeyArns:
     Type: CommaDelimitedList
-    Description: KMS keys (ARN) of validators of custody gate whose key lies in KMS (docs/ways-to-run.md), with commas. With more than eight, the tag baton-validator alone says which key a node may use.
+    Description: >-
+      Comma-separated ARNs of the KMS signing keys of validators with custody gate (docs/active-active.md). With more than eight, only the tag
+      baton-validator limits which key a node may use.
     Default: ''
     AllowedPattern: '^$|^arn:aws[a-z-]*:kms:[a-z0-9-]+:\d{12}:key/[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}$'
     ConstraintDescription: empty, or ARNs of KMS keys, no aliases
   AlertEmail:
     Type: String
-    Description: An address that is told everything a person must know. It has to confirm once. Empty for none; add other subscribers to the topic.
+    Description: >-
+      E-mail address that receives all alerts. The recipient must confirm the subscription once. Leave empty for none. You can add other
+      subscribers to the topic.
     Default: ''
     AllowedPattern: '^$|^[^@\s]{1,64}@[^@\s]{1,190}$'
     ConstraintDescription: empty or an e-mail address
   ApprovalWaitingSeconds:
     Type: Number
-    Description: How long an approval may wait until the alarm ApprovalWaiting rings.
+    Description: Seconds that an approval may wait before the alarm ApprovalWaiting fires.
     Default: 300
     MinValue: 60
     MaxValue: 86400
   DrillOverdueDays:
     Type: Number
-    Description: The alarm DrillOverdue rings when a validator has not been moved for so many days.
+    Description: The alarm DrillOverdue fires when a validator has not been moved for this many days.
     Default: 90
     MinValue: 1
     MaxValue: 365
   AlertTestOverdueDays:
     Type: Number
-    Description: The alarm AlertDeliveryUntested rings when no alert test was acknowledged for so many days.
+    Description: The alarm AlertDeliveryUntested fires when no alert test was acknowledged for this many days.
     Default: 30
     MinValue: 1
     MaxValue: 365
   AlertTestEvery:
     Type: String
-    Description: How often a test is sent the way that alerts take, for somebody to acknowledge. never switches it off.
+    Description: How often Baton sends a test alert for someone to acknowledge. Choose never to turn the test off.
     Default: rate(7 days)
     AllowedValues: [never, rate(1 day), rate(7 days), rate(14 days), rate(28 days)]
   AlertTestAnswerHours:
     Type: Number
-    Description: The alarm AlertDeliveryUntested rings when an alert test was sent and nobody has acknowledged it, nor a later one, for so many hours.
+    Description: The alarm AlertDeliveryUntested fires when neither a test alert nor a later one is acknowledged within this many hours.
     Default: 72
     MinValue: 1
     MaxValue: 720
   FenceTestEvery:
     Type: String
-    Description: How often each fence that acts on a machine is tested, without stopping anything. FenceTestFailed rings after 26 hours without success.
+    Description: >-
+      How often Baton tests each fence that acts on a machine. The test stops nothing. FenceTestFailed fires after 26 hours without success.
     Default: rate(1 day)
     AllowedValues: [rate(1 hour), rate(6 hours), rate(1 day)]
   PowerSubnetIds:
     Type: CommaDelimitedList
-    Description: Subnets from which Fence and FenceTest reach management controllers and webhooks (docs/fences.md), with commas. Empty, they run in no network.
+    Description: >-
+      Comma-separated subnets from which Fence and FenceTest reach management controllers and webhooks (docs/fences.md). If empty, the two
+      functions run outside any VPC.
     Default: ''
     AllowedPattern: '^$|^subnet-([0-9a-f]{8}|[0-9a-f]{17})$'
     ConstraintDescription: empty, or ids of subnets
   PowerSecurityGroupIds:
     Type: CommaDelimitedList
-    Description: Security groups of these two functions. They need ways out to the controllers, and by HTTPS to DynamoDB, STS, and SSM and EC2 of the nodes' Regions.
+    Description: >-
+      Security groups of Fence and FenceTest. They must allow outbound traffic to the controllers. They must also allow HTTPS to DynamoDB and
+      STS, and to SSM and EC2 in the nodes' Regions.
     Default: ''
     AllowedPattern: '^$|^sg-([0-9a-f]{8}|[0-9a-f]{17})$'
     ConstraintDescription: empty, or ids of security groups
   RelayEnabled:
     Type: String
-    Description: 'true: alerts also go to PagerDuty, Opsgenie, Telegram or webhooks. It needs the parameter of docs/alerts.md. false: nothing of it is made.'
+    Description: >-
+      true: alerts also go to PagerDuty, Opsgenie, Telegram or webhooks. This needs the SSM parameter described in docs/alerts.md. false: the
+      stack creates no relay.
     Default: 'false'
     AllowedValues: ['true', 'false']
   CreateHumanRoles:
@@ -138,52 +153,60 @@ Parameters:
     ConstraintDescription: empty or the ARN of an IAM policy
   PipelineRoleArn:
     Type: String
-    Description: The IAM role of your pipeline. It may assume the deployer's role without a second factor. Empty for none.
+    Description: The IAM role of your pipeline. It may assume the deployer role without MFA. Empty for none.
     Default: ''
     AllowedPattern: '^$|^arn:aws[a-z-]*:iam::\d{12}:role/[\w+=,.@/-]{1,512}$'
     ConstraintDescription: empty or the ARN of an IAM role
   ApprovalsPerSecond:
     Type: Number
-    Description: Requests per second that the approvals endpoint takes; more are throttled.
+    Description: Requests per second that the approvals endpoint accepts. It throttles the rest.
     Default: 5
     MinValue: 1
     MaxValue: 100
   SlackEnabled:
     Type: String
-    Description: 'true: people may answer in Slack, and are told there. It needs the parameter of docs/slack.md. false: nothing of it is made.'
+    Description: >-
+      true: Baton posts to Slack, and people can answer there. This needs the SSM parameter described in docs/slack.md. false: the stack
+      creates nothing for Slack.
     Default: 'false'
     AllowedValues: ['true', 'false']
   DrillsEnabled:
     Type: String
-    Description: 'true: validators whose policy asks for drills are moved there and back by a schedule, as plans like all others. false: nothing of it is made.'
+    Description: >-
+      true: a schedule moves each validator whose policy asks for drills to a standby and back. Drills pass the same checks as other moves.
+      false: the stack creates no drill schedule.
     Default: 'false'
     AllowedValues: ['true', 'false']
   WatchMemoryMb:
     Type: Number
-    Description: Memory of each watcher in MB, which runs all the time; its CPU grows with it. 256 is enough for some tens of validators.
+    Description: >-
+      Memory of each watcher in MB. Watchers run all the time, and their CPU share grows with memory. 256 is enough for a few dozen
+      validators.
     Default: 256
     MinValue: 256
     MaxValue: 3008
   WatchShards:
     Type: String
-    Description: How many watchers share the fleet. Each runs all the time. One is enough for 1000 validators of the same few chains.
+    Description: Number of watchers that share the fleet. Each runs all the time. One is enough for 1000 validators on a few chains.
     Default: '1'
     AllowedValues: ['1', '2', '5', '10']
   ValidatorsMeasured:
     Type: Number
-    Description: For so many validators, the first of the fleet, term, phase and verdict are metrics of their own; each costs one metric, and two more in hours in which it is moved or not healthy.
+    Description: >-
+      Number of validators, counted from the start of the fleet, that get their own metrics for term, phase and verdict. Each costs one
+      metric, plus two in hours when it is moved or unhealthy.
     Default: 10
     MinValue: 0
     MaxValue: 50
   RunbooksUrl:
     Type: String
-    Description: Where your team reads the folder docs/runbooks, with a slash at the end. The dashboard links each remark to its runbook there.
+    Description: URL of your team's copy of docs/runbooks, ending in a slash. The dashboard links each problem to its runbook there.
     Default: ''
     AllowedPattern: ^(https://[A-Za-z0-9._~:/%-]+/)?$
     ConstraintDescription: empty, or an https address that ends with a slash
   LogRetentionDays:
     Type: Number
-    Description: Days after which logs are deleted.
+    Description: Number of days that logs are kept.
     Default: 90
     AllowedValues: [14, 30, 60, 90, 180, 365, 400, 731, 1827]
   CanaryValidators:
@@ -191,24 +214,24 @@ Parameters:
     Description: baton upgrade --canary sets this. These validators get the newest functions; all others get the alias stable. Leave it at none.
     Default: none
     AllowedPattern: '^[a-z0-9-]{1,40}(,[a-z0-9-]{1,40}){0,19}$'
-    ConstraintDescription: none, or up to 20 validators between commas
+    ConstraintDescription: none, or up to 20 validators separated by commas
   CarryToKeyArn:
     Type: String
-    Description: While keys move to another stack of this Region, its CustodyKeyArn (docs/retire.md). Otherwise empty.
+    Description: While you move keys to another stack in this Region, the CustodyKeyArn of that stack (docs/retire.md). Otherwise empty.
     Default: ''
     AllowedPattern: '^$|^arn:aws[a-z-]*:kms:[a-z0-9-]+:\d{12}:key/[a-f0-9-]{36}$'
     ConstraintDescription: empty or the ARN of a KMS key
   CarryFromRoleArn:
     Type: String
-    Description: While keys move here from another stack, the role of that stack's custodian. Otherwise empty.
+    Description: While you move keys here from another stack, the custodian role of that stack. Otherwise empty.
     Default: ''
     AllowedPattern: '^$|^arn:aws[a-z-]*:iam::\d{12}:role/[\w+=,.@/-]{1,512}$'
     ConstraintDescription: empty or the ARN of an IAM role
   ReplicaRegion1:
     Type: String
     Description: >-
-      The first of two more Regions that keep a consistent copy of the table. It saves the records only. Guards, functions and sealed keys use the home
-      Region alone: while that is down nothing fails over, and guards act by onControlPlaneLoss. Empty for one Region.
+      The first of two more Regions that keep a consistent copy of the table. The copies protect only the records. Guards, functions and
+      sealed keys use only the home Region. While it is down, nothing fails over and guards follow onControlPlaneLoss. Empty for one Region.
     Default: ''
     AllowedPattern: '^$|^[a-z]{2}(-[a-z]+){1,2}-\d$'
     ConstraintDescription: empty or a Region
@@ -232,13 +255,13 @@ Parameters:
     ConstraintDescription: empty or the ARN of a KMS key
   VantageName:
     Type: String
-    Description: Name of this place of watching; each stack has its own.
+    Description: Name of the vantage that this stack watches from. Each stack needs a different name.
     Default: home
     AllowedPattern: '^[a-z0-9][a-z0-9-]{0,39}$'
     ConstraintDescription: 1 to 40 of a-z, 0-9 and -
   HomeRegion:
     Type: String
-    Description: 'Mode vantage: the Region of the home stack. Its outputs give this and the next three.'
+    Description: 'Mode vantage: the Region of the home stack. Take this value and the next three from the outputs of that stack.'
     Default: ''
     AllowedPattern: '^$|^[a-z]{2}(-[a-z]+){1,2}-\d$'
     ConstraintDescription: empty or a Region
@@ -290,7 +313,7 @@ Rules:
       - Assert: !And [!Not [!Equals [!Ref HomeTableKeyArn, '']], !Not [!Equals [!Ref HomeStateMachineArn, '']]]
         AssertDescription: Mode vantage needs HomeTableKeyArn and HomeStateMachineArn from the outputs of the home stack.
       - Assert: !Not [!Equals [!Ref VantageName, home]]
-        AssertDescription: Give VantageName, another one than home.
+        AssertDescription: Give a VantageName other than home.
 
 Mappings:
   # Each watcher counts its own part of the fleet, and alarms look at the mean of what all of them count: half a validator is so much of it.
@@ -5375,9 +5398,9 @@ Resources:
     Properties:
       AlarmName: !Sub ${AWS::StackName}-WatcherSilent
       AlarmDescription: >-
-        baton status - The watch has made no round for 3 minutes: nobody sees a validator fail from here, and no failover starts by itself. Of
-        several watchers (WatchShards) one may be silent, and the others look at its validators too.
-        Risk of two signers: no. Guards go on by themselves. Runbook: docs/runbooks/WatcherSilent.md
+        baton status - A watcher has completed no round for 3 minutes. If it is the only one, this stack detects no failure and starts no
+        failover. With several watchers (WatchShards), the others cover its validators. Risk of two signers: no. Guards keep running without the
+        watch. Runbook: docs/runbooks/WatcherSilent.md
       Metrics:
         - Id: m1
           ReturnData: false
@@ -5400,8 +5423,8 @@ Resources:
     Properties:
       AlarmName: !Sub ${AWS::StackName}-SurveySilent
       AlarmDescription: >-
-        baton status - The survey has not ended for 3 minutes: two signers, silent guards and what waits for a person would not be seen.
-        Risk of two signers: no new one, but nobody would see it: look at the gates that baton status shows. Runbook:
+        baton status - The survey has not completed for 3 minutes. Baton would not notice two signers, silent guards or pending approvals. Risk
+        of two signers: no new risk, but Baton would not detect it. Check the gates that baton status shows. Runbook:
         docs/runbooks/SurveySilent.md
       Metrics:
         - Id: m1
@@ -5425,9 +5448,9 @@ Resources:
     Properties:
       AlarmName: !Sub ${AWS::StackName}-FailoverFailed
       AlarmDescription: >-
-        baton status - An execution ended in a named end other than Done. Its message says what happened, who may sign, and what to type
-        next; baton explain EXECUTION tells every step. Risk of two signers: no. A key is released only after proof, also when an execution
-        fails. Runbook: docs/runbooks/FailoverFailed.md
+        baton status - A failover ended in a state other than Done. Its message says what happened, who may sign, and what to run next. baton
+        explain EXECUTION shows every step. Risk of two signers: no. Baton releases a key only after proof, even when a failover fails. Runbook:
+        docs/runbooks/FailoverFailed.md
       Namespace: AWS/States
       MetricName: ExecutionsFailed
       Dimensions: [{ Name: StateMachineArn, Value: !Ref FailoverStateMachine }]
@@ -5445,8 +5468,8 @@ Resources:
     Properties:
       AlarmName: !Sub ${AWS::StackName}-FailoverTimedOut
       AlarmDescription: >-
-        baton status - An execution ran longer than two days and was ended. A validator may be in phase FENCING or FENCED, with nobody
-        signing. Risk of two signers: no. Runbook: docs/runbooks/FailoverTimedOut.md
+        baton status - A failover ran longer than two days and timed out. A validator may be in phase FENCING or FENCED, with no node signing.
+        Risk of two signers: no. Runbook: docs/runbooks/FailoverTimedOut.md
       Namespace: AWS/States
       MetricName: ExecutionsTimedOut
       Dimensions: [{ Name: StateMachineArn, Value: !Ref FailoverStateMachine }]
@@ -5464,8 +5487,8 @@ Resources:
     Properties:
       AlarmName: !Sub ${AWS::StackName}-FailoverAborted
       AlarmDescription: >-
-        baton status - Somebody stopped an execution by hand. A validator may be in phase FENCING or FENCED, with nobody signing; no message
-        was sent for it. Risk of two signers: no. Runbook: docs/runbooks/FailoverAborted.md
+        baton status - Someone stopped a failover by hand, so it sent no message. A validator may be in phase FENCING or FENCED, with no node
+        signing. Risk of two signers: no. Runbook: docs/runbooks/FailoverAborted.md
       Namespace: AWS/States
       MetricName: ExecutionsAborted
       Dimensions: [{ Name: StateMachineArn, Value: !Ref FailoverStateMachine }]
@@ -5483,8 +5506,9 @@ Resources:
     Properties:
       AlarmName: !Sub ${AWS::StackName}-NeedsPerson
       AlarmDescription: >-
-        baton status - A validator has stood for 2 minutes where Baton will not go on by itself: fenced or being fenced with no execution
-        driving it, an item that cannot be read, or a holder whose guard asks for help. Risk of two signers: no. Runbook: docs/runbooks/NeedsPerson.md
+        baton status - For 2 minutes, a validator has been in a state that Baton cannot resolve by itself. It is in phase FENCING or FENCED with
+        no failover running, an item is unreadable, or the holder's guard reports distress. Risk of two signers: no. Runbook:
+        docs/runbooks/NeedsPerson.md
       Namespace: Baton
       MetricName: NeedsPerson
       Dimensions: [{ Name: service, Value: !Ref AWS::StackName }]
@@ -5503,9 +5527,9 @@ Resources:
     Properties:
       AlarmName: !Sub ${AWS::StackName}-TwoSignersSuspected
       AlarmDescription: >-
-        baton status - Two nodes of one validator have reported an open gate in four looks, 12 s apart, as no hand-over does. Stop the node
-        that is not the holder, at once. Risk of two signers: YES. It rings at the first sight, also while validators are paused. Runbook:
-        docs/runbooks/TwoSignersSuspected.md
+        baton status - Two nodes of one validator reported an open gate in four checks, 12 s apart. A normal handover never does that. Stop the
+        node that is not the holder immediately. Risk of two signers: YES. This alarm fires on the first data point, even for paused validators.
+        Runbook: docs/runbooks/TwoSignersSuspected.md
       Namespace: Baton
       MetricName: TwoSigners
       Dimensions: [{ Name: service, Value: !Ref AWS::StackName }]
@@ -5524,8 +5548,8 @@ Resources:
     Properties:
       AlarmName: !Sub ${AWS::StackName}-GuardSilent
       AlarmDescription: >-
-        baton status - The guard of a node has not reported for 3 minutes. The node may be down; a standby without a guard is no candidate,
-        a holder without one gives no proof by itself. Risk of two signers: no. Runbook: docs/runbooks/GuardSilent.md
+        baton status - The guard of a node has not reported for 3 minutes. The node may be down. A standby without a guard cannot take over. A
+        holder without a guard cannot prove by itself that it has stopped. Risk of two signers: no. Runbook: docs/runbooks/GuardSilent.md
       Namespace: Baton
       MetricName: GuardsSilent
       Dimensions: [{ Name: service, Value: !Ref AWS::StackName }]
@@ -5543,8 +5567,8 @@ Resources:
     Properties:
       AlarmName: !Sub ${AWS::StackName}-GuardUnarmed
       AlarmDescription: >-
-        baton status - A guard that should stop by itself when it cannot read the lease is not armed in this term: lapsed cannot become
-        evidence. Risk of two signers: no. It makes a failover slower, never less safe. Runbook: docs/runbooks/GuardUnarmed.md
+        baton status - A guard that should stop signing when it cannot read the lease is not armed in this term. Baton therefore cannot use
+        lapsed as evidence. Risk of two signers: no. A failover may be slower, but it is no less safe. Runbook: docs/runbooks/GuardUnarmed.md
       Namespace: Baton
       MetricName: GuardsUnarmed
       Dimensions: [{ Name: service, Value: !Ref AWS::StackName }]
@@ -5562,8 +5586,8 @@ Resources:
     Properties:
       AlarmName: !Sub ${AWS::StackName}-StandbyNotReady
       AlarmDescription: >-
-        baton status - A standby could not take over for 15 minutes: not synced, behind, another build, or in distress. Risk of two signers:
-        no. Runbook: docs/runbooks/StandbyNotReady.md
+        baton status - A standby has been unable to take over for 15 minutes. It is not synced, lags behind, runs an incompatible build, or
+        reports distress. Risk of two signers: no. Runbook: docs/runbooks/StandbyNotReady.md
       Namespace: Baton
       MetricName: StandbysNotReady
       Dimensions: [{ Name: service, Value: !Ref AWS::StackName }]
@@ -5581,8 +5605,8 @@ Resources:
     Properties:
       AlarmName: !Sub ${AWS::StackName}-ApprovalWaiting
       AlarmDescription: >-
-        baton status - A plan or an attestation waits for a person. Until somebody answers, nothing moves; when it expires, nothing has
-        moved. Risk of two signers: no. Runbook: docs/runbooks/ApprovalWaiting.md
+        baton status - A plan or an attestation is waiting for an answer. Nothing moves until someone answers, and nothing moves if the question
+        expires. Risk of two signers: no. Runbook: docs/runbooks/ApprovalWaiting.md
       Namespace: Baton
       MetricName: ApprovalWaitingSeconds
       Dimensions: [{ Name: service, Value: !Ref AWS::StackName }]
@@ -5600,8 +5624,8 @@ Resources:
     Properties:
       AlarmName: !Sub ${AWS::StackName}-DrillOverdue
       AlarmDescription: >-
-        baton switchover VALIDATOR - A validator has not changed its holder for DrillOverdueDays days. What is not practised does not work;
-        plan a switchover in working hours. Risk of two signers: no. Runbook: docs/runbooks/DrillOverdue.md
+        baton switchover VALIDATOR - A validator has not changed its holder for DrillOverdueDays days, so its failover is untested. Plan a
+        switchover during working hours. Risk of two signers: no. Runbook: docs/runbooks/DrillOverdue.md
       Namespace: Baton
       MetricName: DrillAgeDays
       Dimensions: [{ Name: service, Value: !Ref AWS::StackName }]
@@ -5619,9 +5643,8 @@ Resources:
     Properties:
       AlarmName: !Sub ${AWS::StackName}-AlertDeliveryUntested
       AlarmDescription: >-
-        baton alert-test --status - No alert test was acknowledged for AlertTestOverdueDays days, or one that was sent has no answer for
-        AlertTestAnswerHours hours: nobody knows whether a page would arrive. Risk of two signers: no. Runbook:
-        docs/runbooks/AlertDeliveryUntested.md
+        baton alert-test --status - No alert test was acknowledged for AlertTestOverdueDays days, or a test has gone unanswered for
+        AlertTestAnswerHours hours. A real page might not arrive. Risk of two signers: no. Runbook: docs/runbooks/AlertDeliveryUntested.md
       Metrics:
         - Id: m1
           ReturnData: false
@@ -5652,8 +5675,8 @@ Resources:
     Properties:
       AlarmName: !Sub ${AWS::StackName}-FenceTestFailed
       AlarmDescription: >-
-        baton fence-test - A fence that a failover would use failed its last test, or has not worked in one for 26 hours. Risk of two signers: no. A
-        failover may find no proof, and then nobody signs. Runbook: docs/runbooks/FenceTestFailed.md
+        baton fence-test - A fence that a failover would use failed its last test, or has not passed one for 26 hours. Risk of two signers: no.
+        A failover may find no proof, and then no node signs. Runbook: docs/runbooks/FenceTestFailed.md
       Metrics:
         - Id: m1
           ReturnData: false
@@ -5683,8 +5706,8 @@ Resources:
     Properties:
       AlarmName: !Sub ${AWS::StackName}-DeadLetters
       AlarmDescription: >-
-        baton status - What watch, survey, start-on-alarm, announce, relay or alert-test should do was not done and lies in the dead-letter queue.
-        Risk of two signers: no. At worst a failover did not start, or an alert did not arrive. Runbook: docs/runbooks/DeadLetters.md
+        baton status - An event for watch, survey, start-on-alarm, announce, relay or alert-test was not processed and is in the dead-letter
+        queue. Risk of two signers: no. At worst, a failover did not start or an alert did not arrive. Runbook: docs/runbooks/DeadLetters.md
       Namespace: AWS/SQS
       MetricName: ApproximateNumberOfMessagesVisible
       Dimensions: [{ Name: QueueName, Value: !GetAtt DeadLetterQueue.QueueName }]
@@ -5704,8 +5727,8 @@ Resources:
     Properties:
       AlarmName: !Sub ${AWS::StackName}-FunctionThrottled
       AlarmDescription: >-
-        baton status - Functions that a failover needs were throttled in 2 of 3 minutes: the concurrency of the account is used up. The
-        workflow tries again, but slower. Risk of two signers: no. Runbook: docs/runbooks/FunctionThrottled.md
+        baton status - Functions that a failover needs were throttled in 2 of 3 minutes, because the account's concurrency is used up. The
+        workflow retries, so failovers take longer. Risk of two signers: no. Runbook: docs/runbooks/FunctionThrottled.md
       Metrics:
         - Id: m1
           ReturnData: false
@@ -5783,8 +5806,8 @@ Resources:
     Properties:
       AlarmName: !Sub ${AWS::StackName}-TableThrottled
       AlarmDescription: >-
-        baton status - Reads or writes of the lease table were throttled in 2 of 3 minutes. Armed guards that cannot read the lease in time
-        stop signing. Risk of two signers: no. Guards stop, they never go on. Runbook: docs/runbooks/TableThrottled.md
+        baton status - Reads or writes of the lease table were throttled in 2 of 3 minutes. Armed guards that cannot read the lease in time stop
+        signing. Risk of two signers: no. Runbook: docs/runbooks/TableThrottled.md
       Metrics:
         - Id: m1
           ReturnData: false
@@ -5812,8 +5835,8 @@ Resources:
     Properties:
       AlarmName: !Sub ${AWS::StackName}-FunctionFailing
       AlarmDescription: >-
-        baton status - Functions ended with an error in 3 of 5 minutes. One failed failover makes fewer; this is a permission, a defect, or
-        an outage of AWS. Risk of two signers: no. An error is an unknown, and an unknown never releases. Runbook:
+        baton status - Functions ended with an error in 3 of 5 minutes. One failed failover causes fewer errors, so suspect a missing
+        permission, a defect or an AWS outage. Risk of two signers: no. Baton never releases a key after an error. Runbook:
         docs/runbooks/FunctionFailing.md
       Metrics: !If
         - Home
@@ -5900,8 +5923,8 @@ Resources:
     Properties:
       AlarmName: !Sub ${AWS::StackName}-SlackFailing
       AlarmDescription: >-
-        baton status - The functions behind Slack ended with an error or were throttled in 3 of 5 minutes: buttons may count nothing and messages
-        may be old. Answer with baton approve. Risk of two signers: no. Runbook: docs/runbooks/SlackFailing.md
+        baton status - The Slack functions failed or were throttled in 3 of 5 minutes. Buttons may not work, and messages may be out of date.
+        Answer with baton approve instead. Risk of two signers: no. Runbook: docs/runbooks/SlackFailing.md
       Metrics:
         - Id: m1
           ReturnData: false
@@ -5941,8 +5964,8 @@ Resources:
     Properties:
       AlarmName: !Sub ${AWS::StackName}-ValidatorFailing
       AlarmDescription: >-
-        baton status - A validator has been failing for most of 2 minutes, longer than a failover takes. Either its policy only watches, or
-        a person must approve, or a failover ended without success. Risk of two signers: no. Runbook: docs/runbooks/ValidatorFailing.md
+        baton status - A validator has been failing for most of 2 minutes, longer than a failover takes. Its policy is watch, an approval is
+        pending, or a failover did not succeed. Risk of two signers: no. Runbook: docs/runbooks/ValidatorFailing.md
       Namespace: Baton
       MetricName: FleetFailing
       Dimensions: [{ Name: service, Value: !Ref AWS::StackName }]
@@ -5960,8 +5983,8 @@ Resources:
     Properties:
       AlarmName: !Sub ${AWS::StackName}-ChainUnobservable
       AlarmDescription: >-
-        baton status - For most of 3 minutes too few vantages could tell whether a validator signs. It counts as alive: no failover will
-        start for it. Risk of two signers: no. Runbook: docs/runbooks/ChainUnobservable.md
+        baton status - For most of 3 minutes, too few vantages could tell whether a validator signs. Baton treats it as alive and starts no
+        failover for it. Risk of two signers: no. Runbook: docs/runbooks/ChainUnobservable.md
       Namespace: Baton
       MetricName: FleetUnobservable
       Dimensions: [{ Name: service, Value: !Ref AWS::StackName }]
@@ -5979,9 +6002,9 @@ Resources:
     Properties:
       AlarmName: !Sub ${AWS::StackName}-TableUnsafe
       AlarmDescription: >-
-        baton status - The lease table has replicas and is not strongly consistent, so that its conditional writes are no lock: pause every
-        validator before anything else. Or it was restored, and nobody has adopted it: nobody is released. Risk of two signers: YES, when two
-        Regions write. Start no failover. Runbook: docs/runbooks/TableUnsafe.md
+        baton status - The lease table is unsafe for one of two reasons. If it has replicas without strong consistency, its conditional writes
+        do not lock: pause every validator first. If it was restored and nobody has adopted it, Baton releases no key. Risk of two signers: YES,
+        when two Regions write. Do not start a failover. Runbook: docs/runbooks/TableUnsafe.md
       Namespace: Baton
       MetricName: TableUnsafe
       Dimensions: [{ Name: service, Value: !Ref AWS::StackName }]
@@ -6002,8 +6025,8 @@ Resources:
     Properties:
       AlarmName: !Sub ${AWS::StackName}-FleetPaused
       AlarmDescription: >-
-        baton status - Every validator is paused: no failover will start, and ValidatorNeedsHuman is silent. It tells nobody by itself. Risk
-        of two signers: no. TwoSignersSuspected still rings. Runbook: docs/runbooks/FleetPaused.md
+        baton status - Every validator is paused, so no failover will start and ValidatorNeedsHuman is suppressed. This alarm notifies nobody.
+        Risk of two signers: no. TwoSignersSuspected still fires. Runbook: docs/runbooks/FleetPaused.md
       Metrics:
         - Id: m1
           ReturnData: false
@@ -6025,8 +6048,8 @@ Resources:
     Properties:
       AlarmName: !Sub ${AWS::StackName}-ValidatorNeedsHuman
       AlarmDescription: >-
-        baton status - A validator needs a person now. Baton pages about each by name; this alarm rings even if those messages cannot leave. Risk of
-        two signers: no. TwoSignersSuspected rings by itself. Runbook: docs/runbooks/ValidatorNeedsHuman.md
+        baton status - A validator needs attention now. Baton also sends a page that names each one. This alarm fires even if those pages cannot
+        be sent. Risk of two signers: no. TwoSignersSuspected fires separately. Runbook: docs/runbooks/ValidatorNeedsHuman.md
       AlarmRule: !Sub >-
         ALARM("${FailoverFailed}") OR
         ALARM("${FailoverTimedOut}") OR
@@ -6050,8 +6073,8 @@ Resources:
     Properties:
       AlarmName: !Sub ${AWS::StackName}-FleetNeedsCare
       AlarmDescription: >-
-        baton status - Nothing is broken yet, and it can wait until morning: a standby, a guard, a fence, a drill or an alert test needs care. Risk
-        of two signers: no. Runbook: docs/runbooks/FleetNeedsCare.md
+        baton status - A standby, a guard, a fence, a drill or an alert test needs attention. Nothing is down yet, so this can wait for working
+        hours. Risk of two signers: no. Runbook: docs/runbooks/FleetNeedsCare.md
       AlarmRule: !Sub >-
         ALARM("${GuardUnarmed}") OR
         ALARM("${StandbyNotReady}") OR
@@ -6072,12 +6095,12 @@ Resources:
           "widgets": [
           {
             "type": "text", "x": 0, "y": 0, "width": 24, "height": 2,
-            "properties": { "markdown": "# ${AWS::StackName}: only the holder signs\n`baton status` says who may sign now, and what to type next. A red alarm has a runbook of its name in `docs/runbooks/`." }
+            "properties": { "markdown": "# ${AWS::StackName}: only the holder signs\n`baton status` shows who may sign now and what to run next. Each alarm has a runbook of the same name in `docs/runbooks/`." }
           },
           {
             "type": "custom", "x": 0, "y": 2, "width": 24, "height": 14,
             "properties": {
-              "title": "Who signs, is it healthy, could it fail over now, what waits", "endpoint": "${ConsoleFunction.Arn}", "params": { "page": "fleet" },
+              "title": "Signers, health, failover readiness and open approvals", "endpoint": "${ConsoleFunction.Arn}", "params": { "page": "fleet" },
               "updateOn": { "refresh": true, "resize": false, "timeRange": false }
             }
           },
@@ -6199,7 +6222,7 @@ Resources:
           {
             "type": "metric", "x": 18, "y": 33, "width": 6, "height": 6,
             "properties": {
-              "title": "Release to the first signature, ms", "region": "${AWS::Region}", "view": "timeSeries", "period": 300, "yAxis": { "left": { "min": 0 } },
+              "title": "Time from key release to first signature, ms", "region": "${AWS::Region}", "view": "timeSeries", "period": 300, "yAxis": { "left": { "min": 0 } },
               "metrics": [
                 ["Baton", "ReleaseToSignatureMs", "service", "${AWS::StackName}", { "stat": "p50" }],
                 ["Baton", "ReleaseToSignatureMs", "service", "${AWS::StackName}", { "stat": "Maximum" }]
@@ -6209,7 +6232,7 @@ Resources:
           {
             "type": "metric", "x": 0, "y": 39, "width": 8, "height": 6,
             "properties": {
-              "title": "Time to look at a validator, ms", "region": "${AWS::Region}", "view": "timeSeries", "period": 60, "yAxis": { "left": { "min": 0 } },
+              "title": "Time to probe a validator, ms", "region": "${AWS::Region}", "view": "timeSeries", "period": 60, "yAxis": { "left": { "min": 0 } },
               "metrics": [
                 ["Baton", "ProbeMs", "service", "${AWS::StackName}", { "stat": "p50" }],
                 ["Baton", "ProbeMs", "service", "${AWS::StackName}", { "stat": "p99" }],
@@ -6220,7 +6243,7 @@ Resources:
           {
             "type": "metric", "x": 8, "y": 39, "width": 8, "height": 6,
             "properties": {
-              "title": "Waiting for people: s now, ms when answered", "region": "${AWS::Region}", "view": "timeSeries", "period": 60, "yAxis": { "left": { "min": 0 } },
+              "title": "Wait for approval: pending in s, answered in ms", "region": "${AWS::Region}", "view": "timeSeries", "period": 60, "yAxis": { "left": { "min": 0 } },
               "metrics": [
                 ["Baton", "ApprovalWaitingSeconds", "service", "${AWS::StackName}", { "stat": "Maximum" }],
                 ["Baton", "ApprovalWaitMs", "service", "${AWS::StackName}", { "stat": "Maximum", "yAxis": "right" }]
@@ -6259,7 +6282,7 @@ Resources:
           {
             "type": "metric", "x": 12, "y": 45, "width": 12, "height": 6,
             "properties": {
-              "title": "Heartbeats: rounds of the watch and surveys, each minute", "region": "${AWS::Region}", "view": "timeSeries", "period": 60, "yAxis": { "left": { "min": 0 } },
+              "title": "Heartbeats: watch rounds and surveys per minute", "region": "${AWS::Region}", "view": "timeSeries", "period": 60, "yAxis": { "left": { "min": 0 } },
               "metrics": [
                 ["Baton", "WatchRounds", "service", "${AWS::StackName}", { "stat": "Sum" }],
                 ["Baton", "SurveyDone", "service", "${AWS::StackName}", { "stat": "Sum" }]
@@ -6272,7 +6295,7 @@ Resources:
 Outputs:
   NextCommand:
     Condition: Home
-    Description: What to type next. It sets what the command line needs, then asks how things stand.
+    Description: The command to run next. It configures the command line and shows the status.
     Value: !Join
       - ''
       - - !Sub 'export BATON_TABLE=${LeaseTable} BATON_KMS_KEY=${CustodyKey.Arn} '
@@ -6280,29 +6303,31 @@ Outputs:
         - !Sub 'BATON_TOPIC=${Topic} BATON_APPROVALS_URL=https://${ApprovalsApi}.execute-api.${AWS::Region}.${AWS::URLSuffix}; npm run baton -- status'
   ApprovalsUrl:
     Condition: Home
-    Description: Where the command line sends requests and answers; signed by IAM.
+    Description: The endpoint to which the command line sends requests and answers, signed with IAM credentials.
     Value: !Sub https://${ApprovalsApi}.execute-api.${AWS::Region}.${AWS::URLSuffix}
   SlackUrl:
     Condition: HasSlack
-    Description: Interactivity URL of the Slack app, docs/slack.md.
+    Description: Interactivity URL for the Slack app. See docs/slack.md.
     Value: !Sub https://${ApprovalsApi}.execute-api.${AWS::Region}.${AWS::URLSuffix}/slack
   LeaseTableArn:
     Condition: Home
-    Description: The lease table; HomeTableArn of a vantage. It stays when the stack is deleted.
+    Description: The lease table. Use it as HomeTableArn in a vantage stack. It is kept when the stack is deleted.
     Value: !GetAtt LeaseTable.Arn
   TableKeyArn:
-    Description: KMS key of the table, the topic, the queue and the logs; HomeTableKeyArn of a vantage. It stays when the stack is deleted.
+    Description: >-
+      KMS key of the table, the topic, the queue and the logs. Use it as HomeTableKeyArn in a vantage stack. It is kept when the stack is
+      deleted.
     Value: !GetAtt TableKey.Arn
   CustodyKeyArn:
     Condition: Home
-    Description: KMS key that seals the validators' keys. It stays when the stack is deleted; without it no sealed key opens again.
+    Description: KMS key that seals the validators' keys. It is kept when the stack is deleted. Without it, no sealed key can be opened.
     Value: !GetAtt CustodyKey.Arn
   StateMachineArn:
     Condition: Home
-    Description: The failover workflow; HomeStateMachineArn of a vantage.
+    Description: The failover workflow. Use it as HomeStateMachineArn in a vantage stack.
     Value: !Ref FailoverStateMachine
   TopicArn:
-    Description: Everything a person must know is published here; add your on-call tool as a subscriber.
+    Description: The SNS topic that receives all alerts. Add your on-call tool as a subscriber.
     Value: !Ref Topic
   NodePolicyArn:
     Condition: Home
@@ -6310,11 +6335,11 @@ Outputs:
     Value: !Ref NodePolicy
   GateNodePolicyArn:
     Condition: Home
-    Description: Attach it beside NodePolicy to the role of each node of a validator with custody gate.
+    Description: Attach it, in addition to NodePolicy, to the role of each node of a validator with custody gate.
     Value: !Ref GateNodePolicy
   SigningNodePolicyArn:
     Condition: HasSigningKeys
-    Description: Attach it beside NodePolicy and GateNodePolicy to the role of each node whose validator's key lies in KMS.
+    Description: Attach it, in addition to NodePolicy and GateNodePolicy, to the role of each node that signs with a key in KMS.
     Value: !Ref SigningNodePolicy
   FenceRoleArn:
     Condition: Home
@@ -6345,5 +6370,5 @@ Outputs:
     Value: !Sub https://${AWS::Region}.console.aws.amazon.com/cloudwatch/home?region=${AWS::Region}#alarmsV2:?search=${AWS::StackName}-
   AfterDelete:
     Condition: Home
-    Description: What sam delete leaves behind, by intention.
+    Description: The resources that sam delete keeps on purpose.
     Value: !Sub 'Kept: table ${LeaseTable} (deletion protection is on), keys ${TableKey}, ${CustodyKey} and ${SecretsKey}, bucket ${InstallBucket}. See docs/retire.md.'

@@ -241,7 +241,7 @@ describe('an answer', () => {
       recordOf({ approvers: ['role/requester'] }),
       approve(robin),
       'ApproverNotAllowed',
-      'who asks for it may not approve it',
+      'the requester may not approve their own request',
     ],
     [
       'that comes too late',
@@ -255,7 +255,7 @@ describe('an answer', () => {
       recordOf({ quorum: 2, decisions: [approve(alex)] }),
       approve(alex),
       'ApprovalInvalid',
-      `${alex} has answered already`,
+      'alex has answered already',
     ],
   ])('%s is refused, and nothing is written', async (_, record, given, code, message) => {
     const { sent, approvals } = approvalsWith(() => ({ Item: stored(record) }));

@@ -121,7 +121,7 @@ root.addEventListener('click', async (event) => {
   const line = button.previousElementSibling.textContent;
   const told = await navigator.clipboard.writeText(line).then(
     () => `Copied: ${line}`,
-    () => 'It could not be copied: mark it and copy it by hand.',
+    () => 'Copying failed. Select the text and copy it by hand.',
   );
   news.textContent = told;
   button.textContent = told.startsWith('Copied') ? 'Copied' : 'Copy by hand';
@@ -193,6 +193,6 @@ if (root.dataset.live) {
     stale(JSON.parse(event.data));
   });
   source.addEventListener('error', () =>
-    stale(`! No news: what you see is as of ${root.querySelector('time').textContent}.`),
+    stale(`! Not updating: this page is as of ${root.querySelector('time').textContent}.`),
   );
 }

@@ -37,7 +37,7 @@ const marksOf = (
           {
             name: 'release' as const,
             atMs: released.atMs - firstMs,
-            text: 'the right to sign is given',
+            text: 'the key is released',
           },
         ]
       : []),
@@ -107,7 +107,7 @@ export const failoverView = (
     status,
     headline: found
       ? headlineOf(found, steps, ended)
-      : 'The workflow service does not know it, or has forgotten it: it keeps 90 days.',
+      : 'Step Functions has no such execution. It keeps executions for 90 days.',
     end: running || !found ? null : endingIn(end),
     now,
     startedMs,

@@ -104,7 +104,7 @@ const attention = (mode: Mode, rows: readonly ValidatorStatus[]): Html => {
     <ul class="cards">
       ${needing.slice(0, mostCards).map((one) => card(mode, one))}
     </ul>
-    ${more > 0 && html`<p class="dim">${more} more stand first in the table.</p>`}
+    ${more > 0 && html`<p class="dim">${more} more are at the top of the table.</p>`}
   </section>`;
 };
 
@@ -234,18 +234,18 @@ export const fleetBody = (mode: Mode, view: FleetView, asked: FleetFilter): Html
   }
   const why =
     view.watchAlive === null
-      ? 'Nothing tells when the watch last looked.'
+      ? 'There is no record of the last watch round.'
       : 'The watch is not running.';
   return html`${view.watchAlive !== true && html`<p class="banner warn"><b>? Health is unknown.</b> ${why} ${runbookLink(mode, 'WatcherSilent')}</p>`}
   ${view.frozen !== null && html`<p class="banner warn">${view.frozen} ${command('baton breaker')}</p>`}
   ${
     view.silentWatchers.length > 0 &&
     html`<p class="banner warn">
-      <b>! Silent: ${view.silentWatchers.join(', ')}.</b> The other watchers look at its validators.
+      <b>! Silent: ${view.silentWatchers.join(', ')}.</b> The other watchers cover its validators.
       ${runbookLink(mode, 'WatcherSilent')}
     </p>`
   }
-  ${view.dryRun && html`<p class="banner"><b>‖ Dry run.</b> Baton tells what it would do and moves nothing.</p>`}
+  ${view.dryRun && html`<p class="banner"><b>‖ Dry run.</b> Baton reports what it would do and moves nothing.</p>`}
   ${attention(mode, view.rows)} ${table(mode, view, asked)}`;
 };
 

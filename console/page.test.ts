@@ -153,7 +153,7 @@ describe('the fleet', () => {
   test('says it when nothing would be moved', () => {
     const view = fleetView([seenOf()], { ...of, dryRun: true });
     expect(widget({ page: 'fleet', view }, mode)).toContain(
-      '<b>‖ Dry run.</b> Baton tells what it would do and moves nothing.',
+      '<b>‖ Dry run.</b> Baton reports what it would do and moves nothing.',
     );
   });
 });

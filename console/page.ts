@@ -78,7 +78,7 @@ const partsOf = (mode: Mode, of: PageView): PageParts => {
       const { code, message, next } = of.view;
       return {
         title: code,
-        headline: `${code}: this page could not be made.`,
+        headline: `${code}: this page could not be loaded.`,
         level: 'act',
         trail: null,
         body: html`<p class="end">${message}</p>
@@ -134,7 +134,7 @@ export const pageDocument = (of: PageView, live: string | null): string => {
           <script src="/console.js" defer></script>
         </head>
         <body>
-          <a class="skip" href="#bt-main">To the page</a>
+          <a class="skip" href="#bt-main">Skip to content</a>
           <div class="bt" id="bt" ${live !== null && html` data-live="${live}"`}>${content}</div>
           <p class="sr" id="bt-news" role="status"></p>
         </body>

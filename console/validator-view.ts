@@ -62,7 +62,10 @@ const policyFacts = ({ custody, kmsKey, policy, timing }: ValidatorConfig): Fact
   ...fact('lapsed rests on', policy.assumptions.lapsed),
   ...fact('attested rests on', policy.assumptions.attested),
   ...fact('when AWS cannot be reached', policy.onControlPlaneLoss),
-  ...fact('by itself', `at most ${policy.maxPerDay} a day, ${timing.coolDownMs / 1_000} s apart`),
+  ...fact(
+    'automatic failovers',
+    `at most ${policy.maxPerDay} a day, ${timing.coolDownMs / 1_000} s apart`,
+  ),
   ...fact('lag allowed', policy.maxLag),
 ];
 
@@ -103,7 +106,7 @@ const supposedOf = (
         next: found.next,
       };
     }
-    const asked = found.approvalRequired ? 'People are asked. ' : 'It goes on by itself. ';
+    const asked = found.approvalRequired ? 'It needs approval. ' : 'It needs no approval. ';
     return {
       when,
       code: null,

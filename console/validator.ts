@@ -160,7 +160,7 @@ const summary = (mode: Mode, row: ValidatorStatus): Html =>
 
 /** The inside of `main`. */
 export const validatorBody = (mode: Mode, view: ValidatorView): Html =>
-  html`${view.dryRun && html`<p class="banner"><b>‖ Dry run.</b> Baton tells what it would do and moves nothing.</p>`}
+  html`${view.dryRun && html`<p class="banner"><b>‖ Dry run.</b> Baton reports what it would do and moves nothing.</p>`}
     ${remarks(mode, view.row)} ${summary(mode, view.row)} ${nodeTable(view.row.nodes)}
     <div class="cols">
       <section aria-labelledby="bt-gates">
@@ -168,7 +168,7 @@ export const validatorBody = (mode: Mode, view: ValidatorView): Html =>
         ${answers(view.supposed)}
       </section>
       <section aria-labelledby="bt-cmd">
-        <h2 id="bt-cmd">What to type</h2>
+        <h2 id="bt-cmd">Commands</h2>
         <table class="facts">
           <caption>
             Commands for this validator
@@ -186,13 +186,12 @@ export const validatorBody = (mode: Mode, view: ValidatorView): Html =>
       </section>
       <section aria-labelledby="bt-lease">
         <h2 id="bt-lease">Lease</h2>
-        ${facts('What the lease says', view.lease) ?? html`<p class="dim">No lease was read.</p>`}
-        ${facts('The pause that holds', view.pause)}
-        ${facts('The proof that this term rests on', view.evidence)}
+        ${facts('Lease', view.lease) ?? html`<p class="dim">No lease was read.</p>`}
+        ${facts('Current pause', view.pause)} ${facts('Proof for this term', view.evidence)}
       </section>
       <section aria-labelledby="bt-policy">
         <h2 id="bt-policy">Policy</h2>
-        ${facts('What the policy says', view.policy) ?? html`<p class="dim">There is no configuration.</p>`}
+        ${facts('Policy', view.policy) ?? html`<p class="dim">There is no configuration.</p>`}
       </section>
       <section aria-labelledby="bt-moves">
         <h2 id="bt-moves">Failovers</h2>

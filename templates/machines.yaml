@@ -1,6 +1,6 @@
 AWSTemplateFormatVersion: '2010-09-09'
 Description: >-
-  What the machines of this account and Region need to become nodes of Baton: a role for their SSM agent, and the document that installs a guard.
+  Prepares the machines of this account and Region as Baton nodes. Creates a role for their SSM agent and the document that installs a guard.
 
 Parameters:
   HomeStack:
@@ -13,7 +13,7 @@ Parameters:
     AllowedPattern: '^\d{12}$'
   NodeRolePrefix:
     Type: String
-    Description: As in the home stack.
+    Description: Same value as in the home stack.
     Default: baton-node-
     AllowedPattern: '^[A-Za-z0-9_-]{4,40}$'
   PermissionsBoundaryArn:

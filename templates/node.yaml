@@ -1,11 +1,11 @@
 AWSTemplateFormatVersion: '2010-09-09'
 Description: >-
-  The role of one node of Baton, in the account of the home stack. Only that machine may assume it, wherever it stands.
+  The role of one node of Baton, in the account of the home stack. Only that machine may assume it, wherever it runs.
 
 Parameters:
   NodeId:
     Type: String
-    Description: The machine, as i-... or mi-...
+    Description: ID of the machine, as i-... or mi-...
     AllowedPattern: '^m?i-[a-f0-9]{8,17}$'
   NodeAccount:
     Type: String
@@ -17,7 +17,7 @@ Parameters:
     AllowedPattern: '^[a-z]{2}(-[a-z]+){1,2}-\d$'
   Validators:
     Type: String
-    Description: One to four validators that it serves, between commas.
+    Description: One to four validators that the node serves, separated by commas.
     AllowedPattern: '^[a-z0-9-]{1,40}(,[a-z0-9-]{1,40}){0,3}$'
   PolicyArns:
     Type: CommaDelimitedList
@@ -25,7 +25,7 @@ Parameters:
     AllowedPattern: '^arn:aws[a-z-]*:iam::\d{12}:policy/[\w-]{1,128}$'
   NodeRolePrefix:
     Type: String
-    Description: As in the home stack.
+    Description: Same value as in the home stack.
     Default: baton-node-
     AllowedPattern: '^[A-Za-z0-9_-]{4,40}$'
   PermissionsBoundaryArn:

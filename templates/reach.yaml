@@ -1,6 +1,6 @@
 AWSTemplateFormatVersion: '2010-09-09'
 Description: >-
-  Lets Baton fence the nodes of this account and Region. Each role may do here what its function may do to machines at home.
+  Lets Baton fence the nodes of this account and Region. Each role has the same rights over machines as its function has in the home stack.
 
 Parameters:
   HomeStack:
@@ -17,15 +17,15 @@ Parameters:
     AllowedPattern: '^[a-f0-9-]{36}$'
   FenceRoleArn:
     Type: String
-    Description: Output of the home stack.
+    Description: The output of the same name from the home stack.
     AllowedPattern: '^arn:aws[a-z-]*:iam::\d{12}:role/[\w+=,.@-]{1,64}$'
   RejoinRoleArn:
     Type: String
-    Description: Output of the home stack.
+    Description: The output of the same name from the home stack.
     AllowedPattern: '^arn:aws[a-z-]*:iam::\d{12}:role/[\w+=,.@-]{1,64}$'
   FenceTestRoleArn:
     Type: String
-    Description: Output of the home stack.
+    Description: The output of the same name from the home stack.
     AllowedPattern: '^arn:aws[a-z-]*:iam::\d{12}:role/[\w+=,.@-]{1,64}$'
   PermissionsBoundaryArn:
     Type: String

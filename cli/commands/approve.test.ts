@@ -125,9 +125,13 @@ describe('an answer', () => {
     expect(sent).toEqual([]);
   });
   test('that is refused is told in the words of the endpoint', async () => {
-    const failure = new BatonError('ApproverNotAllowed', 'who asks for it may not approve it', {
-      fix: 'baton status hub-1',
-    });
+    const failure = new BatonError(
+      'ApproverNotAllowed',
+      'the requester may not approve their own request',
+      {
+        fix: 'baton status hub-1',
+      },
+    );
     await expect(answer(world({ failure }).context, 'hub-1', approval)).rejects.toBe(failure);
   });
 });

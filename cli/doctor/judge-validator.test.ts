@@ -137,7 +137,7 @@ describe('the stack', () => {
         validator: null,
         node: null,
         state: 'ok',
-        sentence: 'Alerts reached somebody 3 days ago.',
+        sentence: 'An alert test was acknowledged 3 days ago.',
         next: null,
       },
     ]);
@@ -147,7 +147,7 @@ describe('the stack', () => {
     ['unknown', 'unknown'],
   ] as const)('a table that is %s', (state, expected) => {
     const next =
-      'Use a table of one Region or a strongly consistent one, and a role that may call dynamodb:DescribeTable on it.';
+      'Use a single-Region or strongly consistent table, and a role that may call dynamodb:DescribeTable on it.';
     expect(found(stack({ table: { state, sentence: 'So.' } }), 'table')).toEqual([
       expected,
       'So.',
@@ -191,7 +191,7 @@ describe('the stack', () => {
     ]);
     expect(found(stack({ acknowledgedMs: { value: ago(days) } }), 'alert-test')).toEqual([
       'warn',
-      `Alerts reached somebody ${days} days ago.`,
+      `An alert test was acknowledged ${days} days ago.`,
       next,
     ]);
     expect(found(stack({ acknowledgedMs: { value: ago(days) + 1 } }), 'alert-test')[0]).toBe('ok');
@@ -213,13 +213,13 @@ describe('a validator', () => {
       of('lease', null, 'Who may sign now: amber, in term 1.'),
       of('pause', null, 'Not paused.'),
       of('principals', null, 'Each node has a principal of its own.'),
-      of('vantages', null, 'The chain is seen from 2 places.'),
+      of('vantages', null, 'Independent vantages: 2.'),
       of('approvers', null, '1 approval needed, from 0 people or 1 role.'),
       of('timing', null, expect.stringContaining('= 10000 ms < lease 15000 ms') as string),
       of('key', null, 'The key is sealed.'),
       of('drill', null, 'It was moved 10 days ago.'),
       {
-        ...of('fences', null, 'Not each of its 4 fences has ever been tested with success.'),
+        ...of('fences', null, 'At least one of its 4 fences has never passed a test.'),
         state: 'warn',
         next: 'baton fence-test hub-1',
       },
@@ -299,14 +299,14 @@ describe('the lease', () => {
     [
       'is moving',
       { lease: moving },
-      ['warn', 'Term 2 is FENCED; one drives it.', 'baton explain one'],
+      ['warn', 'Term 2 is FENCED; one is running.', 'baton explain one'],
     ],
     [
       'stands still',
       { lease: moving, claimRunning: { value: false } },
       [
         'fail',
-        'Term 2 is FENCED and one has ended: nothing goes on by itself.',
+        'Term 2 is FENCED and one has ended. Baton will not continue automatically.',
         'baton failover hub-1',
       ],
     ],
@@ -377,12 +377,12 @@ describe('a guard', () => {
     for (const name of ['amber', 'birch']) {
       expect(told({ looks: silent }, 'guard', name)).toEqual([
         'fail',
-        'Its guard is silent: its report does not rise.',
+        'Its guard has stopped reporting.',
         restart,
       ]);
       expect(told({ looks: silent }, 'ready', name)).toEqual([
         'unknown',
-        'Nobody knows: there is no fresh report.',
+        'Unknown: there is no recent report.',
         restart,
       ]);
     }
@@ -391,12 +391,12 @@ describe('a guard', () => {
     );
     expect(told({ looks: silent }, 'armed', 'amber')).toEqual([
       'unknown',
-      'Nobody knows: its guard is silent.',
+      'Unknown: its guard is silent.',
       restart,
     ]);
     expect(told({ looks: silent }, 'builds')).toEqual([
       'unknown',
-      'No guard tells its build.',
+      'No guard reports its build.',
       'baton status hub-1',
     ]);
   });
@@ -408,7 +408,7 @@ describe('a guard', () => {
   test('that is behind the highest of the others', () => {
     expect(told({ quarantined: { value: [birch] } }, 'ready', 'birch')).toEqual([
       'fail',
-      'Not ready: it was fenced, and nobody has brought it back.',
+      'Not ready: it was fenced and has not been readmitted.',
       'baton readmit hub-1 birch',
     ]);
     expect(told({ quarantined: { value: [birch] } }, 'ready', 'amber')[0]).toBe('ok');
@@ -435,7 +435,7 @@ describe('a guard', () => {
     const two = withBuild('b3 (protocols 2-3)');
     expect(found(two, 'builds')).toEqual([
       'fail',
-      'Guards are of builds b1, b3 (protocols 2-3), which share no protocol.',
+      'The guards run builds b1, b3 (protocols 2-3), which share no protocol.',
       'baton upgrade hub-1',
     ]);
     expect(found(two, 'ready', 'birch')[0]).toBe('ok');
@@ -444,12 +444,20 @@ describe('a guard', () => {
     [
       'is not armed',
       { looks: looks({ amber: { armed: false } }) },
-      ['fail', 'Its guard is not armed for term 1: it gives no proof by lapse.', restart],
+      [
+        'fail',
+        'Its guard is not armed for term 1: a lapsed lease will not count as proof.',
+        restart,
+      ],
     ],
     [
       'is armed for another term',
       { looks: looks({ amber: { armedTerm: t(2) } }) },
-      ['fail', 'Its guard is not armed for term 1: it gives no proof by lapse.', restart],
+      [
+        'fail',
+        'Its guard is not armed for term 1: a lapsed lease will not count as proof.',
+        restart,
+      ],
     ],
     [
       'is armed for a term that moves',
@@ -462,7 +470,7 @@ describe('a guard', () => {
         config: { value: configOf((one) => (one['policy'] = { onControlPlaneLoss: 'hold' })) },
         looks: looks({ amber: { armed: false } }),
       },
-      ['ok', 'By policy it signs on when it cannot read the lease.', null],
+      ['ok', 'By policy it keeps signing when it cannot read the lease.', null],
     ],
   ])('%s', (_, of, expected) => {
     expect(told(of, 'armed', 'amber')).toEqual(expected);

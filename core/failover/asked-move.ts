@@ -8,8 +8,8 @@ import { cause } from './plan.ts';
 /** A moment as the workflow service reads it, in UTC and to the second. */
 export const instant = z
   .string()
-  .regex(/^\d{4}-\d{2}-\d{2}T\d{2}:\d{2}:\d{2}Z$/, 'expected a moment like 2026-11-28T02:00:00Z')
-  .refine((text) => !Number.isNaN(Date.parse(text)), 'expected a moment that there is');
+  .regex(/^\d{4}-\d{2}-\d{2}T\d{2}:\d{2}:\d{2}Z$/, 'expected a time like 2026-11-28T02:00:00Z')
+  .refine((text) => !Number.isNaN(Date.parse(text)), 'expected a valid date and time');
 
 export const asked = z.strictObject({
   validator: validatorId,

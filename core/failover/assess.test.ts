@@ -97,7 +97,7 @@ describe('why there is no plan', () => {
       () => ({ window: { notAfterMs: epochMs(1), cancelled: true }, request: byHand }),
       refused(
         'Cancelled',
-        'The planned move was cancelled, or another one took its place.',
+        'The planned move was cancelled or replaced by another.',
         'baton status hub-1',
       ),
     ],
@@ -113,28 +113,28 @@ describe('why there is no plan', () => {
     [
       'paused, even by hand',
       () => ({ paused: { by: robin, reason: 'Upgrade' }, request: byHand }),
-      refused('Paused', `hub-1 is paused by ${robin}: Upgrade.`, 'baton resume hub-1'),
+      refused('Paused', 'hub-1 is paused by robin: Upgrade.', 'baton resume hub-1'),
     ],
     [
       'policy watch',
       () => ({ config: configOf(configured({ policy: { mode: 'watch' } })) }),
       refused(
         'Watching',
-        'Policy of hub-1 is watch: Baton tells and does nothing.',
+        'The policy of hub-1 is watch, so Baton only sends alerts.',
         'baton failover hub-1',
       ),
     ],
     [
       'another execution runs',
       () => ({ lease: fencing(), claimRunning: true }),
-      refused('ClaimRunning', 'one is driving term 2.', 'baton explain one'),
+      refused('ClaimRunning', 'A failover is already running in term 2: one.', 'baton explain one'),
     ],
     [
       'the chain stands still and waits for others, even by hand',
       () => ({ verdict: 'halted', waitsFor: 'others', request: byHand }),
       refused(
         'ChainHalted',
-        'The whole chain stands still and waits for others; it has the vote of this validator. Moving the right to sign would not help.',
+        'The chain has halted and waits for other validators. It already has the vote of this one, so a failover would not help.',
         'Wait until the chain moves, then ask again.',
       ),
     ],
@@ -143,7 +143,7 @@ describe('why there is no plan', () => {
       () => ({ verdict: 'halted' }),
       refused(
         'ChainHalted',
-        'The whole chain stands still, and nothing shows that it waits for this validator.',
+        'The chain has halted, and nothing shows that it waits for this validator.',
         'If it does: baton failover hub-1',
       ),
     ],
@@ -152,7 +152,7 @@ describe('why there is no plan', () => {
       () => ({ verdict: 'unobservable' }),
       refused(
         'Unobservable',
-        'Fewer vantages than needed can tell; this counts as alive.',
+        'Too few vantages can tell whether it signs, so Baton treats it as alive.',
         'baton status hub-1',
       ),
     ],
@@ -171,7 +171,7 @@ describe('why there is no plan', () => {
       () => ({ history: ago(599, 86_400) }),
       refused(
         'CoolDown',
-        'The last failover was 599 s ago; 600 s must lie between two.',
+        'The last failover was 599 s ago; the cool-down lasts 600 s.',
         'baton failover hub-1',
       ),
     ],
@@ -183,7 +183,7 @@ describe('why there is no plan', () => {
       }),
       refused(
         'CircuitBreaker',
-        `${amber} has never been seen signing in term 2: a person must look first.`,
+        'amber has never been seen signing in term 2: a person must look first.',
         'baton failover hub-1',
       ),
     ],
@@ -203,7 +203,7 @@ describe('why there is no plan', () => {
       }),
       refused(
         'CoolDown',
-        'The last failover was 599 s ago; 600 s must lie between two.',
+        'The last failover was 599 s ago; the cool-down lasts 600 s.',
         'baton failover hub-1',
       ),
     ],
@@ -213,7 +213,7 @@ describe('why there is no plan', () => {
         () => ({ verdict, request: byDrill }),
         refused(
           'NotQuiet',
-          `hub-1 is ${verdict}, term 1 is HELD: no time for a drill.`,
+          `hub-1 is ${verdict}, term 1 is HELD, so no drill starts.`,
           'baton status hub-1',
         ),
       ],
@@ -223,7 +223,7 @@ describe('why there is no plan', () => {
       () => ({ verdict: 'healthy', lease: fencing(), request: byDrill }),
       refused(
         'NotQuiet',
-        'hub-1 is healthy, term 2 is FENCING: no time for a drill.',
+        'hub-1 is healthy, term 2 is FENCING, so no drill starts.',
         'baton status hub-1',
       ),
     ],
@@ -236,18 +236,14 @@ describe('why there is no plan', () => {
       }),
       refused(
         'Watching',
-        'Policy of hub-1 is watch: Baton tells and does nothing.',
+        'The policy of hub-1 is watch, so Baton only sends alerts.',
         'baton failover hub-1',
       ),
     ],
     [
       'to the recorded active itself',
       () => ({ request: { ...byHand, to: amber } }),
-      refused(
-        'CandidateIsHolder',
-        `${amber} is the recorded active already.`,
-        'baton status hub-1',
-      ),
+      refused('CandidateIsHolder', 'amber is the recorded active already.', 'baton status hub-1'),
     ],
     [
       'to a stranger',
@@ -257,18 +253,14 @@ describe('why there is no plan', () => {
     [
       'to a standby that is not ready',
       () => ({ request: { ...byHand, to: birch }, reports: birchIs({ synced: false }) }),
-      refused(
-        'CandidateNotReady',
-        `${birch} is not ready: it is not synced.`,
-        'baton status hub-1',
-      ),
+      refused('CandidateNotReady', 'birch is not ready: it is not synced.', 'baton status hub-1'),
     ],
     [
       'to a standby whose guard is silent, however good its last report',
       () => ({ request: { ...byHand, to: birch }, silent: [birch] }),
       refused(
         'CandidateNotReady',
-        `${birch} is not ready: its guard is silent.`,
+        'birch is not ready: its guard is silent.',
         'baton status hub-1',
       ),
     ],
@@ -288,7 +280,7 @@ describe('why there is no plan', () => {
       () => ({ config: configOf(three), reports: birchIs({ synced: false }) }),
       refused(
         'CandidateNotReady',
-        `No standby is ready: ${birch}: it is not synced; ${cedar}: its guard has never reported.`,
+        'No standby is ready: birch: it is not synced; cedar: its guard has never reported.',
         'baton status hub-1',
       ),
     ],
@@ -516,7 +508,7 @@ describe('a standby is not ready', () => {
       'its guard reports: DiskFull: no space.',
     );
     expect(reason({ synced: false })).toBe('it is not synced');
-    expect(reason({ height: null })).toBe('it cannot tell its height');
+    expect(reason({ height: null })).toBe('it reports no height');
     expect(reason({ height: 99 })).toBe('it is 6 behind the head, at most 5 allowed');
     expect(reason({ diskFreeBytes: 999_999_999 })).toBe(
       '999999999 bytes of disk are free, 1000000000 needed',

@@ -76,7 +76,7 @@ describe('the breaker', () => {
     const [through, last] = [record.clearance?.through ?? 0, record.suspicions?.last ?? 0];
     expect(frozenBy(record)?.sentence).toBe(
       `The record of the breaker cannot be used: suspicion ${through} was cleared and ${last} is the newest. ` +
-        'Nobody is released while nobody knows what was suspected.',
+        'Baton releases no key until the record can be read.',
     );
   });
   test('a record whose newest is not the last of those found is none', () => {

@@ -88,9 +88,9 @@ export interface Frozen {
   readonly sentence: string;
 }
 
-export const whileFrozen = 'No term is taken and no key released. Holders go on signing.';
+export const whileFrozen = 'No failover starts and no key is released. Holders keep signing.';
 
-const restore = 'Nobody is released while nobody knows what was suspected.';
+const restore = 'Baton releases no key until the record can be read.';
 export const unreadable = (why: string): Frozen => ({
   open: [],
   last: null,

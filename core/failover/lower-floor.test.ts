@@ -100,7 +100,7 @@ describe('a term that was given without a proof', () => {
 
   test('does not forget the vote that another node has handed over', () => {
     expect(after({ watermark: awaited, handover })).toEqual({
-      why: 'a node that held the right before has signed as far as height 101, round 0, step 2, by its own record: fail over to it again',
+      why: 'the record of an earlier holder shows that it signed up to height 101, round 0, step 2: fail over to it again',
     });
   });
   test('may have a lower floor where no such vote is known', () => {
@@ -119,8 +119,8 @@ describe('a term that was given without a proof', () => {
 test('the risk is told in sentences, with both marks', () => {
   expect(riskOfLowering({ from: high, to: at(101, 0, 1), head: 100 })).toBe(
     [
-      'The node that held the right before may have signed one more vote that nobody has seen.',
-      'If it did, this can be a double signing, with the stake at risk.',
+      'The previous holder may have signed one more vote that nobody has seen.',
+      'If it did, this can cause a double signature and put the stake at risk.',
       'The floor falls from height 102, round 0, step 3 to height 101, round 0, step 1.',
     ].join(' '),
   );

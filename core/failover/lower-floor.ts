@@ -74,7 +74,7 @@ export const loweringOf = (of: LoweringInput): Lowering => {
   );
   if (known) {
     return {
-      why: `a node that held the right before has signed as far as ${dutyOf(known)}, by its own record: fail over to it again`,
+      why: `the record of an earlier holder shows that it signed up to ${dutyOf(known)}: fail over to it again`,
     };
   }
   return { lower: { from, to, head } };
@@ -83,8 +83,8 @@ export const loweringOf = (of: LoweringInput): Lowering => {
 /** What is at stake, for whoever asks and whoever approves. */
 export const riskOfLowering = ({ from, to }: LoweredFloor): string =>
   [
-    'The node that held the right before may have signed one more vote that nobody has seen.',
-    'If it did, this can be a double signing, with the stake at risk.',
+    'The previous holder may have signed one more vote that nobody has seen.',
+    'If it did, this can cause a double signature and put the stake at risk.',
     `The floor falls from ${dutyOf(from)} to ${dutyOf(to)}.`,
   ].join(' ');
 

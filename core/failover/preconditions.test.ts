@@ -70,9 +70,9 @@ test('a request that the watch makes, and all that it is held to', () => {
     'window | - | 1970-01-02 03:46:40 UTC | any time (waived: no window was asked for) | waived',
     'pause | - | not paused | not paused | open',
     'breaker | - | closed | closed | open',
-    'table | - | every node rests on it | every node rests on it | open',
+    'table | - | every node uses this table | every node uses this table | open',
     'mode | - | approve | approve or auto, or a person who asks | open',
-    'claim | - | term 1 is HELD | driven by no other | open',
+    'claim | - | term 1 is HELD | no other failover running | open',
     'chain | - | failing | not halted, or it waits for this validator | open',
     'quiet | - | failing, term 1 is HELD | healthy and HELD (waived: no drill) | waived',
     'verdict | - | failing | failing | open',
@@ -86,7 +86,7 @@ test('a request that the watch makes, and all that it is held to', () => {
     `lag | ${birch} | 1 behind head 101 | at most 5 | open`,
     `disk | ${birch} | 5000000000 bytes free | 1000000000 bytes | open`,
     `build | ${birch} | b1 | works with b1 | open`,
-    `alive | ${birch} | its report rises | it rises | open`,
+    `alive | ${birch} | new reports | new reports | open`,
     `candidate | - | ${birch} | one that is ready | open`,
     'dry-run | - | off | off | open',
     'approval | - | mode approve | 1 of role/approver | asks',
@@ -117,13 +117,13 @@ describe('the request', () => {
     [
       'pause',
       { paused: { by: robin, reason: 'Upgrade' } },
-      `paused by ${robin}: Upgrade | not paused | closed`,
+      'paused by robin: Upgrade | not paused | closed',
     ],
     ['breaker', { frozen }, 'The fleet is frozen. | closed | closed'],
     [
       'breaker',
       { frozen, request: byHand },
-      'The fleet is frozen. | closed (waived: it is to be fenced; nobody is released) | waived',
+      'The fleet is frozen. | closed (waived: Baton only fences and releases no key) | waived',
     ],
     [
       'breaker',
@@ -138,14 +138,18 @@ describe('the request', () => {
     [
       'claim',
       { lease: fencing(), claimRunning: true },
-      'term 2 is FENCING; one runs | driven by no other | closed',
+      'term 2 is FENCING; one runs | no other failover running | closed',
     ],
-    ['claim', { lease: fencing() }, 'term 2 is FENCING; one has ended | driven by no other | open'],
-    ['claim', { claimRunning: true }, 'term 1 is HELD | driven by no other | open'],
+    [
+      'claim',
+      { lease: fencing() },
+      'term 2 is FENCING; one has ended | no other failover running | open',
+    ],
+    ['claim', { claimRunning: true }, 'term 1 is HELD | no other failover running | open'],
     [
       'chain',
       { verdict: 'halted' },
-      'halted; nothing shows for whom it waits | not halted, or it waits for this validator | closed',
+      'halted; cause unknown | not halted, or it waits for this validator | closed',
     ],
     [
       'chain',
@@ -160,7 +164,7 @@ describe('the request', () => {
     [
       'chain',
       { verdict: 'halted', request: byHand },
-      'halted; nothing shows for whom it waits | not halted, or it waits for this validator (waived: a person asks) | waived',
+      'halted; cause unknown | not halted, or it waits for this validator (waived: a person asks) | waived',
     ],
     ['verdict', { verdict: 'unobservable' }, 'unobservable | failing | closed'],
     ['verdict', { verdict: 'healthy' }, 'healthy | failing | closed'],
@@ -178,12 +182,12 @@ describe('the request', () => {
     [
       'cool-down',
       { lease: fencing() },
-      'none within a day | 600 s between two (waived: the term is moving already) | waived',
+      'none within a day | 600 s between two (waived: a failover has already begun) | waived',
     ],
     [
       'cool-down',
       { lease: fencing({ phase: 'FENCED' }) },
-      'none within a day | 600 s between two (waived: the term is moving already) | waived',
+      'none within a day | 600 s between two (waived: a failover has already begun) | waived',
     ],
     [
       'cool-down',
@@ -193,7 +197,7 @@ describe('the request', () => {
     [
       'circuit-breaker',
       { lease: fencing({ phase: 'RELEASED' }), request: byHand },
-      `0 within a day; ${amber} has never been seen signing in term 2 | fewer than 3, each settled (waived: a person asks) | waived`,
+      '0 within a day; amber has never been seen signing in term 2 | fewer than 3, each settled (waived: a person asks) | waived',
     ],
     [
       'cool-down',
@@ -203,7 +207,7 @@ describe('the request', () => {
     [
       'circuit-breaker',
       { lease: fencing({ phase: 'RELEASED' }) },
-      `0 within a day; ${amber} has never been seen signing in term 2 | fewer than 3, each settled | closed`,
+      '0 within a day; amber has never been seen signing in term 2 | fewer than 3, each settled | closed',
     ],
     [
       'circuit-breaker',
@@ -215,7 +219,7 @@ describe('the request', () => {
     [
       'approval',
       { approvalAlways: true },
-      'mode approve, and the stack asks for everything | 1 of role/approver | asks',
+      'mode approve, and the stack has ApprovalRequired=true | 1 of role/approver | asks',
     ],
     [
       'approval',
@@ -274,7 +278,7 @@ describe('a standby', () => {
       { ...birchIs({ build: 'b2 (protocols 2-3)' }), request: { ...request, kind: 'switchover' } },
       'b2 (protocols 2-3) | works with b1 | closed',
     ],
-    ['alive', { silent: [birch] }, 'its report stands still | it rises | closed'],
+    ['alive', { silent: [birch] }, 'no new reports | new reports | closed'],
   ])('%s of %o', (gate, of, expected) => {
     expect(rowOf(gate, of)).toBe(`${gate} | ${birch} | ${expected}`);
   });
@@ -421,7 +425,7 @@ describe('a floor that is to fall', () => {
     [
       'nothing shows for whom the chain waits',
       { waitsFor: null },
-      'the vantages do not show a chain that stands still and waits for this validator',
+      'the vantages do not show a halted chain that waits for this validator',
     ],
     [
       'nobody knows the duty',
@@ -490,7 +494,8 @@ test.each<[string, Partial<AssessInput>, Record<string, string>]>([
     { quarantined: [birch] },
     {
       code: 'CandidateNotReady',
-      sentence: `No standby is ready: ${birch}: it was fenced, and neither rejoin nor a person has brought it back (baton readmit).`,
+      sentence:
+        'No standby is ready: birch: it was fenced and has not been readmitted (baton readmit).',
     },
   ],
 ])('is refused when %s', (_, of, expected) => {

@@ -1,6 +1,7 @@
 import * as z from 'zod';
 import type { ValidatorConfig } from '../config/config.ts';
 import { workTogether } from '../guard/builds.ts';
+import { personOf } from '../safety/approval.ts';
 import { nodeId, type NodeId } from '../safety/ids.ts';
 import type { Lease } from '../safety/lease.ts';
 import type { NodeReport } from '../safety/report.ts';
@@ -46,6 +47,9 @@ export interface JudgedPrecondition {
   readonly precondition: Precondition;
   readonly refusal: Refusal | null;
 }
+
+const nameIn = ({ nodes }: ValidatorConfig, node: NodeId): string =>
+  nodes.find(({ id }) => id === node)?.name ?? node;
 
 const bounded = (text: string): string => text.slice(0, longest);
 const refuse = (code: RefusalCode, sentence: string, next: string): Refusal => ({
@@ -153,9 +157,7 @@ const judgeStandby = ({
       gate: 'quarantine',
       seen: quarantined ? 'fenced, and not brought back' : 'none',
       required: 'none',
-      why: quarantined
-        ? 'it was fenced, and neither rejoin nor a person has brought it back (baton readmit)'
-        : null,
+      why: quarantined ? 'it was fenced and has not been readmitted (baton readmit)' : null,
     },
     {
       gate: 'distress',
@@ -173,7 +175,7 @@ const judgeStandby = ({
       gate: 'height',
       seen: String(height),
       required: 'a height',
-      why: height === null ? 'it cannot tell its height' : null,
+      why: height === null ? 'it reports no height' : null,
     },
     {
       gate: 'lag',
@@ -201,8 +203,8 @@ const judgeStandby = ({
     },
     {
       gate: 'alive',
-      seen: silent ? 'its report stands still' : 'its report rises',
-      required: 'it rises',
+      seen: silent ? 'no new reports' : 'new reports',
+      required: 'new reports',
       why: silent ? 'its guard is silent' : null,
     },
   ];
@@ -237,7 +239,7 @@ const judgeWindow = ({ window, nowMs, config }: AssessInput): JudgedPrecondition
   const refusal = cancelled
     ? refuse(
         'Cancelled',
-        'The planned move was cancelled, or another one took its place.',
+        'The planned move was cancelled or replaced by another.',
         `baton status ${config.id}`,
       )
     : late;
@@ -251,7 +253,7 @@ const judgeQuiet = (
   const seen = `${verdict}, term ${term} is ${phase}`;
   const busy = refuse(
     'NotQuiet',
-    `${config.id} is ${seen}: no time for a drill.`,
+    `${config.id} is ${seen}, so no drill starts.`,
     `baton status ${config.id}`,
   );
   const quiet = judge(
@@ -285,7 +287,7 @@ const judgeWatchVerdict = (
   const ago = `${Math.round(agoMs / 1_000)} s ago`;
   const blind = refuse(
     'Unobservable',
-    'Fewer vantages than needed can tell; this counts as alive.',
+    'Too few vantages can tell whether it signs, so Baton treats it as alive.',
     `baton status ${config.id}`,
   );
   const alive = refuse(
@@ -295,12 +297,12 @@ const judgeWatchVerdict = (
   );
   const soon = refuse(
     'CoolDown',
-    `The last failover was ${ago}; ${coolDownMs / 1_000} s must lie between two.`,
+    `The last failover was ${ago}; the cool-down lasts ${coolDownMs / 1_000} s.`,
     `baton failover ${config.id}`,
   );
   const unsettled =
     phase === 'RELEASED' && !isRepeat(of.request.execution)
-      ? `${holder} has never been seen signing in term ${term}`
+      ? `${nameIn(config, holder)} has never been seen signing in term ${term}`
       : null;
   const seen = [`${recent.length} within a day`, ...(unsettled === null ? [] : [unsettled])].join(
     '; ',
@@ -333,14 +335,14 @@ const waiver = ({ request }: AssessInput, { phase }: Lease): string | null => {
   if (request.kind === 'switchover') return 'a planned move';
   // A holder that was released and never seen signing is moved away from by people alone: no such
   // move is in the history, so none would be counted.
-  if (phase === 'FENCING' || phase === 'FENCED') return 'the term is moving already';
+  if (phase === 'FENCING' || phase === 'FENCED') return 'a failover has already begun';
   return request.cause.kind === 'operator' ? 'a person asks' : null;
 };
 
 const waitsInWords = {
   validator: 'waits for this validator',
   others: 'waits for others',
-  null: 'nothing shows for whom it waits',
+  null: 'cause unknown',
 } as const;
 
 /**
@@ -358,12 +360,12 @@ const judgeChain = ({
   }
   const others = refuse(
     'ChainHalted',
-    'The whole chain stands still and waits for others; it has the vote of this validator. Moving the right to sign would not help.',
+    'The chain has halted and waits for other validators. It already has the vote of this one, so a failover would not help.',
     'Wait until the chain moves, then ask again.',
   );
   const unknown = refuse(
     'ChainHalted',
-    'The whole chain stands still, and nothing shows that it waits for this validator.',
+    'The chain has halted, and nothing shows that it waits for this validator.',
     `If it does: baton failover ${config.id}`,
   );
   const asked = waitsFor === null && request.cause.kind === 'operator' && !request.onward;
@@ -386,7 +388,7 @@ export const judgeRequest = (of: AssessInput, lease: Lease): JudgedPrecondition[
   const pause = paused
     ? refuse(
         'Paused',
-        `${config.id} is paused by ${paused.by}: ${paused.reason}.`,
+        `${config.id} is paused by ${personOf(paused.by)}: ${paused.reason}.`,
         `baton resume ${config.id}`,
       )
     : null;
@@ -395,12 +397,12 @@ export const judgeRequest = (of: AssessInput, lease: Lease): JudgedPrecondition[
   const still = frozen ? refuse('FleetFrozen', frozen.sentence, 'baton breaker') : null;
   const watching = refuse(
     'Watching',
-    `Policy of ${config.id} is watch: Baton tells and does nothing.`,
+    `The policy of ${config.id} is watch, so Baton only sends alerts.`,
     `baton failover ${config.id}`,
   );
   const driven = refuse(
     'ClaimRunning',
-    `${lease.claim} is driving term ${lease.term}.`,
+    `A failover is already running in term ${lease.term}: ${lease.claim}.`,
     `baton explain ${lease.claim}`,
   );
   const notHere = of.here?.why;
@@ -414,18 +416,18 @@ export const judgeRequest = (of: AssessInput, lease: Lease): JudgedPrecondition[
     judgeWindow(of),
     judge(
       'pause',
-      paused ? `paused by ${paused.by}: ${paused.reason}` : 'not paused',
+      paused ? `paused by ${personOf(paused.by)}: ${paused.reason}` : 'not paused',
       'not paused',
       pause,
     ),
     waivedFor(
-      fenced ? 'it is to be fenced; nobody is released' : null,
+      fenced ? 'Baton only fences and releases no key' : null,
       judge('breaker', frozen ? frozen.sentence : 'closed', 'closed', still),
     ),
     judge(
       'table',
-      notHere?.sentence ?? 'every node rests on it',
-      'every node rests on it',
+      notHere?.sentence ?? 'every node uses this table',
+      'every node uses this table',
       replaced,
     ),
     judge(
@@ -437,7 +439,7 @@ export const judgeRequest = (of: AssessInput, lease: Lease): JudgedPrecondition[
     judge(
       'claim',
       tellClaim(lease, of.claimRunning),
-      'driven by no other',
+      'no other failover running',
       lease.phase !== 'HELD' && of.claimRunning ? driven : null,
     ),
     judgeChain(of),
@@ -475,7 +477,7 @@ export const chooseCandidate = (of: AssessInput, lease: Lease): Choice => {
       'candidate',
       to,
       'not the recorded active',
-      refuse('CandidateIsHolder', `${to} is the recorded active already.`, status),
+      refuse('CandidateIsHolder', `${nameIn(config, to)} is the recorded active already.`, status),
     );
   }
   const standbyIds = config.nodes.map(({ id }) => id).filter((id) => id !== lease.holder);
@@ -526,11 +528,13 @@ export const chooseCandidate = (of: AssessInput, lease: Lease): Choice => {
     };
   });
   const [best] = standbys.filter(({ reason }) => reason === null).sort((a, b) => b.rank - a.rank);
-  const reasons = standbys.map(({ node, reason }) => `${node}: ${reason}`).join('; ');
+  const reasons = standbys
+    .map(({ node, reason }) => `${nameIn(config, node)}: ${reason}`)
+    .join('; ');
   const unready =
     to === undefined
       ? `No standby is ready: ${reasons}.`
-      : `${to} is not ready: ${standbys.map(({ reason }) => reason).join()}.`;
+      : `${nameIn(config, to)} is not ready: ${standbys.map(({ reason }) => reason).join()}.`;
   const shown = standbys.flatMap(({ node, preconditions }) =>
     preconditions.map(({ gate, seen, required, why }): JudgedPrecondition => {
       const verdict = why === null ? 'open' : 'closed';
@@ -571,7 +575,7 @@ export const judgeLowering = (of: AssessInput, lease: Lease): Choice => {
     return stays(`term ${lease.term} is ${lease.phase}; fail over first`);
   }
   if (waitsFor !== 'validator') {
-    return stays('the vantages do not show a chain that stands still and waits for this validator');
+    return stays('the vantages do not show a halted chain that waits for this validator');
   }
   if ('why' in found) return stays(found.why);
   return {
@@ -590,7 +594,7 @@ export const judgeDryRunAndApproval = (
   const { mode, quorum, approvers } = of.config.policy;
   const asked = judge(
     'approval',
-    of.approvalAlways ? `mode ${mode}, and the stack asks for everything` : `mode ${mode}`,
+    of.approvalAlways ? `mode ${mode}, and the stack has ApprovalRequired=true` : `mode ${mode}`,
     asks ? `${quorum} of ${approvers.join(', ')}` : 'nobody',
     null,
   );

@@ -219,11 +219,11 @@ describe('no drill', () => {
     const unseen = ['a', 'b', 'c', 'd', 'e', 'f'].map(id);
     expect(ask([seen()], { unseen })).toEqual({
       starts: [],
-      sentence: 'No drill: a, b, c, d, e could not be looked at.',
+      sentence: 'No drill: a, b, c, d, e could not be checked.',
     });
     expect(ask([seen()], { unseen: unseen.slice(5) })).toEqual({
       starts: [],
-      sentence: 'No drill: f could not be looked at.',
+      sentence: 'No drill: f could not be checked.',
     });
   });
   test('of an empty fleet', () => {

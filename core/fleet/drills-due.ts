@@ -113,7 +113,7 @@ export const drillsDue = (of: {
   const { seen, nowMs } = of;
   if (of.running.length > 0) return none(`No drill: ${of.running.slice(0, 5).join(', ')} runs.`);
   if (of.unseen.length > 0) {
-    return none(`No drill: ${of.unseen.slice(0, 5).join(', ')} could not be looked at.`);
+    return none(`No drill: ${of.unseen.slice(0, 5).join(', ')} could not be checked.`);
   }
   for (const one of seen) {
     const care = careOf(one);

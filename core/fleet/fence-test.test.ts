@@ -146,7 +146,7 @@ test.each<[string, FenceTestRecord | undefined, number, boolean]>([
     3,
     false,
   ],
-  ['Not each of its 4 fences has ever been tested with success.', undefined, 3, false],
+  ['At least one of its 4 fences has never passed a test.', undefined, 3, false],
 ])('%s', (sentence, record, hour, ok) => {
   expect(sayFences({ config, record }, hour * hourMs)).toEqual({ ok, sentence });
 });
@@ -154,7 +154,7 @@ test('a policy of guards and people alone has nothing to test', () => {
   const none = { ...config, policy: { ...config.policy, evidence: ['relinquished' as const] } };
   expect(sayFences({ config: none, record: undefined }, 0)).toEqual({
     ok: true,
-    sentence: 'No fence of it acts on a machine: there is nothing to test.',
+    sentence: 'None of its fences acts on a machine, so there is nothing to test.',
   });
   expect(fenceTotals([{ config: none, record: undefined }], 0)).toEqual({ failed: 0, ageHours: 0 });
 });

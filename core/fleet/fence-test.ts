@@ -116,13 +116,13 @@ export const judgeStop = (of: {
 }): FenceVerdict => {
   const found = inspected.safeParse(of.output);
   if (!found.success) {
-    return { code: 'CommandUnusable', how: 'The document inspect ran and did not print its line.' };
+    return { code: 'CommandUnusable', how: 'The inspect document ran but printed no result.' };
   }
   if (found.data.validator !== of.validator || found.data.nonce !== of.nonce) {
-    return { code: 'CommandUnusable', how: 'The document inspect answered another question.' };
+    return { code: 'CommandUnusable', how: 'The inspect document answered a different request.' };
   }
   if (found.data.unitLoad !== 'loaded' && found.data.unitLoad !== 'masked') {
-    return { code: 'UnitMissing', how: 'The unit that the node names is not there.' };
+    return { code: 'UnitMissing', how: 'The configured systemd unit does not exist on the node.' };
   }
   if (found.data.obstacle) {
     return {
@@ -132,7 +132,7 @@ export const judgeStop = (of: {
   }
   return {
     code: 'works',
-    how: 'The agent runs a document of this stack there, and the node knows its unit.',
+    how: 'The SSM agent ran the inspect document, and the systemd unit exists.',
   };
 };
 
@@ -236,7 +236,10 @@ export const sayFences = (
 ): { readonly ok: boolean; readonly sentence: string } => {
   const wanted = wantedFences(config);
   if (wanted.length === 0) {
-    return { ok: true, sentence: 'No fence of it acts on a machine: there is nothing to test.' };
+    return {
+      ok: true,
+      sentence: 'None of its fences acts on a machine, so there is nothing to test.',
+    };
   }
   const failed = failedOf(wanted, record);
   const hours = untestedHours(wanted, record, nowMs);
@@ -251,7 +254,7 @@ export const sayFences = (
   if (hours >= neverHours) {
     return {
       ok: false,
-      sentence: `Not each of its ${wanted.length} fences has ever been tested with success.`,
+      sentence: `At least one of its ${wanted.length} fences has never passed a test.`,
     };
   }
   const sentence = `All ${wanted.length} fences worked when they were tested, the oldest ${hours === 0 ? 'less than an hour' : `${hours} h`} ago.`;

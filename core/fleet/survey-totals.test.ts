@@ -116,7 +116,7 @@ describe('the sentence', () => {
         `Two signers suspected: hub-1 (${amber}, ${birch}).`,
         'The table is no lock.',
         'Needs a person: hub-1 (term 2 is FENCED and one has ended).',
-        'Could not be looked at: hub-3.',
+        'Could not be checked: hub-3.',
         `Guards silent: hub-1 (${amber}, ${birch}).`,
         'Guard not armed: hub-1.',
         'No standby ready: hub-1.',
@@ -133,7 +133,7 @@ describe('the sentence', () => {
     const many = (count: number): string[] =>
       Array.from({ length: count }, (_, index) => `hub-${index}`);
     expect(sentenceOf([], whole({ unseen: many(5) }))).toBe(
-      'Looked at 0 of 5 validators. Could not be looked at: hub-0, hub-1, hub-2, hub-3, hub-4.',
+      'Looked at 0 of 5 validators. Could not be checked: hub-0, hub-1, hub-2, hub-3, hub-4.',
     );
     expect(sentenceOf([], whole({ unseen: many(7) }))).toContain('hub-3, hub-4 and 2 more.');
   });

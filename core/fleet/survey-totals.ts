@@ -86,7 +86,7 @@ export const sentenceOf = (judged: readonly Judgement[], whole: Whole): string =
       'Needs a person',
       judged.flatMap((one) => (one.needsPerson === null ? [] : [of([one.needsPerson], one)])),
     ),
-    ...named('Could not be looked at', whole.unseen),
+    ...named('Could not be checked', whole.unseen),
     ...named(
       'Guards silent',
       judged

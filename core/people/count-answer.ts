@@ -50,10 +50,10 @@ export const refusalOf = (
     return refused('ApproverNotAllowed', `${given.by} is not among the approvers`);
   }
   if (given.answer === 'approve' && personOf(given.by) === personOf(record.requester)) {
-    return refused('ApproverNotAllowed', 'who asks for it may not approve it');
+    return refused('ApproverNotAllowed', 'the requester may not approve their own request');
   }
   if (record.decisions.some(({ by }) => personOf(by) === personOf(given.by))) {
-    return refused('ApprovalInvalid', `${given.by} has answered already`);
+    return refused('ApprovalInvalid', `${personOf(given.by)} has answered already`);
   }
   return null;
 };

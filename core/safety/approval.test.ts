@@ -88,26 +88,26 @@ describe('counting an answer', () => {
       'the requester',
       () => recordOf({ approvers: ['role/requester'] }),
       yes(robin),
-      refused('ApproverNotAllowed', 'who asks for it may not approve it'),
+      refused('ApproverNotAllowed', 'the requester may not approve their own request'),
     ],
     [
       'the requester by another role',
       () => recordOf(),
       yes(alex.replace('/alex', '/robin')),
-      refused('ApproverNotAllowed', 'who asks for it may not approve it'),
+      refused('ApproverNotAllowed', 'the requester may not approve their own request'),
     ],
     [
       'a second answer',
       () => recordOf({ quorum: 2, decisions: [yes(alex)] }),
       yes(alex),
-      refused('ApprovalInvalid', `${alex} has answered already`),
+      refused('ApprovalInvalid', 'alex has answered already'),
     ],
     [
       'a second answer by another role',
       () =>
         recordOf({ quorum: 2, decisions: [yes(alex.replace('/approver/', '/other/')), yes(sam)] }),
       yes(alex),
-      refused('ApprovalInvalid', `${alex} has answered already`),
+      refused('ApprovalInvalid', 'alex has answered already'),
     ],
     [
       'an attestation without a statement',

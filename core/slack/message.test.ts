@@ -70,14 +70,12 @@ const buttons = {
   ],
 };
 const happens = section(
-  '*What will happen* The node that signs is fenced until there is a proof that it cannot sign; then the other node gets the key and signs in a ' +
+  '*What will happen* Baton fences the current holder. Once it has proof that the holder cannot sign, the other node gets the key and signs in a ' +
     'new term. In between nobody signs.',
 );
-const evidence = section(
-  '*Evidence that is accepted* stopped (stopped by command), attested (a person)',
-);
+const evidence = section('*Accepted evidence* stopped (stopped by command), attested (a person)');
 const risk = section(
-  '*What can go wrong* The validator stands still until one of these proofs is there; without one nothing is released. ' +
+  '*What can go wrong* The validator stays down until Baton has one of these proofs. Without proof, no key is released. ' +
     'First make sure that no other machine has this key.',
 );
 const time = section(`*Until* ${until}, in about 15 min`);
@@ -132,7 +130,7 @@ describe('what waits is told whole', () => {
     expect(
       JSON.stringify(slackMessageOf(waiting({ accepts: [...evidenceKinds] }), at())),
     ).toContain(
-      'relinquished (its own word), stopped (stopped by command), powered-off (power cut), lapsed (lease ran out), attested (a person)',
+      'relinquished (the guard gave up its term), stopped (stopped by command), powered-off (power cut), lapsed (lease ran out), attested (a person)',
     );
   });
   test.each([
@@ -155,11 +153,9 @@ describe('what waits is told whole', () => {
         { type: 'header', text: plain('Attestation needed: hub-1') },
         said,
         section(
-          '*What will happen* Your words become the proof: the other node then gets the key and signs in a new term. Until then nobody signs.',
+          '*What will happen* Baton takes your statement as proof. The other node then gets the key and signs in a new term. Until then nobody signs.',
         ),
-        section(
-          `*What can go wrong* ${atStake} Attest only what you did yourself and have seen to hold.`,
-        ),
+        section(`*What can go wrong* ${atStake} Attest only what you did and checked yourself.`),
         time,
         {
           type: 'actions',

@@ -44,7 +44,7 @@ const withLocalTimes = (text: string): string =>
   text.replaceAll(utcMoments, (utc) => `${utc} (${momentOf(Date.parse(utc))})`);
 
 const told = {
-  relinquished: 'its own word',
+  relinquished: 'the guard gave up its term',
   stopped: 'stopped by command',
   'powered-off': 'power cut',
   lapsed: 'lease ran out',
@@ -55,15 +55,15 @@ const evidenceOf = (accepts: readonly EvidenceKind[]): string =>
 
 const happens = {
   approval:
-    'The node that signs is fenced until there is a proof that it cannot sign; then the other node gets the key and signs in a new term. ' +
+    'Baton fences the current holder. Once it has proof that the holder cannot sign, the other node gets the key and signs in a new term. ' +
     'In between nobody signs.',
   attestation:
-    'Your words become the proof: the other node then gets the key and signs in a new term. Until then nobody signs.',
+    'Baton takes your statement as proof. The other node then gets the key and signs in a new term. Until then nobody signs.',
 };
 const risks = {
   approval:
-    'The validator stands still until one of these proofs is there; without one nothing is released. First make sure that no other machine has this key.',
-  attestation: `${atStake} Attest only what you did yourself and have seen to hold.`,
+    'The validator stays down until Baton has one of these proofs. Without proof, no key is released. First make sure that no other machine has this key.',
+  attestation: `${atStake} Attest only what you did and checked yourself.`,
 };
 
 interface Text {
@@ -164,7 +164,7 @@ const leftOf = (leftMs: number): string =>
 const openBlocks = (record: ShownRecord, { nowMs }: MessageContext) => [
   section(`*What will happen* ${happens[record.purpose]}`),
   ...(record.purpose === 'approval' && record.accepts
-    ? [section(`*Evidence that is accepted* ${evidenceOf(record.accepts)}`)]
+    ? [section(`*Accepted evidence* ${evidenceOf(record.accepts)}`)]
     : []),
   section(`*What can go wrong* ${risks[record.purpose]}`),
   section(`*Until* ${momentOf(record.expiresAtMs)}, ${leftOf(record.expiresAtMs - nowMs)}`),

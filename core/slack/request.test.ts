@@ -260,34 +260,38 @@ describe('a press', () => {
   const broken = {
     code: 'InputInvalid',
     field: 'body',
-    fix: 'Set the interactivity URL for nothing but the buttons of this app.',
+    fix: 'Use the interactivity URL only for the buttons of this app.',
   };
   test.each<[string, Uint8Array, string]>([
-    ['nothing', bytes(''), 'has not one field payload'],
-    ['another field', bytes('ssl_check=1'), 'has not one field payload'],
+    ['nothing', bytes(''), 'does not have exactly one payload field'],
+    ['another field', bytes('ssl_check=1'), 'does not have exactly one payload field'],
     [
       'two payloads',
       bytes(`${formOf(payloadOf())}&${formOf(payloadOf())}`),
-      'has not one field payload',
+      'does not have exactly one payload field',
     ],
-    ['JSON without a form', bytes(JSON.stringify(payloadOf())), 'has not one field payload'],
+    [
+      'JSON without a form',
+      bytes(JSON.stringify(payloadOf())),
+      'does not have exactly one payload field',
+    ],
   ])('that is %s is refused', (_, given, message) => {
     expect(failureOf(() => requestOf(given))).toEqual({
       ...broken,
-      message: `the body of Slack ${message}`,
+      message: `the request from Slack ${message}`,
       cause: undefined,
     });
   });
   test('that is half a payload or no text is refused, with the reason as its cause', () => {
     expect(failureOf(() => requestOf(bytes('payload=%7B')))).toEqual({
       ...broken,
-      message: 'the body of Slack holds no JSON',
+      message: 'the request from Slack holds no JSON',
       cause: expect.any(SyntaxError) as Error,
     });
     const noText = Uint8Array.from([...bytes('payload='), 0xff]);
     expect(failureOf(() => requestOf(noText))).toEqual({
       ...broken,
-      message: 'the body of Slack is no text',
+      message: 'the request from Slack is not UTF-8 text',
       cause: expect.any(TypeError) as Error,
     });
   });

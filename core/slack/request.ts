@@ -169,9 +169,9 @@ export interface SlackForm extends FromSlack {
 }
 
 const refused = (message: string, cause?: unknown): BatonError =>
-  new BatonError('InputInvalid', `the body of Slack ${message}`, {
+  new BatonError('InputInvalid', `the request from Slack ${message}`, {
     field: 'body',
-    fix: 'Set the interactivity URL for nothing but the buttons of this app.',
+    fix: 'Use the interactivity URL only for the buttons of this app.',
     cause,
   });
 
@@ -179,13 +179,14 @@ const formOf = (body: Uint8Array): URLSearchParams => {
   try {
     return new URLSearchParams(new TextDecoder('utf-8', { fatal: true }).decode(body));
   } catch (cause) {
-    throw refused('is no text', cause);
+    throw refused('is not UTF-8 text', cause);
   }
 };
 
 const payloadOf = (body: Uint8Array): unknown => {
   const [text, ...more] = formOf(body).getAll('payload');
-  if (text === undefined || more.length > 0) throw refused('has not one field payload');
+  if (text === undefined || more.length > 0)
+    throw refused('does not have exactly one payload field');
   try {
     return JSON.parse(text);
   } catch (cause) {

@@ -155,7 +155,7 @@ const nodeRemarks = (seen: ValidatorSnapshot, judged: Judged, node: NodeView): R
   const { name, current } = node;
   const isMoving = seen.running.length > 0;
   if (node.quarantined && !node.holder) {
-    const text = `${name} is in quarantine: it was fenced, and nobody has brought it back. When it is well:`;
+    const text = `${name} is in quarantine: it was fenced, and nobody has brought it back. When it is healthy:`;
     return isMoving ? [] : [look('short of a standby', text, `baton readmit ${validator} ${name}`)];
   }
   if (node.holder && (isMoving || lease?.phase !== 'HELD' || judged.health === 'failing')) {

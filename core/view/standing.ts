@@ -55,7 +55,7 @@ const healthWords: Readonly<Record<ShownHealth, string>> = {
   healthy: 'signs',
   suspect: 'has missed signatures',
   failing: 'is down',
-  halted: 'is on a chain that stands still',
+  halted: 'is on a halted chain',
   unobservable: 'cannot be seen from enough vantages',
   unknown: 'is in an unknown state',
 };
@@ -83,7 +83,7 @@ export const healthSentence = (
   health: ShownHealth,
 ): string => {
   const isFenced = lease?.phase === 'FENCING' || lease?.phase === 'FENCED';
-  if (health === 'healthy' && isFenced) return `${validator} is changing hands.`;
+  if (health === 'healthy' && isFenced) return `${validator} is moving to another node.`;
   if (health === 'suspect' && ongoing(outage)?.backMs) return `${validator} signs again.`;
   return `${validator} ${healthWords[health]}.`;
 };
@@ -98,7 +98,7 @@ export const outageSentence = ({ config, outage }: HealthFacts, nowMs: number): 
   // Only there is each block one duty.
   return config?.chain.kind === 'cometbft'
     ? `${since} Blocks missed after height ${outage?.from}: ${missed}.`
-    : `${since} The chain has gone on by ${missed}, from ${outage?.from} to ${outage?.head}.`;
+    : `${since} The chain has advanced by ${missed}, from ${outage?.from} to ${outage?.head}.`;
 };
 
 /** What stands above a question. It says nothing of health while the watch has noted no outage. */

@@ -37,7 +37,7 @@ const told: Readonly<Record<VerdictState, string>> = {
   healthy: 'Its signatures land on the chain.',
   suspect: 'Some of the last checks saw no signature.',
   failing: 'Its signatures do not land on the chain.',
-  halted: 'The whole chain stands still.',
+  halted: 'The chain has halted.',
   unobservable: 'Too few vantages can tell.',
 };
 
@@ -48,8 +48,8 @@ const healthOf = ({
   outage,
 }: ValidatorSnapshot): Pick<Judged, 'health' | 'healthWhy'> => {
   const unknown = (healthWhy: string) => ({ health: 'unknown' as const, healthWhy });
-  if (trouble.unseen) return unknown('The table or the workflow service gave no answer.');
-  if (watchAlive === null) return unknown('Nothing tells when the watch last looked.');
+  if (trouble.unseen) return unknown('DynamoDB or Step Functions did not answer.');
+  if (watchAlive === null) return unknown('There is no record of the last watch round.');
   if (!watchAlive) return unknown('The watch is not running.');
   if (verdict === null || trouble.broken !== null) {
     return unknown('One of its items cannot be read.');

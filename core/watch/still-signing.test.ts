@@ -85,7 +85,7 @@ describe('whether a validator signs now', () => {
     ],
     [
       [sight('east', 'halted'), sight('west', 'halted')],
-      'The chain stands still. east: halted. west: halted.',
+      'The chain has halted. east: halted. west: halted.',
     ],
     [
       [sight('east', 'failing'), sight('west', 'unobservable', none)],

@@ -95,7 +95,7 @@ export const signsBy = (sights: readonly Sight[], needed: Silence): Signs => {
   }
   const still = sights.filter(({ observation }) => observation === 'halted');
   if (still.length > 0) {
-    return { state: 'still', sentence: `The chain stands still. ${listOf(still)}` };
+    return { state: 'still', sentence: `The chain has halted. ${listOf(still)}` };
   }
   return {
     state: 'unseen',

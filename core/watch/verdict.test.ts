@@ -70,7 +70,7 @@ describe('state in, verdict out', () => {
   });
   test.each<[string, VerdictState, string]>([
     ['', 'healthy', 'No probe yet.'],
-    ['hh', 'healthy', 'The whole chain stands still.'],
+    ['hh', 'healthy', 'The chain has halted.'],
     ['ff ff ff ff', 'suspect', 'Failing: 4 of the last 4 probes saw no signature (3 of 4 needed).'],
     [
       'ss ss ff ff ff',
@@ -78,7 +78,11 @@ describe('state in, verdict out', () => {
       'Failing: 3 of the last 4 probes saw no signature (3 of 4 needed).',
     ],
     ['ff ff ff', 'suspect', 'Failing: 3 of the last 3 probes saw no signature (3 of 4 needed).'],
-    ['ff uu', 'suspect', 'Fewer vantages than needed can tell; this counts as alive.'],
+    [
+      'ff uu',
+      'suspect',
+      'Too few vantages can tell whether it signs, so Baton treats it as alive.',
+    ],
     ['ss', 'healthy', 'Its signatures land on the chain.'],
     [
       'ss ff ff ss ss',

@@ -51,7 +51,7 @@ export const verdict = (samples: readonly Sample[], rule: Rule, before: VerdictS
   const good = trailing(rounds, 'signing');
   const last = rounds.at(-1);
   if (last === undefined) return { state: 'unobservable', sentence: 'No probe yet.' };
-  if (last === 'halted') return { state: 'halted', sentence: 'The whole chain stands still.' };
+  if (last === 'halted') return { state: 'halted', sentence: 'The chain has halted.' };
   if (failing >= rule.failing && last === 'failing') {
     return {
       state: 'failing',
@@ -65,7 +65,7 @@ export const verdict = (samples: readonly Sample[], rule: Rule, before: VerdictS
   if (last === 'unobservable') {
     return {
       state: 'unobservable',
-      sentence: 'Fewer vantages than needed can tell; this counts as alive.',
+      sentence: 'Too few vantages can tell whether it signs, so Baton treats it as alive.',
     };
   }
   if (good >= rule.healthy || (before === 'healthy' && failing === 0)) {

@@ -73,7 +73,7 @@ describe('a drill', () => {
     await look(world);
     expect(await look(world)).toEqual({
       execution: null,
-      sentence: 'Due: hub-1. Each was tried in this window already.',
+      sentence: 'Due: hub-1. Each was already tried in this window.',
     });
     expect(world.started.length).toBe(1);
   });
@@ -112,7 +112,7 @@ describe('nothing is started', () => {
     [
       'when something gives no answer',
       (world) => void world.down.add('history'),
-      'No drill: hub-1 could not be looked at.',
+      'No drill: hub-1 could not be checked.',
     ],
     [
       'when an item is broken',
@@ -140,7 +140,7 @@ describe('nothing is started', () => {
     const world = dueWorld();
     expect(await look(world, () => 14_999)).toEqual({
       execution: null,
-      sentence: 'No drill: hub-1 could not be looked at.',
+      sentence: 'No drill: hub-1 could not be checked.',
     });
   });
   test('when nobody says what runs', async () => {

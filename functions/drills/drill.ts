@@ -64,7 +64,7 @@ export const drill: Task<typeof contract, SurveyNeeds> = async (_, deps, signal,
   }
   return {
     execution: null,
-    sentence: starts.length === 0 ? sentence : `${sentence} Each was tried in this window already.`,
+    sentence: starts.length === 0 ? sentence : `${sentence} Each was already tried in this window.`,
   };
 };
 

@@ -66,10 +66,13 @@ const stopped = async ({ deps, config, node, signal }: Trial): Promise<FenceVerd
   }
   // What failed on the machine has run there; what has no known end may never have.
   if (result.outcome === 'failed') {
-    return { code: 'CommandUnusable', how: `The document inspect failed there: ${result.reason}` };
+    return {
+      code: 'CommandUnusable',
+      how: `The inspect document failed on the node: ${result.reason}`,
+    };
   }
   if (result.outcome === 'unknown') {
-    return { code: 'CommandNotRun', how: `The command has no known end: ${result.reason}` };
+    return { code: 'CommandNotRun', how: `The result of the command is unknown: ${result.reason}` };
   }
   return { code: 'CommandNotRun', how: 'The agent did not run the command in time.' };
 };
@@ -90,7 +93,7 @@ const tryOne = async (trial: Trial, { kind }: WantedFence): Promise<FenceVerdict
     return await (kind === 'stopped' ? stopped(trial) : poweredOff(trial));
   } catch (error) {
     const how =
-      error instanceof BatonError ? `${error.message}.` : 'It could not be tried to the end.';
+      error instanceof BatonError ? `${error.message}.` : 'The test could not be completed.';
     return { code: kind === 'stopped' ? 'CommandNotRun' : 'PowerUnreachable', how };
   }
 };

@@ -198,7 +198,7 @@ describe('what freezes it', () => {
           kind: 'two-signers',
           validator: v,
           by: 'survey',
-          what: `${amber}, ${birch} said in 4 looks that they sign.`,
+          what: `${amber}, ${birch} reported an open gate in 4 checks.`,
         },
       ],
     });

@@ -125,7 +125,7 @@ const resultOf = async (
           nonceOf,
         )
       : none(
-          `the command ${result.outcome === 'failed' ? 'failed' : 'has no known end'}: ${result.reason}`,
+          `the command ${result.outcome === 'failed' ? 'failed' : 'has an unknown result'}: ${result.reason}`,
         );
   if (proof.outcome === 'none') ends.set(attempt, proof.reason);
   return proof;

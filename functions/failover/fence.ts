@@ -5,6 +5,7 @@ import { accepts } from '../../core/safety/proofs.ts';
 import type { NodeReport } from '../../core/safety/report.ts';
 import { durationMs, elapsedMs } from '../../core/safety/time.ts';
 import { lapseMs } from '../../core/safety/timing.ts';
+import { nameOf } from '../../core/view/words.ts';
 import { homeVantage } from '../../core/watch/shard.ts';
 import { endAll } from '../../power/switch.ts';
 import { needConfig, needDriven } from '../../readers/validator.ts';
@@ -72,7 +73,7 @@ const seek: Task<
         state: 'fenced',
         kind,
         ...progress(),
-        sentence: `${lease.holder} is fenced already: ${lease.evidence?.how ?? ''}`,
+        sentence: `${nameOf({ config }, lease.holder)} is fenced already: ${lease.evidence?.how ?? ''}`,
       };
     }
     // A report that cannot be read is no report: silence, not an error of the other kinds of
@@ -90,7 +91,7 @@ const seek: Task<
       const attempt = attemptId.parse(`${input.claim}/RecordProof/${input.term}`);
       await deps.lease.mustWrite(recordProof(input, { evidence, attempt }), signal);
       deps.measure.split('FenceMs', evidence.kind, waitedMs());
-      const sentence = `${lease.holder} is fenced (${evidence.kind}): ${evidence.how}`;
+      const sentence = `${nameOf({ config }, lease.holder)} is fenced (${evidence.kind}): ${evidence.how}`;
       return { state: 'fenced', kind: evidence.kind, ...progress(), sentence };
     }
     reason = proof.reason;

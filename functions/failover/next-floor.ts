@@ -150,7 +150,7 @@ export const needFloor = async (
   if (floor !== null) return floor;
   throw new BatonError('WatermarkUnknown', noFloor(head, nodes), {
     field: 'vantages',
-    fix: `See that the vantages show the newest height, then: baton failover ${config.id}`,
+    fix: `Make sure that the vantages show the newest height, then: baton failover ${config.id}`,
   });
 };
 

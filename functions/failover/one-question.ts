@@ -74,7 +74,9 @@ export const openQuestion = async (
     const open = seen === undefined ? undefined : await approvals.read(seen, signal);
     if (open?.id === record.id) return open.state === 'pending';
     if (open && record.purpose === 'approval' && (await mustJoin(deps, plan, open, signal))) {
-      throw new BatonError('QuestionOpen', `${open.execution} has asked people already`, { fix });
+      throw new BatonError('QuestionOpen', `${open.execution} is already waiting for an answer`, {
+        fix,
+      });
     }
     if (!(await approvals.store(record, signal))) return false;
     if (open && !(await replace(deps, open, plan.execution, signal))) continue;

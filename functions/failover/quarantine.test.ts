@@ -60,7 +60,8 @@ describe('a node that was fenced', () => {
     expect(await call(world, assess, verdictRequest)).toMatchObject({
       decision: 'refused',
       code: 'CandidateNotReady',
-      sentence: `No standby is ready: ${amber}: it was fenced, and neither rejoin nor a person has brought it back (baton readmit).`,
+      sentence:
+        'No standby is ready: amber: it was fenced and has not been readmitted (baton readmit).',
     });
     world.quarantines.set(amber, { ...record, ended: { by: robin, reason: 'Mended.', atMs: 2 } });
     expect(await call(world, assess, verdictRequest)).toMatchObject({ decision: 'proceed' });

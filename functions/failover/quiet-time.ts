@@ -95,14 +95,14 @@ export const untilQuiet = async (
     AbortSignal.any([signal, deps.clock.timeout(askMs)]),
   );
   if (inMs === null) return { later: null, sentence: '' };
-  if (inMs === 0) return { later: null, sentence: ' Nothing else is due of it now.' };
+  if (inMs === 0) return { later: null, sentence: ' It has no duty due now.' };
   if (leftMs < shortestMs) {
     return {
       later: null,
-      sentence: ' It has waited as long as it may for a time in which nothing is due.',
+      sentence: ' The wait for a time without duties has reached its limit.',
     };
   }
   const seconds = Math.floor(Math.min(leftMs, longestMs, Math.max(shortestMs, inMs)) / 1_000);
-  const sentence = `Waits ${seconds} s: nothing is due of ${config.id} in about ${Math.round(inMs / 1_000)} s. Then the term is taken.`;
+  const sentence = `Waiting ${seconds} s: ${config.id} has a gap between duties in about ${Math.round(inMs / 1_000)} s. Baton takes the term then.`;
   return { later: { seconds, waitedMs: waitedMs + seconds * 1_000, sentence }, sentence: '' };
 };

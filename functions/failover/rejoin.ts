@@ -5,6 +5,7 @@ import type { NodeId } from '../../core/safety/ids.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { markWord } from '../../core/safety/watermark.ts';
+import { nameOf } from '../../core/view/words.ts';
 import { needConfig, needDriven } from '../../readers/validator.ts';
 import { rejoin as contract } from '../contract.ts';
 import type { Deps } from '../frame/deps.ts';
@@ -60,7 +61,7 @@ export const rejoin: Task<
   const lease = await needDriven(deps, input, signal);
   const quarantined = (why: string): z.input<typeof contract.output> => ({
     state: 'quarantined',
-    sentence: `${input.node} stays in quarantine: ${why}. Bring it back by hand when it is well, then: baton readmit ${input.validator} ${input.node}`,
+    sentence: `${input.node} stays in quarantine: ${why}. Repair it by hand, then: baton readmit ${input.validator} ${input.node}`,
   });
   if (lease.holder === input.node) return quarantined('it is the holder itself');
   const { config } = await needConfig(deps, input.validator, signal);
@@ -113,7 +114,7 @@ export const rejoin: Task<
     if (result.outcome === 'pending') return quarantined('no answer');
     if (result.outcome !== 'done') return quarantined(result.reason);
     await endQuarantine(deps, lease, input.node, signal);
-    return { state: 'rejoined', sentence: `${input.node} is a standby again.` };
+    return { state: 'rejoined', sentence: `${nameOf({ config }, input.node)} is a standby again.` };
   } catch (error) {
     return quarantined((error as Error).message);
   }

@@ -52,7 +52,7 @@ export const releaseKey: Task<
     return {
       holder: lease.holder,
       watermark: lease.watermark ?? null,
-      sentence: `${lease.holder} has been released already in term ${lease.term}.`,
+      sentence: `${lease.holder} already has the key for term ${lease.term}.`,
     };
   }
   const [{ config }, vault, report, quarantined] = await Promise.all([
@@ -88,7 +88,7 @@ export const releaseKey: Task<
     quarantined: quarantined.length > 0,
   });
   if (reason !== null) {
-    throw new BatonError('CandidateNotReady', `${input.candidate} is not ready: ${reason}`, {
+    throw new BatonError('CandidateNotReady', `${candidate.name} is not ready: ${reason}`, {
       fix: again,
     });
   }

@@ -49,7 +49,7 @@ export const requestApproval: Task<
   if (approvers.length === 0) {
     throw new BatonError(
       'ApproverNotAllowed',
-      `nobody may give the ${purpose} of ${plan.validator}`,
+      `${plan.validator} has no approver who could give the ${purpose}`,
       {
         field: 'policy.approvers',
         fix: 'Add approvers to validators.yaml and apply it.',

@@ -83,7 +83,7 @@ const powerOff = async (search: ProofSearch): Promise<Proof> => {
   const node = config.nodes.find(({ id }) => id === lease.holder);
   const power = node && powerOf(node);
   if (!power) return none('its power cannot be switched');
-  if (waitsForGuard(search, 'powerOffAfterMs')) return none('softer ways are tried first');
+  if (waitsForGuard(search, 'powerOffAfterMs')) return none('gentler fences are tried first');
   const ask = { validator: lease.validator, node: lease.holder, term: lease.term, power };
   const by = switchOf(deps, power, siteOf(config, lease.holder));
   pass.ordered = pass.ordered || (await by.off(ask, signal));

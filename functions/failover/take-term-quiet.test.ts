@@ -130,14 +130,15 @@ describe('a switchover', () => {
       state: 'later',
       seconds: 20,
       waitedMs: 20_000,
-      sentence: 'Waits 20 s: nothing is due of hub-1 in about 20 s. Then the term is taken.',
+      sentence:
+        'Waiting 20 s: hub-1 has a gap between duties in about 20 s. Baton takes the term then.',
     });
     expect(world.lease).toEqual(leaseOf());
     world.quietIn = [0];
     expect(await take({ waitedMs: 20_000 })).toMatchObject({
       state: 'taken',
       term: 2,
-      sentence: expect.stringContaining(' Nothing else is due of it now.') as string,
+      sentence: expect.stringContaining(' It has no duty due now.') as string,
     });
   });
   test.each<[string, number, number, number, number]>([
@@ -166,7 +167,7 @@ describe('a switchover', () => {
     expect(await take(quiet)).toMatchObject({
       state: 'taken',
       sentence: expect.stringContaining(
-        ' It has waited as long as it may for a time in which nothing is due.',
+        ' The wait for a time without duties has reached its limit.',
       ) as string,
     });
   });

@@ -92,7 +92,7 @@ describe('assess', () => {
     expect(await call(world, assess, request)).toMatchObject({
       decision: 'refused',
       code: 'CandidateNotReady',
-      sentence: 'No standby is ready: i-0b0b000000000002: its guard is silent.',
+      sentence: 'No standby is ready: birch: its guard is silent.',
     });
     expect(
       await call(world, assess, {
@@ -103,7 +103,7 @@ describe('assess', () => {
       }),
     ).toMatchObject({
       decision: 'refused',
-      sentence: 'i-0b0b000000000002 is not ready: its guard is silent.',
+      sentence: 'birch is not ready: its guard is silent.',
     });
   });
   test('calls the guards before it waits for their reports', async () => {

@@ -4,12 +4,13 @@ import { BatonError } from '../../core/errors.ts';
 import { fenceOnly } from '../../core/failover/breaker.ts';
 import { holding } from '../../core/failover/pause.ts';
 import type { Plan } from '../../core/failover/plan.ts';
-import { approves } from '../../core/safety/approval.ts';
+import { approves, personOf } from '../../core/safety/approval.ts';
 import { attemptId } from '../../core/safety/ids.ts';
 import { takeTerm as takeTermWrite } from '../../core/safety/lease.ts';
 import { accepts } from '../../core/safety/proofs.ts';
 import { termAfter } from '../../core/safety/table-identity.ts';
 import { durationMs } from '../../core/safety/time.ts';
+import { withNames } from '../../core/view/words.ts';
 import { needClosedBreaker } from '../../readers/breaker.ts';
 import { needHere } from '../../readers/table-identity.ts';
 import { needConfig } from '../../readers/validator.ts';
@@ -41,10 +42,10 @@ const toDoOf = ({
   candidate,
   lower,
 }: Pick<Plan, 'holder' | 'candidate' | 'lower'>): string => {
-  if (lower) return `${holder} is to sign from a lower floor`;
+  if (lower) return `${holder} will sign from a lower floor`;
   return candidate === holder
-    ? `${holder} is to get a new one`
-    : `${holder} is to be fenced, ${candidate} is to sign`;
+    ? `${holder} will get a new term`
+    : `Baton will fence ${holder}, then let ${candidate} sign`;
 };
 
 /**
@@ -120,7 +121,7 @@ export const takeTerm: Task<
   if (paused) {
     throw new BatonError(
       'Paused',
-      `${plan.validator} was paused by ${paused.by}: ${paused.reason}`,
+      `${plan.validator} was paused by ${personOf(paused.by)}: ${paused.reason}`,
       { fix: `baton resume ${plan.validator}` },
     );
   }
@@ -152,7 +153,7 @@ export const takeTerm: Task<
     signal,
   );
 
-  const toDo = toDoOf({ ...plan, holder, candidate });
+  const toDo = withNames({ config }, toDoOf({ ...plan, holder, candidate }));
   const sentence = `Took term ${term} of ${validator}: ${toDo}.${quiet.sentence}`;
   return { state: 'taken', validator, term, claim, holder, candidate, sentence };
 };

@@ -1,6 +1,7 @@
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { durationMs, elapsedMs } from '../../core/safety/time.ts';
 import { covers, dutyOf, heightOf, type Watermark } from '../../core/safety/watermark.ts';
+import { nameOf } from '../../core/view/words.ts';
 import { needConfig, needDriven } from '../../readers/validator.ts';
 import { verify as contract } from '../contract.ts';
 import type { Deps } from '../frame/deps.ts';
@@ -60,7 +61,7 @@ export const verify: Task<
         pass: input.pass + 1,
         waitedMs: waitedMs(),
         baseline,
-        sentence: `${input.holder} signs: ${agree} vantages see its signatures above ${above}.`,
+        sentence: `${nameOf({ config }, input.holder)} signs: ${agree} vantages see its signatures above ${above}.`,
       };
     }
     if (elapsedMs(startedMs, clock.steadyMs()) >= passMs) break;

@@ -141,7 +141,7 @@ export const frameOf =
     const input = parseWritten(verb.input, event, {
       what: `input of ${verb.name}`,
       code: 'InputInvalid',
-      fix: 'Start the failover anew: baton failover VALIDATOR',
+      fix: 'Start the failover again: baton failover VALIDATOR',
     });
     const remainingMs = (): number => Math.max(0, context.getRemainingTimeInMillis() - reserveMs);
     const made = deps();

@@ -72,7 +72,7 @@ const failureOf = (error: unknown): HttpResponse => {
   return responseOf(500, {
     code: 'Unexpected',
     message: 'an unexpected failure',
-    fix: 'Do it again; if it stays, read the log of this function.',
+    fix: 'Try again. If it still fails, read the log of this function.',
   });
 };
 
@@ -98,7 +98,7 @@ export const callerOf = (event: unknown): string => {
   const found = identified.safeParse(event);
   if (found.success) return found.data.requestContext.authorizer.iam.userArn;
   throw unidentified(
-    'the request is signed by nobody',
+    'the request is not signed',
     'Sign it with AWS Signature Version 4, as baton does.',
   );
 };

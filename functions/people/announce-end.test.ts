@@ -45,7 +45,7 @@ describe('a failover that ended', () => {
     expect(await tell(world, ended())).toEqual({
       posted: 1,
       edited: 1,
-      sentence: 'hub-1.t1.e ended SUCCEEDED: how it ended is posted.',
+      sentence: 'hub-1.t1.e ended SUCCEEDED: the result is posted.',
     });
     expect([posted(world), world.slack.under, edits(world)]).toEqual([
       ['hub-1: failed over'],
@@ -67,7 +67,7 @@ describe('a failover that ended', () => {
     const world = done();
     await tell(world, ended());
     expect((await tell(world, ended())).sentence).toBe(
-      'hub-1.t1.e ended SUCCEEDED: how it ended was posted before.',
+      'hub-1.t1.e ended SUCCEEDED: the result was already posted.',
     );
     expect(posted(world).length).toBe(1);
     await tell(world, ended({ stopDate: nowMs + 90_000 }));
@@ -144,7 +144,7 @@ describe('a failover that ended', () => {
     const world = done();
     world.slack.up = false;
     expect((await tell(world, ended())).sentence).toBe(
-      'hub-1.t1.e ended SUCCEEDED: Slack did not take how it ended.',
+      'hub-1.t1.e ended SUCCEEDED: Slack did not accept the result.',
     );
     world.slack.up = true;
     expect(await tell(world, ended())).toMatchObject({ posted: 1, edited: 1 });

@@ -30,7 +30,7 @@ export const announceEnd = async (
     return {
       posted: 0,
       edited,
-      sentence: `${name} ended ${status}; nothing hangs together with it here.`,
+      sentence: `${name} ended ${status}; no Slack message belongs to it.`,
     };
   }
   const found = await deps.workflow.describe(name, signal);
@@ -48,9 +48,9 @@ export const announceEnd = async (
     signal,
   );
   const sentence = {
-    said: 'how it ended is posted.',
-    before: 'how it ended was posted before.',
-    lost: 'Slack did not take how it ended.',
+    said: 'the result is posted.',
+    before: 'the result was already posted.',
+    lost: 'Slack did not accept the result.',
   }[how];
   return {
     posted: how === 'said' ? 1 : 0,

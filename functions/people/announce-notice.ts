@@ -59,7 +59,7 @@ export const announceNotice = async (
   const execution = executionName.safeParse(sns.MessageAttributes['execution']?.Value).data;
   const validator = sns.MessageAttributes['validator']?.Value;
   if (kind === 'waiting') {
-    return { posted: 0, edited: 0, sentence: 'What waits is posted by RequestApproval.' };
+    return { posted: 0, edited: 0, sentence: 'RequestApproval posts open questions.' };
   }
   if (kind === 'answered') {
     const edited = execution === undefined ? 0 : await refresh(execution, deps, signal);
@@ -93,5 +93,5 @@ export const announceNotice = async (
 const sentences = {
   said: 'posted.',
   before: 'it was posted before.',
-  lost: 'Slack did not take it.',
+  lost: 'Slack did not accept it.',
 };

@@ -66,7 +66,7 @@ describe('what is published to the topic', () => {
       notice({ attributes: { kind: 'waiting', validator: 'hub-1', execution } }),
     );
     expect([told, posted(world), edits(world)]).toEqual([
-      { posted: 0, edited: 0, sentence: 'What waits is posted by RequestApproval.' },
+      { posted: 0, edited: 0, sentence: 'RequestApproval posts open questions.' },
       [],
       [],
     ]);
@@ -141,7 +141,7 @@ describe('what is published to the topic', () => {
     expect(await tell(world, event)).toEqual({
       posted: 0,
       edited: 0,
-      sentence: 'Baton: trouble: Slack did not take it.',
+      sentence: 'Baton: trouble: Slack did not accept it.',
     });
     world.slack.up = true;
     expect((await tell(world, event)).posted).toBe(1);
@@ -207,7 +207,7 @@ describe('each minute', () => {
     expect(await tell(world, { refresh: true })).toEqual({
       posted: 0,
       edited: 1,
-      sentence: '2 of 2 executions that run were looked at; 1 messages are edited.',
+      sentence: 'Checked 2 of 2 running executions. Messages edited: 1.',
     });
     expect(JSON.stringify(world.slack.updated)).toContain('in about 15 min');
     world.executions = [];
@@ -225,7 +225,7 @@ describe('each minute', () => {
     world.executions = [execution];
     const told = await announce({ refresh: true }, world.deps(), never, () => 12_999);
     expect([told.sentence, world.slack.updated]).toEqual([
-      '0 of 1 executions that run were looked at; 0 messages are edited.',
+      'Checked 0 of 1 running executions. Messages edited: 0.',
       [],
     ]);
   });

@@ -38,7 +38,7 @@ const everyMinute = async (
   return {
     posted,
     edited,
-    sentence: `${looked} of ${running.length} executions that run were looked at; ${edited} messages are edited.`,
+    sentence: `Checked ${looked} of ${running.length} running executions. Messages edited: ${edited}.`,
   };
 };
 

@@ -123,7 +123,7 @@ describe('who answers is whom the authorizer names, and nobody else', () => {
     const world = waiting();
     expect(await call(world, event)).toMatchObject({
       statusCode: 401,
-      told: { code: 'ApproverNotAllowed', message: 'the request is signed by nobody' },
+      told: { code: 'ApproverNotAllowed', message: 'the request is not signed' },
     });
     expect(world.approvals.get(id)?.decisions).toEqual([]);
     expect(world.measured.figures).toEqual(['Failed/Answer 1', 'StepMs/Answer 0']);
@@ -269,7 +269,7 @@ describe('every refusal has its status', () => {
       {
         code: 'Unexpected',
         message: 'an unexpected failure',
-        fix: 'Do it again; if it stays, read the log of this function.',
+        fix: 'Try again. If it still fails, read the log of this function.',
       },
     ]);
     logged.mockRestore();

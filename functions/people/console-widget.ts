@@ -34,7 +34,7 @@ export const widgetHandlerOf = <I extends z.ZodType, O extends z.ZodType, Need e
     parseWith(verb.input, event, {
       what: 'parameters of the widget',
       code: 'InputInvalid',
-      fix: 'Mend the parameters of the widget, docs/console.md.',
+      fix: 'Correct the parameters of the widget; see docs/console.md.',
     });
     return frameOf(verb, act(context.invokedFunctionArn), deps)(event, context);
   };

@@ -150,7 +150,7 @@ describe('a failover', () => {
   });
   test('that the service has forgotten is said to be', async () => {
     expect(await show({ page: 'failover', execution: 'hub-1.t1.old' })).toContain(
-      'The workflow service does not know it, or has forgotten it',
+      'Step Functions has no such execution',
     );
   });
 });
@@ -181,7 +181,7 @@ describe('what is wrong is a page that says so', () => {
     ['nothing at all', null, 'InputInvalid', 'docs/console.md'],
   ])('%s', async (_, event, code, next) => {
     const text = await show(event);
-    expect(text).toContain(`${code}: this page could not be made.`);
+    expect(text).toContain(`${code}: this page could not be loaded.`);
     expect(text).toContain(next);
     expect(text).not.toMatch(/<script/);
   });
@@ -192,14 +192,14 @@ describe('what is wrong is a page that says so', () => {
       service === 'executions' ? { page: 'failover', execution: 'one' } : {},
       { world, deps: world.deps() },
     );
-    expect(text).toContain('LeaseUnreachable: this page could not be made.');
+    expect(text).toContain('LeaseUnreachable: this page could not be loaded.');
     expect(world.measured.figures).toContain('Failed/Console 1');
   });
   test('an unexpected failure tells nothing of itself', async () => {
     const at = watched();
     at.deps.records.readFleet = () => Promise.reject(new Error('SECRET'));
     const text = await show({}, at);
-    expect(text).toContain('Unexpected: this page could not be made.');
+    expect(text).toContain('Unexpected: this page could not be loaded.');
     expect(text).not.toContain('SECRET');
   });
   test("one validator's trouble leaves the others their page", async () => {

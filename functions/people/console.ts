@@ -8,21 +8,21 @@ import { pageIn, widgetHandlerOf } from './console-widget.ts';
 
 type ConsoleInput = z.output<typeof contract.input>;
 
-const described = `# Baton: who signs, is it healthy, could it fail over, what waits
+const described = `# Baton: signers, health, failover readiness and open approvals
 
 | parameter | meaning |
 |---|---|
-| page | \`fleet\` (as it comes), \`validator\` or \`failover\` |
-| validator | with \`page: validator\`: which |
-| execution | with \`page: failover\`: which execution of the state machine |
-| find | words that a row must hold: a name, a chain, a node, \`failing\`, \`paused\` |
+| page | \`fleet\` (the default), \`validator\` or \`failover\` |
+| validator | with \`page: validator\`: the name of the validator |
+| execution | with \`page: failover\`: the name of the execution |
+| find | words that a row must contain: a name, a chain, a node, \`failing\`, \`paused\` |
 | show | \`all\`, \`attention\`, \`stuck\` (could not fail over) or \`waiting\` (for a person) |
 | sort | \`attention\`, \`name\` or \`last\` |
 
-It reads and changes nothing.`;
+The widget is read-only.`;
 
 const missing = (field: 'validator' | 'execution'): BatonError =>
-  new BatonError('InputInvalid', `${field} is nothing: this page needs it`, {
+  new BatonError('InputInvalid', `${field} is missing: this page needs it`, {
     field,
     fix: `Give the widget the parameter ${field}.`,
   });
@@ -57,7 +57,8 @@ export const consolePage =
     endpoint: string,
   ): Act<ConsoleInput, z.input<typeof contract.output>, ConsoleNeeds | 'runbooks'> =>
   async (input, deps, signal) => {
-    if (input.describe) return { shown: { markdown: described }, sentence: 'Told its parameters.' };
+    if (input.describe)
+      return { shown: { markdown: described }, sentence: 'Described its parameters.' };
     const view = await readPage(deps, wantedBy(input), signal);
     return {
       shown: pageIn(view, input, endpoint, deps.runbooks),

@@ -132,9 +132,9 @@ describe('what does not count', () => {
       {},
       {
         code: 'PlanChanged',
-        message: 'plan eeeeeeeeeeee is not the one that waits: that is ffffffffffff',
+        message: 'plan eeeeeeeeeeee is not the pending plan, which is ffffffffffff',
         field: 'plan',
-        fix: 'Read the plan that waits (baton status hub-1), then type: baton approve hub-1 --plan ffffffffffff',
+        fix: 'Read the pending plan (baton status hub-1), then type: baton approve hub-1 --plan ffffffffffff',
       },
     ],
     [
@@ -195,7 +195,7 @@ describe('what does not count', () => {
       {},
       {
         code: 'ApprovalUnknown',
-        message: 'nothing of hub-1 waits for an attestation',
+        message: 'hub-1 is not waiting for an attestation',
         fix: 'baton status hub-1',
       },
     ],
@@ -354,7 +354,7 @@ describe('an attestation is held against what the chain shows', () => {
     await expect(attest(world)).rejects.toMatchObject({
       code: 'HolderSigns',
       message: expect.stringMatching(
-        /^hub-1 signs now, so amber may\. The chain shows its signature at \d+, seen from west\. If it can/,
+        /^hub-1 is still signing, so amber may be running\. The chain shows its signature at \d+, seen from west\. If it can/,
       ) as string,
       fix: 'Make sure that amber is off. Answer again in 15 s: baton attest hub-1',
     });
@@ -372,11 +372,11 @@ describe('an attestation is held against what the chain shows', () => {
     world.observe = () => 'failing';
     await expect(attest(world)).rejects.toMatchObject({
       code: 'HolderSigns',
-      message: `whether amber has stopped cannot be told yet. It has not been silent for long enough to tell. ${stake}`,
+      message: `Baton cannot tell yet whether amber has stopped. It has not been silent for long enough to tell. ${stake}`,
     });
   });
   test.each<[string, World['observe'], RegExp]>([
-    ['that stands still', () => 'halted', /The chain stands still\. east: halted west: halted/],
+    ['that stands still', () => 'halted', /The chain has halted\. east: halted west: halted/],
     ['that nobody sees', () => 'unobservable', /Too few vantages can tell whether it signs/],
   ])(
     'a chain %s clears nobody: the word of a person counts once they say to know it',
@@ -447,7 +447,7 @@ describe('an attestation is held against what the chain shows', () => {
       );
     await expect(given(1_800)).rejects.toMatchObject({
       code: 'ProbeFailed',
-      fix: 'There was no time to see more here. Answer at a terminal: baton attest hub-1',
+      fix: 'Slack leaves too little time for this check. Answer at a terminal: baton attest hub-1',
     });
     expect(await given(10_000)).toMatchObject({ state: 'approved' });
   });

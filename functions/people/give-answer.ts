@@ -40,7 +40,7 @@ const openRecord = async (
   if (record?.purpose !== asked.purpose) {
     throw new BatonError(
       'ApprovalUnknown',
-      `nothing of ${asked.validator} waits for an ${asked.purpose}`,
+      `${asked.validator} is not waiting for an ${asked.purpose}`,
       {
         fix: `baton status ${asked.validator}`,
       },
@@ -48,18 +48,22 @@ const openRecord = async (
   }
   if (!record.planHash.startsWith(asked.plan)) {
     if (!isPending(record, clock.epochMs())) {
-      throw new BatonError('PlanChanged', `plan ${asked.plan} does not wait, nor does another`, {
-        field: 'plan',
-        fix: `baton status ${asked.validator}`,
-      });
+      throw new BatonError(
+        'PlanChanged',
+        `neither plan ${asked.plan} nor any other is waiting for an answer`,
+        {
+          field: 'plan',
+          fix: `baton status ${asked.validator}`,
+        },
+      );
     }
     const plan = record.planHash.slice(0, shownDigits);
     throw new BatonError(
       'PlanChanged',
-      `plan ${asked.plan} is not the one that waits: that is ${plan}`,
+      `plan ${asked.plan} is not the pending plan, which is ${plan}`,
       {
         field: 'plan',
-        fix: `Read the plan that waits (baton status ${asked.validator}), then type: baton ${asked.answer} ${asked.validator} --plan ${plan}`,
+        fix: `Read the pending plan (baton status ${asked.validator}), then type: baton ${asked.answer} ${asked.validator} --plan ${plan}`,
       },
     );
   }

@@ -154,7 +154,7 @@ describe('a destination that does not take it', () => {
     expect(await deliver(ended)).toMatchObject({
       message:
         'not taken by on-call (pagerduty): refused it (status 400); hook (webhook): answered with a redirect, which is not followed (status 302)',
-      fix: 'Mend that destination in the parameter as docs/alerts.md says, then: baton alert-test --wait',
+      fix: 'Correct that destination in the parameter as docs/alerts.md says, then: baton alert-test --wait',
     });
   });
   test('holds nobody up for longer than the invocation has', async () => {

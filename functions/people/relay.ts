@@ -86,7 +86,7 @@ export const relay: Task<
     };
   }
   throw new BatonError('AlertFailed', `not taken by ${missed.join('; ')}`.slice(0, 2_000), {
-    fix: 'Mend that destination in the parameter as docs/alerts.md says, then: baton alert-test --wait',
+    fix: 'Correct that destination in the parameter as docs/alerts.md says, then: baton alert-test --wait',
   });
 };
 

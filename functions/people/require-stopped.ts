@@ -67,8 +67,8 @@ export const requireStopped = async (
   if (signs.state === 'signs' || signs.state === 'open') {
     const what =
       signs.state === 'signs'
-        ? `${record.validator} signs now, so ${name} may`
-        : `whether ${name} has stopped cannot be told yet`;
+        ? `${record.validator} is still signing, so ${name} may be running`
+        : `Baton cannot tell yet whether ${name} has stopped`;
     throw new BatonError('HolderSigns', `${what}. ${signs.sentence} ${atStake}`, {
       fix: `Make sure that ${name} is off. Answer again in ${Math.ceil(againMs(config) / 1_000)} s: ${command}`,
     });
@@ -82,7 +82,7 @@ export const requireStopped = async (
     `the chain cannot confirm that ${name} has stopped. ${signs.sentence} ${atStake}`,
     {
       fix: isHurried
-        ? `There was no time to see more here. Answer at a terminal: ${command}`
+        ? `Slack leaves too little time for this check. Answer at a terminal: ${command}`
         : `Only if you have seen yourself that it is off: ${command}, and add the words "${unseenWords}" to what you did.`,
     },
   );

@@ -51,15 +51,15 @@ export const dialogOf = (
       `*Node* ${escaped(nodeNamesOf(record).join(', ') || 'not known', 100)}\n*Validator* ${escaped(record.validator, 100)}\n` +
         `*Asked by* ${nameOf(record.requester)}\n*Until* ${momentOf(record.expiresAtMs)}`,
     ),
-    section(`${atStake} Attest only what you did yourself and have seen to hold.`),
+    section(`${atStake} Attest only what you did and checked yourself.`),
     inputOf(statementField, {
       label: 'What did you do?',
-      hint: `To the machine, and how you know that it holds: ${shortestStatement} to ${longestTyped} letters. It is kept as the proof, with your name.`,
+      hint: `Say what you did and how you checked it, in ${shortestStatement} to ${longestTyped} letters. Baton keeps this as proof, with your name.`,
       element: { multiline: true, min_length: shortestStatement, max_length: longestTyped },
     }),
     inputOf(nodeField, {
       label: 'Type the name of the node',
-      hint: 'Exactly as it stands above.',
+      hint: 'Exactly as shown above.',
       element: { max_length: 40 },
     }),
   ],

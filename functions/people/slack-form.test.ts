@@ -134,7 +134,7 @@ describe('a press of Attest', () => {
       'who asked for the failover',
       { requester: robin },
       { user: 'U0ROBIN' },
-      'who asks for it may not approve it',
+      'the requester may not approve their own request',
     ],
     [
       'who has attested',
@@ -142,12 +142,12 @@ describe('a press of Attest', () => {
       { user: 'U0SAM' },
       'has answered already',
     ],
-    ['an approval', { purpose: 'approval' }, {}, 'nothing of hub-1 waits for an attestation'],
+    ['an approval', { purpose: 'approval' }, {}, 'hub-1 is not waiting for an attestation'],
     [
       'another plan',
       {},
       { value: `${id}.${'e'.repeat(64)}` },
-      'it is about another plan than the one that waits',
+      'this message is not about the pending plan',
     ],
     ['what nobody knows', {}, { value: `${'b'.repeat(32)}.${plan}` }, 'there is no such approval'],
     ['what has expired', { expiresAtMs: nowMs }, {}, 'the time to answer has passed'],
@@ -189,7 +189,7 @@ describe('a press of Attest', () => {
         .statusCode,
     ).toBe(503);
     expect(replies(world)).toEqual([
-      'Nobody can say whether it was counted; do it again, it is counted once: no answer. Wait.',
+      'Your answer may not have been counted. Send it again; it counts only once: no answer. Wait.',
     ]);
   });
 });
@@ -200,7 +200,7 @@ describe('a press of the wrong button', () => {
     await press(world, { action: 'baton_approve' });
     expect([counted(world), replies(world)]).toEqual([
       [],
-      ['Not counted: nothing of hub-1 waits for an approval. baton status hub-1'],
+      ['Not counted: hub-1 is not waiting for an approval. baton status hub-1'],
     ]);
   });
   test('a denial ends an attestation', async () => {
@@ -288,7 +288,7 @@ describe('a dialog that was sent', () => {
       'who asked for it',
       { requester: robin },
       { user: 'U0ROBIN' },
-      'who asks for it may not approve it',
+      'the requester may not approve their own request',
     ],
     [
       'who answers twice',
@@ -296,9 +296,9 @@ describe('a dialog that was sent', () => {
       { user: 'U0SAM' },
       'has answered already',
     ],
-    ['another plan', {}, metadata(id, 'e'.repeat(64)), 'is not the one that waits'],
+    ['another plan', {}, metadata(id, 'e'.repeat(64)), 'is not the pending plan'],
     ['another approval', {}, metadata('b'.repeat(32), plan), 'there is no such approval'],
-    ['an approval', { purpose: 'approval' }, {}, 'nothing of hub-1 waits for an attestation'],
+    ['an approval', { purpose: 'approval' }, {}, 'hub-1 is not waiting for an attestation'],
     ['what has expired', { expiresAtMs: nowMs }, {}, 'the time to answer has passed'],
     ['what is denied', { state: 'denied' }, {}, 'it is denied already'],
   ])('by or about %s becomes a dialog that says why', async (_, of, how, why) => {
@@ -320,7 +320,7 @@ describe('a dialog that was sent', () => {
     const world = waiting();
     world.handOver = [new BatonError('WorkflowFailed', 'no <answer>', { fix: 'Answer again.' })];
     const statement =
-      'Nobody can say whether it was counted; do it again, it is counted once: no &lt;answer&gt;. Answer again.';
+      'Your answer may not have been counted. Send it again; it counts only once: no &lt;answer&gt;. Answer again.';
     expect(await submit(world)).toEqual({
       status: 200,
       body: { response_action: 'errors', errors: { statement } },
@@ -333,7 +333,7 @@ describe('a dialog that was sent', () => {
     [
       'the chain shows that it signs',
       () => 'signing',
-      'Not counted: hub-1 signs now, so amber may.',
+      'Not counted: hub-1 is still signing, so amber may be running.',
     ],
     [
       'nobody sees the chain',

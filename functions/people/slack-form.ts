@@ -40,7 +40,7 @@ const count = async (
   if (record.purpose !== 'attestation') {
     throw new BatonError(
       'ApprovalUnknown',
-      `nothing of ${record.validator} waits for an attestation`,
+      `${record.validator} is not waiting for an attestation`,
       { fix: `baton status ${record.validator}` },
     );
   }

@@ -29,7 +29,7 @@ export const isRefusal = ({ code }: BatonError): boolean => refusals.includes(co
 export const toldOf = (failure: BatonError): string => {
   const what = isRefusal(failure)
     ? 'Not counted'
-    : 'Nobody can say whether it was counted; do it again, it is counted once';
+    : 'Your answer may not have been counted. Send it again; it counts only once';
   return escaped(`${what}: ${failure.message}. ${failure.fix}`, longestReply);
 };
 
@@ -60,7 +60,7 @@ export const askedBy = async (
     'ApproverNotAllowed',
     `${asked.team}/${asked.user} is not among the approvers`,
     {
-      fix: 'Approvers in Slack stand in validators.yaml as slack/TEAM/USER/NAME.',
+      fix: 'List Slack approvers in validators.yaml as slack/TEAM/USER/NAME.',
     },
   );
 };

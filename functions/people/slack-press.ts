@@ -60,12 +60,12 @@ const mayAttest = (record: ApprovalRecord, by: string, click: SlackClick, nowMs:
   if (record.purpose !== 'attestation') {
     throw new BatonError(
       'ApprovalUnknown',
-      `nothing of ${record.validator} waits for an attestation`,
+      `${record.validator} is not waiting for an attestation`,
       { fix },
     );
   }
   if (record.planHash !== click.plan) {
-    throw new BatonError('PlanChanged', 'it is about another plan than the one that waits', {
+    throw new BatonError('PlanChanged', 'this message is not about the pending plan', {
       fix,
     });
   }

@@ -309,7 +309,7 @@ describe('who may not, or what is over, is told to whoever pressed; nothing is c
   const asStranger = (who: string): string =>
     not(
       `${who} is not among the approvers`,
-      'Approvers in Slack stand in validators.yaml as slack/TEAM/USER/NAME.',
+      'List Slack approvers in validators.yaml as slack/TEAM/USER/NAME.',
     );
   test.each<[string, Parameters<typeof recordOf>[0], Parameters<typeof pressed>[0], string]>([
     ['a stranger', {}, { user: 'U0EVE' }, asStranger('T0BATON/U0EVE')],
@@ -341,7 +341,7 @@ describe('who may not, or what is over, is told to whoever pressed; nothing is c
       'who asked for it by IAM',
       { requester: robin },
       { user: 'U0ROBIN' },
-      not('who asks for it may not approve it', 'x'),
+      not('the requester may not approve their own request', 'x'),
     ],
     ['another plan', {}, { value: `${id}.${'e'.repeat(64)}` }, 'Not counted: plan eeee'],
     [
@@ -354,7 +354,7 @@ describe('who may not, or what is over, is told to whoever pressed; nothing is c
       'an attestation',
       { purpose: 'attestation', term: t(2) },
       {},
-      not('nothing of hub-1 waits for an approval', 'baton status hub-1'),
+      not('hub-1 is not waiting for an approval', 'baton status hub-1'),
     ],
     ['what has expired', { expiresAtMs: nowMs }, {}, not('the time to answer has passed', 'x')],
     [
@@ -381,7 +381,7 @@ describe('who may not, or what is over, is told to whoever pressed; nothing is c
     const world = waiting({ quorum: 2, decisions: [{ by: alex, answer: 'approve', atMs: 1 }] });
     await press(world);
     expect(world.slack.replies.map(({ text }) => text)).toEqual([
-      not(`${alexInSlack} has answered already`, 'x'),
+      not('alex has answered already', 'x'),
     ]);
     expect([people(world), world.handed]).toEqual([[`${alex} approve`], []]);
   });
@@ -419,7 +419,7 @@ describe('when nobody can say whether it was counted', () => {
     world.handOver = [new BatonError('WorkflowFailed', 'no <answer>', { fix: 'Answer again.' })];
     expect(await press(world)).toMatchObject({ status: 503, told: { code: 'WorkflowFailed' } });
     expect(world.slack.replies.map(({ text }) => text)).toEqual([
-      'Nobody can say whether it was counted; do it again, it is counted once: no &lt;answer&gt;. Answer again.',
+      'Your answer may not have been counted. Send it again; it counts only once: no &lt;answer&gt;. Answer again.',
     ]);
     expect(head(world)).toEqual([[message, 'Approved: hub-1', false]]);
     expect(world.measured.figures.slice(-2)).toEqual(['Failed/Slack 1', 'StepMs/Slack 0']);

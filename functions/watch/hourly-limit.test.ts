@@ -83,9 +83,9 @@ describe('two vantages that are wrong in the same way', () => {
     const moved = chain.world.started.map((one) => one.split('.')[0]).join(', ');
     expect(message.split('\n')).toEqual([
       `300 of 300 validators of ${hub} fail at once. Baton started 5 failovers within an hour (${moved}).`,
-      'It holds the rest back: no more than 5 may start by themselves on one chain.',
-      'Look at the vantages first. Two that are wrong in the same way look exactly like this.',
-      'If a validator that was moved signs now, the view was right.',
+      'It holds the rest back: at most 5 may start automatically on one chain.',
+      'Check the vantages first. Two vantages with the same fault would cause exactly this alert.',
+      'If a validator that was moved signs now, the vantages were right.',
       'Next: baton breaker',
       expect.stringMatching(/^To let the rest start: baton breaker --lift hub-\d+$/),
       'To stop all failovers: baton breaker --trip --reason "…"',
@@ -334,11 +334,11 @@ describe('300 alarms at once', () => {
     expect(chain.world.started).toHaveLength(5);
     expect(told.filter(({ execution }) => execution !== null)).toHaveLength(5);
     expect(told.find(({ execution }) => execution === null)?.sentence).toMatch(
-      /^baton-failover-hub-\d+ rings, and hub-\d+ is not moved: enough failovers of cometbft hub have started by themselves in this hour\.$/,
+      /^baton-failover-hub-\d+ fired, but hub-\d+ is not moved: the hourly limit on automatic failovers of cometbft hub is reached\.$/,
     );
     expect(chain.notices).toHaveLength(1);
     expect(chain.notices[0]?.message).toMatch(
-      /^An alarm rings for hub-\d+ on cometbft hub\. Baton started 5 failovers within an hour/,
+      /^An alarm fired for hub-\d+ on cometbft hub\. Baton started 5 failovers within an hour/,
     );
   });
 });

@@ -103,16 +103,16 @@ export const tellHeld = async (
   const names = moved.slice(0, mostNamed).map(({ execution }) => validatorOf(execution));
   const failing =
     seen === null
-      ? `An alarm rings for ${config.id} on ${chain}.`
+      ? `An alarm fired for ${config.id} on ${chain}.`
       : `${seen.failing} of ${seen.all} validators of ${chain} fail at once.`;
   const message =
     held.by === 'freeze'
       ? [`${failing} Baton moves none of them.`, held.sentence, 'Next: baton breaker']
       : [
           `${failing} Baton started ${failovers(moved.length)} within an hour${names.length === 0 ? '' : ` (${names.join(', ')})`}.${others}`,
-          `It holds the rest back: no more than ${record?.most ?? moved.length} may start by themselves on one chain.`,
-          'Look at the vantages first. Two that are wrong in the same way look exactly like this.',
-          'If a validator that was moved signs now, the view was right.',
+          `It holds the rest back: at most ${record?.most ?? moved.length} may start automatically on one chain.`,
+          'Check the vantages first. Two vantages with the same fault would cause exactly this alert.',
+          'If a validator that was moved signs now, the vantages were right.',
           'Next: baton breaker',
           `To let the rest start: baton breaker --lift ${config.id}`,
           'To stop all failovers: baton breaker --trip --reason "…"',
@@ -186,5 +186,5 @@ export const overLimit = async (
   if ((await deps.limits.count(chain, { execution: asked.execution, nowMs }, signal)) !== null) {
     return null;
   }
-  return `As many failovers of ${chain} as may start by themselves within an hour were started.`;
+  return `The hourly limit on automatic failovers of ${chain} is reached.`;
 };

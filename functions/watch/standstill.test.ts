@@ -33,7 +33,7 @@ describe('the watch', () => {
     const world = halted(distressed('ValidatorDown: it is down.'));
     expect(await startedIn(world)).toHaveLength(1);
     expect(JSON.stringify(world.inputs)).toContain(
-      'The guard of the recorded active says: ValidatorDown: it is down.',
+      'The guard of the recorded active reports: ValidatorDown: it is down.',
     );
   });
   test('starts one when that guard is silent', async () => {

@@ -47,8 +47,8 @@ export const seeHolder = async (
 /** Of a holder that is down, for people. */
 export const wordOf = ({ report }: HolderSeen): string =>
   report?.distress
-    ? `The guard of the recorded active says: ${report.distress}`
-    : 'The guard of the recorded active is silent, or says that it does not sign.';
+    ? `The guard of the recorded active reports: ${report.distress}`
+    : 'The guard of the recorded active is silent, or reports that it does not sign.';
 
 /**
  * What the vantages do not show of a chain that has halted, the holder's guard may. It was called,

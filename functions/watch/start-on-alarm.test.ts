@@ -35,7 +35,7 @@ test('an alarm starts an execution with its name and reason as the cause', async
   const result = await start(world);
   expect(result).toEqual({
     execution: result.execution,
-    sentence: `Started ${result.execution} because baton-failover-hub-1 rings.`,
+    sentence: `Started ${result.execution} because baton-failover-hub-1 fired.`,
   });
   expect(result.execution).toMatch(/^hub-1\.t1\.alarm-[a-f0-9]{12}$/);
   expect(world.started).toEqual([result.execution]);

@@ -63,7 +63,7 @@ export const startOnAlarm: Task<
     signal,
   );
   if (how === 'started') {
-    return { execution: name, sentence: `Started ${name} because ${alarmName} rings.` };
+    return { execution: name, sentence: `Started ${name} because ${alarmName} fired.` };
   }
   if (how === 'before' || how === 'later') {
     return { execution: name, sentence: `This event has started ${name} before.` };
@@ -71,9 +71,9 @@ export const startOnAlarm: Task<
   await tellHeld(deps, { held: how, config, seen: null }, signal);
   const why =
     how.by === 'limit'
-      ? `enough failovers of ${chainLabel(config.chain)} have started by themselves in this hour.`
+      ? `the hourly limit on automatic failovers of ${chainLabel(config.chain)} is reached.`
       : how.sentence;
-  return { execution: null, sentence: `${alarmName} rings, and ${config.id} is not moved: ${why}` };
+  return { execution: null, sentence: `${alarmName} fired, but ${config.id} is not moved: ${why}` };
 };
 
 export const handler = handlerOf({ name: 'StartOnAlarm', ...contract }, startOnAlarm, {

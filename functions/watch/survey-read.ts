@@ -105,7 +105,7 @@ export const suspectTwo = async (
 ): Promise<void> => {
   for (const { validator, signers } of judged) {
     if (signers.length < 2) continue;
-    const what = `${signers.join(', ')} said in ${surveyLooks} looks that they sign.`.slice(
+    const what = `${signers.join(', ')} reported an open gate in ${surveyLooks} checks.`.slice(
       0,
       longestWhat,
     );

@@ -23,7 +23,7 @@ describe('trouble', () => {
       const world = wellWorld();
       world.down.add(service);
       expect((await look(world)).sentence).toBe(
-        'Looked at 0 of 1 validators. Could not be looked at: hub-1.',
+        'Looked at 0 of 1 validators. Could not be checked: hub-1.',
       );
       expect(
         ['NeedsPerson', 'SurveyDone', 'Validators'].map((name) => figureOf(world, name)),
@@ -85,7 +85,7 @@ describe('trouble', () => {
     const world = wellWorld();
     const work = look(world);
     await world.clock.sleep(durationMs(1_000)).then(() => world.down.add('reports'));
-    expect((await work).sentence).toContain('Could not be looked at: hub-1.');
+    expect((await work).sentence).toContain('Could not be checked: hub-1.');
   });
   test.each(['down', 'broken'] as const)('with the verdict (%s) is no verdict', async (how) => {
     const world = wellWorld();
@@ -116,7 +116,7 @@ describe('trouble', () => {
     expect(await look(world, deps)).toEqual({
       validators: 30,
       sentence:
-        'Looked at 29 of 30 validators. Needs a person: hub-3 (pause#hub-3: by is 5). Could not be looked at: hub-4.',
+        'Looked at 29 of 30 validators. Needs a person: hub-3 (pause#hub-3: by is 5). Could not be checked: hub-4.',
     });
   });
   test('with the alert test: a broken item tests nothing, no answer is an error', async () => {
@@ -164,7 +164,7 @@ describe('a large fleet', () => {
   test('for which there is no time is said not to have been seen', async () => {
     const world = wellWorld();
     expect((await look(world, world.deps(), () => 9_999)).sentence).toBe(
-      'Looked at 0 of 1 validators. Could not be looked at: hub-1.',
+      'Looked at 0 of 1 validators. Could not be checked: hub-1.',
     );
     expect(world.clock.steadyMs()).toBe(0);
   });

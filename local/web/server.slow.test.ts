@@ -63,7 +63,7 @@ test('the page lies on loopback, is kept by nobody, and runs no script but its o
     'content-security-policy':
       "default-src 'none'; script-src 'self'; style-src 'self'; img-src data:; connect-src 'self'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'",
   });
-  expect(body).toContain('The workflow service does not know it');
+  expect(body).toContain('Step Functions has no such execution');
   expect((await ask(`${url}console.css`)).headers['content-type']).toBe('text/css; charset=utf-8');
   expect((await ask(`${url}console.js`)).headers['content-type']).toBe(
     'text/javascript; charset=utf-8',
@@ -112,7 +112,7 @@ test.each([
   const { url } = await start();
   const { status, body } = await ask(url + path.slice(1));
   expect(status).toBe(404);
-  expect(body).toContain('this page could not be made.');
+  expect(body).toContain('this page could not be loaded.');
   expect(body).not.toContain('<script>');
 });
 
@@ -121,7 +121,7 @@ test('what is wrong behind it is a page, too', async () => {
   world.down.add('executions');
   const { status, body } = await ask(`${url}failover/by-hand`);
   expect(status).toBe(502);
-  expect(body).toContain('LeaseUnreachable: this page could not be made.');
+  expect(body).toContain('LeaseUnreachable: this page could not be loaded.');
 });
 
 test('news come once, then word that nothing has changed, then news again, then the end', async () => {

@@ -369,7 +369,7 @@ describe('a new holder that does not sign', () => {
         holder: cedar,
         term: 3,
         sentence: expect.stringContaining(
-          `${birch} got the key and was not seen signing in time. ${cedar} signs`,
+          `${birch} got the key but was not seen signing in time. ${cedar} signs`,
         ) as string,
       },
     });

@@ -340,7 +340,7 @@ describe('is signed, and nothing that we asked for: 400', () => {
 });
 
 const nobody = (who: string): string =>
-  `Not counted: ${who} is not among the approvers. Approvers in Slack stand in validators.yaml as slack/TEAM/USER/NAME.`;
+  `Not counted: ${who} is not among the approvers. List Slack approvers in validators.yaml as slack/TEAM/USER/NAME.`;
 
 describe('is a press that counts for nothing: 200, and the reason for whoever pressed', () => {
   test.each<[string, Hostile, string]>([
@@ -358,17 +358,17 @@ describe('is a press that counts for nothing: 200, and the reason for whoever pr
     [
       'who asked for it',
       press({ user: 'U0ROBIN' }),
-      'Not counted: who asks for it may not approve it. baton status hub-1',
+      'Not counted: the requester may not approve their own request. baton status hub-1',
     ],
     [
       'one person in two identities',
       press({ value: value('1') }),
-      'Not counted: slack/T0BATON/U0ALEX/alex has answered already. baton status hub-5',
+      'Not counted: alex has answered already. baton status hub-5',
     ],
     [
       'another plan',
       press({ value: value('a', '0') }),
-      `Not counted: plan ${'0'.repeat(64)} is not the one that waits: that is ffffffffffff. `,
+      `Not counted: plan ${'0'.repeat(64)} is not the pending plan, which is ffffffffffff. `,
     ],
     [
       'an approval that never was',
@@ -393,12 +393,12 @@ describe('is a press that counts for nothing: 200, and the reason for whoever pr
     [
       'Approve on an attestation',
       press({ value: value('b', 'e') }),
-      'Not counted: nothing of hub-2 waits for an approval. baton status hub-2',
+      'Not counted: hub-2 is not waiting for an approval. baton status hub-2',
     ],
     [
       'Attest on an approval',
       press({ action: 'baton_attest' }),
-      'Not counted: nothing of hub-1 waits for an attestation. baton status hub-1',
+      'Not counted: hub-1 is not waiting for an attestation. baton status hub-1',
     ],
     [
       'Attest by a stranger',
@@ -408,7 +408,7 @@ describe('is a press that counts for nothing: 200, and the reason for whoever pr
     [
       'Attest by who asked for it',
       press({ action: 'baton_attest', value: value('b', 'e'), user: 'U0ROBIN' }),
-      'Not counted: who asks for it may not approve it. baton status hub-2',
+      'Not counted: the requester may not approve their own request. baton status hub-2',
     ],
     [
       'Attest too late',
@@ -470,12 +470,12 @@ describe('is a dialog that counts for nothing: 200, and the reason in it', () =>
     [
       'who asked for it',
       dialog({ user: 'U0ROBIN' }),
-      'Not counted: who asks for it may not approve it. baton status hub-2',
+      'Not counted: the requester may not approve their own request. baton status hub-2',
     ],
     [
       'another approval',
       dialog(metadata('a', 'e')),
-      'Not counted: nothing of hub-1 waits for an attestation. baton status hub-1',
+      'Not counted: hub-1 is not waiting for an attestation. baton status hub-1',
     ],
     [
       'an approval that never was',
@@ -485,7 +485,7 @@ describe('is a dialog that counts for nothing: 200, and the reason in it', () =>
     [
       'another plan',
       dialog(metadata('b', 'f')),
-      `Not counted: plan ${'f'.repeat(64)} is not the one that waits: that is eeeeeeeeeeee.`,
+      `Not counted: plan ${'f'.repeat(64)} is not the pending plan, which is eeeeeeeeeeee.`,
     ],
     [
       'what has expired',
@@ -538,7 +538,7 @@ describe('is counted, once', () => {
     expect(JSON.parse((await unchanged(sent)).body)).toEqual({ response_action: 'clear' });
     const other = dialog({ statement: 'I did something else.', ...metadata('4', 'f') });
     expect((await unchanged(other)).body).toContain(
-      'Not counted: slack/T0BATON/U0ALEX/alex has answered already. baton status hub-8',
+      'Not counted: alex has answered already. baton status hub-8',
     );
     expect(
       (await gateway.approvals.read('4'.repeat(32)))?.decisions.map(({ statement }) => statement),

@@ -173,8 +173,8 @@ test('two people approve by the buttons they see; the requester and a double pre
   expect([buttons(), shown().includes('Approved by alex'), shown().includes('task-token')]).toEqual(
     [[], true, false],
   );
-  expect(standIn.replies.map((text) => text.slice(0, 47))).toEqual([
-    'Not counted: who asks for it may not approve it',
+  expect(standIn.replies.map((text) => text.slice(0, 60))).toEqual([
+    'Not counted: the requester may not approve their own request',
   ]);
   expect(await press('U0SAM', approve)).toBe(200);
   expect(standIn.messages.size).toBe(1);

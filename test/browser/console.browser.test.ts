@@ -91,7 +91,7 @@ describe('by keyboard', () => {
       await page.keyboard.press('Tab');
       walk.push(await focused());
     }
-    expect(walk).toEqual(['To the page', 'hub-10', 'Copy', 'Runbook ApprovalWaiting']);
+    expect(walk).toEqual(['Skip to content', 'hub-10', 'Copy', 'Runbook ApprovalWaiting']);
     expect(await page.evaluate('getComputedStyle(document.activeElement).outlineStyle')).toBe(
       'solid',
     );

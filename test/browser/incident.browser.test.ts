@@ -103,7 +103,7 @@ test('from the alert to the summary', async () => {
 
   await be(page, 'robin');
   await press(page, asked, 'Approve');
-  await notCounted(page, 'who asks for it may not approve it');
+  await notCounted(page, 'the requester may not approve their own request');
   await shoot(page, 'incident-2-requester');
   await be(page, 'mallory');
   await press(page, asked, 'Approve');
@@ -132,7 +132,7 @@ test('from the alert to the summary', async () => {
   await shoot(page, 'incident-6-attestation');
   for (const [name, why] of [
     ['mallory', 'T0BATON/U0MALLORY is not among the approvers'],
-    ['robin', 'who asks for it may not approve it'],
+    ['robin', 'the requester may not approve their own request'],
   ] as const) {
     await be(page, name);
     await notCounted(page, why, 1);

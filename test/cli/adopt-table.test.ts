@@ -52,7 +52,7 @@ describe('a restored table', () => {
     expect(text).toContain('next: baton adopt-table validators.yaml');
     expect(await inWords('explain', 'gates', 'hub-1')).toBe(0);
     expect(text).toContain(
-      'table: The table was restored from a copy, and nobody has adopted it for hub-1.; required: every node rests on it',
+      'table: The table was restored from a copy, and nobody has adopted it for hub-1.; required: every node uses this table',
     );
     await baton('adopt-table', path, '--yes');
     await inWords('status');
@@ -143,7 +143,7 @@ test('says what only the file has, and what only the table has', async () => {
     `hub-9: not in this table. Stop its guards, then enrol it again: baton apply ${other}`,
   );
   expect(text).toContain(
-    `hub-1: not in ${other}. Nobody is released for it before it is adopted with a file that has it.`,
+    `hub-1: not in ${other}. Baton will not release its key until you adopt the table with a file that lists it.`,
   );
   await inWords('explain', 'gates', 'hub-1');
   expect(text).toContain('nobody has adopted it for hub-1');

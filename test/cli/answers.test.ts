@@ -207,7 +207,7 @@ describe('attest', () => {
     });
     typed.lines = ['I pulled both cords.', 'amber'];
     expect(await inWords('attest', 'hub-1')).toBe(0);
-    expect(text).toContain('Not counted yet: hub-1 signs now, so amber may.');
+    expect(text).toContain('Not counted yet: hub-1 is still signing, so amber may be running.');
     expect(text).toContain('Attested; your answer is counted.');
   });
   test('a script is refused at once while it signs', async () => {

@@ -49,7 +49,7 @@ describe('the breaker', () => {
     expect(text).not.toContain('--reason');
     await inWords('status');
     expect(text.split('\n').slice(0, 2)).toEqual([
-      `${frozen} No term is taken and no key released. Holders go on signing.`,
+      `${frozen} No failover starts and no key is released. Holders keep signing.`,
       '  next: baton breaker',
     ]);
     await inWords('explain', 'gates', 'hub-1');

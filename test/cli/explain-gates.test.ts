@@ -38,10 +38,12 @@ describe('explain gates', () => {
     await records().pause(hub, { by: robin, reason: 'Upgrade.', atMs: 1 });
     expect(await inWords('explain', 'gates', 'hub-1')).toBe(0);
     const lines = text.trimEnd().split('\n');
-    expect(lines[0]).toBe('hub-1: what Assess would see now, and what each request is held to');
+    expect(lines[0]).toBe(
+      'hub-1: what Assess would see now, and what each kind of request requires',
+    );
     expect(lines[1]).toBe('  watch   failover  switchover  gate');
     expect(lines).toContain(
-      `  FAILS   FAILS     FAILS       pause: paused by ${robin}: Upgrade.; required: not paused`,
+      '  FAILS   FAILS     FAILS       pause: paused by robin: Upgrade.; required: not paused',
     );
     expect(lines).toContain(
       '  ok      waived    waived      cool-down: none within a day; required: 600 s between two',

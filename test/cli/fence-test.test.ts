@@ -78,7 +78,7 @@ test('a test of long ago, or none, is a warning', async () => {
     );
   expect(fences()).toMatchObject({
     state: 'warn',
-    sentence: 'Not each of its 4 fences has ever been tested with success.',
+    sentence: 'At least one of its 4 fences has never passed a test.',
   });
   await note('works', nowMs - 30 * 3_600_000);
   await baton('doctor', 'hub-1');

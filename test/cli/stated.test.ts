@@ -139,7 +139,7 @@ describe('an enrolment', () => {
     await sealed();
     chainOf(() => 'halted');
     expect(await inWords('apply', validators(), ...enrolling)).toBe(0);
-    expect(text).toContain('The chain stands still.');
+    expect(text).toContain('The chain has halted.');
   });
   test.each([
     'I removed the key from … and no other copy of it can sign',
@@ -237,7 +237,7 @@ describe('another chain for a validator that is enrolled', () => {
     const path = validators(relaunched);
     await inWords('plan', path);
     expect(text).toContain(
-      '! This is another chain, and no floor ever falls. hub-1 would sign nothing until the chain is at 9,000,002, for about 1.7 years',
+      '! This is another chain, and a floor never falls. hub-1 would sign nothing until the chain is at 9,000,002, for about 1.7 years',
     );
     expect(await baton('apply', path, '--yes')).toBe(2);
     expect(told).toMatchObject({

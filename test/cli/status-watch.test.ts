@@ -53,7 +53,7 @@ describe('status --watch', () => {
       'hub-1 signs. Who may sign now: amber, in term 1.',
       `${amber}: report of unknown age (last: gate open, armed, synced, height 99, build b1)`,
       `${birch}: report of unknown age (last: gate closed, armed, synced, height 100, build b1)`,
-      '  Not each of its 4 fences has ever been tested with success.   next: baton fence-test hub-1',
+      '  At least one of its 4 fences has never passed a test.   next: baton fence-test hub-1',
       at,
       `${amber}: report of unknown age (last: gate open, armed, synced, height 100, build b1)`,
       at,

@@ -36,12 +36,12 @@ describe('a person stops all failovers', () => {
     await enrolled();
     expect(await inWords('breaker', '--trip', '--reason', why)).toBe(0);
     expect(text).toContain(
-      `${stopped} No term is taken and no key released. Holders go on signing.`,
+      `${stopped} No failover starts and no key is released. Holders keep signing.`,
     );
     expect(text).toContain('to let failovers start again: baton breaker --clear 1');
     await inWords('status');
     expect(text.split('\n')[0]).toBe(
-      `${stopped} No term is taken and no key released. Holders go on signing.`,
+      `${stopped} No failover starts and no key is released. Holders keep signing.`,
     );
     await inWords('breaker');
     expect(text).not.toMatch(/slashed|frozen|TwoSigners/i);
@@ -61,7 +61,7 @@ describe('a person stops all failovers', () => {
     await enrolled();
     set({ unreachable: true });
     expect(await inWords('breaker', '--trip')).toBe(0);
-    expect(text).toContain('Nobody else was told: tell those who are on call.');
+    expect(text).toContain('No alert was sent. Tell the on-call engineer.');
   });
   test('needs no reason, is told to people, and stands once', async () => {
     await enrolled();
@@ -86,7 +86,7 @@ describe('a person stops all failovers', () => {
     await put({ pk: 'lease#hub-1', ...fencing() });
     await inWords('breaker', '--trip');
     expect(text).toContain(
-      'Nobody signs for hub-1: the holder is fenced, or is being fenced, and no other was released.',
+      'Nobody signs for hub-1: the holder is fenced, or is being fenced, and no other node has received the key.',
     );
     expect(text).toContain('  after the stop: baton failover hub-1');
     expect(await inWords('breaker', '--clear', '1', '--reason', why)).toBe(0);
@@ -122,12 +122,12 @@ describe('failovers that are held back', () => {
     expect(text.split('\n').slice(1, 5)).toEqual([
       'cometbft hub: 1 failover started without a person within an hour, and 1 may. The rest is held back.',
       `  ${execution}: SUCCEEDED`,
-      '  first: look at the vantages. Where a validator that was moved signs now (SUCCEEDED), the view was right',
+      '  first: check the vantages. If a moved validator signs now (SUCCEEDED), they were right',
       '  to let the rest start: baton breaker --lift hub-1',
     ]);
     await inWords('status');
     expect(text).toMatch(
-      /^Failovers of cometbft hub are held back: too many would start by themselves\.\n {2}next: baton breaker\n/,
+      /^Failovers of cometbft hub are held back: too many would start automatically\.\n {2}next: baton breaker\n/,
     );
     await baton('breaker');
     expect(told).toMatchObject({
@@ -160,7 +160,7 @@ describe('failovers that are held back', () => {
     await put({ pk: 'breaker#starts#cometbft hub', version: 'x' });
     expect(await inWords('breaker')).toBe(0);
     expect(text).toContain(
-      'cometbft hub: no failover starts by itself, for its count cannot be read: breaker#starts#cometbft hub',
+      'cometbft hub: no failover starts automatically, because the hourly count cannot be read: breaker#starts#cometbft hub',
     );
     expect(await baton('breaker', '--lift', 'hub-1', '--reason', why)).toBe(0);
   });

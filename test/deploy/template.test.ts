@@ -534,7 +534,7 @@ describe('each way to deploy', () => {
   });
   test('refused: a vantage of the name of the home', () => {
     expect(() => resolve(vantage, { VantageName: 'home' })).toThrow(
-      'Give VantageName, another one than home',
+      'Give a VantageName other than home',
     );
   });
   test('a reference to what is not there is found, also where only one mode has it', () => {

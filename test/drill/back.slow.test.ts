@@ -45,7 +45,7 @@ test('a standby that cannot start gives the key back, and the bundle holds both 
   }
   const { lines, json } = await moving;
   expect(lines.slice(0, 2)).toEqual([
-    'WentBack: birch got the key and was not seen signing in time. The key went back: amber signs for drill in term 3.',
+    'WentBack: birch got the key but was not seen signing in time. The key went back: amber signs for drill in term 3.',
     'Who may sign now: amber, in term 3.',
   ]);
   expect(

@@ -64,7 +64,7 @@ describe('a new holder that does not sign', () => {
       {
         end: {
           name,
-          what: expect.stringMatching(/^birch got the key and was not seen signing/) as string,
+          what: expect.stringMatching(/^birch got the key but was not seen signing/) as string,
         },
       },
     ]);

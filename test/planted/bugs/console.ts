@@ -26,7 +26,7 @@ export const consoleBugs: readonly Bug[] = [
     [
       {
         file: rows,
-        find: "  if (trouble.unseen) return unknown('The table or the workflow service gave no answer.');\n",
+        find: "  if (trouble.unseen) return unknown('DynamoDB or Step Functions did not answer.');\n",
         replace: '',
       },
     ],
