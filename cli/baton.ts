@@ -31,12 +31,12 @@ Exit codes:
   2  bad input; nothing was written
   3  a drill found two signatures for one duty
   4  refused by the lease, the policy or a person; nothing was changed
-  5  no answer from AWS: what was asked may or may not have happened
-  6  a failover, drill, installation or upgrade ended, but not as asked
-  7  doctor or fence-test found what must be mended
+  5  AWS did not answer; the request may or may not have taken effect
+  6  a failover, drill, installation or upgrade did not succeed
+  7  doctor or fence-test found a problem
   8  verify-bundle found a bundle that was changed or contradicts itself
   9  plan --detailed-exitcode: the file would change something
-  10  recover or node add is not at its end: a person goes on with it, as it says
+  10  recover or node add needs a manual step, which it has printed
 `;
 
 /** The command line. `make` builds the context only when a command needs AWS. */
@@ -48,9 +48,9 @@ export const programFor = (
     .description('Moves the right to sign to a healthy standby. Never lets two nodes sign.')
     .option('--json', 'print one JSON object', false)
     .option('--verbose', 'print stack traces', false)
-    .option('--stack <name>', 'the CloudFormation stack; baton when not given')
+    .option('--stack <name>', 'the CloudFormation stack (default: baton)')
     .option('--region <name>', 'its AWS Region')
-    .option('--profile <name>', 'the AWS profile that says who you are')
+    .option('--profile <name>', 'the AWS profile to use')
     .option('--settings <file>', 'read BATON_ and AWS_ variables from a .env file')
     .version(version())
     .addHelpText('after', exitCodeHelp)

@@ -264,7 +264,7 @@ export const requireYes = async (
 ): Promise<void> => {
   if (yes || (await confirm(question, word))) return;
   throw new BatonError('ApprovalInvalid', 'nothing was changed: it was not confirmed', {
-    fix: 'Add --yes to go on without a question.',
+    fix: 'Add --yes to skip the confirmation.',
   });
 };
 

@@ -24,11 +24,11 @@ const moment = z
   .string()
   .regex(
     /^\d{4}-\d{2}-\d{2}T\d{2}:\d{2}(:\d{2})?(Z|[+-]\d{2}:\d{2})$/,
-    'expected HH:MM, or a moment like 2026-11-28T02:00:00Z',
+    'expected HH:MM, or a time like 2026-11-28T02:00:00Z',
   )
   .refine(
     (text) => !Number.isNaN(Date.parse(text)) && z.iso.date().safeParse(text.slice(0, 10)).success,
-    'expected a moment that there is',
+    'expected a valid date and time',
   );
 
 const wrong = (field: string, message: string): BatonError =>
@@ -53,7 +53,7 @@ export const parseAt = (text: string, nowMs: EpochMs): MoveWindow => {
   const at = clockTime.safeParse(text).success
     ? next(text, nowMs)
     : Date.parse(parseWith(moment, text, of));
-  if (at <= nowMs) throw wrong('--at', `${text} is past`);
+  if (at <= nowMs) throw wrong('--at', `${text} is in the past`);
   if (at - nowMs > dayMs) throw wrong('--at', `${text} is more than 24 hours ahead`);
   return { notBeforeMs: wholeSecond(at), notAfterMs: wholeSecond(at + lateMs) };
 };
@@ -68,7 +68,7 @@ export const parseWindow = (text: string, nowMs: EpochMs): MoveWindow => {
   if (!given.success || rest.length > 0) {
     throw wrong('--window', `${text.slice(0, 80)} is not HH:MM-HH:MM`);
   }
-  if (from === to) throw wrong('--window', 'it has no length');
+  if (from === to) throw wrong('--window', 'it starts and ends at the same time');
   const end = next(to, nowMs);
   const begin = next(from, nowMs);
   return {

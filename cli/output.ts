@@ -79,7 +79,7 @@ const describe = (
   return {
     code: 'Unexpected',
     message,
-    fix: 'Run the command again with --verbose, and report it if it stays.',
+    fix: 'Run the command again with --verbose, and report it if it happens again.',
     exitCode: exitCodes.unexpected,
   };
 };

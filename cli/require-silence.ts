@@ -54,7 +54,7 @@ export const requireSilence = async (
 ): Promise<boolean> => {
   if (enrolling.length > 0) {
     context.output.progress(
-      `Looking whether anybody signs for ${enrolling.map(({ id }) => id).join(', ')} now.`,
+      `Checking whether anybody signs for ${enrolling.map(({ id }) => id).join(', ')} now.`,
     );
   }
   const found = await mapConcurrently(enrolling, mostAtOnce, async (config) => ({

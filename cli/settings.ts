@@ -83,7 +83,7 @@ const whyNoCredentials = async (): Promise<string | null> => {
   } catch (error) {
     const { AWS_PROFILE: profile } = process.env;
     if (/multi-?factor/i.test((error as Error).message)) {
-      return `profile ${profile ?? 'default'} needs a fresh code of its second factor, typed at a terminal`;
+      return `profile ${profile ?? 'default'} needs a new MFA code, typed at a terminal`;
     }
     const state = /expired/i.test((error as Error).message) ? 'have expired' : 'are missing';
     return `AWS credentials${profile === undefined ? '' : ` of profile ${profile}`} ${state}`;
@@ -113,7 +113,7 @@ const notFound = (stack: string, cause: unknown): BatonError => {
   const variables =
     'Run it again, or export the variables of the stack’s output NextCommand: they need no CloudFormation.';
   const isLocal = process.env['BATON_LOCAL'] !== undefined;
-  return new BatonError('LeaseUnreachable', `CloudFormation gives no answer about stack ${where}`, {
+  return new BatonError('LeaseUnreachable', `CloudFormation did not answer for stack ${where}`, {
     cause,
     fix: isLocal
       ? 'This terminal points at a local cloud. See whether it still runs: baton local status'

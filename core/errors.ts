@@ -1,149 +1,129 @@
 /** Every failure a person can meet: a stable code, what happened, and the next thing to type. */
 
 export const errorCodes = [
-  /** A command, a request or an event is not as it must be. */
+  /** A command, request or event is invalid. */
   'InputInvalid',
-  /** validators.yaml, or a parameter, is not as it must be. */
+  /** validators.yaml or a parameter is invalid. */
   'ConfigInvalid',
-  /** The timing does not add up to a lease that is surely over in time. */
+  /** The timing does not guarantee that a guard stops before its lease ends. */
   'TimingUnsafe',
-  /** There is no such kind of chain. */
+  /** The chain kind is unknown. */
   'ChainUnknown',
-  /** A node is named that is none of the validator. */
+  /** The validator has no such node. */
   'HolderUnknown',
-  /** A key file is larger than a key can be. */
+  /** The key file is too large. */
   'KeyTooLarge',
   /** No key is sealed for the validator. */
   'KeyMissing',
-  /** A key file contradicts itself, or is of another validator. */
+  /** The key file is malformed or belongs to another validator. */
   'KeyInvalid',
-  /** The plan that was answered or taken is not the one of now. */
+  /** The plan has changed since you read it. */
   'PlanChanged',
-  /** Another term, or another execution, has taken over. Ordinary. */
+  /** Another term or execution has taken over. This is normal. */
   'StaleTerm',
   /** The validator is not enrolled. */
   'LeaseMissing',
-  /** An item of the table is not as it was written. */
+  /** An item in the lease table is malformed. */
   'LeaseInvalid',
-  /** The table gives no answer: what was asked may or may not have happened. */
+  /** The lease table did not answer. */
   'LeaseUnreachable',
-  /** The validator has a lease already. */
+  /** The validator is already enrolled. */
   'AlreadyEnrolled',
-  /** The approval is of another plan, or its time is over. */
+  /** The approval is for another plan, has expired, or was not confirmed. */
   'ApprovalInvalid',
-  /** Nothing waits for an answer. */
+  /** No request is pending. */
   'ApprovalUnknown',
-  /** The time for an answer is over. */
+  /** The request has expired. */
   'ApprovalExpired',
-  /** This person may not answer: no approver, the one who asked, or one who has answered. */
+  /** You are not an approver, made the request yourself, or have already answered. */
   'ApproverNotAllowed',
   /** The validator is paused. */
   'Paused',
-  /**
-   * The breaker of the fleet is open: no term is taken and no key released until a person has
-   * cleared it.
-   */
+  /** The breaker is open. Baton takes no term and releases no key until someone clears it. */
   'FleetFrozen',
-  /** What was to be cleared is not what is suspected now. */
+  /** The breaker has changed since you read it. */
   'BreakerChanged',
-  /** Another execution has put the same question to people. */
+  /** Another execution has already sent the same request. */
   'QuestionOpen',
-  /** The stack acts on nothing: DryRun is on. */
+  /** The stack moves nothing because `DryRun` is on. */
   'DryRun',
-  /** The node that is to sign is not fit to. */
+  /** The standby is not ready to take over. */
   'CandidateNotReady',
-  /** What was found is no proof of this term, or none that the policy accepts. */
+  /** The evidence is for another term, or the policy does not accept it. */
   'EvidenceRefused',
-  /**
-   * As policy and machine are, nothing could prove that the recorded active cannot sign: nothing
-   * was started.
-   */
+  /** No accepted proof is available for the recorded active, so Baton started nothing. */
   'EvidenceImpossible',
-  /** The chain shows the validator's signatures: what is stated or to be written would be false. */
+  /** The chain shows that the validator is still signing. */
   'HolderSigns',
-  /** A recovery cannot go on: something else moves the validator, or moved it. */
+  /** Another execution is moving the validator, or has moved it. */
   'RecoverRefused',
-  /** No duty can be ruled out as signed before. */
+  /** Baton cannot determine the last duty that may have been signed. */
   'WatermarkUnknown',
-  /** SSM gives no answer, or the document did not do what it must. */
+  /** SSM did not answer, or the command failed on the node. */
   'CommandFailed',
-  /** EC2 gives no answer, or refuses. */
+  /** The power request failed or timed out. */
   'PowerFailed',
-  /** KMS gives no answer, or refuses. */
+  /** KMS refused the request or did not answer. */
   'KeyServiceFailed',
-  /** A service gives no answer, or an execution cannot be found. */
+  /** A service did not answer, or the execution was not found. */
   'WorkflowFailed',
-  /** The chain cannot be seen, so it confirms nothing. */
+  /** Baton cannot observe the chain. */
   'ProbeFailed',
-  /** The guard does not start: its configuration or its state is unsafe. */
+  /** The guard's configuration or state is unsafe. */
   'GuardRefused',
   /**
-   * Others could write to the configuration, the keys or the watermark of a guard, or to a folder
-   * above them.
+   * Other users can write to the guard's configuration, keys or watermark, or to a parent folder.
    */
   'PathUnsafe',
-  /** The folder of the keys is on a disk. */
+  /** The key folder is on a disk. */
   'KeyStorageUnsafe',
-  /** Keys in memory could be written to a disk. */
+  /** Swap could write keys to a disk. */
   'SwapUnsafe',
-  /**
-   * The machine is set up to write its memory, keys and all, to a disk, and to go on later where it
-   * was.
-   */
+  /** The machine can hibernate, which writes keys to a disk. */
   'HibernationUnsafe',
-  /** The clocks of the node do not only go forward, or none of them counts a suspended machine. */
+  /** The node's clocks can run backwards, or none counts time spent suspended. */
   'ClockUnsafe',
-  /** Another guard writes with this node's identity: a copied machine or disk. */
+  /** Another guard uses this node's identity, probably on a copied machine or disk. */
   'NodeCloned',
-  /** The signer refuses a signature. */
+  /** The signer refused to sign. */
   'SignerRefused',
-  /** A drill did not get where it must. */
+  /** A drill did not end as expected. */
   'DrillFailed',
-  /** A real drill would not be safe or quiet now. */
+  /** A real drill would be unsafe or disruptive now. */
   'DrillRefused',
   /** There is no such validator. */
   'ValidatorUnknown',
-  /** The lease table is no lock. */
+  /** The lease table is not strongly consistent, so it cannot serve as a lock. */
   'TableUnsafe',
   /**
-   * The table, or the lease in it, was restored or replaced, and not every node is known to rest on
-   * it: nobody is released.
+   * The table or lease was restored or replaced. Baton releases no key until every node uses it.
    */
   'TableReplaced',
-  /** It is not the code of the newest alert test. */
+  /** The code does not match the latest alert test. */
   'AlertTestUnknown',
-  /** A message to people did not leave. */
+  /** An alert could not be sent. */
   'AlertFailed',
-  /** A move of this validator is planned already: cancel that one first. */
+  /** The validator already has a planned move. Cancel it first. */
   'MovePlanned',
-  /** No move of this name is planned: baton status shows those that are. */
+  /** There is no such planned move. */
   'MoveUnknown',
-  /**
-   * The custody of a validator never changes: the arbiter would have to be closed, or the holder
-   * fenced, and the validator enrolled anew.
-   */
+  /** `custody` cannot change after enrolment. */
   'CustodyFixed',
-  /**
-   * Custody gate: all members sign, so there is nothing to move, and whoever is down is to be
-   * mended.
-   */
+  /** With custody gate all members sign, so there is nothing to move. */
   'NothingToMove',
-  /** Custody gate: there is no arbiter, so nothing is signed. */
+  /** The validator has custody gate but no arbiter, so it cannot sign. */
   'ArbiterMissing',
-  /** Custody gate: the arbiter is closed, and nothing is signed ever again through it. */
+  /** The arbiter is permanently closed. */
   'ArbiterClosed',
-  /** A step of `baton node` or `baton upgrade` failed. The same command goes on from there. */
+  /** A step of `baton node` or `baton upgrade` failed. Run the command again to continue. */
   'SetupFailed',
-  /**
-   * A validator is not well, or its planned move did not succeed. Later validators were not
-   * touched.
-   */
+  /** A validator is unhealthy, or its planned move failed. Later validators were not touched. */
   'UpgradeStopped',
-  /** The node or the validator cannot leave now. */
+  /** The node or validator is still in use. */
   'StillInUse',
   /** The validator is retired. */
   'ValidatorRetired',
-  /** No earlier configuration is kept. */
+  /** No earlier configuration is stored. */
   'NothingToUndo',
 ] as const;
 

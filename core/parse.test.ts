@@ -174,7 +174,7 @@ describe('validators.yaml', () => {
       refusal(() => parseValidatorsFile(fileOf(one(), one()), registry)).toJSON(),
     ).toStrictEqual({
       code: 'ConfigInvalid',
-      message: 'validator hub-1 stands twice',
+      message: 'validator hub-1 is listed twice',
       field: 'validators',
       fix: 'Remove one of them.',
     });

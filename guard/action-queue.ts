@@ -22,7 +22,7 @@ export class ActionQueue {
   /** False when the queue is full. An action that fails is logged, and the next one still runs. */
   add(name: string, act: () => Promise<void>): boolean {
     if (this.#queued >= maxQueued) {
-      this.#say(`Too much waits to be done: ${name} is left to the next cycle.`);
+      this.#say(`Too many actions are queued: ${name} is left to the next cycle.`);
       return false;
     }
     this.#queued += 1;

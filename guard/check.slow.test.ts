@@ -78,7 +78,7 @@ describe('what the installer asks the guard', () => {
   test('a line break in a value cannot make a line of its own', async () => {
     await expect(
       checkedConfig(config({ build: 'b\nunit=other.service' }), [], machine),
-    ).rejects.toThrow('holds a character that a unit file cannot');
+    ).rejects.toThrow('contains a character that is not allowed in a unit file');
   });
   test('custody gate needs a chain whose signer asks the arbiter, and has no other way', async () => {
     expect(await checkedConfig(config({ custody: 'gate' }), [], machine)).toContain(

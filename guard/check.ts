@@ -89,7 +89,7 @@ export const checkedConfig = async (
   if (wrong !== undefined) {
     throw new BatonError(
       'ConfigInvalid',
-      `${JSON.stringify(wrong)} holds a character that a unit file cannot`,
+      `${JSON.stringify(wrong)} contains a character that is not allowed in a unit file`,
       { fix: 'Use plain ASCII there.' },
     );
   }

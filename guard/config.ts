@@ -101,7 +101,7 @@ export const loadGuardConfig = (file: string): GuardConfig => {
   let text: string;
   try {
     if ((statSync(file).mode & othersMayWrite) !== 0) {
-      throw refuse(file, `${file} can be written by others than its owner`);
+      throw refuse(file, `${file} is writable by users other than its owner`);
     }
     text = decodeText(readFileSync(file));
   } catch (cause) {

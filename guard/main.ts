@@ -80,7 +80,7 @@ let saidWaiting = false;
  */
 const waitsForTable = (watchdog: Watchdog): void => {
   watchdog.feed();
-  if (!saidWaiting) say('The table gives no answer yet; nothing is held or signed until it does.');
+  if (!saidWaiting) say('The table has not answered yet; nothing is held or signed until it does.');
   saidWaiting = true;
 };
 
@@ -332,7 +332,8 @@ const main = async (): Promise<void> => {
   say(
     `Guard of ${config.validator} on ${config.node}: ${timingArithmetic(config.timing).sentence}`,
   );
-  if (isDrill(config, process.env['BATON_ROOT'])) say('A drill: the machine is not looked at.');
+  if (isDrill(config, process.env['BATON_ROOT']))
+    say('This is a drill: the machine checks are skipped.');
   else await refuseUnsafe({ config, configFile, as: 'guard', machine: thisMachine });
   lockGuard({
     validator: config.validator,

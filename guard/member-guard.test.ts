@@ -269,7 +269,7 @@ test('a node that is no member opens no key', async () => {
     bench.member = undefined;
     await bench.during(5_000);
     expect(bench.opens).toBe(0);
-    expect(bench.said).toContain('This node is no member: it signs nothing.');
+    expect(bench.said).toContain('This node is not a member: it signs nothing.');
     bench.member = memberOf();
     await bench.during(2_000);
     expect(signs(bench)).toBe(true);

@@ -103,11 +103,13 @@ export class MemberGuard {
     const member = found && mayAsk(found) ? found : null;
     this.#member = member?.version ?? null;
     if (this.#held !== null && this.#held !== this.#member) {
-      this.#say(member === null ? 'This node is a member no more.' : 'Its membership has changed.');
+      this.#say(
+        member === null ? 'This node is no longer a member.' : 'Its membership has changed.',
+      );
       this.#drop();
       return;
     }
-    if (member === null) this.#say('This node is no member: it signs nothing.');
+    if (member === null) this.#say('This node is not a member: it signs nothing.');
     else if (this.#held === null && this.#actions.idle) {
       this.#actions.add('open', () => this.#open(member, signal));
     }

@@ -216,7 +216,7 @@ test.each<[string, Changes, string[]]>([
     'what cannot be told',
     { kernel: { '/proc/self/mountinfo': null } },
     [
-      'KeyStorageUnsafe paths.keyDir: /run/baton/hub-1 is on a file system that cannot be told: expected tmpfs or ramfs',
+      'KeyStorageUnsafe paths.keyDir: /run/baton/hub-1 is on an unknown file system: expected tmpfs or ramfs',
     ],
   ],
 ])('keys on %s', async (_, changes, expected) => {
@@ -330,7 +330,7 @@ test.each<[string, Changes, string]>([
   for (const as of ['guard', 'check'] as const) {
     const kernelOf = { ...changes.kernel, '/sys/fs/cgroup/cgroup.controllers': 'memory' };
     expect(await refusals({ ...changes, as, kernel: kernelOf })).toEqual([
-      `HibernationUnsafe hibernation: is set up (${by}): expected none: it writes the keys in memory to a disk, and a machine that wakes up signs on`,
+      `HibernationUnsafe hibernation: is set up (${by}): expected none: it writes the keys in memory to a disk, and a machine that wakes up keeps signing`,
     ]);
   }
 });

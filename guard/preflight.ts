@@ -236,7 +236,7 @@ const storageOf = ({ machine, config }: PreflightInput) =>
 const storageFaults: Check = (asked) => {
   const mount = storageOf(asked);
   if (mount !== null && memoryTypes.includes(mount.type)) return [];
-  const is = mount === null ? 'on a file system that cannot be told' : `on ${mount.type}`;
+  const is = mount === null ? 'on an unknown file system' : `on ${mount.type}`;
   const fix = `mount -t tmpfs -o mode=0755 tmpfs /run  # findmnt --target ${quoted(asked.config.paths.keyDir)} shows what is there`;
   return [
     refuse('KeyStorageUnsafe', {
@@ -296,7 +296,7 @@ const hibernationFaults: Check = (asked) => {
   const by = hibernatesBy(asked.machine, () => swapsOn(asked));
   if (by === null) return [];
   const expected =
-    'none: it writes the keys in memory to a disk, and a machine that wakes up signs on';
+    'none: it writes the keys in memory to a disk, and a machine that wakes up keeps signing';
   const fix =
     'grubby --update-kernel=ALL --args=nohibernate && reboot  # Debian and Ubuntu: add nohibernate to GRUB_CMDLINE_LINUX in /etc/default/grub, then ' +
     'update-grub && reboot. An EC2 instance: launch another one without hibernation';
@@ -327,7 +327,7 @@ const told = (code: PreflightCode, check: Check, asked: PreflightInput): readonl
   try {
     return check(asked);
   } catch (cause) {
-    const is = `not to be told (${(cause as Error).message})`;
+    const is = `unknown (${(cause as Error).message})`;
     return [
       refuse(code, {
         field: 'machine',

@@ -257,7 +257,7 @@ export class Reporter {
 
   #closed(why: string): BatonError {
     if (!this.#state.wentBack) {
-      return new BatonError('NodeCloned', why, { fix: 'docs/decisions/0040-cloned-machine.md' });
+      return new BatonError('NodeCloned', why, { fix: 'docs/runbooks/NeedsPerson.md' });
     }
     return new BatonError('TableReplaced', why, { fix: 'docs/runbooks/TableUnsafe.md' });
   }

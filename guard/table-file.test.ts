@@ -37,7 +37,7 @@ describe('which table a guard rests on', () => {
       expect(home.moved).toBe(facts === copy);
       expect(said).toEqual(
         facts === copy
-          ? ['This guard rests on table table-b; the one before it on this disk rested on table-a.']
+          ? ['This guard uses table table-b; the previous guard on this disk used table-a.']
           : [],
       );
       expect((await ask(dir, facts)).home.moved).toBe(facts === copy);

@@ -47,7 +47,7 @@ export const homeOf = async (of: {
   const facts = await of.identity();
   if (facts === null) {
     say(
-      'DynamoDB does not tell which table this is: the guard works on, and does not say where it rests.',
+      'DynamoDB did not report the id of the table. The guard keeps working, but cannot report which table it uses.',
     );
     return nowhere;
   }
@@ -58,7 +58,7 @@ export const homeOf = async (of: {
   const moved = kept === null ? restored !== null : kept !== id;
   if (moved) {
     say(
-      `This guard rests on table ${id}; the one before it on this disk rested on ${kept ?? 'a table that it did not keep'}.`,
+      `This guard uses table ${id}; the previous guard on this disk used ${kept ?? 'a table that it did not record'}.`,
     );
   }
   const keep = (): void => {

@@ -47,7 +47,7 @@ export const keepTerm = (stateDir: string, term: Term, disk: Disk = realDisk): v
       'GuardRefused',
       `a command has seen term ${seen} on this node, and the lease names term ${term}`,
       {
-        fix: 'Was the table, or this lease, put back from a copy? Go on as docs/runbooks/TableUnsafe.md says.',
+        fix: 'Was the table, or this lease, restored from a backup? Follow docs/runbooks/TableUnsafe.md.',
       },
     );
   }

@@ -30,13 +30,13 @@ const known = ['execution', 'input', 'plan', 'config', 'timings', 'lease', 'bund
 
 const once = (records: readonly BundleRecord[]): Claim => {
   const doubled = known.find((kind) => contentsOf(records, kind).length > 1);
-  if (doubled !== undefined) return broken('records', `It holds more than one record ${doubled}.`);
+  if (doubled !== undefined) return broken('records', `It has more than one ${doubled} record.`);
   const missing = (['bundle', 'execution', 'timings'] as const).find(
     (kind) => contentsOf(records, kind).length === 0,
   );
   return missing === undefined
     ? holds('records', 'It holds one execution.')
-    : broken('records', `It holds no record ${missing}.`);
+    : broken('records', `It has no ${missing} record.`);
 };
 
 interface Planned {
@@ -59,17 +59,17 @@ const tellPlan = (records: readonly BundleRecord[], found: Planned | undefined):
       : broken(claim, 'Its plan cannot be read.');
   }
   if (hashOf(found.plan) !== found.planHash) {
-    return broken(claim, 'The plan does not have the hash that stands beside it.');
+    return broken(claim, 'The plan does not match its recorded hash.');
   }
   if (
     found.plan.execution !== execution?.['execution'] ||
     found.plan.validator !== execution['validator']
   ) {
-    return broken(claim, 'The plan is of another execution.');
+    return broken(claim, 'The plan belongs to another execution.');
   }
   return holds(
     claim,
-    `The plan has the hash ${String(found.planHash).slice(0, 12)} that people were asked about.`,
+    `The plan has the hash ${String(found.planHash).slice(0, 12)}, which the approval request named.`,
   );
 };
 
@@ -82,12 +82,12 @@ const tellConfig = (records: readonly BundleRecord[], found: Planned | undefined
   if (stored['hash'] !== found.plan.config) {
     return unknown(
       claim,
-      'The configuration was changed after the plan was made: the one of the plan is not in it.',
+      'The configuration was changed after the plan was made: the bundle does not have the version that the plan used.',
     );
   }
   return hashOf(stored['config']) === stored['hash']
     ? holds(claim, 'The configuration is the one that the plan was made with.')
-    : broken(claim, 'The configuration does not have the hash that stands beside it.');
+    : broken(claim, 'The configuration does not match its recorded hash.');
 };
 
 const exit = z.looseObject({
@@ -115,8 +115,8 @@ const inOrder = (records: readonly BundleRecord[]): Claim => {
   const ids = contentsOf(records, 'event').map(({ id }) => Number(id));
   if (ids.length === 0) return unknown('history', 'It holds no history.');
   return ids.every((id, index) => id === index + 1)
-    ? holds('history', `The history is whole: ${ids.length} events in a row.`)
-    : broken('history', 'Events of the history are missing, or not in their order.');
+    ? holds('history', `The history is complete: ${ids.length} events in a row.`)
+    : broken('history', 'History events are missing or out of order.');
 };
 
 const tellRelease = (records: readonly BundleRecord[]): Claim => {
@@ -177,7 +177,7 @@ const tellApproval = (records: readonly BundleRecord[], found: Planned | undefin
     others.length >= found.plan.approval.quorum &&
     others.length === yes.size
     ? holds(claim, `The plan was approved by ${others.join(', ')}, none of whom had asked for it.`)
-    : broken(claim, 'The key was released and the plan was not approved as it asks.');
+    : broken(claim, 'The key was released and the plan lacks the required approvals.');
 };
 
 /**

@@ -80,23 +80,19 @@ describe('a bundle', () => {
     });
   });
   test('of no records says nothing', () => {
-    expect(whyOf(bundleOf([]).text)).toEqual([1, 'it is no head of format baton-bundle/1']);
+    expect(whyOf(bundleOf([]).text)).toEqual([1, 'it is not a header of format baton-bundle/1']);
   });
 });
 
 describe('a check tells', () => {
-  const noHead = 'it is no head of format baton-bundle/1';
-  const noRecord = 'it is no record of this format';
+  const noHead = 'it is not a header of format baton-bundle/1';
+  const noRecord = 'it is not a record of this format';
   test.each<[string, string, [number | null, string]]>([
     ['an empty file', '', [1, noHead]],
     ['no JSON', joined(['baton', ...lines.slice(1)]), [1, noHead]],
     ['another format', text.replace('baton-bundle/1', 'baton-bundle/2'), [1, noHead]],
     ['a head with more in it', text.replace('{"format"', '{"about":1,"format"'), [1, noHead]],
-    [
-      'a file that was cut off',
-      text.slice(0, -1),
-      [null, 'its last line does not end: something was cut off'],
-    ],
+    ['a file that was cut off', text.slice(0, -1), [null, 'its last line is cut off']],
     [
       'a line that was cut off',
       joined([...lines.slice(0, 3), String(lines[3]).slice(0, -9)]),
@@ -118,12 +114,12 @@ describe('a check tells', () => {
     [
       'another content',
       text.replace('ExecutionStarted', 'ExecutionStopped'),
-      [3, 'its content does not have the hash that it gives'],
+      [3, 'its content does not match its hash'],
     ],
     [
       'another kind',
       text.replace('"kind":"event"', '"kind":"evens"'),
-      [3, 'its content does not have the hash that it gives'],
+      [3, 'its content does not match its hash'],
     ],
     [
       'the last record gone',
@@ -163,12 +159,12 @@ describe('a check tells', () => {
     [
       'another last hash',
       text.replace(`"last":"${last}"`, `"last":"${'0'.repeat(64)}"`),
-      [1, 'the head gives another last hash than the last record has'],
+      [1, 'the last hash in the head does not match the last record'],
     ],
     [
       'other counts of kinds',
       text.replace('"event":2', '"event":3'),
-      [1, 'the head counts other kinds of records than the file holds'],
+      [1, 'the record kinds in the head do not match the file'],
     ],
   ])('%s', (_, changed, why) => {
     expect(whyOf(changed)).toEqual(why);

@@ -104,16 +104,16 @@ export const checkBundle = (text: string): BundleCheck => {
   }
   const [first, ...lines] = text.split('\n');
   const found = read(head, first);
-  if (!found) return wrong(1, `it is no head of format ${bundleFormat}`);
-  if (lines.pop() !== '') return wrong(null, 'its last line does not end: something was cut off');
+  if (!found) return wrong(1, `it is not a header of format ${bundleFormat}`);
+  if (lines.pop() !== '') return wrong(null, 'its last line is cut off');
   const records: BundleRecord[] = [];
   let last = hashOf(bundleFormat);
   for (const [index, line] of lines.entries()) {
     const at = index + 2;
     const one = read(link, line);
-    if (!one) return wrong(at, 'it is no record of this format');
+    if (!one) return wrong(at, 'it is not a record of this format');
     const { hash: told, ...body } = one;
-    if (hashOf(body) !== told) return wrong(at, 'its content does not have the hash that it gives');
+    if (hashOf(body) !== told) return wrong(at, 'its content does not match its hash');
     if (body.before !== last) {
       return wrong(at, 'it does not follow the record before it: one was removed, added or moved');
     }
@@ -125,10 +125,10 @@ export const checkBundle = (text: string): BundleCheck => {
     return wrong(1, `the head counts ${found.records} records, the file holds ${records.length}`);
   }
   if (found.last !== last) {
-    return wrong(1, 'the head gives another last hash than the last record has');
+    return wrong(1, 'the last hash in the head does not match the last record');
   }
   if (canonicalJson(found.kinds) !== canonicalJson(countsOf(records.map((one) => one.kind)))) {
-    return wrong(1, 'the head counts other kinds of records than the file holds');
+    return wrong(1, 'the record kinds in the head do not match the file');
   }
   return { ok: true, head: found, records };
 };

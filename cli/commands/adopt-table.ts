@@ -46,8 +46,8 @@ const shortestStatement = 20;
 const needFacts = async (context: Context): Promise<TableFacts> => {
   const facts = await context.tableCheck.identity(context.clock.timeout(readMs));
   if (facts) return facts;
-  throw new BatonError('LeaseUnreachable', 'DynamoDB does not tell which table this is', {
-    fix: 'See that you may call dynamodb:DescribeTable on it, then run it again.',
+  throw new BatonError('LeaseUnreachable', 'DynamoDB did not report the id of the table', {
+    fix: 'Check that you may call dynamodb:DescribeTable on it, then run it again.',
   });
 };
 
@@ -67,7 +67,7 @@ const heldAgainst = async (context: Context, file: string): Promise<ConfigsToAdo
   if (other) {
     throw new BatonError(
       'TableReplaced',
-      `${other.config.id} stands otherwise in this table: a node that was added after the copy is not known here`,
+      `${other.config.id} is configured differently in this table: it may lack a node that was added after the backup`,
       { field: other.config.id, fix: `baton apply ${file}` },
     );
   }
@@ -83,7 +83,7 @@ const heldAgainst = async (context: Context, file: string): Promise<ConfigsToAdo
       ),
       ...kept.map(
         (id) =>
-          `${id}: not in ${file}. Nobody is released for it before it is adopted with a file that has it.`,
+          `${id}: not in ${file}. Baton will not release its key until you adopt the table with a file that lists it.`,
       ),
     ],
   };
@@ -114,7 +114,7 @@ const machineOf = (
   );
   const [first] = found;
   if (!first) {
-    throw new BatonError('HolderUnknown', `${name} is no node of the file`, {
+    throw new BatonError('HolderUnknown', `${name} is not a node in the file`, {
       field: '--without',
       fix: 'Give its name or its id as the file has it.',
     });
@@ -129,7 +129,7 @@ const machineOf = (
   if (here) {
     throw new BatonError(
       'InputInvalid',
-      `${name} reports into this table: there is nothing to state about it`,
+      `${name} reports to this table, so it needs no statement`,
       {
         field: '--without',
         fix: `baton status ${here.one.config.id}`,
@@ -182,9 +182,9 @@ const stated = async (
 };
 
 const placeText: Readonly<Record<GuardPlace, string>> = {
-  here: 'rests on this table',
-  elsewhere: 'rests on ANOTHER table',
-  unknown: 'has not said that it rests on this table',
+  here: 'uses this table',
+  elsewhere: 'uses ANOTHER table',
+  unknown: 'has not reported that it uses this table',
 };
 
 interface AdoptionStatus {
@@ -289,11 +289,11 @@ export const adoptTable = async (
   if (
     !options.yes &&
     !(await context.confirm(
-      'Are all guards stopped that rested on the table before, and is this the table from now on?',
+      'Have all guards on the previous table stopped, and should Baton use this table from now on?',
     ))
   ) {
     return {
-      lines: ['Nothing was written. Add --yes to write without a question.'],
+      lines: ['Nothing was written. Add --yes to skip the confirmation.'],
       json: { ...json, adopted: false },
       exitCode: exitCodes.refused,
     };
@@ -304,7 +304,7 @@ export const adoptTable = async (
       found,
     ))
   ) {
-    throw new BatonError('PlanChanged', 'somebody else adopted it in between', {
+    throw new BatonError('PlanChanged', 'somebody else adopted it in the meantime', {
       fix: `baton adopt-table ${file}`,
     });
   }

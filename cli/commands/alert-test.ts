@@ -39,15 +39,15 @@ const toldOf = async (context: Context, id: string): Promise<Relays | undefined>
 
 const send = async (context: Context, wait: boolean): Promise<Answer> => {
   const { by, test: id = '' } = await context.requests.request({ want: 'alert-test' });
-  const next = '  next: baton alert-test --ack CODE   (CODE stands in the message)';
-  const sent = 'A test message is on its way to everybody whom alerts reach.';
+  const next = '  next: baton alert-test --ack CODE   (CODE is in the message)';
+  const sent = 'A test message is on its way to all alert recipients.';
   if (!wait) return { lines: [sent, next], json: { sent: true, by, test: id } };
-  context.output.progress('The topic took it. Waiting for what the relay makes of it.');
+  context.output.progress('SNS accepted it. Waiting for the relay’s results.');
   const relays = await toldOf(context, id);
   const told = relays
     ? linesOf(relays)
     : [
-        '  No relay has told anything within a minute: the stack has none, or it fails (docs/alerts.md).',
+        '  No relay reported within a minute: the stack has none, or it is failing (docs/alerts.md).',
       ];
   return {
     lines: [sent, '  topic: taken', ...told, next],
@@ -77,7 +77,7 @@ const status = async (context: Context): Promise<Answer> => {
             `The last one that was acknowledged: at ${utcOf(acknowledged.atMs)} by ${acknowledged.by}.`,
           ]
         : []),
-      ...(relays ? linesOf(relays) : ['  No relay has told anything of it.']),
+      ...(relays ? linesOf(relays) : ['  No relay has reported on it.']),
     ],
     json: {
       newest: {

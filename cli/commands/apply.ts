@@ -48,7 +48,7 @@ const noAnswer = ({ id }: ValidatorConfig, cause: unknown): BatonError =>
     `no answer to the enrolment of ${id}: it may or may not have happened`,
     {
       cause,
-      fix: 'Run the same command again: it finds out.',
+      fix: 'Run the same command again to find out.',
     },
   );
 
@@ -124,7 +124,7 @@ const openOne = async (
     }
     if (outcome.outcome === 'unknown') throw noAnswer(config, outcome.cause);
   });
-  return `${config.id}: its arbiter is open above ${dutyOf(floor)}; next: baton gate add ${config.id} NODE, for each that is to sign`;
+  return `${config.id}: its arbiter is open above ${dutyOf(floor)}; next: baton gate add ${config.id} NODE, for each node that should sign`;
 };
 
 /**
@@ -165,10 +165,10 @@ const floorOf = async (context: Context, config: ValidatorConfig): Promise<Floor
   });
   if (floor) return { floor, low: mark === undefined ? null : lowFloor(config, mark, head) };
   const why =
-    'too few vantages show the head of the chain, so no duty can be ruled out as signed before';
+    'too few vantages show the head of the chain, so Baton cannot tell which duties may already be signed';
   throw new BatonError('WatermarkUnknown', `${config.id}: ${why}`, {
     field: 'vantages',
-    fix: 'Check the urls of the vantages, then run it again.',
+    fix: 'Check the vantage URLs, then run it again.',
   });
 };
 
@@ -191,12 +191,12 @@ const requireLock = async (context: Context): Promise<void> => {
     throw new BatonError('TableUnsafe', sentence, {
       fix:
         next ??
-        'Use a table of one Region, or a strongly consistent one (both ReplicaRegion parameters of the stack), and enrol there.',
+        'Use a single-Region table, or a strongly consistent one (both ReplicaRegion parameters of the stack), and enrol there.',
     });
   }
   if (state === 'unknown') {
     throw new BatonError('LeaseUnreachable', sentence, {
-      fix: 'See that you may call dynamodb:DescribeTable on it, then run it again.',
+      fix: 'Check that you may call dynamodb:DescribeTable on it, then run it again.',
     });
   }
 };
@@ -277,7 +277,7 @@ export const writeOver = async (
     before.length === 0 ? 'nothing was written' : `written before that: ${before.join('; ')}`;
   throw new BatonError(
     'PlanChanged',
-    `${config.id}: somebody wrote another configuration in between; ${done}`,
+    `${config.id}: somebody wrote another configuration in the meantime; ${done}`,
     {
       fix: 'Read what the file would change now: baton plan validators.yaml',
     },
@@ -323,7 +323,7 @@ export const apply = async (
     };
   }
   const refused = {
-    lines: ['Nothing was written. Add --yes to write without a question.'],
+    lines: ['Nothing was written. Add --yes to skip the confirmation.'],
     json: { ...json, applied: false },
     exitCode: 4,
   };

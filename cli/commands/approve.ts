@@ -33,7 +33,7 @@ const maxTries = 12;
 const againMs = durationMs(10_000);
 
 const nothingWaits = (validator: ValidatorId, purpose: string): BatonError =>
-  new BatonError('ApprovalUnknown', `nothing of ${validator} waits for an ${purpose}`, {
+  new BatonError('ApprovalUnknown', `${validator} has no pending ${purpose}`, {
     fix: `baton status ${validator}`,
   });
 
@@ -49,10 +49,10 @@ const planOf = (
   const digits = record.planHash.slice(0, shownDigits);
   throw new BatonError(
     'PlanChanged',
-    `plan ${plan.slice(0, 64)} is not the one that waits: that is ${digits}`,
+    `plan ${plan.slice(0, 64)} is not the pending plan, which is ${digits}`,
     {
       field: '--plan',
-      fix: `Read the plan that waits (baton status ${validator}), then type: baton ${answer} ${validator} --plan ${digits}`,
+      fix: `Read the pending plan (baton status ${validator}), then type: baton ${answer} ${validator} --plan ${digits}`,
     },
   );
 };
@@ -64,14 +64,14 @@ const planOf = (
 const askStatement = async (context: Context, record: WaitingRecord): Promise<string> => {
   const names = nodeNamesOf(record);
   context.output.progress(record.sentence);
-  context.output.progress(`${atStake} Attest only what you did yourself and have seen to hold.`);
+  context.output.progress(`${atStake} Attest only to what you did and checked yourself.`);
   const deed = await context.ask('What did you do?');
   const typed =
-    deed === null ? null : await context.ask('Type the name of the node that you did it to:');
+    deed === null ? null : await context.ask('Type the name of the node that you stopped:');
   if (deed === null || typed === null) {
-    throw new BatonError('InputInvalid', 'there is no terminal to ask at what you did', {
+    throw new BatonError('InputInvalid', 'there is no terminal to ask for your statement', {
       field: '--statement',
-      fix: `Type baton attest ${record.validator} at a terminal. A script gives its own words, with the name of the node, by --statement.`,
+      fix: `Type baton attest ${record.validator} at a terminal. In a script, use --statement and name the node in it.`,
     });
   }
   if (names.length === 0 || names.some((name) => name.toLowerCase() === typed.toLowerCase())) {
@@ -81,7 +81,7 @@ const askStatement = async (context: Context, record: WaitingRecord): Promise<st
     'InputInvalid',
     `you typed ${typed.slice(0, 80) || 'nothing'}; the node that was fenced is ${names.join(', ')}`,
     {
-      fix: `Look at which machine you did it, then: baton attest ${record.validator}`,
+      fix: `Check which machine you stopped, then: baton attest ${record.validator}`,
     },
   );
 };
@@ -108,7 +108,7 @@ const giveWaiting = async (
     context.output.progress(`Not counted yet: ${error.message}`);
     if (
       !(await context.confirm(
-        'Have you seen yourself that it is off, and does your word count without the chain?',
+        'Did you see for yourself that it is off, and do you attest without confirmation from the chain?',
       ))
     ) {
       throw error;
@@ -163,7 +163,7 @@ export const answer = async (
   const statement = asks && record ? await askStatement(context, record) : given;
   if (record && options.purpose === 'approval' && options.answer === 'approve') {
     if (!(await isMeant(context, record))) {
-      throw new BatonError('ApprovalInvalid', 'you did not approve; the plan still waits', {
+      throw new BatonError('ApprovalInvalid', 'you did not approve; the plan is still pending', {
         fix: `To end it: baton deny ${config.id}`,
       });
     }

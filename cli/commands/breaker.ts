@@ -36,7 +36,7 @@ const nextLines = ({ open, last }: Frozen): string[] => {
   return onlyStops
     ? [`  to let failovers start again: baton breaker --clear ${last}`]
     : [
-        '  first: docs/runbooks/TwoSignersSuspected.md, for each validator that is named; look on the chain what was signed',
+        '  first: docs/runbooks/TwoSignersSuspected.md, for each validator named; check on the chain what was signed',
         `  then:  baton breaker --clear ${last}`,
       ];
 };
@@ -64,12 +64,12 @@ const readHalfway = async ({ records, lease }: Context): Promise<readonly string
 
 const halfwayLines = (halfway: readonly string[] | null, frozen: boolean): string[] => {
   if (halfway === null) {
-    return ['Not every lease could be read: baton status says where nobody signs.'];
+    return ['Not every lease could be read: baton status shows which validators are not signing.'];
   }
   if (halfway.length === 0) return [];
   const when = frozen ? 'after the stop' : 'next';
   return [
-    `Nobody signs for ${halfway.join(', ')}: the holder is fenced, or is being fenced, and no other was released.`,
+    `Nobody signs for ${halfway.join(', ')}: the holder is fenced, or is being fenced, and no other node has received the key.`,
     ...halfway.map((validator) => `  ${when}: baton failover ${validator}`),
   ];
 };
@@ -136,7 +136,7 @@ const clear = async (
       atMs: context.clock.epochMs(),
     }))
   ) {
-    throw new BatonError('BreakerChanged', 'somebody else cleared it in between', {
+    throw new BatonError('BreakerChanged', 'somebody else cleared it in the meantime', {
       fix: 'baton breaker',
     });
   }
@@ -189,9 +189,9 @@ const trip = async (context: Context, words: string): Promise<Answer> => {
   const halfway = await readHalfway(context);
   return {
     lines: [
-      ...(fresh ? [] : ['All failovers were stopped before.']),
+      ...(fresh ? [] : ['All failovers were already stopped.']),
       `${frozen.sentence} ${whileFrozen}`,
-      ...(told || !fresh ? [] : ['Nobody else was told: tell those who are on call.']),
+      ...(told || !fresh ? [] : ['No alert was sent. Tell the on-call engineer.']),
       ...halfwayLines(halfway, true),
       ...nextLines(frozen),
     ],

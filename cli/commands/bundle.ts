@@ -33,7 +33,7 @@ const validatorOf = (
   if (found.success) return found.data;
   throw new BatonError(
     'WorkflowFailed',
-    `the history of ${execution} does not say of which validator it is`,
+    `the history of ${execution} does not name its validator`,
     { fix: `baton explain ${execution}` },
   );
 };
@@ -47,13 +47,13 @@ const write = (file: string, text: string, force: boolean): void => {
     const there = (cause as NodeJS.ErrnoException).code === 'EEXIST';
     return new BatonError(
       'InputInvalid',
-      there ? `${file} is there already` : `${file} cannot be written: ${(cause as Error).message}`,
+      there ? `${file} already exists` : `${file} cannot be written: ${(cause as Error).message}`,
       {
         cause,
         field: '--out',
         fix: there
-          ? 'Give another file with --out, or write over it with --force.'
-          : 'Give a file that can be written with --out.',
+          ? 'Give another file with --out, or overwrite it with --force.'
+          : 'Give a writable path with --out.',
       },
     );
   };
@@ -135,7 +135,7 @@ export const bundle = async (
         ? ['It is still running: make another one when it has ended.']
         : []),
       `Last hash: ${last}`,
-      'Keep this hash apart from the file: whoever has both knows that no record was changed.',
+      'Store this hash separately from the file. With it you can prove that no record was changed.',
       `  next: baton verify-bundle ${file} --expect ${last}`,
     ],
     json: { validator: found.validator, execution, file, records: records.length, last },

@@ -63,7 +63,7 @@ export const exportKey = async (
   }
   const file = options.out ?? `${validator}.sealed.json`;
   if ((await textOf(file))?.includes('"keyArn"') === false) {
-    throw new BatonError('InputInvalid', `${file} is there, and is no exported key`, {
+    throw new BatonError('InputInvalid', `${file} exists and is not an exported key`, {
       field: '--out',
       fix: 'Name another file with --out.',
     });

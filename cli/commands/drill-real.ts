@@ -102,7 +102,7 @@ const checkQuiet = async (context: Context, { id: validator }: ValidatorConfig):
   const [running] = await context.workflow.list({ running: true });
   if (running) {
     throw refused(
-      `${running.name} runs; a drill waits until nothing does`,
+      `${running.name} is running; a drill cannot start until it ends`,
       `baton explain ${running.name}`,
     );
   }
@@ -133,7 +133,7 @@ const checkFit = async (context: Context, validator: ValidatorId): Promise<void>
   if (!bad) return;
   const { check, node, sentence } = bad;
   throw refused(
-    `a failover could not go well now: ${check}${node === null ? '' : ` of ${node}`}: ${sentence}`,
+    `a failover could not succeed now: ${check}${node === null ? '' : ` of ${node}`}: ${sentence}`,
     `baton doctor ${validator}`,
   );
 };
@@ -171,7 +171,7 @@ class RealDrill {
     const move = { validator, kind: 'switchover', ...(to === undefined ? {} : { to }) } as const;
     await requests.request({ want: 'move', execution, reason: 'drill', move });
     output.progress(
-      `Started ${execution}, the way ${way}. It waits for people where the policy asks for it: baton approve ${validator}`,
+      `Started ${execution}, the way ${way}. If the policy requires approval: baton approve ${validator}`,
     );
     const {
       status,
@@ -233,7 +233,7 @@ class RealDrill {
       lines: [
         ...this.legs.map(legLine),
         ...(why === null ? [] : [why]),
-        ...(open === null ? [] : [`${open} goes on by itself.`]),
+        ...(open === null ? [] : [`${open} keeps running.`]),
         whoMaySign({ config: this.#config, lease, claimRunning: open !== null }),
         ...(next === null ? [] : [`  next: ${next}`]),
       ],
@@ -280,13 +280,13 @@ const drillBoth = async (
   const back = `baton switchover ${validator} --to ${nameOf(from)} --reason drill`;
   if (!moved) {
     return drill.ended(
-      `The way there was not gone: ${there.error ?? there.status}. ${there.cause ?? ''}`.trim(),
+      `The move to the standby failed: ${there.error ?? there.status}. ${there.cause ?? ''}`.trim(),
       `baton explain ${there.execution}`,
     );
   }
   if (there.status !== 'SUCCEEDED') {
     return drill.ended(
-      `There it went, but it ended ${there.error ?? there.status}; it stays there.`,
+      `The validator moved, but the execution ended ${there.error ?? there.status}. It stays on the new node.`,
       `baton explain ${there.execution}`,
     );
   }
@@ -306,13 +306,13 @@ const drillBoth = async (
   });
   if (now instanceof BatonError) {
     return drill.ended(
-      `The way back was not begun: ${now.message.replace(/\.?$/, '.')}`,
+      `The move back did not start: ${now.message.replace(/\.?$/, '.')}`,
       `${now.fix}   (then: ${back})`,
     );
   }
   if (now.term !== after.term) {
     return drill.ended(
-      'Somebody else has moved it meanwhile: there is no way back.',
+      'Somebody else has moved it in the meantime, so the drill will not move it back.',
       `baton history ${validator}`,
     );
   }
@@ -320,7 +320,7 @@ const drillBoth = async (
   return home.status === 'SUCCEEDED'
     ? drill.ended(null, null)
     : drill.ended(
-        `The way back ended ${home.error ?? home.status}. ${home.cause ?? ''}`.trim(),
+        `The move back ended ${home.error ?? home.status}. ${home.cause ?? ''}`.trim(),
         `baton explain ${home.execution}   (then: ${back})`,
       );
 };
@@ -348,9 +348,9 @@ export const drillReal = async (
   await checkFit(context, config.id);
   const target = to === undefined ? 'the standby that Assess chooses' : nodeLabel(config, to);
   for (const line of [
-    `This moves the right to sign of ${config.id}, which is real, from ${nodeLabel(config, lease.holder)} to ${target},`,
+    `This moves the real validator ${config.id} from ${nodeLabel(config, lease.holder)} to ${target},`,
     'and back as soon as the first one is a ready standby again.',
-    'Each way is an execution like every other: assessed, approved where the policy asks for it, fenced before anything is released.',
+    'Each move is a normal switchover: Baton assesses it, asks for any required approval, and fences before it releases the key.',
     `Expected: up to ${missedEachWay} missed duty each way while the active answers. If it does not, nobody signs until a fence is proven.`,
   ]) {
     context.output.progress(line);

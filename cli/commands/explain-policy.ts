@@ -143,10 +143,10 @@ const policyLines = ({ policy, timing }: ValidatorConfig): string[] => {
   return [
     `  mode ${policy.mode}; ${policy.quorum} of ${policy.approvers.join(', ') || 'nobody'} must approve within ${policy.approvalMs / 1_000} s`,
     `  evidence that is accepted: ${policy.evidence.join(', ')}`,
-    ...(lapsed === undefined ? [] : [`    lapsed rests on: ${lapsed}`]),
-    ...(attested === undefined ? [] : [`    attested rests on: ${attested}`]),
-    ...(slack === undefined ? [] : [`    attested in Slack rests on: ${slack}`]),
-    `  at most ${policy.maxPerDay} failovers a day by itself, ${timing.coolDownMs / 1_000} s apart`,
+    ...(lapsed === undefined ? [] : [`    lapsed assumes: ${lapsed}`]),
+    ...(attested === undefined ? [] : [`    attested assumes: ${attested}`]),
+    ...(slack === undefined ? [] : [`    attested in Slack assumes: ${slack}`]),
+    `  at most ${policy.maxPerDay} automatic failovers a day, ${timing.coolDownMs / 1_000} s apart`,
   ];
 };
 
@@ -168,7 +168,7 @@ const riskLines = ({
   ...(sources.length === 0 ? [] : [`    written in ${sources.join(' and ')}`]),
   guardSigns
     ? '  the guard is the signer: lapsed could be a proof'
-    : '  it signs by itself, and the guard stops it: lapsed is never a proof',
+    : '  the client signs, and the guard stops it: lapsed is never a proof',
 ];
 
 const nodesOf = ({ config, lease, reports, silent, quarantined, head }: AssessState) => {
@@ -212,13 +212,13 @@ export const explainPolicy = async (context: Context, name: string): Promise<Ans
           `  ${node.name}: ${node.notReady === null ? 'ready' : `not ready, ${node.notReady}`}${node.holder ? ' (the recorded active)' : ''}`,
       ),
       ...outcomes.flatMap(({ when, code, sentence, next, asksPeople }) => {
-        const goesOn = asksPeople ? 'people are asked' : 'it goes on by itself';
+        const goesOn = asksPeople ? 'people are asked' : 'it proceeds automatically';
         return [
           `If ${when}: ${code ?? goesOn}. ${sentence}`,
           ...(next === null ? [] : [`  next: ${next}`]),
         ];
       }),
-      'DryRun and ApprovalRequired of the stack are not seen from here, nor is the chain.',
+      'This does not check the chain, or the stack’s DryRun and ApprovalRequired.',
     ],
     json: {
       validator: config.id,
@@ -256,7 +256,7 @@ const explainPreconditions = async (context: Context, name: string): Promise<Ans
     node === null ? '' : (state.config.nodes.find(({ id }) => id === node)?.name ?? node);
   return {
     lines: [
-      `${state.config.id}: what Assess would see now, and what each request is held to`,
+      `${state.config.id}: what Assess would see now, and what each kind of request requires`,
       `  ${'watch'.padEnd(8)}${'failover'.padEnd(10)}${'switchover'.padEnd(12)}gate`,
       ...gates.map(({ verdicts, node, ...one }) => {
         const [watch = 'open', failover = 'open', switchover = 'open'] = verdicts.map(
@@ -264,7 +264,7 @@ const explainPreconditions = async (context: Context, name: string): Promise<Ans
         );
         return `  ${watch.padEnd(8)}${failover.padEnd(10)}${switchover.padEnd(12)}${preconditionLine(one, names(node))}`;
       }),
-      `The verdict is supposed; the watch says ${verdict}. DryRun and ApprovalRequired of the stack are not seen from here, nor is the chain.`,
+      `The verdict is assumed; the watch says ${verdict}. This does not check the chain, or the stack’s DryRun and ApprovalRequired.`,
     ],
     json: {
       validator: state.config.id,

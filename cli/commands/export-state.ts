@@ -29,9 +29,9 @@ export const lastMarkOf = async (context: Context, config: ValidatorConfig): Pro
   if (report?.signing === true && !silent.includes(lease.holder)) {
     throw new BatonError(
       'HolderSigns',
-      `${nodeLabel(config, lease.holder)} signs: what it signs from now on would not be in the file`,
+      `${nodeLabel(config, lease.holder)} is still signing, so the file would miss its later signatures`,
       {
-        fix: 'Stop it first: as root on that node, systemctl stop of its guard, which stops the validator; then run this again.',
+        fix: 'Stop its guard with systemctl stop on that node, which also stops the validator. Then run this again.',
       },
     );
   }
@@ -53,7 +53,7 @@ export const lastMarkOf = async (context: Context, config: ValidatorConfig): Pro
       `${config.id}: too few vantages show the head of the chain`,
       {
         field: 'vantages',
-        fix: 'Check the urls of the vantages, then run it again.',
+        fix: 'Check the vantage URLs, then run it again.',
       },
     );
   }

@@ -34,7 +34,7 @@ export interface FailoverOptions {
 
 const windowOf = ({ at, window }: FailoverOptions, nowMs: EpochMs): MoveWindow | undefined => {
   if (at !== undefined && window !== undefined) {
-    throw new BatonError('InputInvalid', '--at and --window say different things', {
+    throw new BatonError('InputInvalid', '--at and --window cannot be combined', {
       field: '--at',
       fix: 'Give one of them.',
     });
@@ -106,7 +106,7 @@ export const follow = async (
     }
     await context.clock.sleep(followMs, signal);
   }
-  throw new BatonError('WorkflowFailed', `${execution} still runs after ${maxLooks} looks`, {
+  throw new BatonError('WorkflowFailed', `${execution} is still running after ${maxLooks} checks`, {
     fix: `baton explain ${execution}`,
   });
 };
@@ -159,7 +159,7 @@ const join = async (
   execution: ExecutionName,
   wait: boolean,
 ): Promise<Answer> => {
-  const line = `${execution} has asked people already; your request joins it.`;
+  const line = `${execution} is already waiting for approval; your request joins it.`;
   if (!wait) {
     return {
       lines: [line, `  next: baton status ${validator}`],

@@ -132,7 +132,7 @@ const write = async (
   if (await context.members.write(next, before?.version ?? null)) return;
   throw new BatonError(
     'StaleTerm',
-    `somebody else changed the membership of ${next.node} in between`,
+    `somebody else changed the membership of ${next.node} in the meantime`,
     { fix: `baton gate show ${next.validator}` },
   );
 };
@@ -180,7 +180,7 @@ const add = async (
       'ArbiterClosed',
       `the arbiter of ${config.id} is closed: a member would sign nothing`,
       {
-        fix: 'Enrol the validator anew under another id: docs/ways-to-run.md.',
+        fix: 'Enrol the validator again under another id: docs/active-active.md.',
       },
     );
   }
@@ -225,7 +225,7 @@ const remove = async (
   const before = await context.members.read(config.id, node.id);
   if (!mayAsk(before)) {
     return {
-      lines: [`${node.name} is no member of ${config.id}.`],
+      lines: [`${node.name} is not a member of ${config.id}.`],
       json: { validator: config.id, node: node.id, member: false },
     };
   }
@@ -244,13 +244,13 @@ const remove = async (
   );
   return {
     lines: [
-      `${node.name} is a member of ${config.id} no more: its guard drops the key at its next read.`,
+      `${node.name} is no longer a member of ${config.id}: its guard drops the key at its next read.`,
       ...(before?.kmsKey === undefined
         ? []
         : [
             '  Its role may still sign in KMS: detach SigningNodePolicy from it, and take it out of the key policy.',
           ]),
-      '  Until then the arbiter decides for it as for all: no duty is signed twice.',
+      '  Until then the arbiter still decides its signatures, so no duty is signed twice.',
     ],
     json: { validator: config.id, node: node.id, member: false },
   };
@@ -272,7 +272,7 @@ const closeLane = async (
       `no answer to the closing of ${id}: it may or may not have happened`,
       {
         cause: outcome.cause,
-        fix: 'Run the same command again: it finds out.',
+        fix: 'Run the same command again to find out.',
       },
     );
   }
@@ -293,7 +293,7 @@ const close = async (
   const sure =
     yes ||
     (await context.confirm(
-      `Nobody will sign for ${config.id} after this, for ever. Type ${config.id} to close its arbiter:`,
+      `No node will ever sign for ${config.id} again. Type ${config.id} to close its arbiter:`,
       config.id,
     ));
   if (!sure) {

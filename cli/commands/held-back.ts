@@ -117,7 +117,7 @@ export const heldLines = async (
   return held.length === 0
     ? []
     : [
-        `Failovers of ${held.join(', ')} are held back: too many would start by themselves.`,
+        `Failovers of ${held.join(', ')} are held back: too many would start automatically.`,
         '  next: baton breaker',
       ];
 };
@@ -127,7 +127,7 @@ const linesOf = (one: ChainStarts): string[] => {
   const letGo = `  to let the rest start: baton breaker --lift ${validator}`;
   if (trouble !== null) {
     return [
-      `${chain}: no failover starts by itself, for its count cannot be read: ${trouble}`,
+      `${chain}: no failover starts automatically, because the hourly count cannot be read: ${trouble}`,
       letGo,
     ];
   }
@@ -142,7 +142,7 @@ const linesOf = (one: ChainStarts): string[] => {
     ),
     ...(isHeld
       ? [
-          '  first: look at the vantages. Where a validator that was moved signs now (SUCCEEDED), the view was right',
+          '  first: check the vantages. If a moved validator signs now (SUCCEEDED), they were right',
           letGo,
         ]
       : []),
@@ -172,8 +172,8 @@ export const lift = async (
   const untilMs = atMs + hourMs;
   return {
     lines: [
-      `Until ${utcOf(untilMs)} the failovers of ${chain} start by themselves, however many there are.`,
-      'The watch starts those that were held back in its next rounds. Each is assessed, approved and fenced as ever.',
+      `Until ${utcOf(untilMs)} the failovers of ${chain} start automatically, without a limit.`,
+      'The watch starts those that were held back in its next rounds. Each is assessed, approved and fenced as usual.',
       '  next: baton status',
       '  to stop all failovers: baton breaker --trip',
     ],

@@ -64,7 +64,8 @@ const lookUp = async (
 
 const linesOf = (one: Moved): string[] => {
   const at = utcOf(one.settledMs);
-  if (one.status === null) return [`${at}  ${one.execution}: Step Functions has forgotten it`];
+  if (one.status === null)
+    return [`${at}  ${one.execution}: Step Functions no longer has its history`];
   const parts = [
     one.end === null ? one.status : `${one.status} (${one.end})`,
     ...(one.tookMs === null ? [] : [`${(one.tookMs / 1_000).toFixed(1)} s`]),

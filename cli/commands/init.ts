@@ -40,7 +40,7 @@ export interface InitOptions {
 const fromFile = async (file: string): Promise<InitAnswers> => {
   const text = await textOf(file);
   if (text === undefined) {
-    throw new BatonError('InputInvalid', `${file} is not there`, {
+    throw new BatonError('InputInvalid', `${file} does not exist`, {
       field: '--answers',
       fix: 'Give the path of a JSON file.',
     });
@@ -116,7 +116,7 @@ const writeGuardFiles = async (
   for (const { node, guard } of nodes) {
     const file = guardFileOf(out, config.id, node);
     if (!force && (await textOf(file)) !== undefined) {
-      kept.push(`${file} was there already, and stays as it is.`);
+      kept.push(`${file} already exists and was not changed.`);
       continue;
     }
     await mkdir(dirname(file), { recursive: true });
@@ -129,7 +129,7 @@ const initWith = async (options: InitOptions, terminal: () => Terminal): Promise
   const { out, add, force } = options;
   const before = add ? await textOf(out) : undefined;
   if (add && before === undefined) {
-    throw new BatonError('InputInvalid', `${out} is not there: nothing can be added to it`, {
+    throw new BatonError('InputInvalid', `${out} does not exist, so nothing can be added to it`, {
       field: '--add',
       fix: 'Type it without --add.',
     });

@@ -29,7 +29,7 @@ export const lockSecrets = async (
           `${name} is locked and works from its copy ${name}.moving. Put it again when you next change it.`,
       ),
       open.length === 0
-        ? 'No secret lies open.'
+        ? 'No secret is exposed.'
         : `Other machines could read these until now. Replace them, and put the new ones with --key-id ${key}.`,
     ],
     json: { key, locked: open, stranded },

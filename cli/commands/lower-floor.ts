@@ -40,7 +40,7 @@ export const lowerFloor = async (
   const floor = lease.watermark ? dutyOf(lease.watermark) : 'none';
   const question = [
     `${nodeLabel(config, lease.holder)} signs nothing up to its floor: ${floor}.`,
-    'The node that held the right before may have signed one more vote that nobody has seen.',
+    'The previous holder may have signed one more vote that nobody has seen.',
     'If it did, and this vote still gets out, the validator has signed twice, and the stake is at risk.',
     'Be sure that this node is off for good, or that its disk is gone. Another person must approve.',
     `Type ${config.id} to ask for it:`,

@@ -48,18 +48,18 @@ const findMachine = async (admin: Admin, entry: NodeEntry): Promise<FoundMachine
   if (!machine) {
     throw wrong(
       `${siteName(site)} has no machine ${node.id}`,
-      'Mend its id, account or region in validators.yaml.',
+      'Correct its id, account or region in validators.yaml.',
     );
   }
   if ((machine.stack ?? admin.home.stack) !== admin.home.stack) {
     throw wrong(
-      `its tag baton gives it to stack ${machine.stack}`,
+      `its baton tag assigns it to stack ${machine.stack}`,
       'Remove the node from that stack first.',
     );
   }
   if (hasOwnRole(admin, node) && accountIn(node.principal) !== admin.home.account) {
     throw wrong(
-      'its principal is of another account than the stack, so it could get no key',
+      'its principal is not in the stack’s account, so it cannot receive a key',
       'Delete its line "principal": Baton then makes the role.',
     );
   }
@@ -182,7 +182,7 @@ const addOne = async (
   }
   throw failed(
     `${label}: its guard runs, but no report arrives`,
-    `The node needs a way to STS, DynamoDB and KMS in ${admin.home.region}. See there: journalctl -u baton-guard@${config.id}.`,
+    `The node must reach STS, DynamoDB and KMS in ${admin.home.region}. On the node, run: journalctl -u baton-guard@${config.id}.`,
   );
 };
 
@@ -242,7 +242,7 @@ export const addNodes = async (
         register === null
           ? [`${validator}/${name}: its guard runs and reports.`]
           : [
-              `${validator}/${name}: AWS does not know it yet. Within a day, run on that machine:`,
+              `${validator}/${name}: it is not registered with AWS yet. Within a day, run on that machine:`,
               `    ${register}`,
             ],
       ),

@@ -36,7 +36,7 @@ export const pause = async (
   await context.records.pause(config.id, record);
   return {
     lines: [
-      `${config.id} is paused ${endOf(record)}: no failover will start. Its guards go on as before.`,
+      `${config.id} is paused ${endOf(record)}: no failover will start. Its guards keep running.`,
       `  next: baton resume ${config.id}`,
     ],
     json: { validator: config.id, paused: true, by, reason, untilMs: record.untilMs ?? null },

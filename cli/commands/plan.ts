@@ -55,7 +55,7 @@ export const plan = async (
       ...changes.flatMap(changeLines),
       ...keptLines(kept),
       `${counts.enrol} to enrol, ${counts.change} to change, ${counts.unchanged} unchanged, ${counts.kept} not in the file.`,
-      ...(risky === 0 ? [] : [`Read twice: ${risky} lines with an exclamation mark.`]),
+      ...(risky === 0 ? [] : [`Check carefully: ${risky} lines with an exclamation mark.`]),
       ...(counts.change > 0
         ? [
             'A failover that waits for approval ends with PlanChanged when the configuration of its validator changes.',

@@ -46,7 +46,7 @@ export const targetOf = (
   if (only && standbys.length === 1) return only.id;
   throw new BatonError(
     'InputInvalid',
-    `a planned move needs the node that it goes to: ${config.id} has ${standbys.length} standbys`,
+    `a planned move needs a target node: ${config.id} has ${standbys.length} standbys`,
     {
       field: '--to',
       fix: `Type it again with --to ${only?.name ?? 'NAME'}.`,
@@ -98,7 +98,7 @@ export const planMove = async (
 
   return {
     lines: [
-      `Planned: ${config.id} to ${nodeLabel(config, move.to)} ${span(move)}. It is assessed then, and people are asked then when the policy says so.`,
+      `Planned: ${config.id} to ${nodeLabel(config, move.to)} ${span(move)}. Baton assesses it at that time, and asks for approval if the policy requires it.`,
       `  next: baton status ${config.id}   or: baton cancel ${execution}`,
     ],
     json: {
@@ -139,7 +139,7 @@ export const cancel = async (context: Context, name: string): Promise<Answer> =>
   const { config } = await configOf(context, validatorIn(execution));
   const move = await context.records.readPlanned(config.id);
   if (move?.execution !== execution) {
-    throw new BatonError('MoveUnknown', `${execution} is no planned move of ${config.id}`, {
+    throw new BatonError('MoveUnknown', `${execution} is not a planned move of ${config.id}`, {
       field: 'EXECUTION',
       fix: `baton status ${config.id}`,
     });
@@ -149,15 +149,19 @@ export const cancel = async (context: Context, name: string): Promise<Answer> =>
     move.cancelledBy === undefined &&
     !(await context.records.writePlanned(config.id, { ...move, cancelledBy: by }, execution))
   ) {
-    throw new BatonError('MovePlanned', `another move of ${config.id} was planned in between`, {
-      fix: `baton status ${config.id}`,
-    });
+    throw new BatonError(
+      'MovePlanned',
+      `another move of ${config.id} was planned in the meantime`,
+      {
+        fix: `baton status ${config.id}`,
+      },
+    );
   }
   const begun = await hasBegun(context, execution);
   return {
     lines: begun
       ? [
-          'It has begun already: it may go on, and nothing stops it half-way.',
+          'It has already started and may continue. Baton never stops a move half-way.',
           `  next: baton explain ${execution}   (baton deny ${config.id} while it waits for approval)`,
         ]
       : [

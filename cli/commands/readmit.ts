@@ -32,7 +32,7 @@ export const readmit = async (
   const by = await context.whoAmI();
   const ended = { by, reason, atMs: context.clock.epochMs() };
   if (!(await context.records.writeQuarantine(config.id, node.id, { ...record, ended }))) {
-    throw new BatonError('StaleTerm', `${node.name} was fenced again in between`, {
+    throw new BatonError('StaleTerm', `${node.name} was fenced again in the meantime`, {
       fix: `baton status ${config.id}`,
     });
   }

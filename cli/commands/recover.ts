@@ -102,7 +102,7 @@ const untilClear = async (
         'CandidateNotReady',
         `${nodeLabel(config, of.node.id)} is not ready: ${next.why}; nothing was started`,
         {
-          fix: `${of.wait ? 'Mend that' : 'Mend that, or type it again with --wait,'} and look: baton doctor ${config.id}`,
+          fix: `${of.wait ? 'Fix that' : 'Fix that, or run it again with --wait,'} and check: baton doctor ${config.id}`,
         },
       );
     }
@@ -154,13 +154,13 @@ const move = async (
   if (!options.wait) {
     return {
       lines: [
-        `${execution} runs already; nothing else was started.`,
+        `${execution} is already running; nothing else was started.`,
         `  next: baton explain ${execution}`,
       ],
       json: jsonOf(config.id, node.name, { ...known, at: 'running', status: 'RUNNING' }),
     };
   }
-  context.output.progress(`${execution} runs already.`);
+  context.output.progress(`${execution} is already running.`);
   const { lines, json, exitCode } = endedAs(config.id, execution, await follow(context, execution));
   return {
     lines,
@@ -187,7 +187,7 @@ export const recover = async (
   await needLease(context, validator);
   const placed = await place(context, validator, options, hand);
   if (placed.place === 'nowhere') {
-    const lines = ['Nothing was written. Add --yes to write without a question.'];
+    const lines = ['Nothing was written. Add --yes to skip the confirmation.'];
     return {
       lines,
       json: jsonOf(validator, options.to, { at: 'add' }),
@@ -198,17 +198,17 @@ export const recover = async (
     const { plan, wrote } = placed;
     const next = `baton apply ${options.file} --plan ${plan}   (a custodian types this, with this very file)`;
     return handOver(validator, options.to, { at: 'apply', wrote, next }, [
-      `${options.to} stands in ${options.file}; only a custodian may apply it. Then type this again.`,
+      `${options.to} is in ${options.file}; only a custodian may apply it. Then type this again.`,
     ]);
   }
   const { config, node, wrote, applied } = placed;
   context.output.progress(
-    `${nodeLabel(config, node.id)} ${applied ? 'is a node of' : 'is a node already of'} ${validator}.`,
+    `${nodeLabel(config, node.id)} ${applied ? 'is a node of' : 'is already a node of'} ${validator}.`,
   );
   if (!mayStart(hand)) {
     const next = `${again(validator, node.name)}   (a requester types this)`;
     return handOver(validator, node.name, { at: 'start', wrote, applied, next }, [
-      `${node.name} is configured. The role ${hand} starts no failover: a requester goes on.`,
+      `${node.name} is configured. The role ${hand} cannot start a failover; a requester must continue.`,
     ]);
   }
   const { looked, next } = await untilClear(context, config, { node, caller, wait: options.wait });

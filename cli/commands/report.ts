@@ -91,9 +91,7 @@ const linesOf = (
     `  the period before: ${before.recoveries} recoveries, median ${seconds(before.medianMs)}${trend === null ? '' : `: now ${trend}`}`,
     ...(one.forgotten === 0
       ? []
-      : [
-          `  ${one.forgotten} moves are known by their time alone: Step Functions has forgotten them`,
-        ]),
+      : [`  ${one.forgotten} moves have no details: Step Functions no longer has their history`]),
     ...(one.drillOverdue
       ? [
           `  a drill is overdue: ${moved}   next: baton drill --real --validator ${String(one.validator)}`,
@@ -215,16 +213,14 @@ export const report = async (
   return {
     lines: [
       `The last ${wanted} days, and the ${wanted} before.`,
-      `Step Functions forgets after ${keptDays} days: what is told here is known since ${utcOf(knownSinceMs)}.`,
+      `Step Functions keeps executions for ${keptDays} days, so this report starts at ${utcOf(knownSinceMs)}.`,
       ...told.flatMap((one) =>
         linesOf(one, inPeriod(of(one.validator as ValidatorId)), period.objectiveMs),
       ),
       ...(told.length > 1 ? linesOf(whole, inPeriod(runs), period.objectiveMs) : []),
       ...(unread === 0
         ? []
-        : [
-            `${unread} older executions were not looked into: ask for fewer days, or for one validator.`,
-          ]),
+        : [`${unread} older executions were not read: ask for fewer days, or for one validator.`]),
     ],
     json: {
       days: wanted,

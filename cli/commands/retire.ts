@@ -14,7 +14,7 @@ const requireAtRest = async (context: Context, config: ValidatorConfig): Promise
   const lease = await context.lease.read(id);
   if (lease && lease.phase !== 'HELD' && (await context.workflow.isRunning(lease.claim))) {
     throw new BatonError('StillInUse', `${lease.claim} is moving ${id}`, {
-      fix: `Wait for its end: baton status ${id}`,
+      fix: `Wait for it to end: baton status ${id}`,
     });
   }
 };
@@ -47,7 +47,7 @@ export const retire = async (
     ) {
       throw new BatonError(
         'PlanChanged',
-        `somebody changed ${validator} in between; nothing was written`,
+        `somebody changed ${validator} in the meantime; nothing was written`,
         { fix: `baton retire ${validator}` },
       );
     }
@@ -55,7 +55,7 @@ export const retire = async (
   await records.dropFromFleet(validator);
   return {
     lines: [
-      `${validator} is retired. A node that signs for it goes on until you remove that node.`,
+      `${validator} is retired. A node that signs for it keeps signing until you remove that node.`,
       `  next: baton node remove --all --validator ${validator}`,
       '  Then take it out of validators.yaml, and close any page about it that is still open.',
     ],

@@ -117,7 +117,7 @@ export const seal = async (
 ): Promise<Answer> => {
   const validator = parseValidator(name);
   if (options.recoveryOut !== undefined && options.recovery === undefined) {
-    throw new BatonError('InputInvalid', '--recovery-out needs somebody to encrypt for', {
+    throw new BatonError('InputInvalid', '--recovery-out needs --recovery', {
       field: '--recovery',
       fix: 'Add --recovery age1…',
     });
@@ -163,7 +163,7 @@ export const seal = async (
       ...(passedOver.length === 0
         ? []
         : [
-            `  No keystores, and passed over: ${passedOver.slice(0, 5).join(', ')}${passedOver.length > 5 ? ', …' : ''}`,
+            `  Skipped, because they are not keystores: ${passedOver.slice(0, 5).join(', ')}${passedOver.length > 5 ? ', …' : ''}`,
           ]),
       ...adviceFor(file, recovery),
     ],

@@ -21,7 +21,7 @@ const bringBack = async (context: Context, retired: Retirement, yes: boolean): P
   // The list first: if the second write fails, the same command goes on.
   await context.records.writeFleet([id]);
   if (!(await context.records.past.bringBack(retired))) {
-    throw new BatonError('PlanChanged', `somebody changed ${id} in between`, {
+    throw new BatonError('PlanChanged', `somebody changed ${id} in the meantime`, {
       fix: `baton status ${id}`,
     });
   }

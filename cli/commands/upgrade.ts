@@ -74,7 +74,7 @@ const requireNewWatch = async (admin: Admin): Promise<void> => {
     return;
   }
   throw failed(
-    'the new Watch makes no rounds; the stable one still watches every validator',
+    'the new Watch is not probing; the stable one still watches every validator',
     `Read the log of ${admin.home.stack}-watch.`,
   );
 };

@@ -18,7 +18,7 @@ const read = (file: string): Buffer => {
   try {
     const found = statSync(file);
     if (!found.isFile() || found.size > largest) {
-      throw new Error(found.isFile() ? `it has ${found.size} bytes` : 'it is no file');
+      throw new Error(found.isFile() ? `it has ${found.size} bytes` : 'it is not a file');
     }
     return readFileSync(file);
   } catch (cause) {
@@ -47,13 +47,11 @@ const lineOf = ({ claim, state, sentence }: Claim): string =>
 
 const meaning = (expected: boolean | null): string[] => [
   ...(expected === true
-    ? [
-        'It proves that these are the very records that had this last hash when it was printed: none was changed, removed, moved or added since.',
-      ]
+    ? ['It proves that no record was changed, removed, moved or added since this hash was printed.']
     : [
-        'It proves that the records agree with each other, and nothing more: whoever can write the file can compute every hash anew.',
+        'It proves that the records agree with each other, and nothing more: anyone who can write the file can recompute every hash.',
       ]),
-  'It does not prove who wrote it, nor that what AWS and the nodes told was true.',
+  'It does not prove who wrote it, nor that AWS and the nodes reported the truth.',
 ];
 
 /**
@@ -108,7 +106,7 @@ export const verifyBundle = (file: string, options: { readonly expect?: string }
       ...claims.map(lineOf),
       ...(resaved.length === 0
         ? []
-        : [`The file was saved anew, which changed ${resaved.join(' and ')}.`]),
+        : [`The file was saved again, which changed ${resaved.join(' and ')}.`]),
       `Last hash: ${last}`,
       ...(ok
         ? meaning(asExpected)

@@ -22,9 +22,10 @@ const tellRelease = (
   tested: readonly TestedClient[],
   validator: string,
 ): Diagnosis => {
-  if (!seen) return not('unchecked', 'Its guard names no client.', `baton upgrade ${validator}`);
+  if (!seen)
+    return not('unchecked', 'Its guard does not report a client.', `baton upgrade ${validator}`);
   if (!seen.release) {
-    return not('unchecked', 'Its client tells no version.', `baton status ${validator}`);
+    return not('unchecked', 'Its client does not report a version.', `baton status ${validator}`);
   }
   const runs = `It runs ${nameOf(seen.release)}.`;
   const same = testedAs(tested, seen.release);

@@ -77,24 +77,24 @@ describe('vantages', () => {
       one['vantages'] = urls.map((url, index) => ({ name: `place-${index}`, url }));
     };
   test.each<[string[], string, string]>([
-    [['http://10.0.0.2:1', 'http://10.0.0.3:1'], 'ok', 'The chain is seen from 2 places.'],
+    [['http://10.0.0.2:1', 'http://10.0.0.3:1'], 'ok', 'Independent vantages: 2.'],
     [
       ['http://10.0.0.2:1', 'http://10.0.0.1:26657/rpc'],
       'fail',
-      'Vantage place-1 is a node of this validator: it goes blind when that node fails.',
+      'Vantage place-1 is a node of this validator: it fails whenever that node fails.',
     ],
-    [['http://10.0.0.2:1'], 'fail', 'The chain is seen from 1 places, 2 are needed.'],
+    [['http://10.0.0.2:1'], 'fail', 'Independent vantages: 1, but 2 are needed.'],
     [
       ['http://10.0.0.2:1/a', 'http://10.0.0.2:1/b'],
       'fail',
-      'The chain is seen from 1 places, 2 are needed.',
+      'Independent vantages: 1, but 2 are needed.',
     ],
     [
       ['http://10.0.0.2:1', 'http://10.0.0.1:1317'],
       'warn',
       'Vantage place-1 is on the machine of a node of this validator.',
     ],
-    [['http://10.0.0.1:1317'], 'fail', 'The chain is seen from 1 places, 2 are needed.'],
+    [['http://10.0.0.1:1317'], 'fail', 'Independent vantages: 1, but 2 are needed.'],
   ])('%j: %s', (urls, state, sentence) => {
     expect(tellVantages(configOf(seenFrom(...urls)))).toStrictEqual({
       state,
@@ -107,15 +107,13 @@ describe('vantages', () => {
       one['policy'] = { verdict: { vantages: 3 } };
     };
     expect(tellVantages(configOf(three)).sentence).toBe(
-      'The chain is seen from 2 places, 3 are needed.',
+      'Independent vantages: 2, but 3 are needed.',
     );
     const one = (of: One): void => {
       seenFrom('http://10.0.0.2:1')(of);
       of['policy'] = { verdict: { vantages: 1 } };
     };
-    expect(tellVantages(configOf(one)).sentence).toBe(
-      'The chain is seen from 1 places, 2 are needed.',
-    );
+    expect(tellVantages(configOf(one)).sentence).toBe('Independent vantages: 1, but 2 are needed.');
   });
 });
 
@@ -144,13 +142,13 @@ describe('approvers', () => {
       ['user/robin'],
       1,
       'fail',
-      '1 approval needed, from 1 person or 0 roles, and who asks may not: with you asking they are too few.',
+      '1 approval needed, from 1 person or 0 roles. Requesters cannot approve, so too few are left if you ask.',
     ],
     [
       ['user/robin', 'user/alex'],
       2,
       'fail',
-      '2 approvals needed, from 2 people or 0 roles, and who asks may not: with you asking they are too few.',
+      '2 approvals needed, from 2 people or 0 roles. Requesters cannot approve, so too few are left if you ask.',
     ],
     [['user/robin', 'user/alex'], 1, 'ok', '1 approval needed, from 2 people or 0 roles.'],
     [['user/robin', 'role/approver'], 2, 'ok', '2 approvals needed, from 1 person or 1 role.'],

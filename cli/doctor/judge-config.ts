@@ -58,19 +58,19 @@ export const tellVantages = ({ nodes, vantages, policy }: ValidatorConfig): Diag
   const same = within('host');
   if (same) {
     return fail(
-      `Vantage ${same.name} is a node of this validator: it goes blind when that node fails.`,
+      `Vantage ${same.name} is a node of this validator: it fails whenever that node fails.`,
       next,
     );
   }
   const places = new Set(vantages.map(({ url }) => new URL(url).host)).size;
   const needed = Math.max(2, policy.verdict.vantages);
   if (places < needed) {
-    return fail(`The chain is seen from ${places} places, ${needed} are needed.`, next);
+    return fail(`Independent vantages: ${places}, but ${needed} are needed.`, next);
   }
   const beside = within('hostname');
   return beside
     ? not('warn', `Vantage ${beside.name} is on the machine of a node of this validator.`, next)
-    : ok(`The chain is seen from ${places} places.`);
+    : ok(`Independent vantages: ${places}.`);
 };
 
 export const tellApprovers = (
@@ -86,7 +86,7 @@ export const tellApprovers = (
   return seenAs(caller, 'Log in (for example: aws sso login) and run it again.', (arn) => {
     people.delete(personOf(arn));
     return groups === 0 && people.size < quorum
-      ? not(state, `${most}, and who asks may not: with you asking they are too few.`, next)
+      ? not(state, `${most}. Requesters cannot approve, so too few are left if you ask.`, next)
       : ok(`${most}.`);
   });
 };

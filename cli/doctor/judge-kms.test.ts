@@ -115,18 +115,18 @@ test.each<[string, unknown, boolean]>([
 const seen = { spec: 'ECC_NIST_EDWARDS25519', usage: 'SIGN_VERIFY', publicKey: 'AAAA' };
 const look = { key: { value: seen }, policy: { value: deny() }, publicKey: 'AAAA' };
 const next =
-  'Use a role with DoctorPolicy of a stack whose SigningKeyArns names the key, and see that the key is enabled.';
+  'Check that your role has DoctorPolicy, that the stack’s SigningKeyArns lists the key, and that the key is enabled.';
 test('the key is told', () => {
   expect(tellKmsKey(look)).toEqual({
     state: 'ok',
-    sentence: 'The key in KMS can be used, and is the one of this validator.',
+    sentence: 'The key in KMS is usable and belongs to this validator.',
     next: null,
   });
   expect(tellKmsKey({ ...look, publicKey: 'BBBB' })).toEqual({
     state: 'fail',
     sentence:
       'The key in KMS cannot sign for this validator: its public key is AAAA, the validator’s is BBBB.',
-    next: 'Mend kmsKey in validators.yaml, then: baton plan validators.yaml',
+    next: 'Correct kmsKey in validators.yaml, then: baton plan validators.yaml',
   });
   expect(tellKmsKey({ ...look, key: { unknown: 'Not known: x.' } })).toEqual({
     state: 'unknown',
@@ -138,14 +138,14 @@ test('who may sign is told', () => {
   expect(tellKmsSigners(look, config)).toEqual({
     state: 'ok',
     sentence:
-      'Its key policy denies kms:Sign to all but the nodes. Who may change that policy may change this.',
+      'Its key policy denies kms:Sign to all but the nodes. Anyone who can edit the policy can lift that.',
     next: null,
   });
   expect(tellKmsSigners({ ...look, policy: { value: {} } }, config)).toEqual({
     state: 'warn',
     sentence:
-      'Its key policy does not deny kms:Sign to all but the nodes: whoever else may sign with it signs past the arbiter.',
-    next: 'aws kms put-key-policy, with the denial of docs/signing-key-policy.json',
+      'Its key policy does not deny kms:Sign to all but the nodes: anyone else with that permission can bypass the arbiter.',
+    next: 'aws kms put-key-policy, with the Deny statement from docs/signing-key-policy.json',
   });
   expect(tellKmsSigners({ ...look, policy: { unknown: 'Not known: x.' } }, config)).toEqual({
     state: 'unknown',

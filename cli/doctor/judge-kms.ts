@@ -60,16 +60,16 @@ export interface KmsKeyLook {
 }
 
 const right =
-  'Use a role with DoctorPolicy of a stack whose SigningKeyArns names the key, and see that the key is enabled.';
+  'Check that your role has DoctorPolicy, that the stack’s SigningKeyArns lists the key, and that the key is enabled.';
 
 export const tellKmsKey = ({ key, publicKey }: KmsKeyLook): Diagnosis =>
   seenAs(key, right, (found) => {
     const wrong = wrongOfKey(found, publicKey);
     return wrong === null
-      ? ok('The key in KMS can be used, and is the one of this validator.')
+      ? ok('The key in KMS is usable and belongs to this validator.')
       : fail(
           `The key in KMS cannot sign for this validator: ${wrong}.`,
-          'Mend kmsKey in validators.yaml, then: baton plan validators.yaml',
+          'Correct kmsKey in validators.yaml, then: baton plan validators.yaml',
         );
   });
 
@@ -77,11 +77,11 @@ export const tellKmsSigners = ({ policy }: KmsKeyLook, { nodes }: ValidatorConfi
   seenAs(policy, right, (found) =>
     onlyNodesSign(found, nodes)
       ? ok(
-          'Its key policy denies kms:Sign to all but the nodes. Who may change that policy may change this.',
+          'Its key policy denies kms:Sign to all but the nodes. Anyone who can edit the policy can lift that.',
         )
       : not(
           'warn',
-          'Its key policy does not deny kms:Sign to all but the nodes: whoever else may sign with it signs past the arbiter.',
-          'aws kms put-key-policy, with the denial of docs/signing-key-policy.json',
+          'Its key policy does not deny kms:Sign to all but the nodes: anyone else with that permission can bypass the arbiter.',
+          'aws kms put-key-policy, with the Deny statement from docs/signing-key-policy.json',
         ),
   );

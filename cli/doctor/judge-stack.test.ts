@@ -44,10 +44,10 @@ describe('the stack', () => {
     expect(
       judgeDeployed(facts(), nowMs).map(({ check, sentence }) => `${check}: ${sentence}`),
     ).toEqual([
-      'documents: baton-fence, baton-rejoin are those of this checkout.',
-      'custody-key: The custody key is enabled. Whether it can be granted shows only a release.',
-      'secrets: No secret of Slack, relay or power lies open.',
-      'alarms: 2 alarms are armed, 1 of them tell people.',
+      'documents: baton-fence, baton-rejoin match this version of Baton.',
+      'custody-key: The custody key is enabled. Only a key release can test its grants.',
+      'secrets: No Slack, relay or power secret is exposed.',
+      'alarms: 2 alarms are enabled; 1 of them send notifications.',
       'subscriptions: 2 are subscribed.',
       'schedules: 1 schedules are enabled.',
       'clock: This machine’s clock agrees with AWS’s.',
@@ -77,18 +77,18 @@ describe('the stack', () => {
     [
       'documents',
       { documents: { value: [{ name: 'baton-fence', same: false }] } },
-      'warn: Not those of this checkout: baton-fence.',
+      'warn: Different from this version of Baton: baton-fence.',
     ],
     [
       'custody-key',
       { keyState: { value: 'PendingDeletion' } },
       'fail: The custody key is PendingDeletion: no key can be released.',
     ],
-    ['alarms', { alarms: { value: [] } }, 'fail: No alarm tells anybody.'],
+    ['alarms', { alarms: { value: [] } }, 'fail: No alarm sends notifications.'],
     [
       'alarms',
       { alarms: { value: [alarm('One', { actions: 0 }), alarm('Two', { actions: 0 })] } },
-      'fail: No alarm tells anybody.',
+      'fail: No alarm sends notifications.',
     ],
     [
       'alarms',
@@ -99,7 +99,7 @@ describe('the stack', () => {
     [
       'alarms',
       { alarms: { value: [alarm('One'), alarm('Two', { state: 'ALARM' })] } },
-      'warn: Ringing now: baton-Two.',
+      'warn: Firing now: baton-Two.',
     ],
     [
       'alarms',
@@ -123,7 +123,7 @@ describe('the stack', () => {
           ],
         },
       },
-      'ok: 2 alarms are armed, 2 of them tell people.',
+      'ok: 2 alarms are enabled; 2 of them send notifications.',
     ],
     [
       'subscriptions',
@@ -140,7 +140,7 @@ describe('the stack', () => {
       { subscriptions: { value: null } },
       'unchecked: Not checked: BATON_TOPIC is not set.',
     ],
-    ['schedules', { schedules: { value: [] } }, 'fail: There is no schedule: nobody watches.'],
+    ['schedules', { schedules: { value: [] } }, 'fail: There is no schedule, so Watch never runs.'],
     [
       'schedules',
       { schedules: { value: [{ name: 'baton-W', state: 'DISABLED' }] } },
@@ -191,8 +191,8 @@ describe('the machines', () => {
       'chain -: The vantages show height 100 from here too.',
       'agent amber: SSM reaches it.',
       'agent birch: SSM reaches it.',
-      'machine amber: Running, and tagged so that EC2 may stop it. Whether it does shows only a fence.',
-      'machine birch: Running, and tagged so that EC2 may stop it. Whether it does shows only a fence.',
+      'machine amber: Running, and tagged so that EC2 may stop it. Only a real fence tests the stop itself.',
+      'machine birch: Running, and tagged so that EC2 may stop it. Only a real fence tests the stop itself.',
     ]);
   });
   test.each<[string, Partial<ValidatorFacts>, string]>([
@@ -207,16 +207,16 @@ describe('the machines', () => {
     [
       'chain',
       { head: { value: null } },
-      'unchecked: Not checked: too few vantages answer from here, which may be as it is meant. The watch sees the chain.',
+      'unchecked: Not checked: too few vantages answer from here, which may be intended. The watch can see the chain.',
     ],
-    ['agent', { agents: { value: { [birch]: 'Online' } } }, 'fail: SSM does not know it.'],
+    ['agent', { agents: { value: { [birch]: 'Online' } } }, 'fail: It is not registered with SSM.'],
     [
       'agent',
       { agents: { value: { [amber]: 'ConnectionLost' } } },
       'fail: SSM does not reach it: ConnectionLost.',
     ],
     ['agent', { agents: { unknown: 'x' } }, 'unknown: x'],
-    ['machine', { machines: { value: {} } }, 'fail: EC2 does not know it.'],
+    ['machine', { machines: { value: {} } }, 'fail: EC2 cannot find it.'],
     [
       'machine',
       { machines: { value: { [amber]: machine({ tag: null }) } } },
@@ -235,7 +235,7 @@ describe('the machines', () => {
     [
       'machine',
       { machines: { value: { [amber]: machine({ hibernates: true }) } } },
-      'fail: It is set up to hibernate: no guard starts on it, and its power-off proves nothing.',
+      'fail: Hibernation is enabled: the guard will not start, and a power-off proves nothing.',
     ],
     ['machine', { machines: { unknown: 'x' } }, 'unknown: x'],
   ])('%s of %o', (check, of, expected) => {
@@ -245,7 +245,7 @@ describe('the machines', () => {
     const key = { spec: 'ECC_NIST_EDWARDS25519', usage: 'SIGN_VERIFY', publicKey: 'AAAA' };
     const kmsKey = { key: { value: key }, policy: { value: {} }, publicKey: 'AAAA' };
     expect(about('kms-key', { kmsKey })).toEqual([
-      'ok: The key in KMS can be used, and is the one of this validator.',
+      'ok: The key in KMS is usable and belongs to this validator.',
     ]);
     expect(about('kms-signers', { kmsKey })[0]).toMatch(
       /^warn: Its key policy does not deny kms:Sign to all but the nodes/,
@@ -257,8 +257,8 @@ describe('the machines', () => {
       (of) => (of['policy'] = { approvers: ['role/a'], evidence: ['relinquished'] }),
     );
     expect(about('agent', { agents: { value: {} } }, config)).toEqual([
-      'warn: SSM does not know it.',
-      'warn: SSM does not know it.',
+      'warn: It is not registered with SSM.',
+      'warn: It is not registered with SSM.',
     ]);
   });
   test('a machine of bare metal is not asked of EC2, and one that may not be switched off is told so', () => {
@@ -272,7 +272,7 @@ describe('the machines', () => {
     expect(about('machine', {}, config)).toEqual(['ok: Running, and tagged.']);
     expect(about('agent', {}, config)).toEqual([
       'ok: SSM reaches it.',
-      'fail: SSM does not know it.',
+      'fail: It is not registered with SSM.',
     ]);
   });
   test('Slack is told as not checked, where somebody approves there', () => {
@@ -280,7 +280,7 @@ describe('the machines', () => {
       (of) => (of['policy'] = { approvers: ['slack/T01/U01/robin', 'role/a'] }),
     );
     expect(about('slack', {}, config)).toEqual([
-      'unchecked: Not checked: the token of Slack is not for people to read.',
+      'unchecked: Not checked: only the functions may read the Slack token.',
     ]);
     expect(about('slack', {})).toEqual([]);
   });

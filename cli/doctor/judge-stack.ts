@@ -16,7 +16,7 @@ export const silentAlarmMs = 3_600_000;
 /** Signatures are refused from five minutes on; pauses and windows go by this clock too. */
 export const skewMs = { warn: 10_000, fail: 240_000 } as const;
 
-const right = 'Use a role with the policy of the stack for people (docs/permissions.md).';
+const right = 'Use a role that has one of the stack’s policies for people (docs/permissions.md).';
 const deploy = 'sam deploy';
 const namesOf = (all: readonly { readonly name: string }[]): string =>
   all.map(({ name }) => name).join(', ');
@@ -27,9 +27,9 @@ const tellDocuments = ({ documents }: StackFacts): Diagnosis =>
     if (missing.length > 0) return fail(`Missing: ${namesOf(missing)}.`, deploy);
     const other = found.filter(({ same }) => !same);
     if (other.length > 0) {
-      return not('warn', `Not those of this checkout: ${namesOf(other)}.`, deploy);
+      return not('warn', `Different from this version of Baton: ${namesOf(other)}.`, deploy);
     }
-    return ok(`${namesOf(found)} are those of this checkout.`);
+    return ok(`${namesOf(found)} match this version of Baton.`);
   });
 
 const tellReach = (documents: StackFacts['documents'], validator: string): Diagnosis => {
@@ -37,7 +37,7 @@ const tellReach = (documents: StackFacts['documents'], validator: string): Diagn
   return seenAs(documents, next, (found) => {
     const other = found.filter(({ same }) => !same);
     if (other.length === 0) {
-      return ok('Its account and Region let Baton in, and have the documents.');
+      return ok('Baton can reach its account and Region, and the SSM documents are there.');
     }
     return not(
       other.some(({ missing }) => missing) ? 'fail' : 'warn',
@@ -59,7 +59,7 @@ const tellConcurrency = ({ concurrency, schedules }: StackFacts): Diagnosis => {
   if (limit === undefined) {
     return not(
       'unchecked',
-      'Not checked: Lambda does not tell its limit.',
+      'Not checked: Lambda did not report its concurrency limit.',
       'aws lambda get-account-settings',
     );
   }
@@ -67,7 +67,7 @@ const tellConcurrency = ({ concurrency, schedules }: StackFacts): Diagnosis => {
   if (limit >= needed) return ok(`Lambda runs ${limit} functions at once here.`);
   return not(
     'warn',
-    `Lambda runs only ${limit} functions at once here, and this stack wants ${needed}. A failover may be throttled.`,
+    `Lambda runs only ${limit} functions at once here, and this stack needs ${needed}. A failover may be throttled.`,
     'aws service-quotas request-service-quota-increase --service-code lambda --quota-code L-B99A9384 --desired-value 1001',
   );
 };
@@ -75,7 +75,7 @@ const tellConcurrency = ({ concurrency, schedules }: StackFacts): Diagnosis => {
 const tellKey = ({ keyState }: StackFacts): Diagnosis =>
   seenAs(keyState, right, (state) =>
     state === 'Enabled'
-      ? ok('The custody key is enabled. Whether it can be granted shows only a release.')
+      ? ok('The custody key is enabled. Only a key release can test its grants.')
       : fail(
           `The custody key is ${state}: no key can be released.`,
           'Enable it in KMS, or cancel its deletion.',
@@ -85,7 +85,7 @@ const tellKey = ({ keyState }: StackFacts): Diagnosis =>
 const tellSecrets = ({ secrets }: StackFacts): Diagnosis =>
   seenAs(secrets, right, ({ open }) =>
     open.length === 0
-      ? ok('No secret of Slack, relay or power lies open.')
+      ? ok('No Slack, relay or power secret is exposed.')
       : not(
           'warn',
           `Other machines of the account may read ${open.join(', ')}.`,
@@ -108,7 +108,7 @@ const tellArmed = ({ alarms, runbooks, stack }: StackFacts, nowMs: EpochMs): Dia
       ({ state, sinceMs }) => state === 'INSUFFICIENT_DATA' && nowMs - sinceMs > silentAlarmMs,
     );
 
-    if (telling.length === 0) return fail('No alarm tells anybody.', deploy);
+    if (telling.length === 0) return fail('No alarm sends notifications.', deploy);
     if (off.length > 0) {
       return fail(
         `Switched off: ${namesOf(off)}.`,
@@ -121,10 +121,10 @@ const tellArmed = ({ alarms, runbooks, stack }: StackFacts, nowMs: EpochMs): Dia
       return not(
         'warn',
         `Without data for an hour or more: ${namesOf(blind)}.`,
-        'See that what they watch runs.',
+        'Check that the functions they monitor are running.',
       );
     }
-    return ok(`${found.length} alarms are armed, ${telling.length} of them tell people.`);
+    return ok(`${found.length} alarms are enabled; ${telling.length} of them send notifications.`);
   });
 
 /** What rings comes first, whatever else is wrong with the alarms. */
@@ -132,7 +132,7 @@ const tellAlarms = (facts: StackFacts, nowMs: EpochMs): Diagnosis => {
   const armed = tellArmed(facts, nowMs);
   const ringing = valueOf(facts.alarms)?.filter(({ state }) => state === 'ALARM') ?? [];
   if (ringing.length === 0) return armed;
-  const sentence = `Ringing now: ${namesOf(ringing)}.`;
+  const sentence = `Firing now: ${namesOf(ringing)}.`;
   const runbooks = facts.runbooks.filter((name) =>
     ringing.some((one) => one.name === `${facts.stack}-${name}`),
   );
@@ -147,7 +147,8 @@ const tellAlarms = (facts: StackFacts, nowMs: EpochMs): Diagnosis => {
 
 const tellSubscriptions = ({ subscriptions }: StackFacts): Diagnosis =>
   seenAs(subscriptions, right, (found) => {
-    const next = 'Subscribe to TopicArn of the outputs and confirm it, then: baton alert-test';
+    const next =
+      'Subscribe to the stack’s TopicArn and confirm the subscription, then: baton alert-test';
     if (found === null) {
       return not(
         'unchecked',
@@ -167,7 +168,7 @@ const tellSubscriptions = ({ subscriptions }: StackFacts): Diagnosis =>
 const tellSchedules = ({ schedules }: StackFacts): Diagnosis =>
   seenAs(schedules, right, (found) => {
     const off = found.filter(({ state }) => state !== 'ENABLED');
-    if (found.length === 0) return fail('There is no schedule: nobody watches.', deploy);
+    if (found.length === 0) return fail('There is no schedule, so Watch never runs.', deploy);
     if (off.length > 0) return fail(`Switched off: ${namesOf(off)}.`, deploy);
     return found.some(({ name }) => name.includes('-CanarySchedule-'))
       ? not(
@@ -208,15 +209,15 @@ const tellChain = ({ watched, head }: ValidatorFacts, { id }: ValidatorConfig): 
     if (state === 'unobservable') {
       return fail(
         'The watch cannot see the chain from enough vantages.',
-        'See docs/runbooks/ChainUnobservable.md, and the urls of vantages.',
+        'See docs/runbooks/ChainUnobservable.md, and check the vantage URLs.',
       );
     }
     return seenAs(head, `baton explain gates ${id}`, (height) =>
       height === null
         ? not(
             'unchecked',
-            'Not checked: too few vantages answer from here, which may be as it is meant. The watch sees the chain.',
-            'Ask from a place that they are open to.',
+            'Not checked: too few vantages answer from here, which may be intended. The watch can see the chain.',
+            'Run doctor from a machine that can reach them.',
           )
         : ok(`The vantages show height ${height} from here too.`),
     );
@@ -225,8 +226,8 @@ const tellChain = ({ watched, head }: ValidatorFacts, { id }: ValidatorConfig): 
 const tellSlack = (): Diagnosis =>
   not(
     'unchecked',
-    'Not checked: the token of Slack is not for people to read.',
-    'baton switchover VALIDATOR --reason drill   (its question must come in Slack; docs/slack.md)',
+    'Not checked: only the functions may read the Slack token.',
+    'baton switchover VALIDATOR --reason drill   (the request should appear in Slack; docs/slack.md)',
   );
 
 const tellAgent = (
@@ -240,7 +241,7 @@ const tellAgent = (
     const state = policy.evidence.includes('stopped') ? 'fail' : 'warn';
     return not(
       state,
-      ping === undefined ? 'SSM does not know it.' : `SSM does not reach it: ${ping}.`,
+      ping === undefined ? 'It is not registered with SSM.' : `SSM does not reach it: ${ping}.`,
       `On ${name}: sudo systemctl restart amazon-ssm-agent`,
     );
   });
@@ -254,8 +255,8 @@ const tellMachine = (
     const where = siteHint({ account, region });
     if (!machine) {
       return fail(
-        'EC2 does not know it.',
-        'Mend its id, account or region in validators.yaml, then: baton plan validators.yaml',
+        'EC2 cannot find it.',
+        'Correct its id, account or region in validators.yaml, then: baton plan validators.yaml',
       );
     }
     if (machine.tag !== stack) {
@@ -266,8 +267,8 @@ const tellMachine = (
     }
     if (machine.hibernates) {
       return fail(
-        'It is set up to hibernate: no guard starts on it, and its power-off proves nothing.',
-        'Launch another instance without hibernation, and name it in its place: docs/add-a-node.md',
+        'Hibernation is enabled: the guard will not start, and a power-off proves nothing.',
+        'Replace it with an instance without hibernation: docs/add-a-node.md',
       );
     }
     if (machine.state !== 'running') {
@@ -279,7 +280,7 @@ const tellMachine = (
     }
     return ok(
       power
-        ? 'Running, and tagged so that EC2 may stop it. Whether it does shows only a fence.'
+        ? 'Running, and tagged so that EC2 may stop it. Only a real fence tests the stop itself.'
         : 'Running, and tagged.',
     );
   });

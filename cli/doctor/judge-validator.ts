@@ -80,7 +80,7 @@ export const judgeStack = (seen: StackSeen, nowMs: EpochMs): Finding[] => {
   const { table, fleet } = seen;
   const safe = table.state === 'safe';
   const tableNext =
-    'Use a table of one Region or a strongly consistent one, and a role that may call dynamodb:DescribeTable on it.';
+    'Use a single-Region or strongly consistent table, and a role that may call dynamodb:DescribeTable on it.';
   const told: [string, Diagnosis][] = [
     [
       'table',
@@ -117,7 +117,7 @@ export const judgeStack = (seen: StackSeen, nowMs: EpochMs): Finding[] => {
           return not('warn', 'Nobody has ever acknowledged an alert test.', 'baton alert-test');
         }
         const days = daysSince(atMs, nowMs);
-        const sentence = `Alerts reached somebody ${days} days ago.`;
+        const sentence = `An alert test was acknowledged ${days} days ago.`;
         return days >= overdueDays.alertTest
           ? not('warn', sentence, 'baton alert-test')
           : ok(sentence);
@@ -146,9 +146,9 @@ const tellLease = (
     const where = `Term ${found.term} is ${found.phase}`;
     return seenAs(claimRunning, `baton explain ${found.claim}`, (running) =>
       running
-        ? not('warn', `${where}; ${found.claim} drives it.`, `baton explain ${found.claim}`)
+        ? not('warn', `${where}; ${found.claim} is running.`, `baton explain ${found.claim}`)
         : fail(
-            `${where} and ${found.claim} has ended: nothing goes on by itself.`,
+            `${where} and ${found.claim} has ended. Baton will not continue automatically.`,
             `baton failover ${validator}`,
           ),
     );
@@ -199,11 +199,11 @@ const tellKey = ({ validator, vault }: ValidatorSeen, { kmsKey }: ValidatorConfi
     if (vault !== null && valueOf(vault) === true) {
       return not(
         'warn',
-        'The key lies in KMS, and a sealed one lies in the vault: of what it is a copy, only you know.',
+        'The key is in KMS, but the vault also holds a sealed key. Baton cannot tell whether they are the same.',
         `baton gate show ${validator}`,
       );
     }
-    return ok('The key lies in KMS: none is sealed.');
+    return ok('The key is in KMS, so none is sealed.');
   }
   const next = `baton doctor ${validator} --vault   (as custodian)`;
   if (vault === null) {
@@ -233,18 +233,18 @@ type Fresh = ReportSnapshot;
 const tellArmed = (config: ValidatorConfig, lease: Lease, fresh: Fresh): Diagnosis => {
   const report = fresh[lease.holder];
   if (config.policy.onControlPlaneLoss === 'hold') {
-    return ok('By policy it signs on when it cannot read the lease.');
+    return ok('By policy it keeps signing when it cannot read the lease.');
   }
   if (lease.phase !== 'HELD') {
     return not('unknown', `Nobody holds term ${lease.term} yet.`, `baton status ${config.id}`);
   }
-  if (!report) return not('unknown', 'Nobody knows: its guard is silent.', restart(config.id));
+  if (!report) return not('unknown', 'Unknown: its guard is silent.', restart(config.id));
   return report.armed && report.armedTerm === lease.releasedTerm
     ? ok(
         `It stops by itself ${report.leaseMs} ms after it last read the lease${report.asks ? ', unless every other guard promises' : ''}.`,
       )
     : fail(
-        `Its guard is not armed for term ${lease.releasedTerm}: it gives no proof by lapse.`,
+        `Its guard is not armed for term ${lease.releasedTerm}: a lapsed lease will not count as proof.`,
         restart(config.id),
       );
 };
@@ -252,10 +252,10 @@ const tellArmed = (config: ValidatorConfig, lease: Lease, fresh: Fresh): Diagnos
 const tellBuilds = (config: ValidatorConfig, fresh: Fresh): Diagnosis => {
   const builds = [...new Set(config.nodes.flatMap(({ id }) => fresh[id]?.build ?? []))];
   if (builds.length === 0) {
-    return not('unknown', 'No guard tells its build.', `baton status ${config.id}`);
+    return not('unknown', 'No guard reports its build.', `baton status ${config.id}`);
   }
   if (builds.length === 1) return ok(`Every guard is build ${builds.join()}.`);
-  const mixed = `Guards are of builds ${builds.join(', ')}`;
+  const mixed = `The guards run builds ${builds.join(', ')}`;
   return workTogether(builds)
     ? ok(`${mixed}, which work together.`)
     : fail(`${mixed}, which share no protocol.`, `baton upgrade ${config.id}`);
@@ -269,19 +269,17 @@ const tellNode = (
   const next = restart(config.id);
   const report = of.fresh[id];
   if (!report) {
-    const why = of.known
-      ? 'Its guard is silent: its report does not rise.'
-      : 'Its guard has never reported.';
+    const why = of.known ? 'Its guard has stopped reporting.' : 'Its guard has never reported.';
     return [
       ['guard', name, fail(why, next)],
-      ['ready', name, not('unknown', 'Nobody knows: there is no fresh report.', next)],
+      ['ready', name, not('unknown', 'Unknown: there is no recent report.', next)],
     ];
   }
   const status = `baton status ${config.id}`;
   const ready = seenAs(of.quarantined, status, (held): Diagnosis => {
     if (held.includes(id)) {
       return fail(
-        'Not ready: it was fenced, and nobody has brought it back.',
+        'Not ready: it was fenced and has not been readmitted.',
         `baton readmit ${config.id} ${name}`,
       );
     }

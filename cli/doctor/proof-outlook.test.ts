@@ -94,7 +94,7 @@ describe('relinquished', () => {
   test('silence is no proof, and none is expected of it', () => {
     expect(told('relinquished')).toEqual([
       'returns',
-      'Its guard is silent. That proves nothing: it would have to come back and say so.',
+      'Its guard is silent. That proves nothing: it would have to come back and give up the term.',
     ]);
     expect(told('relinquished', { lost: { machine: null } })[0]).toBe('returns');
     expect(told('relinquished', { lost: { machine: unseen } })[0]).toBe('returns');
@@ -104,7 +104,7 @@ describe('relinquished', () => {
   test('a guard that lives will give it up', () => {
     expect(told('relinquished', { lost: { silent: false } })).toEqual([
       'expected',
-      'Its guard is alive, and gives up the term when it reads that it was taken.',
+      'Its guard is alive, and will give up the term once a failover starts.',
     ]);
     expect(told('relinquished', { lost: { silent: false, machine: forgotten } })[0]).toBe(
       'expected',
@@ -147,7 +147,7 @@ describe('stopped', () => {
   test('a command runs where the agent is reached', () => {
     expect(told('stopped', { lost: { agent: { value: 'Online' } } })).toEqual([
       'expected',
-      'SSM calls its agent Online, which may be minutes old; a command that ran there would prove it.',
+      'SSM reports its agent as Online, but that may be minutes old. A successful stop command would be proof.',
     ]);
     expect(told('stopped', { lost: { agent: { value: 'Online' }, machine: null } })[0]).toBe(
       'expected',
@@ -189,11 +189,11 @@ describe('stopped', () => {
 
 describe('powered-off', () => {
   test.each([
-    ['stopped', 'EC2 shows it as stopped: proof, once the term is taken.'],
-    ['terminated', 'EC2 shows it as terminated: proof, once the term is taken.'],
-    ['stopping', 'EC2 shows it as stopping: proof when that has ended.'],
-    ['shutting-down', 'EC2 shows it as shutting-down: proof when that has ended.'],
-    ['running', 'EC2 shows it as running, and is told to stop it once the term is taken.'],
+    ['stopped', 'EC2 shows it as stopped: that counts as proof once the term is taken.'],
+    ['terminated', 'EC2 shows it as terminated: that counts as proof once the term is taken.'],
+    ['stopping', 'EC2 shows it as stopping: that counts as proof once it has finished.'],
+    ['shutting-down', 'EC2 shows it as shutting-down: that counts as proof once it has finished.'],
+    ['running', 'EC2 shows it as running, and Baton will stop it once the term is taken.'],
   ])('%s', (state, sentence) => {
     expect(told('powered-off', { lost: { machine: ec2(state) } })).toEqual(['expected', sentence]);
   });
@@ -215,13 +215,13 @@ describe('powered-off', () => {
     for (const state of ['running', 'stopping', 'stopped']) {
       expect(told('powered-off', { lost: { machine: machine(state) } })).toEqual([
         'never',
-        `EC2 shows it as ${state}, and it is set up to hibernate: stopped does not prove that its memory is gone.`,
+        `EC2 shows it as ${state}, and hibernation is enabled: a stop does not prove that its memory is gone.`,
       ]);
     }
     expect(told('powered-off', { lost: { machine: machine('terminated') } })[0]).toBe('expected');
   });
   test('of a machine that EC2 does not know any more nothing is shown, and nothing proven', () => {
-    const told1 = ['never', `EC2 does not know ${amber}, or no more: it shows no state of it.`];
+    const told1 = ['never', `EC2 cannot find ${amber}, so it cannot confirm that it is off.`];
     expect(told('powered-off', { lost: { machine: forgotten } })).toEqual(told1);
     expect(told('powered-off', { lost: { machine: null } })).toEqual(told1);
   });
@@ -234,14 +234,14 @@ describe('powered-off', () => {
   test('without power in the configuration a terminated machine proves nothing', () => {
     expect(told('powered-off', { lost: { machine: ec2('terminated') } }, false)).toEqual([
       'never',
-      'Nobody can switch its power: power is false in nodes, so what EC2 shows does not count.',
+      'The node has power: false, so Baton cannot power it off and its EC2 state does not count.',
     ]);
   });
   test('another switch is asked when the term is taken, and not before', () => {
     const power = { kind: 'webhook', url: 'https://fence.example.com/power', parameter: 'amber' };
     expect(told('powered-off', {}, power)).toEqual([
       'unknown',
-      'Its webhook is told to cut the power, and asked whether it is off, once the term is taken.',
+      'Once the term is taken, Baton cuts the power through its webhook and checks that it is off.',
     ]);
   });
 });
@@ -250,7 +250,7 @@ describe('lapsed', () => {
   test('of a guard that was armed for the term that its node holds', () => {
     expect(told('lapsed')).toEqual([
       'expected',
-      'Its guard was armed for term 1: surely closed 18579 ms after the term is taken.',
+      'Its guard was armed for term 1: it will have stopped 18579 ms after the term is taken.',
     ]);
   });
   test.each<[string, Partial<Lost>]>([
@@ -268,7 +268,7 @@ describe('lapsed', () => {
     expect(told('lapsed', asks(birch, cedar))[0]).toBe('expected');
     expect(told('lapsed', asks(birch))).toEqual([
       'never',
-      `Its guard goes on while others promise, and ${cedar} is none whom it asked in term 1.`,
+      `Its guard keeps signing while its peers promise, and ${cedar} was not one of its peers in term 1.`,
     ]);
   });
 });
@@ -277,7 +277,7 @@ describe('attested', () => {
   test('by people beside who asks', () => {
     expect(told('attested')).toEqual([
       'people',
-      '1 of role/approver, not who asks, must state what they did to it: baton attest hub-1',
+      '1 of role/approver, other than the requester, must state how they stopped it: baton attest hub-1',
     ]);
   });
   test('not when too few are left', () => {
@@ -288,7 +288,7 @@ describe('attested', () => {
     });
     expect(told('attested', { change })).toEqual([
       'never',
-      '2 of user/robin, user/sam must state it, and who asks may not: too few are left.',
+      '2 of user/robin, user/sam must attest. The requester cannot, so too few are left.',
     ]);
   });
   test.each<[string[], number, boolean]>([
@@ -336,13 +336,13 @@ describe('what a custodian could change', () => {
     attested: 'Whoever attests has seen it dark.',
   };
   const byPower =
-    'power: true for amber, and powered-off in policy.evidence. EC2 shows it as terminated: proof, once the term is taken.';
+    'power: true for amber, and powered-off in policy.evidence. EC2 shows it as terminated: that counts as proof once the term is taken.';
   const byLapse = [
     'lapsed in policy.evidence, with policy.assumptions.lapsed: clocks within 5 %, no machine resumed.',
-    'Its guard was armed for term 1: surely closed 18579 ms after the term is taken.',
+    'Its guard was armed for term 1: it will have stopped 18579 ms after the term is taken.',
   ].join(' ');
   const byPeople =
-    'attested in policy.evidence, with policy.assumptions.attested and approvers beside who asks: a second person states it.';
+    'attested in policy.evidence, with policy.assumptions.attested and approvers other than the requester: a second person attests.';
   const gone = { machine: ec2('terminated') };
   const changes = (
     change: Of['change'],

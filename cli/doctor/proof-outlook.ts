@@ -79,15 +79,12 @@ const relinquished = ({ lease, lost }: OutlookInput): ExplainedOutlook => {
     return ['expected', `Its guard has given up term ${lease.term}.`];
   }
   if (!lost.silent) {
-    return [
-      'expected',
-      'Its guard is alive, and gives up the term when it reads that it was taken.',
-    ];
+    return ['expected', 'Its guard is alive, and will give up the term once a failover starts.'];
   }
   if (isGone(lost)) return ['never', 'Its machine is gone, and its guard with it.'];
   return [
     'returns',
-    'Its guard is silent. That proves nothing: it would have to come back and say so.',
+    'Its guard is silent. That proves nothing: it would have to come back and give up the term.',
   ];
 };
 
@@ -98,7 +95,7 @@ const stopped = ({ lost }: OutlookInput): ExplainedOutlook => {
   if (agent.value === 'Online' && stateOf(lost) !== 'stopped') {
     return [
       'expected',
-      'SSM calls its agent Online, which may be minutes old; a command that ran there would prove it.',
+      'SSM reports its agent as Online, but that may be minutes old. A successful stop command would be proof.',
     ];
   }
   return [
@@ -113,18 +110,21 @@ const byEc2 = ({ lost, stack, node }: OutlookInput): ExplainedOutlook => {
   const { machine } = lost;
   if (machine !== null && !('value' in machine)) return ['unknown', reasonOf(machine)];
   if (machine === null || !machine.value) {
-    return ['never', `EC2 does not know ${node.id}, or no more: it shows no state of it.`];
+    return ['never', `EC2 cannot find ${node.id}, so it cannot confirm that it is off.`];
   }
   if (state === 'terminated') {
-    return ['expected', 'EC2 shows it as terminated: proof, once the term is taken.'];
+    return ['expected', 'EC2 shows it as terminated: that counts as proof once the term is taken.'];
   }
   if (state === 'shutting-down') {
-    return ['expected', 'EC2 shows it as shutting-down: proof when that has ended.'];
+    return [
+      'expected',
+      'EC2 shows it as shutting-down: that counts as proof once it has finished.',
+    ];
   }
   if (machine.value.hibernates) {
     return [
       'never',
-      `EC2 shows it as ${state}, and it is set up to hibernate: stopped does not prove that its memory is gone.`,
+      `EC2 shows it as ${state}, and hibernation is enabled: a stop does not prove that its memory is gone.`,
     ];
   }
   if (machine.value.tag !== stack) {
@@ -134,12 +134,12 @@ const byEc2 = ({ lost, stack, node }: OutlookInput): ExplainedOutlook => {
     ];
   }
   if (state === 'stopped') {
-    return ['expected', 'EC2 shows it as stopped: proof, once the term is taken.'];
+    return ['expected', 'EC2 shows it as stopped: that counts as proof once the term is taken.'];
   }
   if (state === 'stopping') {
-    return ['expected', 'EC2 shows it as stopping: proof when that has ended.'];
+    return ['expected', 'EC2 shows it as stopping: that counts as proof once it has finished.'];
   }
-  return ['expected', `EC2 shows it as ${state}, and is told to stop it once the term is taken.`];
+  return ['expected', `EC2 shows it as ${state}, and Baton will stop it once the term is taken.`];
 };
 
 const poweredOff = (of: OutlookInput): ExplainedOutlook => {
@@ -147,13 +147,13 @@ const poweredOff = (of: OutlookInput): ExplainedOutlook => {
   if (power === null) {
     return [
       'never',
-      'Nobody can switch its power: power is false in nodes, so what EC2 shows does not count.',
+      'The node has power: false, so Baton cannot power it off and its EC2 state does not count.',
     ];
   }
   if (power.kind === 'ec2') return byEc2(of);
   return [
     'unknown',
-    `Its ${power.kind} is told to cut the power, and asked whether it is off, once the term is taken.`,
+    `Once the term is taken, Baton cuts the power through its ${power.kind} and checks that it is off.`,
   ];
 };
 
@@ -165,13 +165,13 @@ const lapsed = ({ lease, lost, config, to }: OutlookInput): ExplainedOutlook => 
   if (report.asks && !report.asks.includes(to)) {
     return [
       'never',
-      `Its guard goes on while others promise, and ${to} is none whom it asked in term ${lease.releasedTerm}.`,
+      `Its guard keeps signing while its peers promise, and ${to} was not one of its peers in term ${lease.releasedTerm}.`,
     ];
   }
   const waitMs = lapseMs(durationMs(report.leaseMs), config.timing);
   return [
     'expected',
-    `Its guard was armed for term ${lease.releasedTerm}: surely closed ${waitMs} ms after the term is taken.`,
+    `Its guard was armed for term ${lease.releasedTerm}: it will have stopped ${waitMs} ms after the term is taken.`,
   ];
 };
 
@@ -194,12 +194,12 @@ const attested = ({ config: { id, policy }, caller }: OutlookInput): ExplainedOu
   if (!enoughBeside(policy, caller)) {
     return [
       'never',
-      `${policy.quorum} of ${who} must state it, and who asks may not: too few are left.`,
+      `${policy.quorum} of ${who} must attest. The requester cannot, so too few are left.`,
     ];
   }
   return [
     'people',
-    `${policy.quorum} of ${who}, not who asks, must state what they did to it: baton attest ${id}`,
+    `${policy.quorum} of ${who}, other than the requester, must state how they stopped it: baton attest ${id}`,
   ];
 };
 
@@ -252,7 +252,7 @@ export const changesFor = (of: OutlookInput): string[] => {
       : []),
     ...(people
       ? [
-          'attested in policy.evidence, with policy.assumptions.attested and approvers beside who asks: a second person states it.',
+          'attested in policy.evidence, with policy.assumptions.attested and approvers other than the requester: a second person attests.',
         ]
       : []),
   ];

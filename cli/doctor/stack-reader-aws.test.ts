@@ -237,7 +237,7 @@ describe('no answer', () => {
   ])('of %s is told as such', async (what, call) => {
     await expect(call(refusing())).rejects.toMatchObject({
       code: 'ProbeFailed',
-      message: `${what} gives no answer: AccessDeniedException`,
+      message: `${what} failed: AccessDeniedException`,
     });
   });
   test('is a document that is no JSON, and a reply without a date', async () => {

@@ -44,9 +44,9 @@ const asked = async <T>(what: string, call: () => Promise<T>): Promise<T> => {
   try {
     return await call();
   } catch (cause) {
-    throw new BatonError('ProbeFailed', `${what} gives no answer: ${(cause as Error).name}`, {
+    throw new BatonError('ProbeFailed', `${what} failed: ${(cause as Error).name}`, {
       cause,
-      fix: 'Look at your role, then run it again.',
+      fix: 'Check your role’s permissions, then run it again.',
     });
   }
 };
@@ -68,7 +68,7 @@ const pages = async <T>(
     token = next;
   }
   throw new BatonError('ProbeFailed', `${what} has more than ${maxPages} pages`, {
-    fix: 'Look by hand.',
+    fix: 'Check it in the AWS console.',
   });
 };
 

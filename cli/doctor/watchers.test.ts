@@ -35,7 +35,7 @@ const told = (validators: number, perChain: number, watchers: number): string =>
 const fleet = (validators: number, sets: number, watchers: number): string =>
   `${validators} validators with ${sets} different sets of chain and vantages; ${watchers} watchers share them`;
 const more =
-  'too few for a round each five seconds in 256 MB. sam deploy --save-params --parameter-overrides';
+  'too few to probe every five seconds with 256 MB. sam deploy --save-params --parameter-overrides';
 
 describe('how many watchers a fleet needs', () => {
   test.each([
@@ -51,7 +51,7 @@ describe('how many watchers a fleet needs', () => {
       600,
       1,
       10,
-      `warn: ${fleet(600, 600, 10)}: more than ten have time for in 256 MB. sam deploy --save-params --parameter-overrides WatchMemoryMb=1769`,
+      `warn: ${fleet(600, 600, 10)}: even ten are too few with 256 MB. sam deploy --save-params --parameter-overrides WatchMemoryMb=1769`,
     ],
   ])('%i validators, %i of each chain, %i watchers', (validators, perChain, watchers, expected) => {
     expect(told(validators, perChain, watchers)).toBe(expected);

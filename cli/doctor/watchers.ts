@@ -36,14 +36,14 @@ export const tellWatchers = (
     if (watchers < needed) {
       return not(
         'warn',
-        `${fleet}: too few for a round each five seconds in 256 MB.`,
+        `${fleet}: too few to probe every five seconds with 256 MB.`,
         next(needed),
       );
     }
     if (load > 10 * oneWatcher) {
       return not(
         'warn',
-        `${fleet}: more than ten have time for in 256 MB.`,
+        `${fleet}: even ten are too few with 256 MB.`,
         'sam deploy --save-params --parameter-overrides WatchMemoryMb=1769',
       );
     }

@@ -14,11 +14,11 @@ import type { InitAnswers } from './answers.ts';
 /** The text of validators.yaml with what was answered, and how it gets onto the disk. */
 
 const header =
-  ' One file for the whole fleet. `baton plan` tells what it would change, `baton apply` writes it.';
+  ' One file for the whole fleet. `baton plan` shows what it would change, `baton apply` writes it.';
 const about: Readonly<Record<string, string>> = {
-  holder: ' who signs at first; afterwards the lease knows',
+  holder: ' the node that signs first; the lease records it after that',
   nodes: ' machines that could sign',
-  vantages: ' from where the chain is seen; none of them one of the nodes',
+  vantages: ' endpoints that observe the chain, independent of the nodes',
   policy: ' who decides, and what proves that a node cannot sign',
 };
 const format = { lineWidth: 0 } as const;
@@ -47,7 +47,7 @@ const made = (text: string, file: string): Made => ({
 /** A file that holds this validator alone. @throws BatonError as `apply` would. */
 export const newFile = (answers: InitAnswers, file: string): Made => {
   if (!('validator' in answers)) {
-    throw new BatonError('InputInvalid', 'a node is added to a file that is there', {
+    throw new BatonError('InputInvalid', 'a node can only be added to an existing file', {
       field: '--add',
       fix: 'Type it again with --add.',
     });
@@ -62,9 +62,9 @@ const addNode = (
 ): void => {
   const at = file.validators.findIndex(({ id }) => id === validator);
   if (at < 0) {
-    throw new BatonError('ValidatorUnknown', `${validator} does not stand in the file`, {
+    throw new BatonError('ValidatorUnknown', `${validator} is not in the file`, {
       field: 'node.validator',
-      fix: `Name one that does: ${file.validators.map(({ id }) => id).join(', ')}`.slice(0, 300),
+      fix: `Name one of these: ${file.validators.map(({ id }) => id).join(', ')}`.slice(0, 300),
     });
   }
   document.addIn(['validators', at, 'nodes'], document.createNode(node));
@@ -95,13 +95,13 @@ export const addedTo = (text: string, answers: InitAnswers, file: string): Made 
   if (before.validators.every(({ id }, index) => same(id, index))) return after;
   throw new BatonError(
     'ConfigInvalid',
-    `${file} is built so that something else in it would change too`,
+    `${file} is structured so that this edit would also change something else`,
     { fix: 'Add it by hand.' },
   );
 };
 
 const alreadyThere = (file: string): BatonError =>
-  new BatonError('InputInvalid', `${file} is there already; nothing was written`, {
+  new BatonError('InputInvalid', `${file} already exists; nothing was written`, {
     field: '--out',
     fix: 'Add to it with --add, name another file with --out, or replace it with --force.',
   });
@@ -142,9 +142,13 @@ const put = async (text: string, file: string, over: Overwrite): Promise<void> =
     // A link fails when somebody made the file in between; a rename would not.
     if (over !== 'anything' && over.exactly === null) await link(beside, target);
     else if (over !== 'anything' && (await textOf(target)) !== over.exactly) {
-      throw new BatonError('PlanChanged', `${file} was changed in between; nothing was written`, {
-        fix: 'Run it again.',
-      });
+      throw new BatonError(
+        'PlanChanged',
+        `${file} was changed in the meantime; nothing was written`,
+        {
+          fix: 'Run it again.',
+        },
+      );
     } else {
       await rename(beside, target);
     }
@@ -167,7 +171,7 @@ export const writeWhole = async (text: string, file: string, over: Overwrite): P
     if ((cause as { code?: unknown }).code === 'EEXIST') throw alreadyThere(file);
     throw new BatonError('ConfigInvalid', `cannot write ${file}`, {
       cause,
-      fix: 'Give a path that you may write with --out.',
+      fix: 'Give a writable path with --out.',
     });
   }
 };

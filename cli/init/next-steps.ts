@@ -49,7 +49,7 @@ const roleOf = (principal: string): string => {
 
 /**
  * With policy `ask`: where this guard is asked, and every other node; how to make the keys is in
- * docs/ways-to-run.md.
+ * docs/active-active.md.
  */
 const peersFor = ({ nodes, policy }: ValidatorConfig, id: string): Record<string, unknown> =>
   policy.onControlPlaneLoss === 'ask'
@@ -179,6 +179,6 @@ export const stepLines = (
   out: string,
 ): string[] => [
   ...nodes.flatMap((one) => linesOf(config, one, out)),
-  'Then, each by who may:',
+  'Then run these commands, each with a role that allows it:',
   ...commands.map((command) => `  ${command}`),
 ];

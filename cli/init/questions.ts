@@ -117,7 +117,7 @@ export const askNode = async (terminal: Terminal): Promise<Node> => {
   const id = await ask(terminal, {
     field: 'id',
     about:
-      'Its instance id (i-…) or SSM managed node id (mi-…), or Enter for a machine that AWS does not know yet',
+      'Its instance id (i-…) or SSM managed node id (mi-…), or Enter for a machine that is not registered with AWS yet',
     schema: z.literal('').or(nodeId),
   });
   const role =
@@ -169,7 +169,7 @@ const askNodes = async (terminal: Terminal): Promise<Pick<ValidatorDraft, 'nodes
 
 const askVantages = async (terminal: Terminal): Promise<ValidatorDraft['vantages']> => {
   terminal.say(
-    'Vantages: places from which the chain is seen, at least two, none of them one of the nodes.',
+    'Vantages are endpoints that observe the chain. Name at least two that are not among the nodes.',
   );
   const vantages: ValidatorDraft['vantages'] = [];
   while (
@@ -211,7 +211,7 @@ const askEvidence = async (
   for (const kind of needed) {
     assumptions[kind] = await ask(terminal, {
       field: `policy.assumptions.${kind}`,
-      about: `${kind} rests on an assumption. State it in your words`,
+      about: `${kind} depends on an assumption. State it in your own words`,
       schema: assumption(kind),
     });
   }
@@ -227,14 +227,15 @@ const askPolicy = async (terminal: Terminal, custody: Custody['custody']): Promi
   });
   const approvers = await ask(terminal, {
     field: 'policy.approvers',
-    about: 'Who may approve, between commas (role/NAME, user/NAME, an ARN or slack/TEAM/USER/NAME)',
+    about:
+      'Who may approve, comma-separated (role/NAME, user/NAME, an ARN or slack/TEAM/USER/NAME)',
     schema: policy.shape.approvers.unwrap(),
     fallback: 'role/baton-approver',
     read: listOf,
   });
   const quorum = await ask(terminal, {
     field: 'policy.quorum',
-    about: 'How many of them must',
+    about: 'How many of them must approve',
     schema: policy.shape.quorum,
     fallback: '1',
     read: Number,
@@ -245,7 +246,7 @@ const askPolicy = async (terminal: Terminal, custody: Custody['custody']): Promi
   const onControlPlaneLoss = await ask(terminal, {
     field: 'policy.onControlPlaneLoss',
     about:
-      'When a guard cannot read the lease: stop, hold (signs on, and gives up lapsed), or ask (goes on while all other guards promise)',
+      'When a guard cannot read the lease: stop, hold (keeps signing; rules out lapsed), or ask (keeps signing while all other guards promise)',
     schema: policy.shape.onControlPlaneLoss.unwrap(),
     fallback: 'stop',
   });
@@ -303,7 +304,7 @@ export const askValidator = async (
   terminal: Terminal,
   known: readonly string[],
 ): Promise<InitAnswers> => {
-  const fresh = validatorId.refine((id) => !known.includes(id), 'it stands in the file already');
+  const fresh = validatorId.refine((id) => !known.includes(id), 'it is already in the file');
   const id = await ask(terminal, {
     field: 'id',
     about: 'Id of the validator, 1–40 of a–z, 0–9 and -',

@@ -17,7 +17,7 @@ const maxTries = 20;
 /** @throws BatonError InputInvalid when nobody sits there. */
 export const terminalHere = (): Terminal => {
   if (!process.stdin.isTTY) {
-    throw new BatonError('InputInvalid', 'there is no terminal to ask at', {
+    throw new BatonError('InputInvalid', 'there is no terminal for the questions', {
       field: '--answers',
       fix: 'baton init --answers FILE.json --yes',
     });

@@ -105,7 +105,7 @@ export const adminOf = async (context: Context, options: AdminOptions): Promise<
   if (BATON_LOCAL !== undefined) {
     throw new BatonError(
       'InputInvalid',
-      'this terminal points at a local cloud, whose nodes are no machines',
+      'this terminal points at a local cloud, whose nodes are not real machines',
       { fix: 'Open a new terminal for your AWS stack.' },
     );
   }

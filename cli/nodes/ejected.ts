@@ -98,7 +98,7 @@ export class Ejected {
       await extract({ file, cwd }, ['package/bin/node']);
       const sum = sha256Of(readFileSync(join(cwd, 'package/bin/node')));
       if (!this.#read('node-sums.txt').includes(`${sum}  ${this.runtime}-linux-${arch}`)) {
-        throw failed(`${name} from npm has another checksum than node-sums.txt lists`, byHand);
+        throw failed(`${name} from npm does not match its checksum in node-sums.txt`, byHand);
       }
       return readFileSync(file);
     } finally {

@@ -7,7 +7,7 @@ import type { Context } from '../context.ts';
  * remembered between runs.
  */
 
-export const again = 'Then run the same command again: it goes on from here.';
+export const again = 'Then run the same command again: it continues from here.';
 
 export const failed = (message: string, fix: string): BatonError =>
   new BatonError('SetupFailed', message, { fix: `${fix} ${again}` });

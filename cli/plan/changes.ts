@@ -59,7 +59,7 @@ const requireCustody = (
     `${id}: custody is ${custody} in the file, and it was enrolled with ${now}: it never changes`,
     {
       field: `${id}.custody`,
-      fix: `Keep custody ${now}. To change it, ${end}, then enrol the key under another id (docs/ways-to-run.md).`,
+      fix: `Keep custody ${now}. To change it, ${end}, then enrol the key under another id (docs/active-active.md).`,
     },
   );
 };
@@ -83,14 +83,10 @@ const requireKnown = (config: ValidatorConfig): void => {
 export const changeOf = async (context: Reads, config: ValidatorConfig): Promise<StoredChange> => {
   const stored = await context.records.readConfig(config.id);
   if (!stored && (await context.records.past.retirement(config.id))) {
-    throw new BatonError(
-      'ValidatorRetired',
-      `${config.id} is retired, and still stands in the file`,
-      {
-        field: config.id,
-        fix: `Take it out of the file, or bring it back: baton undo ${config.id}`,
-      },
-    );
+    throw new BatonError('ValidatorRetired', `${config.id} is retired, but is still in the file`, {
+      field: config.id,
+      fix: `Take it out of the file, or bring it back: baton undo ${config.id}`,
+    });
   }
   const lease = await context.lease.read(config.id);
   const found = await readLast(context, config);

@@ -20,39 +20,39 @@ const evidence: Tell = ({ op, before, after }, { policy }) => {
   const kind = unquoted(op === '-' ? before : after);
   if (op === '-') {
     return plain(
-      `${kind} proves nothing any more: when no other proof is to be had, nobody signs and a person is called.`,
+      `${kind} will no longer count as proof. Without another proof, nobody signs and Baton alerts you.`,
     );
   }
   if (kind === 'lapsed') {
     return risky(
-      `Waiting alone will be proof that a node stopped. It rests on: ${policy.assumptions.lapsed ?? '(nothing stated)'}`,
+      `Waiting alone will be proof that a node stopped. It assumes: ${policy.assumptions.lapsed ?? '(nothing stated)'}`,
     );
   }
   if (kind === 'attested') {
     return risky(
-      `The word of a person will be proof that a node stopped. It rests on: ${policy.assumptions.attested ?? '(nothing stated)'}`,
+      `A person’s statement will be proof that a node stopped. It assumes: ${policy.assumptions.attested ?? '(nothing stated)'}`,
     );
   }
   return plain(`${kind} will lead to a release.`);
 };
 
 const approvers: Tell = ({ op, before, after }) => {
-  if (op === '-') return plain(`${unquoted(before)} may approve nothing any more.`);
+  if (op === '-') return plain(`${unquoted(before)} can no longer approve.`);
   const group = /^(role|permission-set)\//.test(unquoted(after))
-    ? ', and with it everybody who may take that role'
+    ? ', as may everyone who can assume that role'
     : '';
-  return risky(`${unquoted(after)} may approve that the right to sign moves${group}.`);
+  return risky(`${unquoted(after)} may approve failovers${group}.`);
 };
 
 const mode: Tell = ({ after }) => {
   if (after === '"auto"') {
     return risky(
-      'Baton moves the right to sign by itself, without a question, unless the stack has ApprovalRequired=true.',
+      'Baton moves the right to sign without approval, unless the stack has ApprovalRequired=true.',
     );
   }
   return plain(
     after === '"watch"'
-      ? 'Baton only tells; a person must ask for each failover.'
+      ? 'Baton only alerts; a person must ask for each failover.'
       : 'People are asked before the right to sign moves.',
   );
 };
@@ -67,7 +67,7 @@ const nodes: Tell = ({ op, path, after, before }) => {
   }
   if (field === 'id') {
     return risky(
-      `Another machine is meant by ${name} from now on: fencing goes to ${unquoted(after)}, not to ${unquoted(before)}.`,
+      `${name} will be a different machine: fencing goes to ${unquoted(after)}, not to ${unquoted(before)}.`,
     );
   }
   if (field === 'principal' && op === '~') {
@@ -77,7 +77,7 @@ const nodes: Tell = ({ op, path, after, before }) => {
   }
   if (field === 'power' && op !== '-' && ['kind', 'url', 'system', 'uuid'].includes(String(part))) {
     return risky(
-      `The machine whose power is cut for ${name} is told by this. Then: baton fence-test VALIDATOR --node ${name}`,
+      `This decides which machine Baton powers off for ${name}. Then: baton fence-test VALIDATOR --node ${name}`,
     );
   }
   if (field === 'power' && part === undefined && op !== '-') {
@@ -88,7 +88,7 @@ const nodes: Tell = ({ op, path, after, before }) => {
 };
 
 const timingConsequence =
-  'The functions use it from now on. A guard goes by its own file: change the timing there too (guard/install.sh).';
+  'The functions use it from now on. Each guard uses its own file: change the timing there too (guard/install.sh).';
 
 const rules: readonly (readonly [RegExp, Tell])[] = [
   [/^policy\.evidence$/, evidence],
@@ -99,15 +99,15 @@ const rules: readonly (readonly [RegExp, Tell])[] = [
     (change) =>
       change.op === '~' && lower(change)
         ? risky('Fewer people must agree.')
-        : plain('So many people must agree.'),
+        : plain('This many people must agree.'),
   ],
-  [/^policy\.assumptions\./, () => risky('A release rests on this sentence.')],
+  [/^policy\.assumptions\./, () => risky('Key releases depend on this assumption.')],
   [
     /^policy\.onControlPlaneLoss$/,
     ({ after }) =>
       after === '"hold"'
         ? risky(
-            'A guard signs on when it cannot read the lease; silence then proves nothing, however long. Change the guards’ own files too.',
+            'A guard keeps signing when it cannot read the lease, so its silence never counts as proof. Change the guards’ own files too.',
           )
         : plain(
             'A guard stops by itself when it cannot read the lease. Change the guards’ own files too.',
@@ -139,7 +139,7 @@ const rules: readonly (readonly [RegExp, Tell])[] = [
             'The key is sealed for each member from now on: baton gate add VALIDATOR NODE, for each.',
           )
         : risky(
-            'Members sign with this key in KMS. Whoever else may call kms:Sign with it signs past the arbiter. Then: baton gate add VALIDATOR NODE, for each.',
+            'Members sign with this key in KMS. Anyone else who may call kms:Sign on it can bypass the arbiter. Then: baton gate add VALIDATOR NODE, for each.',
           ),
   ],
   [
@@ -156,26 +156,28 @@ const rules: readonly (readonly [RegExp, Tell])[] = [
   [/^nodes\./, nodes],
   [
     /^vantages\..*\.url$/,
-    ({ op }) => (op === '-' ? plain('The chain is seen from one place less.') : null),
+    ({ op }) => (op === '-' ? plain('One vantage fewer observes the chain.') : null),
   ],
   [
     /^chain\.(publicKey|chainId)$/,
     ({ op }) =>
       op === '~'
-        ? risky('This is another key or another chain: signatures are looked for there.')
+        ? risky('This is another key or another chain: Baton will look for signatures there.')
         : null,
   ],
   [
     /^chain\.kind$/,
     ({ op }) =>
-      op === '~' ? risky('Another kind of chain: its probes and its watermark are others.') : null,
+      op === '~'
+        ? risky('Another kind of chain: it has different probes and a different watermark.')
+        : null,
   ],
   [
     /^holder$/,
     ({ op }) =>
       op === '~'
         ? risky(
-            'Nothing moves by this: it is read when a validator is enrolled. To move it: baton switchover.',
+            'This moves nothing: Baton reads it only at enrolment. To move it: baton switchover.',
           )
         : null,
   ],

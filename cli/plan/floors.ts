@@ -85,13 +85,13 @@ export const lowFloor = (
   head: number | null,
 ): string | null => {
   const duty = dutyKindOf(config);
-  const goesOn = 'What counts is the head of the chain.';
+  const goesOn = 'Baton uses the head of the chain instead.';
   if (mark.kind !== duty.kind) {
-    return `${config.id}: the sealed sign state is of another kind of chain, and is left out. ${goesOn}`;
+    return `${config.id}: the sealed sign state is for another kind of chain, and is ignored. ${goesOn}`;
   }
   const height = reachOf(mark, duty);
   if (head === null || height >= head - farBelow) return null;
-  return `${config.id}: the sealed sign state ends at ${shown(height)}, and the chain is at ${shown(head)}: is it that of the last signer? ${goesOn}`;
+  return `${config.id}: the sealed sign state ends at ${shown(height)}, and the chain is at ${shown(head)}: is it from the last signer? ${goesOn}`;
 };
 
 /** What the sealed sign state would do to an enrolment. */
@@ -121,7 +121,7 @@ const ofAnotherChain = async (context: FloorNeeds, change: Change): Promise<FarF
   if (floor.kind !== dutyKindOf(config).kind) {
     return {
       height: heightOf(floor),
-      sentence: `${config.id} has a floor of another kind of chain: no key of it could ever be released again.`,
+      sentence: `${config.id} has a floor of another kind of chain: its key could never be released again.`,
       fix,
     };
   }
@@ -133,7 +133,7 @@ const ofAnotherChain = async (context: FloorNeeds, change: Change): Promise<FarF
   return (
     far && {
       ...far,
-      sentence: `This is another chain, and no floor ever falls. ${far.sentence}`,
+      sentence: `This is another chain, and a floor never falls. ${far.sentence}`,
       fix,
     }
   );
@@ -170,10 +170,10 @@ export const requireAccepted = async (
   if (accepted?.split(',').includes(String(far.height)) === true) return;
   if (mayAsk && accepted === undefined) {
     context.output.progress(`! ${far.sentence}`);
-    if (await context.confirm(`To take that, type ${far.height}:`, String(far.height))) return;
+    if (await context.confirm(`To accept that, type ${far.height}:`, String(far.height))) return;
   }
   throw new BatonError('InputInvalid', `${far.sentence} Nothing was written.`, {
     field: '--accept-floor',
-    fix: `${far.fix} If it is meant: add --accept-floor ${far.height}`,
+    fix: `${far.fix} If that is intended, add --accept-floor ${far.height}`,
   });
 };

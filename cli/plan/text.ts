@@ -93,7 +93,7 @@ const bounded = <T>(text: string, file: string, use: (document: Document) => T):
     const reason = ((cause as Error).message.split('\n')[0] ?? '').slice(0, longestReason);
     throw new BatonError('ConfigInvalid', `${file} is not YAML: ${reason}`, {
       cause,
-      fix: 'Mend the line that is named and run it again.',
+      fix: 'Correct that line and run it again.',
     });
   }
 };

@@ -118,9 +118,9 @@ export const completionsOf = async (
 export const registerCompletion = (program: Command, runHere: RunHere): void => {
   const completing = program
     .command('completion')
-    .description('completion for a shell, as a script that it can read')
+    .description('print a completion script for bash, zsh or fish')
     .addArgument(new Argument('<shell>', 'which shell').choices(Object.keys(scripts)))
-    .argument('[words...]', 'for the script itself: the words to complete');
+    .argument('[words...]', 'the words to complete (used by the script)');
   completing.action(
     runHere(async (_output, shell = '') => {
       const words = completing.args.slice(1);

@@ -6,12 +6,9 @@ import { flag, option, type Run } from './action.ts';
 const registerPauses = (program: Command, run: Run): void => {
   const pausing = program
     .command('pause <validator>')
-    .description('start no failover until resume, or for some time')
-    .option('--reason <text>', 'why, for the record', 'paused by hand')
-    .option(
-      '--for <length>',
-      'how long: 30s, 15m, 2h or 3d, at most 30d; until resume when not given',
-    );
+    .description('suspend failovers of a validator')
+    .option('--reason <text>', 'the reason to record', 'paused by hand')
+    .option('--for <length>', 'how long, such as 15m or 2h, at most 30d (default: until resume)');
   pausing.action(
     run(async (context, name) => {
       const { pause } = await import('../commands/pause.ts');
@@ -37,24 +34,15 @@ const registerBreaker = (program: Command, run: Run): void => {
   const showing = program
     .command('breaker')
     .description(
-      'what stops failovers: a freeze of the whole fleet, a person, or the hourly limit of a chain; with an option, begin or end it',
+      'show what blocks failovers: a fleet freeze, a manual stop or a chain’s hourly limit',
     )
-    .option(
-      '--trip',
-      'stop all failovers at once, also those that run: no term is taken and no key released until --clear',
-    )
+    .option('--trip', 'stop all failovers, including running ones, until --clear')
     .option(
       '--clear <number>',
-      'the newest suspicion or stop, as it was shown: you have looked into it and all before it',
+      'close the breaker; give the number of the newest suspicion or stop, after investigating all of them',
     )
-    .option(
-      '--lift <validator>',
-      'let all failovers of its chain start by themselves for an hour, also those that the limit holds back',
-    )
-    .option(
-      '--reason <text>',
-      'what you saw or found, for the record; needed with --clear and --lift',
-    );
+    .option('--lift <validator>', 'lift the hourly limit of this validator’s chain for one hour')
+    .option('--reason <text>', 'the reason to record; required with --clear and --lift');
   showing.action(
     run(async (context) => {
       const { breaker } = await import('../commands/breaker.ts');
@@ -75,9 +63,9 @@ const registerGate = (program: Command, run: Run): void => {
   const gating = program
     .command('gate <what> <validator> [node]')
     .description(
-      'custody gate: `show` who signs; `add` or `remove` a node while all run; `close` the arbiter, after which nobody signs, for ever',
+      'manage an active-active validator: `show`, `add` or `remove` members, or `close` the arbiter, which ends all signing permanently',
     )
-    .option('--yes', 'close without a question');
+    .option('--yes', 'do not ask for confirmation');
   gating.action(
     run(async (context, verb, validator, node) => {
       const { gate } = await import('../commands/gate.ts');
@@ -96,30 +84,30 @@ const registerAnswers = (program: Command, run: Run): void => {
       name: 'approve',
       answer: 'approve',
       purpose: 'approval',
-      about: 'approve the plan that waits',
+      about: 'approve the pending plan',
     },
     {
       name: 'deny',
       answer: 'deny',
       purpose: 'approval',
-      about: 'deny the plan, or the attestation, that waits',
+      about: 'deny the pending plan or attestation',
     },
     {
       name: 'attest',
       answer: 'approve',
       purpose: 'attestation',
-      about: 'state what you did so that the fenced node cannot sign',
+      about: 'state what you did to stop the old node from signing',
     },
   ] as const;
   for (const kind of kinds) {
     const command = program
       .command(`${kind.name} <validator>`)
       .description(kind.about)
-      .option('--plan <hash>', 'first 8 or more digits of the plan hash, as the message shows it');
+      .option('--plan <hash>', 'the plan hash from the request, at least 8 digits');
     if (kind.name === 'attest') {
       command.option(
         '--statement <text>',
-        'your own words, with the name of the node, for scripts; without it you are asked at the terminal',
+        'your statement, which must name the node (default: ask at the terminal)',
       );
     }
     if (kind.name === 'deny') {

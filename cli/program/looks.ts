@@ -6,11 +6,11 @@ import { flag, option, type Run, type RunHere } from './action.ts';
 const registerStatus = (program: Command, run: Run): void => {
   const looking = program
     .command('status [validator]')
-    .description('what is broken and since when, who may sign, and what to do next')
-    .option('--all', 'list every validator of a large fleet, also those that are well')
+    .description('show who may sign, what is broken, and what to do next')
+    .option('--all', 'in a large fleet, list healthy validators too')
     .option(
       '--watch',
-      'look again every two seconds until interrupted; without a terminal, and with --json, print only changes',
+      'refresh every two seconds; with --json or without a terminal, print only changes',
     );
   looking.action(
     run(async (context, name) => {
@@ -24,9 +24,9 @@ const registerStatus = (program: Command, run: Run): void => {
 const registerDoctor = (program: Command, run: Run): void => {
   const examining = program
     .command('doctor [validator]')
-    .description('whether a failover could go well now: every precondition, each with its fix')
-    .option('--all', 'list the checks that are ok too')
-    .option('--vault', 'look for the sealed keys too; only a custodian may');
+    .description('check that a failover could succeed now, and show how to fix each problem')
+    .option('--all', 'list passed checks too')
+    .option('--vault', 'also check the sealed keys (custodians only)');
   examining.action(
     run(async (context, name) => {
       const { doctor } = await import('../commands/doctor.ts');
@@ -41,9 +41,7 @@ const registerDoctor = (program: Command, run: Run): void => {
 const registerHistory = (program: Command, run: Run): void => {
   const telling = program
     .command('history <validator>')
-    .description(
-      'every attempt to fail over: who asked, who answered, how it ended, how long nobody signed',
-    )
+    .description('list recent failovers with their requester, approvers, result and downtime')
     .option('--last <number>', 'how many, at most 50', '5');
   telling.action(
     run(async (context, name) => {
@@ -57,10 +55,14 @@ const registerReport = (program: Command, run: Run): void => {
   const reporting = program
     .command('report [validator]')
     .description(
-      'how long it took until a new holder signed: failovers and drills, against an objective and the time before',
+      'compare the recovery times of failovers and drills with an objective and with the previous period',
     )
-    .option('--days <number>', 'how many days, at most 365; Step Functions remembers 90', '30')
-    .option('--objective <seconds>', 'within which a new holder is to sign', '45');
+    .option(
+      '--days <number>',
+      'the period, at most 365; Step Functions keeps details for 90 days',
+      '30',
+    )
+    .option('--objective <seconds>', 'the target time until a new holder signs', '45');
   reporting.action(
     run(async (context, name) => {
       const { report } = await import('../commands/report.ts');
@@ -75,11 +77,9 @@ const registerReport = (program: Command, run: Run): void => {
 const registerBundle = (program: Command, run: Run): void => {
   const bundling = program
     .command('bundle <execution>')
-    .description(
-      'everything that is known of one execution, in one file whose records are chained by hashes',
-    )
-    .option('--out <file>', 'where to; EXECUTION.bundle.jsonl in this folder when not given')
-    .option('--force', 'write over a file that is there');
+    .description('save all records of one execution in a hash-chained file')
+    .option('--out <file>', 'the output file (default: EXECUTION.bundle.jsonl)')
+    .option('--force', 'overwrite an existing file');
   bundling.action(
     run(async (context, name) => {
       const { bundle } = await import('../commands/bundle.ts');
@@ -95,15 +95,10 @@ const registerBundle = (program: Command, run: Run): void => {
 const registerAlertTest = (program: Command, run: Run): void => {
   const testing = program
     .command('alert-test')
-    .description(
-      'send a test message to whom alerts reach, then acknowledge it with the code that it shows',
-    )
-    .option('--ack <code>', 'the code in the message: alerts have reached you')
-    .option('--wait', 'wait for what each destination of the relay makes of it')
-    .option(
-      '--status',
-      'the newest test: who has acknowledged it, which destinations took it; sends nothing',
-    );
+    .description('send a test alert, or acknowledge one')
+    .option('--ack <code>', 'acknowledge the test with the code from its message')
+    .option('--wait', 'wait for the result of each relay destination')
+    .option('--status', 'show the result of the latest test without sending one');
   testing.action(
     run(async (context) => {
       const { alertTest } = await import('../commands/alert-test.ts');
@@ -121,8 +116,8 @@ const registerAlertTest = (program: Command, run: Run): void => {
 const registerFenceTest = (program: Command, run: Run): void => {
   const testing = program
     .command('fence-test [validator]')
-    .description('whether each fence that acts on a machine would work now; stops nothing')
-    .option('--node <node>', 'of this node alone, by name or id');
+    .description('test the SSM and power fences without stopping anything')
+    .option('--node <node>', 'test only this node, given by name or id');
   testing.action(
     run(async (context, name) => {
       const { fenceTest } = await import('../commands/fence-test.ts');
@@ -143,7 +138,7 @@ export const registerLooks = (program: Command, run: Run, runHere: RunHere): voi
   program
     .command('explain <execution> [validator]')
     .description(
-      'what an execution did and why, step by step; or `explain policy VALIDATOR`, `explain gates VALIDATOR`: how a failover would be judged now',
+      'show what an execution did and why; `explain policy` and `explain gates` show how Baton would assess a failover now',
     )
     .action(
       run(async (context, name, of) => {
@@ -153,7 +148,7 @@ export const registerLooks = (program: Command, run: Run, runHere: RunHere): voi
     );
   const verifying = program
     .command('verify-bundle <file>')
-    .description('whether a bundle is whole and agrees with itself; needs no AWS')
+    .description('check offline that a bundle is complete and consistent')
     .option('--expect <hash>', 'the last hash that baton bundle printed');
   verifying.action(
     runHere(async (_output, file = '') => {

@@ -7,19 +7,16 @@ const registerRecover = (program: Command, run: Run): void => {
   const recovering = program
     .command('recover <validator>')
     .description(
-      'cold recovery: the machine is lost and there is no standby; a fresh machine takes over, by the same proofs as ever',
+      'replace a lost machine that had no standby; this needs the same proof as a failover',
     )
-    .requiredOption('--to <node>', 'name of the fresh machine')
-    .option('--reason <text>', 'why, for the record', 'the machine is lost')
-    .option('--file <file>', 'where it is added when it is no node yet', 'validators.yaml')
-    .option('--id <id>', 'of the fresh machine, to add it: i-… or mi-…')
-    .option(
-      '--principal <arn>',
-      'of the fresh machine, to add it: a role, or a session of one, that no other node has',
-    )
-    .option('--power', 'to add it: EC2 may switch it off to fence it later')
-    .option('--yes', 'write and apply without a question')
-    .option('--wait', 'up to ten minutes until it is ready, and then to the end of the failover');
+    .requiredOption('--to <node>', 'name of the new node')
+    .option('--reason <text>', 'the reason to record', 'the machine is lost')
+    .option('--file <file>', 'the file to add the node to', 'validators.yaml')
+    .option('--id <id>', 'to add the node: its id, i-… or mi-…')
+    .option('--principal <arn>', 'to add the node: its own IAM role or role session')
+    .option('--power', 'to add the node: let EC2 power it off as a fence')
+    .option('--yes', 'do not ask for confirmation')
+    .option('--wait', 'wait up to ten minutes for the node, then follow the failover');
   recovering.action(
     run(async (context, name) => {
       const { recover } = await import('../commands/recover.ts');
@@ -46,18 +43,15 @@ export const registerMoves = (program: Command, run: Run): void => {
       .description(
         kind === 'failover'
           ? 'move the right to sign away from a failed node'
-          : 'planned move to another node',
+          : 'move the right to sign from a healthy node to another',
       )
-      .option('--to <node>', 'name of the node that is to sign')
-      .option('--reason <text>', 'why, for the record', `${kind} by hand`)
-      .option('--no-wait', 'do not follow it to its end');
+      .option('--to <node>', 'the node that takes over')
+      .option('--reason <text>', 'the reason to record', `${kind} by hand`)
+      .option('--no-wait', 'do not wait for the result');
     if (kind === 'switchover') {
       moving
-        .option('--at <time>', 'begin then: HH:MM (UTC) or RFC 3339, at most 24 hours ahead')
-        .option(
-          '--window <from-to>',
-          'begin within HH:MM-HH:MM (UTC), at once when it is open now',
-        );
+        .option('--at <time>', 'start at HH:MM (UTC) or RFC 3339, at most 24 hours ahead')
+        .option('--window <from-to>', 'start as early as possible within HH:MM-HH:MM (UTC)');
     }
     moving.action(
       run(async (context, name) => {
@@ -80,15 +74,15 @@ export const registerMoves = (program: Command, run: Run): void => {
   const lowering = program
     .command('lower-floor <validator>')
     .description(
-      'a chain that stands still waits for what the floor of the holder forbids: lower it, by the word of two people',
+      'lower the holder’s floor when a halted chain needs a vote below it; a second person must approve',
     )
     .option(
       '--reason <text>',
-      'what became of the node that held the right before, for the record',
+      'what happened to the previous holder',
       'the chain waits for this validator',
     )
-    .option('--yes', 'ask without a question')
-    .option('--no-wait', 'do not follow it to its end');
+    .option('--yes', 'do not ask for confirmation')
+    .option('--no-wait', 'do not wait for the result');
   lowering.action(
     run(async (context, name) => {
       const { lowerFloor } = await import('../commands/lower-floor.ts');
@@ -101,9 +95,7 @@ export const registerMoves = (program: Command, run: Run): void => {
   );
   program
     .command('cancel <execution>')
-    .description(
-      'call off a planned move that still waits; a move that has begun is never stopped half-way',
-    )
+    .description('cancel a planned move that has not started')
     .action(
       run(async (context, execution) => {
         const { cancel } = await import('../commands/planned.ts');
@@ -112,14 +104,8 @@ export const registerMoves = (program: Command, run: Run): void => {
     );
   const readmitting = program
     .command('readmit <validator> <node>')
-    .description(
-      'a fenced node is well again and may take over; rejoin does this by itself where it can',
-    )
-    .option(
-      '--reason <text>',
-      'what was wrong and is mended, for the record',
-      'readmitted by hand',
-    );
+    .description('make a fenced node a standby again, if Baton could not do so automatically')
+    .option('--reason <text>', 'what you fixed', 'readmitted by hand');
   readmitting.action(
     run(async (context, name, node) => {
       const { readmit } = await import('../commands/readmit.ts');

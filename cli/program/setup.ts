@@ -8,8 +8,8 @@ import { flag, option, type Run, type RunHere } from './action.ts';
 const registerPlan = (program: Command, run: Run): void => {
   const planning = program
     .command('plan <file>')
-    .description('what apply would change, and what that means; reads only')
-    .option('--detailed-exitcode', 'exit code 9 when something would change');
+    .description('show what apply would change, and the consequences')
+    .option('--detailed-exitcode', 'exit with 9 if anything would change');
   planning.action(
     run(async (context, file) => {
       const { plan } = await import('../commands/plan.ts');
@@ -22,18 +22,15 @@ const registerApply = (program: Command, run: Run): void => {
   const applying = program
     .command('apply <file>')
     .description('validate validators.yaml, show what would change, then write it')
-    .option(
-      '--plan <id>',
-      'first 8 or more digits of the plan that you read: refuse when anything has changed since',
-    )
-    .option('--yes', 'write without a question')
+    .option('--plan <id>', 'apply only if the plan still has this id, at least 8 digits')
+    .option('--yes', 'do not ask for confirmation')
     .option(
       '--attest <statement>',
-      'in your own words: where the key was, and why no other copy of it can sign (to enrol)',
+      'to enrol: state where the key was, and why no other copy can sign',
     )
     .option(
       '--accept-floor <height>',
-      'take a floor far above the head, of which apply has told the height; several between commas',
+      'accept floors far above the chain head; give the heights that apply reported, comma-separated',
     );
   applying.action(
     run(async (context, file) => {
@@ -54,15 +51,13 @@ const registerApply = (program: Command, run: Run): void => {
 const registerAdopt = (program: Command, run: Run): void => {
   const adopting = program
     .command('adopt-table <file>')
-    .description(
-      'after the lease table was restored: which table this is, who rests on it, and from now on it is the one that releases',
-    )
+    .description('show which nodes use a restored lease table, and allow key releases from it')
     .option(
       '--without <node>',
-      'a machine that can never sign again; its id is asked for at the terminal',
+      'leave out a machine that can never sign again; you must type its id',
     )
-    .option('--statement <text>', 'what was done with that machine')
-    .option('--yes', 'adopt without a question');
+    .option('--statement <text>', 'what happened to that machine')
+    .option('--yes', 'do not ask for confirmation');
   adopting.action(
     run(async (context, file) => {
       const { adoptTable } = await import('../commands/adopt-table.ts');
@@ -80,34 +75,34 @@ const registerAdopt = (program: Command, run: Run): void => {
 const registerSeal = (program: Command, run: Run): void => {
   const sealing = program
     .command('seal <validator>')
-    .description('put a key in: encrypt it for this validator')
+    .description('encrypt a validator’s key and store it')
     .requiredOption(
       '--key-file <file>',
-      'the key file as its chain writes it; with --password-file a keystore, or a folder of them',
+      'the key file; with --password-file, a keystore or a folder of keystores',
     )
     .option(
       '--password-file <file>',
-      'of keystores (EIP-2335): the password of all, or a folder with one for each, named by key or keystore',
+      'the password of all EIP-2335 keystores, or a folder of passwords named after each key or keystore',
     )
     .option(
       '--state <file>',
-      'sign state of the signer that had the key (CometBFT, tmkms, horcrux, EIP-3076): its last duty becomes part of the floor',
+      'the previous signer’s state (CometBFT, tmkms, horcrux, EIP-3076); its last duty raises the floor',
     )
     .option(
       '--accept-floor <height>',
-      'take a last duty far above the head, of which seal has told the height',
+      'accept a last duty far above the chain head; give the height that seal reported',
     )
     .option(
       '--recovery <recipients>',
-      'also write the key encrypted for people: public keys of age (age1…), between commas',
+      'also write a recovery copy for these age public keys, comma-separated',
     )
-    .option('--recovery-out <file>', 'where that copy goes; VALIDATOR.key.age when not given')
+    .option('--recovery-out <file>', 'the file for that copy (default: VALIDATOR.key.age)')
     .option(
       '--file <file>',
       'compare the key with this validators.yaml instead of the stored configuration',
     )
-    .option('--raw', 'for kind systemd: seal the bytes without reading them')
-    .option('--replace', 'replace a key that is sealed already');
+    .option('--raw', 'for kind systemd: seal the file without parsing it')
+    .option('--replace', 'replace the sealed key');
   sealing.action(
     run(async (context, name) => {
       const { seal } = await import('../commands/seal.ts');
@@ -132,9 +127,12 @@ const registerExport = (program: Command, run: Run): void => {
   const exporting = program
     .command('export-state <validator>')
     .description(
-      'what may have been signed, rounded up, as the state file of another signer; refused while the holder signs',
+      'print a state file for another signer, covering all that may have been signed; stop the holder first',
     )
-    .requiredOption('--format <name>', 'cometbft, tmkms, horcrux or eip3076, as its chain has it');
+    .requiredOption(
+      '--format <name>',
+      'cometbft, tmkms, horcrux or eip3076, depending on the chain',
+    );
   exporting.action(
     run(async (context, name) => {
       const { exportStateOf } = await import('../commands/export-state.ts');
@@ -147,9 +145,9 @@ const registerLockSecrets = (program: Command, run: Run): void => {
   const locking = program
     .command('lock-secrets')
     .description(
-      'as an administrator: move the secrets of Slack, relay and power under the key that only the functions may use',
+      're-encrypt the Slack, relay and power secrets so that only the functions can read them (administrators only)',
     )
-    .option('--yes', 'move them without a question');
+    .option('--yes', 'do not ask for confirmation');
   locking.action(
     run(async (context) => {
       const { lockSecrets } = await import('../commands/lock-secrets.ts');
@@ -184,16 +182,13 @@ export const registerInit = (program: Command, runHere: RunHere): void => {
   const asking = program
     .command('init')
     .description(
-      'write validators.yaml and each guard’s file by questions; with --stack, they name its table and key',
+      'create validators.yaml and the guards’ files interactively; --stack fills in the table and the KMS key',
     )
-    .option('--out <file>', 'where it is written', 'validators.yaml')
-    .option('--add', 'add a validator or a node to the file that is there; its comments stay')
-    .option(
-      '--answers <file>',
-      'answers as JSON, {"validator": {…}} or {"node": {…}}, instead of questions',
-    )
-    .option('--force', 'replace a file that is there')
-    .option('--yes', 'write without a question');
+    .option('--out <file>', 'the output file', 'validators.yaml')
+    .option('--add', 'add a validator or node to an existing file, keeping its comments')
+    .option('--answers <file>', 'read the answers from JSON: {"validator": {…}} or {"node": {…}}')
+    .option('--force', 'overwrite an existing file')
+    .option('--yes', 'do not ask for confirmation');
   asking.action(
     runHere(async () => {
       const { init } = await import('../commands/init.ts');

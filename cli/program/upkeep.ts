@@ -3,34 +3,32 @@ import { flag, type Run } from './action.ts';
 
 /** Commands by which nodes and validators join, are upgraded, and leave. */
 
-const yes = ['--yes', 'go on without a question'] as const;
+const yes = ['--yes', 'do not ask for confirmation'] as const;
 
 const asAdministrator = (command: Command): Command =>
   command
-    .option('--from <folder>', 'what baton eject wrote; this folder or baton-stack when not given')
+    .option('--from <folder>', 'the output of baton eject (default: . or baton-stack)')
     .option(
       '--profiles <names>',
-      'administrators’ AWS profiles of the nodes’ other accounts, between commas',
+      'administrator profiles for the nodes’ other accounts, comma-separated',
     )
     .option(
       '--boundaries <arns>',
-      'permissions boundaries for new roles in those accounts, between commas',
+      'permissions boundaries for new roles in those accounts, comma-separated',
     )
     .option(...yes);
 
 const registerNode = (program: Command, run: Run): void => {
   const command = program
     .command('node')
-    .description(
-      'as an administrator: give machines their role, tag and guard through SSM, or take them away',
-    )
+    .description('`add` or `remove` the role, tag and guard of each node (administrators only)')
     .addArgument(new Argument('<what>').choices(['add', 'remove']))
     .argument('[names...]')
     .option('--all', 'every node of the file, or of --validator')
     .option('--validator <id>', 'only nodes of this validator')
-    .option('--file <file>', 'where the nodes are listed', 'validators.yaml')
-    .option('--stop', 'add: install even where that stops a validator that signs')
-    .option('--gone', 'remove: the machine is lost, so run nothing on it');
+    .option('--file <file>', 'the file that lists the nodes', 'validators.yaml')
+    .option('--stop', 'with add: install even if that interrupts signing')
+    .option('--gone', 'with remove: run nothing on the machine, because it is lost');
   asAdministrator(command).action(
     run(async (context, what) => {
       const act =
@@ -46,24 +44,24 @@ const registerUpgrade = (program: Command, run: Run): void => {
   const command = program
     .command('upgrade [validators...]')
     .description(
-      'as an administrator: deploy the stack, then upgrade one validator after another while it signs',
+      'deploy the stack, then upgrade the validators one at a time while they sign (administrators only)',
     )
     .addOption(
       new Option('--canary', 'give the new functions to the named validators only').conflicts(
         'skipStack',
       ),
     )
-    .option('--skip-stack', 'leave the home stack as it is')
+    .option('--skip-stack', 'do not deploy the home stack')
     .option(
       '--client-path <path>',
-      'the chain’s client on the nodes: compare its versions before a move',
+      'path of the chain client on the nodes; compare its versions before a move',
     )
     .addOption(
-      new Option('--client-binary <file>', 'replace that program with this file').conflicts(
+      new Option('--client-binary <file>', 'replace the client with this file').conflicts(
         'clientPackage',
       ),
     )
-    .option('--client-package <package>', 'or install NAME=VERSION with apt or dnf')
+    .option('--client-package <package>', 'install the client as NAME=VERSION with apt or dnf')
     .option('--allow-older', 'move onto an older client, where the chain allows it')
     .option('--stop', 'upgrade a validator without a standby, which interrupts its signing')
     .option('--wait <time>', 'how long a node may take to be ready again', '30m');
@@ -80,7 +78,7 @@ export const registerUpkeep = (program: Command, run: Run): void => {
 
   const undoing = program
     .command('undo <validator>')
-    .description('bring back the configuration before the last apply, or a retired validator')
+    .description('revert the last apply, or restore a retired validator')
     .option(...yes);
   undoing.action(
     run(async (context, name = '') =>
@@ -102,7 +100,7 @@ export const registerUpkeep = (program: Command, run: Run): void => {
     .command('export-key <validator>')
     .description('write the key of a retired validator, sealed for another stack of this Region')
     .requiredOption('--to <arn>', 'CustodyKeyArn of that stack')
-    .option('--out <file>', 'where it is written; VALIDATOR.sealed.json when not given')
+    .option('--out <file>', 'the output file (default: VALIDATOR.sealed.json)')
     .option(...yes);
   exporting.action(
     run(async (context, name = '') =>

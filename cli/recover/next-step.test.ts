@@ -99,12 +99,12 @@ describe('the next step', () => {
     expect(nextStep(seenOf({ ...hopeless, notReady: 'it is not synced' }))).toEqual({
       step: 'refuse',
       code: 'EvidenceImpossible',
-      sentence: `as things are, nothing could prove that ${amber} cannot sign: a failover would end with nobody signing, so none was started`,
-      fix: `Bring ${amber} back if it can be.`,
+      sentence: `at present, nothing could prove that ${amber} cannot sign: a failover would end with nobody signing, so none was started`,
+      fix: `Bring ${amber} back if you can.`,
     });
     expect(nextStep(seenOf({ ...hopeless, changes: ['power: true.', 'attested.'] }))).toMatchObject(
       {
-        fix: `Bring ${amber} back if it can be. A custodian could change validators.yaml: power: true. Or: attested.`,
+        fix: `Bring ${amber} back if you can. A custodian could change validators.yaml: power: true. Or: attested.`,
       },
     );
   });
@@ -133,7 +133,7 @@ describe('the next step', () => {
       ).toEqual({
         step: 'refuse',
         code: 'RecoverRefused',
-        sentence: `birch is the recorded active already, term 2 is ${phase} and nothing drives it`,
+        sentence: `birch is the recorded active already, term 2 is ${phase} and no execution is running`,
         fix: 'baton explain one',
       });
     },
@@ -179,13 +179,13 @@ describe('who is asked', () => {
   test('is told with what they type', () => {
     const of = withPolicy({ approvers: ['role/approver', 'user/sam'], quorum: 2 });
     expect(sayApproval(of, robin)).toBe(
-      '2 of role/approver, user/sam must approve it, and who asks may not: baton approve hub-1',
+      '2 of role/approver, user/sam must approve it, and the requester cannot: baton approve hub-1',
     );
   });
   test('is told when too few are left', () => {
     const of = withPolicy({ mode: 'watch', approvers: ['user/robin'] });
     expect(sayApproval(of, robin)).toBe(
-      '1 of user/robin must approve it, and who asks may not: too few are left, so it would expire.',
+      '1 of user/robin must approve it, and the requester cannot: too few are left, so it would expire.',
     );
   });
   test('is nobody with auto', () => {
@@ -234,13 +234,13 @@ describe('the floor', () => {
     [{ kind: 'slot', slot: 103 } as const, 'slot 103'],
   ])('in words', (floor, where) => {
     expect(sayFloor(floor, { to: 'birch', from: 'amber' })).toBe(
-      `birch will sign nothing at or below ${where}, and by the time of the proof the chain is further: amber may have signed so far. ` +
-        'Those duties are missed on purpose. Only a proof that carries the exact last duty of amber makes it less.',
+      `birch will sign nothing at or below ${where}, because amber may have signed that far. That rises until the fence is proven. ` +
+        'Those duties are missed on purpose. Only a proof that carries the exact last duty of amber lowers the floor.',
     );
   });
   test('that is not known is said to be so', () => {
     expect(sayFloor(null, { to: 'birch', from: 'amber' })).toBe(
-      'What birch will not sign cannot be told from here; ReleaseKey asks the vantages itself, and releases nothing while they do not tell.',
+      'The floor of birch cannot be determined from here. ReleaseKey asks the vantages itself, and releases nothing until they answer.',
     );
   });
 });

@@ -99,7 +99,7 @@ export const nextStep = (seen: RecoverSeen): NextStep => {
         sentence: `${to.name} is the recorded active of ${validator} in term ${lease.term}.`,
       };
     }
-    const where = `${to.name} is the recorded active already, term ${lease.term} is ${lease.phase} and nothing drives it`;
+    const where = `${to.name} is the recorded active already, term ${lease.term} is ${lease.phase} and no execution is running`;
     return refuse('RecoverRefused', where, `baton explain ${lease.claim}`);
   }
   if (paused) {
@@ -110,12 +110,12 @@ export const nextStep = (seen: RecoverSeen): NextStep => {
     );
   }
   if (!canProve(seen.prospects)) {
-    const why = `as things are, nothing could prove that ${lease.holder} cannot sign: a failover would end with nobody signing, so none was started`;
+    const why = `at present, nothing could prove that ${lease.holder} cannot sign: a failover would end with nobody signing, so none was started`;
     const how =
       seen.changes.length === 0
         ? ''
         : ` A custodian could change validators.yaml: ${seen.changes.join(' Or: ')}`;
-    return refuse('EvidenceImpossible', why, `Bring ${lease.holder} back if it can be.${how}`);
+    return refuse('EvidenceImpossible', why, `Bring ${lease.holder} back if you can.${how}`);
   }
   return seen.notReady === null ? { step: 'start' } : { step: 'wait', why: seen.notReady };
 };
@@ -127,7 +127,7 @@ export const sayApproval = (
 ): string | null => {
   const { mode, quorum, approvers } = policy;
   if (mode === 'auto') return null;
-  const asked = `${quorum} of ${approvers.join(', ')} must approve it, and who asks may not`;
+  const asked = `${quorum} of ${approvers.join(', ')} must approve it, and the requester cannot`;
   return enoughBeside(policy, caller)
     ? `${asked}: baton approve ${id}`
     : `${asked}: too few are left, so it would expire.`;
@@ -159,11 +159,11 @@ export const sayFloor = (
   of: { readonly to: string; readonly from: string },
 ): string => {
   if (floor === null) {
-    return `What ${of.to} will not sign cannot be told from here; ReleaseKey asks the vantages itself, and releases nothing while they do not tell.`;
+    return `The floor of ${of.to} cannot be determined from here. ReleaseKey asks the vantages itself, and releases nothing until they answer.`;
   }
   const unit = floor.kind === 'consensus' ? 'height' : 'slot';
   return [
-    `${of.to} will sign nothing at or below ${unit} ${heightOf(floor)}, and by the time of the proof the chain is further: ${of.from} may have signed so far.`,
-    `Those duties are missed on purpose. Only a proof that carries the exact last duty of ${of.from} makes it less.`,
+    `${of.to} will sign nothing at or below ${unit} ${heightOf(floor)}, because ${of.from} may have signed that far. That rises until the fence is proven.`,
+    `Those duties are missed on purpose. Only a proof that carries the exact last duty of ${of.from} lowers the floor.`,
   ].join(' ');
 };

@@ -56,7 +56,7 @@ const sameMachine = (
   if (wrong) {
     throw new BatonError(
       'InputInvalid',
-      `${found.name} stands in ${where} with another ${String(wrong[0]).slice(2)}: ${String(wrong[2])}`,
+      `${found.name} is in ${where} with another ${String(wrong[0]).slice(2)}: ${String(wrong[2])}`,
       {
         field: String(wrong[0]),
         fix: 'Give the new machine another name with --to, or leave --id and --principal out when this is the machine.',
@@ -64,7 +64,7 @@ const sameMachine = (
     );
   }
   if (power && found.power === false) {
-    throw new BatonError('InputInvalid', `${found.name} stands in ${where} with power: false`, {
+    throw new BatonError('InputInvalid', `${found.name} is in ${where} with power: false`, {
       field: '--power',
       fix: 'Leave --power out, or change it in validators.yaml: baton plan validators.yaml',
     });
@@ -82,7 +82,7 @@ const newNode = ({ to, id, principal, power }: PlaceOptions): NodeConfig => {
   if (missing !== null || nodeId.safeParse(to).success) {
     throw new BatonError(
       'InputInvalid',
-      `${to.slice(0, 80)} is no node of it yet: its name, id and principal are needed`,
+      `${to.slice(0, 80)} is not one of its nodes yet: its name, id and principal are needed`,
       {
         field: missing ?? '--to',
         fix: 'Set the machine up (docs/add-a-node.md), then give its name with --to, and --id i-… or mi-…, and --principal ARN.',
@@ -132,10 +132,10 @@ const requireAlone = (
   if (others.length === 0 && own && onlyAdds(own.fields, of.name)) return;
   throw new BatonError(
     'PlanChanged',
-    `${of.file} would change more than that ${of.name} is a node of ${of.validator}; nothing was written`,
+    `${of.file} would do more than add ${of.name} to ${of.validator}; nothing was written`,
     {
       field: '--file',
-      fix: `Read it: baton plan ${of.file}   Apply what is meant, or give a file that says what is stored with --file.`,
+      fix: `Read it: baton plan ${of.file}   Apply the other changes first, or use --file with a file that matches the stored configuration.`,
     },
   );
 };
@@ -199,7 +199,7 @@ export const place = async (
   const after = await configOf(context, validator);
   const node = named(after.config, name);
   if (!node) {
-    throw new BatonError('PlanChanged', `${name} was taken out again in between`, {
+    throw new BatonError('PlanChanged', `${name} was taken out again in the meantime`, {
       fix: `baton plan ${options.file}`,
     });
   }

@@ -32,11 +32,11 @@ const framedIn = async (text: string): Promise<OpenedKey | null> => {
 
 const unrecognised = (file: string, text: string, chain: ChainConfig | undefined): BatonError => {
   const expected = chain && keyFormatOf(chain)?.about;
-  let why = 'is no key file that Baton knows';
+  let why = 'is not in a key format that Baton knows';
   try {
     JSON.parse(text);
   } catch {
-    if (/^[{[]/.test(text.trimStart())) why = 'is not whole JSON: it was cut short or edited';
+    if (/^[{[]/.test(text.trimStart())) why = 'is not valid JSON: it was cut short or edited';
   }
   const next =
     expected === undefined

@@ -18,7 +18,7 @@ export const recoveryFor = (recipients: string): ((key: Buffer, file: string) =>
       // The value is not shown: people paste the secret half by mistake.
       throw new BatonError(
         'InputInvalid',
-        `recipient ${index + 1} of --recovery is no public key of age (age1…)`,
+        `recipient ${index + 1} of --recovery is not an age public key (age1…)`,
         { field: '--recovery', fix: 'age-keygen -o identity.txt   (it prints the public key)' },
       );
     }
@@ -30,7 +30,7 @@ export const recoveryFor = (recipients: string): ((key: Buffer, file: string) =>
       writeFileSync(file, text, { flag: 'wx', mode: 0o600, flush: true });
     } catch (cause) {
       const { code } = cause as NodeJS.ErrnoException;
-      const why = code === 'EEXIST' ? 'is there already' : `cannot be written (${code})`;
+      const why = code === 'EEXIST' ? 'already exists' : `cannot be written (${code})`;
       throw new BatonError('InputInvalid', `${file} ${why}; nothing was sealed`, {
         cause,
         field: '--recovery-out',

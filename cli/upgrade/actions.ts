@@ -92,12 +92,12 @@ export const actionsOf = (
     look: async (node) => {
       const found = await step(
         admin,
-        `${labelOf({ config, node })}: looking what is installed`,
+        `${labelOf({ config, node })}: checking what is installed`,
         () => look(node),
       );
       if (client) {
         admin.output.progress(
-          `${labelOf({ config, node })}: client ${found.clientVersion || 'tells no version'}`,
+          `${labelOf({ config, node })}: client ${found.clientVersion || 'reports no version'}`,
         );
       }
       return {

@@ -36,7 +36,7 @@ const samDeploy = async ({ home, ejected }: Admin, canaries: string): Promise<vo
       'Install the SAM CLI, or deploy the stack yourself and add --skip-stack.',
     );
   });
-  if (sam.exitCode !== 0) throw failed('sam deploy failed', 'Mend what it says above.');
+  if (sam.exitCode !== 0) throw failed('sam deploy failed', 'Fix the error shown above.');
 };
 
 /**

@@ -71,7 +71,7 @@ describe('the configuration', () => {
       { chain: systemd, kmsKey },
       refusal(
         'kmsKey',
-        'the keys of systemd cannot sign in KMS: Ed25519 alone can',
+        'the keys of systemd cannot sign in KMS: only Ed25519 keys can',
         'Take kmsKey out.',
       ),
     ],
@@ -107,7 +107,7 @@ describe('the configuration', () => {
       policy({ drill: { everyDays: 30, window: { from: '02:00', to: '04:00' } } }),
       refusal(
         'policy.drill',
-        'drills are asked for, and custody gate has nothing to move',
+        'policy.drill is set, but custody gate has nothing to move',
         'Take policy.drill out.',
       ),
     ],

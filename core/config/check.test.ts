@@ -122,7 +122,7 @@ describe('is refused', () => {
       {
         field: 'hub-1.policy.verdict.vantages',
         message: 'hub-1: policy.verdict.vantages is 1: expected at least 2',
-        fix: 'One place alone cannot tell a dead validator from its own blindness.',
+        fix: 'Set it to 2 or more: a single vantage cannot tell its own failure from the validator’s.',
       },
     ],
     [
@@ -150,7 +150,7 @@ describe('is refused', () => {
         {
           field: `hub-1.policy.assumptions.${kind}`,
           message: `hub-1: evidence ${kind} is accepted, but its assumption is not stated`,
-          fix: `Write in policy.assumptions.${kind} what it rests on (20 characters or more).`,
+          fix: `Write in policy.assumptions.${kind} what you assume (20 characters or more).`,
         },
       ],
     ),
@@ -178,8 +178,8 @@ describe('is refused', () => {
       {
         field: 'hub-1.policy.evidence',
         message:
-          'hub-1: lapsed cannot be accepted on systemd: what signs by itself may wake from a freeze and sign before its guard stops it',
-        fix: 'Take lapsed out of policy.evidence; powered-off or attested serve instead.',
+          'hub-1: lapsed cannot be accepted on systemd: a client that signs by itself may wake from a freeze and sign before its guard stops it',
+        fix: 'Take lapsed out of policy.evidence; use powered-off or attested instead.',
       },
     ],
     [
@@ -188,7 +188,7 @@ describe('is refused', () => {
       {
         field: 'hub-1.policy.onControlPlaneLoss',
         message:
-          'hub-1: ask is for chains where the guard is the signer: elsewhere no lapse is proven, and hold serves as well',
+          'hub-1: ask is for chains where the guard is the signer: on other chains a lapse proves nothing, so hold does the same job',
         fix: 'Set it to stop or hold.',
       },
     ],
@@ -209,7 +209,7 @@ describe('is refused', () => {
       { policy: evidenceOf('lapsed', { onControlPlaneLoss: 'hold' }) },
       {
         field: 'hub-1.policy.onControlPlaneLoss',
-        message: 'hub-1: hold gives up lapsed as evidence',
+        message: 'hub-1: hold rules out lapsed as evidence',
         fix: 'Set onControlPlaneLoss to stop, or take lapsed out of evidence.',
       },
     ],
@@ -236,7 +236,7 @@ describe('is refused', () => {
         field: 'hub-1.policy.assumptions.slack',
         message: [
           'hub-1: attested is accepted, and 2 approvers in Slack make up a quorum of 2:',
-          'whoever administers the workspace could attest alone',
+          'a workspace administrator could attest alone',
         ].join(' '),
         fix: 'Name fewer approvers under slack/ than the quorum, or write in policy.assumptions.slack why the workspace is trusted (20 characters or more).',
       },
@@ -267,7 +267,7 @@ describe('is refused', () => {
       { policy: { mode: 'watch', drill: drillIn('03:00', '05:00') } },
       {
         field: 'hub-1.policy.drill',
-        message: 'hub-1: drills are asked for, and mode watch moves nothing by itself',
+        message: 'hub-1: policy.drill is set, but mode watch moves nothing automatically',
         fix: 'Take policy.drill out, or set mode to approve.',
       },
     ],
@@ -279,7 +279,7 @@ describe('is refused', () => {
       },
       {
         field: 'hub-1.policy.drill',
-        message: 'hub-1: drills are asked for, and there is one node only',
+        message: 'hub-1: policy.drill is set, but there is only one node',
         fix: 'Add a node, or take policy.drill out.',
       },
     ],

@@ -85,7 +85,7 @@ const checkVantages = (config: ValidatorConfig): void => {
       config,
       'policy.verdict.vantages',
       `policy.verdict.vantages is ${policy.verdict.vantages}: expected at least 2`,
-      'One place alone cannot tell a dead validator from its own blindness.',
+      'Set it to 2 or more: a single vantage cannot tell its own failure from the validator’s.',
     );
   }
   if (config.vantages.length < policy.verdict.vantages) {
@@ -164,7 +164,7 @@ const checkAttesters = (config: ValidatorConfig): void => {
     refuse(
       config,
       'policy.assumptions.slack',
-      `attested is accepted, and ${inSlack} approvers in Slack make up a quorum of ${quorum}: whoever administers the workspace could attest alone`,
+      `attested is accepted, and ${inSlack} approvers in Slack make up a quorum of ${quorum}: a workspace administrator could attest alone`,
       'Name fewer approvers under slack/ than the quorum, or write in policy.assumptions.slack why the workspace is trusted (20 characters or more).',
     );
   }
@@ -176,7 +176,7 @@ const checkAsking = (config: ValidatorConfig, guardSigns: boolean): void => {
     refuse(
       config,
       field,
-      'ask is for chains where the guard is the signer: elsewhere no lapse is proven, and hold serves as well',
+      'ask is for chains where the guard is the signer: on other chains a lapse proves nothing, so hold does the same job',
       'Set it to stop or hold.',
     );
   }
@@ -199,7 +199,7 @@ const checkEvidence = (config: ValidatorConfig, guardSigns: boolean): void => {
         config,
         `policy.assumptions.${kind}`,
         `evidence ${kind} is accepted, but its assumption is not stated`,
-        `Write in policy.assumptions.${kind} what it rests on (20 characters or more).`,
+        `Write in policy.assumptions.${kind} what you assume (20 characters or more).`,
       );
     }
   }
@@ -216,8 +216,8 @@ const checkEvidence = (config: ValidatorConfig, guardSigns: boolean): void => {
     refuse(
       config,
       'policy.evidence',
-      `lapsed cannot be accepted on ${config.chain.kind}: what signs by itself may wake from a freeze and sign before its guard stops it`,
-      'Take lapsed out of policy.evidence; powered-off or attested serve instead.',
+      `lapsed cannot be accepted on ${config.chain.kind}: a client that signs by itself may wake from a freeze and sign before its guard stops it`,
+      'Take lapsed out of policy.evidence; use powered-off or attested instead.',
     );
   }
   if (policy.onControlPlaneLoss === 'ask') checkAsking(config, guardSigns);
@@ -225,7 +225,7 @@ const checkEvidence = (config: ValidatorConfig, guardSigns: boolean): void => {
     refuse(
       config,
       'policy.onControlPlaneLoss',
-      'hold gives up lapsed as evidence',
+      'hold rules out lapsed as evidence',
       'Set onControlPlaneLoss to stop, or take lapsed out of evidence.',
     );
   }
@@ -241,7 +241,7 @@ const checkDrill = (config: ValidatorConfig): void => {
     refuse(
       config,
       'policy.drill',
-      'drills are asked for, and mode watch moves nothing by itself',
+      'policy.drill is set, but mode watch moves nothing automatically',
       'Take policy.drill out, or set mode to approve.',
     );
   }
@@ -249,7 +249,7 @@ const checkDrill = (config: ValidatorConfig): void => {
     refuse(
       config,
       'policy.drill',
-      'drills are asked for, and there is one node only',
+      'policy.drill is set, but there is only one node',
       'Add a node, or take policy.drill out.',
     );
   }
@@ -288,7 +288,7 @@ const checkCustody = (config: ValidatorConfig, { arbiter, kind, keyInKms }: Chai
     refuse(
       config,
       'kmsKey',
-      `the keys of ${kind} cannot sign in KMS: Ed25519 alone can`,
+      `the keys of ${kind} cannot sign in KMS: only Ed25519 keys can`,
       'Take kmsKey out.',
     );
   }
@@ -321,7 +321,7 @@ const checkCustody = (config: ValidatorConfig, { arbiter, kind, keyInKms }: Chai
     refuse(
       config,
       'policy.drill',
-      'drills are asked for, and custody gate has nothing to move',
+      'policy.drill is set, but custody gate has nothing to move',
       'Take policy.drill out.',
     );
   }

@@ -16,15 +16,15 @@ const url = z.url({ protocol: /^https?$/ }).max(500);
 const name = z.string().regex(/^[a-z0-9][a-z0-9-]{0,39}$/, 'expected 1–40 of a–z, 0–9 and -');
 
 export const node = z.strictObject({
-  /** For people. */
+  /** The name that commands and messages use for this node. */
   name,
   id: nodeId,
   /**
-   * Where EC2 or SSM knows this machine; the stack's own account and Region when they are left out.
+   * The machine's AWS account. `account` and `region` default to those of the stack.
    */
   account: accountId.optional(),
   region: regionName.optional(),
-  /** The IAM principal that is this machine and no other: KMS grants are given to it. */
+  /** The IAM principal that only this machine uses. It receives the KMS grants. */
   principal: z
     .string()
     .regex(
@@ -32,11 +32,11 @@ export const node = z.strictObject({
       'expected the ARN of a role or of an assumed-role session',
     ),
   /**
-   * Who can power this machine off: `true` is EC2, for `i-…` alone; a management controller or a
-   * webhook serve any machine.
+   * How Baton powers this machine off. `true` means EC2, for `i-…` only. A management controller or
+   * a webhook works for any machine.
    */
   power: power.prefault(false),
-  /** The node's own chain endpoint, where `watch` may ask how far it is. */
+  /** The node's own chain endpoint, where Watch reads its height. */
   url: url.optional(),
 });
 export type NodeConfig = z.infer<typeof node>;
@@ -56,11 +56,11 @@ const assumption = z.string().min(20).max(500).optional();
 
 export const policy = z.strictObject({
   /**
-   * `approve`: a person must approve every failover; `auto`: a verdict may act alone; `watch`: only
-   * tell.
+   * `approve`: a person must approve every failover. `auto`: Baton fails over without approval.
+   * `watch`: Baton only alerts.
    */
   mode: z.enum(['watch', 'approve', 'auto']).prefault('approve'),
-  /** IAM ARNs (a role or user, without session) or names of who may approve. */
+  /** Who may approve: names, or IAM ARNs of roles or users without a session. */
   approvers: z.array(z.string().min(1).max(200)).max(50).prefault([]),
   quorum: z.number().int().min(1).max(10).prefault(1),
   approvalMs: z.number().int().min(1_000).max(86_400_000).prefault(900_000),
@@ -70,7 +70,7 @@ export const policy = z.strictObject({
     .min(1)
     .prefault(['relinquished', 'stopped', 'powered-off']),
   /**
-   * The assumption, in the operator's words; required with `lapsed`, `attested`, and where people
+   * Your assumptions, in your own words. Required with `lapsed`, with `attested`, and if approvers
    * in Slack alone could attest (`slack`).
    */
   assumptions: z
@@ -83,27 +83,27 @@ export const policy = z.strictObject({
   maxLag: z.number().int().min(0).max(100_000).prefault(5),
   /** Added to the observed head when the last duty of the fenced node is not known exactly. */
   watermarkMargin: z.number().int().min(1).max(100_000).prefault(2),
-  /** How long the head must stand still until the whole chain counts as halted. */
+  /** How long the head must stand still before the chain counts as halted. */
   haltAfterMs: z.number().int().min(1_000).max(3_600_000).prefault(60_000),
   minDiskFreeBytes: z.number().int().min(0).prefault(1_000_000_000),
   /**
-   * Drills by the stack's schedule (`DrillsEnabled`): there and later back, under the same
-   * preconditions as every plan. None without it.
+   * Scheduled drills, which need `DrillsEnabled`. Baton moves the validator to a standby and later
+   * back, with the usual checks. Without this field there are none.
    */
   drill: z
     .strictObject({
-      /** Due when the validator was not moved for so many days. */
+      /** A drill is due when the validator has not moved for this many days. */
       everyDays: z.number().int().min(1).max(365),
-      /** When they may start, in UTC; it may go over midnight. */
+      /** When a drill may start, in UTC. The window may span midnight. */
       window: dayWindow,
     })
     .optional(),
   verdict: z
     .strictObject({
-      /** K of N probes. */
+      /** The validator is failing when this many of the last `window` probes fail. */
       failing: z.number().int().min(1).max(20).prefault(3),
       window: z.number().int().min(1).max(20).prefault(4),
-      /** Good probes in a row until it counts as healthy again. */
+      /** How many probes in a row must pass before the validator is healthy again. */
       healthy: z.number().int().min(1).max(20).prefault(3),
       /** How many vantages must agree. */
       vantages: z.number().int().min(1).max(10).prefault(2),
@@ -117,7 +117,7 @@ export const validatorConfig = z.strictObject({
   chain,
   /**
    * `release`: the key moves to one node at a time. `gate`: several nodes have it, and the arbiter
-   * decides each signature. Never changes.
+   * decides each signature. You cannot change this after enrolment.
    */
   custody: z.enum(['release', 'gate']).prefault('release'),
   /**
@@ -126,8 +126,8 @@ export const validatorConfig = z.strictObject({
    */
   kmsKey: kmsKeyArn.optional(),
   /**
-   * Who signs at first (a node's name). Read only by the first `apply`; afterwards the lease knows.
-   * With custody gate, who signed until now.
+   * The name of the node that signs first. Only the first `apply` reads it; the lease records it
+   * after that. With custody gate, the node that has signed so far.
    */
   holder: name,
   nodes: z.array(node).min(1).max(20),

@@ -22,7 +22,7 @@ export const withMembers = (
         `${config.id}: "${approver}" matches nobody: the file has no such group`,
         {
           field,
-          fix: 'List its members under groups, at the top of the file. Baton cannot see groups of IAM.',
+          fix: 'List its members under groups, at the top of the file. Baton cannot see IAM groups.',
         },
       );
     }
@@ -37,7 +37,7 @@ export const withMembers = (
       `${config.id}: its groups hold ${approvers.length} approvers: expected at most 50`,
       {
         field,
-        fix: 'Name a role or a permission set instead of single people.',
+        fix: 'Name a role or a permission set instead of individuals.',
       },
     );
   }

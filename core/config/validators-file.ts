@@ -85,7 +85,7 @@ export const parseValidatorsFile = (value: unknown, chains: ChainTable): Validat
   };
   const doubled = twice(file.validators.map(({ id }) => id));
   if (doubled !== undefined) {
-    throw new BatonError('ConfigInvalid', `validator ${doubled} stands twice`, {
+    throw new BatonError('ConfigInvalid', `validator ${doubled} is listed twice`, {
       field: 'validators',
       fix: 'Remove one of them.',
     });

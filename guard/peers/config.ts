@@ -68,7 +68,7 @@ export const checkPeers = ({
     if (of) {
       refuse(
         'peers',
-        'they are asked with onControlPlaneLoss ask only',
+        'peers are used only with onControlPlaneLoss ask',
         'Take peers out, or set onControlPlaneLoss to ask.',
       );
     }
@@ -77,7 +77,7 @@ export const checkPeers = ({
   if (registry[chain.kind]?.guardSigns(chain) !== true) {
     refuse(
       'onControlPlaneLoss',
-      'ask is for chains where the guard signs; a daemon that signs by itself gives no lapse',
+      'ask is for chains where the guard signs; a lapse proves nothing for a daemon that signs by itself',
       'Set it to stop or hold.',
     );
   }
@@ -106,7 +106,7 @@ export const checkPeers = ({
   ] as const) {
     const found = twice(values);
     if (found !== undefined) {
-      refuse('peers.nodes', `the ${what} ${found} is there twice`, 'Give every node its own.');
+      refuse('peers.nodes', `the ${what} ${found} is listed twice`, 'Give every node its own.');
     }
   }
   checkAsk(timing);

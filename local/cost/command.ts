@@ -25,12 +25,10 @@ const blockMsOf = (text: string | undefined): number | undefined => {
 export const registerCost = (program: Command, runHere: RunHere): void => {
   const costing = program
     .command('cost <file>')
-    .description(
-      'what the validators of a file and their stack cost a month, from counted calls and dated prices; needs no AWS',
-    )
+    .description('estimate the monthly cost of a file’s validators and their stack, offline')
     .option(
       '--block-seconds <n>',
-      'custody gate: seconds between two blocks or slots; as on each main chain by default',
+      'with custody gate: seconds per block or slot (default: as on mainnet)',
     );
   costing.action(
     runHere(async (_output, file = '') => {

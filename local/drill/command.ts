@@ -17,12 +17,12 @@ export const registerDrill = (
   const drilling = program
     .command('drill')
     .description(
-      'a whole failover on this machine: local cloud, two nodes, a chain; needs no AWS. With --real: a validator of the stack, there and back',
+      'run a complete failover on this machine without AWS, or move a real validator with --real',
     )
     .addOption(
       new Option(
         '--chain <kind>',
-        'ticker needs nothing but Node; cometbft is a real chain, built with Go when missing',
+        'ticker needs only Node; cometbft is a real chain, built with Go if needed',
       )
         .choices(['ticker', 'cometbft'])
         .default('ticker'),
@@ -30,43 +30,32 @@ export const registerDrill = (
     .addOption(
       new Option(
         '--scenario <name>',
-        scenarioNames.map((name) => `${name}: ${scenarios[name].about}`).join('; '),
+        [
+          'the scenario to run',
+          ...scenarioNames.map((name) => `${name}: ${scenarios[name].about}`),
+        ].join('\n'),
       )
         .choices([...scenarioNames])
         .default('crash'),
     )
-    .option(
-      '--approve',
-      'ask at this terminal instead of approving by the drill’s own approver',
-      false,
-    )
+    .option('--approve', 'approve the failover yourself at this terminal', false)
     .option(
       '--no-guard',
-      'negative control: fail over without proof; both nodes sign, and the drill must say so',
+      'negative control: fail over without proof; the drill must detect that both nodes sign',
     )
-    .option(
-      '--slack',
-      'people answer on the page of a Slack on this machine; needs no Slack',
-      false,
-    )
+    .option('--slack', 'answer in a simulated Slack in your browser', false)
     .option('--keep', 'keep the folder with all logs', false)
     .option(
       '--web',
-      'show it as a page, live; the page stays until Enter, or a few seconds where there is no terminal',
+      'show a live page, which stays up until you press Enter (a few seconds without a terminal)',
       false,
     )
     .option('--built <template>', 'run what `sam build` built, e.g. .aws-sam/build/template.yaml')
-    .option(
-      '--real',
-      'a planned switchover of a real validator, there and back, under the same preconditions as every other',
-    )
-    .option('--validator <validator>', 'with --real: which one')
-    .option('--to <node>', 'with --real: the node to go to; any ready standby when not given')
-    .option(
-      '--window <times>',
-      'with --real: refuse outside these times in UTC, for example 03:00-05:00',
-    )
-    .option('--yes', 'with --real: begin without a question');
+    .option('--real', 'switch a real validator to a standby and back, with the usual checks')
+    .option('--validator <validator>', 'with --real: the validator to move')
+    .option('--to <node>', 'with --real: the standby (default: any that is ready)')
+    .option('--window <times>', 'with --real: run only within HH:MM-HH:MM (UTC)')
+    .option('--yes', 'do not ask for confirmation');
   drilling.action(
     runHere(async (output) => {
       const { drill } = await import('./at-terminal.ts');

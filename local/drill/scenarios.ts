@@ -84,17 +84,17 @@ const one = (name: ScenarioName, about: string, rest: Partial<Scenario>): Scenar
 });
 
 export const scenarios: Readonly<Record<ScenarioName, Scenario>> = {
-  crash: one('crash', 'the validator process of the active dies and cannot start again', {
+  crash: one('crash', 'the active node’s validator crashes and cannot restart', {
     comesBack: true,
     // The guard lives and will relinquish. On a slow machine no harder fence must come first.
     timing: { softFenceMs: 20_000, powerOffAfterMs: 25_000 },
   }),
-  freeze: one('freeze', 'every process of the active is frozen; EC2 powers it off', {
+  freeze: one('freeze', 'the active node freezes, and EC2 powers it off', {
     fault: 'freeze',
   }),
   cutoff: one(
     'cutoff',
-    'the active loses its way to AWS but not to its chain; its guard stops by itself',
+    'the active node loses AWS but still reaches the chain; its guard stops signing',
     {
       fault: 'cut',
       power: false,
@@ -106,7 +106,7 @@ export const scenarios: Readonly<Record<ScenarioName, Scenario>> = {
   switchover: one('switchover', 'a planned move from a healthy node to another', { fault: 'none' }),
   alarm: one(
     'alarm',
-    'the active dies, and a CloudWatch alarm of the operator starts the failover',
+    'the active node crashes, and your own CloudWatch alarm starts the failover',
     {
       byAlarm: true,
       timing: { probeMs: 5_000 },
@@ -114,7 +114,7 @@ export const scenarios: Readonly<Record<ScenarioName, Scenario>> = {
     },
   ),
   // Both kinds of evidence carry the record of the last vote.
-  needed: one('needed', 'the active dies, and the chain makes no block without this validator', {
+  needed: one('needed', 'the active node crashes, and the chain halts without this validator', {
     needed: true,
     power: false,
     policy: { evidence: ['relinquished', 'stopped'] },
@@ -122,7 +122,7 @@ export const scenarios: Readonly<Record<ScenarioName, Scenario>> = {
   }),
   'needed-unproven': one(
     'needed-unproven',
-    'the same, and the machine of the active is gone with the record of its last vote; two people lower the floor',
+    'like needed, but the machine and the record of its last vote are lost; two people lower the floor',
     {
       fault: 'destroy',
       needed: true,
@@ -133,7 +133,7 @@ export const scenarios: Readonly<Record<ScenarioName, Scenario>> = {
   ),
   zombie: one(
     'zombie',
-    'the active is frozen, fenced by lapse, and wakes up after the new holder signs',
+    'the active node freezes, its lease lapses, and it wakes up after the new holder signs',
     {
       fault: 'freeze',
       power: false,
@@ -142,28 +142,28 @@ export const scenarios: Readonly<Record<ScenarioName, Scenario>> = {
       needsGate: true,
     },
   ),
-  denied: one('denied', 'a person says no', { answer: 'deny', end: 'Denied', holder: 'amber' }),
+  denied: one('denied', 'an approver denies the failover', {
+    answer: 'deny',
+    end: 'Denied',
+    holder: 'amber',
+  }),
   expired: one('expired', 'nobody answers', {
     answer: 'nothing',
     end: 'Expired',
     holder: 'amber',
     policy: { evidence: usual, approvalMs: 5_000 },
   }),
-  unfenceable: one(
-    'unfenceable',
-    'the active is frozen, nothing can reach it, and nobody attests',
-    {
-      fault: 'freeze',
-      power: false,
-      end: 'AttestationExpired',
-      holder: 'amber',
-      timing: short,
-      policy: { ...byHand, approvalMs: 6_000 },
-    },
-  ),
+  unfenceable: one('unfenceable', 'the active node is frozen and unreachable, and nobody attests', {
+    fault: 'freeze',
+    power: false,
+    end: 'AttestationExpired',
+    holder: 'amber',
+    timing: short,
+    policy: { ...byHand, approvalMs: 6_000 },
+  }),
   attested: one(
     'attested',
-    'the active is frozen and nothing can reach it; a person cuts its power by hand and attests it',
+    'the active node is frozen and unreachable; a person cuts its power and attests',
     {
       fault: 'freeze',
       power: false,
@@ -175,7 +175,7 @@ export const scenarios: Readonly<Record<ScenarioName, Scenario>> = {
   ),
   cold: one(
     'cold',
-    'the only machine is lost; two people recover onto a fresh one, which EC2’s word about the lost one lets them',
+    'the only machine is lost; EC2 confirms that, and two people recover onto a new one',
     {
       fault: 'destroy',
       cold: true,
@@ -184,7 +184,7 @@ export const scenarios: Readonly<Record<ScenarioName, Scenario>> = {
   ),
   'cold-unproven': one(
     'cold-unproven',
-    'the only machine is lost, nothing may ask EC2 about it, and nobody attests',
+    'the only machine is lost, Baton may not ask EC2 about it, and nobody attests',
     {
       fault: 'destroy',
       cold: true,

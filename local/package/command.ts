@@ -5,7 +5,7 @@ export const registerEject = (program: Command, runHere: RunHere): void => {
   const ejecting = program
     .command('eject [folder]')
     .description(
-      'write the built stack for `sam deploy`, and the guard for the nodes, into a folder (baton-stack); needs no AWS',
+      'write the stack for `sam deploy`, and the guard, into a folder (default: baton-stack)',
     )
     .option('--force', 'update a folder that eject wrote before; your samconfig.toml stays');
   ejecting.action(

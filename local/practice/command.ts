@@ -11,7 +11,7 @@ export const registerLocal = (program: Command, runHere: RunHere): void => {
   const local = program
     .command('local')
     .description(
-      'keep a local cloud with a fleet up until Ctrl-C; needs no AWS. In another terminal, `env` points every command at it',
+      'run a simulated cloud and fleet until Ctrl-C; `env` points another terminal at it',
     )
     .addArgument(new Argument('[what]', 'what to do').choices(['up', ...verbs]).default('up'))
     .argument('[node]', 'which node to break or mend')
@@ -22,7 +22,7 @@ export const registerLocal = (program: Command, runHere: RunHere): void => {
     .addOption(
       new Option(
         '--chain <kind>',
-        'cometbft runs the first validator on a real chain, built with Go when missing',
+        'cometbft runs the first validator on a real chain, built with Go if needed',
       )
         .choices(['ticker', 'cometbft'])
         .default('ticker'),
@@ -32,7 +32,10 @@ export const registerLocal = (program: Command, runHere: RunHere): void => {
         .choices(faults)
         .default('crash'),
     )
-    .option('--validator <validator>', 'with break and mend: whose node, where names repeat');
+    .option(
+      '--validator <validator>',
+      'with break and mend: the node’s validator, if its name is ambiguous',
+    );
   local.action(
     runHere(async (output, what, node) => {
       const flags = local.opts<LocalFlags>();

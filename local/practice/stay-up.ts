@@ -129,7 +129,7 @@ const welcome = (holder: string | undefined): string[] => [
   '  eval "$(baton local env)"',
   '  baton status',
   `  baton local break ${holder} --how crash`,
-  'You are robin, who asks. With --profile you are alex or sam, who approve, or kim, who applies.',
+  'You are robin, a requester. Use --profile alex or sam to approve, and --profile kim to apply.',
   'Alerts appear below. Ctrl-C ends everything.',
 ];
 

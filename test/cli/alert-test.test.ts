@@ -105,7 +105,7 @@ describe('what the relay made of it', () => {
     });
     expect(await baton('alert-test', '--wait')).toBe(6);
     expect([told['relays'], looks]).toEqual([relays, 3]);
-    expect(text).toContain('Waiting for what the relay makes of it.');
+    expect(text).toContain('Waiting for the relay’s results.');
   });
   test('is well when each took it', async () => {
     set({ onSleep: () => note({ hook: relays.hook }) });

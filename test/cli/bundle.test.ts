@@ -110,7 +110,7 @@ describe('bundle', () => {
     writeFileSync(file, 'mine', { mode: 0o644 });
     expect(await baton('bundle', name, '--out', file)).toBe(2);
     expect(told).toMatchObject({
-      error: { code: 'InputInvalid', field: '--out', message: `${file} is there already` },
+      error: { code: 'InputInvalid', field: '--out', message: `${file} already exists` },
     });
     expect(readFileSync(file, 'utf8')).toBe('mine');
     expect(await baton('bundle', name, '--out', file, '--force')).toBe(0);
@@ -182,7 +182,7 @@ describe('verify-bundle', () => {
     expect(text).toContain('It proves that the records agree with each other, and nothing more');
     expect(text).toContain('It does not prove who wrote it');
     expect(await inWords('verify-bundle', file, '--expect', last)).toBe(0);
-    expect(text).toContain('It proves that these are the very records that had this last hash');
+    expect(text).toContain('It proves that no record was changed, removed, moved or added');
     expect(await baton('verify-bundle', file, '--expect', last)).toBe(0);
     expect(states()).toEqual([
       'records holds',
@@ -224,7 +224,7 @@ describe('verify-bundle', () => {
     expect(await baton('verify-bundle', file)).toBe(8);
     expect(told).toMatchObject({
       ok: false,
-      broken: { why: 'its content does not have the hash that it gives' },
+      broken: { why: 'its content does not match its hash' },
       claims: [],
     });
     expect(await inWords('verify-bundle', file)).toBe(8);

@@ -88,7 +88,7 @@ test('a key goes to one other stack, unopened and with its floor, and the first 
   expect(readFileSync(out, 'utf8')).not.toContain(secret.subarray(0, 30).toString('base64'));
   expect(
     await first.type('export-key', 'hub-1', '--to', arnOf('2'), '--out', path, '--yes'),
-  ).toContain('is no exported key');
+  ).toContain('is not an exported key');
 
   // The other stack's table is empty, and its vantages lag.
   for (const pk of [keyOf.config(hub), keyOf.lease(hub), keyOf.vault(hub)]) {

@@ -182,7 +182,7 @@ describe('doctor', () => {
     const lines = text.split('\n');
     expect(lines).toContain('ok           hub-1 guard amber             Its guard is alive.');
     expect(lines).toContain(
-      'fail         hub-1 guard birch             Its guard is silent: its report does not rise.',
+      'fail         hub-1 guard birch             Its guard has stopped reporting.',
     );
     expect(lines).toContain(
       '             next: On that machine: sudo systemctl restart baton-guard@hub-1.service',
@@ -204,7 +204,7 @@ describe('doctor', () => {
     set({ look: { alarms: async () => [alarm], document: async () => null } });
     await inWords('doctor');
     expect(text).toMatch(
-      /Ringing now: baton-GuardSilent\. Missing: .*\n.*docs\/runbooks\/GuardSilent\.md/,
+      /Firing now: baton-GuardSilent\. Missing: .*\n.*docs\/runbooks\/GuardSilent\.md/,
     );
     expect(text).not.toContain('SlackFailing');
     expect(text).toMatch(/^fail +documents +Missing: baton-fence.*\n.*sam deploy/);

@@ -133,7 +133,7 @@ describe('there and back', () => {
   test('say first what will happen, and ask for the name', async () => {
     typed.word = 'hub-1';
     expect(await inWords('drill', '--real', '--validator', 'hub-1', '--to', 'birch')).toBe(0);
-    expect(text).toContain('This moves the right to sign of hub-1, which is real, from amber');
+    expect(text).toContain('This moves the real validator hub-1 from amber');
     expect(text).toContain('up to 1 missed duty each way');
     expect(text).toContain('there: ');
     expect(text).toContain('Who may sign now: amber, in term 3.');
@@ -165,7 +165,7 @@ describe('nothing is started', () => {
       () => listed.push({ name: 'hub-9.t1.a', status: 'RUNNING', startedMs: 1 }),
       [],
       4,
-      'hub-9.t1.a runs; a drill waits until nothing does',
+      'hub-9.t1.a is running; a drill cannot start until it ends',
     ],
     [
       'while a person is waited for',
@@ -197,7 +197,7 @@ describe('nothing is started', () => {
       () => set({ onSleep: () => reports([amber]) }),
       [],
       4,
-      'a failover could not go well now: guard of birch: Its guard is silent',
+      'a failover could not succeed now: guard of birch: Its guard has stopped reporting',
     ],
     [
       'towards the active',
@@ -265,7 +265,7 @@ describe('it stops and says where things stand', () => {
     expect(told).toMatchObject({
       ok: false,
       holder: amber,
-      why: 'The way there was not gone: Denied. As it says.',
+      why: 'The move to the standby failed: Denied. As it says.',
       next: `baton explain ${started[0]}`,
     });
     expect(started.length).toBe(1);
@@ -280,7 +280,7 @@ describe('it stops and says where things stand', () => {
     expect(await drill('--yes')).toBe(6);
     expect(told).toMatchObject({
       holder: birch,
-      why: 'There it went, but it ended RejoinFailed; it stays there.',
+      why: 'The validator moved, but the execution ended RejoinFailed. It stays on the new node.',
     });
     expect(started.length).toBe(1);
   });
@@ -309,7 +309,7 @@ describe('it stops and says where things stand', () => {
     expect(await drill('--yes')).toBe(6);
     expect(told).toMatchObject({
       holder: birch,
-      why: 'The way back was not begun: hub-1 is paused by kim: Enough.',
+      why: 'The move back did not start: hub-1 is paused by kim: Enough.',
       next: 'baton resume hub-1   (then: baton switchover hub-1 --to amber --reason drill)',
     });
   });
@@ -321,7 +321,7 @@ describe('it stops and says where things stand', () => {
     expect(told).toMatchObject({
       holder: birch,
       legs: [{ status: 'SUCCEEDED' }, { status: 'FAILED', error: 'Expired' }],
-      why: 'The way back ended Expired. As it says.',
+      why: 'The move back ended Expired. As it says.',
     });
   });
   test('when it is interrupted: the execution goes on, and nothing more is started', async () => {

@@ -35,7 +35,7 @@ describe('explain policy', () => {
       '  the guard is the signer: lapsed could be a proof',
       '  mode approve; 1 of role/approver must approve within 900 s',
       '  evidence that is accepted: relinquished, stopped, powered-off',
-      '  at most 3 failovers a day by itself, 600 s apart',
+      '  at most 3 automatic failovers a day, 600 s apart',
       '  lease: term 1 is HELD, amber (i-0a11ce0000000001) is the recorded active',
       '  pause: none; verdict of the watch: healthy; failovers within a day: 0',
       '  amber: ready (the recorded active)',
@@ -48,7 +48,7 @@ describe('explain policy', () => {
         (when) =>
           `If ${when}: people are asked. Plan: fence amber (i-0a11ce0000000001), then let birch (i-0b0b000000000002) sign for hub-1 in term 2.`,
       ),
-      'DryRun and ApprovalRequired of the stack are not seen from here, nor is the chain.',
+      'This does not check the chain, or the stack’s DryRun and ApprovalRequired.',
       '',
     ]);
     expect(started).toEqual([]);
@@ -65,10 +65,10 @@ describe('explain policy', () => {
     alive([amber, birch]);
     expect(await inWords('explain', 'policy', 'hub-1')).toBe(0);
     expect(text).toContain(
-      '    lapsed rests on: Clocks are true enough.\n    attested rests on: People tell the truth here.\n',
+      '    lapsed assumes: Clocks are true enough.\n    attested assumes: People tell the truth here.\n',
     );
     expect(text).toContain(
-      'If the watch finds it failing: it goes on by itself. Plan: fence amber',
+      'If the watch finds it failing: it proceeds automatically. Plan: fence amber',
     );
   });
   test('names what keeps it back: for a verdict, for people, and why no standby is ready', async () => {

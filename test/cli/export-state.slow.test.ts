@@ -30,7 +30,7 @@ test('is refused while the holder signs', async () => {
     error: {
       code: 'HolderSigns',
       message:
-        'amber (i-0a11ce0000000001) signs: what it signs from now on would not be in the file',
+        'amber (i-0a11ce0000000001) is still signing, so the file would miss its later signatures',
     },
   });
 });

@@ -80,7 +80,7 @@ describe('history', () => {
       '    amber is no standby.',
       '2023-11-14 22:14:20 UTC  hub-1.t2.b: SUCCEEDED, 12.3 s, fenced by powered-off',
       '    birch signs.',
-      '2023-11-14 22:13:20 UTC  hub-1.t1.a: Step Functions has forgotten it',
+      '2023-11-14 22:13:20 UTC  hub-1.t1.a: Step Functions no longer has its history',
       '',
     ]);
     expect(await baton('history', 'hub-1', '--last', '2')).toBe(0);

@@ -138,12 +138,12 @@ describe('init at a terminal', () => {
       'y',
     ]);
     await withTerminal(terminal);
-    expect(questions.filter((one) => one.startsWith('lapsed rests'))).toHaveLength(2);
+    expect(questions.filter((one) => one.startsWith('lapsed depends'))).toHaveLength(2);
     expect(said.some((line) => line.startsWith('  policy.assumptions.lapsed: '))).toBe(true);
     expect(read().validators[0]).toMatchObject({
       policy: { mode: 'auto', evidence: ['stopped', 'lapsed'], assumptions: { lapsed: words } },
       // The short lease is offered.
-      timing: { leaseMs: 20_000, stopMs: 500, marginMs: 1_000 },
+      timing: { leaseMs: 20_000, stopMs: 300, marginMs: 1_000 },
     });
   });
   test('timing that is unsafe is asked again', async () => {
@@ -228,7 +228,7 @@ describe('init --answers', () => {
     ).toBe(0);
     expect(told).toMatchObject({ written: true, validator: 'hub-1' });
     expect(readFileSync(out(), 'utf8').split('\n').slice(0, 4)).toEqual([
-      '# One file for the whole fleet. `baton plan` tells what it would change, `baton apply` writes it.',
+      '# One file for the whole fleet. `baton plan` shows what it would change, `baton apply` writes it.',
       '',
       'version: 1',
       'validators:',
@@ -255,7 +255,7 @@ describe('init --answers', () => {
       'a node for a file that is not there',
       { node: { ...cedar, validator: 'hub-1' } },
       'InputInvalid',
-      'a node is added to a file',
+      'a node can only be added to an existing file',
     ],
     ['a unit that is none', { validator: plain, unit: 'gaiad; reboot' }, 'InputInvalid', 'unit'],
   ])('%s writes nothing', async (_, value, code, message) => {
@@ -281,7 +281,7 @@ describe('init --answers', () => {
   test('without answers and without a terminal says how', async () => {
     expect(await inWords('init', '--out', out())).toBe(2);
     expect(text).toBe(
-      'InputInvalid: there is no terminal to ask at\n  next: baton init --answers FILE.json --yes\n',
+      'InputInvalid: there is no terminal for the questions\n  next: baton init --answers FILE.json --yes\n',
     );
   });
 });
@@ -333,7 +333,7 @@ validators:
     expect(comments(readFileSync(out(), 'utf8'))).toEqual(comments(kept));
   });
   test.each<[string, string, unknown, string]>([
-    ['a validator twice', kept, { validator: plain }, 'stands twice'],
+    ['a validator twice', kept, { validator: plain }, 'is listed twice'],
     [
       'a node twice',
       kept,
@@ -344,7 +344,7 @@ validators:
       'a node of nobody',
       kept,
       { node: { ...cedar, validator: 'hub-7' } },
-      'hub-7 does not stand in the file',
+      'hub-7 is not in the file',
     ],
     [
       'to a file that is wrong already',

@@ -175,7 +175,7 @@ describe('members', () => {
     await baton('gate', 'add', 'hub-1', 'birch');
     expect(await members().read(hub, birch)).toMatchObject({ version: 1, sealed: { node: birch } });
     expect(await inWords('plan', yamlFile())).toBe(0);
-    expect(text).toContain('Whoever else may call kms:Sign with it signs past the arbiter.');
+    expect(text).toContain('Anyone else who may call kms:Sign on it can bypass the arbiter.');
     await baton('apply', yamlFile(), '--yes');
     expect(await baton('gate', 'add', 'hub-1', 'birch')).toBe(0);
     expect(await members().read(hub, birch)).toMatchObject({ version: 2, sealed: null, kmsKey });
@@ -190,11 +190,11 @@ test('doctor looks at the key, and at who may sign with it', async () => {
   const of = (check: string) => (told['findings'] as Finding[]).find((one) => one.check === check);
   expect(of('key')).toMatchObject({
     state: 'ok',
-    sentence: 'The key lies in KMS: none is sealed.',
+    sentence: 'The key is in KMS, so none is sealed.',
   });
   expect(of('kms-key')).toMatchObject({
     state: 'ok',
-    sentence: 'The key in KMS can be used, and is the one of this validator.',
+    sentence: 'The key in KMS is usable and belongs to this validator.',
   });
   expect(of('kms-signers')).toMatchObject({ state: 'warn' });
   kmsWith();

@@ -56,7 +56,7 @@ test('doctor names what lies open and the one command, which leaves no readable 
   await inWords('doctor');
   expect(text).not.toContain('lock-secrets');
   expect(await inWords('lock-secrets')).toBe(0);
-  expect(text).toBe('No secret lies open.\n');
+  expect(text).toBe('No secret is exposed.\n');
 });
 
 test('nothing moves without a yes', async () => {

@@ -185,7 +185,9 @@ describe('cancel', () => {
     expect(await baton('cancel', execution)).toBe(4);
     expect(told).toMatchObject({ cancelled: false });
     await inWords('cancel', execution);
-    expect(text).toContain('It has begun already: it may go on, and nothing stops it half-way.\n');
+    expect(text).toContain(
+      'It has already started and may continue. Baton never stops a move half-way.\n',
+    );
   });
   test.each([
     ['hub-1.t1.by-hand-00000000', 'MoveUnknown'],

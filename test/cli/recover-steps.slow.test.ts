@@ -44,7 +44,7 @@ describe('a machine that is not ready', () => {
       error: {
         code: 'CandidateNotReady',
         message: `birch (${birch}) is not ready: it is not synced; nothing was started`,
-        fix: 'Mend that, or type it again with --wait, and look: baton doctor hub-1',
+        fix: 'Fix that, or run it again with --wait, and check: baton doctor hub-1',
       },
     });
     await nothingStarted();
@@ -106,7 +106,7 @@ describe('when nothing could prove it', () => {
     await lost(amberIs({ power: false }));
     const { message, fix } = await refused();
     expect(message).toBe(
-      `as things are, nothing could prove that ${amber} cannot sign: a failover would end with nobody signing, so none was started`,
+      `at present, nothing could prove that ${amber} cannot sign: a failover would end with nobody signing, so none was started`,
     );
     expect(fix).toMatch(/power: true for amber.* Or: lapsed in policy.* Or: attested in policy/);
   });

@@ -95,10 +95,10 @@ describe('one person who may do everything', () => {
     for (const line of [
       `birch (${birch}) is a node of hub-1.`,
       `birch (${birch}) is ready to take over.`,
-      'EC2 shows it as terminated: proof, once the term is taken.',
+      'EC2 shows it as terminated: that counts as proof once the term is taken.',
       'birch will sign nothing at or below height 102,',
       'Those duties are missed on purpose.',
-      '1 of role/approver must approve it, and who asks may not: baton approve hub-1',
+      '1 of role/approver must approve it, and the requester cannot: baton approve hub-1',
       `Started ${String(started[0])}.`,
     ]) {
       expect(text).toContain(line);

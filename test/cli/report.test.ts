@@ -225,7 +225,7 @@ describe('report', () => {
       '  3 recoveries: median 50.0 s, longest 50.0 s, 1 of 3 within 45.0 s (33 %)',
       '  ×█▂',
       '  the period before: 1 recoveries, median 80.0 s: now faster',
-      '  1 moves are known by their time alone: Step Functions has forgotten them',
+      '  1 moves have no details: Step Functions no longer has their history',
       '',
     ]);
     expect(await baton('report')).toBe(0);
@@ -257,7 +257,7 @@ describe('report', () => {
     expect(await inWords('report', 'hub-1')).toBe(0);
     expect(text).toContain('300 executions, 0 of them drills (ABORTED 300)');
     expect(text).toContain(
-      '2 older executions were not looked into: ask for fewer days, or for one validator.',
+      '2 older executions were not read: ask for fewer days, or for one validator.',
     );
   });
   test.each([

@@ -29,7 +29,7 @@ describe.each(savedForms)('saved as %s', (_, save) => {
     await happened();
     const { content, last } = await made();
     expect(await inWords('verify-bundle', file('b', save(content)), '--expect', last)).toBe(0);
-    expect(text.includes('The file was saved anew')).toBe(
+    expect(text.includes('The file was saved again')).toBe(
       !save(content).equals(Buffer.from(content)),
     );
     expect(await inWords('verify-bundle', file('b', save(content.replace('hub-1', 'hub-2'))))).toBe(
@@ -62,7 +62,7 @@ test('names and keys that look like numbers keep their digits', () => {
 test('a day that the month does not have is refused', () => {
   expect(() =>
     parseAt('2026-11-31T02:00:00Z', epochMs(Date.parse('2026-11-30T12:00:00Z'))),
-  ).toThrow('a moment that there is');
+  ).toThrow('a valid date and time');
 });
 test('the example names roles that the template takes as it comes', () => {
   const [example] = parseValidatorsFile(

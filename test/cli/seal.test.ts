@@ -71,14 +71,14 @@ describe.each(savedForms)('saved as %s', (_, save) => {
 });
 
 test.each([
-  ['cut short', hubKey.file.slice(0, -9), 'is not whole JSON'],
-  ['with a comma too many', hubKey.file.replace(/\}$/, ',}'), 'is not whole JSON'],
+  ['cut short', hubKey.file.slice(0, -9), 'is not valid JSON'],
+  ['with a comma too many', hubKey.file.replace(/\}$/, ',}'), 'is not valid JSON'],
   [
     'of another curve',
     hubKey.file.replace('Ed25519', 'Secp256k1'),
     'the only kind that Baton signs with',
   ],
-  ['that is the sign state', '{"height":"1"}', 'is no key file that Baton knows'],
+  ['that is the sign state', '{"height":"1"}', 'is not in a key format that Baton knows'],
   ['that is a keystore', JSON.stringify(pbkdf2Keystore), 'needs its password'],
 ])('a key file %s is refused', (_, key, why) => refused(why, key));
 
@@ -284,10 +284,10 @@ describe('the recovery copy', () => {
   });
   test('that cannot be written keeps the key from being sealed', async () => {
     const identity = await generateIdentity();
-    await refused('is no public key of age', hubKey.file, '--recovery', identity);
+    await refused('is not an age public key', hubKey.file, '--recovery', identity);
     expect(text).not.toContain(identity);
     await refused(
-      'is there already',
+      'already exists',
       hubKey.file,
       '--recovery',
       await identityToRecipient(identity),

@@ -65,7 +65,7 @@ test('it is configured, seen, opened and closed with nothing else changed', asyn
     policy: { mode: 'approve', maxLag: 3 },
     coolDownMs: 300_000,
     lapsed:
-      'hub-1: lapsed cannot be accepted on tally: what signs by itself may wake from a freeze and sign before its guard stops it',
+      'hub-1: lapsed cannot be accepted on tally: a client that signs by itself may wake from a freeze and sign before its guard stops it',
     unknownField: 'validators.yaml: validators.0.chain is an object: Unrecognized key: "extra"',
     seen: ['signing', 'failing', 'unobservable'],
     landed: [true, false],

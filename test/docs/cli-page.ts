@@ -1,4 +1,4 @@
-import type { Command } from 'commander';
+import type { Command, Option } from 'commander';
 import { exitCodeOf } from '../../cli/exit-codes.ts';
 import { examples } from '../../cli/program/examples.ts';
 import type { ErrorCode } from '../../core/errors.ts';
@@ -8,69 +8,83 @@ import type { ErrorCode } from '../../core/errors.ts';
  * writes it.
  */
 
-const inCell = (text: string): string => text.replaceAll('|', '\\|').replaceAll('\n', ' ');
+const sentenceOf = (text: string): string => `${text.charAt(0).toUpperCase()}${text.slice(1)}.`;
 
-const optionRows = (command: Command): string[] =>
-  command.options
-    .filter(({ hidden }) => !hidden)
-    .map(({ flags, description, mandatory, defaultValue, argChoices }) => {
-      const needed = mandatory ? ' Needed.' : '';
-      const choices =
-        argChoices === undefined
-          ? ''
-          : ` One of: ${argChoices.map((one) => `\`${one}\``).join(', ')}.`;
-      const usual = typeof defaultValue === 'string' ? ` When not given: \`${defaultValue}\`.` : '';
-      return `| \`${inCell(flags)}\` | ${inCell(description)}${choices === '' && usual === '' && needed === '' ? '' : '.'}${choices}${usual}${needed} |`;
-    });
+/** Only `--help` shows the lines of a description after the first. */
+const itemOf = ({ flags, description, mandatory, defaultValue, argChoices }: Option): string => {
+  const parts = [`- \`${flags}\`: ${description.split('\n')[0] ?? ''}.`];
+  if (argChoices) parts.push(`Values: ${argChoices.map((one) => `\`${one}\``).join(', ')}.`);
+  if (typeof defaultValue === 'string') parts.push(`Default: \`${defaultValue}\`.`);
+  if (mandatory) parts.push('Required.');
+  return parts.join(' ');
+};
 
-const exampleOf = (command: Command): string[] => {
+const isYes = ({ long }: Option): boolean => long === '--yes';
+
+const optionsOf = (command: Command): string[] => {
+  const items = command.options.filter((one) => !one.hidden && !isYes(one)).map(itemOf);
+  return items.length === 0 ? [] : ['', ...items];
+};
+
+const examplesOf = (command: Command): string[] => {
   const lines = examples[command.name()] ?? [];
   return lines.length === 0 ? [] : ['', '```sh', ...lines, '```'];
 };
 
 const sectionOf = (command: Command): string => {
-  const rows = optionRows(command);
-  const table = rows.length === 0 ? [] : ['', '| option | |', '|---|---|', ...rows];
+  const usage = command.usage().replace('[options]', '').trim();
+  const heading = `baton ${command.name()} ${usage}`.trim();
+  const yes = command.options.some(isYes) ? ' Accepts `--yes`.' : '';
   return [
-    `### \`baton ${command.name()} ${command.usage().replace('[options] ', '').replace('[options]', '')}`.trimEnd() +
-      '`',
+    `### \`${heading}\``,
     '',
-    command.description(),
-    ...table,
-    ...exampleOf(command),
+    `${sentenceOf(command.description())}${yes}`,
+    ...optionsOf(command),
+    ...examplesOf(command),
   ].join('\n');
 };
 
 /** What stands after the commands in `baton --help`. */
 const exitCodesIn = (help: string): string[] =>
-  [...help.matchAll(/^ {2}(\d+) {2}(.+)$/gm)].map(
-    ([, code, about]) => `| ${code} | ${inCell(about ?? '')} |`,
-  );
+  [...help.matchAll(/^ {2}(\d+) {2}(.+)$/gm)].map(([, code, about]) => `| ${code} | ${about} |`);
 
 export interface Failure {
   readonly code: ErrorCode;
   readonly about: string;
 }
 
+const byExitCode = (failures: readonly Failure[]): string[] =>
+  [...new Set(failures.map(({ code }) => exitCodeOf(code)))]
+    .sort((a, b) => a - b)
+    .flatMap((exitCode) => [
+      `### Exit code ${exitCode}`,
+      '',
+      ...failures
+        .filter(({ code }) => exitCodeOf(code) === exitCode)
+        .map(({ code, about }) => `- \`${code}\`: ${about}`),
+      '',
+    ]);
+
 /** @param help what `baton --help` prints. */
 export const cliPage = (program: Command, help: string, failures: readonly Failure[]): string =>
   [
     '# The command line',
     '',
-    'Type `baton COMMAND`, or `npm run baton -- COMMAND` in a checkout. [cli.schema.json](cli.schema.json) describes what `--json` prints.',
-    'Completion for a shell: `eval "$(baton completion bash)"` in `~/.bashrc` (or `zsh`, `fish`).',
+    'Run `baton COMMAND`, or `npm run baton -- COMMAND` in a checkout.',
+    '[cli.schema.json](cli.schema.json) describes what `--json` prints.',
+    'For completion, add `eval "$(baton completion bash)"` to `~/.bashrc`.',
     '',
-    '| option of every command | |',
-    '|---|---|',
-    ...optionRows(program),
+    'Where a command accepts `--yes`, that option skips the confirmation. Every command accepts these options:',
+    ...optionsOf(program),
     '',
-    'Baton reads the outputs of its stack from CloudFormation. `--stack` comes first, then the variables below, then `BATON_STACK`, then the stack `baton`.',
-    'The variables need no CloudFormation, so keep them at hand for an outage.',
+    'Baton reads the outputs of its stack from CloudFormation.',
+    '`--stack` takes precedence, then the variables below, then `BATON_STACK`, then the stack `baton`.',
+    'The variables work without CloudFormation, so keep them at hand for an outage.',
     '',
-    '| variable | for | from the outputs of the stack |',
+    '| Variable | Needed for | Stack output |',
     '|---|---|---|',
-    '| `BATON_TABLE`, `BATON_KMS_KEY`, `BATON_STATE_MACHINE` | every command that speaks to AWS | in `NextCommand` |',
-    '| `BATON_TOPIC` | `doctor` | in `NextCommand` |',
+    '| `BATON_TABLE`, `BATON_KMS_KEY`, `BATON_STATE_MACHINE` | every command that calls AWS | `NextCommand` |',
+    '| `BATON_TOPIC` | `doctor` | `NextCommand` |',
     '| `BATON_APPROVALS_URL` | requests and answers, which you sign with your own AWS credentials | `ApprovalsUrl` |',
     '',
     '## Commands',
@@ -78,18 +92,13 @@ export const cliPage = (program: Command, help: string, failures: readonly Failu
     ...program.commands.flatMap((command) => [sectionOf(command), '']),
     '## Exit codes',
     '',
-    '| | |',
+    '| Code | Meaning |',
     '|---|---|',
     ...exitCodesIn(help),
     '',
     '## Failures',
     '',
-    'Each has a stable code, says what happened, and what to type next; with `--json` they stand in `error`. Codes are added, never renamed.',
+    'Each failure has a stable code, a message and a next step. With `--json` they are in `error`. New versions add codes but never rename them.',
     '',
-    '| code | exit code | |',
-    '|---|---|---|',
-    ...failures.map(
-      ({ code, about }) => `| \`${code}\` | ${exitCodeOf(code)} | ${inCell(about)} |`,
-    ),
-    '',
+    ...byExitCode(failures),
   ].join('\n');

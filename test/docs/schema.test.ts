@@ -38,9 +38,9 @@ test('explains fields in the words of the code', () => {
   const found = JSON.stringify(schema);
   for (const words of [
     'Time between two probes',
-    'K of N probes',
-    'The IAM principal that is this machine',
-    'Who signs at first',
+    'this many of the last `window` probes',
+    'The IAM principal that only this machine uses',
+    'the node that signs first',
     'Path on each vantage',
   ]) {
     expect(found).toContain(words);

@@ -167,7 +167,7 @@ describe('the configuration', () => {
     });
   });
   test('that others may write, that is not there or is not JSON stops the guard', () => {
-    expect(() => load(json(), 0o666)).toThrow('can be written by others');
+    expect(() => load(json(), 0o666)).toThrow('is writable by users other than its owner');
     expect(() => load('{')).toThrow('is not JSON');
     expect(() => loadGuardConfig(join(root, 'nothing'))).toThrow('cannot be read');
   });

@@ -272,7 +272,7 @@ test('node add goes on after a failed stack, a damaged download, a kill and a re
   aws.cloudFormation.failing = 'baton-node-';
   expect(await must(add, yes, 6)).toContain('RolesPerAccount');
   aws.s3.faults.corrupts = true;
-  expect(await must(add, yes, 6)).toContain('another checksum');
+  expect(await must(add, yes, 6)).toContain('does not match its checksum');
   expect(await on('amber', 'ls /opt/baton')).toBe('');
   aws.s3.faults.corrupts = false;
 
@@ -287,7 +287,9 @@ test('node add goes on after a failed stack, a damaged download, a kill and a re
   ).toEqual(Object.values(ids));
   expect(jobs.filter((job) => job.endsWith('guard'))).toEqual(['amber guard', 'birch guard']);
   expect([...aws.inventory.records.values()].map(({ tag }) => tag)).toEqual(['baton', 'baton']);
-  expect(readFileSync(join(cwd, 'validators.yaml'), 'utf8')).toContain('# who signs at first');
+  expect(readFileSync(join(cwd, 'validators.yaml'), 'utf8')).toContain(
+    '# the node that signs first',
+  );
 });
 
 test('a custodian hands the key over, and the first drill moves it to the other account', async () => {
@@ -427,7 +429,9 @@ test('a machine with a role of its own serves two validators: one runs today, on
     ),
   ).toContain('The guard of hub-3 runs');
   aws.inventory.records.set(ids.amber, { ...homeSite, role: 'ours', tag: 'baton-prod' });
-  expect(await must('baton node add --all --yes', {}, 2)).toContain('gives it to stack baton-prod');
+  expect(await must('baton node add --all --yes', {}, 2)).toContain(
+    'assigns it to stack baton-prod',
+  );
   aws.inventory.records.set(ids.amber, { ...homeSite, role: 'ours' });
   expect(await must('baton node add --all --yes', {}, 4)).toContain('add --stop');
   expect(await on('amber', 'systemctl is-active hub-2')).toBe('active');
@@ -456,5 +460,5 @@ test('a profile with a second factor asks for its code once', async () => {
   });
   expect(said.match(/Code of/g)).toHaveLength(1);
   expect(said).toContain('No validator is configured.');
-  expect(await must('baton status --profile mfa', {}, 2)).toContain('second factor');
+  expect(await must('baton status --profile mfa', {}, 2)).toContain('MFA code');
 });
