@@ -135,7 +135,9 @@ describe('ten watchers', () => {
     // They begin together after 10 s, and know of each other from their second round on.
     for (const atMs of [15_000, 20_000, 25_000, 30_000]) {
       const round = looks.filter((one) => one.atMs === atMs);
-      expect(round.length).toBe(10_000);
+      // One that fails also gets closer looks.
+      const well = round.filter(({ validator }) => !failing.has(validator));
+      expect(well.length).toBe(10_000 - failing.size);
       expect(new Set(round.map(({ validator }) => validator)).size).toBe(10_000);
     }
     const by = new Map(

@@ -23,7 +23,8 @@ test('two watchers repeat an unanswered question once, each time after twice the
   expect(asked.map(({ end }) => end?.name)).toEqual(['Expired', 'Expired', 'Expired', 'Expired']);
   const pauses = asked.slice(1).map(({ startedMs }, index) => startedMs - asked[index]!.end!.atMs);
   expect(pauses.map((ms) => Math.round(ms / 60_000))).toEqual([1, 2, 4]);
-  expect(asked[3]?.end?.downMs).toBeGreaterThan(480_000);
+  // The outage spans all three pauses.
+  expect(asked[3]?.end?.downMs).toBeGreaterThan((1 + 2 + 4) * 60_000);
   expect(JSON.stringify(world.table.items.get('breaker#starts#cometbft hub'))).not.toContain(
     asked[0]?.execution,
   );
