@@ -957,7 +957,7 @@ Resources:
         MainFields: module,main
         Minify: true
         Sourcemap: true
-        External: ['./driver*', './member-driver*']
+        External: ['./driver*', './member-driver*', './client-check*']
         Banner:
           - js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);
     Properties:
@@ -991,7 +991,7 @@ Resources:
         MainFields: module,main
         Minify: true
         Sourcemap: true
-        External: ['./driver*', './member-driver*']
+        External: ['./driver*', './member-driver*', './client-check*']
         Banner:
           - js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);
     Properties:
@@ -1025,7 +1025,7 @@ Resources:
         MainFields: module,main
         Minify: true
         Sourcemap: true
-        External: ['./driver*', './member-driver*']
+        External: ['./driver*', './member-driver*', './client-check*']
         Banner:
           - js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);
     Properties:
@@ -1059,7 +1059,7 @@ Resources:
         MainFields: module,main
         Minify: true
         Sourcemap: true
-        External: ['./driver*', './member-driver*']
+        External: ['./driver*', './member-driver*', './client-check*']
         Banner:
           - js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);
     Properties:
@@ -1098,7 +1098,7 @@ Resources:
         MainFields: module,main
         Minify: true
         Sourcemap: true
-        External: ['./driver*', './member-driver*']
+        External: ['./driver*', './member-driver*', './client-check*']
         Banner:
           - js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);
     Properties:
@@ -1132,7 +1132,7 @@ Resources:
         MainFields: module,main
         Minify: true
         Sourcemap: true
-        External: ['./driver*', './member-driver*']
+        External: ['./driver*', './member-driver*', './client-check*']
         Banner:
           - js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);
     Properties:
@@ -1166,7 +1166,7 @@ Resources:
         MainFields: module,main
         Minify: true
         Sourcemap: true
-        External: ['./driver*', './member-driver*']
+        External: ['./driver*', './member-driver*', './client-check*']
         Banner:
           - js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);
     Properties:
@@ -1200,7 +1200,7 @@ Resources:
         MainFields: module,main
         Minify: true
         Sourcemap: true
-        External: ['./driver*', './member-driver*']
+        External: ['./driver*', './member-driver*', './client-check*']
         Banner:
           - js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);
     Properties:
@@ -1234,7 +1234,7 @@ Resources:
         MainFields: module,main
         Minify: true
         Sourcemap: true
-        External: ['./driver*', './member-driver*']
+        External: ['./driver*', './member-driver*', './client-check*']
         Banner:
           - js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);
     Properties:
@@ -1268,7 +1268,7 @@ Resources:
         MainFields: module,main
         Minify: true
         Sourcemap: true
-        External: ['./driver*', './member-driver*']
+        External: ['./driver*', './member-driver*', './client-check*']
         Banner:
           - js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);
     Properties:
@@ -1302,7 +1302,7 @@ Resources:
         MainFields: module,main
         Minify: true
         Sourcemap: true
-        External: ['./driver*', './member-driver*']
+        External: ['./driver*', './member-driver*', './client-check*']
         Banner:
           - js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);
     Properties:
@@ -1340,7 +1340,7 @@ Resources:
         MainFields: module,main
         Minify: true
         Sourcemap: true
-        External: ['./driver*', './member-driver*']
+        External: ['./driver*', './member-driver*', './client-check*']
         Banner:
           - js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);
     Properties:
@@ -1378,7 +1378,7 @@ Resources:
         MainFields: module,main
         Minify: true
         Sourcemap: true
-        External: ['./driver*', './member-driver*']
+        External: ['./driver*', './member-driver*', './client-check*']
         Banner:
           - js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);
     Properties:
@@ -1422,7 +1422,7 @@ Resources:
         MainFields: module,main
         Minify: true
         Sourcemap: true
-        External: ['./driver*', './member-driver*']
+        External: ['./driver*', './member-driver*', './client-check*']
         Banner:
           - js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);
     Properties:
@@ -1605,7 +1605,7 @@ Resources:
         MainFields: module,main
         Minify: true
         Sourcemap: true
-        External: ['./driver*', './member-driver*']
+        External: ['./driver*', './member-driver*', './client-check*']
         Banner:
           - js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);
     Properties:
@@ -1641,7 +1641,7 @@ Resources:
         MainFields: module,main
         Minify: true
         Sourcemap: true
-        External: ['./driver*', './member-driver*']
+        External: ['./driver*', './member-driver*', './client-check*']
         Banner:
           - js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);
     Properties:
@@ -1696,7 +1696,7 @@ Resources:
         MainFields: module,main
         Minify: true
         Sourcemap: true
-        External: ['./driver*', './member-driver*']
+        External: ['./driver*', './member-driver*', './client-check*']
         Banner:
           - js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);
     Properties:
@@ -1749,7 +1749,7 @@ Resources:
         MainFields: module,main
         Minify: true
         Sourcemap: true
-        External: ['./driver*', './member-driver*']
+        External: ['./driver*', './member-driver*', './client-check*']
         Banner:
           - js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);
     Properties:
@@ -1807,7 +1807,7 @@ Resources:
         MainFields: module,main
         Minify: true
         Sourcemap: true
-        External: ['./driver*', './member-driver*']
+        External: ['./driver*', './member-driver*', './client-check*']
         Banner:
           - js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);
     Properties:
@@ -1841,7 +1841,7 @@ Resources:
         MainFields: module,main
         Minify: true
         Sourcemap: true
-        External: ['./driver*', './member-driver*']
+        External: ['./driver*', './member-driver*', './client-check*']
         Banner:
           - js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);
     Properties:
@@ -1881,7 +1881,7 @@ Resources:
         MainFields: module,main
         Minify: true
         Sourcemap: true
-        External: ['./driver*', './member-driver*']
+        External: ['./driver*', './member-driver*', './client-check*']
         Banner:
           - js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);
     Properties:
@@ -1920,7 +1920,7 @@ Resources:
         MainFields: module,main
         Minify: true
         Sourcemap: true
-        External: ['./driver*', './member-driver*']
+        External: ['./driver*', './member-driver*', './client-check*']
         Banner:
           - js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);
     Properties:
