@@ -272,7 +272,7 @@ test('node add goes on after a failed stack, a damaged download, a kill and a re
   aws.cloudFormation.failing = 'baton-node-';
   expect(await must(add, yes, 6)).toContain('RolesPerAccount');
   aws.s3.faults.corrupts = true;
-  expect(await must(add, yes, 6)).toContain('does not match its checksum');
+  expect(await must(add, yes, 6)).toContain('another checksum');
   expect(await on('amber', 'ls /opt/baton')).toBe('');
   aws.s3.faults.corrupts = false;
 
