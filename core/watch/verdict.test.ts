@@ -98,3 +98,10 @@ describe('state in, verdict out', () => {
     expect(verdict(rounds(text), rule, before).sentence).toBe(expected);
   });
 });
+
+test('a verdict that fell early stands while the misses go on', () => {
+  expect(verdict(rounds('ss ff'), rule, 'failing')).toEqual({
+    state: 'failing',
+    sentence: 'Failing: the last probe saw no signature either.',
+  });
+});
