@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import type { ValidatorConfig } from '../config/config.ts';
+import { nodeName, type ValidatorConfig } from '../config/config.ts';
 import { workTogether } from '../guard/builds.ts';
 import { personOf } from '../safety/approval.ts';
 import { nodeId, type NodeId } from '../safety/ids.ts';
@@ -47,9 +47,6 @@ export interface JudgedPrecondition {
   readonly precondition: Precondition;
   readonly refusal: Refusal | null;
 }
-
-const nameIn = ({ nodes }: ValidatorConfig, node: NodeId): string =>
-  nodes.find(({ id }) => id === node)?.name ?? node;
 
 const bounded = (text: string): string => text.slice(0, longest);
 const refuse = (code: RefusalCode, sentence: string, next: string): Refusal => ({
@@ -302,7 +299,7 @@ const judgeWatchVerdict = (
   );
   const unsettled =
     phase === 'RELEASED' && !isRepeat(of.request.execution)
-      ? `${nameIn(config, holder)} has never been seen signing in term ${term}`
+      ? `${nodeName(config, holder)} has never been seen signing in term ${term}`
       : null;
   const seen = [`${recent.length} within a day`, ...(unsettled === null ? [] : [unsettled])].join(
     '; ',
@@ -477,7 +474,11 @@ export const chooseCandidate = (of: AssessInput, lease: Lease): Choice => {
       'candidate',
       to,
       'not the recorded active',
-      refuse('CandidateIsHolder', `${nameIn(config, to)} is the recorded active already.`, status),
+      refuse(
+        'CandidateIsHolder',
+        `${nodeName(config, to)} is the recorded active already.`,
+        status,
+      ),
     );
   }
   const standbyIds = config.nodes.map(({ id }) => id).filter((id) => id !== lease.holder);
@@ -529,12 +530,12 @@ export const chooseCandidate = (of: AssessInput, lease: Lease): Choice => {
   });
   const [best] = standbys.filter(({ reason }) => reason === null).sort((a, b) => b.rank - a.rank);
   const reasons = standbys
-    .map(({ node, reason }) => `${nameIn(config, node)}: ${reason}`)
+    .map(({ node, reason }) => `${nodeName(config, node)}: ${reason}`)
     .join('; ');
   const unready =
     to === undefined
       ? `No standby is ready: ${reasons}.`
-      : `${nameIn(config, to)} is not ready: ${standbys.map(({ reason }) => reason).join()}.`;
+      : `${nodeName(config, to)} is not ready: ${standbys.map(({ reason }) => reason).join()}.`;
   const shown = standbys.flatMap(({ node, preconditions }) =>
     preconditions.map(({ gate, seen, required, why }): JudgedPrecondition => {
       const verdict = why === null ? 'open' : 'closed';

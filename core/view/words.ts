@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import type { ValidatorConfig } from '../config/config.ts';
+import { nodeName, type ValidatorConfig } from '../config/config.ts';
 import { jsonBy } from '../parse.ts';
 
 /** Names, lengths of time and failures, as people read them. */
@@ -11,7 +11,7 @@ export interface Named {
 }
 
 export const nameOf = ({ config }: Named, node: string): string =>
-  config?.nodes.find(({ id }) => id === node)?.name ?? node;
+  config ? nodeName(config, node) : node;
 
 /** A sentence with the nodes' names in place of their ids. */
 export const withNames = ({ config }: Named, sentence: string): string =>
