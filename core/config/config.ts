@@ -151,8 +151,10 @@ export const validatorsFileOf = (itsChain: z.ZodType<ChainConfig>) =>
 export type ValidatorsFile = z.infer<ReturnType<typeof validatorsFileOf>>;
 
 /** The id stands for a node that the configuration lacks. */
-export const nodeName = ({ nodes }: Pick<ValidatorConfig, 'nodes'>, node: string): string =>
-  nodes.find(({ id }) => id === node)?.name ?? node;
+export const nodeName = (
+  { nodes }: { readonly nodes: readonly Pick<NodeConfig, 'id' | 'name'>[] },
+  node: string,
+): string => nodes.find(({ id }) => id === node)?.name ?? node;
 
 /** Name of a node for people, with its identity. */
 export const nodeLabel = (config: ValidatorConfig, id: string): string => {

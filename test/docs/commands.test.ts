@@ -92,7 +92,15 @@ describe('scripts that the documents name', () => {
 });
 
 describe('the pages on deploying', () => {
-  const text = ['deploy', 'parameters', 'accounts', 'add-a-node', 'upgrade', 'retire', 'permissions']
+  const text = [
+    'deploy',
+    'parameters',
+    'accounts',
+    'add-a-node',
+    'upgrade',
+    'retire',
+    'permissions',
+  ]
     .map((name) => read(`docs/${name}.md`))
     .join('\n');
   const { tree } = loadTemplate(join(root, 'template.yaml'));

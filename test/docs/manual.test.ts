@@ -65,7 +65,10 @@ describe.each(documents)('%s', (file) => {
     expect(sentencesIn(text).filter((one) => wordsIn(one) > 25)).toEqual([]);
   });
   test('cites no issue, date or numbered decision', () => {
-    const prose = withoutBlocks(text).replaceAll(/`[^`\n]+`|\]\(https?:[^)]*\)|^Prices of .*/gm, '');
+    const prose = withoutBlocks(text).replaceAll(
+      /`[^`\n]+`|\]\(https?:[^)]*\)|^Prices of .*/gm,
+      '',
+    );
     expect(prose.match(/\bissues? #?\d+|\b20\d\d-\d\d-\d\d\b|\b00\d\d\b/gi) ?? []).toEqual([]);
   });
   test('links only to headings that exist', () => {
@@ -78,7 +81,9 @@ describe.each(documents)('%s', (file) => {
   });
   test('names only files of the project that exist', () => {
     const paths = quotedIn(text).filter((one) => /^[a-z]+\/[\w./@-]+$/.test(one));
-    const ours = paths.filter((path) => tracked.some((one) => one.startsWith(`${path.split('/')[0]}/`)));
+    const ours = paths.filter((path) =>
+      tracked.some((one) => one.startsWith(`${path.split('/')[0]}/`)),
+    );
     // The chain that the reader is about to add.
     const meant = ours.filter((path) => !/tally|NAME/.test(path));
     expect(meant.filter((path) => !existsSync(join(root, path)))).toEqual([]);
@@ -98,7 +103,12 @@ describe('the manual', () => {
   const { commands } = wholeProgram();
   test.each<[string, string[]]>([
     ['command', commands.map((one) => one.name())],
-    ['option', commands.flatMap(({ options }) => options.flatMap(({ long, hidden }) => (hidden ? [] : (long ?? []))))],
+    [
+      'option',
+      commands.flatMap(({ options }) =>
+        options.flatMap(({ long, hidden }) => (hidden ? [] : (long ?? []))),
+      ),
+    ],
     ['parameter', namesIn('Parameters')],
     ['output', namesIn('Outputs')],
     ['metric', Object.keys(metricTable)],
