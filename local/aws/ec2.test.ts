@@ -21,7 +21,7 @@ afterEach(() => server?.close());
 
 const worldOf = async (
   launched: Launched = {},
-  of: { lagMs?: number; state?: 'running' | 'stopped' | 'terminated' } = {},
+  of: { lagMs?: number; settleMs?: number; state?: 'running' | 'stopped' | 'terminated' } = {},
 ) => {
   const log: string[] = [];
   let state = of.state ?? 'running';
@@ -40,7 +40,7 @@ const worldOf = async (
     localEc2({
       machines,
       clock: systemClock,
-      settleMs: 0,
+      settleMs: of.settleMs ?? 0,
       lagMs: of.lagMs ?? 0,
       launched: launchedBy,
     }),
@@ -77,7 +77,8 @@ describe('an order', () => {
     expect((await fence(power)).outcome).toBe('proof');
   });
   test('is what the view knows of only later', async () => {
-    const { power, start } = await worldOf({}, { lagMs: 60_000, state: 'stopped' });
+    const slow = { lagMs: 60_000, settleMs: 60_000, state: 'stopped' } as const;
+    const { power, start } = await worldOf({}, slow);
     expect(await power.state(amber)).toBe('stopped');
     start();
     expect(await power.state(amber)).toBe('stopped');
