@@ -1,4 +1,12 @@
-import { DynamoDBClient, GetItemCommand, PutItemCommand } from '@aws-sdk/client-dynamodb';
+import {
+  DynamoDBClient,
+  GetItemCommand,
+  PutItemCommand,
+  UpdateItemCommand,
+} from '@aws-sdk/client-dynamodb';
+import { once } from 'node:events';
+import { request } from 'node:http';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import { TableCheck } from '../aws/table.ts';
 import { localCredentials, startDynamo } from './dynamo.ts';
@@ -29,4 +37,48 @@ test('a table that is restored is another one, and tells what it was made of', a
     client.destroy();
     await dynamo.close();
   }
+});
+
+/** What would have ended this process. */
+const uncaughtDuring = async (act: () => Promise<void>): Promise<string[]> => {
+  const uncaught: string[] = [];
+  process.setUncaughtExceptionCaptureCallback((error) => uncaught.push(String(error)));
+  try {
+    await act();
+    await sleep(200);
+  } finally {
+    process.setUncaughtExceptionCaptureCallback(null);
+  }
+  return uncaught;
+};
+
+test('closing the table amid writes does not end the process', async () => {
+  const uncaught = await uncaughtDuring(async () => {
+    let calls = 0;
+    const dynamo = await startDynamo('baton', () => (calls += 1));
+    const { endpoint } = dynamo;
+    const client = new DynamoDBClient({ endpoint, ...localCredentials, maxAttempts: 1 });
+    const write = () =>
+      client.send(new UpdateItemCommand({ TableName: 'baton', Key: { pk: { S: 'one' } } }));
+    const writes = Promise.allSettled(Array.from({ length: 200 }, write));
+    while (calls < 100) await new Promise(setImmediate);
+    await dynamo.close();
+    await writes;
+    client.destroy();
+  });
+  expect(uncaught).toEqual([]);
+});
+
+test('a caller that dies amid its request does not end the process', async () => {
+  const uncaught = await uncaughtDuring(async () => {
+    let calls = 0;
+    const dynamo = await startDynamo('baton', () => (calls += 1));
+    const half = request(dynamo.endpoint, { method: 'POST', headers: { 'content-length': 100 } });
+    half.write('{');
+    while (calls < 2) await sleep(5);
+    half.destroy();
+    await once(half, 'error');
+    await dynamo.close();
+  });
+  expect(uncaught).toEqual([]);
 });

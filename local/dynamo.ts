@@ -11,7 +11,7 @@ import {
 } from '@aws-sdk/client-dynamodb';
 import { NodeHttpHandler } from '@smithy/node-http-handler';
 import dynalite from 'dynalite';
-import type { IncomingMessage } from 'node:http';
+import { Server, type IncomingMessage } from 'node:http';
 import { createRequire } from 'node:module';
 import { systemClock } from '../runtime/clock.ts';
 import { closeServer, listen } from './loopback.ts';
@@ -63,6 +63,15 @@ const teach = (): void => {
     const { types } = require(`dynalite/validations/${action}`) as Validation;
     types[field] = { type: 'String', enum: ['ALL_OLD', 'NONE'] };
   }
+};
+
+/**
+ * dynalite throws out of reach when a caller dies amid its request, and when a write outlives the
+ * store. So nobody hears of the first, and the store, which is only memory, is never closed.
+ */
+const keepFromThrowing = (server: Server): void => {
+  server.on('request', (request: IncomingMessage) => request.removeAllListeners('error'));
+  server.close = Server.prototype.close.bind(server);
 };
 
 /** A backup: what stood in the table, and when. */
@@ -150,6 +159,7 @@ export const startDynamo = async (
   teach();
   const server = dynalite({ createTableMs: 0, deleteTableMs: 0 });
   const store = newest;
+  keepFromThrowing(server);
   if (onCall) {
     server.prependListener('request', (request: IncomingMessage) => {
       onCall(String(request.headers['x-amz-target']).split('.')[1] ?? '');
