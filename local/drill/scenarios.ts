@@ -103,7 +103,11 @@ export const scenarios: Readonly<Record<ScenarioName, Scenario>> = {
       needsGate: true,
     },
   ),
-  switchover: one('switchover', 'a planned move from a healthy node to another', { fault: 'none' }),
+  switchover: one('switchover', 'a planned move from a healthy node to another', {
+    fault: 'none',
+    // On a busy machine a healthy guard can take seconds to relinquish. It keeps its power.
+    timing: { powerOffAfterMs: 20_000 },
+  }),
   alarm: one(
     'alarm',
     'the active node crashes, and your own CloudWatch alarm starts the failover',

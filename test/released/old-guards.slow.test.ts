@@ -107,6 +107,7 @@ test('an upgrade node by node: somebody signs all the time, and nobody twice', a
     expect(await context.workflow.describe(executionName.parse(ended.name))).toMatchObject({
       status: 'SUCCEEDED',
     });
+    expect(amber.sandbox.state()).toBe('running');
     const switchedAt = await chain.head();
     await upgrade(context, amber);
     await signsOn();
