@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import { instant, asked, windowIsWhole, wholeWindow } from '../core/failover/asked-move.ts';
 import { plan } from '../core/failover/plan.ts';
-import { precondition, mostPreconditions } from '../core/failover/preconditions.ts';
+import { precondition, mostPreconditions } from '../core/failover/precondition.ts';
 import { personRequest, requestReply } from '../core/failover/request.ts';
 import { answerReply, answerRequest } from '../core/people/answer.ts';
 import { evidenceKinds } from '../core/safety/evidence.ts';

@@ -3,7 +3,7 @@ import { dayWindow, openedAt } from '../../core/config/daily-window.ts';
 import { BatonError } from '../../core/errors.ts';
 import { drillName } from '../../core/failover/execution-names.ts';
 import { holding } from '../../core/failover/pause.ts';
-import { notReady } from '../../core/failover/preconditions.ts';
+import { notReady } from '../../core/failover/standby.ts';
 import { silentIn } from '../../core/fleet/survey.ts';
 import { parseWith } from '../../core/parse.ts';
 import { isPending } from '../../core/people/answer.ts';

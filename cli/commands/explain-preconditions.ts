@@ -4,7 +4,7 @@ import {
   precondition,
   mostPreconditions,
   type Precondition,
-} from '../../core/failover/preconditions.ts';
+} from '../../core/failover/precondition.ts';
 import { jsonBy } from '../../core/parse.ts';
 
 /** What Assess looked at, for people. */

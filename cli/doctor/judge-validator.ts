@@ -1,6 +1,6 @@
 import type { ChainTable } from '../../core/config/chain-rules.ts';
 import type { NodeConfig, ValidatorConfig } from '../../core/config/config.ts';
-import { notReady } from '../../core/failover/preconditions.ts';
+import { notReady } from '../../core/failover/standby.ts';
 import {
   failedOf,
   sayFences,

@@ -3,7 +3,7 @@ import { policy } from '../../core/config/config.ts';
 import { errorCodes } from '../../core/errors.ts';
 import { pauseRecord } from '../../core/failover/pause.ts';
 import { plannedMove } from '../../core/failover/planned-move.ts';
-import { precondition } from '../../core/failover/preconditions.ts';
+import { precondition } from '../../core/failover/precondition.ts';
 import { fenceResult } from '../../core/fleet/fence-test.ts';
 import { approvalRecord } from '../../core/safety/approval.ts';
 import { evidenceKinds } from '../../core/safety/evidence.ts';

@@ -2,7 +2,7 @@ import { z } from 'zod';
 import { chainOf } from '../../chains/registry.ts';
 import type { NodeConfig, ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
-import { notReady } from '../../core/failover/preconditions.ts';
+import { notReady } from '../../core/failover/standby.ts';
 import { jsonBy } from '../../core/parse.ts';
 import { executionName, nodeId, type ValidatorId } from '../../core/safety/ids.ts';
 import type { Lease } from '../../core/safety/lease.ts';

@@ -1,5 +1,5 @@
 import type { NodeConfig, ValidatorConfig } from '../../core/config/config.ts';
-import { notReady } from '../../core/failover/preconditions.ts';
+import { notReady } from '../../core/failover/standby.ts';
 import { mayAsk } from '../../core/guard/member.ts';
 import { readState } from '../commands/explain-policy.ts';
 import { failover, follow } from '../commands/failover.ts';

@@ -17,7 +17,7 @@ import { epochMs } from '../safety/time.ts';
 import { assessRequest } from './assess.ts';
 import type { AssessInput } from './assess-input.ts';
 import { riskOfLowering } from './lower-floor.ts';
-import { notReady } from './preconditions.ts';
+import { notReady } from './standby.ts';
 
 /**
  * What an operator reads when there is no plan: the code, the sentence and the next command. And

@@ -3,18 +3,15 @@ import type { NodeId } from '../safety/ids.ts';
 import type { Lease } from '../safety/lease.ts';
 import { termAfter } from '../safety/table-identity.ts';
 import type { AssessInput, RefusalCode } from './assess-input.ts';
+import { chooseCandidate, judgeLowering } from './candidate.ts';
 import { riskOfLowering } from './lower-floor.ts';
 import type { Plan } from './plan.ts';
+import type { Precondition, JudgedPrecondition, Refusal } from './precondition.ts';
 import {
-  chooseCandidate,
   nothingToMove,
   notEnrolled,
-  judgeLowering,
   judgeDryRunAndApproval,
   judgeRequest,
-  type Precondition,
-  type JudgedPrecondition,
-  type Refusal,
 } from './preconditions.ts';
 
 /**

@@ -13,7 +13,7 @@ import {
 import { epochMs } from '../safety/time.ts';
 import { assessRequest } from './assess.ts';
 import type { AssessInput } from './assess-input.ts';
-import { notReady } from './preconditions.ts';
+import { notReady } from './standby.ts';
 
 const two = configOf();
 const config = { ...two, nodes: [...two.nodes, { ...two.nodes[1]!, id: cedar, name: 'cedar' }] };

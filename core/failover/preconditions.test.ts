@@ -14,7 +14,8 @@ import {
 import { epochMs } from '../safety/time.ts';
 import { assessRequest } from './assess.ts';
 import type { AssessInput } from './assess-input.ts';
-import { precondition, notReady, type Precondition } from './preconditions.ts';
+import { precondition, type Precondition } from './precondition.ts';
+import { notReady } from './standby.ts';
 
 /** Every gate, in words, as `baton explain` shows it. */
 

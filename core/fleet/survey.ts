@@ -1,5 +1,5 @@
 import type { ValidatorConfig } from '../config/config.ts';
-import { notReady } from '../failover/preconditions.ts';
+import { notReady } from '../failover/standby.ts';
 import type { WaitingRecord } from '../safety/approval.ts';
 import type { NodeId, ValidatorId } from '../safety/ids.ts';
 import type { Lease } from '../safety/lease.ts';

@@ -1,5 +1,5 @@
 import type { ValidatorConfig } from '../config/config.ts';
-import { notReady } from '../failover/preconditions.ts';
+import { notReady } from '../failover/standby.ts';
 import { ageOf, guardStateOf } from '../guard/report-age.ts';
 import type { NodeId } from '../safety/ids.ts';
 import type { NodeReport } from '../safety/report.ts';

@@ -185,7 +185,7 @@ export const breakerBugs: readonly Bug[] = [
     'Its guard reports and it is synced, so it is ready; that it was fenced a minute ago, and nobody knows why it failed, is another matter.',
     [
       {
-        file: 'core/failover/preconditions.ts',
+        file: 'core/failover/candidate.ts',
         find: 'quarantined: of.quarantined.includes(node)',
         replace: 'quarantined: false',
       },

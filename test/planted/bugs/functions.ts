@@ -229,7 +229,7 @@ export const functionBugs: readonly Bug[] = [
     'The standby says that it is synced, so its lag is not compared with the head (OpenShards 2023).',
     [
       {
-        file: 'core/failover/preconditions.ts',
+        file: 'core/failover/standby.ts',
         find: '(behind ?? 0) > maxLag ?',
         replace: '(behind ?? 0) > Number.MAX_SAFE_INTEGER ?',
       },
