@@ -1,26 +1,18 @@
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import type { NodeReport } from '../../core/safety/report.ts';
-import { durationMs, elapsedMs, type SteadyMs } from '../../core/safety/time.ts';
-import { gather, type Gathered } from '../../core/watch/gather.ts';
+import { durationMs, elapsedMs } from '../../core/safety/time.ts';
 import { holderWord, type HolderWord } from '../../core/watch/holder-word.ts';
-import { judgeSample, verdict, type Sample, type Verdict } from '../../core/watch/verdict.ts';
+import { judgeSample, verdict } from '../../core/watch/verdict.ts';
 import type { Deps } from '../frame/deps.ts';
-import { probeAll, type ProbeRound } from './probe-vantages.ts';
+import { lookAgain, noLooks, type Judged, type Looked } from './look-again.ts';
+import type { ProbeRound } from './probe-vantages.ts';
 
 /**
  * At the first doubt the watch calls the guards, and looks at each new block. These looks count
  * only when the holder's guard is in distress or silent. So a validator that stalls for a few
  * blocks is judged at the usual pace.
  */
-
-/** A validator that is failing, found between two rounds. */
-export interface CloseVerdict {
-  readonly verdict: Verdict;
-  readonly samples: readonly Sample[];
-  readonly seen: ProbeRound;
-  readonly lookedMs: SteadyMs;
-}
 
 type CloseNeeds = Pick<Deps, 'clock' | 'randomHex' | 'records' | 'lease' | 'chains'>;
 
@@ -31,26 +23,14 @@ const shortestMs = 100;
 
 /** The looks at the chain, which go on by themselves: a slow vantage delays no report. */
 class CloseLooks {
-  last: Omit<CloseVerdict, 'verdict'> | null = null;
+  last: Looked | null = null;
 
   async run(deps: CloseNeeds, config: ValidatorConfig, signal: AbortSignal): Promise<void> {
-    const { clock } = deps;
-    const rule = config.policy.verdict;
     const everyMs = durationMs(Math.max(shortestMs, config.timing.probeMs / looksInProbe));
-    let uncounted: Gathered['uncounted'] = [];
+    const most = config.policy.verdict.window;
     for (;;) {
-      const lookedMs = clock.steadyMs();
-      const { last } = this;
-      const before = {
-        memories: last?.seen.memories ?? {},
-        agoMs: last ? elapsedMs(last.lookedMs, lookedMs) : 0,
-      };
-      const seen = await probeAll(deps.chains, config, before, signal);
-      const gathered = gather(seen, uncounted, rule);
-      uncounted = gathered.uncounted;
-      const samples = [...(last?.samples ?? []), ...(gathered.sample ? [gathered.sample] : [])];
-      this.last = { samples: samples.slice(-rule.window), seen, lookedMs };
-      await clock.sleep(everyMs, signal);
+      this.last = await lookAgain(deps, { config, before: this.last ?? noLooks, most }, signal);
+      await deps.clock.sleep(everyMs, signal);
     }
   }
 }
@@ -75,12 +55,12 @@ const sayWord = (word: HolderWord, { distress }: NodeReport): string =>
     ? "The holder's guard does not answer."
     : `The holder's guard reports: ${distress ?? 'it does not sign.'}`;
 
-/** Null when the holder is well, and when the chain shows no failure in time. */
+/** A failing verdict. Null when the holder is well, and when the chain shows no failure in time. */
 export const lookCloser = async (
   deps: CloseNeeds,
   { validator, vantage }: { readonly validator: ValidatorId; readonly vantage: string },
   signal: AbortSignal,
-): Promise<CloseVerdict | null> => {
+): Promise<Judged | null> => {
   const { clock, records } = deps;
   const [found, lease] = await Promise.all([
     records.readConfig(validator, signal),
@@ -113,14 +93,15 @@ export const lookCloser = async (
       const { last } = looks;
       const { state, sentence } = verdict(last.samples, config.policy.verdict, 'suspect');
       const says = sayWord(word, now);
+      const judged = { ...last, uncounted: [] };
       if (state === 'failing') {
-        return { ...last, verdict: { state, sentence: `${sentence} ${says}` } };
+        return { ...judged, verdict: { state, sentence: `${sentence} ${says}` } };
       }
       if (word === 'dead' && last !== asked) {
         asked = last;
         if (await lacksNewest(deps, config, last.seen, signal)) {
           const early = `Failing: the newest block lacks its signature. ${says}`;
-          return { ...last, samples: [], verdict: { state: 'failing', sentence: early } };
+          return { ...judged, samples: [], verdict: { state: 'failing', sentence: early } };
         }
       }
     }

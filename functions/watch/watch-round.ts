@@ -9,7 +9,6 @@ import { alertMs } from '../../core/guard/pace.ts';
 import type { ExecutionName, ValidatorId } from '../../core/safety/ids.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import { durationMs, elapsedMs, type SteadyMs } from '../../core/safety/time.ts';
-import { gather, type Gathered } from '../../core/watch/gather.ts';
 import { ongoing, withRound } from '../../core/watch/outage.ts';
 import { homeVantage } from '../../core/watch/shard.ts';
 import {
@@ -20,13 +19,11 @@ import {
   judgeSample,
 } from '../../core/watch/verdict.ts';
 import { readStanding } from '../../readers/snapshot.ts';
-import type { Memories } from '../between-calls/last-heads.ts';
 import type { Deps } from '../frame/deps.ts';
 import { startByItself, type HeldBackBy } from './hourly-limit.ts';
-import type { CloseVerdict } from './look-closer.ts';
+import { lookAgain, noLooks, type Judged, type Looks } from './look-again.ts';
 import { noteOutage, type NotedOutage } from './note-outage.ts';
 import { page } from './page-people.ts';
-import { probeAll } from './probe-vantages.ts';
 import { seeHolder, wordOf, type HolderSeen } from './standstill.ts';
 
 /**
@@ -35,12 +32,7 @@ import { seeHolder, wordOf, type HolderSeen } from './standstill.ts';
  */
 
 /** What a watcher remembers of one validator between its rounds. */
-export interface Watched {
-  readonly samples: readonly Sample[];
-  readonly uncounted: Gathered['uncounted'];
-  readonly memories: Memories;
-  /** When it was looked at last, on this watcher's steady clock; null before the first look. */
-  readonly lookedMs: SteadyMs | null;
+export interface Watched extends Looks {
   readonly state: VerdictState;
   /** Names this streak of bad rounds; empty while healthy. */
   readonly episode: string;
@@ -68,10 +60,7 @@ export interface Watched {
 }
 
 export const unwatched: Watched = {
-  samples: [],
-  uncounted: [],
-  memories: {},
-  lookedMs: null,
+  ...noLooks,
   state: 'healthy',
   episode: '',
   paged: false,
@@ -248,46 +237,33 @@ const callAgain = async (
   return nowMs;
 };
 
-/** One look from every vantage, and the verdict with the looks before. */
-const lookAgain = async (
+/** One look, and the verdict with the looks before. */
+const judgeRound = async (
   deps: Pick<Deps, WatchNeeds>,
   { config, before, round }: { config: ValidatorConfig; before: Watched; round: RoundCache },
   signal: AbortSignal,
-): Promise<CloseVerdict & Pick<Gathered, 'uncounted'>> => {
+): Promise<Judged> => {
   const rule = config.policy.verdict;
-  const lookedMs = deps.clock.steadyMs();
-  const agoMs = before.lookedMs === null ? 0 : elapsedMs(before.lookedMs, lookedMs);
-  const seen = await probeAll(
-    deps.chains,
-    config,
-    { memories: before.memories, agoMs },
-    signal,
-    round,
-  );
+  const looked = await lookAgain(deps, { config, before, most: keptSamples(rule), round }, signal);
   // The watch may have been taken over meanwhile: then this is another's to tell.
   signal.throwIfAborted();
-  deps.measure.add('ProbeMs', elapsedMs(lookedMs, deps.clock.steadyMs()));
-  const { sample, uncounted } = gather(seen, before.uncounted, rule);
-  const samples = [...before.samples, ...(sample ? [sample] : [])].slice(-keptSamples(rule));
-  return { verdict: verdict(samples, rule, before.state), samples, seen, lookedMs, uncounted };
+  deps.measure.add('ProbeMs', elapsedMs(looked.lookedMs, deps.clock.steadyMs()));
+  return { ...looked, verdict: verdict(looked.samples, rule, before.state) };
 };
 
 /** @param of.by the round to look in, or what a closer look has found already. */
 export const watchOne = async (
   deps: Pick<Deps, WatchNeeds>,
-  of: { validator: ValidatorId; vantage: string; before: Watched; by: RoundCache | CloseVerdict },
+  of: { validator: ValidatorId; vantage: string; before: Watched; by: RoundCache | Judged },
   signal: AbortSignal,
 ): Promise<{ after: Watched; started: ExecutionName | null }> => {
-  const { before, validator } = of;
-  const isClose = 'verdict' in of.by;
+  const { before, validator, by } = of;
+  const isClose = 'verdict' in by;
   const kept = await configOf(deps, validator, isClose ? unwatched : before, signal);
   if (!kept) return { after: { ...before, kept: null }, started: null };
   const { config } = kept;
-  const looked =
-    'verdict' in of.by
-      ? { ...of.by, uncounted: [] }
-      : await lookAgain(deps, { config, before, round: of.by }, signal);
-  const { verdict: now, samples, seen, lookedMs, uncounted } = looked;
+  const judged = isClose ? by : await judgeRound(deps, { config, before, round: by }, signal);
+  const { verdict: now, samples, seen, lookedMs, uncounted } = judged;
   const heads = `${validator} ${of.vantage}`;
   const memories =
     before.lookedMs === null
