@@ -5,7 +5,7 @@ import { sheetOf, surveyNote, type SurveyNote } from '../core/fleet/survey-notes
 import type { ValidatorId } from '../core/safety/ids.ts';
 import { nameOfReport, reportName, type ReportName } from '../core/watch/holder-word.ts';
 import { outage, type Outage } from '../core/watch/outage.ts';
-import { absent, keyOf, putItem, readParsed, type Table } from './items.ts';
+import { absent, fromItem, keyOf, putItem, readItem, readParsed, type Table } from './items.ts';
 
 const attempts = z.object({ version: z.number(), attempts: z.array(attempt) });
 const sheet = z.object({ notes: z.array(surveyNote.extend({ validator: z.string() })) });
@@ -78,8 +78,9 @@ export class Journal {
   }
 
   /** Who rang last. */
-  readBell(signal?: AbortSignal): Promise<ReportName | undefined> {
-    return readParsed({ ...this.#table, mayLag: /^/ }, keyOf.bell(), reportName, signal);
+  async readBell(signal?: AbortSignal): Promise<ReportName | undefined> {
+    const item = await readItem(this.#table, keyOf.bell(), signal, { eventual: true });
+    return item && fromItem(item, reportName, keyOf.bell());
   }
 
   /** This report stood still although its guard was called. */
