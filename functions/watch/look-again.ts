@@ -18,13 +18,13 @@ export interface Looks {
 
 export const noLooks: Looks = { samples: [], uncounted: [], memories: {}, lookedMs: null };
 
-export interface Looked extends Looks {
+export interface LastLook extends Looks {
   readonly lookedMs: SteadyMs;
   readonly seen: ProbeRound;
 }
 
 /** The end of a round's look, or of a closer one. */
-export interface Judged extends Looked {
+export interface JudgedLook extends LastLook {
   readonly verdict: Verdict;
 }
 
@@ -36,7 +36,7 @@ export const lookAgain = async (
   { clock, chains }: Pick<Deps, 'clock' | 'chains'>,
   of: { config: ValidatorConfig; before: Looks; most: number; round?: RoundCache },
   signal: AbortSignal,
-): Promise<Looked> => {
+): Promise<LastLook> => {
   const { config, before } = of;
   const lookedMs = clock.steadyMs();
   const agoMs = before.lookedMs === null ? 0 : elapsedMs(before.lookedMs, lookedMs);

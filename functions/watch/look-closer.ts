@@ -5,7 +5,7 @@ import { durationMs, elapsedMs } from '../../core/safety/time.ts';
 import { holderWord, type HolderWord } from '../../core/watch/holder-word.ts';
 import { judgeSample, verdict } from '../../core/watch/verdict.ts';
 import type { Deps } from '../frame/deps.ts';
-import { lookAgain, noLooks, type Judged, type Looked } from './look-again.ts';
+import { lookAgain, noLooks, type JudgedLook, type LastLook } from './look-again.ts';
 import type { ProbeRound } from './probe-vantages.ts';
 
 /**
@@ -23,7 +23,7 @@ const shortestMs = 100;
 
 /** The looks at the chain, which go on by themselves: a slow vantage delays no report. */
 class CloseLooks {
-  last: Looked | null = null;
+  last: LastLook | null = null;
 
   async run(deps: CloseNeeds, config: ValidatorConfig, signal: AbortSignal): Promise<void> {
     const everyMs = durationMs(Math.max(shortestMs, config.timing.probeMs / looksInProbe));
@@ -60,7 +60,7 @@ export const lookCloser = async (
   deps: CloseNeeds,
   { validator, vantage }: { readonly validator: ValidatorId; readonly vantage: string },
   signal: AbortSignal,
-): Promise<Judged | null> => {
+): Promise<JudgedLook | null> => {
   const { clock, records } = deps;
   const [found, lease] = await Promise.all([
     records.readConfig(validator, signal),

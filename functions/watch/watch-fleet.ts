@@ -4,7 +4,7 @@ import { durationMs, type DurationMs } from '../../core/safety/time.ts';
 import { isSameReport, type ReportName } from '../../core/watch/holder-word.ts';
 import { judgeSample } from '../../core/watch/verdict.ts';
 import type { Deps } from '../frame/deps.ts';
-import type { Judged } from './look-again.ts';
+import type { JudgedLook } from './look-again.ts';
 import { lookCloser } from './look-closer.ts';
 import { resume, unwatched, watchOne, type Watched, type WatchNeeds } from './watch-round.ts';
 
@@ -127,7 +127,7 @@ export class Watching {
     this.#doubted.set(validator, ended);
   }
 
-  #begin(validator: ValidatorId, by: RoundCache | Judged): void {
+  #begin(validator: ValidatorId, by: RoundCache | JudgedLook): void {
     this.#busy.set(
       validator,
       this.#look(validator, by).finally(() => this.#busy.delete(validator)),
@@ -135,7 +135,7 @@ export class Watching {
   }
 
   /** One validator's trouble never stops the others. */
-  async #look(validator: ValidatorId, by: RoundCache | Judged): Promise<void> {
+  async #look(validator: ValidatorId, by: RoundCache | JudgedLook): Promise<void> {
     const { vantage, kept } = this.#options;
     try {
       const before = this.#known.get(validator) ?? {

@@ -21,7 +21,7 @@ import {
 import { readStanding } from '../../readers/snapshot.ts';
 import type { Deps } from '../frame/deps.ts';
 import { startByItself, type HeldBackBy } from './hourly-limit.ts';
-import { lookAgain, noLooks, type Judged, type Looks } from './look-again.ts';
+import { lookAgain, noLooks, type JudgedLook, type Looks } from './look-again.ts';
 import { noteOutage, type NotedOutage } from './note-outage.ts';
 import { page } from './page-people.ts';
 import { seeHolder, wordOf, type HolderSeen } from './standstill.ts';
@@ -242,7 +242,7 @@ const judgeRound = async (
   deps: Pick<Deps, WatchNeeds>,
   { config, before, round }: { config: ValidatorConfig; before: Watched; round: RoundCache },
   signal: AbortSignal,
-): Promise<Judged> => {
+): Promise<JudgedLook> => {
   const rule = config.policy.verdict;
   const looked = await lookAgain(deps, { config, before, most: keptSamples(rule), round }, signal);
   // The watch may have been taken over meanwhile: then this is another's to tell.
@@ -254,7 +254,7 @@ const judgeRound = async (
 /** @param of.by the round to look in, or what a closer look has found already. */
 export const watchOne = async (
   deps: Pick<Deps, WatchNeeds>,
-  of: { validator: ValidatorId; vantage: string; before: Watched; by: RoundCache | Judged },
+  of: { validator: ValidatorId; vantage: string; before: Watched; by: RoundCache | JudgedLook },
   signal: AbortSignal,
 ): Promise<{ after: Watched; started: ExecutionName | null }> => {
   const { before, validator, by } = of;
