@@ -39,13 +39,52 @@ mainSteps:
           for value in "$unit" "$guard" "$keys"; do [ -n "$value" ] || refuse "the facts are not complete"; done
           property() { systemctl show -p "$2" --value "$1" 2>/dev/null | tr -cd '[:lower:]' || true; }
           obstacle=null
-          told=$(systemctl show -p ExecStart --value "$unit" 2>/dev/null | sed -n '1s/^{ path=[^ ;]* ; argv\[\]=\(.*\) ; ignore_errors=.*/\1/p')
-          case " $told " in
-            */docker\ * | */podman\ * | */nerdctl\ *)
-              case " $told " in *' --name'* | */docker\ start\ * | */podman\ start\ * | */nerdctl\ start\ *) ;; *) obstacle='"its unit starts a container that has no name: start it with --name NAME"' ;; esac
+          words=$(systemctl show -p ExecStart --value "$unit" 2>/dev/null | sed -n '1s/^{ path=[^ ;]* ; argv\[\]=\(.*\) ; ignore_errors=.*/\1/p' | tr -d "\"'\\\\")
+          # A document cannot include another, so this reads the command with a copy of the lines in `fence`. A test keeps them equal.
+          name_in() { # WORD... of `docker run` or `docker start`; prints the name that it gives, if any
+            verb='' skip=no
+            for word; do
+              if [ "$skip" = name ]; then printf '%s' "$word"; return; fi
+              if [ "$skip" = yes ]; then skip=no; continue; fi
+              case "$verb:$word" in
+                # Of another daemon than the one that is asked here.
+                :-*) return ;;
+                run:--name) skip=name ;;
+                run:--name=*) printf '%s' "${word#*=}"; return ;;
+                start:-* | *:--*=* | *:--rm | *:--init | *:--detach | *:--interactive | *:--tty | *:--privileged | *:--read-only | *:--replace) ;;
+                *:--*) skip=yes ;;
+                *:-[ditPq] | *:-??*) ;;
+                *:-?) skip=yes ;;
+                :container) ;;
+                :run | :start) verb=$word ;;
+                start:*) printf '%s' "$word"; return ;;
+                # The image: what follows is for the program in it.
+                *) return ;;
+              esac
+            done
+          }
+          tool=''
+          set -f
+          # Split into words on purpose.
+          # shellcheck disable=SC2086
+          set -- $words
+          set +f
+          while [ $# -gt 0 ] && [ -z "$tool" ]; do
+            case "${1##*/}" in
+              docker | podman | nerdctl | docker-compose | podman-compose | ctr | crictl | lxc | lxc-start | incus | machinectl | systemd-nspawn) tool=${1##*/} ;;
+              sh | bash | dash | env | exec | sudo | nice | ionice | -* | *=*) ;;
+              *) break ;;
+            esac
+            shift
+          done
+          case "$tool: $* " in
+            :* | systemd-nspawn:*' --keep-unit '*) ;;
+            systemd-nspawn:*) obstacle='"its unit has its container in another unit: add --keep-unit to systemd-nspawn"' ;;
+            docker:* | podman:* | nerdctl:*)
+              container=$(name_in "$@")
+              case "$container" in '' | *[!A-Za-z0-9_.-]*) obstacle='"its unit starts a container that has no name: start it with --name NAME"' ;; esac
               ;;
-            */docker-compose\ * | */podman-compose\ * | */ctr\ * | */lxc-start\ * | */machinectl\ *) obstacle='"its unit starts a container whose end cannot be asked for: start it with docker run --name NAME"' ;;
-            */systemd-nspawn\ *) case " $told " in *' --keep-unit '*) ;; *) obstacle='"its unit has its container in another unit: add --keep-unit to systemd-nspawn"' ;; esac ;;
+            *) obstacle='"its unit starts a container whose end cannot be asked for: start it with docker run --name NAME"' ;;
           esac
           command -v flock >/dev/null || obstacle='"flock (util-linux) is not there"'
           left=$(find "$root$keys" -type f 2>/dev/null | wc -l | tr -d ' ')
