@@ -265,7 +265,13 @@ mainSteps:
             done
           }
           second_guard() {
-            # Each guard holds a name of this form for as long as it lives (guard/lock.ts).
+            # Each guard locks these folders for as long as it lives (guard/lock.ts). A lock that cannot be tried counts as taken.
+            for folder in "$state" "$root/var/lib/baton/$SSM_Validator"; do
+              if [ ! -d "$folder" ] || flock --shared --nonblock "$folder" true 2>/dev/null; then continue; fi
+              holder=$(find "$proc"/[0-9]*/fd -lname "$folder" 2>/dev/null | sed -n '1s|.*/\([0-9]*\)/fd/.*|\1|p')
+              printf '%s is a second guard of this validator\n' "${holder:-0}"
+            done
+            # A guard of the first release holds a socket's name instead.
             sed -n "s|.* \([0-9]*\) @baton-guard/$SSM_Validator/.*|\1|p" "$proc/net/unix" 2>/dev/null | while read -r socket; do
               holder=$(find "$proc"/[0-9]*/fd -lname "socket:\[$socket\]" 2>/dev/null | sed -n '1s|.*/\([0-9]*\)/fd/.*|\1|p')
               printf '%s is a second guard of this validator\n' "${holder:-0}"
@@ -321,6 +327,7 @@ mainSteps:
             # Where the guard signs, a node that runs beside it asks for signatures in vain.
             if [ "$(told_by_config kind)" = cometbft ]; then second_signer; else second_program; fi
           }
+          [ "$locked" = yes ] || refuse "another command of this validator is at work, or its lock cannot be taken"
           # Who had the key when it was wiped, and lives, is there at each look. What somebody runs for a moment is not, nor what is just ending.
           stays=$(others)
           for _ in 1 2 3; do
@@ -345,7 +352,6 @@ mainSteps:
 
           # Again: until it was stopped the guard may have written too.
           keep_term || refuse "the term cannot be kept on this node"
-          [ "$locked" = yes ] || refuse "another command of this validator is at work, or its lock cannot be taken"
 
           # Spliced into JSON, so only the exact shapes pass.
           watermark=null

@@ -1,3 +1,5 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
@@ -25,6 +27,9 @@ const sh = realpathSync('/bin/sh');
 const shell = sh.split('/').at(-1);
 const execOf = (command: string): string =>
   `{ path=${command.split(' ')[0]} ; argv[]=${command} ; ignore_errors=no ; pid=7 }`;
+/** What the daily test of the fence says. */
+const tested = (): string =>
+  judgeStop({ validator: v, nonce: 'a'.repeat(32), output: node.run('inspect').last }).code;
 const guardSigns = (): void => {
   const facts = join(node.root, 'etc/baton/hub-1.env');
   writeFileSync(facts, readFileSync(facts, 'utf8').replace('STANDBY_RUNS=no', 'STANDBY_RUNS=yes'));
@@ -243,7 +248,32 @@ describe('a process that leads to the folder of the key', () => {
 
 describe('where the guard is the signer', () => {
   beforeEach(guardSigns);
-  test('a second guard is no proof', () => {
+  test.each(['var/lib/baton/hub-1', 'home/op/state'])(
+    'a second guard with its state in %s is no proof, seen or not, until it ends',
+    async (folder) => {
+      const { root } = node;
+      const guard = { validator: v, root, stateDir: join(root, folder) };
+      const script = `import { lockGuard } from '${join(import.meta.dirname, '../../guard/lock.ts')}';
+        lockGuard(${JSON.stringify(guard)}); console.log('held'); process.stdin.resume();`;
+      const other = spawn(process.execPath, ['--input-type=module', '-e', script]);
+      const ended = once(other, 'exit');
+      try {
+        await once(other.stdout, 'data');
+        expect(node.run('fence')).toMatchObject(
+          refused('a second guard of this validator runs, and cannot be seen from here: end it'),
+        );
+        node.inProc('4711', { exe: '/usr/bin/node', open: [join(root, 'var/lib/baton/hub-1')] });
+        expect(node.run('fence')).toMatchObject(
+          refused('process 4711 (node) is a second guard of this validator: kill 4711'),
+        );
+      } finally {
+        other.kill('SIGKILL');
+        await ended;
+      }
+      expect(node.run('fence')).toMatchObject(proven);
+    },
+  );
+  test('a second guard of the first release is no proof', () => {
     node.inNet('ffff: 00000002 00000000 00010000 0001 01 5150 @baton-guard/hub-10/aa@@\n');
     expect(node.run('fence')).toMatchObject(proven);
     node.inNet('ffff: 00000002 00000000 00010000 0001 01 5151 @baton-guard/hub-1/aa@@\n');
@@ -252,7 +282,7 @@ describe('where the guard is the signer', () => {
       refused('process 4711 (node) is a second guard of this validator: kill 4711'),
     );
   });
-  test('a second guard that cannot be seen is no proof either', () => {
+  test('one of the first release that cannot be seen is no proof either', () => {
     node.inNet('ffff: 00000002 00000000 00010000 0001 01 5151 @baton-guard/hub-1/aa@@\n');
     expect(node.run('fence')).toMatchObject(
       refused('a second guard of this validator runs, and cannot be seen from here: end it'),
@@ -310,6 +340,7 @@ esac`,
       `{ path=/bin/sh ; argv[]=/bin/sh -c "exec ${docker()} run --name hub image" ; ignore_errors=no ; pid=7 }`,
     );
     node.state('runs', 'hub\n');
+    expect(tested()).toBe('works');
     expect(node.run('fence')).toMatchObject(proven);
     expect(log()).toContain('docker kill hub\n');
   });
@@ -334,9 +365,15 @@ esac`,
       'docker compose up',
       'x.service starts a container whose name its command does not give: start it with docker run --name NAME',
     ],
+    ...['ctr', 'crictl', 'lxc', 'lxc-start', 'incus', 'machinectl', 'docker-compose'].map(
+      (tool) => [
+        `${tool} start hub`,
+        `x.service starts a container with ${tool}, whose end cannot be asked for here: start it with docker run --name NAME`,
+      ],
+    ),
     [
-      'ctr run image hub',
-      'x.service starts a container with ctr, whose end cannot be asked for here: start it with docker run --name NAME',
+      'env docker run --rm image start',
+      'x.service starts a container whose name its command does not give: start it with docker run --name NAME',
     ],
     [
       'systemd-nspawn -M hub',
@@ -345,10 +382,7 @@ esac`,
   ])('%s says what to do, and the test of the fence says so before', (command, reason) => {
     docker();
     starts(`/usr/bin/${command}`);
-    const nonce = 'a'.repeat(32);
-    expect(judgeStop({ validator: v, nonce, output: node.run('inspect').last }).code).toBe(
-      'CommandUnusable',
-    );
+    expect(tested()).toBe('CommandUnusable');
     expect(node.run('fence')).toMatchObject(refused(reason));
   });
   test.each([
@@ -357,10 +391,20 @@ esac`,
     ['a name that another daemon knows', '--host tcp://10.0.0.1 run --name hub image'],
   ])('%s is none to ask for', (_, command) => {
     starts(`${docker()} ${command}`);
+    expect(tested()).toBe('CommandUnusable');
     expect(node.run('fence').last['reason']).toContain('whose name its command does not give');
+  });
+  test('is read from the command by the same lines in fence and inspect', () => {
+    const [fence, inspect] = ['fence', 'inspect'].map((name) => {
+      const text = readFileSync(join(import.meta.dirname, `../../documents/${name}.yaml`), 'utf8');
+      return /name_in\(\) \{.*case "\$tool: /s.exec(text)?.[0].replace(' runtime=$1', '');
+    });
+    expect(inspect).toContain('crictl');
+    expect(inspect).toBe(fence);
   });
   test('systemd-nspawn within the unit is stopped with it', () => {
     starts('/usr/bin/systemd-nspawn --keep-unit -M hub');
+    expect(tested()).toBe('works');
     expect(node.run('fence')).toMatchObject(proven);
   });
 });
