@@ -447,7 +447,7 @@ describe('a guard', () => {
       [
         'fail',
         'Its guard is not armed for term 1: a lapsed lease will not count as proof.',
-        restart,
+        "Only a new term arms a guard. Check onControlPlaneLoss in the standbys' files, then: baton switchover hub-1",
       ],
     ],
     [
@@ -456,7 +456,7 @@ describe('a guard', () => {
       [
         'fail',
         'Its guard is not armed for term 1: a lapsed lease will not count as proof.',
-        restart,
+        "Only a new term arms a guard. Check onControlPlaneLoss in the standbys' files, then: baton switchover hub-1",
       ],
     ],
     [

@@ -245,7 +245,7 @@ const tellArmed = (config: ValidatorConfig, lease: Lease, fresh: Fresh): Diagnos
       )
     : fail(
         `Its guard is not armed for term ${lease.releasedTerm}: a lapsed lease will not count as proof.`,
-        restart(config.id),
+        `Only a new term arms a guard. Check onControlPlaneLoss in the standbys' files, then: baton switchover ${config.id}`,
       );
 };
 

@@ -187,8 +187,8 @@ const nodeRemarks = (seen: ValidatorSnapshot, judged: Judged, node: NodeView): R
   return [
     look(
       'unarmed',
-      `The guard of ${name} is not armed for its term. On ${name}:`,
-      `sudo systemctl restart ${unit}`,
+      `The guard of ${name} is not armed, and only a new term arms a guard. Check onControlPlaneLoss in the standbys' files, then:`,
+      `baton switchover ${validator}`,
     ),
   ];
 };

@@ -158,7 +158,11 @@ describe('a report', () => {
     expect(viewOf({ head: 164 }).nodes[1]?.notReady).toContain('64 behind');
   });
   test.each([
-    [{ armed: false }, {}, 'The guard of amber is not armed for its term. On amber:'],
+    [
+      { armed: false },
+      {},
+      "The guard of amber is not armed, and only a new term arms a guard. Check onControlPlaneLoss in the standbys' files, then:",
+    ],
     [{ distress: 'KeyMissing: no key' }, {}, 'amber asks for help: KeyMissing: no key. On amber:'],
     [{}, { signing: true }, 'amber and birch both report an open gate.'],
   ])('that is wrong names its node: %#', (first, second, text) => {
