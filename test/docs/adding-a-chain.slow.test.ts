@@ -57,6 +57,23 @@ test('the page holds the whole chain', () => {
   );
 });
 
+test('it imports zod as the bundles need it, and takes no name that a type has already', async () => {
+  const code = files.map(({ text }) => text).join('');
+  expect(new Set(code.match(/^import .* from 'zod';$/gm))).toEqual(
+    new Set(["import * as z from 'zod';"]),
+  );
+  const names = [...code.matchAll(/^(?:export )?(?:type|interface) (\w+)/gm)].map(
+    ([, name]) => name,
+  );
+  const taken = `^(export )?(type|interface|class) (${names.join('|')})\\b`;
+  const found = run(
+    'git',
+    ['grep', '-E', taken, '--', '*.ts', ':!test', ':!bench', ':!*.test.ts'],
+    { cwd: root },
+  );
+  await expect(found).rejects.toMatchObject({ code: 1, stdout: '' });
+});
+
 test('it is configured, seen, opened and closed with nothing else changed', async () => {
   const { stdout } = await run(process.execPath, [join('test', 'docs', 'tally-run.ts')], {
     cwd: copy,
