@@ -5507,8 +5507,8 @@ Resources:
       AlarmName: !Sub ${AWS::StackName}-NeedsPerson
       AlarmDescription: >-
         baton status - For 2 minutes, a validator has been in a state that Baton cannot resolve by itself. It is in phase FENCING or FENCED with
-        no failover running, an item is unreadable, or the holder's guard reports distress. Risk of two signers: no. Runbook:
-        docs/runbooks/NeedsPerson.md
+        no failover running, an item is unreadable, or the holder's guard reports distress. Risk of two signers: no, unless the status names
+        a cloned node or a suspected double signature. Runbook: docs/runbooks/NeedsPerson.md
       Namespace: Baton
       MetricName: NeedsPerson
       Dimensions: [{ Name: service, Value: !Ref AWS::StackName }]
