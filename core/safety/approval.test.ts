@@ -242,6 +242,11 @@ describe('who is an approver', () => {
       'arn:aws-us-gov:sts::123456789012:assumed-role/on-call/kim+=,.@-_1',
       true,
     ],
+    [
+      ['role/AWSReservedSSO_OnCall_0123456789abcdef'],
+      'arn:aws:sts::123456789012:assumed-role/AWSReservedSSO_OnCall_0123456789abcdef/kim',
+      true,
+    ],
     [['user/kim'], 'arn:aws:iam::123456789012:user/kim', true],
     [['user/ops/kim+=,.@-_1'], 'arn:aws-cn:iam::123456789012:user/ops/kim+=,.@-_1', true],
     [['role/kim'], 'arn:aws:iam::123456789012:role/kim', true],
