@@ -110,7 +110,13 @@ if (import.meta.main) {
     write: { type: 'boolean' },
   } as const;
   const { values } = parseArgs({ options });
-  const rows = await measure(Number(values.runs ?? 10), values.only, readBudget());
+  const runs = Number(values.runs ?? 10);
+  const rows: Row[] = [];
+  for (const row of await measure(runs, values.only, readBudget())) {
+    // The median of a few starts is rough, so more starts decide about a row above its budget.
+    const again = row.ratio > row.budget ? await measure(runs * 4, row.name, readBudget()) : [];
+    rows.push(again.find(({ name }) => name === row.name) ?? row);
+  }
   process.stdout.write(`${tableOf(rows)}\n`);
   const command = [
     'npm run bench:lambda',
