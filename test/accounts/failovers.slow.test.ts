@@ -178,12 +178,12 @@ const fleetOf = async (kind: 'ticker' | 'cometbft', nodes: Node[]) => {
   /** Moves by this one kind of evidence. */
   const move = async (to: Node, evidence: string, onHeld = (): void => undefined) => {
     await configure([evidence]);
-    await until(
-      clock,
-      60_000,
-      'a ready standby',
-      async () => (await requester.records.readReport(validator, to.id))?.synced,
-    );
+    // A guard that was stopped amid a report waits out that report before it writes again.
+    const before = await requester.records.readReport(validator, to.id);
+    await until(clock, 90_000, 'a ready standby', async () => {
+      const report = await requester.records.readReport(validator, to.id);
+      return report?.synced === true && report.sequence !== before?.sequence;
+    });
     const { json } = await failover(requester, validator, {
       kind: 'switchover',
       to: to.name,
