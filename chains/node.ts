@@ -111,7 +111,9 @@ export const bringDown = async ({
   units,
   stopMs,
   clock,
-}: Pick<NodeParts, 'unit' | 'units' | 'stopMs' | 'clock'>): Promise<void> => {
+}: Pick<NodeParts, 'unit' | 'stopMs' | 'clock'> & {
+  readonly units: Pick<Units, 'stop' | 'kill' | 'isDown'>;
+}): Promise<void> => {
   const startedMs = clock.steadyMs();
   if (await units.isDown(unit)) return;
   await Promise.race([units.stop(unit), clock.sleep(durationMs(stopMs / 2))]);

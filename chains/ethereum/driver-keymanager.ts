@@ -12,6 +12,7 @@ import {
   type Health,
 } from '../driver.ts';
 import { bringDown, within } from '../node.ts';
+import { UnitTrouble } from '../unit-trouble.ts';
 import type { EthereumNode } from './config.ts';
 import { join } from './eip3076.ts';
 import { reachOf } from './floor.ts';
@@ -35,7 +36,7 @@ export type KeymanagerDriverOptions = Pick<
 > & {
   readonly systemctl: Pick<
     DriverOptions['systemctl'],
-    'start' | 'stop' | 'kill' | 'isDown' | 'property'
+    'start' | 'stop' | 'kill' | 'isDown' | 'properties'
   >;
 };
 
@@ -52,6 +53,7 @@ export class KeymanagerDriver implements Driver {
   readonly #keymanager: Keymanager;
   readonly #settings: NonNullable<EthereumNode['keymanager']>;
   readonly #floorFile: string;
+  readonly #trouble: UnitTrouble;
   #closing = false;
   #activating = false;
   /** Ends the setting of `proposers`: a demotion must not wait for it. */
@@ -73,6 +75,7 @@ export class KeymanagerDriver implements Driver {
     const { chain, paths, timing } = options.config;
     if (chain.keymanager === undefined) throw new Error('keymanager is not set');
     this.#settings = chain.keymanager;
+    this.#trouble = new UnitTrouble(options.systemctl, options.config.unit, options.clock);
     this.#floorFile = pathOf(paths.stateDir, 'given-floor.json');
     this.#keymanager = new Keymanager({
       ...chain.keymanager,
@@ -313,10 +316,8 @@ export class KeymanagerDriver implements Driver {
         distress: `ClientWiped: it gave no clear answer, so it was stopped and its keystores wiped: ${this.#wiped}`,
       };
     }
-    const state = active ? await systemctl.property(config.unit, 'ActiveState') : 'not asked';
-    if (active && state !== 'active') {
-      return { synced, height, distress: `ValidatorDown: ${config.unit} is ${state}.` };
-    }
+    const down = active ? await this.#trouble.look() : null;
+    if (down !== null) return { synced, height, distress: down };
     if (active && answers && this.#unset !== null) {
       const next = 'Mend the client or chain.keymanager.proposers, then restart the guard.';
       return { synced, height, distress: `ProposerNotSet: ${this.#unset.slice(0, 350)}. ${next}` };

@@ -13,6 +13,7 @@ import {
   type Health,
 } from '../driver.ts';
 import { bringDown, Rest } from '../node.ts';
+import { UnitTrouble } from '../unit-trouble.ts';
 import type { SystemdNode } from './config.ts';
 
 /**
@@ -47,10 +48,12 @@ export class SystemdDriver implements Driver {
   #closing = false;
   #activating = false;
   readonly #rest: Rest;
+  readonly #trouble: UnitTrouble;
 
   constructor(options: SystemdOptions) {
     this.#options = options;
     this.#rest = new Rest(options.clock, durationMs(options.config.chain.restMs));
+    this.#trouble = new UnitTrouble(options.systemctl, options.config.unit, options.clock);
     mkdirSync(options.config.paths.keyDir, { recursive: true, mode: 0o700 });
   }
 
@@ -158,16 +161,18 @@ export class SystemdDriver implements Driver {
   }
 
   async health(active: boolean, signal: AbortSignal): Promise<Health> {
-    const { config, systemctl } = this.#options;
+    const { config } = this.#options;
     signal.throwIfAborted();
     const { exitCode, stdout } = await runCommand(config.chain.healthCommand, {
       timeoutMs: config.timing.stopMs,
     });
     const told = exitCode === 0 ? readHealth(stdout) : null;
-    const state = active ? await systemctl.property(config.unit, 'ActiveState') : 'not asked';
+    const down = active ? await this.#trouble.look() : null;
     const unknown = told === null ? 'HealthUnknown: the health command gave no answer.' : null;
-    const distress =
-      active && state !== 'active' ? `ValidatorDown: ${config.unit} is ${state}.` : unknown;
-    return { synced: told?.synced ?? false, height: told?.height ?? null, distress };
+    return {
+      synced: told?.synced ?? false,
+      height: told?.height ?? null,
+      distress: down ?? unknown,
+    };
   }
 }

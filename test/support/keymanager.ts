@@ -249,7 +249,7 @@ export class TestClient {
       this.#down();
     },
     isDown: async (): Promise<boolean> => !this.up,
-    property: async (): Promise<string> => (this.up ? 'active' : 'inactive'),
+    properties: async () => new Map([['ActiveState', this.up ? 'active' : 'inactive']]),
   };
 
   #down(): void {

@@ -16,6 +16,6 @@ export const unitOf = (start: () => ChildProcess, stopSignal: 'KILL' | 'TERM') =
     stop: () => end(stopSignal),
     kill: () => end('KILL'),
     isDown: async () => child === null,
-    property: async () => (child === null ? 'inactive' : 'active'),
+    properties: async () => new Map([['ActiveState', child === null ? 'inactive' : 'active']]),
   };
 };
