@@ -58,6 +58,11 @@ export interface Declaration {
 export interface Driver {
   /** Runs until the signal: what must be there on active and standby alike. */
   run(signal: AbortSignal): Promise<void>;
+  /**
+   * Told after each read: the lease's version if it names this node as the next holder, else null.
+   * It gives no right to sign.
+   */
+  expectKey?(version: number | null): void;
   /** Makes the floor durable, before the term is declared. */
   prepare(floor: Watermark, term?: Term): void;
   /** Lets it sign. @throws when it cannot; then nothing signs. */

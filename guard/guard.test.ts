@@ -58,6 +58,19 @@ describe('opening', () => {
       expect(signs(bench)).toBe(false);
     }, {});
   });
+  test('a standby expects the key while the lease names it as the candidate, and opens nothing', async () => {
+    await withGuard(async (bench) => {
+      const expected: (number | null)[] = [];
+      for (const candidate of [birch, amber, birch]) {
+        const version = 7 + expected.length;
+        bench.lease = fencing({ holder: birch, candidate, version });
+        await bench.during(3_500);
+        expected.push(bench.driver.expected);
+      }
+      expect(expected).toEqual([null, 8, null]);
+      expect(bench.opens).toBe(0);
+    });
+  });
   test('does not open while its word cannot be written', async () => {
     await withGuard(async (bench) => {
       bench.writable = false;

@@ -154,6 +154,7 @@ export class Guard {
       if (step.action !== 'ignore') {
         this.#options.reporter.lease = lease;
         this.#pacer.saw(lease);
+        this.#driver.expectKey?.(lease?.candidate === config.node ? lease.version : null);
       }
       this.#take(step, signal);
     } catch (error) {

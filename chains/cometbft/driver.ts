@@ -9,6 +9,7 @@ import { RecordFile } from '../own-record.ts';
 import type { StateFile } from '../watermark-file.ts';
 import { nodeOf, type CometbftNode } from './config.ts';
 import { Doubt } from './doubt.ts';
+import { KeyWait } from './key-wait.ts';
 import { lastVoteOf, takeOver } from './last-vote.ts';
 import { NodeHealth } from './node-health.ts';
 import { orderIn, OwnVote } from './own-vote.ts';
@@ -51,6 +52,7 @@ export class CometbftDriver implements Driver {
   readonly #node: NodeHealth;
   readonly #reminder: Reminder;
   readonly #doubt: Doubt;
+  readonly #keyWait: KeyWait;
   #gate = false;
   /** In which this node was opened last; null when nobody knows. */
   #term: Term | null;
@@ -66,6 +68,7 @@ export class CometbftDriver implements Driver {
     const address = addressOf(publicKey);
     this.#reminder = new Reminder({ clock, rpc, ask, restart, address });
     this.#doubt = new Doubt({ clock, rpc, ask, address });
+    this.#keyWait = new KeyWait(clock);
     this.#signer = new Signer({
       chainId: options.config.chain.chainId,
       state: options.state,
@@ -80,10 +83,18 @@ export class CometbftDriver implements Driver {
       publicKey: Buffer.from(config.chain.publicKey, 'base64'),
       signer: this.#signer,
       horizon: this.#node.horizon,
+      beforeDuty: async (height) => {
+        this.#keyWait.saw(height);
+        if (!this.#gate) await this.#keyWait.wait(signal);
+      },
       clock,
       signal,
     });
     await this.#connection.run();
+  }
+
+  expectKey(version: number | null): void {
+    this.#keyWait.expect(version);
   }
 
   prepare(floor: Watermark): void {
@@ -109,6 +120,7 @@ export class CometbftDriver implements Driver {
     if (term !== undefined) this.#options.record?.save({ term, exact: true });
     this.#signer.load(key, floor);
     this.#gate = true;
+    this.#keyWait.end();
   }
 
   closeGate(): void {

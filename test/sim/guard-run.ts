@@ -8,6 +8,7 @@ import { BatonError } from '../../core/errors.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { guardConfig, type GuardConfig } from '../../guard/config.ts';
 import { CometbftDriver } from '../../chains/cometbft/driver.ts';
+import type { ConnectionOptions } from '../../chains/cometbft/privval/connection.ts';
 import { Guard } from '../../guard/guard.ts';
 import { homeOf } from '../../guard/table-file.ts';
 import { WriterFile } from '../../guard/writer-file.ts';
@@ -125,6 +126,9 @@ export class GuardRun {
   readonly #machine: GuardHost;
   readonly #stopper = new AbortController();
   #signer: Signer | null = null;
+  #beforeDuty: ConnectionOptions['beforeDuty'];
+  /** A node asks for one duty after the other. */
+  #answered = Promise.resolve();
 
   constructor(machine: GuardHost) {
     this.#machine = machine;
@@ -141,11 +145,16 @@ export class GuardRun {
   }
 
   ask(duty: Vote | Proposal, onSigned: (signature: string) => void): void {
-    this.proc.deliver(() => {
+    const answer = async (): Promise<void> => {
+      await this.#beforeDuty?.(Number(duty.height));
+      if (this.proc.dead) return;
       const outcome = this.#signer?.sign(duty, chainId);
       if (outcome?.ok === true && !this.proc.dead) {
         onSigned(Buffer.from(outcome.signed.signature).toString('hex'));
       }
+    };
+    this.proc.deliver(() => {
+      this.#answered = this.#answered.then(answer);
     });
   }
 
@@ -270,9 +279,10 @@ export class GuardRun {
       state,
       clock: this.proc.clock,
       maySign,
-      dial: ({ signer, signal }) => {
+      dial: ({ signer, beforeDuty, signal }) => {
         if (!(signer instanceof Signer)) throw new Error('the simulated guard signs by its lease');
         this.#signer = signer;
+        this.#beforeDuty = beforeDuty;
         const ended = new Promise<void>((resolve) => {
           signal.addEventListener('abort', () => {
             resolve();

@@ -48,6 +48,7 @@ class TestDriver implements Driver {
   readonly log: string[] = [];
   activations: Omit<Activation, 'key'>[] = [];
   handed: Handover | null = null;
+  expected: number | null = null;
   mark: Watermark | null = { kind: 'consensus', height: 50, round: 0, step: 3 };
   async run(signal: AbortSignal): Promise<void> {
     await new Promise<void>((resolve) => {
@@ -55,6 +56,9 @@ class TestDriver implements Driver {
         resolve();
       });
     });
+  }
+  expectKey(version: number | null): void {
+    this.expected = version;
   }
   prepare(): void {
     this.log.push('prepare');

@@ -2,6 +2,7 @@ import { BinaryReader, BinaryWriter, WireType } from '@bufbuild/protobuf/wire';
 import { createServer, type Server, type Socket } from 'node:net';
 import { once } from 'node:events';
 import { join } from 'node:path';
+import { setImmediate } from 'node:timers/promises';
 import { describe, expect, test } from 'vitest';
 import { systemClock } from '../../../runtime/clock.ts';
 import { publicKey, dir, signerOf, useFolder } from '../../../test/support/privval.ts';
@@ -74,6 +75,7 @@ describe('over the socket', () => {
   const talk = async (
     isOpen: () => boolean,
     conversation: (node: Node) => Promise<void>,
+    beforeDuty: (height: number) => Promise<void> = async () => undefined,
   ): Promise<void> => {
     const path = join(dir, 's');
     const node = new Node(path);
@@ -82,6 +84,7 @@ describe('over the socket', () => {
       path,
       publicKey,
       signer: signerOf(isOpen),
+      beforeDuty,
       horizon: new NodeHealth({
         clock: systemClock,
         rpc: '',
@@ -143,6 +146,21 @@ describe('over the socket', () => {
         const socket = await node.socket(0);
         expect(await node.ask(socket, signVote(5, 1))).toEqual({ field: 4, inner: [1] });
         expect(await node.ask(socket, signVote(5, 2))).toEqual({ field: 4, inner: [1, 2] });
+      },
+    );
+  });
+  test('a vote that is held back is judged by the gate as it is afterwards', async () => {
+    let isOpen = false;
+    await talk(
+      () => isOpen,
+      async (node) => {
+        const socket = await node.socket(0);
+        expect(await node.ask(socket, signVote(5, 1))).toEqual({ field: 4, inner: [1] });
+        expect(await node.ask(socket, signVote(6, 1))).toEqual({ field: 4, inner: [1, 2] });
+      },
+      async (height) => {
+        await setImmediate();
+        isOpen = height === 5;
       },
     );
   });

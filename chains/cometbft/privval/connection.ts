@@ -32,6 +32,8 @@ export interface ConnectionOptions {
     sign(duty: Vote | Proposal, chainId: string): SignOutcome | Promise<SignOutcome>;
   };
   readonly horizon: Pick<Horizon, 'refusal'>;
+  /** Runs before a duty is judged, and may hold it back. */
+  readonly beforeDuty?: (height: number) => Promise<void>;
   readonly clock: Clock;
   readonly signal: AbortSignal;
   /** Told when the node asked and was refused or served: counts for the report. */
@@ -83,6 +85,7 @@ export class Connection {
     for await (const chunk of socket as AsyncIterable<Buffer>) {
       for (const frame of reader.push(chunk)) {
         const request = readRequest(frame);
+        if (request.kind === 'sign') await this.#options.beforeDuty?.(Number(request.duty.height));
         const answer = (await this.#tooFar(request)) ?? this.#answer(request);
         // Without a turn of the loop in between, a signature leaves as it was checked.
         socket.write(answer instanceof Promise ? await answer : answer);
