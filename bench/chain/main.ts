@@ -46,6 +46,7 @@ const note = (sample: Sample): void => {
 const ways: Readonly<Record<Sample['way'], (turn: number) => Promise<Sample>>> = {
   restart: () => restart(clock, tell),
   switchover: () => drilled(clock, tell, 'switchover'),
+  defaults: () => drilled(clock, tell, 'defaults'),
   crash: () => drilled(clock, tell, 'crash'),
   gate: (turn) => activeActive(clock, tell, turn),
 };

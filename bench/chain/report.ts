@@ -5,7 +5,7 @@ import { rangeOf, type Range } from '../figures.ts';
  * node.
  */
 
-export const ways = ['restart', 'switchover', 'crash', 'gate'] as const;
+export const ways = ['restart', 'switchover', 'defaults', 'crash', 'gate'] as const;
 export type Way = (typeof ways)[number];
 
 /** One time that a validator stopped signing on one node and went on. */
@@ -77,6 +77,7 @@ export const rowsOf = (samples: readonly Sample[]): Row[] => {
 const about: Readonly<Record<Way, string>> = {
   restart: 'restart: a node with a key file, killed and started at once',
   switchover: 'custody `release`, switchover: asked for by a person',
+  defaults: 'the same with default timing',
   crash: 'custody `release`, crash: the node is killed and cannot start again',
   gate: 'custody `gate`: one node of three and its guard are killed',
 };

@@ -117,12 +117,13 @@ export const restart = async (clock: Clock, tell: Tell): Promise<Sample> => {
 export const drilled = async (
   clock: Clock,
   tell: Tell,
-  scenario: 'switchover' | 'crash',
+  way: 'switchover' | 'defaults' | 'crash',
 ): Promise<Sample> => {
   const result = await runDrill(
     {
       chain: 'cometbft',
-      scenario,
+      scenario: way === 'crash' ? 'crash' : 'switchover',
+      defaults: way === 'defaults',
       guarded: true,
       keep: false,
       built: null,
@@ -134,10 +135,10 @@ export const drilled = async (
   );
   const { ok, signedTwice, findings, faultToVerdictMs, verdictToSignatureMs, sentence } = result;
   if (!signedTwice && (!ok || verdictToSignatureMs === null)) {
-    throw new Error(`${scenario} ended in ${result.end}: ${sentence}`);
+    throw new Error(`${way} ended in ${result.end}: ${sentence}`);
   }
   return {
-    way: scenario,
+    way,
     missed: findings.missed,
     toVerdictMs: faultToVerdictMs,
     toSignatureMs: verdictToSignatureMs ?? 0,

@@ -16,6 +16,8 @@ export interface DrillOptions {
   readonly onCall?: OnCall;
   /** The guard's entry, where another build than this one is to run. */
   readonly guardMain?: string;
+  /** With Baton's default timing and `policy.maxLag`, in place of the drill's own. */
+  readonly defaults?: boolean;
   readonly clock: Clock;
   /**
    * Shows the drill as a page: told its address at the start, and at the end what it found, for as

@@ -65,7 +65,7 @@ class Drill {
     await cloud.startSchedules();
     await until(
       clock,
-      20_000,
+      60_000,
       'the watch',
       async () => ((await records.readWatcher('home'))?.round ?? 0) >= 3,
     );
@@ -372,6 +372,7 @@ export const runDrill = async (
     withSlack: options.slack !== undefined,
     ...(options.onCall ? { onCall: options.onCall } : {}),
     ...(options.guardMain === undefined ? {} : { guardMain: options.guardMain }),
+    defaults: options.defaults === true,
     progress: tell,
     onClose: onWorld,
   });

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import type { Context } from '../../cli/context.ts';
 import type { NodeId } from '../../core/safety/ids.ts';
 import type { Clock } from '../../core/safety/time.ts';
+import { timing } from '../../core/safety/timing.ts';
 import { programFile } from '../../runtime/installation.ts';
 import { buildHere, builtBySam } from '../artifacts.ts';
 import type { OnCall } from '../aws/server.ts';
@@ -46,6 +47,8 @@ export interface WorldOptions {
   readonly onCall?: OnCall;
   /** The guard's entry, where another build than this one is to run. */
   readonly guardMain?: string;
+  /** With Baton's default timing and `policy.maxLag`. */
+  readonly defaults?: boolean;
   readonly progress: (line: string) => void;
   /** Given what ends everything that was started so far, before anything is started. */
   readonly onClose: (close: () => Promise<void>) => void;
@@ -133,6 +136,12 @@ export const setUpNode = async (
   return units;
 };
 
+const atDefaults = (scenario: Scenario): Scenario => ({
+  ...scenario,
+  timing: timing.parse({}),
+  policy: { ...scenario.policy, maxLag: undefined },
+});
+
 export const makeWorld = async (options: WorldOptions): Promise<World> => {
   const { clock, progress, guarded } = options;
   const dir = mkdtempSync(join(tmpdir(), 'baton-'));
@@ -184,12 +193,14 @@ export const makeWorld = async (options: WorldOptions): Promise<World> => {
         guarded,
         deployment: cloud.deployment,
         main: options.guardMain,
+        guard: options.defaults === true ? { timing: {} } : {},
       });
     }
     await chain.start();
     const contextOf = (person: keyof typeof people): Context =>
       cloud.contextFor(people[person], silent(progress));
-    if (guarded) await enrol({ contextOf, chain, dir }, options.scenario, options.withSlack);
+    const scenario = options.defaults === true ? atDefaults(options.scenario) : options.scenario;
+    if (guarded) await enrol({ contextOf, chain, dir }, scenario, options.withSlack);
     return { chain, cloud, amber, birch, dir, slack, contextOf, close };
   } catch (error) {
     await close();
