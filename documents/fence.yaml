@@ -171,17 +171,26 @@ mainSteps:
               esac
             done
           }
-          tool=''
+          starts_one() { # WORD... from a runtime's name on, behind another program; the name may also be a folder or a value there
+            [ ! -d "$root$1" ] || return 1
+            case " $* " in *' run '* | *' start '* | *' up '*) return 0 ;; esac
+            case "${1##*/}" in lxc-start | systemd-nspawn) return 0 ;; *) return 1 ;; esac
+          }
+          tool='' hidden=no
           set -f
           # Split into words on purpose.
           # shellcheck disable=SC2086
           set -- $words
           set +f
           while [ $# -gt 0 ] && [ -z "$tool" ]; do
+            case "$1" in -* | *=*) shift; continue ;; esac
             case "${1##*/}" in
-              docker | podman | nerdctl | docker-compose | podman-compose | ctr | crictl | lxc | lxc-start | incus | machinectl | systemd-nspawn) tool=${1##*/} runtime=$1 ;;
-              sh | bash | dash | env | exec | sudo | nice | ionice | -* | *=*) ;;
-              *) break ;;
+              docker | podman | nerdctl | docker-compose | podman-compose | ctr | crictl | lxc | lxc-start | incus | machinectl | systemd-nspawn)
+                if [ "$hidden" = no ] || starts_one "$@"; then tool=${1##*/} runtime=$1; fi
+                ;;
+              # These, and their numbers, leave the runtime the one that is asked here.
+              sh | bash | dash | env | exec | sudo | nice | ionice | timeout | taskset | chrt | numactl | stdbuf | setsid | nohup | [0-9]*) ;;
+              *) hidden=yes ;;
             esac
             shift
           done
@@ -189,6 +198,7 @@ mainSteps:
             :* | systemd-nspawn:*' --keep-unit '*) ;;
             systemd-nspawn:*) refuse "$unit has its container in another unit: add --keep-unit to systemd-nspawn" ;;
             docker:* | podman:* | nerdctl:*)
+              [ "$hidden" = no ] || refuse "$unit starts a container behind another program, which may use another daemon: let ExecStart begin with $tool"
               container=$(name_in "$@")
               # A variable is no name either.
               case "$container" in '' | *[!A-Za-z0-9_.-]*) container='' ;; esac

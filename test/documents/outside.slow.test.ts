@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { judgeStop } from '../../core/fleet/fence-test.ts';
@@ -344,6 +344,26 @@ esac`,
     expect(node.run('fence')).toMatchObject(proven);
     expect(log()).toContain('docker kill hub\n');
   });
+  test.each(['/usr/bin/timeout 5m', '/usr/bin/nice -n 10', '/usr/bin/env HOME=/var/lib/hub'])(
+    'behind %s is ended too',
+    (wrapper) => {
+      starts(`${wrapper} ${docker()} run --name hub image`);
+      node.state('runs', 'hub\n');
+      expect(tested()).toBe('works');
+      expect(node.run('fence')).toMatchObject(proven);
+      expect(log()).toContain('docker kill hub\n');
+    },
+  );
+  test.each([
+    'gaiad start --mode docker',
+    'gaiad --home /srv/docker start',
+    'env HOME=/srv/docker gaiad start',
+  ])('is not what %s does', (command) => {
+    mkdirSync(join(node.root, 'srv/docker'), { recursive: true });
+    starts(`/usr/bin/${command}`);
+    expect(tested()).toBe('works');
+    expect(node.run('fence')).toMatchObject(proven);
+  });
   test('that does not end is no proof', () => {
     starts(`${docker()} run --name hub image`);
     node.state('runs', 'hub\n');
@@ -375,10 +395,14 @@ esac`,
       'env docker run --rm image start',
       'x.service starts a container whose name its command does not give: start it with docker run --name NAME',
     ],
-    [
-      'systemd-nspawn -M hub',
+    ...['sudo -u hub', 'ssh other', 'flock /run/hub.lock', 'sh -c cd /srv &&'].map((wrapper) => [
+      `${wrapper} podman run --name hub image`,
+      'x.service starts a container behind another program, which may use another daemon: let ExecStart begin with podman',
+    ]),
+    ...['', 'flock /run/hub.lock '].map((wrapper) => [
+      `${wrapper}systemd-nspawn -M hub`,
       'x.service has its container in another unit: add --keep-unit to systemd-nspawn',
-    ],
+    ]),
   ])('%s says what to do, and the test of the fence says so before', (command, reason) => {
     docker();
     starts(`/usr/bin/${command}`);
@@ -395,12 +419,12 @@ esac`,
     expect(node.run('fence').last['reason']).toContain('whose name its command does not give');
   });
   test('is read from the command by the same lines in fence and inspect', () => {
-    const [fence, inspect] = ['fence', 'inspect'].map((name) => {
+    const linesIn = (name: string): string | undefined => {
       const text = readFileSync(join(import.meta.dirname, `../../documents/${name}.yaml`), 'utf8');
       return /name_in\(\) \{.*case "\$tool: /s.exec(text)?.[0].replace(' runtime=$1', '');
-    });
-    expect(inspect).toContain('crictl');
-    expect(inspect).toBe(fence);
+    };
+    expect(linesIn('inspect')).toContain('crictl');
+    expect(linesIn('inspect')).toBe(linesIn('fence'));
   });
   test('systemd-nspawn within the unit is stopped with it', () => {
     starts('/usr/bin/systemd-nspawn --keep-unit -M hub');
