@@ -57,6 +57,19 @@ describe('fence', () => {
     });
     expect(world.sent).toEqual([]);
   });
+  test.each<[string, number, boolean, number]>([
+    ['within 50 ms while the guard may answer at its next read', 120, false, 150],
+    ['at the usual pace after half a second', 620, false, 750],
+    ['at the usual pace when the watch saw the guard silent', 120, true, 250],
+  ])('sees a relinquish %s', async (_, atMs, isSilent, waitedMs) => {
+    const world = worldOf();
+    if (isSilent) world.journal.silence = reportOf();
+    void world.clock.sleep(durationMs(atMs)).then(() => {
+      const relinquished = { term: t(2), watermark: null };
+      world.reports.set(amber, reportOf({ sequence: 9, relinquished }));
+    });
+    expect(await call(world, fence, input)).toMatchObject({ kind: 'relinquished', waitedMs });
+  });
   test.each<[string, object, object, number, boolean]>([
     ['is skipped for a guard that the watch saw silent', {}, {}, 1, true],
     ['holds when the guard has reported since', { sequence: 6 }, {}, 0, false],

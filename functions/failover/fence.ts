@@ -4,8 +4,9 @@ import { recordProof } from '../../core/safety/lease.ts';
 import { accepts } from '../../core/safety/proofs.ts';
 import type { NodeReport } from '../../core/safety/report.ts';
 import { durationMs, elapsedMs } from '../../core/safety/time.ts';
-import { lapseMs } from '../../core/safety/timing.ts';
+import { lapseMs, type Timing } from '../../core/safety/timing.ts';
 import { nameOf } from '../../core/view/words.ts';
+import { isSameReport } from '../../core/watch/holder-word.ts';
 import { homeVantage } from '../../core/watch/shard.ts';
 import { endAll } from '../../power/switch.ts';
 import { needConfig, needDriven } from '../../readers/validator.ts';
@@ -23,6 +24,18 @@ const longestPassMs = 15_000;
 const deadlinesWhileStopping = 12;
 /** After the deadline EC2 is asked less often. */
 const latePollMs = durationMs(1_000);
+/** A guard that lives relinquishes at its next read, and nobody signs until Fence sees that. */
+const earlyPollMs = 50;
+const earlyMs = 500;
+
+const pollMsOf = (
+  { fencePollMs, fenceDeadlineMs }: Timing,
+  of: { readonly pass: Pass; readonly report: NodeReport | undefined; readonly waitedMs: number },
+): number => {
+  if (of.pass.stopping === true && of.waitedMs >= fenceDeadlineMs) return latePollMs;
+  const mayRelinquish = of.report !== undefined && !isSameReport(of.report, of.pass.silence);
+  return mayRelinquish && of.waitedMs < earlyMs ? Math.min(earlyPollMs, fencePollMs) : fencePollMs;
+};
 
 /** When to look for a lapse; proofOfLapse alone decides whether there is one. */
 const lapseDueMs = (
@@ -99,8 +112,7 @@ const seek: Task<
     const leftMs = lapseDueMs(config, lastReport) - waitedMs();
     const isNear = leftMs > 0 && passedMs + leftMs < longestPassMs;
     if (passedMs >= passMs && !isNear) break;
-    const isLate = pass.stopping === true && waitedMs() >= config.timing.fenceDeadlineMs;
-    const pollMs = isLate ? latePollMs : config.timing.fencePollMs;
+    const pollMs = pollMsOf(config.timing, { pass, report: lastReport, waitedMs: waitedMs() });
     await clock.sleep(durationMs(isNear ? Math.min(pollMs, Math.ceil(leftMs)) : pollMs), signal);
   }
 
