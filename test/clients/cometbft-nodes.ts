@@ -84,6 +84,22 @@ class Validator {
     expectThat(this.conflicts() === 0, `${this.conflicts()} conflicting signatures`);
   }
 
+  /**
+   * Closes the holder, and opens it only when the others have made the next block without it.
+   * @returns whether that block's final commit has its vote all the same.
+   */
+  async signsLate(home: CometbftHome, term: number, version: number): Promise<boolean> {
+    home.driver.expectKey(version);
+    await home.driver.demote();
+    const floor = await home.driver.watermark();
+    if (floor === null) throw new Error('the holder does not know what it has signed');
+    const next = heightOf(floor) + 1;
+    await this.net.waitHeight(next);
+    await home.open(term, floor);
+    await this.net.waitHeight(next + 2);
+    return this.net.signedAt(next);
+  }
+
   /** Each home gets transactions of its own, so that the two would propose different blocks. */
   async feed(signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
@@ -117,6 +133,11 @@ const guardedMoves = async function* (validator: Validator) {
   if (exact === null) throw new Error('the holder does not know what it has signed');
   await validator.signsOn(birch, 2, exact, (await amber.driver.handover())?.bytes ?? null);
   yield 'planned move';
+
+  // On a busy machine the key may come too late, so this is tried until it has worked.
+  let version = 0;
+  await soon('a late vote in a commit', () => validator.signsLate(birch, 2, (version += 1)));
+  yield 'a vote that waited for the key reaches the commit';
 
   await Promise.all([amber.powerOff(), birch.powerOff()]);
   const head = await soon('a head', async () => (await net.head()) || null);
