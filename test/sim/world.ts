@@ -375,7 +375,8 @@ const machineOf = (world: World, node: NodeConfig): Machine => {
     commit: (height) => world.chain.commit(height),
     onSigned: (duty, signature) => {
       world.judge.onSigned(machine, duty, signature);
-      world.chain.onSigned(node.name, duty);
+      // A node that died while its vote waited sends nothing.
+      if (machine.nodeUp) world.chain.onSigned(node.name, duty);
     },
     onDurable: (text) => {
       world.judge.onDurable(node.name, text);
