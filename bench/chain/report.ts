@@ -77,7 +77,7 @@ export const rowsOf = (samples: readonly Sample[]): Row[] => {
 const about: Readonly<Record<Way, string>> = {
   restart: 'restart: a node with a key file, killed and started at once',
   switchover: 'custody `release`, switchover: asked for by a person',
-  defaults: 'the same with default timing',
+  defaults: 'custody `release`, switchover with default timing',
   crash: 'custody `release`, crash: the node is killed and cannot start again',
   gate: 'custody `gate`: one node of three and its guard are killed',
 };
@@ -139,7 +139,7 @@ export const figuresOf = (samples: readonly Sample[]): Record<string, unknown> =
 export const partOf = (rows: readonly Row[], caption: string): string =>
   [
     '## On a real chain',
-    'Each run starts a new CometBFT chain of four validators, with `timeout_commit` 500 ms and the timing of `npm run drill`.',
+    'Each run starts a new CometBFT chain of four validators, with `timeout_commit` 500 ms. Baton has the timing of `npm run drill`, except in one row.',
     'The restart shows the best case without any tool. After a crash the drill approves at once. No run signed twice.',
     '',
     tableOf(rows),
