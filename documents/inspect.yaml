@@ -75,13 +75,13 @@ mainSteps:
           set -- $words
           set +f
           while [ $# -gt 0 ] && [ -z "$tool" ]; do
-            case "$1" in -* | *=*) shift; continue ;; esac
+            case "$1" in -* | *=* | [0-9]*) shift; continue ;; esac
             case "${1##*/}" in
               docker | podman | nerdctl | docker-compose | podman-compose | ctr | crictl | lxc | lxc-start | incus | machinectl | systemd-nspawn)
                 if [ "$hidden" = no ] || starts_one "$@"; then tool=${1##*/}; fi
                 ;;
-              # These, and their numbers, leave the runtime the one that is asked here.
-              sh | bash | dash | env | exec | sudo | nice | ionice | timeout | taskset | chrt | numactl | stdbuf | setsid | nohup | [0-9]*) ;;
+              # Behind these, the runtime talks to the daemon that the fence asks.
+              sh | bash | dash | env | exec | sudo | nice | ionice | timeout | taskset | chrt | numactl | stdbuf | setsid | nohup) ;;
               *) hidden=yes ;;
             esac
             shift

@@ -356,7 +356,7 @@ esac`,
   );
   test.each([
     'gaiad start --mode docker',
-    'gaiad --home /srv/docker start',
+    '0gchaind --home /srv/docker start',
     'env HOME=/srv/docker gaiad start',
   ])('is not what %s does', (command) => {
     mkdirSync(join(node.root, 'srv/docker'), { recursive: true });
