@@ -1,9 +1,8 @@
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { durationMs } from '../../core/safety/time.ts';
-import { timing } from '../../core/safety/timing.ts';
 import type { Watermark } from '../../core/safety/watermark.ts';
-import { dir, publicKey, seed, useFolder, vote } from '../../test/support/privval.ts';
+import { dir, driverConfig, seed, useFolder, vote } from '../../test/support/privval.ts';
 import { VirtualClock } from '../../test/support/virtual-clock.ts';
 import { StateFile } from '../watermark-file.ts';
 import { CometbftDriver } from './driver.ts';
@@ -20,18 +19,7 @@ const standby = async (blocksMs = [600, 600, 600], maySign = true) => {
   const stop = new AbortController();
   const dialled = Promise.withResolvers<ConnectionOptions>();
   const driver = new CometbftDriver({
-    config: {
-      chain: {
-        kind: 'cometbft',
-        chainId: 'c',
-        publicKey: publicKey.toString('base64'),
-        socket: 'unix:///x',
-        rpc: 'http://127.0.0.1:9',
-      },
-      unit: 'x.service',
-      paths: { keyDir: dir, stateDir: dir },
-      timing: timing.parse({}),
-    },
+    config: driverConfig(),
     state: new StateFile(join(dir, 'watermark.json')),
     clock,
     maySign: () => maySign,

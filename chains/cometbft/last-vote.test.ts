@@ -1,11 +1,9 @@
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import type { Term } from '../../core/safety/ids.ts';
-import { timing } from '../../core/safety/timing.ts';
 import type { Watermark } from '../../core/safety/watermark.ts';
-import { drillTiming } from '../../local/drill/enrol.ts';
 import { systemClock } from '../../runtime/clock.ts';
-import { block, dir, publicKey, seed, useFolder, vote } from '../../test/support/privval.ts';
+import { block, dir, driverConfig, seed, useFolder, vote } from '../../test/support/privval.ts';
 import { RecordFile } from '../own-record.ts';
 import { StateFile } from '../watermark-file.ts';
 import { CometbftDriver } from './driver.ts';
@@ -24,18 +22,7 @@ const nodeOf = (name: string) => {
   };
   const state = new StateFile(join(dir, name, 'watermark.json'));
   const driver = new CometbftDriver({
-    config: {
-      chain: {
-        kind: 'cometbft',
-        chainId: 'c',
-        publicKey: publicKey.toString('base64'),
-        socket: 'unix:///x',
-        rpc: 'http://127.0.0.1:9',
-      },
-      unit: 'x.service',
-      paths: { keyDir: dir, stateDir: dir },
-      timing: timing.parse(drillTiming),
-    },
+    config: driverConfig(),
     state,
     clock: systemClock,
     maySign: () => true,

@@ -2,9 +2,11 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach } from 'vitest';
+import type { CometbftOptions } from '../../chains/cometbft/driver.ts';
 import type { BlockId, Proposal, Vote } from '../../chains/cometbft/privval/read.ts';
 import { Signer } from '../../chains/cometbft/privval/signer.ts';
 import { StateFile } from '../../chains/watermark-file.ts';
+import { timing } from '../../core/safety/timing.ts';
 import { privateKeyOf, rawPublicKeyOf } from '../../runtime/ed25519.ts';
 
 /** Duties and a signer that tests of privval begin from. */
@@ -52,6 +54,20 @@ export const useFolder = (): void => {
     rmSync(dir, { recursive: true, force: true });
   });
 };
+
+/** Of a driver in the test's folder, whose node nobody dials. */
+export const driverConfig = (): CometbftOptions['config'] => ({
+  chain: {
+    kind: 'cometbft',
+    chainId: 'c',
+    publicKey: publicKey.toString('base64'),
+    socket: 'unix:///x',
+    rpc: 'http://127.0.0.1:9',
+  },
+  unit: 'x.service',
+  paths: { keyDir: dir, stateDir: dir },
+  timing: timing.parse({}),
+});
 
 export const signerOf = (
   isOpen: () => boolean = () => true,
