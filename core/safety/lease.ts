@@ -13,6 +13,7 @@ import {
   type Term,
   type ValidatorId,
 } from './ids.ts';
+import { termAfter, type PlacedReport } from './table-identity.ts';
 import { watermark, type Watermark } from './watermark.ts';
 
 /**
@@ -141,16 +142,28 @@ export const enrol = (of: {
 /**
  * Takes the next term from exactly the (term, phase) that was assessed. The holder stays: it is the
  * one to fence.
+ * @param by.reports the nodes' reports. The new term is above every term in them, because a restored
+ * lease can be behind the nodes.
  */
 export const takeTerm = (
   seen: Lease,
-  by: { claim: ExecutionName; candidate: NodeId; attempt: AttemptId },
+  by: {
+    claim: ExecutionName;
+    candidate: NodeId;
+    attempt: AttemptId;
+    reports?: readonly (PlacedReport | undefined)[];
+  },
 ): LeaseWrite => ({
   transition: 'TakeTerm',
   validator: seen.validator,
   attempt: by.attempt,
   expect: { absent: false, term: seen.term, phases: [seen.phase] },
-  set: { term: nextTerm(seen.term), phase: 'FENCING', claim: by.claim, candidate: by.candidate },
+  set: {
+    term: termAfter(seen, by.reports ?? []),
+    phase: 'FENCING',
+    claim: by.claim,
+    candidate: by.candidate,
+  },
   remove: ['evidence', 'sealed'],
 });
 

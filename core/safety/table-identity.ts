@@ -1,6 +1,5 @@
 import * as z from 'zod';
 import { nextTerm, nodeId, validatorId, type NodeId, type Term, type ValidatorId } from './ids.ts';
-import type { Lease } from './lease.ts';
 import type { NodeReport } from './report.ts';
 import { oneLine } from './text.ts';
 
@@ -81,7 +80,7 @@ export interface TableStanding {
   readonly table: TableFacts;
   readonly adoption: Adoption | undefined;
   readonly reports: Readonly<Record<string, PlacedReport | undefined>>;
-  readonly lease: Pick<Lease, 'holder' | 'releasedTerm'>;
+  readonly lease: { readonly holder: NodeId; readonly releasedTerm: Term };
   /**
    * The recorded active has relinquished this term, or still may, which shows that it reads this
    * table. No other proof shows that: a stopped guard could start again on the old table.
@@ -198,7 +197,7 @@ const mostAhead = 1_000_000;
  * in.
  */
 export const termAfter = (
-  { term }: Pick<Lease, 'term'>,
+  { term }: { readonly term: Term },
   reports: readonly (PlacedReport | undefined)[],
 ): Term => {
   const seen = reports
@@ -224,7 +223,7 @@ export const givenUp = (of: {
   readonly moved: boolean;
   readonly seen: number;
   readonly report: Pick<NodeReport, 'armedTerm'> | undefined;
-  readonly lease: Pick<Lease, 'term' | 'holder'> | undefined;
+  readonly lease: { readonly term: Term; readonly holder: NodeId } | undefined;
 }): number => {
   const { node, moved, seen, report, lease } = of;
   if (!moved && (lease === undefined || lease.term >= seen)) return 0;

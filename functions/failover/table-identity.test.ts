@@ -1,6 +1,8 @@
-import { describe, expect, test } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
 import { hashOf } from '../../core/canonical.ts';
 import type { Plan } from '../../core/failover/plan.ts';
+import { attemptId } from '../../core/safety/ids.ts';
+import { takeTerm as takeTermWrite } from '../../core/safety/lease.ts';
 import type { TableFacts } from '../../core/safety/table-identity.ts';
 import {
   amber,
@@ -118,6 +120,21 @@ test('TakeTerm takes a term above all that the nodes have seen', async () => {
     reportOf({ node: birch, armedTerm: undefined, rest: { table: copy.id, term: 7 } }),
   );
   expect(await take(world)).toMatchObject({ state: 'taken', term: 8 });
+});
+
+test('TakeTerm sends exactly the write that the kernel builds from the reports', async () => {
+  const world = restoredWorld(amber);
+  const ahead = reportOf({ node: birch, armedTerm: undefined, rest: { table: copy.id, term: 7 } });
+  world.reports.set(birch, ahead);
+  const expected = takeTermWrite(world.lease!, {
+    claim: run('one'),
+    candidate: birch,
+    attempt: attemptId.parse(`${run('one')}/TakeTerm/1`),
+    reports: [ahead],
+  });
+  const write = vi.spyOn(world, 'write');
+  await take(world);
+  expect(write.mock.calls).toEqual([[expected]]);
 });
 
 test('Assess says so before anybody is fenced, and sends people to the command', async () => {

@@ -8,7 +8,6 @@ import { approves, personOf } from '../../core/safety/approval.ts';
 import { attemptId } from '../../core/safety/ids.ts';
 import { takeTerm as takeTermWrite } from '../../core/safety/lease.ts';
 import { accepts } from '../../core/safety/proofs.ts';
-import { termAfter } from '../../core/safety/table-identity.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { withNames } from '../../core/view/words.ts';
 import { needClosedBreaker } from '../../readers/breaker.ts';
@@ -146,12 +145,9 @@ export const takeTerm: Task<
   // The condition of the write is the plan's own term and phase, whatever the item holds by now.
   const write = takeTermWrite(
     { ...seen, term: plan.term, phase: plan.phase },
-    { claim: plan.execution, candidate: plan.candidate, attempt },
+    { claim: plan.execution, candidate: plan.candidate, attempt, reports },
   );
-  const { validator, term, claim, holder, candidate } = await deps.lease.mustWrite(
-    { ...write, set: { ...write.set, term: termAfter({ term: plan.term }, reports) } },
-    signal,
-  );
+  const { validator, term, claim, holder, candidate } = await deps.lease.mustWrite(write, signal);
 
   const toDo = withNames({ config }, toDoOf({ ...plan, holder, candidate }));
   const sentence = `Took term ${term} of ${validator}: ${toDo}.${quiet.sentence}`;

@@ -235,10 +235,10 @@ const functionSteps = (world: TableWorld, scope: TableScope): Step<TableWorld>[]
     const next = termAfter(lease, reports);
     if (next > scope.terms || !here(true)) return [];
     return nodes.map(({ id, name }) => {
-      const write = takeTerm(lease, { claim, candidate: id, attempt: at('TakeTerm') });
+      const write = takeTerm(lease, { claim, candidate: id, attempt: at('TakeTerm'), reports });
       return {
         say: () => `A person moves the right to sign to ${name}: term ${next} is taken.`,
-        to: written(world, { ...write, set: { ...write.set, term: next } }),
+        to: written(world, write),
       };
     });
   }
