@@ -47,6 +47,7 @@ export const keyOf = {
   pause: (validator: string) => `pause#${validator}`,
   planned: (validator: string) => `planned#${validator}`,
   vault: (validator: string) => `vault#${validator}`,
+  stagedVault: (validator: string) => `vault#${validator}#staged`,
   approval: (id: string) => `approval#${id}`,
   approvals: (validator: string) => `approvals#${validator}`,
   /** Each command of a term has one; the first has no number. */

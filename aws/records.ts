@@ -27,7 +27,6 @@ import { nodeReport, type NodeReport } from '../core/safety/report.ts';
 import type { ReportCondition, WriteReply } from '../core/safety/sole-writer.ts';
 import { rest, type PlacedReport, type TableClaim } from '../core/safety/table-identity.ts';
 import type { DurationMs } from '../core/safety/time.ts';
-import { watermark } from '../core/safety/watermark.ts';
 import { asksOf } from '../core/watch/shard.ts';
 import {
   absent,
@@ -49,6 +48,7 @@ import { ParseCache } from './parse-cache.ts';
 import { PastConfigs } from './past-configs.ts';
 import { exactly, putReport } from './report.ts';
 import { withSignal } from './signal.ts';
+import { Vaults, type Vault } from './vault.ts';
 import { asking, watcher, watchRecord, type WatchRecord } from './watch-items.ts';
 
 /**
@@ -63,12 +63,6 @@ const hashedConfig = z.strictObject({
   hash: z.string(),
 });
 const fleet = z.strictObject({ validators: z.array(validatorId).max(10_000) });
-export const vault = z.strictObject({
-  box: z.string(),
-  dataKey: z.string(),
-  publicKey: z.string().optional(),
-  watermark: watermark.optional(),
-});
 const clientItem = z.strictObject({ client: clientSeen });
 const fenceIntent = z.strictObject({
   nonce: z.string().regex(/^[a-f0-9]{32}$/),
@@ -81,7 +75,6 @@ const history = z.strictObject({
 });
 
 export type FenceIntent = z.infer<typeof fenceIntent>;
-export type Vault = z.infer<typeof vault>;
 export type { WatchRecord };
 export type History = z.infer<typeof history>['failovers'];
 
@@ -92,6 +85,7 @@ const maxTries = 8;
 export class Records {
   readonly journal: Journal;
   readonly past: PastConfigs;
+  readonly vaults: Vaults;
   readonly #table: Table;
   readonly #configs = new ParseCache<{ config: ValidatorConfig; hash: string }>();
 
@@ -99,6 +93,7 @@ export class Records {
     this.#table = table;
     this.journal = new Journal(table);
     this.past = new PastConfigs(table);
+    this.vaults = new Vaults(table);
   }
 
   async #put(pk: string, value: Record<string, unknown>, signal?: AbortSignal): Promise<void> {
@@ -415,11 +410,11 @@ export class Records {
   }
 
   readVault(validator: ValidatorId, signal?: AbortSignal): Promise<Vault | undefined> {
-    return readParsed(this.#table, keyOf.vault(validator), vault, signal);
+    return this.vaults.read(validator, signal);
   }
 
   writeVault(validator: ValidatorId, record: Vault): Promise<void> {
-    return this.#put(keyOf.vault(validator), record);
+    return this.vaults.write(validator, record);
   }
 
   /** @param attempt counts the commands of the term, from 0. */

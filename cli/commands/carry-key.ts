@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { vault } from '../../aws/records.ts';
+import { vault } from '../../aws/vault.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { kmsKeyArn } from '../../core/config/kms-key.ts';
 import { BatonError } from '../../core/errors.ts';
