@@ -23,7 +23,7 @@ import {
 } from '../plan/changes.ts';
 import { floorToAsk, lowFloor, requireAccepted, withFloor, type FarFloor } from '../plan/floors.ts';
 import { requireSilence } from '../require-silence.ts';
-import { requireOwnKey } from '../seal/compare-key.ts';
+import { requireKeyMatches } from '../seal/compare-key.ts';
 
 const shortestAttest = 20;
 const headMs = durationMs(10_000);
@@ -138,7 +138,7 @@ const requireKey = async (context: Context, config: ValidatorConfig): Promise<vo
       fix: `baton seal ${config.id} --key-file FILE, then run this again`,
     });
   }
-  if (vault) await requireOwnKey(config, vault.publicKey ?? null, context.clock);
+  if (vault) await requireKeyMatches(context, config, vault);
 };
 
 interface Floor {

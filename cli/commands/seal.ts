@@ -143,7 +143,7 @@ export const seal = async (
     await writeRecovery?.(forPeople, recoveryFile);
     await context.records.writeVault(validator, {
       ...sealed,
-      ...(publicKey === null ? {} : { publicKey }),
+      ...(publicKey === null ? { raw: true } : { publicKey }),
       ...(watermark === null ? {} : { watermark }),
     });
   } finally {

@@ -1,7 +1,9 @@
+import type { Vault } from '../../aws/vault.ts';
 import { keyFormatOf } from '../../chains/key-formats.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
 import { durationMs, type Clock } from '../../core/safety/time.ts';
+import type { Context } from '../context.ts';
 
 const askMs = durationMs(10_000);
 
@@ -38,4 +40,22 @@ export const requireOwnKey = async (
       fix: 'Keep every copy. Seal the key of this validator, or correct validators.yaml and give it to seal with --file.',
     },
   );
+};
+
+/**
+ * Checks that the sealed key is the one that the configuration and the chain expect.
+ * @throws BatonError KeyInvalid, or ProbeFailed if only the chain knows and no vantage responds.
+ */
+export const requireKeyMatches = async (
+  context: Pick<Context, 'chains' | 'clock' | 'output'>,
+  config: ValidatorConfig,
+  vault: Vault,
+): Promise<void> => {
+  if (vault.publicKey !== undefined || vault.raw === true) {
+    await requireOwnKey(config, vault.publicKey ?? null, context.clock);
+  } else if (keyFormatOf(config.chain)) {
+    context.output.progress(
+      `! ${config.id}: an earlier release sealed this key without its public key, so it cannot be compared here. The guard compares it before it signs.`,
+    );
+  }
 };
