@@ -2,6 +2,7 @@ import type { Chains } from '../../chains/index.ts';
 import { moved, stillHead, unobservable } from '../../chains/probe.ts';
 import { voteTypes, type Proposal, type Vote } from '../../chains/cometbft/privval/read.ts';
 import { addressOf } from '../../chains/cometbft/probe.ts';
+import type { ValidatorConfig } from '../../core/config/config.ts';
 import { consensusState, voterAddresses } from '../support/cometbft-round.ts';
 import { publicKey } from './enrolment.ts';
 import type { Machine } from './machine.ts';
@@ -37,6 +38,8 @@ export interface ChainOptions {
   readonly maxViewLag: number;
   /** Nodes may want to sign different contents for one duty. */
   readonly quarrel: number;
+  /** The public key whose signatures a validator's probes count. Defaults to the enrolled key. */
+  readonly watchedKey?: (config: ValidatorConfig) => string;
 }
 
 const block = (fill: number) => ({
@@ -45,14 +48,22 @@ const block = (fill: number) => ({
 });
 const address = Buffer.alloc(20, 9);
 
+/** Height → public key → the node that signed first. */
+type Votes = Map<number, Map<string, string>>;
+
+const addVote = (votes: Votes, height: number, key: string, node: string): void => {
+  const signers = votes.get(height) ?? new Map<string, string>();
+  if (!signers.has(key)) signers.set(key, node);
+  votes.set(height, signers);
+};
+
 export class Chain {
   head = 100;
   /** Every vantage is wrong in the same way: none shows a signature that landed. */
   blindToSignatures = false;
   readonly #options: ChainOptions;
-  /** Heights whose commit holds the validator's signature, and whose it was. */
-  readonly #commits = new Map<number, string>();
-  readonly #precommits = new Map<number, string>();
+  readonly #commits: Votes = new Map();
+  readonly #precommits: Votes = new Map();
   /** The vote that the round in progress waits for; null while no block needs one. */
   #awaited: { readonly height: number; readonly step: number } | null = null;
   #needed = false;
@@ -94,8 +105,10 @@ export class Chain {
 
   /** `/commit` of a node. */
   commit(height: number): unknown {
-    const own = { block_id_flag: 2, validator_address: addressOf(publicKey) };
-    const signatures = this.#commits.has(height) ? [own] : [];
+    const signatures = [...(this.#commits.get(height)?.keys() ?? [])].map((key) => ({
+      block_id_flag: 2,
+      validator_address: addressOf(key),
+    }));
     return { signed_header: { header: { height: String(height) }, commit: { signatures } } };
   }
 
@@ -147,19 +160,15 @@ export class Chain {
       }
       this.head = awaited.height;
       this.#madeMs = scheduler.nowMs;
-      this.#commits.set(awaited.height, node);
+      addVote(this.#commits, awaited.height, publicKey, node);
       this.#await(awaited.height + 1, voteTypes.prevote);
     });
   }
 
-  onSigned(node: string, duty: Vote | Proposal): void {
-    if (this.#awaited !== null) this.#onVote(node, duty);
-    if (
-      duty.kind === 'vote' &&
-      duty.type === voteTypes.precommit &&
-      !this.#precommits.has(Number(duty.height))
-    ) {
-      this.#precommits.set(Number(duty.height), node);
+  onSigned(node: string, duty: Vote | Proposal, key: string): void {
+    if (this.#awaited !== null && key === publicKey) this.#onVote(node, duty);
+    if (duty.kind === 'vote' && duty.type === voteTypes.precommit) {
+      addVote(this.#precommits, Number(duty.height), key, node);
     }
   }
 
@@ -182,7 +191,7 @@ export class Chain {
     scheduler.after(blockMs, 'block', () => {
       this.head = height;
       const by = this.#precommits.get(height);
-      if (by !== undefined) this.#commits.set(height, by);
+      if (by !== undefined) this.#commits.set(height, new Map(by));
       for (const map of [this.#commits, this.#precommits]) map.delete(height - keptHeights);
       this.#height(height + 1);
     });
@@ -225,10 +234,10 @@ export class Chain {
 
   /** Who signed the newest commit, if anybody within the last heights. */
   signerOf(height: number): string | undefined {
-    return this.#commits.get(height);
+    return this.#commits.get(height)?.get(publicKey);
   }
 
-  #view(staleMs: number): View {
+  #view(staleMs: number, key: string): View {
     const { maxViewLag, random, scheduler } = this.#options;
     // What has stood for a while is known everywhere.
     const most =
@@ -236,22 +245,23 @@ export class Chain {
     const lag = staleMs > 0 ? most : random.int(most + 1);
     return {
       head: this.head - lag,
-      signed: (height) => !this.blindToSignatures && this.#commits.has(height),
+      signed: (height) => !this.blindToSignatures && this.#commits.get(height)?.has(key) === true,
     };
   }
 
   /** The chain as a function's probes see it, from vantages that can be slow, stale or silent. */
   asSeenBy(caller: Caller): Chains {
-    const see = (vantage: string, signal: AbortSignal): Promise<View> =>
+    const { watchedKey = () => publicKey } = this.#options;
+    const see = (config: ValidatorConfig, vantage: string, signal: AbortSignal): Promise<View> =>
       this.#options.wire.call(caller, {
         site: `Probe ${vantage}`,
         kind: 'staleRead',
         signal,
-        effect: (staleMs) => this.#view(staleMs),
+        effect: (staleMs) => this.#view(staleMs, watchedKey(config)),
       }) as Promise<View>;
-    const landed: Chains['landed'] = async (_config, vantage, above, signal) => {
+    const landed: Chains['landed'] = async (config, vantage, above, signal) => {
       try {
-        const { head, signed } = await see(vantage, signal);
+        const { head, signed } = await see(config, vantage, signal);
         for (let height = Math.max(above + 1, head - maxCommits + 1); height <= head; height += 1) {
           if (signed(height)) return { signed: true, head, whole: true };
         }
@@ -263,7 +273,7 @@ export class Chain {
     return {
       look: async (config, vantage, before, signal) => {
         try {
-          const { head, signed } = await see(vantage, signal);
+          const { head, signed } = await see(config, vantage, signal);
           const known = before?.memory.head ?? null;
           if (before !== null && known !== null && head <= known) {
             const still = stillHead(before, known, config.policy.haltAfterMs);
@@ -299,7 +309,7 @@ export class Chain {
       headOf: async (config, signal) => {
         const heads = await Promise.all(
           config.vantages.map(({ name }) =>
-            see(name, signal).then(
+            see(config, name, signal).then(
               ({ head }) => head,
               () => null,
             ),
@@ -322,7 +332,7 @@ export class Chain {
       // At every third height something is due for six seconds.
       quietIn: async (config, _within, signal) => {
         try {
-          const { head } = await see(config.vantages[0]?.name ?? '', signal);
+          const { head } = await see(config, config.vantages[0]?.name ?? '', signal);
           return head % 3 === 0 ? 6_000 : 0;
         } catch {
           return null;

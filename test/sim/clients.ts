@@ -72,6 +72,7 @@ export interface Clients {
 const kinds: Record<string, SiteKind> = {
   GetItem: 'read',
   BatchGetItem: 'read',
+  Scan: 'read',
   DescribeTable: 'read',
   Decrypt: 'read',
   ReEncrypt: 'read',

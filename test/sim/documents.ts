@@ -78,7 +78,8 @@ const fence = (machine: Machine, given: Parameters, done: Done): void => {
     machine.synced = false;
     machine.options.scheduler.after(150, `${machine.name} agent`, () => {
       agent.deliver(() => {
-        if (machine.guard || machine.nodeUp || !machine.nodeMasked) {
+        const survives = machine.daemon?.fence() === false;
+        if (survives || machine.guard || machine.nodeUp || !machine.nodeMasked) {
           done(1, printed({ baton: 'fence', ok: false, reason: 'something still runs' }));
         } else {
           done(0, fenceProof(machine, given));

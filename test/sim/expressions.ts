@@ -13,7 +13,7 @@ export type Data = Record<string, unknown> & {
   _updates?: unknown;
 };
 
-const { validateExpressions } = require('dynalite/validations') as {
+export const { validateExpressions } = require('dynalite/validations') as {
   validateExpressions: (data: Data) => string | undefined;
 };
 

@@ -1,4 +1,6 @@
 import { configOf, nodeOf } from '../../chains/cometbft/config.ts';
+import type { Driver, DriverOptions } from '../../chains/driver.ts';
+import { privateKeyOf, rawPublicKeyOf } from '../../runtime/ed25519.ts';
 import { dirname } from 'node:path';
 import { Keys } from '../../aws/keys.ts';
 import { LeaseStore } from '../../aws/lease.ts';
@@ -44,6 +46,8 @@ const configs = new WeakMap<object, GuardConfig>();
 export interface MachineOptions {
   readonly config: ValidatorConfig;
   readonly node: NodeConfig;
+  /** The stack's custody key. */
+  readonly keyId: string;
   readonly rate: number;
   readonly aheadMs: number;
   readonly scheduler: Scheduler;
@@ -55,14 +59,32 @@ export interface MachineOptions {
   /** What its node tells of the round in progress. */
   readonly round: () => unknown;
   readonly commit: (height: number) => unknown;
-  readonly onSigned: (duty: Vote | Proposal, signature: string) => void;
+  readonly onSigned: (duty: Vote | Proposal, signature: string, publicKey: string) => void;
   readonly onDurable: (text: string) => void;
+}
+
+/** A validator that holds the key itself. Without one, the guard is a CometBFT signer. */
+export interface Daemon {
+  /** Its part of the guard's file. */
+  readonly guardFile: Readonly<Record<string, unknown>>;
+  /** The key in the memory of its process. */
+  readonly publicKey: string | null;
+  createDriver(options: Omit<DriverOptions, 'systemctl'>): Driver;
+  /** Programs that `guard` starts run on this daemon's machine, as children of `proc`. */
+  hostGuard<T>(proc: Proc, guard: () => T): T;
+  ask(duty: Vote | Proposal): void;
+  /** What the fence document does to it. False when the stop cannot be verified. */
+  fence(): boolean;
+  onBoot(): void;
+  onPowerLoss(): void;
+  onGuardExit(): void;
 }
 
 /** What a guard sees of its machine. */
 interface GuardHost {
   readonly options: MachineOptions;
   readonly disk: SimDisk;
+  readonly daemon: Daemon | null;
   readonly name: string;
   readonly place: string;
   readonly line: typeof whole;
@@ -72,7 +94,7 @@ interface GuardHost {
 }
 
 const guardConfigOf = (machine: GuardHost): GuardConfig => {
-  const { config, node } = machine.options;
+  const { config, node, keyId } = machine.options;
   const known = configs.get(node);
   if (known) return known;
   const made = guardConfig.parse({
@@ -85,17 +107,22 @@ const guardConfigOf = (machine: GuardHost): GuardConfig => {
     build: 'sim',
     timing: config.timing,
     onControlPlaneLoss: config.policy.onControlPlaneLoss,
-    chain: {
-      kind: 'cometbft',
-      chainId,
-      publicKey: configOf(config.chain).publicKey,
-      socket: 'unix:///s',
-      rpc: 'http://127.0.0.1:26657',
-    },
+    ...(machine.daemon?.guardFile ?? {
+      chain: {
+        kind: 'cometbft',
+        chainId,
+        publicKey: configOf(config.chain).publicKey,
+        socket: 'unix:///s',
+        rpc: 'http://127.0.0.1:26657',
+      },
+    }),
   });
   configs.set(node, made);
   return made;
 };
+
+export const derivePublicKey = (seed: Buffer): string =>
+  rawPublicKeyOf(privateKeyOf(seed)).toString('base64');
 
 const noBlock = { hash: new Uint8Array(), parts: { total: 0, hash: new Uint8Array() } };
 /**
@@ -123,6 +150,8 @@ export class GuardRun {
   displaced = false;
   /** The guard before it, which has not provably ended. */
   unproven: string | null = null;
+  /** Of the key that it opened last. */
+  publicKey = '';
   readonly #machine: GuardHost;
   readonly #stopper = new AbortController();
   #signer: Signer | null = null;
@@ -170,7 +199,8 @@ export class GuardRun {
         this.proc.kill();
       });
     };
-    this.#build().run(this.#stopper.signal).then(end, end);
+    const run = (): Promise<void> => this.#build().run(this.#stopper.signal);
+    (this.#machine.daemon?.hostGuard(this.proc, run) ?? run()).then(end, end);
   }
 
   #clients(config: GuardConfig): Clients {
@@ -191,7 +221,7 @@ export class GuardRun {
     const clients = this.#clients(config);
     const table = { client: clients.dynamo, table: tableName };
     const [lease, records] = [new LeaseStore(table), new Records(table)];
-    const keys = new Keys({ client: clients.kms, keyId });
+    const keys = new Keys({ client: clients.kms, keyId: config.keyId });
     const reporter = new Reporter({
       config,
       clock,
@@ -253,7 +283,7 @@ export class GuardRun {
       driver: (maySign) => this.#driver(config, maySign),
       readLease: (signal) => lease.read(config.validator, signal),
       peekLease: (signal) => lease.peek(config.validator, signal),
-      openKey: (found, signal) => {
+      openKey: async (found, signal) => {
         if (
           !found.sealed ||
           found.sealed.node !== config.node ||
@@ -265,15 +295,20 @@ export class GuardRun {
             { fix: 'baton failover' },
           );
         }
-        return keys.open({ sealed: found.sealed, validator: config.validator }, signal);
+        const key = await keys.open({ sealed: found.sealed, validator: config.validator }, signal);
+        this.publicKey = derivePublicKey(key);
+        return key;
       },
     });
   }
 
-  #driver(config: GuardConfig, maySign: () => boolean): CometbftDriver {
+  #driver(config: GuardConfig, maySign: () => boolean): Driver {
     this.maySign = maySign;
     const machine = this.#machine;
     const state = new StateFile(markFile, machine.disk.asDisk());
+    if (machine.daemon) {
+      return machine.daemon.createDriver({ config, state, clock: this.proc.clock, maySign });
+    }
     return new CometbftDriver({
       config: { ...config, chain: nodeOf(config.chain) },
       state,

@@ -1,11 +1,14 @@
 import { ServiceError } from '../../local/aws/server.ts';
 import { canonicalJson } from '../../core/canonical.ts';
 import type { Input } from './clients.ts';
+import { keyId } from './guard-run.ts';
+import { denied } from './permissions.ts';
+import type { Prng } from './prng.ts';
 import type { Caller } from './wire.ts';
 
 /**
- * KMS with one key. A blob carries its plaintext and its encryption context in clear: only the
- * service looks inside.
+ * KMS as one stack uses it. A blob carries its key, its plaintext and its encryption context in
+ * clear: only the service looks inside.
  */
 
 interface Grant {
@@ -16,12 +19,23 @@ interface Grant {
 
 const mayMove: readonly string[] = ['ReleaseKey', 'Reinstate'];
 
-export const blobOf = (plain: string, context: Record<string, string>): string =>
-  Buffer.from(JSON.stringify({ plain, context: canonicalJson(context) })).toString('base64');
+export const blobOf = (
+  plain: string,
+  context: Record<string, string>,
+  key: string = keyId,
+): string =>
+  Buffer.from(JSON.stringify({ key, plain, context: canonicalJson(context) })).toString('base64');
 
-const openBlob = (input: Input, field: string): string => {
+const openBlob = (input: Input, field: string, keyField: string): string => {
   const given = Buffer.from(input['CiphertextBlob'] as Uint8Array).toString('utf8');
-  const { plain, context } = JSON.parse(given) as { plain: string; context: string };
+  const { key, plain, context } = JSON.parse(given) as {
+    key: string;
+    plain: string;
+    context: string;
+  };
+  if (key !== input[keyField]) {
+    throw new ServiceError('IncorrectKeyException', 'the blob was encrypted under another key');
+  }
   if (context !== canonicalJson(input[field])) {
     throw new ServiceError(
       'InvalidCiphertextException',
@@ -31,23 +45,41 @@ const openBlob = (input: Input, field: string): string => {
   return plain;
 };
 
+export interface KmsOptions {
+  readonly random: Prng;
+  /** Called for each key that a node got. */
+  readonly onDecrypt?: (by: string, context: Record<string, string>) => void;
+  /** The principal that may seal, enrol and export. */
+  readonly custodian?: string;
+}
+
 export class SimKms {
   readonly #grants: Grant[] = [];
-  /** Told of each key that a node got. */
-  readonly #onDecrypt: (by: string, context: Record<string, string>) => void;
+  readonly #options: KmsOptions;
 
-  constructor(onDecrypt: (by: string, context: Record<string, string>) => void) {
-    this.#onDecrypt = onDecrypt;
+  constructor(options: KmsOptions) {
+    this.#options = options;
   }
 
   serve(action: string, input: Input, caller: Caller): unknown {
     switch (action) {
+      case 'GenerateDataKey': {
+        if (caller.arn !== this.#options.custodian) throw denied(caller, action);
+        const dataKey = Buffer.from(this.#options.random.hex(32), 'hex');
+        const context = input['EncryptionContext'] as Record<string, string>;
+        const blob = blobOf(dataKey.toString('base64'), context, String(input['KeyId']));
+        return { Plaintext: dataKey, CiphertextBlob: Buffer.from(blob, 'base64') };
+      }
       case 'ReEncrypt': {
         this.#mustMove(caller, action);
-        const plain = openBlob(input, 'SourceEncryptionContext');
+        const plain = openBlob(input, 'SourceEncryptionContext', 'SourceKeyId');
         return {
           CiphertextBlob: Buffer.from(
-            blobOf(plain, input['DestinationEncryptionContext'] as Record<string, string>),
+            blobOf(
+              plain,
+              input['DestinationEncryptionContext'] as Record<string, string>,
+              String(input['DestinationKeyId']),
+            ),
             'base64',
           ),
         };
@@ -66,8 +98,8 @@ export class SimKms {
         ) {
           throw new ServiceError('AccessDeniedException', `${caller.arn} may not decrypt`);
         }
-        const plain = openBlob(input, 'EncryptionContext');
-        this.#onDecrypt(caller.arn, input['EncryptionContext'] as Record<string, string>);
+        const plain = openBlob(input, 'EncryptionContext', 'KeyId');
+        this.#options.onDecrypt?.(caller.arn, input['EncryptionContext'] as Record<string, string>);
         return { Plaintext: Buffer.from(plain, 'base64') };
       }
       default:
@@ -76,7 +108,7 @@ export class SimKms {
   }
 
   #mustMove(caller: Caller, action: string): void {
-    if (!mayMove.includes(caller.actor)) {
+    if (!mayMove.includes(caller.actor) && caller.arn !== this.#options.custodian) {
       throw new ServiceError('AccessDeniedException', `${caller.arn} may not ${action}`);
     }
   }

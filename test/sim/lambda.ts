@@ -40,7 +40,7 @@ import type { TaskReply } from '../../local/asl/tokens.ts';
 import { publicHosts } from '../../relay/index.ts';
 import { clientsFor, type Services } from './clients.ts';
 import type { Chain } from './chain.ts';
-import { keyId, tableName } from './guard-run.ts';
+import { tableName } from './guard-run.ts';
 import { Proc } from './proc.ts';
 import type { Prng } from './prng.ts';
 import type { Scheduler } from './scheduler.ts';
@@ -96,6 +96,8 @@ export interface LambdaOptions {
   readonly wire: Wire;
   readonly services: () => Services;
   readonly chain: Chain;
+  /** The stack's custody key. */
+  readonly keyId: string;
   /** How fast the clock of the next invocation runs. */
   readonly rate: () => number;
   /** A planted bug, for negative controls. */
@@ -123,7 +125,7 @@ export class Lambda {
   }
 
   #deps(proc: Proc, name: string): Deps {
-    const { wire, services, random, chain } = this.#options;
+    const { wire, services, random, chain, keyId } = this.#options;
     const caller: Caller = {
       proc,
       actor: name,

@@ -1,6 +1,12 @@
 import type { Proposal, Vote } from '../../chains/cometbft/privval/read.ts';
 import { SimDisk } from './disk.ts';
-import { GuardRun, markFile, statementFile, type MachineOptions } from './guard-run.ts';
+import {
+  GuardRun,
+  markFile,
+  statementFile,
+  type Daemon,
+  type MachineOptions,
+} from './guard-run.ts';
 import { Proc } from './proc.ts';
 import { whole } from './wire.ts';
 
@@ -17,6 +23,7 @@ export class Machine {
   readonly options: MachineOptions;
   readonly disk: SimDisk;
   guard: GuardRun | null = null;
+  daemon: Daemon | null = null;
   /** The operating system runs. */
   up = false;
   frozen = false;
@@ -88,6 +95,7 @@ export class Machine {
 
   /** Whether a signature would leave if the node asked for one now. */
   canSign(): boolean {
+    if (this.daemon) return this.daemon.publicKey !== null;
     return this.up && this.guard !== null && !this.guard.proc.dead && this.guard.canSign();
   }
 
@@ -105,6 +113,7 @@ export class Machine {
     this.#setPower('running');
     this.up = true;
     this.#boots += 1;
+    this.daemon?.onBoot();
     this.startNode();
     this.startGuard();
   }
@@ -130,16 +139,21 @@ export class Machine {
     this.guard = run;
     run.start(() => {
       if (this.guard !== run) return;
-      this.guard = null;
+      this.#dropGuard();
       this.#after(restartMs, () => {
         this.startGuard();
       });
     });
   }
 
+  #dropGuard(): void {
+    if (this.guard) this.daemon?.onGuardExit();
+    this.guard = null;
+  }
+
   killGuard(): void {
     this.guard?.proc.kill();
-    this.guard = null;
+    this.#dropGuard();
     this.#after(restartMs, () => {
       this.startGuard();
     });
@@ -170,6 +184,7 @@ export class Machine {
     for (const agent of this.#agents) agent.kill();
     this.#agents.clear();
     this.#afterThaw = [];
+    this.daemon?.onPowerLoss();
     this.disk.crash();
   }
 
@@ -248,8 +263,13 @@ export class Machine {
       }
       return;
     }
-    this.guard?.ask(duty, (signature) => {
-      this.options.onSigned(duty, signature);
+    if (this.daemon) {
+      this.daemon.ask(duty);
+      return;
+    }
+    const { guard } = this;
+    guard?.ask(duty, (signature) => {
+      this.options.onSigned(duty, signature, guard.publicKey);
     });
   }
 
@@ -276,7 +296,7 @@ export class Machine {
     this.options.scheduler.after(running ? waitMs : 10, `${this.name} agent`, () => {
       agent.deliver(() => {
         running?.proc.kill();
-        if (this.guard === running) this.guard = null;
+        if (this.guard === running) this.#dropGuard();
         then();
       });
     });

@@ -21,11 +21,12 @@ import { unseenWords } from '../../core/people/statement.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { clientsFor, type Services } from './clients.ts';
 import { validator } from './enrolment.ts';
-import { keyId, tableName } from './guard-run.ts';
+import { tableName } from './guard-run.ts';
 import { stateMachine, topic, type Lambda } from './lambda.ts';
 import { Proc } from './proc.ts';
 import type { Answerer, Setup } from './setup.ts';
-import { whole, type Caller, type Wire } from './wire.ts';
+import { named, whole, type Caller, type Wire } from './wire.ts';
+import { failoverName } from '../../core/failover/execution-names.ts';
 import type { Cause } from '../../core/failover/plan.ts';
 import type { Chain } from './chain.ts';
 import type { Faults } from './faults.ts';
@@ -92,18 +93,13 @@ interface Surroundings {
   readonly chain: Chain;
   readonly lambda: Lambda;
   readonly faults: Faults;
-  readonly judge: Judge;
+  readonly keyId: string;
+  readonly judge: Pick<Judge, 'onTold'>;
   readonly machines: ReadonlyMap<string, Machine>;
-  readonly scenario: Setup;
+  readonly scenario: Pick<Setup, 'attests' | 'answerers'>;
   readonly switches: { readonly falseAttestation: boolean };
   readonly healing: boolean;
   say(sentence: string): void;
-  start(
-    context: Context,
-    kind: 'failover' | 'switchover',
-    cause: Cause,
-    episode: string,
-  ): Promise<void>;
 }
 
 export class People {
@@ -113,9 +109,14 @@ export class People {
     this.#world = world;
   }
 
-  contextOf(by: string): Context {
-    const { scheduler, wire, services, chain, random } = this.#world;
-    const proc = new Proc(scheduler, 'person', { rate: 1, aheadMs: random.between(-2_000, 2_000) });
+  /** The process of one command. */
+  newProcess(): Proc {
+    const { scheduler, random } = this.#world;
+    return new Proc(scheduler, 'person', { rate: 1, aheadMs: random.between(-2_000, 2_000) });
+  }
+
+  contextOf(by: string, proc: Proc = this.newProcess()): Context {
+    const { wire, services, chain, keyId } = this.#world;
     const caller: Caller = { proc, actor: 'person', arn: by, timeoutMs: 4_000, line: () => whole };
     const clients = clientsFor(wire, services, caller);
     const starter = clientsFor(wire, services, { ...caller, actor: 'TakeRequest' });
@@ -267,13 +268,15 @@ export class People {
   /** The runbook's command, under a name that can be replayed. */
   async failover(kind: 'failover' | 'switchover', by: string, episode: string): Promise<void> {
     const context = this.contextOf(by);
-    await this.#world.start(
-      context,
-      kind,
+    const cause: Cause =
       by === 'watch'
         ? { kind: 'verdict', by, reason: 'Failing.' }
-        : { kind: 'operator', by, reason: 'By hand.' },
-      episode,
-    );
+        : { kind: 'operator', by, reason: 'By hand.' };
+    const lease = await context.lease.read(validator);
+    if (!lease) throw named('LeaseMissing');
+    await context.workflow.start({
+      name: failoverName({ validator, term: lease.term, episode }),
+      input: { validator, kind, cause },
+    });
   }
 }

@@ -22,6 +22,7 @@ export const mayPerson = (action: string, input: Input): boolean => {
     return items.includes(pk) || pk.startsWith('quarantine#') || pk.startsWith('breaker#lifted#');
   }
   if (action === 'DescribeTable') return true;
+  if (action === 'Scan') return !whole && !names.includes('token');
   if (action === 'BatchGetItem') return !JSON.stringify(input).includes('"approval#');
   return (
     action === 'GetItem' && (!pk.startsWith('approval#') || (!whole && !names.includes('token')))

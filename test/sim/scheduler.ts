@@ -1,3 +1,5 @@
+import { setImmediate } from 'node:timers/promises';
+
 /**
  * Virtual time: a heap of events ordered by time, then by sequence. Between two events every
  * promise that can go on has gone on. A hash over all events shows whether two runs were the same.
@@ -17,6 +19,16 @@ const drained = (): Promise<void> =>
     process.nextTick(resolve);
   });
 
+const isFileRequest = (resource: string): boolean =>
+  resource.startsWith('FSReq') || resource === 'CloseReq';
+
+const filesSettled = async (): Promise<void> => {
+  while (process.getActiveResourcesInfo().some(isFileRequest)) {
+    await setImmediate();
+    await drained();
+  }
+};
+
 // Nobody reads the stacks of the many errors that are part of the game.
 Error.stackTraceLimit = 0;
 
@@ -26,6 +38,8 @@ const before = (a: Timer, b: Timer): boolean =>
 export class Scheduler {
   nowMs = 0;
   events = 0;
+  /** How many processes may be using real files. Virtual time stands still while they do. */
+  fileUsers = 0;
   #heap: Timer[] = [];
   #sequence = 0;
   #low = 0x811c9dc5 | 0;
@@ -111,6 +125,7 @@ export class Scheduler {
       this.mix(timer.label);
       timer.fire();
       await drained();
+      if (this.fileUsers > 0) await filesSettled();
       afterEach();
     }
     return true;

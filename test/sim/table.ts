@@ -1,7 +1,7 @@
 import { ConditionalCheckFailedException, type AttributeValue } from '@aws-sdk/client-dynamodb';
 import { createRequire } from 'node:module';
 import { ServiceError } from '../../local/aws/server.ts';
-import { parseExpressions, type Data as Expressions } from './expressions.ts';
+import { parseExpressions, validateExpressions, type Data as Expressions } from './expressions.ts';
 
 /**
  * DynamoDB over a map: dynalite's own parsers and judges, called in process and at once. Who may
@@ -23,6 +23,13 @@ const actions: Record<string, Action> = {
   UpdateItem: require('dynalite/actions/updateItem') as Action,
   DeleteItem: require('dynalite/actions/deleteItem') as Action,
 };
+
+const { matchesExprFilter } = require('dynalite/db') as {
+  matchesExprFilter: (item: StoredItem, expression: unknown) => boolean;
+};
+
+/** Small, so that a scan takes several requests and writes can fall between them. */
+const scanPageItems = 16;
 
 const definition = {
   TableName: 'baton',
@@ -129,6 +136,28 @@ export class Table {
     });
   }
 
+  /** One page. As in DynamoDB, the filter is applied afterwards and may leave it empty. */
+  #scan(input: Data): Record<string, unknown> {
+    const data = { ...input };
+    const error = validateExpressions(data);
+    if (error) throw new ServiceError('ValidationException', error);
+    const filter = data['_filter'] as { expression: unknown } | undefined;
+    const start = (input['ExclusiveStartKey'] as StoredItem | undefined)?.['pk']?.S ?? '';
+    const remaining = [...this.items].filter(([pk]) => pk > start);
+    const page = remaining.toSorted(([a], [b]) => (a < b ? -1 : 1)).slice(0, scanPageItems);
+    const items = page
+      .map(([, item]) => item)
+      .filter((item) => !filter || matchesExprFilter(item, filter.expression));
+    const last = page[scanPageItems - 1];
+    return {
+      Items:
+        input['ProjectionExpression'] === undefined
+          ? items
+          : items.map((item) => onlyNamed(item, input)),
+      ...(last ? { LastEvaluatedKey: { pk: { S: last[0] } } } : {}),
+    };
+  }
+
   /**
    * @param own the only keys that this caller may write, or null for a function or a person, who
    * may write all.
@@ -146,6 +175,7 @@ export class Table {
     if (own !== null && action !== 'GetItem' && !own.includes(String(pk))) {
       throw new ServiceError('AccessDeniedException', `${by} may not write ${pk}`);
     }
+    if (action === 'Scan') return this.#scan(input);
     if (action === 'BatchGetItem') {
       return { Responses: { [definition.TableName]: this.#all(input, by, own) } };
     }

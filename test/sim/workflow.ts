@@ -1,7 +1,10 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { loadDefinition } from '../../local/asl/definition.ts';
-import { functionNames, topic } from './lambda.ts';
+import type { TaskCall } from '../../local/asl/interpreter.ts';
+import type { TaskReply } from '../../local/asl/tokens.ts';
+import type { Faults } from './faults.ts';
+import { functionNames, topic, type Lambda } from './lambda.ts';
 
 /** The real state machine, and what its ends promise. */
 
@@ -32,3 +35,21 @@ const mayBeSilent: readonly string[] = [
 export const callsPerson: ReadonlySet<string> = new Set(
   [...endStates].filter((name) => !mayBeSilent.includes(name)),
 );
+
+/** Runs one task of an execution, with the fault that is drawn for it. */
+export const runTask = async (
+  { faults, lambda }: { readonly faults: Faults; readonly lambda: Lambda },
+  call: TaskCall,
+  publish: (subject: string, message: string) => unknown,
+): Promise<TaskReply> => {
+  const fault = faults.strike(`task ${call.state}`, 'task')[0];
+  const args = call.args as Record<string, unknown>;
+  if (call.resource === 'arn:aws:states:::sns:publish') {
+    if (fault !== undefined && fault !== 'slow' && fault !== 'twice') {
+      return { ok: false, error: 'SNS.InternalErrorException', cause: 'down' };
+    }
+    return { ok: true, result: publish(String(args['Subject']), String(args['Message'])) };
+  }
+  const name = String(args['FunctionName']).split(':').at(-1) ?? '';
+  return lambda.invoke(name, args['Payload'], fault);
+};

@@ -1,11 +1,8 @@
 import { unmarshall } from '@aws-sdk/util-dynamodb';
 import { keyOf } from '../../aws/items.ts';
-import type { Context } from '../../cli/context.ts';
 import type { ApprovalRecord } from '../../core/safety/approval.ts';
 import type { ValidatorConfig, NodeConfig } from '../../core/config/config.ts';
 import type { Lease } from '../../core/safety/lease.ts';
-import { failoverName } from '../../core/failover/execution-names.ts';
-import type { Cause } from '../../core/failover/plan.ts';
 import type { NodeReport } from '../../core/safety/report.ts';
 import type { TaskCall } from '../../local/asl/interpreter.ts';
 import type { TaskReply } from '../../local/asl/tokens.ts';
@@ -15,6 +12,7 @@ import { observed, type OnCall, type Services } from './clients.ts';
 import { enrolIn, publicKey, secrets, validator } from './enrolment.ts';
 import { SimEc2 } from './ec2.ts';
 import { Faults, type HostFault, type Planned } from './faults.ts';
+import { keyId } from './guard-run.ts';
 import { Judge } from './judge.ts';
 import { SimKms } from './kms.ts';
 import { Lambda, type LambdaOptions } from './lambda.ts';
@@ -29,8 +27,8 @@ import { drawnFaults, SimSsm } from './ssm.ts';
 import { SimStates, type Execution } from './states.ts';
 import { strike } from './strike.ts';
 import { Table } from './table.ts';
-import { named, Wire } from './wire.ts';
-import { callsPerson, definition, endStates } from './workflow.ts';
+import { Wire } from './wire.ts';
+import { callsPerson, definition, endStates, runTask } from './workflow.ts';
 
 /** One run: a cloud, a chain, machines and people, on one clock and one source of chance. */
 
@@ -72,6 +70,7 @@ const agentStream = 0xa6e7;
 
 export class World {
   readonly scheduler = new Scheduler();
+  readonly keyId = keyId;
   readonly random: Prng;
   readonly scenario: Scenario;
   readonly config: ValidatorConfig;
@@ -125,8 +124,11 @@ export class World {
         this.people.onAsked(unmarshall(write.after) as ApprovalRecord);
       }
     });
-    const kms = new SimKms((arn, context) => {
-      this.judge.onDecrypt(arn, context);
+    const kms = new SimKms({
+      random,
+      onDecrypt: (arn, context) => {
+        this.judge.onDecrypt(arn, context);
+      },
     });
     const draws = Object.keys(options.chances ?? {}).length > 0;
     const ssm = new SimSsm({
@@ -177,6 +179,7 @@ export class World {
       wire: this.wire,
       services: () => this.services,
       chain: this.chain,
+      keyId,
       rate: () =>
         this.scenario.clocks === 'worst'
           ? 1 + this.switches.drift
@@ -274,17 +277,7 @@ export class World {
 
   async #invoke(execution: Execution, call: TaskCall): Promise<TaskReply> {
     this.#onState(execution, call.state);
-    const fault = this.faults.strike(`task ${call.state}`, 'task')[0];
-    const args = call.args as Record<string, unknown>;
-    if (call.resource === 'arn:aws:states:::sns:publish') {
-      if (fault !== undefined && fault !== 'slow' && fault !== 'twice') {
-        return { ok: false, error: 'SNS.InternalErrorException', cause: 'down' };
-      }
-      this.#publish(String(args['Subject']), String(args['Message']));
-      return { ok: true, result: { MessageId: '1' } };
-    }
-    const name = String(args['FunctionName']).split(':').at(-1) ?? '';
-    return this.lambda.invoke(name, args['Payload'], fault);
+    return runTask(this, call, (subject, message) => this.#publish(subject, message));
   }
 
   #onState(execution: Execution, state: string): void {
@@ -334,20 +327,6 @@ export class World {
       this.startWatch(vantage, 60_000);
     });
   }
-
-  async start(
-    context: Context,
-    kind: 'failover' | 'switchover',
-    cause: Cause,
-    episode: string,
-  ): Promise<void> {
-    const lease = await context.lease.read(validator);
-    if (!lease) throw named('LeaseMissing');
-    await context.workflow.start({
-      name: failoverName({ validator, term: lease.term, episode }),
-      input: { validator, kind, cause },
-    });
-  }
 }
 
 /** A machine of this world, told about to everybody who watches. */
@@ -356,6 +335,7 @@ const machineOf = (world: World, node: NodeConfig): Machine => {
   const machine: Machine = new Machine({
     config,
     node,
+    keyId,
     // A guard whose clock is slow believes longer that it may sign; a function whose clock is fast
     // believes earlier that it may not.
     rate:
@@ -373,10 +353,10 @@ const machineOf = (world: World, node: NodeConfig): Machine => {
     },
     round: () => world.chain.round(),
     commit: (height) => world.chain.commit(height),
-    onSigned: (duty, signature) => {
+    onSigned: (duty, signature, key) => {
       world.judge.onSigned(machine, duty, signature);
       // A node that died while its vote waited sends nothing.
-      if (machine.nodeUp) world.chain.onSigned(node.name, duty);
+      if (machine.nodeUp) world.chain.onSigned(node.name, duty, key);
     },
     onDurable: (text) => {
       world.judge.onDurable(node.name, text);
