@@ -1,7 +1,6 @@
 import type { Term } from '../../core/safety/ids.ts';
 import { isSameMark, type Watermark } from '../../core/safety/watermark.ts';
 import { deadForGood } from '../../core/watch/holder-word.ts';
-import { privateKeyOf, rawPublicKeyOf } from '../../runtime/ed25519.ts';
 import { Death } from '../death.ts';
 import type { Activation, Driver, DriverOptions, Handover, Health } from '../driver.ts';
 import { getJson } from '../http.ts';
@@ -9,6 +8,7 @@ import { RecordFile } from '../own-record.ts';
 import type { StateFile } from '../watermark-file.ts';
 import { nodeOf, type CometbftNode } from './config.ts';
 import { Doubt } from './doubt.ts';
+import { requireOwnSeed } from './key-file.ts';
 import { KeyWait } from './key-wait.ts';
 import { lastVoteOf, takeOver } from './last-vote.ts';
 import { NodeHealth } from './node-health.ts';
@@ -103,15 +103,7 @@ export class CometbftDriver implements Driver {
   }
 
   async activate({ key, floor, handover, term }: Activation): Promise<void> {
-    // An earlier release sealed any 32 bytes. Another validator's key would sign twice for that
-    // one.
-    const { publicKey } = this.#options.config.chain;
-    if (
-      key.length === 32 &&
-      !rawPublicKeyOf(privateKeyOf(key)).equals(Buffer.from(publicKey, 'base64'))
-    ) {
-      throw new Error(`KeyInvalid: the sealed key is not that of ${publicKey}`);
-    }
+    requireOwnSeed(key, this.#options.config.chain.publicKey);
     const order = handover ? orderIn(handover, term) : null;
     if (order !== null && isSameMark(order.lowerFloor.to, floor)) {
       this.#options.ownVote?.lower(order);

@@ -23,3 +23,17 @@ export const isAnothersKey = (text: string, node: ChainConfig): boolean => {
     return false;
   }
 };
+
+/**
+ * An earlier release sealed any 32 bytes. The signer refuses other lengths.
+ * @throws Error KeyInvalid when the seed is another validator's.
+ */
+export const requireOwnSeed = (seed: Buffer, publicKey: string): void => {
+  if (seed.length !== 32) return;
+  const derived = rawPublicKeyOf(privateKeyOf(seed));
+  if (derived.equals(Buffer.from(publicKey, 'base64'))) return;
+  throw new Error(
+    `KeyInvalid: the sealed key is not that of ${publicKey} but of ${derived.toString('base64')}. ` +
+      "Seal the right key, or correct chain.publicKey in the guard's file",
+  );
+};

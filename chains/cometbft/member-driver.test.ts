@@ -126,3 +126,17 @@ test('a vote that the arbiter did not decide is asked for again, when the chain 
   await clock.run(look());
   expect(starts).toEqual([6_000]);
 });
+
+test('refuses the key of another validator and signs nothing with it', async () => {
+  let claims = 0;
+  const { driver, dialled } = driverOf(() => {
+    claims += 1;
+    return silent();
+  });
+  await driver.run(never);
+  await expect(driver.activate(Buffer.alloc(32, 0xee))).rejects.toThrow(
+    `KeyInvalid: the sealed key is not that of ${publicKey.toString('base64')}`,
+  );
+  expect(await dialled[0]?.signer.sign(vote({ height: 5n }), 'c')).toMatchObject({ ok: false });
+  expect(claims).toBe(0);
+});

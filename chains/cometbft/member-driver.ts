@@ -3,6 +3,7 @@ import type { Health } from '../driver.ts';
 import { getJson } from '../http.ts';
 import type { MemberDriver, MemberDriverOptions, MemberKey } from '../member-driver.ts';
 import type { CometbftNode } from './config.ts';
+import { requireOwnSeed } from './key-file.ts';
 import { NodeHealth } from './node-health.ts';
 import { Connection, type ConnectionOptions } from './privval/connection.ts';
 import { MemberSigner } from './privval/member-signer.ts';
@@ -83,6 +84,8 @@ export class CometbftMemberDriver implements MemberDriver {
   }
 
   async activate(key: MemberKey): Promise<void> {
+    // A key in KMS is compared when it is opened.
+    if (Buffer.isBuffer(key)) requireOwnSeed(key, this.#options.config.chain.publicKey);
     this.#signer.load(key);
     this.#gate = true;
   }

@@ -21,6 +21,7 @@ import { bestWindow } from '../quiet-time.ts';
 import { nodeOf, type NearNode } from './config.ts';
 import { settingsIn, withShutdownAt } from './config-file.ts';
 import { readStatus, type Status } from './node-rpc.ts';
+import { readOwnKey } from './own-key.ts';
 import { maintenanceWindows } from './windows.ts';
 
 /**
@@ -41,12 +42,6 @@ const leastRestartBlocks = 200;
 const marginBlocks = 30;
 /** Between two looks that must agree. */
 const againMs = durationMs(300);
-
-const keyFile = z.looseObject({
-  account_id: z.string(),
-  public_key: z.string(),
-  secret_key: z.string().startsWith('ed25519:').optional(),
-});
 
 export interface NearOptions extends NodeParts {
   readonly chain: NearNode;
@@ -93,10 +88,9 @@ export class NearDriver implements Driver {
 
   /** @throws Error when neard does not say of itself that it is the validator. */
   async activate(of: Activation, signal: AbortSignal): Promise<void> {
-    const { key } = of;
     this.#standing.begin();
-    this.#check(key);
-    const { paths, unit } = this.#options;
+    const { chain, paths, unit } = this.#options;
+    const key = readOwnKey(of.key, chain);
     if (!this.#looksHere()) {
       throw new Error(
         `GuardRefused: validator_key_file in config.json of neard must be ${join(paths.keyDir, keyName)}`,
@@ -116,23 +110,6 @@ export class NearDriver implements Driver {
       }
     }
     this.#standing.open();
-  }
-
-  #check(key: Buffer): void {
-    const { chain } = this.#options;
-    let value: unknown;
-    try {
-      value = JSON.parse(key.toString('utf8'));
-    } catch {
-      throw new Error('KeyInvalid: the key is not JSON');
-    }
-    const found = keyFile.safeParse(value);
-    if (!found.success) throw new Error('KeyInvalid: the key is no validator_key.json');
-    if (found.data.account_id !== chain.accountId || found.data.public_key !== chain.publicKey) {
-      throw new Error(
-        `KeyInvalid: the key is of ${found.data.account_id}, ${found.data.public_key}`,
-      );
-    }
   }
 
   /** True when neard would find no other key than the guard's. */

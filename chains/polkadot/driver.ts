@@ -1,5 +1,4 @@
 import { mkdirSync, readdirSync } from 'node:fs';
-import type * as z from 'zod';
 import { durationMs } from '../../core/safety/time.ts';
 import type { Watermark } from '../../core/safety/watermark.ts';
 import { wipe } from '../../runtime/key-files.ts';
@@ -16,7 +15,7 @@ import {
   type NodeParts,
 } from '../node.ts';
 import { callRpc, type Ask } from '../rpc.ts';
-import { nodeOf, type PolkadotNode, keyList } from './config.ts';
+import { nodeOf, type PolkadotNode } from './config.ts';
 import {
   finalizedAt,
   hasSessionKeysAt,
@@ -25,6 +24,7 @@ import {
   isAuthorityAt,
   storedAt,
 } from './node-rpc.ts';
+import { parseSessionKeys, requireOwnSessionKeys } from './session-keys.ts';
 import { babeAuthorities, nextKeysOf, queuedKeys } from './storage.ts';
 import { Unnamed } from './unnamed.ts';
 
@@ -44,7 +44,6 @@ const marginBlocks = 10;
  * nothing.
  */
 const restMs = durationMs(120_000);
-type KeyList = z.infer<typeof keyList>;
 
 export interface PolkadotOptions extends NodeParts {
   readonly chain: PolkadotNode;
@@ -153,7 +152,7 @@ export class PolkadotDriver implements Driver {
 
   async #insert(of: Activation, signal: AbortSignal): Promise<void> {
     const { chain, unit, units, paths } = this.#options;
-    const list = this.#keysOf(of.key);
+    const keys = parseSessionKeys(of.key, chain.sessionKeys);
     if (!(await units.property(unit, 'ExecStart')).includes(paths.keyDir)) {
       throw new Error(
         `GuardRefused: ${unit} must start the node with --keystore-path ${paths.keyDir}`,
@@ -163,8 +162,9 @@ export class PolkadotDriver implements Driver {
       throw new Error('the node has the keys already, and nobody gave it them');
     }
     await this.#waitFor({ ...of, again: of.again === true && !this.#sawKeys }, chain.rpc, signal);
+    await requireOwnSessionKeys(this.#ask, chain, keys, signal);
     giveTo(await userOf(this.#options), paths.keyDir);
-    for (const { type, suri, public: publicKey } of list.keys) {
+    for (const { type, suri, public: publicKey } of keys) {
       if (this.#standing.isClosing) throw new Error('closed before it was started');
       await this.#ask(
         chain.rpc,
@@ -172,31 +172,10 @@ export class PolkadotDriver implements Driver {
         signal,
       );
     }
-    if (readdirSync(paths.keyDir).length < list.keys.length) {
+    if (readdirSync(paths.keyDir).length < keys.length) {
       throw new Error(`the keys did not go to ${paths.keyDir}`);
     }
     if (!(await this.#hasKeys(signal))) throw new Error('the node does not show the session keys');
-  }
-
-  #keysOf(key: Buffer): KeyList {
-    let value: unknown;
-    try {
-      value = JSON.parse(key.toString('utf8'));
-    } catch {
-      throw new Error('KeyInvalid: the key is not JSON');
-    }
-    const found = keyList.safeParse(value);
-    if (!found.success) throw new Error('KeyInvalid: the key is no list of type, suri and public');
-    // The session keys are all public keys one after the other, in the order of the runtime.
-    const { sessionKeys } = this.#options.chain;
-    const length = found.data.keys.reduce((sum, one) => sum + one.public.length - 2, 0);
-    if (
-      length !== sessionKeys.length - 2 ||
-      !found.data.keys.every((one) => sessionKeys.includes(one.public.slice(2)))
-    ) {
-      throw new Error('KeyInvalid: the keys are not the session keys of this validator');
-    }
-    return found.data;
   }
 
   /**

@@ -71,6 +71,14 @@ export const nextKeysOf = (stash: string): string => {
   return `${plain('Session', 'NextKeys')}${twox(account, 1)}${account.toString('hex')}`;
 };
 
+/** The stash that has set this BABE key and has not replaced it. */
+export const babeKeyOwner = (babeKey: string): string => {
+  const key = Buffer.from(babeKey.slice(2), 'hex');
+  // `(KeyTypeId, Vec<u8>)`, whose length is a compact number of one byte.
+  const encoded = Buffer.concat([Buffer.from('babe'), Buffer.of(key.length << 2), key]);
+  return `${plain('Session', 'KeyOwner')}${twox(encoded, 1)}${encoded.toString('hex')}`;
+};
+
 const bytesOf = (hex: string): Buffer => {
   if (!/^0x([0-9a-f]{2})*$/.test(hex)) throw new Error('not hexadecimal');
   return Buffer.from(hex.slice(2), 'hex');
@@ -98,6 +106,20 @@ export const accountsOf = (hex: string): string[] => {
     { length: value },
     (_, index) => `0x${bytes.toString('hex', at + index * 32, at + index * 32 + 32)}`,
   );
+};
+
+/** The position of a key in `Babe.Authorities`, where each has 32 bytes and a weight of 8. */
+export const authorityIndex = (hex: string, babeKey: string): number | null => {
+  const bytes = bytesOf(hex);
+  const offset = bytes.indexOf(bytesOf(babeKey));
+  return offset === -1 ? null : (offset - compact(bytes).at) / 40;
+};
+
+/** The account that precedes these keys in `Session.QueuedKeys`. */
+export const queuedOwner = (hex: string, sessionKeys: string): string | null => {
+  const bytes = bytesOf(hex);
+  const offset = bytes.indexOf(bytesOf(sessionKeys));
+  return offset === -1 ? null : `0x${bytes.toString('hex', offset - 32, offset)}`;
 };
 
 /** Of a billion. */

@@ -1,6 +1,7 @@
 import type { Term } from '../../core/safety/ids.ts';
 import { durationMs, elapsedMs } from '../../core/safety/time.ts';
 import type { Watermark } from '../../core/safety/watermark.ts';
+import { decodeText } from '../../runtime/text-file.ts';
 import type { Activation, Driver, DriverOptions, Handover, Health } from '../driver.ts';
 import { bringDown, EarlierLife, partsOf, Standing, within, type NodeParts } from '../node.ts';
 import { RecordFile } from '../own-record.ts';
@@ -92,10 +93,15 @@ export class SolanaDriver implements Driver {
     if (term === undefined) {
       throw new Error('GuardRefused: votes are recorded by term, and none is told');
     }
-    const keys = keysOf(of.key);
+    // An earlier release sealed the file unread, in whatever encoding it had.
+    const text = Buffer.from(decodeText(of.key));
+    const keys = keysOf(text);
+    text.fill(0);
     try {
       if (keys.identity !== chain.identity) {
-        throw new Error(`KeyInvalid: the key is of ${keys.identity}, not of ${chain.identity}`);
+        throw new Error(
+          `KeyInvalid: the key is of ${keys.identity}, not of ${chain.identity}. Seal the right key, or correct chain.identity in the guard's file`,
+        );
       }
       if ((await this.#identity(signal)) !== chain.spareIdentity) {
         throw new Error('the validator does not show its spare identity');

@@ -1,9 +1,11 @@
 import { existsSync, readdirSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { base58, fromBase58 } from '../../chains/base58.ts';
 import type { Driver } from '../../chains/driver.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { systemClock } from '../../runtime/clock.ts';
+import { privateKeyOf, rawPublicKeyOf } from '../../runtime/ed25519.ts';
 import { NearBench, nearFacts } from './near.ts';
 
 /** The NEAR driver against a chain that sees two producers where one may be. */
@@ -62,6 +64,8 @@ describe('activation', () => {
     await made.more('birch', 1);
     expect(made.chain.produced.at(0)?.height).toBeGreaterThan(floor.slot);
   });
+  const otherSeed = Buffer.alloc(32, 7);
+  const otherPublic = rawPublicKeyOf(privateKeyOf(otherSeed));
   const key = (of: object): Buffer => Buffer.from(JSON.stringify({ ...made.chain.key, ...of }));
   test.each<[string, () => Buffer, string]>([
     [
@@ -74,12 +78,39 @@ describe('activation', () => {
       () => key({ public_key: 'ed25519:9BQxKLV1Yrd6gSwwPzGZ2oSmwJmPRcTvTKMMB9XVLDhs' }),
       'KeyInvalid: the key is of amber',
     ],
+    [
+      'with the secret of another validator',
+      () => key({ secret_key: `ed25519:${base58(Buffer.concat([otherSeed, otherPublic]))}` }),
+      'KeyInvalid: secret_key is not the secret of',
+    ],
+    [
+      'whose secret ends in this public key but has another seed',
+      () => {
+        const own = fromBase58(made.chain.key.public_key.slice('ed25519:'.length));
+        return key({ secret_key: `ed25519:${base58(Buffer.concat([otherSeed, own]))}` });
+      },
+      'KeyInvalid: secret_key is not the secret of',
+    ],
+    ['without a secret', () => key({ secret_key: undefined }), 'KeyInvalid: secret_key'],
     ['that is none', () => Buffer.from('{}'), 'no validator_key.json'],
     ['that is no JSON', () => Buffer.from('x'), 'not JSON'],
   ])('a key %s is not put in place', async (_, bad, message) => {
     const { driver, keyDir } = await made.side('amber');
     await expect(driver.activate({ key: bad(), floor: low }, made.never)).rejects.toThrow(message);
     expect(readdirSync(keyDir)).toEqual([]);
+  });
+  test.each<[string, () => Buffer]>([
+    [
+      'with private_key',
+      () => key({ secret_key: undefined, private_key: made.chain.key.secret_key }),
+    ],
+    ['with an unknown field', () => key({ seed_phrase_hd_path: "m/44'/397'/0'" })],
+    ['in UTF-16', () => Buffer.from(`\uFEFF${made.key().toString()}\r\n`, 'utf16le')],
+  ])('a key file that was sealed unread signs: %s', async (_, sealed) => {
+    const { driver } = await made.side('amber');
+    await driver.activate({ key: sealed(), floor: low }, made.never);
+    await made.more('amber', 1);
+    expect(await driver.health(true, made.never)).toMatchObject({ distress: null });
   });
   test('a node that syncs, or waits to be closed, gets no key', async () => {
     const { driver, stand, keyDir } = await made.side('amber');

@@ -5,6 +5,7 @@ import type { Driver } from '../../chains/driver.ts';
 import { rules } from '../../chains/polkadot/rules.ts';
 import { callRpc } from '../../chains/rpc.ts';
 import { durationMs } from '../../core/safety/time.ts';
+import { sessionKeysOf } from '../../local/chains/polkadot/server.ts';
 import { systemClock } from '../../runtime/clock.ts';
 import { configOf } from '../support/core.ts';
 import { PolkadotBench, polkadotFacts } from './polkadot.ts';
@@ -179,6 +180,7 @@ describe('insert-key', () => {
       () => key((keys) => keys.slice(1)),
       'are not the session keys of this validator',
     ],
+    ['that repeats one key', () => key(([one]) => [one, one]), 'are not the session keys'],
     [
       'of another validator',
       () => key(([one]) => [one, { type: 'babe', suri: '//x', public: `0x${'ab'.repeat(32)}` }]),
@@ -188,6 +190,24 @@ describe('insert-key', () => {
     const { driver, keyDir } = await made.side('amber', { mode });
     await expect(driver.activate({ key: bad(), floor: low }, made.never)).rejects.toThrow(message);
     expect(readdirSync(keyDir)).toEqual([]);
+  });
+  test("keys of another stash are not inserted, although the guard's file names them", async () => {
+    const [other] = made.chain.others;
+    if (!other) throw new Error('the chain has no other validator');
+    const { driver, keyDir } = await made.side('amber', { mode, keys: other.keys });
+    await expect(
+      driver.activate({ key: made.key(other.keys), floor: low }, made.never),
+    ).rejects.toThrow(`KeyInvalid: the sealed keys belong to the stash ${other.stash}`);
+    expect(readdirSync(keyDir)).toEqual([]);
+  });
+  test('the holder reopens with its old keys after the stash has set new ones', async () => {
+    const side = await made.side('amber', { mode });
+    await side.driver.activate({ key: made.key(), floor: low }, made.never);
+    made.chain.setKeys(sessionKeysOf('next'));
+    const restarted = side.boot();
+    await restarted.demote(made.never);
+    await restarted.activate({ key: made.key(), floor: low, again: true }, made.never);
+    expect(side.stand.keys.size).toBe(2);
   });
   test('a node with its keystore elsewhere is refused, and so is one that takes the keys elsewhere', async () => {
     const amber = await made.side('amber', { mode, execStart: 'polkadot --validator' });

@@ -41,8 +41,7 @@ export class PolkadotBench extends ChainBench {
     super('dot-');
   }
 
-  key(): Buffer {
-    const { grandpa, babe } = this.keys;
+  key({ grandpa, babe } = this.keys): Buffer {
     return Buffer.from(
       JSON.stringify({
         keys: [
@@ -60,6 +59,7 @@ export class PolkadotBench extends ChainBench {
       stopMs?: number;
       execStart?: string;
       keystore?: string;
+      keys?: SessionKeys;
     } = {},
   ): Promise<PolkadotSide> {
     const mode = of.mode ?? 'distinct-keys';
@@ -67,7 +67,7 @@ export class PolkadotBench extends ChainBench {
     const keystore =
       of.keystore ?? (mode === 'insert-key' ? keyDir : join(this.root, name, 'keystore'));
     const stand = this.chain.node({ name, keystore });
-    const keys = mode === 'insert-key' ? this.keys : sessionKeysOf(name);
+    const keys = of.keys ?? (mode === 'insert-key' ? this.keys : sessionKeysOf(name));
     if (mode === 'distinct-keys') {
       stand.keep('gran', keys.grandpa);
       stand.keep('babe', keys.babe);

@@ -64,6 +64,13 @@ describe('activation', () => {
     expect(await driver.health(true, made.never)).toMatchObject({ synced: true, distress: null });
     expect(await driver.watermark()).toBe(null);
   });
+  test('a keypair file that was sealed unread in UTF-16 votes', async () => {
+    const { driver, stand } = await made.side('amber');
+    const key = Buffer.from(`\uFEFF${made.key().toString()}\r\n`, 'utf16le');
+    await driver.activate({ key, floor: low, term: t(1) }, made.never);
+    await made.more('amber', 1);
+    expect(stand.identity.address).toBe(made.cluster.identity.address);
+  });
   test('with the tower of the holder before it votes at once, whatever the floor', async () => {
     const [amber, birch] = [await made.side('amber'), await made.side('birch')];
     await amber.driver.activate({ key: made.key(), floor: low, term: t(1) }, made.never);

@@ -98,9 +98,9 @@ export class NearStandIn {
   readonly account = 'amber.poolv1.near';
   readonly key: Key & { secret_key: string } = {
     account_id: 'amber.poolv1.near',
-    public_key: 'ed25519:DC7DbfZq4dkPqUKaKpWNimgtRBxnD9rja2KcZRs4e3DL',
+    public_key: 'ed25519:Fy98iubznwwtubonQuijDZprzkcfhgrbg2eyNUMPaGN7',
     secret_key:
-      'ed25519:3D4YudUQRE39Lc4JHghuB5WM8kbgDDa34mnrEP5DdTApVH81af2e2dWgNPEaiQfdJnZq1CNPp5im4Rg5b733oiMP',
+      'ed25519:3UJrsmE96Do2ojkKivgfup3ssoWqA8uNSnDjwwmGScTQbUmCgsTCDjp8XkeVAdLgcnVKRqoMCoCs95bUCDuiDFfh',
   };
   readonly nodes: NearNodeStandIn[] = [];
   readonly produced: Produced[] = [];

@@ -3,6 +3,7 @@ import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import {
   babeAuthorities,
+  babeKeyOwner,
   nextKeysOf,
   queuedKeys,
   sessionValidators,
@@ -276,7 +277,11 @@ export class PolkadotStandIn {
       return `0x${count}${all.map(({ keys }) => `${keys.slice(66)}0100000000000000`).join('')}`;
     }
     if (key === nextKeysOf(this.stash)) return this.next;
-    return null;
+    const registered = [{ stash: this.stash, keys: this.next }, ...all.slice(1)];
+    const owner = registered.find(
+      ({ keys }) => keys !== null && key === babeKeyOwner(`0x${keys.slice(66)}`),
+    );
+    return owner?.stash ?? null;
   }
 
   async close(): Promise<void> {

@@ -1,0 +1,77 @@
+import type * as z from 'zod';
+import { decodeText } from '../../runtime/text-file.ts';
+import type { Ask } from '../rpc.ts';
+import { keyList, type PolkadotNode } from './config.ts';
+import { storedAt } from './node-rpc.ts';
+import {
+  accountsOf,
+  authorityIndex,
+  babeAuthorities,
+  babeKeyOwner,
+  queuedKeys,
+  queuedOwner,
+  sessionValidators,
+} from './storage.ts';
+
+/**
+ * Validates the sealed keys of mode insert-key. The secrets are left to the node: its keystore may
+ * add a password to each, and signs with none that does not give its public key.
+ */
+
+type SessionKey = z.infer<typeof keyList>['keys'][number];
+
+/** @throws Error KeyInvalid unless the sealed key lists exactly `sessionKeys`. */
+export const parseSessionKeys = (sealed: Buffer, sessionKeys: string): SessionKey[] => {
+  let value: unknown;
+  try {
+    value = JSON.parse(decodeText(sealed));
+  } catch {
+    throw new Error('KeyInvalid: the key is not JSON');
+  }
+  const keys = keyList.safeParse(value).data?.keys;
+  if (!keys) throw new Error('KeyInvalid: the key is no list of type, suri and public');
+  // The session keys are all public keys one after the other, in the order of the runtime.
+  const publicKeys = keys.map((key) => key.public.slice(2));
+  const unmatched = publicKeys.reduce((rest, key) => rest.replace(key, ''), sessionKeys);
+  if (unmatched !== '0x' || publicKeys.join('').length !== sessionKeys.length - 2) {
+    throw new Error(
+      "KeyInvalid: the keys are not the session keys of this validator. Seal the right keys, or correct chain.sessionKeys in the guard's file",
+    );
+  }
+  return keys;
+};
+
+/**
+ * The configuration names only the stash, so the chain decides whose keys these are. Keys that the
+ * stash has replaced stay valid: they count for two more sessions, and the holder keeps them.
+ * @throws Error KeyInvalid when the chain assigns them to another stash.
+ */
+export const requireOwnSessionKeys = async (
+  ask: Ask,
+  { rpc: url, stash, sessionKeys }: PolkadotNode,
+  keys: readonly SessionKey[],
+  signal: AbortSignal,
+): Promise<void> => {
+  const babeKey = keys.find(({ type }) => type === 'babe')?.public;
+  if (babeKey === undefined) throw new Error('KeyInvalid: the keys include none of type babe');
+  const read = (key: string): Promise<string | null> => storedAt(ask, { url, key }, signal);
+  const [registered, queued, authorities, validators] = await Promise.all([
+    read(babeKeyOwner(babeKey)),
+    read(queuedKeys),
+    read(babeAuthorities),
+    read(sessionValidators),
+  ]);
+  if (queued === null || authorities === null || validators === null) {
+    throw new Error('the node does not show the validators of the chain');
+  }
+  const index = authorityIndex(authorities, babeKey);
+  const active = index === null ? null : accountsOf(validators)[index];
+  const other = [registered, queuedOwner(queued, sessionKeys), active].find(
+    (owner) => typeof owner === 'string' && owner !== stash,
+  );
+  if (other) {
+    throw new Error(
+      `KeyInvalid: the sealed keys belong to the stash ${other}, not to ${stash}. Seal the keys of this validator`,
+    );
+  }
+};
