@@ -390,7 +390,8 @@ Resources:
   LeaseTable:
     Type: AWS::DynamoDB::GlobalTable
     Condition: Home
-    DeletionPolicy: RetainExceptOnCreate
+    # Also after a failed first deployment: deletion protection would make the rollback fail.
+    DeletionPolicy: Retain
     UpdateReplacePolicy: Retain
     Properties:
       AttributeDefinitions:
@@ -5073,7 +5074,8 @@ Resources:
   # The table, the topic, the queue and the logs. Usable through these services alone, so that no node and no function needs a word for it.
   TableKey:
     Type: AWS::KMS::Key
-    DeletionPolicy: RetainExceptOnCreate
+    # Stays whenever the table does.
+    DeletionPolicy: Retain
     UpdateReplacePolicy: Retain
     Properties:
       Description: !Sub Baton ${AWS::StackName}, table, topic, queue and logs
@@ -5133,6 +5135,8 @@ Resources:
                   - !Sub dynamodb.*.${AWS::URLSuffix}
                   - !Sub sns.${AWS::Region}.${AWS::URLSuffix}
                   - !Sub sqs.${AWS::Region}.${AWS::URLSuffix}
+                  # CloudWatch Logs requires the caller to have access too, besides its own principal below.
+                  - !Sub logs.${AWS::Region}.${AWS::URLSuffix}
           # DynamoDB keeps the table open by grants to itself.
           - Sid: TableGrants
             Effect: Allow

@@ -148,14 +148,16 @@ const secrets: Rule = (template) => {
 const keptTypes = ['AWS::DynamoDB::GlobalTable', 'AWS::DynamoDB::Table', 'AWS::KMS::Key'];
 const kept: Rule = (template) => {
   const found = resourcesOf(template, ...keptTypes).flatMap(([id, resource]) =>
-    // What a failed first deploy made holds nothing yet.
-    Object.entries({ DeletionPolicy: 'RetainExceptOnCreate', UpdateReplacePolicy: 'Retain' })
-      .filter(([key, wanted]) => resource[key] !== wanted)
-      .map(([key, wanted]) =>
+    Object.entries({
+      DeletionPolicy: ['Retain', 'RetainExceptOnCreate'],
+      UpdateReplacePolicy: ['Retain'],
+    })
+      .filter(([key, wanted]) => !wanted.includes(String(resource[key])))
+      .map(([key]) =>
         finding(
           'NotRetained',
           `${id}.${key}`,
-          `${wanted}: with it go the leases, or the only way to open the sealed keys`,
+          'Retain: with it go the leases, or the only way to open the sealed keys',
         ),
       ),
   );
@@ -167,6 +169,26 @@ const kept: Rule = (template) => {
       .filter((id) => !ids.includes(id))
       .map((id) => finding('Absent', id, 'the stack must have it')),
   ];
+};
+
+/**
+ * The rollback of a failed first deployment deletes every resource that is not `Retain`. It cannot
+ * delete a protected one, and must leave that resource's key too.
+ */
+const rollsBack: Rule = (template) => {
+  const keys = resourcesOf(template, 'AWS::KMS::Key').map(([id]) => id);
+  return resourcesOf(template)
+    .map(([id, resource]) => ({ id, text: JSON.stringify(resource) }))
+    .filter(({ text }) => /"DeletionProtection(Enabled)?":(?!false)/.test(text))
+    .flatMap(({ id, text }) => [id, ...keys.filter((key) => text.includes(`"${key}`))])
+    .filter((id) => treeAt(template, 'Resources', id)['DeletionPolicy'] === 'RetainExceptOnCreate')
+    .map((id) =>
+      finding(
+        'RollbackFails',
+        id,
+        'use Retain for a resource with deletion protection and its key',
+      ),
+    );
 };
 
 /**
@@ -274,6 +296,7 @@ const rules: readonly Rule[] = [
   explicit,
   secrets,
   kept,
+  rollsBack,
   lockable,
   safeDefaults,
   described,

@@ -58,7 +58,7 @@ export const checkovSkips: readonly Skip[] = [
     resources: ['TableKey', 'SecretsKey'],
     reason:
       'SecretsKey names the roles in a condition (aws:PrincipalArn). ' +
-      'TableKey lets everybody of this account use it through DynamoDB, SNS and SQS alone (kms:CallerAccount, kms:ViaService), as the keys that AWS ' +
+      'TableKey lets everybody of this account use it through DynamoDB, SNS, SQS and Logs alone (kms:CallerAccount, kms:ViaService), as the keys that AWS ' +
       'manages do. The custody key has no such statement.',
   },
 ];

@@ -185,6 +185,18 @@ describe('what breaks a rule is found', () => {
       'Delete',
       ['NotRetained CustodyKey.DeletionPolicy'],
     ],
+    [
+      'a protected table that a rollback deletes',
+      'Resources/LeaseTable/DeletionPolicy',
+      'RetainExceptOnCreate',
+      ['RollbackFails LeaseTable'],
+    ],
+    [
+      'a rollback that keeps the table and deletes its key',
+      'Resources/TableKey/DeletionPolicy',
+      'RetainExceptOnCreate',
+      ['RollbackFails TableKey'],
+    ],
     ['no custody key', 'Resources/CustodyKey', undefined, ['Absent CustodyKey']],
     [
       'leases that expire',

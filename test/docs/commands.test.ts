@@ -131,8 +131,9 @@ describe('the pages on deploying', () => {
     }
   });
   test('the first drill takes eight commands', () => {
+    const [steps = ''] = read('docs/deploy.md').split('## Next steps');
     expect(
-      commandsIn(read('docs/deploy.md')).filter(({ line, mentioned }) => line !== '' && !mentioned),
+      commandsIn(steps).filter(({ line, mentioned }) => line !== '' && !mentioned),
     ).toHaveLength(8);
   });
   test('its guard configuration is one that the guard takes', () => {
