@@ -3694,13 +3694,13 @@ Resources:
             Effect: Deny
             Action: ssm:*Parameter*
             Resource:
-              - !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:parameter/${AWS::StackName}/slack*
-              - !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:parameter/${AWS::StackName}/relay*
-              - !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:parameter/${AWS::StackName}/power*
+              - !Sub arn:${AWS::Partition}:ssm:*:*:parameter/${AWS::StackName}/slack*
+              - !Sub arn:${AWS::Partition}:ssm:*:*:parameter/${AWS::StackName}/relay*
+              - !Sub arn:${AWS::Partition}:ssm:*:*:parameter/${AWS::StackName}/power*
               # A recursive read of a parent path returns them too.
               - !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:parameter/
-              - !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:parameter/${AWS::StackName}
-              - !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:parameter/${AWS::StackName}/
+              - !Sub arn:${AWS::Partition}:ssm:*:*:parameter/${AWS::StackName}
+              - !Sub arn:${AWS::Partition}:ssm:*:*:parameter/${AWS::StackName}/
           # CloudWatchAgentServerPolicy lets a machine write any metric, and so quiet an alarm.
           - Sid: NeverMeasure
             Effect: Deny
@@ -3784,6 +3784,7 @@ Resources:
                   - lease#${aws:PrincipalTag/baton-validator-2}
                   - node#${aws:PrincipalTag/baton-validator-2}#${aws:PrincipalTag/baton-node}
               'Null': { dynamodb:LeadingKeys: 'false', aws:PrincipalTag/baton-validator-2: 'false', aws:PrincipalTag/baton-node: 'false' }
+          # Every key names both tags, so a role that lacks one matches none. More Null checks would not fit into the policy.
           - Sid: Report2
             Effect: Allow
             Action: dynamodb:PutItem
@@ -3794,11 +3795,7 @@ Resources:
                   - node#${aws:PrincipalTag/baton-validator-2}#${aws:PrincipalTag/baton-node}
                   - node#${aws:PrincipalTag/baton-validator-2}#${aws:PrincipalTag/baton-node}#table
                   - node#${aws:PrincipalTag/baton-validator-2}#${aws:PrincipalTag/baton-node}#client
-              'Null':
-                dynamodb:LeadingKeys: 'false'
-                dynamodb:Attributes: 'false'
-                aws:PrincipalTag/baton-validator-2: 'false'
-                aws:PrincipalTag/baton-node: 'false'
+              'Null': { dynamodb:LeadingKeys: 'false', dynamodb:Attributes: 'false' }
           - Sid: Read3
             Effect: Allow
             Action: dynamodb:GetItem
@@ -3819,11 +3816,7 @@ Resources:
                   - node#${aws:PrincipalTag/baton-validator-3}#${aws:PrincipalTag/baton-node}
                   - node#${aws:PrincipalTag/baton-validator-3}#${aws:PrincipalTag/baton-node}#table
                   - node#${aws:PrincipalTag/baton-validator-3}#${aws:PrincipalTag/baton-node}#client
-              'Null':
-                dynamodb:LeadingKeys: 'false'
-                dynamodb:Attributes: 'false'
-                aws:PrincipalTag/baton-validator-3: 'false'
-                aws:PrincipalTag/baton-node: 'false'
+              'Null': { dynamodb:LeadingKeys: 'false', dynamodb:Attributes: 'false' }
           - Sid: Read4
             Effect: Allow
             Action: dynamodb:GetItem
@@ -3844,11 +3837,7 @@ Resources:
                   - node#${aws:PrincipalTag/baton-validator-4}#${aws:PrincipalTag/baton-node}
                   - node#${aws:PrincipalTag/baton-validator-4}#${aws:PrincipalTag/baton-node}#table
                   - node#${aws:PrincipalTag/baton-validator-4}#${aws:PrincipalTag/baton-node}#client
-              'Null':
-                dynamodb:LeadingKeys: 'false'
-                dynamodb:Attributes: 'false'
-                aws:PrincipalTag/baton-validator-4: 'false'
-                aws:PrincipalTag/baton-node: 'false'
+              'Null': { dynamodb:LeadingKeys: 'false', dynamodb:Attributes: 'false' }
 
   # For nodes of custody gate, beside NodePolicy.
   GateNodePolicy:
@@ -4142,29 +4131,14 @@ Resources:
             Condition:
               ForAllValues:StringLike: { dynamodb:LeadingKeys: [pause#*] }
               'Null': { dynamodb:LeadingKeys: 'false' }
-          # A person brings a fenced node back.
-          - Sid: Readmit
+          # Readmits a node; trips, clears and lifts the breaker; plans and cancels a move. Nothing here stops an execution.
+          - Sid: Operate
             Effect: Allow
             Action: dynamodb:PutItem
             Resource: !GetAtt LeaseTable.Arn
             Condition:
-              ForAllValues:StringLike: { dynamodb:LeadingKeys: [quarantine#*] }
-              'Null': { dynamodb:LeadingKeys: 'false' }
-          # People stop all failovers as functions freeze the fleet, end both, and lift the hourly limit of a chain.
-          - Sid: StopAndClear
-            Effect: Allow
-            Action: dynamodb:PutItem
-            Resource: !GetAtt LeaseTable.Arn
-            Condition:
-              ForAllValues:StringLike: { dynamodb:LeadingKeys: [breaker#suspicions, breaker#clearance, 'breaker#lifted#*'] }
-              'Null': { dynamodb:LeadingKeys: 'false' }
-          # To cancel is to write: nothing here stops an execution.
-          - Sid: PlanAndCancel
-            Effect: Allow
-            Action: dynamodb:PutItem
-            Resource: !GetAtt LeaseTable.Arn
-            Condition:
-              ForAllValues:StringLike: { dynamodb:LeadingKeys: [planned#*] }
+              ForAllValues:StringLike:
+                dynamodb:LeadingKeys: [quarantine#*, breaker#suspicions, breaker#clearance, 'breaker#lifted#*', planned#*]
               'Null': { dynamodb:LeadingKeys: 'false' }
           - Sid: AcknowledgeAlertTest
             Effect: Allow
@@ -4477,17 +4451,10 @@ Resources:
       PolicyDocument:
         Version: '2012-10-17'
         Statement:
-          - Sid: SealKey
+          # Seals a key. Enrolment then gives it to its first holder, in term 1 and in no other.
+          - Sid: Vault
             Effect: Allow
-            Action: kms:GenerateDataKey
-            Resource: !GetAtt CustodyKey.Arn
-            Condition:
-              ForAllValues:StringEquals: { kms:EncryptionContextKeys: [validator] }
-              'Null': { kms:EncryptionContext:validator: 'false' }
-          # Enrolment gives the key to its first holder, in term 1 and in no other.
-          - Sid: OpenVault
-            Effect: Allow
-            Action: kms:ReEncryptFrom
+            Action: [kms:GenerateDataKey, kms:ReEncryptFrom]
             Resource: !GetAtt CustodyKey.Arn
             Condition:
               ForAllValues:StringEquals: { kms:EncryptionContextKeys: [validator] }
@@ -4578,6 +4545,15 @@ Resources:
                   ]
               StringEquals: { dynamodb:Select: SPECIFIC_ATTRIBUTES }
               'Null': { dynamodb:LeadingKeys: 'false', dynamodb:Attributes: 'false' }
+          # Finds retired validators too, which the item fleet omits. Item names only.
+          - Sid: ListValidators
+            Effect: Allow
+            Action: dynamodb:Scan
+            Resource: !GetAtt LeaseTable.Arn
+            Condition:
+              ForAllValues:StringEquals: { dynamodb:Attributes: [pk] }
+              StringEquals: { dynamodb:Select: SPECIFIC_ATTRIBUTES }
+              'Null': { dynamodb:Attributes: 'false' }
           - Sid: StoreKeyAndConfig
             Effect: Allow
             Action: dynamodb:PutItem
@@ -4605,46 +4581,32 @@ Resources:
               ForAllValues:StringEquals:
                 dynamodb:Attributes: [pk, validator, lane, phase, watermark, claimed, attempt, version]
               'Null': { dynamodb:LeadingKeys: 'false', dynamodb:Attributes: 'false' }
-          # Enrolment refuses a key in KMS that is another one. Public halves only; a list of keys would not fit here.
-          - !If
-            - HasSigningKeys
-            - Sid: SeeSigningKeys
-              Effect: Allow
-              Action: kms:GetPublicKey
-              Resource: !Sub 'arn:${AWS::Partition}:kms:*:*:key/*'
-            - !Ref AWS::NoValue
-          # Enrolment refuses a table that is no lock.
-          - Sid: SeeTable
+          # Enrolment checks the table and the public half of a key in KMS; baton status checks for a running failover.
+          - Sid: Describe
             Effect: Allow
-            Action: dynamodb:DescribeTable
-            Resource: !GetAtt LeaseTable.Arn
-          # baton status tells whether a failover still runs.
-          - Sid: SeeRunning
-            Effect: Allow
-            Action: states:DescribeExecution
-            Resource: !Sub arn:${AWS::Partition}:states:${AWS::Region}:${AWS::AccountId}:execution:${AWS::StackName}-failover:*
-          - Sid: NeverStart
-            Effect: Deny
-            Action: [states:StartExecution, states:RedriveExecution]
-            Resource: '*'
-          - Sid: NeverApprove
-            Effect: Deny
-            Action: execute-api:Invoke
-            Resource: !Sub arn:${AWS::Partition}:execute-api:${AWS::Region}:${AWS::AccountId}:${ApprovalsApi}/*
-          # What a denial names it names whole: answers go through the approvals endpoint alone, and nobody decrypts.
-          - Sid: NeverWake
-            Effect: Deny
-            Action: [states:SendTaskSuccess, states:SendTaskFailure, states:SendTaskHeartbeat]
-            Resource: '*'
-          - Sid: NeverDecrypt
-            Effect: Deny
-            Action: kms:Decrypt
-            Resource: !GetAtt CustodyKey.Arn
-          # Both functions believe the name in their event, which only API Gateway may write.
-          - Sid: NeverPastEndpoint
-            Effect: Deny
-            Action: [lambda:InvokeFunction, lambda:InvokeAsync]
+            Action: [dynamodb:DescribeTable, states:DescribeExecution, !If [HasSigningKeys, kms:GetPublicKey, !Ref AWS::NoValue]]
             Resource:
+              - !GetAtt LeaseTable.Arn
+              - !Sub arn:${AWS::Partition}:states:${AWS::Region}:${AWS::AccountId}:execution:${AWS::StackName}-failover:*
+              # A list of keys would not fit.
+              - !If [HasSigningKeys, !Sub 'arn:${AWS::Partition}:kms:*:*:key/*', !Ref AWS::NoValue]
+          # The denials of RequesterPolicy and ApproverPolicy, merged to fit into the policy.
+          - Sid: NeverAct
+            Effect: Deny
+            Action:
+              - ssm:GetParametersByPath
+              - states:RedriveExecution
+              - states:SendTaskFailure
+              - states:SendTaskHeartbeat
+              - states:SendTaskSuccess
+              - states:StartExecution
+            Resource: '*'
+          - Sid: NeverAnswerOrDecrypt
+            Effect: Deny
+            Action: [execute-api:Invoke, kms:Decrypt, lambda:InvokeFunction, lambda:InvokeAsync]
+            Resource:
+              - !Sub arn:${AWS::Partition}:execute-api:*:*:${ApprovalsApi}/*
+              - !GetAtt CustodyKey.Arn
               - !Sub ${AnswerFunction.Arn}*
               - !Sub ${TakeRequestFunction.Arn}*
           # Whoever reads or writes these can press in everybody's name, close pages, or say that a machine is off.
@@ -4652,14 +4614,9 @@ Resources:
             Effect: Deny
             Action: ssm:*Parameter*
             Resource:
-              - !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:parameter/${AWS::StackName}/slack*
-              - !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:parameter/${AWS::StackName}/relay*
-              - !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:parameter/${AWS::StackName}/power/*
-          # IAM judges a read by path by the path alone.
-          - Sid: NeverReadByPath
-            Effect: Deny
-            Action: ssm:GetParametersByPath
-            Resource: '*'
+              - !Sub arn:${AWS::Partition}:ssm:*:*:parameter/${AWS::StackName}/slack*
+              - !Sub arn:${AWS::Partition}:ssm:*:*:parameter/${AWS::StackName}/relay*
+              - !Sub arn:${AWS::Partition}:ssm:*:*:parameter/${AWS::StackName}/power/*
   CarryPolicy:
     Type: AWS::IAM::ManagedPolicy
     Condition: CarriesTo
@@ -4728,18 +4685,6 @@ Resources:
             Resource:
               - !Sub arn:${AWS::Partition}:cloudformation:${AWS::Region}:${AWS::AccountId}:stack/${AWS::StackName}/*
               - !Sub arn:${AWS::Partition}:cloudformation:${AWS::Region}:aws:transform/*
-          - Sid: FindBucket
-            Effect: Allow
-            Action: cloudformation:DescribeStacks
-            Resource: !Sub arn:${AWS::Partition}:cloudformation:${AWS::Region}:${AWS::AccountId}:stack/aws-sam-cli-managed-default/*
-          # All SAM applications of a Region share this bucket. samconfig.toml sets s3_prefix to the stack's name.
-          - Sid: Artefacts
-            Effect: Allow
-            Action:
-              - s3:GetObject
-              - s3:GetObjectVersion
-              - s3:PutObject
-            Resource: !Sub arn:${AWS::Partition}:s3:::aws-sam-cli-managed-default-*/${AWS::StackName}/*
           # The tag tells the functions of this stack from those of a stack whose name begins alike.
           - Sid: Functions
             Effect: Allow
@@ -4775,18 +4720,21 @@ Resources:
             Effect: Allow
             Action: [kms:EnableKeyRotation, kms:PutKeyPolicy, kms:TagResource, kms:UntagResource, kms:UpdateKeyDescription]
             Resource: !GetAtt TableKey.Arn
-          - Sid: SeeRoles
-            Effect: Allow
-            Action: [iam:GetRole, iam:GetRolePolicy, iam:ListAttachedRolePolicies, iam:ListRolePolicies, iam:ListRoleTags]
-            Resource: !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:role/${AWS::StackName}-*
-          - Sid: SeePolicies
+          - Sid: SeeIam
             Effect: Allow
             Action:
               - iam:GetPolicy
               - iam:GetPolicyVersion
+              - iam:GetRole
+              - iam:GetRolePolicy
+              - iam:ListAttachedRolePolicies
               - iam:ListEntitiesForPolicy
               - iam:ListPolicyVersions
-            Resource: !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:policy/${AWS::StackName}-*
+              - iam:ListRolePolicies
+              - iam:ListRoleTags
+            Resource:
+              - !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:role/${AWS::StackName}-*
+              - !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:policy/${AWS::StackName}-*
           # Only within a boundary: without one, who writes a role's policy is an administrator. Who makes a role chooses its trust, so none is made here.
           - !If
             - HasBoundary
@@ -4852,7 +4800,9 @@ Resources:
             Effect: Deny
             Action:
               - execute-api:Invoke
+              - iam:DeleteRolePermissionsBoundary
               - lambda:InvokeFunction
+              - ssm:GetParametersByPath
               - ssm:SendCommand
               - states:RedriveExecution
               - states:SendTaskFailure
@@ -4860,23 +4810,14 @@ Resources:
               - states:SendTaskSuccess
               - states:StartExecution
             Resource: '*'
-          - Sid: NeverUnbound
-            Effect: Deny
-            Action: iam:DeleteRolePermissionsBoundary
-            Resource: '*'
           # Whoever reads or writes these can press in everybody's name, close pages, or say that a machine is off.
           - Sid: NeverSecrets
             Effect: Deny
             Action: ssm:*Parameter*
             Resource:
-              - !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:parameter/${AWS::StackName}/slack*
-              - !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:parameter/${AWS::StackName}/relay*
-              - !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:parameter/${AWS::StackName}/power/*
-          # IAM judges a read by path by the path alone.
-          - Sid: NeverReadByPath
-            Effect: Deny
-            Action: ssm:GetParametersByPath
-            Resource: '*'
+              - !Sub arn:${AWS::Partition}:ssm:*:*:parameter/${AWS::StackName}/slack*
+              - !Sub arn:${AWS::Partition}:ssm:*:*:parameter/${AWS::StackName}/relay*
+              - !Sub arn:${AWS::Partition}:ssm:*:*:parameter/${AWS::StackName}/power/*
 
   DeployerRole:
     Type: AWS::IAM::Role
@@ -4915,6 +4856,18 @@ Resources:
       PolicyDocument:
         Version: '2012-10-17'
         Statement:
+          - Sid: FindBucket
+            Effect: Allow
+            Action: cloudformation:DescribeStacks
+            Resource: !Sub arn:${AWS::Partition}:cloudformation:${AWS::Region}:${AWS::AccountId}:stack/aws-sam-cli-managed-default/*
+          # All SAM applications of a Region share this bucket. samconfig.toml sets s3_prefix to the stack's name.
+          - Sid: Artefacts
+            Effect: Allow
+            Action:
+              - s3:GetObject
+              - s3:GetObjectVersion
+              - s3:PutObject
+            Resource: !Sub arn:${AWS::Partition}:s3:::aws-sam-cli-managed-default-*/${AWS::StackName}/*
           - Sid: Workflow
             Effect: Allow
             Action:

@@ -1,4 +1,5 @@
 import { isSameSite, type NamedSite, type Site, siteName } from '../../core/config/site.ts';
+import { BatonError } from '../../core/errors.ts';
 import type { Admin, AdminSite } from './admin.ts';
 import { templateIn } from './ejected.ts';
 import { failed, step } from './step.ts';
@@ -13,8 +14,23 @@ export const sitesOf = (admin: Admin, nodes: readonly NamedSite[]): AdminSite[] 
   ...new Set(nodes.map((node) => admin.at(node))),
 ];
 
-const templatesAt = ({ home }: Admin, site: Site): ('reach' | 'machines')[] =>
-  isSameSite(site, home) ? ['machines'] : ['reach', 'machines'];
+/** A site's role STACK-reach-REGION-fence-test must fit into IAM's 64 characters. */
+export const maxHomeStackName = 32;
+
+/** @throws BatonError InputInvalid when the stack's name is too long for them. */
+const templatesAt = ({ home }: Admin, site: Site): ('reach' | 'machines')[] => {
+  if (home.stack.length > maxHomeStackName) {
+    throw new BatonError(
+      'InputInvalid',
+      `the stack name ${home.stack} has ${home.stack.length} characters, but the roles at ${siteName(site)} allow at most ${maxHomeStackName}. Nothing was changed`,
+      {
+        field: '--stack',
+        fix: 'Deploy a stack with a shorter name. To keep this one, update it with sam deploy and manage its nodes by hand (docs/add-a-node.md).',
+      },
+    );
+  }
+  return isSameSite(site, home) ? ['machines'] : ['reach', 'machines'];
+};
 
 export const siteLine = (admin: Admin, site: Site): string =>
   `${siteName(site)}: deploy ${templatesAt(admin, site)

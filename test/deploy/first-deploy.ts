@@ -1,4 +1,5 @@
 import { templateIn } from '../../cli/nodes/ejected.ts';
+import { maxHomeStackName } from '../../cli/nodes/sites.ts';
 import { type Resolved, resolveTemplate, type Template } from '../../local/template/index.ts';
 import { root } from '../../runtime/installation.ts';
 import { execute } from '../asl/bench.ts';
@@ -25,42 +26,57 @@ const limits = [
   ['AWS::IAM::Role', 'Policies', 10_240 - spare],
   ['AWS::IAM::Role', 'AssumeRolePolicyDocument', 2_048],
   ['AWS::IAM::Role', 'RoleName', 64],
+  ['AWS::Serverless::Function', 'FunctionName', 64],
   ['AWS::KMS::Key', 'KeyPolicy', 32_768 - spare],
 ] as const;
 
 const tooLongIn = ({ resources }: Resolved): Finding[] =>
   Object.entries(resources).flatMap(([id, { Type, Properties }]) =>
     limits.flatMap(([type, property, most]) => {
-      const { length } = JSON.stringify(Properties[property] ?? '');
+      const value = Properties[property] ?? '';
+      const { length } = typeof value === 'string' ? value : JSON.stringify(value);
       return type === Type && length > most
         ? [finding('TooLong', id, `${property} has ${length} characters: at most ${most} fit`)]
         : [];
     }),
   );
 
-/** With a long name in a long Region, and few to many signing keys. */
-export const lengthFindings = (template: Template): Finding[] => {
-  const site = { region: 'ap-southeast-1', account: '123456789012' };
-  const key = `arn:aws:kms:${site.region}:${site.account}:key/00000000-0000-4000-8000-000000000000`;
+/** The function RequestApproval has a name of 64 characters then, which is Lambda's limit. */
+const maxStackName = 47;
+
+/** The longest Region of each partition. */
+const longRegions = ['ap-southeast-1', 'cn-northwest-1', 'us-gov-west-1'];
+
+const lengthsIn = (template: Template, region: string, keys: number): Finding[] => {
+  const site = { region, account: '123456789012' };
+  const { partition } = resolveTemplate(template, { ...site, stack: 'b', parameters: {} });
+  const key = `arn:${partition}:kms:${region}:${site.account}:key/00000000-0000-4000-8000-000000000000`;
   const options = {
     SlackEnabled: 'true',
     RelayEnabled: 'true',
     DrillsEnabled: 'true',
-    PermissionsBoundaryArn: `arn:aws:iam::${site.account}:policy/boundary`,
+    CarryToKeyArn: key,
+    NodeRolePrefix: 'n'.repeat(40),
+    PermissionsBoundaryArn: `arn:${partition}:iam::${site.account}:policy/${'b'.repeat(128)}`,
+    SigningKeyArns: Array<string>(keys).fill(key).join(),
   };
-  return [0, 8, 9, 11, 48].flatMap((keys) => {
-    const home = resolveTemplate(template, {
-      ...site,
-      stack: 'b'.repeat(24),
-      parameters: { ...options, SigningKeyArns: Array<string>(keys).fill(key).join() },
-    });
-    const others =
-      'FenceRoleArn' in home.outputs
-        ? stacksFor(home, 'hub-1', [{ ...site, id: 'mi-0b0b0000000000002' }])
-        : [];
-    return [home, ...others].flatMap(tooLongIn);
-  });
+  const known = treeAt(template.tree, 'Parameters');
+  const parameters = Object.fromEntries(Object.entries(options).filter(([name]) => name in known));
+  const named = (length: number): Resolved =>
+    resolveTemplate(template, { ...site, stack: 'b'.repeat(length), parameters });
+  const home = named(maxStackName);
+  const others =
+    'FenceRoleArn' in home.outputs
+      ? stacksFor(named(maxHomeStackName), 'hub-1', [{ ...site, id: 'mi-0b0b0000000000002' }])
+      : [];
+  return [home, ...others].flatMap(tooLongIn);
 };
+
+/** With the longest names, and few to many signing keys. */
+export const lengthFindings = (template: Template): Finding[] => [
+  ...longRegions.flatMap((region) => lengthsIn(template, region, 8)),
+  ...[0, 9, 11, 48].flatMap((keys) => lengthsIn(template, 'ap-southeast-1', keys)),
+];
 
 export const bodyFindings = (): Finding[] =>
   smallTemplates

@@ -58,22 +58,22 @@ const keysOf = (input: Input): string[] => {
 /** Top-level attributes that an expression names; every name in it is written #name. */
 const namesIn = (input: Input): readonly string[] => {
   const names = context(input['ExpressionAttributeNames']);
-  const parts = ['ConditionExpression', 'UpdateExpression', 'ProjectionExpression'].map((part) =>
-    String((input[part] as string | undefined) ?? ''),
+  const parts = ['Condition', 'Update', 'Projection', 'Filter'].map((part) =>
+    String((input[`${part}Expression`] as string | undefined) ?? ''),
   );
   return [...parts.join(' ').matchAll(/(?<![.\w])#\w+/g)].map(([name]) => names[name] ?? name);
 };
 
 const attributesOf = (action: string, input: Input): Context => {
   const projected = input['ProjectionExpression'] !== undefined;
-  if (['GetItem', 'BatchGetItem'].includes(action) && !projected) {
+  if (['GetItem', 'BatchGetItem', 'Scan'].includes(action) && !projected) {
     return { 'dynamodb:Select': 'ALL_ATTRIBUTES' };
   }
   const all = [...new Set(['pk', ...Object.keys(context(input['Item'])), ...namesIn(input)])];
   const { ReturnValues: returned } = input;
   return {
     'dynamodb:Attributes': all,
-    ...(action === 'GetItem' ? { 'dynamodb:Select': 'SPECIFIC_ATTRIBUTES' } : {}),
+    ...(['GetItem', 'Scan'].includes(action) ? { 'dynamodb:Select': 'SPECIFIC_ATTRIBUTES' } : {}),
     ...(typeof returned === 'string' ? { 'dynamodb:ReturnValues': returned } : {}),
   };
 };
@@ -88,7 +88,10 @@ const dynamo = (stack: Stack, { action, input }: Call): Asked[] => {
   const item = {
     action: `dynamodb:${action}`,
     resource: tableArn(stack),
-    context: { 'dynamodb:LeadingKeys': keysOf(input), ...attributesOf(action, input) },
+    context: {
+      ...(action === 'Scan' ? {} : { 'dynamodb:LeadingKeys': keysOf(input) }),
+      ...attributesOf(action, input),
+    },
   };
   return 'LeaseTable' in stack.resolved.resources
     ? [item, through(stack, 'dynamodb', 'Decrypt')]

@@ -40,17 +40,13 @@ const wholeResource: Readonly<Record<string, string>> = {
   'DoctorPolicy SeeParameters': noResources,
   'NodePolicy NeverMeasure': noResources,
   'RequesterPolicy NeverStart': whole,
-  'DeployerPolicy NeverReadByPath': whole,
   'RequesterPolicy NeverWake': whole,
   'RequesterPolicy NeverReadByPath': whole,
   'ApproverPolicy NeverReadByPath': whole,
-  'CustodianPolicy NeverReadByPath': whole,
   'ApproverPolicy NeverStart': whole,
   'ApproverPolicy NeverWake': whole,
-  'CustodianPolicy NeverStart': whole,
-  'CustodianPolicy NeverWake': whole,
+  'CustodianPolicy NeverAct': whole,
   'DeployerPolicy NeverAct': whole,
-  'DeployerPolicy NeverUnbound': whole,
 };
 
 /** ARNs with a star in them, by what comes before the first one. */
@@ -79,6 +75,8 @@ const partResource: Readonly<Record<string, string>> = {
   'arn:aws:lambda:us-east-1:123456789012:function:baton-': 'functions of this stack',
   'arn:aws:ssm:us-east-1:123456789012:parameter/baton/':
     'the secrets of power, each named by its node; or all secrets, denied',
+  'arn:aws:ssm:*:*:parameter/': 'the secrets, denied; stars keep the policy within its size limit',
+  'arn:aws:execute-api:*:*:': 'the whole of one API, denied',
   'arn:aws:scheduler:us-east-1:123456789012:schedule/default/baton-': 'schedules of this stack',
   'arn:aws:events:us-east-1:123456789012:rule/baton-': 'rules of this stack',
   'arn:aws:cloudwatch:us-east-1:123456789012:alarm:baton-': 'alarms of this stack',
