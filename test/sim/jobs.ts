@@ -1,4 +1,6 @@
 import { live, replayFlags, type Outcome } from './life.ts';
+import { addCounts, type CommandCounts } from './operator/operator.ts';
+import { runOperator } from './operator/run.ts';
 import { pairs, singles } from './singles.ts';
 import { swarmOptions } from './swarm.ts';
 import type { WorldOptions } from './world.ts';
@@ -7,6 +9,8 @@ import type { WorldOptions } from './world.ts';
 
 export interface Batch {
   readonly seeds: number;
+  /** Runs with two stacks and a careless operator. Their seeds also begin at `from`. */
+  readonly operatorSeeds: number;
   readonly from: number;
   readonly singles: boolean;
   readonly pairs: boolean;
@@ -20,6 +24,7 @@ export interface Failure {
 
 export interface Tally {
   seeds: number;
+  operatorSeeds: number;
   singles: number;
   pairs: number;
   sites: number;
@@ -31,12 +36,14 @@ export interface Tally {
   faults: number;
   /** How executions ended. */
   readonly ends: Record<string, number>;
+  readonly commands: CommandCounts;
   readonly failures: Failure[];
   seedsMs: number;
 }
 
 export const emptyTally = (): Tally => ({
   seeds: 0,
+  operatorSeeds: 0,
   singles: 0,
   pairs: 0,
   sites: 0,
@@ -46,6 +53,7 @@ export const emptyTally = (): Tally => ({
   signatures: 0,
   faults: 0,
   ends: {},
+  commands: {},
   failures: [],
   seedsMs: 0,
 });
@@ -128,5 +136,16 @@ export const runBatch = async (
     await turn();
   }
   tally.seedsMs = nowMs() - startMs;
+  for (
+    let seed = batch.from + share.index;
+    seed < batch.from + batch.operatorSeeds && tally.failures.length < maxFailures;
+    seed += share.of
+  ) {
+    const outcome = await runOperator(seed);
+    add(tally, outcome, `--operator --seed ${seed}`, onFailure);
+    addCounts(tally.commands, outcome.commands);
+    tally.operatorSeeds += 1;
+    await turn();
+  }
   return tally;
 };

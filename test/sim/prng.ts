@@ -37,6 +37,12 @@ export class Prng {
     return found;
   }
 
+  /** Picks in proportion to `weight`. */
+  weighted<T extends { readonly weight: number }>(list: readonly T[]): T {
+    let left = this.next() * list.reduce((sum, { weight }) => sum + weight, 0);
+    return list.find(({ weight }) => (left -= weight) < 0) ?? this.pick(list);
+  }
+
   hex(bytes: number): string {
     let text = '';
     for (let index = 0; index < bytes; index += 1) {

@@ -5,12 +5,15 @@ import { readPlanned } from './faults.ts';
 import { runActiveActive } from './active-active-run.ts';
 import { emptyTally, runBatch, type Batch, type Failure, type Share, type Tally } from './jobs.ts';
 import { live, type Outcome } from './life.ts';
+import { addCounts, type CommandCounts } from './operator/operator.ts';
+import { runOperator } from './operator/run.ts';
 import { scenarioNamed } from './scenarios.ts';
 import { swarmOptions } from './swarm.ts';
 
 /**
  * npm run sim -- [--seed N [--scenario S] [--fault F]…] [--seeds N] [--from N] [--singles] [--pairs] [--ci] [--workers N] [--verbose]
  * npm run sim -- --gate [--seed N [--fault F]…] [--seeds N] [--from N] [--plant NAME]: active-active.
+ * npm run sim -- --operator [--seed N] [--seeds N] [--from N]: only the runs with random commands.
  * Exit 1 when something was violated; the last line is one JSON object.
  */
 
@@ -26,6 +29,7 @@ const { values } = parseArgs({
     ci: { type: 'boolean', default: false },
     workers: { type: 'string', default: '1' },
     gate: { type: 'boolean', default: false },
+    operator: { type: 'boolean', default: false },
     plant: { type: 'string' },
     verbose: { type: 'boolean', default: false },
   },
@@ -49,7 +53,13 @@ const showFailure = ({ replay, violations, lines }: Failure): void => {
   console.log(`SEED=${seed} npm run sim -- ${replay}`);
 };
 
+const showCommands = (commands: CommandCounts): void => {
+  const rows = Object.entries(commands).toSorted(([a], [b]) => a.localeCompare(b));
+  if (rows.length > 0) console.table(Object.fromEntries(rows));
+};
+
 const runOne = async (seed: number): Promise<Outcome> => {
+  if (values.operator) return runOperator(seed);
   if (values.scenario === undefined) return live(swarmOptions(seed));
   return live({
     seed,
@@ -92,6 +102,7 @@ const sum = (tallies: readonly Tally[]): Tally => {
   for (const one of tallies) {
     for (const key of [
       'seeds',
+      'operatorSeeds',
       'singles',
       'pairs',
       'events',
@@ -107,6 +118,7 @@ const sum = (tallies: readonly Tally[]): Tally => {
     for (const [end, count] of Object.entries(one.ends)) {
       all.ends[end] = (all.ends[end] ?? 0) + count;
     }
+    addCounts(all.commands, one.commands);
     all.failures.push(...one.failures);
   }
   return all;
@@ -123,7 +135,8 @@ const batchOf = (): Batch => {
           : usualSeeds
       : Number(values.seeds);
   return {
-    seeds,
+    seeds: values.operator ? 0 : seeds,
+    operatorSeeds: values.operator ? seeds : 0,
     from: Number(values.from),
     singles: values.singles || values.ci,
     pairs: values.pairs || values.ci,
@@ -141,6 +154,7 @@ const runMany = async (): Promise<boolean> => {
           Array.from({ length: workers }, (_, index) => inWorker(batch, { index, of: workers })),
         );
   const { failures, seedsMs, virtualMs, ...all } = sum(tallies);
+  showCommands(all.commands);
   const told = {
     ...all,
     violations: failures.length,

@@ -1,0 +1,165 @@
+import { mkdirSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { voteTypes, type Proposal, type Vote } from '../../../chains/cometbft/privval/read.ts';
+import type { Driver, DriverOptions } from '../../../chains/driver.ts';
+import { nodeOf } from '../../../chains/systemd/config.ts';
+import { SystemdDriver } from '../../../chains/systemd/driver.ts';
+import { Systemctl, type Ran } from '../../../runtime/commands.ts';
+import type { Daemon } from '../guard-run.ts';
+import type { Machine } from '../machine.ts';
+import type { Proc } from '../proc.ts';
+import { Docker } from './docker.ts';
+import { currentMachine, type Exec } from './sandbox.ts';
+import { Signer } from './signer.ts';
+import { failure, printed, Systemd, unitName, type After } from './systemd.ts';
+
+/** A machine's validator of kind `systemd`: the real driver over a fake systemd and Docker. */
+
+export interface DaemonOptions {
+  /** A real folder of this machine's own. */
+  readonly folder: string;
+  /** Called when the guard starts a program that has no fake. */
+  readonly onUnknownProgram: (commandLine: string) => void;
+}
+
+/** As guard/main.ts sets it. */
+const systemctlTimeoutMs = 3_000;
+
+export class SystemdDaemon implements Daemon {
+  readonly guardFile: Daemon['guardFile'];
+  /** Null if the unit runs the validator directly. */
+  readonly docker: Docker | null;
+  readonly #machine: Machine;
+  readonly #options: DaemonOptions;
+  readonly #keyDir: string;
+  readonly #signer: Signer;
+  #systemd: Systemd;
+  #kernel: Proc | null = null;
+
+  constructor(machine: Machine, options: DaemonOptions) {
+    const { random } = machine.options;
+    this.#machine = machine;
+    this.#options = options;
+    this.#keyDir = join(options.folder, 'run');
+    const stateDir = join(options.folder, 'state');
+    mkdirSync(stateDir, { recursive: true });
+    const after = this.#after;
+    const shutdownMs = random.pick([random.between(50, 400), random.between(1_000, 9_000), null]);
+    const signer = new Signer({ keyDir: this.#keyDir, after, shutdownMs });
+    this.#signer = signer;
+    this.docker = random.chance(0.8)
+      ? new Docker({ signer, after, random, restarts: random.chance(0.3) })
+      : null;
+    this.#systemd = this.#newSystemd();
+    this.guardFile = {
+      unit: unitName,
+      paths: { keyDir: this.#keyDir, stateDir },
+      chain: {
+        kind: 'systemd',
+        healthCommand: ['health'],
+        readinessCommand: ['ready'],
+        watermarkCommand: random.chance(0.5) ? ['last-slot'] : null,
+        stateCheckCommand: null,
+      },
+    };
+  }
+
+  get publicKey(): string | null {
+    return this.#signer.publicKey;
+  }
+
+  readonly #after: After = (lengthMs, act) => {
+    const kernel = this.#kernel;
+    this.#machine.options.scheduler.after(lengthMs, `${this.#machine.name} machine`, () => {
+      kernel?.deliver(act);
+    });
+  };
+
+  #newSystemd(): Systemd {
+    return new Systemd(this.docker ?? this.#signer, this.#after, () => this.#machine.nodeMasked);
+  }
+
+  createDriver(options: Omit<DriverOptions, 'systemctl'>): Driver {
+    const { config } = options;
+    return new SystemdDriver({
+      ...options,
+      config: { ...config, chain: nodeOf(config.chain) },
+      systemctl: new Systemctl({
+        timeoutMs: systemctlTimeoutMs,
+        cgroupsEmpty: () => !this.#systemd.isRunning,
+      }),
+    });
+  }
+
+  hostGuard<T>(proc: Proc, guard: () => T): T {
+    const { scheduler, random } = this.#machine.options;
+    const exec: Exec = (argv, timeoutMs, reply) => {
+      const end = (result: Ran | null): void => {
+        if (timeout.fire === null) return;
+        scheduler.cancel(timeout);
+        proc.deliver(() => {
+          reply(result);
+        });
+      };
+      const timeout = scheduler.after(timeoutMs, proc.name, () => {
+        end(null);
+      });
+      this.#after(random.between(3, 30), () => {
+        if (!this.#run(argv, end)) this.#options.onUnknownProgram(argv.join(' '));
+      });
+    };
+    return currentMachine.run(exec, guard);
+  }
+
+  #run([program, ...args]: readonly string[], reply: (result: Ran) => void): boolean {
+    const { synced, options } = this.#machine;
+    switch (program) {
+      case 'systemctl':
+        return this.#systemd.systemctl(args, reply);
+      case '/usr/bin/docker':
+        return this.docker?.docker(args, reply) === true;
+      case 'health':
+        reply(printed(JSON.stringify({ synced, height: options.head() - (synced ? 0 : 10) })));
+        return true;
+      case 'ready':
+        reply(this.publicKey === null ? failure : printed());
+        return true;
+      case 'last-slot':
+        reply(printed(String(this.#signer.lastSlot)));
+        return true;
+      default:
+        return false;
+    }
+  }
+
+  /** Its duty is one vote for each height. */
+  ask(duty: Vote | Proposal): void {
+    const isDue = duty.kind === 'vote' && duty.type === voteTypes.precommit;
+    if (!isDue || this.docker?.isPaused === true) return;
+    const key = this.#signer.sign(Number(duty.height));
+    if (key !== null) this.#machine.options.onSigned({ ...duty, round: 0 }, '', key);
+  }
+
+  fence(): boolean {
+    this.#systemd.kill();
+    if (this.docker?.isHung === false) this.docker.kill();
+    return this.docker?.isHung !== true;
+  }
+
+  onBoot(): void {
+    this.#kernel = this.#machine.program('kernel');
+    this.#systemd = this.#newSystemd();
+    this.docker?.onBoot();
+  }
+
+  onPowerLoss(): void {
+    this.#signer.vanish();
+    rmSync(this.#keyDir, { recursive: true, force: true });
+  }
+
+  /** The unit is bound to the guard's, and the key folder is the guard's RuntimeDirectory. */
+  onGuardExit(): void {
+    this.#systemd.stop();
+    rmSync(this.#keyDir, { recursive: true, force: true });
+  }
+}

@@ -1,0 +1,45 @@
+import { hostFaults } from '../faults.ts';
+import type { Machine } from '../machine.ts';
+import { strike } from '../strike.ts';
+import { SystemdDaemon } from './daemon.ts';
+import type { Shared } from './stack.ts';
+
+/** Machines go off, freeze and return at random moments, whatever the operator is doing. */
+
+const disturbContainer = (machine: Machine, lengthMs: number): void => {
+  const docker = machine.daemon instanceof SystemdDaemon ? machine.daemon.docker : null;
+  if (!docker) return;
+  const { random, scheduler, say } = machine.options;
+  if (random.chance(0.5)) {
+    say(`${machine.name}: docker pause.`);
+    docker.pause(lengthMs);
+    return;
+  }
+  say(`${machine.name}: Docker hangs.`);
+  docker.isHung = true;
+  scheduler.after(lengthMs, `${machine.name} machine`, () => {
+    docker.isHung = false;
+  });
+};
+
+const startOutage = ({ machines, random, scheduler, log }: Shared): void => {
+  const signing = machines.filter((machine) => machine.canSign());
+  const machine = random.pick(signing.length > 0 && random.chance(0.75) ? signing : machines);
+  const lengthMs = random.between(2_000, random.chance(0.5) ? 20_000 : 120_000);
+  if (machine.daemon && random.chance(0.25)) disturbContainer(machine, lengthMs);
+  else if (random.chance(0.5)) strike(machine, random.pick(['powerOff', 'freeze']), lengthMs);
+  else strike(machine, random.pick(hostFaults), lengthMs);
+  scheduler.after(lengthMs, 'repair', () => {
+    log(`${machine.name} is repaired.`);
+    machine.heal();
+  });
+};
+
+/** Goes on until faults are disabled. */
+export const drawOutages = (shared: Shared, meanGapMs: number): void => {
+  shared.scheduler.after(shared.random.between(0, 2 * meanGapMs), 'outage', () => {
+    if (!shared.faults.enabled) return;
+    startOutage(shared);
+    drawOutages(shared, meanGapMs);
+  });
+};

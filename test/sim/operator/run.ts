@@ -1,0 +1,152 @@
+import { Chain } from '../chain.ts';
+import { familyKinds, Faults } from '../faults.ts';
+import type { Outcome } from '../life.ts';
+import type { Machine } from '../machine.ts';
+import { Prng } from '../prng.ts';
+import { Scheduler } from '../scheduler.ts';
+import { Wire } from '../wire.ts';
+import { Checker } from './checker.ts';
+import { prepareApply, prepareSeal, type Target } from './commands.ts';
+import { firstKey } from './keys.ts';
+import { Operator, type CommandCounts } from './operator.ts';
+import { drawOutages } from './outages.ts';
+import { inSandbox } from './sandbox.ts';
+import { Stack, type Shared } from './stack.ts';
+import { firstId, ids, watchedKey, type Policy } from './validators.ts';
+
+/**
+ * One operator run: two stacks on one chain. One validator is enrolled and signs. Then commands,
+ * outages and faults are drawn from the seed, and in the end every machine returns.
+ */
+
+export interface OperatorOutcome extends Outcome {
+  readonly commands: CommandCounts;
+}
+
+const steps = 16;
+const maxWorkMs = 240_000;
+const firstSignatureMs = 40_000;
+/** Long enough for a returned machine to read its lease and sign. */
+const aftermathMs = 12_000;
+
+const drawPolicy = (random: Prng): Policy => {
+  const kind = random.chance(0.3) ? 'systemd' : 'cometbft';
+  const onControlPlaneLoss = random.chance(0.15) ? 'hold' : 'stop';
+  // A lapsed lease proves nothing of a daemon that signs on while its guard is frozen.
+  const mayLapse = kind === 'cometbft' && onControlPlaneLoss === 'stop';
+  const optional = ['stopped', 'powered-off', 'attested', ...(mayLapse ? ['lapsed'] : [])];
+  const evidence = ['relinquished', ...optional.filter(() => random.chance(0.5))];
+  const mode = random.chance(0.8) ? 'auto' : 'approve';
+  return { kind, mode, evidence, power: evidence.includes('powered-off'), onControlPlaneLoss };
+};
+
+/** Rarer than in the other runs, or few chains of commands would get through. */
+const drawFaultChances = (random: Prng): Record<string, number> =>
+  Object.fromEntries(
+    (['sdk', 'task'] as const).flatMap((family) =>
+      familyKinds[family]
+        .filter(() => random.chance(0.25))
+        .map((kind) => [`${family}.${kind}`, 0.015 * random.next() ** 2]),
+    ),
+  );
+
+const createShared = (seed: number, random: Prng, folder: string, lines: string[]): Shared => {
+  const scheduler = new Scheduler();
+  const faults = new Faults({ planned: [], chances: drawFaultChances(random), random });
+  const wire = new Wire({ scheduler, random, faults });
+  const machines: Machine[] = [];
+  const log = (message: string): void => {
+    const line = message.replaceAll(folder, '.');
+    scheduler.mix(line);
+    lines.push(`${(scheduler.nowMs / 1_000).toFixed(3)} s  ${line}`);
+  };
+  const chain = new Chain({
+    scheduler,
+    random,
+    wire,
+    machines: () => machines,
+    maxViewLag: 1,
+    quarrel: 0.5,
+    watchedKey,
+  });
+  const checker = new Checker(log);
+  return { seed, folder, scheduler, random, faults, wire, chain, checker, machines, log };
+};
+
+const enrolFirst = async (shared: Shared, target: Target): Promise<void> => {
+  const installer = new Operator(shared, [target]);
+  await installer.type('seal', target, prepareSeal(target, firstKey, false));
+  await installer.type('apply', target, prepareApply(target, firstKey));
+};
+
+const watchEveryMinute = (shared: Shared, stack: Stack, afterMs: number): void => {
+  shared.scheduler.after(afterMs, 'schedule', () => {
+    for (const vantage of ['east', 'west'])
+      void stack.lambda.invoke('Watch', { vantage }, undefined);
+    watchEveryMinute(shared, stack, 60_000);
+  });
+};
+
+const simulate = async (seed: number, random: Prng, folder: string): Promise<OperatorOutcome> => {
+  const lines: string[] = [];
+  const shared = createShared(seed, random, folder, lines);
+  const { scheduler, faults, chain, checker, machines, log } = shared;
+  const policy = drawPolicy(random);
+  const [oldStack, newStack] = [new Stack('old', shared), new Stack('new', shared)];
+  const first = { stack: oldStack, otherStack: newStack, id: firstId, policy, random, folder };
+  const targets = ids.flatMap((id): Target[] => [
+    { ...first, id },
+    { ...first, id, stack: newStack, otherStack: oldStack },
+  ]);
+  const operator = new Operator(shared, targets);
+  const runFor = (lengthMs: number, isOver: () => boolean): Promise<boolean> =>
+    scheduler.run(scheduler.nowMs + lengthMs, isOver, () => {
+      checker.checkSigners(machines);
+    });
+
+  log(`Policy: ${JSON.stringify(policy)}`);
+  faults.enabled = false;
+  chain.start();
+  void enrolFirst(shared, first);
+  if (!(await runFor(firstSignatureMs, () => checker.signatures > 0))) {
+    checker.violate('the first validator never signed');
+  }
+
+  faults.enabled = true;
+  if (policy.kind === 'cometbft' && random.chance(0.15)) {
+    log('The chain needs key-a from now on.');
+    chain.need();
+  }
+  if (random.chance(0.15)) watchEveryMinute(shared, oldStack, 0);
+  drawOutages(shared, random.between(5_000, 30_000));
+  let isDone = false;
+  void operator.work(steps).then(() => {
+    isDone = true;
+  });
+  await runFor(maxWorkMs, () => isDone || checker.violations.length > 0);
+
+  log('Every machine is repaired.');
+  faults.enabled = false;
+  for (const machine of machines) machine.heal();
+  await runFor(aftermathMs, () => false);
+  scheduler.end();
+  return {
+    violations: checker.violations,
+    hash: scheduler.hash,
+    events: scheduler.events,
+    virtualMs: scheduler.nowMs,
+    lines,
+    seen: faults.seen,
+    struck: faults.struck,
+    ends: [oldStack, newStack].flatMap(({ states }) =>
+      [...states.executions.values()].map(({ status, error }) => error || status),
+    ),
+    signatures: checker.signatures,
+    commands: operator.counts,
+  };
+};
+
+export const runOperator = (seed: number): Promise<OperatorOutcome> => {
+  const random = new Prng(seed);
+  return inSandbox(random, (folder) => simulate(seed, random, folder));
+};
