@@ -22,7 +22,7 @@ const templatesAt = ({ home }: Admin, site: Site): ('reach' | 'machines')[] => {
   if (home.stack.length > maxHomeStackName) {
     throw new BatonError(
       'InputInvalid',
-      `the stack name ${home.stack} has ${home.stack.length} characters, but the roles at ${siteName(site)} allow at most ${maxHomeStackName}. Nothing was changed`,
+      `the stack name ${home.stack} has ${home.stack.length} characters, but the roles at ${siteName(site)} allow at most ${maxHomeStackName}`,
       {
         field: '--stack',
         fix: 'Deploy a stack with a shorter name. To keep this one, update it with sam deploy and manage its nodes by hand (docs/add-a-node.md).',
