@@ -10,14 +10,27 @@ import { type Finding, finding, treeAt } from './finding.ts';
 
 export const smallTemplates = ['reach', 'machines', 'node'] as const;
 
-export const samconfigFindings = (text: string): Finding[] => [
-  ...[...text.matchAll(/^\[(?!default\.)(\w+)/gm)].map(([, name = '']) =>
-    finding('SecondEnvironment', name, 'it would have no Region, and tags of its own'),
-  ),
-  ...(/^\s*parameter_overrides/m.test(text)
-    ? [finding('ParameterOverridden', 'samconfig.toml', 'a plain sam deploy would set it back')]
-    : []),
-];
+/** The stack that each environment has deployed since the first release. */
+const environments = { default: 'baton', dev: 'baton-dev', prod: 'baton' };
+
+export const samconfigFindings = (text: string): Finding[] =>
+  Object.entries(environments).flatMap(([name, stack]) => {
+    const table = text.split(/^\[/m).find((part) => part.startsWith(`${name}.deploy.parameters]`));
+    if (table === undefined) {
+      return [finding('EnvironmentMissing', name, `sam deploy --config-env ${name} would fail`)];
+    }
+    const setting = (key: string): string =>
+      new RegExp(`^${key} = "(.*)"$`, 'm').exec(table)?.[1] ?? '';
+    const resets = name === 'default' ? /./ : /DryRun=true|ApprovalRequired/;
+    const checks = [
+      [setting('stack_name') !== stack, 'StackRenamed', `it must deploy ${stack}`],
+      [setting('s3_prefix') !== stack, 'PrefixDiffers', `the deployer writes only below ${stack}`],
+      [resets.test(setting('parameter_overrides')), 'ParameterReset', 'each deploy would reset it'],
+    ] as const;
+    return checks.flatMap(([wrong, code, message]) =>
+      wrong ? [finding(code, name, message)] : [],
+    );
+  });
 
 /** CloudFormation's random endings are a character longer than ours. */
 const spare = 40;
@@ -55,6 +68,7 @@ const lengthsIn = (template: Template, region: string, keys: number): Finding[] 
     SlackEnabled: 'true',
     RelayEnabled: 'true',
     DrillsEnabled: 'true',
+    LegacyRequesterRights: 'true',
     CarryToKeyArn: key,
     NodeRolePrefix: 'n'.repeat(40),
     PermissionsBoundaryArn: `arn:${partition}:iam::${site.account}:policy/${'b'.repeat(128)}`,
