@@ -30,7 +30,7 @@ Metadata:
       - Label: { default: A vantage in another Region }
         Parameters: [Mode, VantageName, HomeRegion, HomeTableArn, HomeTableKeyArn, HomeStateMachineArn]
       - Label: { default: Upgrading and moving }
-        Parameters: [CanaryValidators, CarryToKeyArn, CarryFromRoleArn]
+        Parameters: [CanaryValidators, LegacyRequesterRights, CarryToKeyArn, CarryFromRoleArn]
       - Label: { default: Costs }
         Parameters: [WatchMemoryMb, WatchShards, ValidatorsMeasured, LogRetentionDays, RunbooksUrl]
 
@@ -215,6 +215,14 @@ Parameters:
     Default: none
     AllowedPattern: '^[a-z0-9-]{1,40}(,[a-z0-9-]{1,40}){0,19}$'
     ConstraintDescription: none, or up to 20 validators separated by commas
+  LegacyRequesterRights:
+    Type: String
+    Description: >-
+      true: the first release's command line can start failovers and alert tests while you migrate. The cost: a requester can start a failover
+      in any name, or as an automatic one, and so bypass the second person. Anyone with sns:Publish can forge alerts and close pages. Fencing
+      still applies. Set it back to false afterwards.
+    Default: 'false'
+    AllowedValues: ['true', 'false']
   CarryToKeyArn:
     Type: String
     Description: While you move keys to another stack in this Region, the CustodyKeyArn of that stack (docs/retire.md). Otherwise empty.
@@ -338,6 +346,7 @@ Conditions:
   # The commas give the list a ninth place. More than eight keys would not fit into a policy.
   ManySigningKeys: !Not [!Equals [!Select [8, !Split [',', !Join ['', [!Join [',', !Ref SigningKeyArns], ',,,,,,,,']]]], '']]
   HasCanaries: !And [!Condition Home, !Not [!Equals [!Ref CanaryValidators, none]]]
+  HasLegacyRights: !And [!Condition Home, !Equals [!Ref LegacyRequesterRights, 'true']]
   CarriesTo: !And [!Condition Home, !Not [!Equals [!Ref CarryToKeyArn, '']]]
   CarriesFrom: !Not [!Equals [!Ref CarryFromRoleArn, '']]
   HasPowerNetwork: !And [!Condition Home, !Not [!Equals [!Join ['', !Ref PowerSubnetIds], '']]]
@@ -448,26 +457,29 @@ Resources:
             Resource: !Ref Topic
             Condition:
               StringEquals: { aws:SourceAccount: !Ref AWS::AccountId }
-          # A message on this topic can close a page.
-          - Sid: OnlyBaton
-            Effect: Deny
-            Principal: '*'
-            Action: sns:Publish
-            Resource: !Ref Topic
-            Condition:
-              Bool: { aws:PrincipalIsAWSService: 'false' }
-              ArnNotEquals:
-                aws:PrincipalArn:
-                  - !GetAtt WatchRole.Arn
-                  - !If [Home, !GetAtt SurveyRole.Arn, !Ref AWS::NoValue]
-                  - !If [Home, !GetAtt StartOnAlarmRole.Arn, !Ref AWS::NoValue]
-                  - !If [Home, !GetAtt FailoverRole.Arn, !Ref AWS::NoValue]
-                  - !If [Home, !GetAtt RequestApprovalRole.Arn, !Ref AWS::NoValue]
-                  - !If [Home, !GetAtt ConcludeRole.Arn, !Ref AWS::NoValue]
-                  - !If [Home, !GetAtt TakeRequestRole.Arn, !Ref AWS::NoValue]
-                  - !If [Home, !GetAtt AnswerRole.Arn, !Ref AWS::NoValue]
-                  - !If [HasSlack, !GetAtt SlackRole.Arn, !Ref AWS::NoValue]
-                  - !If [HasAlertTest, !GetAtt AlertTestRole.Arn, !Ref AWS::NoValue]
+          # A message on this topic can close a page. Legacy requesters publish under roles whose names are unknown here.
+          - !If
+            - HasLegacyRights
+            - !Ref AWS::NoValue
+            - Sid: OnlyBaton
+              Effect: Deny
+              Principal: '*'
+              Action: sns:Publish
+              Resource: !Ref Topic
+              Condition:
+                Bool: { aws:PrincipalIsAWSService: 'false' }
+                ArnNotEquals:
+                  aws:PrincipalArn:
+                    - !GetAtt WatchRole.Arn
+                    - !If [Home, !GetAtt SurveyRole.Arn, !Ref AWS::NoValue]
+                    - !If [Home, !GetAtt StartOnAlarmRole.Arn, !Ref AWS::NoValue]
+                    - !If [Home, !GetAtt FailoverRole.Arn, !Ref AWS::NoValue]
+                    - !If [Home, !GetAtt RequestApprovalRole.Arn, !Ref AWS::NoValue]
+                    - !If [Home, !GetAtt ConcludeRole.Arn, !Ref AWS::NoValue]
+                    - !If [Home, !GetAtt TakeRequestRole.Arn, !Ref AWS::NoValue]
+                    - !If [Home, !GetAtt AnswerRole.Arn, !Ref AWS::NoValue]
+                    - !If [HasSlack, !GetAtt SlackRole.Arn, !Ref AWS::NoValue]
+                    - !If [HasAlertTest, !GetAtt AlertTestRole.Arn, !Ref AWS::NoValue]
           - Sid: OnlyEncrypted
             Effect: Deny
             Principal: '*'
@@ -4146,8 +4158,22 @@ Resources:
             Resource: !GetAtt LeaseTable.Arn
             Condition:
               ForAllValues:StringLike: { dynamodb:LeadingKeys: [alert-test] }
-              ForAllValues:StringEquals: { dynamodb:Attributes: [pk, code, acknowledged, unansweredSinceMs] }
+              ForAllValues:StringEquals:
+                dynamodb:Attributes: !If
+                  - HasLegacyRights
+                  - [pk, code, acknowledged, unansweredSinceMs, id, sentAtMs, by, relays]
+                  - [pk, code, acknowledged, unansweredSinceMs]
               'Null': { dynamodb:LeadingKeys: 'false', dynamodb:Attributes: 'false' }
+          # The first release's command line starts executions and publishes alert tests itself.
+          - !If
+            - HasLegacyRights
+            - Sid: Legacy
+              Effect: Allow
+              Action: [states:StartExecution, sns:Publish]
+              Resource:
+                - !Sub arn:${AWS::Partition}:states:${AWS::Region}:${AWS::AccountId}:stateMachine:${AWS::StackName}-failover
+                - !Ref Topic
+            - !Ref AWS::NoValue
           - Sid: TestFences
             Effect: Allow
             Action: lambda:InvokeFunction
@@ -4159,7 +4185,7 @@ Resources:
             Resource: !Sub arn:${AWS::Partition}:execute-api:${AWS::Region}:${AWS::AccountId}:${ApprovalsApi}/*/answers*
           - Sid: NeverStart
             Effect: Deny
-            Action: [states:StartExecution, states:RedriveExecution]
+            Action: !If [HasLegacyRights, [states:RedriveExecution], [states:StartExecution, states:RedriveExecution]]
             Resource: '*'
           # What a denial names it names whole: answers go through the approvals endpoint alone, and nobody decrypts.
           - Sid: NeverWake

@@ -26,6 +26,7 @@ export const deployments: readonly Deployment[] = [
       ApprovalRequired: 'false',
       AlertEmail: 'oncall@example.com',
       CreateHumanRoles: 'false',
+      LegacyRequesterRights: 'true',
       PermissionsBoundaryArn: `arn:aws:iam::${account}:policy/boundary`,
     },
   },
