@@ -142,8 +142,10 @@ export class SystemdDaemon implements Daemon {
 
   fence(): boolean {
     this.#systemd.kill();
-    if (this.docker?.isHung === false) this.docker.kill();
-    return this.docker?.isHung !== true;
+    if (this.docker?.isHung === true) return false;
+    this.docker?.disableRestart();
+    this.docker?.stop(0, () => undefined);
+    return true;
   }
 
   onBoot(): void {

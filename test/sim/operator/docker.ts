@@ -1,7 +1,7 @@
 import type { Ran } from '../../../runtime/commands.ts';
 import type { Prng } from '../prng.ts';
 import type { Signer } from './signer.ts';
-import type { After, MainProcess } from './systemd.ts';
+import { failure, printed, type After, type MainProcess } from './systemd.ts';
 
 /**
  * Docker with one container, and the client that the unit runs. The container is a child of the
@@ -26,6 +26,8 @@ export class Docker implements MainProcess {
   /** The daemon hangs. Its containers keep running. */
   isHung = false;
   #status: Status;
+  #id: string;
+  #waitingForExit: (() => void)[] = [];
   #restartPolicy: string;
   /** Set by `docker stop` and `docker kill`. It suspends the restart policy until a reboot. */
   #stoppedByHand = false;
@@ -34,6 +36,7 @@ export class Docker implements MainProcess {
 
   constructor(options: DockerOptions) {
     this.#options = options;
+    this.#id = options.random.hex(32);
     this.#status = options.restarts ? 'exited' : 'absent';
     this.#restartPolicy = options.restarts ? 'always' : 'no';
     this.commandLine = options.restarts
@@ -60,7 +63,10 @@ export class Docker implements MainProcess {
         this.#endClient();
         return;
       }
-      if (!restarts) this.#status = 'created';
+      if (!restarts) {
+        this.#status = 'created';
+        this.#id = random.hex(32);
+      }
       // The daemon has the request now, and starts the container even if the client dies.
       after(random.between(50, 500), () => {
         this.#stoppedByHand = false;
@@ -94,6 +100,7 @@ export class Docker implements MainProcess {
     const { after, restarts } = this.#options;
     this.#status = restarts ? 'exited' : 'absent';
     this.#endClient();
+    for (const act of this.#waitingForExit.splice(0)) act();
     if (this.#restartPolicy === 'no' || this.#stoppedByHand) return;
     this.#status = 'restarting';
     after(restartDelayMs, () => {
@@ -103,6 +110,7 @@ export class Docker implements MainProcess {
 
   onBoot(): void {
     this.#client = null;
+    this.#waitingForExit = [];
     this.#stoppedByHand = false;
     this.isHung = false;
     this.#status = this.#options.restarts ? 'exited' : 'absent';
@@ -117,17 +125,76 @@ export class Docker implements MainProcess {
     });
   }
 
-  /** @returns false if the container does not run. */
-  kill(): boolean {
-    if (!this.#isRunning && this.#status !== 'restarting') return false;
+  /** SIGTERM, and SIGKILL after the grace period. */
+  stop(graceMs: number, onStopped: () => void): void {
+    const { signer, after } = this.#options;
+    if (this.#status === 'restarting') this.#status = 'exited';
+    if (!this.#isRunning) {
+      onStopped();
+      return;
+    }
+    let hasExited = false;
     this.#stoppedByHand = true;
-    if (this.#isRunning) this.#options.signer.signal('SIGKILL');
-    else this.#status = 'exited';
-    return true;
+    this.#waitingForExit.push(() => {
+      hasExited = true;
+      onStopped();
+    });
+    if (!this.isPaused) signer.signal('SIGTERM');
+    after(graceMs, () => {
+      if (!hasExited) signer.signal('SIGKILL');
+    });
+  }
+
+  disableRestart(): void {
+    this.#restartPolicy = 'no';
+  }
+
+  /** Without `--all` it shows only a running container, as podman does. */
+  #list(args: readonly string[]): Ran {
+    const pattern = args.find((word) => word.startsWith('name='))?.slice('name='.length) ?? '';
+    const isShown = args.includes('--all') ? this.#status !== 'absent' : this.#status === 'running';
+    return printed(
+      isShown && new RegExp(pattern).test(`/${name}`) ? `${this.#id.slice(0, 12)}\n` : '',
+    );
+  }
+
+  #inspect(format: string): Ran {
+    const fields: Readonly<Record<string, string>> = {
+      '.Id': this.#id,
+      '.State.Status': this.#status,
+      '.State.Pid': this.#isRunning ? '4242' : '0',
+      '.HostConfig.RestartPolicy.Name': this.#restartPolicy,
+    };
+    const line = format.replaceAll(
+      /\{\{(.*?)\}\}/g,
+      (_, path: string) => fields[path] ?? '<no value>',
+    );
+    return printed(`${line}\n`);
   }
 
   /** @returns false if the command is not simulated. */
-  docker(_args: readonly string[], _reply: (result: Ran) => void): boolean {
-    return false;
+  docker(args: readonly string[], reply: (result: Ran) => void): boolean {
+    if (this.isHung) return true;
+    const [verb, ...rest] = args[0] === 'container' ? args.slice(1) : args;
+    const readOption = (option: string): string => rest[rest.indexOf(option) + 1] ?? '';
+    const succeed = (): void => {
+      reply(printed());
+    };
+    const operand = rest.at(-1) ?? '';
+    const exists = this.#status !== 'absent' && (operand === name || this.#id.startsWith(operand));
+    if (verb === 'ps') reply(this.#list(rest));
+    else if (!exists) reply(failure);
+    else if (verb === 'inspect') reply(this.#inspect(readOption('--format')));
+    else if (verb === 'stop') this.stop(Number(readOption('-t')) * 1_000, succeed);
+    else if (verb === 'kill' && this.#isRunning) this.stop(0, succeed);
+    else if (verb === 'unpause' && this.isPaused) {
+      this.#status = 'running';
+      succeed();
+    } else if (verb === 'kill' || verb === 'unpause') reply(failure);
+    else if (verb === 'update' && rest.includes('--restart=no')) {
+      this.disableRestart();
+      succeed();
+    } else return false;
+    return true;
   }
 }

@@ -117,6 +117,9 @@ export class Systemd {
         reply(printed(shown.map(([name, value]) => `${name}=${value}\n`).join('')));
         return true;
       }
+      case 'status':
+        reply(printed(this.isRunning ? `  └─4241 ${this.#main.commandLine}\n` : ''));
+        return true;
       case 'start':
         this.#start(reply);
         return true;
