@@ -33,13 +33,21 @@ if (values.help) {
   process.exit(0);
 }
 
-const known = [...scopes, ...controls].map(({ name }) => name);
-for (const name of [...(values.scope ?? []), ...(values.control ?? [])]) {
-  if (known.includes(name)) continue;
-  console.error(
-    `--scope or --control is "${name}": expected one of ${known.join(', ')}. Next: npm run explore -- --help`,
-  );
+const refuse = (option: string, value: string, expected: string): never => {
+  console.error(`--${option} is "${value}": expected ${expected}. Next: npm run explore -- --help`);
   process.exit(2);
+};
+
+for (const [option, list] of [
+  ['scope', scopes],
+  ['control', controls],
+] as const) {
+  const known = list.map(({ name }) => name);
+  const unknown = values[option]?.find((name) => !known.includes(name));
+  if (unknown !== undefined) refuse(option, unknown, `one of ${known.join(', ')}`);
+}
+if (values.most !== undefined && !/^[1-9]\d*$/.test(values.most)) {
+  refuse('most', values.most, 'a number of states');
 }
 
 /** Liveness is looked at from each of the first states, and then from every so many. */
@@ -132,7 +140,13 @@ for (const control of controls.filter(({ name }) => wanted.includes(name))) {
   if (values.control) console.log(tell(result.counterexample));
 }
 const tookMs = systemClock.steadyMs() - startedMs;
-const failed = totals.violations > 0 || totals.stuck > 0 || totals.controlsCaught < totals.controls;
+// A scope that was cut off proves nothing, unless the caller asked for a partial search.
+const incomplete = totals.cutOff > 0 && !values.quick && values.most === undefined;
+const failed =
+  totals.violations > 0 ||
+  totals.stuck > 0 ||
+  totals.controlsCaught < totals.controls ||
+  incomplete;
 console.log(
   JSON.stringify({
     ...totals,
