@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import { describe, expect, test } from 'vitest';
+import { defaultParts, fullParts } from '../../.ci/parts.ts';
 import { examples } from '../../cli/program/examples.ts';
 import { guardConfigOf } from '../../guard/config.ts';
 import { loadTemplate } from '../../local/template/index.ts';
@@ -66,7 +67,9 @@ describe.each(documents)('%s', (file) => {
 });
 
 describe('scripts that the documents name', () => {
-  const ci = read('.ci/run');
+  const ci = [...defaultParts, ...fullParts]
+    .flatMap(({ jobs }) => jobs.map(({ command }) => command))
+    .join('\n');
   /** Run by a test, or started by a person alone. */
   const elsewhere: Readonly<Record<string, string>> = {
     schema: 'test/docs/schema.test.ts',

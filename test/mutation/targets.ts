@@ -13,8 +13,7 @@ export interface Target {
 }
 
 /**
- * What people are told, and what is practised and kept: no right to sign hangs on it. .ci/run
- * leaves it out for time.
+ * What people are told, and what is practised and kept: no right to sign hangs on it.
  */
 const told = [
   'core/errors.ts',

@@ -43,6 +43,7 @@ const topFiles = [
   'package.json',
   'package-lock.json',
   'tsconfig.json',
+  'tsconfig.source.json',
   'README.md',
   'CHANGELOG.md',
   'LICENSE',

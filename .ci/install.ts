@@ -1,0 +1,51 @@
+import { spawnSync } from 'node:child_process';
+import type { CiJob } from './job.ts';
+
+/** What a part needs besides the npm packages, and the jobs that install it. */
+
+/** Debian packages, each with a command that succeeds if it is not needed. */
+const debianPackages = {
+  chromium: 'test -n "$CHROMIUM" || command -v chromium || command -v google-chrome',
+  debootstrap: 'command -v debootstrap',
+  e2fsprogs: 'command -v mkfs.ext4',
+  fish: 'command -v fish',
+  iproute2: 'command -v ip',
+  iptables: 'command -v iptables',
+  'openjdk-17-jre-headless': 'command -v java',
+  'python3-venv': "python3 -c 'import ensurepip, venv'",
+  shellcheck: 'command -v shellcheck',
+  systemd: 'command -v systemd-analyze',
+  'systemd-container': 'command -v systemd-nspawn',
+  zsh: 'command -v zsh',
+};
+
+const call = (file: string, expression: string): string =>
+  `node -e "import('./${file}').then((m) => m.${expression})"`;
+
+/** Built once into .cache, before two jobs could build it at the same time. */
+const caches = {
+  cometbft: call('local/testnet/binary.ts', 'cometbftBinary(console.log)'),
+  rootfs: call('test/rig/rootfs.ts', 'rootfs()'),
+  venv: call('test/deploy/tools.ts', 'ensureVenv(process.cwd(), console.log)'),
+};
+
+export type CiNeed = keyof typeof debianPackages | keyof typeof caches;
+
+const succeeds = (command: string): boolean =>
+  spawnSync('bash', ['-c', command], { stdio: 'ignore' }).status === 0;
+
+/** Two stages: the caches are built with programs from Debian. */
+export const installStages = (needs: readonly CiNeed[], isInstalled = succeeds): CiJob[][] => {
+  const needed = (table: Readonly<Record<string, string>>): [string, string][] =>
+    Object.entries(table).filter(([name]) => needs.some((need) => need === name));
+  const missing = needed(debianPackages)
+    .filter(([, check]) => !isInstalled(check))
+    .map(([name]) => name);
+  const apt =
+    'apt-get update -qq && DEBIAN_FRONTEND=noninteractive ' +
+    `apt-get install -y -qq --no-install-recommends ${missing.join(' ')} >/dev/null`;
+  return [
+    missing.length === 0 ? [] : [{ command: apt }],
+    needed(caches).map(([, command]) => ({ command, cores: 0 })),
+  ];
+};

@@ -1,0 +1,71 @@
+import { availableParallelism } from 'node:os';
+import { systemClock } from '../runtime/clock.ts';
+import { installStages } from './install.ts';
+import { defaultParts, fullParts, type CiPart } from './parts.ts';
+import { runParts, summarize } from './runner.ts';
+
+const usage = `Usage: .ci/run [--full | PART...]
+
+Without arguments it runs the default parts. Each part installs what it needs.
+
+  --full  the default parts, then all others
+  --list  list the parts`;
+
+const allParts = [...defaultParts, ...fullParts];
+const print = (text: string): void => void process.stdout.write(`${text}\n`);
+
+const listParts = (parts: readonly CiPart[]): string =>
+  parts.map(({ name, description }) => `  ${name.padEnd(14)} ${description}`).join('\n');
+
+const selectParts = (args: readonly string[]): readonly CiPart[] => {
+  if (args.includes('--full')) return allParts;
+  return args.length === 0 ? defaultParts : allParts.filter(({ name }) => args.includes(name));
+};
+
+const run = async (parts: readonly CiPart[]): Promise<number> => {
+  const npmMs = Number(process.env['BATON_CI_NPM_SECONDS'] ?? 0) * 1_000;
+  const startMs = systemClock.steadyMs() - npmMs;
+  const interrupt = new AbortController();
+  for (const name of ['SIGINT', 'SIGTERM']) process.once(name, () => interrupt.abort());
+  const options = {
+    cores: Math.max(2, availableParallelism()),
+    logFolder: '.cache/ci',
+    timeoutSeconds: parts.some((part) => fullParts.includes(part)) ? 6 * 3_600 : 30 * 60,
+    signal: interrupt.signal,
+    print,
+  };
+
+  const [debian = [], caches = []] = installStages(parts.flatMap(({ needs }) => needs));
+  const installed = [
+    ...(await runParts([{ name: 'install-debian', jobs: debian }], options)),
+    ...(await runParts([{ name: 'install', jobs: caches }], options)),
+  ];
+  // An installation can fail the run, but is no test.
+  const finished = installed.map((job) => ({ ...job, passed: 0 }));
+  finished.push(...(await runParts(parts, options)));
+  if (interrupt.signal.aborted) {
+    process.stderr.write('Interrupted.\n');
+    return 130;
+  }
+  const { ok, lines } = summarize(finished, systemClock.steadyMs() - startMs);
+  print(lines.join('\n'));
+  return ok ? 0 : 1;
+};
+
+const main = async (args: readonly string[]): Promise<number> => {
+  const names = allParts.map(({ name }) => name);
+  const unknown = args.find((arg) => ![...names, '--full', '--list', '--help'].includes(arg));
+  if (unknown !== undefined) {
+    const kind = unknown.startsWith('-') ? 'option' : 'part';
+    process.stderr.write(`Unknown ${kind} "${unknown}". The parts are: ${names.join(', ')}.\n`);
+    process.stderr.write('next: .ci/run --help\n');
+    return 2;
+  }
+  if (args.includes('--help')) print(usage);
+  else if (args.includes('--list')) {
+    print(`Default:\n${listParts(defaultParts)}\nWith --full:\n${listParts(fullParts)}`);
+  } else return run(selectParts(args));
+  return 0;
+};
+
+process.exitCode = await main(process.argv.slice(2));

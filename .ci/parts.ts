@@ -1,0 +1,211 @@
+import { scenarioNames } from '../local/drill/scenarios.ts';
+import { controls, scopes } from '../test/model/scopes.ts';
+import { targets } from '../test/mutation/targets.ts';
+import { plants } from '../test/sim/active-active-plants.ts';
+import type { CiNeed } from './install.ts';
+import type { CiJob } from './job.ts';
+import type { JobGroup } from './runner.ts';
+
+/** What CI runs, in order. Lists come from the code, so a new scope or drill needs no entry here. */
+
+export interface CiPart extends JobGroup {
+  readonly description: string;
+  readonly needs: readonly CiNeed[];
+}
+
+const npm = (script: string, args = ''): string =>
+  `npm run --silent ${script} -- ${args}`.trimEnd();
+const alone = (command: string): CiJob => ({ command, cores: Infinity });
+const search = (command: string): CiJob => ({ command, lowPriority: true });
+
+/** A crash exits with 1 too, so the violation must be in the output. */
+const simControl = (args: string, violation: RegExp): CiJob => ({
+  ...search(npm('sim', args)),
+  exitCode: 1,
+  output: violation,
+});
+
+const signedTwice = 3;
+
+/** A loaded machine may miss a drill's time limits once. Two signatures get no second attempt. */
+const drill = (args: string, exitCode = 0): CiJob => ({
+  command: npm('drill', args),
+  exitCode,
+  retry: (code) => (code === signedTwice ? null : npm('drill', args)),
+});
+
+/** A signature below the floor, after a fence or unreadable; a dead validator seen signing. */
+const ethereumViolation = /"(belowFloor|afterReturn|unknown)":[1-9]|"dead":\{[^}]*"signing"/;
+
+/** Missed votes may be due to load, so the second attempt has longer slots. It must pass. */
+const ethereum: CiJob = {
+  ...alone(npm('chains:ethereum', '--slot-seconds 3')),
+  retry: (code, output) =>
+    code === signedTwice || ethereumViolation.test(output)
+      ? null
+      : npm('chains:ethereum', '--slot-seconds 5'),
+};
+
+const rigNeeds: readonly CiNeed[] = [
+  'systemd-container',
+  'debootstrap',
+  'iproute2',
+  'iptables',
+  'e2fsprogs',
+  'rootfs',
+];
+
+export const defaultParts: readonly CiPart[] = [
+  {
+    name: 'test',
+    description: 'the quick tests',
+    needs: ['systemd'],
+    jobs: [{ ...alone('npm test --'), vitest: true }],
+  },
+  {
+    name: 'explore',
+    description: 'every scope and control of the explorer',
+    needs: [],
+    jobs: [
+      ...scopes.map(({ name }) => search(npm('explore', `--scope ${name}`))),
+      ...controls.map(({ name }) => search(npm('explore', `--control ${name}`))),
+    ],
+  },
+  {
+    name: 'sim',
+    description: '300 simulator seeds; 100 of active-active, and its controls',
+    needs: [],
+    jobs: [
+      ...[1, 101, 201].map((from) => search(npm('sim', `--seeds 100 --from ${from}`))),
+      search(npm('sim', '--gate --seeds 100')),
+      ...Object.keys(plants).map((plant) =>
+        simControl(`--gate --seeds 5 --plant ${plant}`, /^Violated: two signatures/m),
+      ),
+    ],
+  },
+  {
+    name: 'fuzz',
+    description: '5,000 inputs for each parser',
+    needs: [],
+    // Its watchdog takes a slow input for a hang, so it keeps its priority.
+    jobs: [{ command: npm('fuzz', '--inputs 5000') }],
+  },
+  {
+    name: 'slow',
+    description: 'the integration tests',
+    needs: ['openjdk-17-jre-headless', 'shellcheck', 'cometbft'],
+    // These tests mostly wait, so three workers leave a core for the parts below.
+    jobs: [{ command: npm('test:slow', '--maxWorkers 3'), vitest: true }],
+  },
+  {
+    name: 'lint',
+    description: 'eslint, prettier and shellcheck, on source and tests',
+    needs: ['shellcheck'],
+    jobs: [search(npm('lint')), search("git ls-files -z -- .ci/run '*.sh' | xargs -0 shellcheck")],
+  },
+  {
+    name: 'types',
+    description: 'the types of the source',
+    needs: [],
+    jobs: [search(npm('types'))],
+  },
+  {
+    name: 'deploy',
+    description: 'the template, its permissions and the built functions',
+    needs: ['python3-venv', 'shellcheck', 'systemd', 'venv'],
+    jobs: [{ command: npm('check:deploy') }],
+  },
+  {
+    name: 'rig',
+    description: 'one failover on real systemd and CometBFT, and its control',
+    needs: [...rigNeeds, 'cometbft'],
+    jobs: [{ command: npm('rig', "--only 'validator dies'"), output: /"controlsFired":1,/ }],
+  },
+  { name: 'drill', description: "the README's drill", needs: [], jobs: [drill('')] },
+];
+
+export const fullParts: readonly CiPart[] = [
+  {
+    name: 'bundles',
+    description: 'the bundles of the functions and the guard',
+    needs: [],
+    jobs: [alone(npm('bundle')), alone(npm('bundle:guard'))],
+  },
+  {
+    name: 'rig-tests',
+    description: 'the installer, documents and commands on real systemd',
+    needs: [...rigNeeds, 'python3-venv', 'venv'],
+    jobs: [{ command: npm('test:rig'), vitest: true }],
+  },
+  {
+    name: 'package',
+    description: 'the package, installed from a tarball and a git URL',
+    needs: ['zsh', 'fish'],
+    jobs: [{ command: npm('test:package'), vitest: true }],
+  },
+  {
+    name: 'rig-scenarios',
+    description: 'every rig scenario and its control',
+    needs: [...rigNeeds, 'cometbft'],
+    jobs: [alone(npm('rig', '--jobs 3'))],
+  },
+  {
+    name: 'browser',
+    description: 'the pages in Chromium',
+    needs: ['chromium'],
+    jobs: [{ ...alone(npm('test:browser')), vitest: true }],
+  },
+  {
+    name: 'drills',
+    description: 'every drill, four of them also on CometBFT, and their controls',
+    needs: ['cometbft'],
+    jobs: [
+      ...scenarioNames.map((name) => drill(`--scenario ${name}`)),
+      ...['crash', 'unfenceable', 'needed', 'needed-unproven'].map((name) =>
+        drill(`--chain cometbft --scenario ${name}`),
+      ),
+      drill('--no-guard', signedTwice),
+      drill('--chain cometbft --no-guard', signedTwice),
+    ],
+  },
+  {
+    name: 'clients',
+    description: 'real CometBFT and Ethereum clients; simulated Solana, NEAR and Polkadot',
+    needs: ['cometbft'],
+    jobs: [
+      ethereum,
+      { command: npm('clients', '--quick --only cometbft') },
+      { command: npm('chains', '--only solana,near,polkadot') },
+    ],
+  },
+  {
+    name: 'bench',
+    description: 'the short form of each benchmark',
+    needs: [...rigNeeds, 'cometbft'],
+    jobs: [
+      alone(npm('bench:gate-chain', '--quick')),
+      alone(npm('bench:gate-chain', '--quick --kms')),
+      alone(npm('bench:gate-chain', '--control')),
+      alone(npm('bench:gate', '--quick')),
+      alone(npm('bench:lambda', '--runs 4 --check')),
+      alone(npm('bench:status')),
+      alone(npm('bench:watch', '--quick')),
+      {
+        ...alone(npm('bench:failover', '--quick --only baton,pacemaker --scenarios crash')),
+        output: /"skipped":\{\}/,
+      },
+    ],
+  },
+  {
+    name: 'planted',
+    description: 'every planted bug',
+    needs: ['shellcheck', 'systemd'],
+    jobs: [alone(npm('planted'))],
+  },
+  {
+    name: 'mutate',
+    description: 'every target of mutation testing, without static mutants',
+    needs: [],
+    jobs: targets.map(({ name }) => alone(npm('mutate', `--only ${name} --without-static`))),
+  },
+];

@@ -1,0 +1,95 @@
+import { mkdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { systemClock } from '../runtime/clock.ts';
+import { runJob, type CiJob, type JobResult } from './job.ts';
+
+/** Starts the jobs in order, as cores become free. A failure stops no other job. */
+
+export interface JobGroup {
+  readonly name: string;
+  readonly jobs: readonly CiJob[];
+}
+
+export interface RunnerOptions {
+  readonly cores: number;
+  readonly logFolder: string;
+  readonly timeoutSeconds: number;
+  readonly signal: AbortSignal;
+  readonly print: (text: string) => void;
+}
+
+export interface FinishedJob extends JobResult {
+  readonly part: string;
+  readonly command: string;
+  readonly log: string;
+  readonly startMs: number;
+  readonly endMs: number;
+}
+
+const formatTime = (ms: number): string => {
+  const seconds = Math.round(ms / 1_000);
+  return `${Math.floor(seconds / 60)}:${String(seconds % 60).padStart(2, '0')}`;
+};
+
+export const runParts = async (
+  parts: readonly JobGroup[],
+  { cores, logFolder, timeoutSeconds, signal, print }: RunnerOptions,
+): Promise<FinishedJob[]> => {
+  mkdirSync(logFolder, { recursive: true });
+  const finish = async (part: string, job: CiJob, index: number): Promise<FinishedJob> => {
+    const path = join(logFolder, `${part}-${index + 1}`);
+    const startMs = systemClock.steadyMs();
+    const result = await runJob(job, { path, timeoutSeconds, signal });
+    const endMs = systemClock.steadyMs();
+    const status = result.failed === 0 ? 'ok' : 'FAILED';
+    print(`== ${part}: ${job.command}: ${status}, ${formatTime(endMs - startMs)}`);
+    if (result.output.trim() !== '') print(result.output.trimEnd());
+    return { ...result, part, command: job.command, log: `${path}.log`, startMs, endMs };
+  };
+
+  const started: Promise<FinishedJob>[] = [];
+  const running = new Set<Promise<FinishedJob>>();
+  let free = cores;
+  for (const { name, jobs } of parts) {
+    for (const [index, job] of jobs.entries()) {
+      const needed = Math.min(job.cores ?? 1, cores);
+      while (free < needed) await Promise.race(running);
+      if (signal.aborted) return Promise.all(started);
+      if (index === 0) print(`-- starting ${name}`);
+      free -= needed;
+      const promise = finish(name, job, index).finally(() => {
+        free += needed;
+        running.delete(promise);
+      });
+      running.add(promise);
+      started.push(promise);
+    }
+  }
+  return Promise.all(started);
+};
+
+/** Each failure, each part's time and counts, and the totals as the last line. */
+export const summarize = (
+  jobs: readonly FinishedJob[],
+  totalMs: number,
+): { ok: boolean; lines: string[] } => {
+  const count = (list: readonly FinishedJob[]): string => {
+    const sum = (key: 'passed' | 'failed'): number => list.reduce((n, job) => n + job[key], 0);
+    return `${sum('passed')} passed, ${sum('failed')} failed`;
+  };
+  const failed = jobs.filter((job) => job.failed > 0);
+  const failures = failed.flatMap(({ part, command, log, errors }) => [
+    `FAILED ${part}: ${command} (log: ${log})`,
+    ...errors.map((error) => `  ${error}`),
+  ]);
+  const table = [...Map.groupBy(jobs, ({ part }) => part)].map(([part, list]) => {
+    const startMs = Math.min(...list.map((job) => job.startMs));
+    const endMs = Math.max(...list.map((job) => job.endMs));
+    return `${part.padEnd(14)} ${formatTime(endMs - startMs).padStart(6)}  (${count(list)})`;
+  });
+  const total = `${'total'.padEnd(14)} ${formatTime(totalMs).padStart(6)}  (parts overlap)`;
+  return {
+    ok: jobs.length > 0 && failed.length === 0,
+    lines: ['', ...failures, ...table, total, '', count(jobs)],
+  };
+};
