@@ -82,3 +82,13 @@ test.each([
   ).rejects.toThrow();
   expect(units.starts).toBe(starts);
 });
+
+test('a new term does not start it below the floor', async () => {
+  const { driver, units, clock } = lifeOf();
+  await clock.run(driver.demote(never));
+  const floor = { kind: 'slot', slot: 50 } as const;
+  await expect(
+    clock.run(driver.activate({ key: Buffer.from('{}'), floor, again: false }, never)),
+  ).rejects.toThrow('rests for');
+  expect(units.starts).toBe(0);
+});

@@ -1,5 +1,5 @@
 import { mkdirSync, readdirSync } from 'node:fs';
-import { durationMs } from '../../core/safety/time.ts';
+import { durationMs, elapsedMs, type SteadyMs } from '../../core/safety/time.ts';
 import type { Watermark } from '../../core/safety/watermark.ts';
 import { wipe } from '../../runtime/key-files.ts';
 import type { Activation, Driver, DriverOptions, Health } from '../driver.ts';
@@ -56,7 +56,11 @@ export class PolkadotDriver implements Driver {
   readonly #standing = new Standing();
   readonly #earlier = new EarlierLife(marginBlocks);
   readonly #unnamed: Unnamed;
-  readonly #untilRested: Rest;
+  readonly #startedMs: SteadyMs;
+  /** Without a witness: the wait for this floor, which begins with the first activation. */
+  #rest: { readonly floor: number; readonly rest: Rest } | null = null;
+  /** The finalised height that the node showed at its last demotion. */
+  #finalized = 0;
   /**
    * The chain names the keys of this node, or may, or it has keys from somewhere else: it stays
    * down until it is opened.
@@ -74,7 +78,7 @@ export class PolkadotDriver implements Driver {
     this.#options = options;
     this.#ask = options.ask ?? callRpc;
     this.#unnamed = new Unnamed({ stateDir: options.paths.stateDir, clock: options.clock });
-    this.#untilRested = new Rest(options.clock, restMs);
+    this.#startedMs = options.clock.steadyMs();
     mkdirSync(options.paths.stateDir, { recursive: true, mode: 0o700 });
     mkdirSync(options.paths.keyDir, { recursive: true, mode: 0o700 });
   }
@@ -93,8 +97,9 @@ export class PolkadotDriver implements Driver {
    */
   async activate(of: Activation, signal: AbortSignal): Promise<void> {
     this.#standing.begin();
-    await this.#start(of, signal);
     const { chain } = this.#options;
+    if (chain.mode === 'distinct-keys') await this.#startAboveFloor(of, signal);
+    else await this.#startWithoutKeys(signal);
     if ((await healthAt(this.#ask, chain.rpc, signal)).isSyncing) {
       throw new Error('the node is syncing');
     }
@@ -107,32 +112,63 @@ export class PolkadotDriver implements Driver {
     this.#keepDown = false;
   }
 
-  /** A node that was kept down because the chain names its keys comes up for the holder. */
-  async #start(of: Activation, signal: AbortSignal): Promise<void> {
-    const { chain, unit, units, clock } = this.#options;
+  /** Starts the unit if it is down, and waits until `query` succeeds or the time is over. */
+  async #start(query: () => Promise<unknown>, signal: AbortSignal): Promise<void> {
+    const { unit, units, clock } = this.#options;
     if (!(await units.isDown(unit))) return;
-    // With keys of its own it votes as soon as it is up.
-    if (chain.mode === 'distinct-keys' && of.again === true && this.#wasDown !== false) {
-      await this.#rest(of, signal);
-    }
     if (!(await units.start(unit))) throw new Error(`${unit} does not start`);
     await within({ clock, longestMs: longestStartMs, signal, everyMs: tickMs }, async () => {
       if (this.#standing.isClosing) throw new Error('closed before it was started');
-      return healthAt(this.#ask, chain.rpc, signal).then(
+      return query().then(
         () => true,
         () => false,
       );
     });
   }
 
-  /** After a power cut, until the chain has finalised what the node voted for before. */
-  async #rest(of: Activation, signal: AbortSignal): Promise<void> {
-    const { witness } = this.#options.chain;
-    if (witness !== undefined) {
-      await this.#waitFor(of, witness, signal);
-      return;
+  async #startWithoutKeys(signal: AbortSignal): Promise<void> {
+    const { chain, unit, units, paths } = this.#options;
+    if (!(await units.property(unit, 'ExecStart')).includes(paths.keyDir)) {
+      throw new Error(
+        `GuardRefused: ${unit} must start the node with --keystore-path ${paths.keyDir}`,
+      );
     }
-    await this.#untilRested.end(() => this.#standing.isClosing, signal);
+    await this.#start(() => healthAt(this.#ask, chain.rpc, signal), signal);
+  }
+
+  /**
+   * A node with keys of its own votes as soon as it is up, so it stays down until the floor has
+   * passed. A standby that was running when the chain named its keys has lost no vote, and runs on.
+   */
+  async #startAboveFloor(of: Activation, signal: AbortSignal): Promise<void> {
+    const { chain, unit, units } = this.#options;
+    if (of.floor.kind !== 'slot') throw new Error(`the floor is no height but ${of.floor.kind}`);
+    const mayHaveLostVotes = of.again === true && this.#wasDown !== false;
+    const isRunningStandby = !this.#keepDown && !(await units.isDown(unit));
+    if (!isRunningStandby && (mayHaveLostVotes || this.#finalized < of.floor.slot)) {
+      // systemd may have started it at boot.
+      this.#keepDown = true;
+      await bringDown(this.#options);
+      if (chain.witness === undefined) await this.#restAndStart(of.floor.slot, signal);
+      else await this.#waitFor({ ...of, again: mayHaveLostVotes }, chain.witness, signal);
+    }
+    await this.#start(() => healthAt(this.#ask, chain.rpc, signal), signal);
+  }
+
+  /** Without a witness, only the node itself can confirm that the rest was long enough. */
+  async #restAndStart(floor: number, signal: AbortSignal): Promise<void> {
+    const { chain, clock } = this.#options;
+    if (this.#rest?.floor !== floor) this.#rest = { floor, rest: new Rest(clock, restMs) };
+    await this.#rest.rest.end(() => this.#standing.isClosing, signal);
+    const readHead = (): Promise<number> => this.#headAt(chain.rpc, signal);
+    await this.#start(readHead, signal);
+    const head = await readHead();
+    if (head > floor) return;
+    this.#rest = null;
+    await bringDown(this.#options);
+    throw new Error(
+      `the chain has not passed ${floor}: it is at ${head}. Set chain.witness in the guard's file, so that the node starts only when it has`,
+    );
   }
 
   async #distinct(signal: AbortSignal): Promise<void> {
@@ -151,13 +187,8 @@ export class PolkadotDriver implements Driver {
   }
 
   async #insert(of: Activation, signal: AbortSignal): Promise<void> {
-    const { chain, unit, units, paths } = this.#options;
+    const { chain, paths } = this.#options;
     const keys = parseSessionKeys(of.key, chain.sessionKeys);
-    if (!(await units.property(unit, 'ExecStart')).includes(paths.keyDir)) {
-      throw new Error(
-        `GuardRefused: ${unit} must start the node with --keystore-path ${paths.keyDir}`,
-      );
-    }
     if (await this.#hasKeys(signal)) {
       throw new Error('the node has the keys already, and nobody gave it them');
     }
@@ -234,7 +265,11 @@ export class PolkadotDriver implements Driver {
         this.#keepDown ||= !(await this.#isUnnamedWhileDown(ending));
         return;
       }
-      const isUnnamed = await this.#isUnnamed(chain.rpc, ending).catch(() => false);
+      const [isUnnamed, finalized] = await Promise.all([
+        this.#isUnnamed(chain.rpc, ending).catch(() => false),
+        finalizedAt(this.#ask, chain.rpc, ending).catch(() => null),
+      ]);
+      this.#finalized = finalized?.number ?? this.#finalized;
       this.#unnamed.note(isUnnamed);
       if (isUnnamed) return;
       this.#keepDown = true;
@@ -289,6 +324,21 @@ export class PolkadotDriver implements Driver {
     if (isUnnamed) this.#keepDown = false;
   }
 
+  /**
+   * systemd at boot and a rejoin start the node although it is kept down. It may have lost its last
+   * votes with the power, so it is stopped unless the rest is over.
+   */
+  async #stopIfStartedEarly(signal: AbortSignal): Promise<boolean> {
+    const { chain, clock } = this.#options;
+    if (!this.#keepDown || elapsedMs(this.#startedMs, clock.steadyMs()) >= restMs) return false;
+    // Until it knows the head, it cannot show that the stash has set other keys.
+    const head = await this.#headAt(chain.rpc, signal).catch(() => null);
+    if (head === null || (await this.#isUnnamed(chain.rpc, signal))) return false;
+    if (this.#standing.isAsked) return false;
+    await bringDown(this.#options);
+    return true;
+  }
+
   async watermark(): Promise<Watermark | null> {
     return null;
   }
@@ -308,6 +358,9 @@ export class PolkadotDriver implements Driver {
       const hasKeys = await this.#hasKeys(signal);
       if (chain.mode === 'distinct-keys') {
         if (!active) await this.#lookAtNames(signal);
+        if (!active && (await this.#stopIfStartedEarly(signal))) {
+          return { synced: false, height: null, distress: this.#whyDown() };
+        }
         return {
           ...seen,
           synced: seen.synced && hasKeys,

@@ -62,6 +62,11 @@ export class SolanaDriver implements Driver {
    * the last one.
    */
   #left: Buffer | null = null;
+  /**
+   * This guard has opened the validator or seen it vote. Otherwise a power cut may have taken the
+   * last votes from the tower, which is not synced before a vote leaves.
+   */
+  #isTowerCurrent = false;
 
   constructor(options: SolanaOptions) {
     this.#options = options;
@@ -111,6 +116,7 @@ export class SolanaDriver implements Driver {
       const remembered = { consensus, isSaved: await this.#remember(of, consensus, signal) };
       if (this.#standing.isClosing) throw new Error('closed before it was started');
       this.#record.save({ term, exact: true });
+      this.#isTowerCurrent = true;
       await this.#toStaked({ keys, remembered, term }, signal);
       this.#standing.open();
     } finally {
@@ -248,6 +254,7 @@ export class SolanaDriver implements Driver {
       Math.max(0, stopMs * 0.75 - elapsedMs(startedMs, clock.steadyMs()));
     const ending = AbortSignal.any([signal, clock.timeout(durationMs(Math.max(1, leftMs())))]);
     const voted = (await this.#identity(ending).catch(() => '')) === chain.identity;
+    this.#isTowerCurrent ||= voted;
     if (!(await this.#client.toSpare(leftMs() / 2))) return false;
     const isSpare = async (): Promise<boolean> =>
       (await this.#identity(ending).catch(() => '')) === chain.spareIdentity;
@@ -273,11 +280,11 @@ export class SolanaDriver implements Driver {
     });
   }
 
-  /** The tower, when it is the record of a term in which this node voted. */
+  /** The tower, when it is the whole record of a term in which this node voted. */
   async handover(): Promise<Handover | null> {
     const own = this.#record.load();
     const bytes =
-      this.#standing.isDemoted && own?.exact === true
+      this.#standing.isDemoted && this.#isTowerCurrent && own?.exact === true
         ? newestVotes(this.#options.chain.ledger, this.#options.chain.identity)
         : null;
     return own === null || bytes === null ? null : { term: own.term, bytes: packVotes(bytes) };

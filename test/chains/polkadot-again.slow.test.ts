@@ -175,6 +175,100 @@ describe('a node that voted in this term before its power went', () => {
   });
 });
 
+describe('a node with keys of its own that gets a new term after a power cut', () => {
+  const firstDuty = (): number | undefined => made.chain.voted.at(0)?.height;
+
+  test('signs nothing up to the floor', async () => {
+    const { driver } = boot('distinct-keys', { witness: await witness() });
+    await driver.demote(made.never);
+    const floor = made.floor(20);
+    await driver.activate({ key: made.key(), floor, again: false }, made.never);
+    await made.more('amber', 1);
+    expect(firstDuty()).toBeGreaterThan(floor.slot);
+  });
+  test('stays down while the witness does not answer', async () => {
+    const { driver, units } = boot('distinct-keys', { clock: fast, witness: 'http://127.0.0.1:9' });
+    await driver.demote(made.never);
+    await expect(
+      driver.activate({ key: made.key(), floor: made.floor(1), again: false }, made.never),
+    ).rejects.toThrow('finality has not passed');
+    expect(units.starts).toBe(0);
+  });
+  test('without a witness it rests from the start of the term, not of the guard', async () => {
+    const { driver, units } = boot('distinct-keys', { clock: fast });
+    await driver.demote(made.never);
+    await systemClock.sleep(durationMs(1_300));
+    const activation = { key: made.key(), floor: made.floor(10), again: false };
+    await expect(driver.activate(activation, made.never)).rejects.toThrow('rests for');
+    expect(units.starts).toBe(0);
+    await systemClock.sleep(durationMs(1_200));
+    await made.until(() => made.chain.height > activation.floor.slot);
+    await driver.activate(activation, made.never);
+    await made.more('amber', 1);
+    expect(firstDuty()).toBeGreaterThan(activation.floor.slot);
+  });
+  test('without a witness it rests again if the chain is still below the floor', async () => {
+    const { driver, stand, units } = boot('distinct-keys', { clock: fast });
+    await driver.demote(made.never);
+    const activate = (): Promise<void> =>
+      driver.activate({ key: made.key(), floor: { kind: 'slot', slot: 1e6 } }, made.never);
+    await expect(activate()).rejects.toThrow('rests for');
+    await systemClock.sleep(durationMs(1_200));
+    await expect(activate()).rejects.toThrow('the chain has not passed 1000000');
+    await expect(activate()).rejects.toThrow('rests for');
+    expect([stand.up, units.starts]).toEqual([false, 1]);
+  });
+  test('is stopped until the floor has passed if systemd started it at boot', async () => {
+    const { driver, stand, units } = boot('distinct-keys', {
+      clock: fast,
+      witness: await witness(),
+    });
+    await driver.demote(made.never);
+    await units.start('polkadot.service');
+    await expect(
+      driver.activate({ key: made.key(), floor: made.floor(1e6), again: false }, made.never),
+    ).rejects.toThrow('finality has not passed');
+    expect(stand.up).toBe(false);
+  });
+  test('reopens at once after the guard has seen finality pass the floor', async () => {
+    const { driver, stand, units } = boot('distinct-keys');
+    await units.start('polkadot.service');
+    const floor = made.floor(2);
+    await made.until(() => made.chain.height > floor.slot + 2);
+    await driver.demote(made.never);
+    expect(stand.up).toBe(false);
+    await driver.activate({ key: made.key(), floor, again: true }, made.never);
+    expect(stand.up).toBe(true);
+  });
+});
+
+describe('a node whose keys the chain names, started behind a closed gate', () => {
+  test('is stopped right after a boot', async () => {
+    const { driver, stand, units } = boot('distinct-keys');
+    await driver.demote(made.never);
+    await units.start('polkadot.service');
+    expect((await driver.health(false, made.never)).distress).toContain('NodeKeptDown');
+    expect(stand.up).toBe(false);
+  });
+  test('may run once it has rested, so that it can become a ready standby', async () => {
+    const { driver, stand, units } = boot('distinct-keys', { clock: fast });
+    await driver.demote(made.never);
+    await systemClock.sleep(durationMs(1_300));
+    await units.start('polkadot.service');
+    expect(await driver.health(false, made.never)).toMatchObject({ synced: true, distress: null });
+    expect(stand.up).toBe(true);
+  });
+});
+
+test('insert-key does not start a node whose keystore is on disk', async () => {
+  const { driver, units } = boot('insert-key', { execStart: 'polkadot --validator' });
+  await driver.demote(made.never);
+  await expect(
+    driver.activate({ key: made.key(), floor: made.floor(20) }, made.never),
+  ).rejects.toThrow('--keystore-path');
+  expect(units.starts).toBe(0);
+});
+
 describe('a node that is down when its guard starts, and whose guard was never opened', () => {
   test('stays down when the chain names its keys, and says so', async () => {
     const life = boot('distinct-keys');

@@ -59,6 +59,39 @@ describe('in the same term', () => {
   );
 });
 
+test('after a power cut the tower is not handed over, so the next term waits for its floor', async () => {
+  const side = await made.side('amber');
+  const tower = votesFile(side.node.ledger, side.node.identity, 'tower');
+  const copy = join(made.root, 'tower');
+  await side.driver.activate({ key: made.key(), floor, term }, made.never);
+  await made.more('amber', 3);
+  cpSync(tower, copy);
+  await made.more('amber', 5);
+  await side.stand.stop();
+  // The last writes had not reached the disk.
+  cpSync(copy, tower);
+  const after = side.boot();
+  await after.demote(made.never);
+  const handover = (await after.handover())?.bytes ?? null;
+  await side.units.start('sol.service');
+  const next = { key: made.key(), floor: made.floor(40), term: t(2), handover };
+  const before = made.cluster.votes.length;
+  after.prepare(next.floor, next.term);
+  await after.activate(next, made.never);
+  await made.more('amber', 1);
+  expect(made.cluster.votes.at(before)?.slot).toBeGreaterThan(next.floor.slot);
+  expect(handover).toBeNull();
+});
+
+test('a restarted guard hands over the tower of a validator that it saw voting', async () => {
+  const side = await made.side('amber');
+  await side.driver.activate({ key: made.key(), floor, term }, made.never);
+  await made.more('amber', 3);
+  const after = side.boot();
+  await after.demote(made.never);
+  expect(await after.handover()).toMatchObject({ term });
+});
+
 test('a guard that only was restarted goes on at once, with the tower that its validator left', async () => {
   const side = await made.side('amber');
   side.driver.prepare(floor, term);

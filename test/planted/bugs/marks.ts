@@ -226,4 +226,11 @@ export const marksBugs: readonly Bug[] = [
     polkadotTest,
     'opened again in a term: true',
   ),
+  of(
+    'new-term-starts-below-its-floor',
+    'No other node has these keys, so a new term starts the node at once; the floor also covers its own votes before a power cut.',
+    [{ file: polkadot, find: ' || this.#finalized < of.floor.slot', replace: '' }],
+    polkadotTest,
+    'a new term does not start it below the floor',
+  ),
 ];
