@@ -410,7 +410,7 @@ export class Records {
   }
 
   readVault(validator: ValidatorId, signal?: AbortSignal): Promise<Vault | undefined> {
-    return this.vaults.read(validator, signal);
+    return this.vaults.readKey(validator, signal);
   }
 
   writeVault(validator: ValidatorId, record: Vault): Promise<void> {

@@ -10,19 +10,33 @@ import { absent, keyOf, putItem, readParsed, type Condition, type Table } from '
  *     baton seal ──▶ vault#ID#staged ── baton apply ──▶ vault#ID ── ReleaseKey ──▶ a node
  */
 
-export const vault = z.strictObject({
+/** The functions of the first release reject this item if it has any other field. */
+const keyItem = z.strictObject({
   box: z.string(),
   dataKey: z.string(),
   /** Absent if the file was sealed unparsed. */
   publicKey: z.string().optional(),
-  /** `seal` could not parse the file, or was told not to. The first release did not record this. */
-  raw: z.literal(true).optional(),
   watermark: watermark.optional(),
 });
+
+/** What `seal` records for admission, in an item of its own. Earlier releases recorded none of it. */
+const detailsItem = z.strictObject({
+  /** `seal` could not parse the file, or was told not to. */
+  raw: z.literal(true).optional(),
+  /** Solana: the public key that signs votes. */
+  voter: z.string().optional(),
+  /** The watermark comes from `--state`; with the network, if that file names one. */
+  imported: z.strictObject({ network: z.string().optional() }).optional(),
+});
+
+export const vault = keyItem.extend(detailsItem.shape);
 export type Vault = z.infer<typeof vault>;
 
 /** Empty when nothing is staged: a custodian may put items, but not delete them. */
 const stagedItem = z.strictObject({ vault: vault.optional(), hash: z.string().optional() });
+
+const detailsKey = (validator: ValidatorId, key: Vault): string =>
+  `${keyOf.vault(validator)}#details#${hashOf(key)}`;
 
 const isSame = (a: Vault | undefined, b: Vault): boolean =>
   a !== undefined && hashOf(a) === hashOf(b);
@@ -40,13 +54,31 @@ export class Vaults {
     this.#table = table;
   }
 
-  /** The key that nodes receive. Never a staged one. */
-  read(validator: ValidatorId, signal?: AbortSignal): Promise<Vault | undefined> {
-    return readParsed(this.#table, keyOf.vault(validator), vault, signal);
+  /** The key that nodes receive, without its details. Never a staged one. */
+  readKey(validator: ValidatorId, signal?: AbortSignal): Promise<Vault | undefined> {
+    return readParsed(this.#table, keyOf.vault(validator), keyItem, signal);
+  }
+
+  /** The same key, with the details that admission checks. */
+  async read(validator: ValidatorId): Promise<Vault | undefined> {
+    const key = await this.readKey(validator);
+    if (key === undefined) return undefined;
+    const pk = detailsKey(validator, key);
+    return { ...key, ...(await readParsed(this.#table, pk, detailsItem)) };
   }
 
   async write(validator: ValidatorId, record: Vault): Promise<void> {
-    await putItem(this.#table, keyOf.vault(validator), record, null);
+    await this.#put(validator, record, null);
+  }
+
+  /** The details go first, under the key's hash, so a key never has those of another. */
+  async #put(validator: ValidatorId, record: Vault, condition: Condition | null): Promise<boolean> {
+    const { raw, voter, imported, ...key } = record;
+    if ((raw ?? voter ?? imported) !== undefined) {
+      const pk = detailsKey(validator, key);
+      await putItem(this.#table, pk, { raw, voter, imported }, null);
+    }
+    return (await putItem(this.#table, keyOf.vault(validator), key, condition)).outcome === 'done';
   }
 
   async readStaged(validator: ValidatorId): Promise<Vault | undefined> {
@@ -71,13 +103,11 @@ export class Vaults {
    */
   async promote(validator: ValidatorId, staged: Vault): Promise<boolean> {
     // Read first, so that the condition below fails if a later key is promoted in between.
-    const current = await this.read(validator);
+    const current = await this.readKey(validator);
     const waiting = await this.readStaged(validator);
     if (waiting === undefined) return isSame(await this.read(validator), staged);
     if (!isSame(waiting, staged)) return false;
-    const pk = keyOf.vault(validator);
-    const { outcome } = await putItem(this.#table, pk, staged, unchanged(current));
-    if (outcome === 'refused') return false;
+    if (!(await this.#put(validator, staged, unchanged(current)))) return false;
     await this.discard(validator, staged);
     return true;
   }

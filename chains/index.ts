@@ -1,6 +1,7 @@
 import type { ValidatorConfig } from '../core/config/config.ts';
 import type { DurationMs } from '../core/safety/time.ts';
 import { markWord, type Watermark } from '../core/safety/watermark.ts';
+import { findNetworkMismatch } from './network.ts';
 import {
   unobservable,
   type Before,
@@ -54,6 +55,8 @@ export interface Chains {
     withinMs: DurationMs,
     signal: AbortSignal,
   ): Promise<number | null>;
+  /** Absent where the vantages are not real endpoints. */
+  readonly findNetworkMismatch?: typeof findNetworkMismatch;
 }
 
 /** Of a chain that this version does not know nothing can be seen. */
@@ -71,6 +74,7 @@ const urlOf = (config: ValidatorConfig, vantage: string): string | undefined =>
   config.vantages.find(({ name }) => name === vantage)?.url;
 
 export const chains: Chains = {
+  findNetworkMismatch,
   look: async (config, vantage, before, signal, round) => {
     const url = urlOf(config, vantage);
     if (url === undefined) return unobservable(`There is no vantage ${vantage}.`, before);

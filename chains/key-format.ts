@@ -8,6 +8,10 @@ export interface OpenedKey {
   readonly plaintext: Buffer;
   /** Derived from the secret, never just copied from the file. */
   readonly publicKey: string;
+  /** Ethereum: the keys of the set that `publicKey` names. */
+  readonly publicKeys?: readonly string[];
+  /** Solana: the public key that signs votes. */
+  readonly voter?: string;
 }
 
 export interface KeyFormat {
@@ -31,13 +35,26 @@ export interface KeyFormat {
     config: ValidatorConfig,
     signal: AbortSignal,
   ) => Promise<string | null>;
+  /** @throws BatonError KeyInvalid if the chain has authorized another voter, or ProbeFailed. */
+  readonly requireVoter?: (
+    voter: string,
+    config: ValidatorConfig,
+    signal: AbortSignal,
+  ) => Promise<void>;
+}
+
+const keepCopies =
+  'Nothing was sealed; keep every copy of the key. Give the file as the chain’s own program wrote it.';
+
+/** The file is intact, but Baton does not sign with such a key. A daemon of kind systemd may. */
+export class UnsupportedKey extends BatonError {
+  constructor(message: string, field = '--key-file') {
+    super('KeyInvalid', message, { field, fix: keepCopies });
+  }
 }
 
 export const invalidKey = (message: string, field = '--key-file'): BatonError =>
-  new BatonError('KeyInvalid', message, {
-    field,
-    fix: 'Nothing was sealed; keep every copy of the key. Give the file as the chain’s own program wrote it.',
-  });
+  new BatonError('KeyInvalid', message, { field, fix: keepCopies });
 
 /** For chains whose public key stands in validators.yaml. */
 export const configured =

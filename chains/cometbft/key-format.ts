@@ -2,7 +2,13 @@ import * as z from 'zod';
 import { jsonBy } from '../../core/parse.ts';
 import { privateKeyOf, rawPublicKeyOf } from '../../runtime/ed25519.ts';
 import { decodeText } from '../../runtime/text-file.ts';
-import { configured, invalidKey, type KeyFormat, type OpenedKey } from '../key-format.ts';
+import {
+  configured,
+  invalidKey,
+  UnsupportedKey,
+  type KeyFormat,
+  type OpenedKey,
+} from '../key-format.ts';
 import { configOf } from './config.ts';
 
 const keyFile = z.object({
@@ -27,7 +33,7 @@ export const cometbftKey = {
     const key = jsonBy(keyFile, text)?.priv_key;
     if (!key) return null;
     if (key.type !== 'tendermint/PrivKeyEd25519') {
-      throw invalidKey(
+      throw new UnsupportedKey(
         'priv_key.type is not tendermint/PrivKeyEd25519, the only kind that Baton signs with',
         'priv_key.type',
       );

@@ -168,6 +168,12 @@ export const markOfInterchange = (text: string): EthereumMark => {
   return mark;
 };
 
+/** The network and the keys of an export that `markOfInterchange` has accepted. */
+export const describeInterchange = (text: string): { network: string; publicKeys: string[] } => {
+  const { metadata, data } = interchange.parse(JSON.parse(text));
+  return { network: metadata.genesis_validators_root, publicKeys: data.map((key) => key.pubkey) };
+};
+
 /** An export of these messages, by key. */
 export const writeMessages = (
   messages: ReadonlyMap<string, Messages>,

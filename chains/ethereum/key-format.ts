@@ -1,12 +1,13 @@
 import * as z from 'zod';
 import { BatonError } from '../../core/errors.ts';
 import { jsonBy } from '../../core/parse.ts';
-import { configured, invalidKey, type KeyFormat } from '../key-format.ts';
+import { configured, UnsupportedKey, type KeyFormat } from '../key-format.ts';
 import { configOf } from './config.ts';
 import { keySetOf } from './key-set.ts';
 import { loadBls, secretsOf } from './signer/bls.ts';
 
-const keystore = z.object({ crypto: z.object({}) });
+/** EIP-2335. Version 3 holds the key of an account. */
+const keystore = z.object({ crypto: z.object({}), version: z.literal(4) });
 
 export const ethereumKey: KeyFormat = {
   about: 'keystores with --password-file, or one secret key of 64 hex digits a line',
@@ -14,7 +15,7 @@ export const ethereumKey: KeyFormat = {
     if (jsonBy(keystore, text)) {
       throw new BatonError('KeyInvalid', 'this is a keystore, which needs its password', {
         field: '--password-file',
-        fix: 'Add --password-file FILE.',
+        fix: 'Add --password-file FILE. For kind systemd, add --raw.',
       });
     }
     if (
@@ -29,11 +30,11 @@ export const ethereumKey: KeyFormat = {
     const plaintext = Buffer.from(text);
     try {
       const secrets = secretsOf(plaintext);
-      const publicKey = keySetOf(secrets.map((secret) => bls(secret).publicKey));
+      const publicKeys = secrets.map((secret) => bls(secret).publicKey);
       for (const secret of secrets) secret.fill(0);
-      return { plaintext, publicKey };
+      return { plaintext, publicKey: keySetOf(publicKeys), publicKeys };
     } catch {
-      throw invalidKey('a line is no secret key of BLS12-381');
+      throw new UnsupportedKey('a line is no secret key of BLS12-381');
     }
   },
   mismatch: configured(({ chain }) => keySetOf(configOf(chain).publicKeys)),

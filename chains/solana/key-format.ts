@@ -1,10 +1,39 @@
 import * as z from 'zod';
+import { BatonError } from '../../core/errors.ts';
 import { jsonBy } from '../../core/parse.ts';
 import { configured, invalidKey, type KeyFormat } from '../key-format.ts';
+import { callRpc } from '../rpc.ts';
 import { configOf } from './config.ts';
 import { keysOf } from './keys.ts';
+import { voteAuthoritiesAt } from './node-rpc.ts';
 
 const keypair = z.union([z.array(z.number()), z.object({ identity: z.array(z.number()) })]);
+
+const requireVoter: KeyFormat['requireVoter'] = async (voter, { id, chain, vantages }, signal) => {
+  const { identity, voteAccount: vote } = configOf(chain);
+  const results = await Promise.all(
+    vantages.map(({ url }) => voteAuthoritiesAt(callRpc, { url, vote }, signal).catch(() => null)),
+  );
+  const accounts = results.filter((account) => account !== null);
+  if (accounts.some(({ node, voters }) => node === identity && voters.includes(voter))) return;
+  const [account] = accounts;
+  if (account === undefined) {
+    // The identity is compared with the configuration. Only the chain can vouch for another voter.
+    if (voter === identity) return;
+    throw new BatonError('ProbeFailed', `no vantage reports the authorized voter of ${vote}`, {
+      field: 'vantages',
+      fix: 'Check chain.voteAccount, and run it again from a machine that reaches the vantages.',
+    });
+  }
+  const reason =
+    account.node === identity
+      ? `authorizes the voter ${account.voters.join(' and ')}, but the key's voter is ${voter}`
+      : `belongs to the identity ${account.node}, not ${identity}`;
+  throw new BatonError('KeyInvalid', `${id}: the vote account ${vote} ${reason}`, {
+    field: 'chain.voteAccount',
+    fix: `Keep every copy. Compare with: solana vote-account ${vote}. Seal a separate voter as {"identity": […], "voter": […]}.`,
+  });
+};
 
 export const solanaKey: KeyFormat = {
   about: 'a keypair file of solana-keygen',
@@ -14,10 +43,11 @@ export const solanaKey: KeyFormat = {
     try {
       const keys = keysOf(plaintext);
       keys.drop();
-      return { plaintext, publicKey: keys.identity };
+      return { plaintext, publicKey: keys.identity, voter: keys.voter };
     } catch (error) {
       throw invalidKey((error as Error).message.replace('KeyInvalid: ', ''));
     }
   },
   mismatch: configured(({ chain }) => configOf(chain).identity),
+  requireVoter,
 };

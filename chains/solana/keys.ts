@@ -13,6 +13,7 @@ const both = z.union([
 
 export interface SolanaKeys {
   readonly identity: string;
+  readonly voter: string;
   /**
    * What goes to the standard input of `set-identity` and of `authorized-voter add`. Wiped by
    * `drop`.
@@ -54,14 +55,14 @@ export const keysOf = (key: Buffer): SolanaKeys => {
   const found = both.safeParse(value);
   if (!found.success) throw new Error('KeyInvalid: the key is no keypair of 64 numbers');
   const { identity, voter } = found.data;
-  publicOf(voter);
+  const publicKeys = { identity: publicOf(identity), voter: publicOf(voter) };
   const texts = [identity, voter].map((one) => Buffer.from(JSON.stringify(one)));
   const [identityText = Buffer.alloc(0), voterText = Buffer.alloc(0)] = texts;
   const drop = (): void => {
     for (const one of [identityText, voterText]) one.fill(0);
     for (const one of [identity, voter]) one.fill(0);
   };
-  return { identity: publicOf(identity), identityText, voterText, drop };
+  return { ...publicKeys, identityText, voterText, drop };
 };
 
 /**

@@ -156,3 +156,24 @@ export const voteAccountAt = async (
     credits: one.epochCredits.findLast(([epoch]) => Number.isSafeInteger(epoch))?.[1] ?? 0,
   };
 };
+
+const address = z.string().max(44);
+const voteState = z.object({
+  nodePubkey: address,
+  authorizedVoters: z.array(z.object({ authorizedVoter: address })).max(10),
+});
+const parsedAccount = z.object({
+  value: z.object({ data: z.object({ parsed: z.object({ info: voteState }) }) }),
+});
+
+/** The identity of a vote account, and its voters for this epoch and those already scheduled. */
+export const voteAuthoritiesAt = async (
+  ask: Ask,
+  { url, vote }: { url: string; vote: string },
+  signal: AbortSignal,
+): Promise<{ node: string; voters: string[] }> => {
+  const params = [vote, { commitment: 'confirmed', encoding: 'jsonParsed' }];
+  const reply = parsedAccount.parse(await ask(url, { method: 'getAccountInfo', params }, signal));
+  const { nodePubkey, authorizedVoters } = reply.value.data.parsed.info;
+  return { node: nodePubkey, voters: authorizedVoters.map((entry) => entry.authorizedVoter) };
+};

@@ -132,7 +132,7 @@ const openOne = async (
  */
 const requireKey = async (context: Context, config: ValidatorConfig): Promise<void> => {
   await checkKmsKey(context, config);
-  const vault = await context.records.readVault(config.id);
+  const vault = await context.records.vaults.read(config.id);
   if (!vault && config.kmsKey === undefined) {
     throw new BatonError('KeyMissing', `${config.id}: no key is sealed`, {
       fix: `baton seal ${config.id} --key-file FILE, then run this again`,

@@ -1,24 +1,27 @@
-import { existsSync } from 'node:fs';
-import { condenseInterchange } from '../../chains/ethereum/condense-interchange.ts';
-import { chainOf, registry } from '../../chains/registry.ts';
-import { importState } from '../../chains/sign-states.ts';
-import type { ValidatorConfig } from '../../core/config/config.ts';
-import { parseDraftFile } from '../../core/config/validators-file.ts';
+import type { Vault } from '../../aws/vault.ts';
+import { configOf as ethereumConfig } from '../../chains/ethereum/config.ts';
 import { BatonError } from '../../core/errors.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import { durationMs } from '../../core/safety/time.ts';
-import type { Watermark } from '../../core/safety/watermark.ts';
-import { streamTextFile } from '../../runtime/text-file.ts';
+import { isSameMark } from '../../core/safety/watermark.ts';
 import { parseValidator, type Context } from '../context.ts';
 import type { Answer } from '../output.ts';
 import { farFloor, requireAccepted } from '../plan/floors.ts';
-import { readText, valueOf } from '../plan/text.ts';
-import { requireOwnKey } from '../seal/compare-key.ts';
-import { readKeyFile, readKeystores } from '../seal/read-key.ts';
+import type { KeyIdentity } from '../seal/compare-key.ts';
+import { readKeyFile, readKeystores, type KeyToSeal } from '../seal/read-key.ts';
 import { recoveryFor } from '../seal/recovery-copy.ts';
+import {
+  mergeStates,
+  readState,
+  requireStateCovers,
+  requireStateFits,
+  toSealedState,
+  type SealedState,
+  type StateFile,
+} from '../seal/state.ts';
+import { checkKey, loadTarget, type Target, type Warn } from '../seal/target.ts';
 
 const headMs = durationMs(10_000);
-const usualFile = 'validators.yaml';
 
 export interface SealOptions {
   /** validators.yaml, whose public key the key is compared with. */
@@ -42,38 +45,6 @@ export interface SealOptions {
   readonly acceptFloor?: string;
 }
 
-const readState = (file: string): Watermark => {
-  const kind = {
-    field: '--state',
-    maxBytes: 8_000_000_000,
-    fix: 'Give the state file of the signer that had the key.',
-  };
-  return importState(condenseInterchange(streamTextFile(file, kind)));
-};
-
-/**
- * The validator as `--file` describes it, else as it is stored, else as validators.yaml in this
- * folder does. A stray file must not replace the key of an enrolled validator.
- */
-const intendedConfig = async (
-  { records }: Context,
-  validator: ValidatorId,
-  named: string | undefined,
-): Promise<ValidatorConfig | undefined> => {
-  if (named === undefined) {
-    const stored = await records.readConfig(validator);
-    if (stored || !existsSync(usualFile)) return stored?.config;
-  }
-  const file = named ?? usualFile;
-  const { validators } = parseDraftFile(valueOf(await readText(file), file), registry);
-  const found = validators.find(({ id }) => id === validator);
-  if (found || named === undefined) return found;
-  throw new BatonError('ValidatorUnknown', `${file} names no validator ${validator}`, {
-    field: '--file',
-    fix: `baton init --add --out ${file}`,
-  });
-};
-
 /** Nobody is told to remove a copy before there is one to fall back on. */
 const adviceFor = (file: string, recovery: string | null): string[] =>
   recovery === null
@@ -86,24 +57,77 @@ const adviceFor = (file: string, recovery: string | null): string[] =>
         `  Then remove every plain copy before you enrol: ${file}, the nodes' disks, backups. A copy that can sign is a second signer.`,
       ];
 
+const identify = ({ publicKey, voter }: KeyToSeal): KeyIdentity => {
+  if (publicKey === null) return { raw: true };
+  return voter === undefined ? { publicKey } : { publicKey, voter };
+};
+
+/** An unparsed key may be the same one, and two sets of Ethereum keys may overlap. */
+const mayShareKey = (earlier: Vault, { publicKey, publicKeys }: KeyToSeal): boolean =>
+  publicKey === null ||
+  publicKeys !== undefined ||
+  earlier.publicKey === undefined ||
+  earlier.publicKey === publicKey;
+
 /**
- * A sign state of another chain would keep the validator silent for years. Before the validator is
- * configured nobody knows its chain: `apply` asks then.
+ * Validates `--state` as far as the configuration is known, and adds the states sealed earlier.
  * @throws BatonError InputInvalid.
  */
-const requireNear = async (
+const resolveState = async (
   context: Context,
-  validator: ValidatorId,
-  watermark: Watermark,
-  { acceptFloor, state }: SealOptions,
-): Promise<void> => {
-  const config = (await context.records.readConfig(validator))?.config;
-  if (config === undefined || watermark.kind !== chainOf(config).duty(config.chain).kind) return;
-  const head = await context.chains.headOf(config, context.clock.timeout(headMs));
-  const far = head === null ? null : farFloor({ config }, watermark, head);
-  const fix = `Is ${state} the sign state of another chain? Give the right one to --state.`;
-  if (far) await requireAccepted(context, { ...far, fix }, { accepted: acceptFloor, mayAsk: true });
+  { config, stored, sealed, staged }: Target,
+  input: { readonly key: KeyToSeal; readonly state: StateFile | null; readonly warn: Warn },
+  options: SealOptions,
+): Promise<SealedState> => {
+  const { key, state, warn } = input;
+  let head: number | null = null;
+  const given = state === null ? {} : toSealedState(state);
+  if (config) requireStateFits(config, given);
+  if (state && key.publicKeys) {
+    const enrolled =
+      stored?.chain.kind === 'ethereum' ? ethereumConfig(stored.chain).publicKeys : [];
+    requireStateCovers(state, key.publicKeys, enrolled);
+  }
+  if (state && config) {
+    head = await context.chains.headOf(config, context.clock.timeout(headMs));
+    // Before the validator is stored, `apply` asks this question.
+    const far = stored && head !== null && farFloor({ config }, state.watermark, head);
+    const fix = `Is ${options.state} the sign state of another chain? Give the right one to --state.`;
+    if (far) {
+      await requireAccepted(
+        context,
+        { ...far, fix },
+        { accepted: options.acceptFloor, mayAsk: true },
+      );
+    }
+  }
+  return [staged, sealed]
+    .filter((earlier) => earlier !== undefined)
+    .filter((earlier) => mayShareKey(earlier, key))
+    .reduce((next, earlier) => mergeStates(next, earlier, { config, head, warn }), given);
 };
+
+/** Only `apply` can raise the floor of an enrolled validator, so a new state waits for it. */
+const changesFloor = ({ isLive, sealed }: Target, { watermark }: SealedState): boolean =>
+  isLive &&
+  watermark !== undefined &&
+  !(sealed?.watermark && isSameMark(sealed.watermark, watermark));
+
+const store = async (
+  { records: { vaults } }: Context,
+  validator: ValidatorId,
+  { staged }: Target,
+  record: Vault,
+): Promise<void> => {
+  await vaults.write(validator, record);
+  if (staged) await vaults.discard(validator, staged);
+};
+
+const describeStaged = ({ sealed }: Target, file = 'validators.yaml'): string =>
+  `  It is staged: ${sealed ? 'the earlier key stays in use' : 'no node can get it'} until you run: baton apply ${file}`;
+
+const describeSkipped = (files: readonly string[]): string =>
+  `  Skipped, because they are not keystores: ${files.slice(0, 5).join(', ')}${files.length > 5 ? ', …' : ''}`;
 
 /**
  * Encrypts the key under {validator} and stores it. The file is left alone; the answer says what to
@@ -122,51 +146,54 @@ export const seal = async (
       fix: 'Add --recovery age1…',
     });
   }
+  const warn: Warn = (message) => context.output.progress(`! ${message}`);
   const writeRecovery = options.recovery === undefined ? null : recoveryFor(options.recovery);
   const recoveryFile = options.recoveryOut ?? `${validator}.key.age`;
-  const watermark = options.state === undefined ? null : readState(options.state);
-  if (watermark !== null) await requireNear(context, validator, watermark, options);
-  if (!options.replace && (await context.records.readVault(validator))) {
+  const state = options.state === undefined ? null : readState(options.state);
+  const target = await loadTarget(context, validator, { file: options.file, warn });
+  if (!options.replace && (target.sealed ?? target.staged)) {
     throw new BatonError('AlreadyEnrolled', `a key of ${validator} is sealed already`, {
       fix: `To replace it: baton seal ${validator} --key-file ${file} --replace`,
     });
   }
-  const config = await intendedConfig(context, validator, options.file);
-  const { plaintext, forPeople, publicKey, told, passedOver } = await (options.passwords ===
-  undefined
-    ? readKeyFile(file, { chain: config?.chain, raw: options.raw === true })
+  const key = await (options.passwords === undefined
+    ? readKeyFile(file, { chain: target.config?.chain, raw: options.raw === true, warn })
     : readKeystores(file, options.passwords, (line) => context.output.progress(line)));
 
+  let record: Vault;
+  let isStaged: boolean;
   try {
-    if (config) await requireOwnKey(config, publicKey, context.clock);
-    const sealed = await context.keys.seal({ validator, plaintext });
-    await writeRecovery?.(forPeople, recoveryFile);
-    await context.records.writeVault(validator, {
-      ...sealed,
-      ...(publicKey === null ? { raw: true } : { publicKey }),
-      ...(watermark === null ? {} : { watermark }),
-    });
+    const identity = identify(key);
+    const { differs, isDirect } = await checkKey(context, target, identity, warn);
+    const known = differs ? { ...target, config: undefined } : target;
+    const sealedState = await resolveState(context, known, { key, state, warn }, options);
+    isStaged = !isDirect || (target.isLive && state !== null) || changesFloor(target, sealedState);
+    const box = await context.keys.seal({ validator, plaintext: key.plaintext });
+    record = { ...box, ...identity, ...sealedState };
+    await writeRecovery?.(key.forPeople, recoveryFile);
   } finally {
-    plaintext.fill(0);
-    forPeople.fill(0);
+    key.plaintext.fill(0);
+    key.forPeople.fill(0);
   }
+  if (isStaged) await context.records.vaults.stage(validator, record);
+  else await store(context, validator, target, record);
 
+  const { publicKey, passedOver } = key;
   const recovery = writeRecovery ? recoveryFile : null;
+  const watermark = record.watermark ?? null;
   return {
     lines: [
-      `${validator}: ${told}.`,
-      ...(config || publicKey === null
+      `${validator}: ${key.told}.`,
+      ...(target.config
         ? []
         : [
             `  No configuration names ${validator} yet; baton apply compares the key before it enrols.`,
           ]),
-      ...(passedOver.length === 0
-        ? []
-        : [
-            `  Skipped, because they are not keystores: ${passedOver.slice(0, 5).join(', ')}${passedOver.length > 5 ? ', …' : ''}`,
-          ]),
+      ...(isStaged ? [describeStaged(target, options.file)] : []),
+      ...(!isStaged && target.staged ? ['  The key that was staged is discarded.'] : []),
+      ...(passedOver.length === 0 ? [] : [describeSkipped(passedOver)]),
       ...adviceFor(file, recovery),
     ],
-    json: { validator, sealed: true, publicKey, watermark, recovery },
+    json: { validator, sealed: true, staged: isStaged, publicKey, watermark, recovery },
   };
 };

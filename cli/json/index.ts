@@ -420,6 +420,7 @@ export const cliJson = {
   seal: z.object({
     validator,
     sealed: z.literal(true),
+    staged: z.boolean(),
     recovery: text.nullable(),
     publicKey: text.nullable(),
     watermark: watermark.nullable(),

@@ -97,7 +97,9 @@ export const lowFloor = (
 /** What the sealed sign state would do to an enrolment. */
 const ofState = async (context: FloorNeeds, change: Change): Promise<FarFloor | null> => {
   const { config } = change;
-  const mark = (await context.records.readVault(config.id))?.watermark;
+  const { vaults } = context.records;
+  const mark = ((await vaults.readStaged(config.id)) ?? (await vaults.readKey(config.id)))
+    ?.watermark;
   if (mark?.kind !== dutyKindOf(config).kind) return null;
   const head = await context.chains.headOf(config, context.clock.timeout(headMs));
   // Without a head nobody is enrolled at all.

@@ -102,7 +102,10 @@ const registerSeal = (program: Command, run: Run): void => {
       'compare the key with this validators.yaml instead of the stored configuration',
     )
     .option('--raw', 'for kind systemd: seal the file without parsing it')
-    .option('--replace', 'replace the sealed key');
+    .option(
+      '--replace',
+      'replace the sealed key; one that still needs checks is staged until apply',
+    );
   sealing.action(
     run(async (context, name) => {
       const { seal } = await import('../commands/seal.ts');

@@ -2,60 +2,91 @@ import type { Vault } from '../../aws/vault.ts';
 import { keyFormatOf } from '../../chains/key-formats.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
-import { durationMs, type Clock } from '../../core/safety/time.ts';
+import { bounded, longestShown } from '../../core/parse.ts';
+import { oneLine } from '../../core/safety/text.ts';
+import { durationMs } from '../../core/safety/time.ts';
 import type { Context } from '../context.ts';
+import { requireStateFits } from './state.ts';
 
-const askMs = durationMs(10_000);
+/** Compares a key with the validator that it is meant for, at `seal` and at admission. */
 
-/**
- * Holds a key against the validator that it is meant for. `seal` and `apply` both ask.
- * @param publicKey null for a key that Baton has not read.
- * @throws BatonError KeyInvalid, or ProbeFailed when only the chain can tell and gives no answer.
- */
-export const requireOwnKey = async (
+const requestMs = durationMs(10_000);
+
+type CompareContext = Pick<Context, 'chains' | 'clock' | 'output'>;
+export type KeyIdentity = Pick<Vault, 'publicKey' | 'voter' | 'raw'>;
+
+/** @throws BatonError ConfigInvalid if a vantage is on another network. */
+export const requireNetwork = async (
+  { chains, clock }: CompareContext,
   config: ValidatorConfig,
-  publicKey: string | null,
-  clock: Clock,
 ): Promise<void> => {
-  const { id, chain } = config;
-  const format = keyFormatOf(chain);
-  if (!format) return;
-  if (publicKey === null) {
-    throw new BatonError(
-      'KeyInvalid',
-      `${id}: Baton has not read this key, so it cannot tell whether ${chain.kind} can sign with it`,
-      {
-        field: '--key-file',
-        fix: `Keep every copy. Seal it without --raw: baton seal ${id} --key-file FILE --replace`,
-      },
-    );
-  }
-  const expected = await format.mismatch(publicKey, config, clock.timeout(askMs));
-  if (expected === null) return;
+  const mismatch = await chains.findNetworkMismatch?.(config, clock.timeout(requestMs));
+  if (!mismatch) return;
+  const { vantage, field } = mismatch;
+  const found = bounded(oneLine(mismatch.found), longestShown);
   throw new BatonError(
-    'KeyInvalid',
-    `${id}: the key of the chain is ${expected}, this one is ${publicKey}`,
+    'ConfigInvalid',
+    `${config.id}: vantage ${vantage} is on network ${found}, but chain.${field} is ${String(config.chain[field])}`,
     {
-      field: 'chain',
-      fix: 'Keep every copy. Seal the key of this validator, or correct validators.yaml and give it to seal with --file.',
+      field: 'vantages',
+      fix: `Correct the URL of ${vantage}, or chain.${field}, in validators.yaml.`,
     },
   );
 };
 
 /**
- * Checks that the sealed key is the one that the configuration and the chain expect.
  * @throws BatonError KeyInvalid, or ProbeFailed if only the chain knows and no vantage responds.
  */
+export const requireOwnKey = async (
+  { clock, output }: CompareContext,
+  config: ValidatorConfig,
+  { publicKey, voter, raw }: KeyIdentity,
+): Promise<void> => {
+  const { id, chain } = config;
+  const format = keyFormatOf(chain);
+  if (!format) return;
+  if (raw) {
+    throw new BatonError(
+      'KeyInvalid',
+      `${id}: Baton has not read this key, so it cannot tell whether ${chain.kind} can sign with it`,
+      {
+        field: '--key-file',
+        fix: `Keep every copy. Seal it without --raw: baton seal ${id} --key-file FILE --file validators.yaml --replace`,
+      },
+    );
+  }
+  if (publicKey === undefined) {
+    output.progress(
+      `! ${id}: an earlier release sealed this key without its public key, so it cannot be compared here. The guard compares it before it signs.`,
+    );
+    return;
+  }
+  const expected = await format.mismatch(publicKey, config, clock.timeout(requestMs));
+  if (expected !== null) {
+    throw new BatonError(
+      'KeyInvalid',
+      `${id}: the key of the chain is ${expected}, this one is ${publicKey}`,
+      {
+        field: 'chain',
+        fix: 'Keep every copy. Seal the key of this validator, or correct validators.yaml and give it to seal with --file.',
+      },
+    );
+  }
+  if (voter !== undefined) await format.requireVoter?.(voter, config, clock.timeout(requestMs));
+};
+
+/**
+ * Checks that the sealed key, its imported state, the configuration and the network all agree.
+ * @param vault from `vaults.read` or `vaults.readStaged`, which include what `seal` recorded.
+ * @throws BatonError KeyInvalid for the key, InputInvalid for the state, ConfigInvalid for a
+ * vantage, ProbeFailed if only the chain knows the key and no vantage responds.
+ */
 export const requireKeyMatches = async (
-  context: Pick<Context, 'chains' | 'clock' | 'output'>,
+  context: CompareContext,
   config: ValidatorConfig,
   vault: Vault,
 ): Promise<void> => {
-  if (vault.publicKey !== undefined || vault.raw === true) {
-    await requireOwnKey(config, vault.publicKey ?? null, context.clock);
-  } else if (keyFormatOf(config.chain)) {
-    context.output.progress(
-      `! ${config.id}: an earlier release sealed this key without its public key, so it cannot be compared here. The guard compares it before it signs.`,
-    );
-  }
+  await requireNetwork(context, config);
+  await requireOwnKey(context, config, vault);
+  requireStateFits(config, vault);
 };

@@ -1,6 +1,8 @@
 import { createHash } from 'node:crypto';
+import * as z from 'zod';
+import { cometbftKey } from '../../chains/cometbft/key-format.ts';
 import { keysInKeystores } from '../../chains/ethereum/keystore-files.ts';
-import type { OpenedKey } from '../../chains/key-format.ts';
+import { UnsupportedKey, type OpenedKey } from '../../chains/key-format.ts';
 import { keyFormatOf, keyFormats } from '../../chains/key-formats.ts';
 import type { ChainConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
@@ -10,8 +12,9 @@ import { decodeText, readBytes } from '../../runtime/text-file.ts';
 
 const field = '--key-file';
 const maxSealedBytes = 65_536;
+const seedBytes = 32;
 
-export interface KeyToSeal {
+export interface KeyToSeal extends Pick<OpenedKey, 'publicKeys' | 'voter'> {
   /** As the guard reads it. The caller wipes it, and `forPeople`. */
   readonly plaintext: Buffer;
   /** As the chain's own programs read it. */
@@ -30,18 +33,35 @@ const framedIn = async (text: string): Promise<OpenedKey | null> => {
   return null;
 };
 
+const parseJson = (text: string): unknown => {
+  try {
+    return JSON.parse(text);
+  } catch {
+    return undefined;
+  }
+};
+
+/** How the key files of the known chains begin. */
+const keyFileStart = /^\s*(\[\s*\d+\s*,|\{.*"(priv_key|pub_key|secret_key|identity|suri|crypto)")/s;
+
+const signState = z.union([
+  z.object({ height: z.string().regex(/^\d+$/) }),
+  z.object({ metadata: z.object({ interchange_format_version: z.string() }) }),
+]);
+
+/** A damaged key file or a sign state is a mistake, whatever the chain turns out to be. */
+const isMistake = (text: string): boolean => {
+  const value = parseJson(text);
+  return value === undefined ? keyFileStart.test(text) : signState.safeParse(value).success;
+};
+
 const unrecognised = (file: string, text: string, chain: ChainConfig | undefined): BatonError => {
   const expected = chain && keyFormatOf(chain)?.about;
-  let why = 'is not in a key format that Baton knows';
-  try {
-    JSON.parse(text);
-  } catch {
-    if (/^[{[]/.test(text.trimStart())) why = 'is not valid JSON: it was cut short or edited';
-  }
-  const next =
-    expected === undefined
-      ? 'Name validators.yaml with --file, so that Baton knows the chain. For kind systemd, add --raw.'
-      : `Give ${expected}.`;
+  const why =
+    parseJson(text) === undefined && /^\s*[{[]/.test(text)
+      ? 'is not valid JSON: it was cut short or edited'
+      : 'is not in a key format that Baton knows';
+  const next = expected === undefined ? 'For kind systemd, add --raw.' : `Give ${expected}.`;
   return new BatonError('KeyInvalid', `${file} ${why}`, {
     field,
     fix: `Nothing was sealed; keep every copy of the key. ${next}`,
@@ -56,15 +76,42 @@ const asItIs = (bytes: Buffer): KeyToSeal => ({
   passedOver: [],
 });
 
+interface KeyFileOptions {
+  /** Undefined before the validator is configured anywhere. */
+  readonly chain: ChainConfig | undefined;
+  readonly raw: boolean;
+  readonly warn: (message: string) => void;
+}
+
+/**
+ * Without a chain, only a bare CometBFT seed is read: its bytes are sealed unchanged, so it also
+ * suits a daemon.
+ */
+const readBare = (bytes: Buffer, chain: ChainConfig | undefined): OpenedKey | null | undefined => {
+  if (chain) return keyFormatOf(chain)?.readBare?.(bytes);
+  return bytes.length === seedBytes ? cometbftKey.readBare(bytes) : null;
+};
+
 const openBytes = async (
   file: string,
   bytes: Buffer,
-  chain: ChainConfig | undefined,
+  { chain, warn }: KeyFileOptions,
 ): Promise<KeyToSeal> => {
   const text = decodeText(bytes);
-  const framed = await framedIn(text);
-  const opened = framed ?? (chain && keyFormatOf(chain)?.readBare?.(bytes));
-  if (!opened) throw unrecognised(file, text, chain);
+  let reason = 'it is not in a key format that Baton knows';
+  const framed = await framedIn(text).catch((error: unknown) => {
+    if (chain || !(error instanceof UnsupportedKey)) throw error;
+    reason = error.message;
+    return null;
+  });
+  const opened = framed ?? readBare(bytes, chain);
+  if (!opened) {
+    if (chain || isMistake(text)) throw unrecognised(file, text, chain);
+    warn(
+      `${file} is sealed unparsed, because ${reason}. That suits kind systemd. For another chain keep every copy, and seal again with --file.`,
+    );
+    return asItIs(bytes);
+  }
   const forPeople = framed ? Buffer.from(text) : Buffer.from(bytes);
   bytes.fill(0);
   const fingerprint = createHash('sha256').update(opened.publicKey).digest('hex').slice(0, 12);
@@ -76,15 +123,9 @@ const openBytes = async (
   };
 };
 
-/**
- * @param of.chain undefined before the validator is configured anywhere.
- * @throws BatonError InputInvalid, KeyInvalid or KeyTooLarge.
- */
-export const readKeyFile = async (
-  file: string,
-  of: { readonly chain: ChainConfig | undefined; readonly raw: boolean },
-): Promise<KeyToSeal> => {
-  const { chain, raw } = of;
+/** @throws BatonError InputInvalid, KeyInvalid or KeyTooLarge. */
+export const readKeyFile = async (file: string, options: KeyFileOptions): Promise<KeyToSeal> => {
+  const { chain, raw } = options;
   const fix = 'Give the key file itself. A folder of keystores needs --password-file.';
   // UTF-16 and Windows' line ends more than double a file.
   const bytes = readBytes(file, {
@@ -98,7 +139,7 @@ export const readKeyFile = async (
   // given.
   const isDaemon = chain !== undefined && keyFormatOf(chain) === undefined;
   const isRaw = raw || (isDaemon && !decodeText(bytes).includes('"tendermint/PrivKeyEd25519"'));
-  const size = isRaw ? bytes.length : Buffer.byteLength(decodeText(bytes));
+  const size = isRaw ? bytes.length : Math.min(bytes.length, Buffer.byteLength(decodeText(bytes)));
   if (size > maxSealedBytes) {
     throw new BatonError(
       'KeyTooLarge',
@@ -106,7 +147,7 @@ export const readKeyFile = async (
       { field, fix },
     );
   }
-  return isRaw ? asItIs(bytes) : openBytes(file, bytes, chain);
+  return isRaw ? asItIs(bytes) : openBytes(file, bytes, options);
 };
 
 /** @throws BatonError InputInvalid or KeyInvalid. */
@@ -132,5 +173,12 @@ export const readKeystores = async (
     publicKeys.length === 1
       ? `the key is sealed: ${publicKeys[0]}`
       : `${publicKeys.length} keys are sealed: ${range}, all of them ${set}`;
-  return { plaintext, forPeople: Buffer.from(forImport), publicKey: set, told, passedOver };
+  return {
+    plaintext,
+    forPeople: Buffer.from(forImport),
+    publicKey: set,
+    publicKeys,
+    told,
+    passedOver,
+  };
 };

@@ -319,7 +319,7 @@ describe('seal', () => {
     expect(text).not.toMatch(new RegExp(`${vector.secret}|${vector.password}`));
     expect(await records().readVault(hub)).toMatchObject({ publicKey });
   });
-  test('keys that are not those of validators.yaml are not enrolled, and replace no key', async () => {
+  test('keys that are not those of validators.yaml are not enrolled, and sealing them warns', async () => {
     const [keys, password] = [
       file('keystore.json', JSON.stringify(pbkdf2Keystore)),
       file('password.txt', vector.password),
@@ -348,7 +348,7 @@ describe('seal', () => {
     );
     expect(
       await inWords('seal', 'hub-1', '--key-file', keys, '--password-file', password, '--replace'),
-    ).toBe(2);
+    ).toBe(0);
     expect(text).toContain('the key of the chain is sha256:');
   });
   test('a bad validator id is refused', async () => {

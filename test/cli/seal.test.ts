@@ -73,14 +73,18 @@ describe.each(savedForms)('saved as %s', (_, save) => {
 test.each([
   ['cut short', hubKey.file.slice(0, -9), 'is not valid JSON'],
   ['with a comma too many', hubKey.file.replace(/\}$/, ',}'), 'is not valid JSON'],
-  [
-    'of another curve',
-    hubKey.file.replace('Ed25519', 'Secp256k1'),
-    'the only kind that Baton signs with',
-  ],
+  ['of Solana that is cut short', '[12, 7, 201,', 'is not valid JSON'],
   ['that is the sign state', '{"height":"1"}', 'is not in a key format that Baton knows'],
   ['that is a keystore', JSON.stringify(pbkdf2Keystore), 'needs its password'],
 ])('a key file %s is refused', (_, key, why) => refused(why, key));
+
+test('a key of another curve is refused once the chain is known', () =>
+  refused(
+    'the only kind that Baton signs with',
+    hubKey.file.replace('Ed25519', 'Secp256k1'),
+    '--file',
+    fleet(),
+  ));
 
 test.each([undefined, null, 5, '', 'not base64!', '\nAAAA', 'AAAA'])(
   'a key file whose value is %j is refused',
@@ -93,14 +97,13 @@ test.each([undefined, null, 5, '', 'not base64!', '\nAAAA', 'AAAA'])(
 
 test('the key of tmkms is read once the chain is known', async () => {
   const key = `${hubKey.seed.toString('base64')}\n`;
-  await refused('--file', key);
   await refused(hubKey.publicKey, other.seed.toString('base64'), '--file', fleet());
   expect(await seal(key, '--file', fleet())).toBe(0);
   expect(await sealed()).toEqual(hubKey.seed);
 });
 test('the key of an enrolled validator is not replaced by another, nor by unread bytes', async () => {
   await enrolled();
-  expect(await seal(other.file, '--replace')).toBe(2);
+  expect(await seal(other.file, '--replace')).toBe(0);
   expect(await seal(hubKey.file, '--replace', '--raw')).toBe(2);
   expect(await records().readVault(hub)).toMatchObject({ publicKey: hubKey.publicKey });
 });

@@ -238,6 +238,7 @@ export class SolanaCluster {
       const counts = { numNonVoteTransactions: 0, numTransactions: 150 };
       return [{ ...counts, numSlots: 150, samplePeriodSecs: 60, slot: this.slot }];
     }
+    if (method === 'getAccountInfo') return this.#accountInfo(params as unknown[]);
     if (method === 'getLeaderSchedule') return this.#leaderSchedule(params as unknown[]);
     if (method === 'getVoteAccounts') {
       return this.#voteAccounts((first as { votePubkey?: unknown } | undefined)?.votePubkey);
@@ -247,6 +248,20 @@ export class SolanaCluster {
 
   #slotAt(head: number, { commitment = 'finalized' } = {}): number {
     return head - (commitment === 'finalized' ? this.unfinalized : 0);
+  }
+
+  #accountInfo([address, options]: unknown[]): unknown {
+    const context = { apiVersion: standsFor.version, slot: this.slot };
+    if (address !== this.voteAccount) return { context, value: null };
+    if ((options as { encoding?: unknown } | undefined)?.encoding !== 'jsonParsed') {
+      throw new RpcError(-32600, 'the account is too large for base58');
+    }
+    const info = {
+      authorizedVoters: [{ authorizedVoter: this.voter.address, epoch: 0 }],
+      nodePubkey: this.identity.address,
+    };
+    const data = { parsed: { info, type: 'vote' }, program: 'vote', space: 3_762 };
+    return { context, value: { data, executable: false, lamports: this.lamports } };
   }
 
   #leaderSchedule([slot, options]: unknown[]): unknown {

@@ -1,0 +1,67 @@
+import * as z from 'zod';
+import type { ValidatorConfig } from '../core/config/config.ts';
+import { replyOf } from './cometbft/reply.ts';
+import { beacon } from './ethereum/beacon.ts';
+import { getJson } from './http.ts';
+import { statusAt } from './near/node-rpc.ts';
+import { hashAt } from './polkadot/node-rpc.ts';
+import { atOf } from './round-cache.ts';
+import { callRpc } from './rpc.ts';
+import { genesisAt } from './solana/node-rpc.ts';
+
+/** Whether an endpoint serves the network that a configuration names. */
+
+interface NetworkId {
+  /** The field of `chain` that names the network. */
+  readonly field: string;
+  readonly read: (url: string, signal: AbortSignal) => Promise<string>;
+}
+
+const cometbftStatus = replyOf({ node_info: z.object({ network: z.string() }) });
+
+const networkIds: Readonly<Record<string, NetworkId>> = {
+  cometbft: {
+    field: 'chainId',
+    read: async (url, signal) =>
+      cometbftStatus.parse(await getJson(url, '/status', signal)).node_info.network,
+  },
+  ethereum: {
+    field: 'genesisValidatorsRoot',
+    read: (url, signal) => beacon.genesisRoot(atOf(url, signal)),
+  },
+  near: {
+    field: 'chainId',
+    read: async (url, signal) => (await statusAt(callRpc, url, signal)).chain_id,
+  },
+  polkadot: {
+    field: 'genesisHash',
+    read: (url, signal) => hashAt(callRpc, { url, height: 0 }, signal),
+  },
+  solana: { field: 'genesisHash', read: (url, signal) => genesisAt(callRpc, url, signal) },
+};
+
+export interface NetworkMismatch {
+  readonly vantage: string;
+  readonly field: string;
+  readonly found: string;
+}
+
+/** The first vantage that reports another network. One that does not respond is no mismatch. */
+export const findNetworkMismatch = async (
+  { chain, vantages }: ValidatorConfig,
+  signal: AbortSignal,
+): Promise<NetworkMismatch | undefined> => {
+  const id = networkIds[chain.kind];
+  if (id === undefined) return undefined;
+  const { field, read } = id;
+  const results = await Promise.allSettled(
+    vantages.map(async ({ name, url }) => ({
+      vantage: name,
+      field,
+      found: await read(url, signal),
+    })),
+  );
+  return results
+    .filter((result) => result.status === 'fulfilled')
+    .find(({ value }) => value.found !== chain[field])?.value;
+};
