@@ -3,7 +3,7 @@ import { durationMs, type DurationMs } from '../core/safety/time.ts';
 import type { Silence } from '../core/watch/still-signing.ts';
 import { newestVote } from './ethereum/newest-vote.ts';
 import type { Chains } from './index.ts';
-import type { Before, ProbeReading } from './probe.ts';
+import type { Before, ProbeMemory, ProbeReading } from './probe.ts';
 import { registry } from './registry.ts';
 import { atOf, type At } from './round-cache.ts';
 
@@ -18,6 +18,41 @@ const blocksInARow = 3;
 const newest: Readonly<
   Record<string, (config: ValidatorConfig, at: At, before: Before | null) => Promise<ProbeReading>>
 > = { ethereum: newestVote };
+
+/**
+ * Slots without a vote before a key that is new to Baton counts as silent. A Solana validator on a
+ * minority fork lands no votes for a while; after 128 slots the cluster calls it delinquent.
+ */
+export const dutyPeriods: Readonly<Record<string, number>> = { solana: 128 };
+
+type Evidence = 'signed' | 'missed' | 'none';
+
+/** NEAR counts duties by epoch. Only those since the earlier reading are evidence. */
+const compareWork = ({ counts: now = {} }: ProbeMemory, { counts = {} }: ProbeMemory): Evidence => {
+  const then = counts['epochStart'] === now['epochStart'] ? counts : {};
+  const added = (name: string): number => (now[name] ?? 0) - (then[name] ?? 0);
+  if (added('produced') > 0) return 'signed';
+  return added('expected') >= blocksInARow ? 'missed' : 'none';
+};
+
+const compareVotes = (now: ProbeMemory, then: ProbeMemory): Evidence =>
+  (now.lastSigned ?? 0) > (then.lastSigned ?? Infinity) ? 'signed' : 'missed';
+
+/** These probes also report `failing` for a validator that signs, but poorly. */
+const evidence: Readonly<Record<string, (now: ProbeMemory, then: ProbeMemory) => Evidence>> = {
+  near: compareWork,
+  solana: compareVotes,
+};
+
+const observations = { signed: 'signing', missed: 'failing', none: 'unobservable' } as const;
+
+const refine = (kind: string, reading: ProbeReading, before: Before | null): ProbeReading => {
+  const { result, memory } = reading;
+  const compare = evidence[kind];
+  if (!compare || before === null || result.observation !== 'failing') return reading;
+  const observation = observations[compare(memory, before.memory)];
+  return { result: { ...result, observation }, memory: { ...memory, observation } };
+};
 
 /**
  * What must pass in silence. Where signatures come at their own pace, it is the time after which
@@ -36,7 +71,7 @@ export const againMs = ({ chain, timing, policy }: ValidatorConfig): DurationMs 
   durationMs(Object.hasOwn(newest, chain.kind) ? 120_000 : timing.probeMs * policy.verdict.failing);
 
 /** One look from one vantage, whatever the chain. */
-export const lookFor = (
+export const lookFor = async (
   chains: Pick<Chains, 'look'>,
   of: {
     readonly config: ValidatorConfig;
@@ -49,5 +84,5 @@ export const lookFor = (
   const own = Object.hasOwn(newest, config.chain.kind) ? newest[config.chain.kind] : undefined;
   return own
     ? own(config, atOf(vantage.url, signal), before)
-    : chains.look(config, vantage.name, before, signal);
+    : refine(config.chain.kind, await chains.look(config, vantage.name, before, signal), before);
 };

@@ -1,3 +1,5 @@
+import { RoundCache } from '../chains/round-cache.ts';
+import { dutyPeriods } from '../chains/still-signing.ts';
 import type { ValidatorConfig } from '../core/config/config.ts';
 import { BatonError } from '../core/errors.ts';
 import { durationMs, type DurationMs } from '../core/safety/time.ts';
@@ -5,6 +7,7 @@ import { atStake, type Compared, type Signs } from '../core/watch/still-signing.
 import { lookForSigns } from '../readers/still-signing.ts';
 import { mapConcurrently } from '../runtime/map-concurrently.ts';
 import type { Context } from './context.ts';
+import { checkEpochSilence } from './epoch-silence.ts';
 
 /**
  * Before a person's word lets somebody sign, or calls a machine lost, the chain is asked whether
@@ -17,6 +20,7 @@ const blocksMs = durationMs(30_000);
 /** So long after the head stood still it counts as a halt: a little more. */
 const spareMs = 5_000;
 const longestMs = 120_000;
+const requestMs = durationMs(10_000);
 
 const haltMs = ({ policy }: ValidatorConfig): DurationMs =>
   durationMs(Math.min(policy.haltAfterMs + spareMs, longestMs));
@@ -32,16 +36,48 @@ const signsOf = async (context: SilenceNeeds, config: ValidatorConfig): Promise<
     );
   const first = await look(durationMs(Math.min(blocksMs, haltMs(config))));
   // A signature in the newest block may be the last one before the chain stood still.
-  const { signs } =
-    first.signs.state === 'signs' && !first.alive
-      ? await look(haltMs(config), first.compared)
-      : first;
-  if (signs.state !== 'signs' && signs.state !== 'stopped') {
-    context.output.progress(
-      `! ${config.id}: the chain cannot confirm that nobody signs with this key. ${signs.sentence} ${atStake}`,
-    );
+  if (first.signs.state !== 'signs' || first.alive) return first.signs;
+  const { signs } = await look(haltMs(config), first.compared);
+  // Only missed duties or a halt outweigh that signature. On Polkadot the next duty is far away.
+  return signs.state === 'unseen' ? first.signs : signs;
+};
+
+/** The probes watch a few seconds. A vote earlier in the duty period counts too. */
+const checkDutyPeriod = async (
+  { chains, clock }: SilenceNeeds,
+  config: ValidatorConfig,
+  probed: Signs,
+): Promise<Signs> => {
+  const period = dutyPeriods[config.chain.kind];
+  // On a halted chain the period would never pass.
+  if (period === undefined || probed.state === 'signs' || probed.state === 'still') return probed;
+  const head = await chains.headOf(config, clock.timeout(requestMs));
+  const signed =
+    head === null
+      ? null
+      : await chains.signedAbove(config, Math.max(0, head - period), clock.timeout(requestMs));
+  if (signed === true) {
+    return { state: 'signs', sentence: `The chain shows a vote in its last ${period} slots.` };
   }
-  return signs;
+  if (signed === false || probed.state !== 'stopped') return probed;
+  return { state: 'unseen', sentence: `Too few vantages show its last ${period} slots.` };
+};
+
+/** For keys that Baton does not hold yet: each must be silent for a full duty period. */
+const checkKeys = async (
+  context: SilenceNeeds,
+  config: ValidatorConfig,
+  cache: RoundCache,
+): Promise<Signs> =>
+  config.chain.kind === 'ethereum'
+    ? checkEpochSilence(context, config, cache)
+    : checkDutyPeriod(context, config, await signsOf(context, config));
+
+const warnIfUnconfirmed = ({ output }: SilenceNeeds, id: string, signs: Signs): void => {
+  if (signs.state === 'signs' || signs.state === 'stopped') return;
+  output.progress(
+    `! ${id}: the chain cannot confirm that nobody signs with this key. ${signs.sentence} ${atStake}`,
+  );
 };
 
 /**
@@ -57,10 +93,12 @@ export const requireSilence = async (
       `Checking whether anybody signs for ${enrolling.map(({ id }) => id).join(', ')} now.`,
     );
   }
+  const cache = new RoundCache();
   const found = await mapConcurrently(enrolling, mostAtOnce, async (config) => ({
     id: config.id,
-    signs: await signsOf(context, config),
+    signs: await checkKeys(context, config, cache),
   }));
+  for (const { id, signs } of found) warnIfUnconfirmed(context, id, signs);
   const wrong = found.filter(({ signs: { state } }) => state === 'signs');
   const [first] = wrong;
   if (!first) return found.every(({ signs: { state } }) => state === 'stopped');
@@ -80,7 +118,9 @@ export const requireLost = async (
   config: ValidatorConfig,
   of: { readonly holder: string; readonly to: string },
 ): Promise<void> => {
-  const { state, sentence } = await signsOf(context, config);
+  const signs = await signsOf(context, config);
+  warnIfUnconfirmed(context, config.id, signs);
+  const { state, sentence } = signs;
   if (state !== 'signs') return;
   throw new BatonError(
     'HolderSigns',

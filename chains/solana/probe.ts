@@ -135,7 +135,9 @@ const judge = async (
   }
   const known = before?.memory.head ?? null;
   if (known !== null && head - known < tellingSlots) {
-    return told(unobservable(`Only ${head - known} slots since ${known}.`, before));
+    // With its head, this reading counts as too early and not as a vantage that is down.
+    const { result, memory } = unobservable(`Only ${head - known} slots since ${known}.`, before);
+    return told({ result: { ...result, head }, memory });
   }
   const lamports = await balanceAt(callRpc, { url, account: chain.identity }, signal);
   // Under Alpenglow a vote is no transaction, and the identity pays nothing for it.

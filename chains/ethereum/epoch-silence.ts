@@ -1,0 +1,166 @@
+import type { ValidatorConfig } from '../../core/config/config.ts';
+import type { At } from '../round-cache.ts';
+import { beacon, type AttesterDuty, type Validator } from './beacon.ts';
+import { configOf } from './config.ts';
+import { epochOf } from './mark.ts';
+import { isActive, landsWithin, lastIn, readSync } from './probe.ts';
+
+/**
+ * Whether every key of a set was silent for a full epoch, by the history of one beacon node.
+ *
+ * Keys that Baton does not hold yet may sit in different clients, so no key speaks for another. Each
+ * must have missed its newest attestation, and none may have signed within the last epoch's length.
+ */
+
+/** Public keys in the URL of one request. */
+const keysPerRequest = 40;
+/** Without a block this soon after a duty, its absence from the chain means nothing. */
+const inclusionSlots = 4;
+
+export interface EpochSilence {
+  /** `pending`: a later read may be conclusive. `unknown`: it will not be. */
+  readonly state: 'signs' | 'silent' | 'pending' | 'unknown';
+  readonly reason: string;
+}
+
+type OnProgress = (blocksRead: number, blocks: number) => void;
+
+const readValidators = async (at: At, publicKeys: readonly string[]): Promise<Validator[]> => {
+  const validators: Validator[] = [];
+  for (let start = 0; start < publicKeys.length; start += keysPerRequest) {
+    validators.push(
+      ...(await beacon.validators(at, publicKeys.slice(start, start + keysPerRequest))),
+    );
+  }
+  return validators;
+};
+
+interface Window {
+  readonly head: number;
+  readonly slotsPerEpoch: number;
+  readonly indices: readonly number[];
+  /** The newest duty of each key whose vote should have landed by now. */
+  readonly due: readonly AttesterDuty[];
+  /** Those, and all others of the last epoch's length. */
+  readonly duties: readonly AttesterDuty[];
+}
+
+const readWindow = async (
+  at: At,
+  range: Pick<Window, 'head' | 'slotsPerEpoch' | 'indices'>,
+): Promise<Window> => {
+  const { head, slotsPerEpoch, indices } = range;
+  const current = epochOf(head, slotsPerEpoch);
+  const all: AttesterDuty[] = [];
+  for (let epoch = Math.max(0, current - 1); epoch <= current; epoch += 1) {
+    all.push(...(await beacon.duties(at, { epoch, indices })));
+  }
+  const newest = new Map(
+    all
+      .filter(({ slot }) => slot <= head - landsWithin)
+      .map((duty) => [duty.validator_index, duty]),
+  );
+  const duties = all.filter(
+    (duty) => newest.get(duty.validator_index) === duty || duty.slot > head - slotsPerEpoch,
+  );
+  return { ...range, due: [...newest.values()], duties };
+};
+
+/** The node also sees votes that reached no block. */
+const findLiveEpoch = async (at: At, window: Window): Promise<number | undefined> => {
+  const { duties, slotsPerEpoch } = window;
+  const epochs = new Set(duties.map(({ slot }) => epochOf(slot, slotsPerEpoch)));
+  for (const epoch of epochs) {
+    const indices = duties
+      .filter(({ slot }) => epochOf(slot, slotsPerEpoch) === epoch)
+      .map((duty) => duty.validator_index);
+    if ((await beacon.live(at, { epoch, indices })) === true) return epoch;
+  }
+  return undefined;
+};
+
+interface Scan {
+  readonly signedSlot: number | null;
+  readonly slotsWithBlock: readonly number[];
+  readonly error: Error | null;
+}
+
+/** Newest first. It continues after an error, because any signature settles the question. */
+const scanBlocks = async (at: At, window: Window, onProgress: OnProgress): Promise<Scan> => {
+  const { head, slotsPerEpoch, duties } = window;
+  const first = Math.max(1, Math.min(head - slotsPerEpoch, ...duties.map(({ slot }) => slot)) + 1);
+  const slotsWithBlock: number[] = [];
+  let error: Error | null = null;
+  for (let slot = head; slot >= first && !at.signal.aborted; slot -= 1) {
+    try {
+      const block = await beacon.block(at, slot);
+      if (block !== null) {
+        const indices = slot > head - slotsPerEpoch ? window.indices : [];
+        const signedSlot = await lastIn(at, { block, duties, indices, slotsPerEpoch });
+        if (signedSlot !== null) return { signedSlot, slotsWithBlock, error };
+        slotsWithBlock.push(slot);
+      }
+    } catch (cause) {
+      error = cause as Error;
+    }
+    onProgress(head - slot + 1, head - first + 1);
+  }
+  at.signal.throwIfAborted();
+  return { signedSlot: null, slotsWithBlock, error };
+};
+
+const evaluate = async (
+  config: ValidatorConfig,
+  at: At,
+  onProgress: OnProgress,
+): Promise<EpochSilence> => {
+  const { publicKeys, slotsPerEpoch } = configOf(config.chain);
+  const { headSlot: head, nowSlot } = await readSync(config, at);
+  const validators = await readValidators(at, publicKeys);
+  const indices = validators.filter(isActive).map(({ index }) => index);
+  if (indices.length === 0) {
+    return { state: 'unknown', reason: 'None of the keys is an active validator.' };
+  }
+  const window = await readWindow(at, { head, slotsPerEpoch, indices });
+  const liveEpoch = await findLiveEpoch(at, window);
+  if (liveEpoch !== undefined) {
+    return { state: 'signs', reason: `At least one of its keys was live in epoch ${liveEpoch}.` };
+  }
+  const { signedSlot, slotsWithBlock, error } = await scanBlocks(at, window, onProgress);
+  if (signedSlot !== null) {
+    return { state: 'signs', reason: `At least one of its keys signed for slot ${signedSlot}.` };
+  }
+  if (error) throw error;
+  if (nowSlot - head > inclusionSlots) {
+    return { state: 'unknown', reason: `The newest block is ${nowSlot - head} slots old.` };
+  }
+  // A key that has exited gets no duty again. One that is still to be activated will.
+  const exited = validators.filter(({ status }) => /^(exited|withdrawal)/.test(status)).length;
+  const waiting = publicKeys.length - exited - indices.length;
+  if (waiting > 0) {
+    const reason = `${waiting} of ${publicKeys.length} keys are not active yet, and had no duty.`;
+    return { state: 'unknown', reason };
+  }
+  const missed = window.due.filter((duty) =>
+    slotsWithBlock.some((slot) => slot > duty.slot && slot <= duty.slot + inclusionSlots),
+  ).length;
+  if (missed < indices.length) {
+    const reason = `${indices.length - missed} of ${indices.length} keys had no duty that a block could show.`;
+    return { state: 'pending', reason };
+  }
+  return { state: 'silent', reason: `All ${missed} active keys were silent for an epoch.` };
+};
+
+/** Never throws: a failed request makes the result `pending`. */
+export const readEpochSilence = async (
+  config: ValidatorConfig,
+  at: At,
+  onProgress: OnProgress,
+): Promise<EpochSilence> => {
+  try {
+    return await evaluate(config, at, onProgress);
+  } catch (error) {
+    const { name, message } = error as Error;
+    return { state: 'pending', reason: `${name}: ${message.slice(0, 200)}` };
+  }
+};
