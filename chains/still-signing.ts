@@ -25,21 +25,24 @@ const newest: Readonly<
  */
 export const dutyPeriods: Readonly<Record<string, number>> = { solana: 128 };
 
-type Evidence = 'signed' | 'missed' | 'none';
+type DutyOutcome = 'signed' | 'missed' | 'none';
 
 /** NEAR counts duties by epoch. Only those since the earlier reading are evidence. */
-const compareWork = ({ counts: now = {} }: ProbeMemory, { counts = {} }: ProbeMemory): Evidence => {
+const compareWork = (
+  { counts: now = {} }: ProbeMemory,
+  { counts = {} }: ProbeMemory,
+): DutyOutcome => {
   const then = counts['epochStart'] === now['epochStart'] ? counts : {};
   const added = (name: string): number => (now[name] ?? 0) - (then[name] ?? 0);
   if (added('produced') > 0) return 'signed';
   return added('expected') >= blocksInARow ? 'missed' : 'none';
 };
 
-const compareVotes = (now: ProbeMemory, then: ProbeMemory): Evidence =>
+const compareVotes = (now: ProbeMemory, then: ProbeMemory): DutyOutcome =>
   (now.lastSigned ?? 0) > (then.lastSigned ?? Infinity) ? 'signed' : 'missed';
 
 /** These probes also report `failing` for a validator that signs, but poorly. */
-const evidence: Readonly<Record<string, (now: ProbeMemory, then: ProbeMemory) => Evidence>> = {
+const evidence: Readonly<Record<string, (now: ProbeMemory, then: ProbeMemory) => DutyOutcome>> = {
   near: compareWork,
   solana: compareVotes,
 };

@@ -35,7 +35,7 @@ const readValidators = async (at: At, publicKeys: readonly string[]): Promise<Va
   return validators;
 };
 
-interface Window {
+interface DutyWindow {
   readonly head: number;
   readonly slotsPerEpoch: number;
   readonly indices: readonly number[];
@@ -47,8 +47,8 @@ interface Window {
 
 const readWindow = async (
   at: At,
-  range: Pick<Window, 'head' | 'slotsPerEpoch' | 'indices'>,
-): Promise<Window> => {
+  range: Pick<DutyWindow, 'head' | 'slotsPerEpoch' | 'indices'>,
+): Promise<DutyWindow> => {
   const { head, slotsPerEpoch, indices } = range;
   const current = epochOf(head, slotsPerEpoch);
   const all: AttesterDuty[] = [];
@@ -67,7 +67,7 @@ const readWindow = async (
 };
 
 /** The node also sees votes that reached no block. */
-const findLiveEpoch = async (at: At, window: Window): Promise<number | undefined> => {
+const findLiveEpoch = async (at: At, window: DutyWindow): Promise<number | undefined> => {
   const { duties, slotsPerEpoch } = window;
   const epochs = new Set(duties.map(({ slot }) => epochOf(slot, slotsPerEpoch)));
   for (const epoch of epochs) {
@@ -79,14 +79,18 @@ const findLiveEpoch = async (at: At, window: Window): Promise<number | undefined
   return undefined;
 };
 
-interface Scan {
+interface BlockScan {
   readonly signedSlot: number | null;
   readonly slotsWithBlock: readonly number[];
   readonly error: Error | null;
 }
 
 /** Newest first. It continues after an error, because any signature settles the question. */
-const scanBlocks = async (at: At, window: Window, onProgress: OnProgress): Promise<Scan> => {
+const scanBlocks = async (
+  at: At,
+  window: DutyWindow,
+  onProgress: OnProgress,
+): Promise<BlockScan> => {
   const { head, slotsPerEpoch, duties } = window;
   const first = Math.max(1, Math.min(head - slotsPerEpoch, ...duties.map(({ slot }) => slot)) + 1);
   const slotsWithBlock: number[] = [];

@@ -17,7 +17,7 @@ import {
   requireStateFits,
   toSealedState,
   type SealedState,
-  type StateFile,
+  type ImportedState,
 } from '../seal/state.ts';
 import { checkKey, loadTarget, type Target, type Warn } from '../seal/target.ts';
 
@@ -76,7 +76,7 @@ const mayShareKey = (earlier: Vault, { publicKey, publicKeys }: KeyToSeal): bool
 const resolveState = async (
   context: Context,
   { config, stored, sealed, staged }: Target,
-  input: { readonly key: KeyToSeal; readonly state: StateFile | null; readonly warn: Warn },
+  input: { readonly key: KeyToSeal; readonly state: ImportedState | null; readonly warn: Warn },
   options: SealOptions,
 ): Promise<SealedState> => {
   const { key, state, warn } = input;

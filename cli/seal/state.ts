@@ -16,21 +16,21 @@ const field = '--state';
 /** The part of a vault that a state becomes. */
 export type SealedState = Pick<Vault, 'watermark' | 'imported'>;
 
-export interface StateFile {
+export interface ImportedState {
   readonly watermark: Watermark;
   /** Only an Ethereum export names its network and its keys. */
   readonly network?: string;
   readonly publicKeys?: readonly string[];
 }
 
-export const readState = (file: string): StateFile => {
+export const readState = (file: string): ImportedState => {
   const fix = 'Give the state file of the signer that had the key.';
   const text = condenseInterchange(streamTextFile(file, { field, maxBytes: 8_000_000_000, fix }));
   const watermark = importState(text);
   return { watermark, ...(watermark.kind === 'eip3076' ? describeInterchange(text) : {}) };
 };
 
-export const toSealedState = ({ watermark, network }: StateFile): SealedState => ({
+export const toSealedState = ({ watermark, network }: ImportedState): SealedState => ({
   watermark,
   imported: network === undefined ? {} : { network },
 });
@@ -41,7 +41,7 @@ export const toSealedState = ({ watermark, network }: StateFile): SealedState =>
  * @throws BatonError InputInvalid.
  */
 export const requireStateCovers = (
-  state: StateFile,
+  state: ImportedState,
   sealed: readonly string[],
   enrolled: readonly string[],
 ): void => {
