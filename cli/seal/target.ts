@@ -106,8 +106,10 @@ const mayOverwrite = async (
   matches: boolean,
 ): Promise<boolean> => {
   if (stored === undefined || sealed === undefined) return false;
-  // Baton cannot tell one key of a daemon from another.
-  if (!keyFormatOf(stored.chain)) return config !== undefined && !keyFormatOf(config.chain);
+  // Admission can check nothing about a daemon's unparsed key.
+  if (!keyFormatOf(stored.chain)) {
+    return key.raw === true && config !== undefined && !keyFormatOf(config.chain);
+  }
   // Another key may match the configuration too, and be signing somewhere else.
   if (sealed.publicKey !== undefined && sealed.publicKey !== key.publicKey) return false;
   return config === stored ? matches : (await compare(context, stored, key)) === null;

@@ -162,9 +162,10 @@ describe('for an enrolled validator', () => {
     expect((await staged())?.watermark).toMatchObject({ height: 300 });
   });
 
-  test('a daemon’s key is replaced at once, unless the file changes the chain', async () => {
+  test('a daemon’s key is replaced at once, unless it has a public key', async () => {
     await enrolled(withChain(chains.systemd));
     expect(await seal('next secret', '--replace')).toBe(0);
+    expect(await seal(hubKey.file, '--replace')).toBe(0);
     expect(await seal(hubKey.file, '--replace', '--file', fleet())).toBe(0);
     expect((await sealed())?.box).toBe(Buffer.from('next secret').toString('base64'));
   });
