@@ -1983,8 +1983,18 @@ Resources:
                 Resource: !GetAtt LeaseTable.Arn
                 Condition:
                   ForAllValues:StringLike:
-                    { dynamodb:LeadingKeys: [lease#*, node#*, config#*, pause#*, breaker#*, quarantine#*, planned#*, history#*, watch#*, table] }
+                    { dynamodb:LeadingKeys: [lease#*, node#*, config#*, signed#*, pause#*, breaker#*, quarantine#*, planned#*, history#*, watch#*, table] }
                   'Null': { dynamodb:LeadingKeys: 'false' }
+              # The last vote of the imported sign state, and nothing of the sealed key.
+              - Sid: ReadImportedVote
+                Effect: Allow
+                Action: dynamodb:GetItem
+                Resource: !GetAtt LeaseTable.Arn
+                Condition:
+                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [vault#*] }
+                  ForAllValues:StringEquals: { dynamodb:Attributes: [pk, watermark] }
+                  StringEquals: { dynamodb:Select: SPECIFIC_ATTRIBUTES }
+                  'Null': { dynamodb:LeadingKeys: 'false', dynamodb:Attributes: 'false' }
               # Wakes the guards; the field says nothing of who may sign.
               - Sid: CallGuards
                 Effect: Allow
@@ -2129,7 +2139,15 @@ Resources:
                 Action: dynamodb:GetItem
                 Resource: !GetAtt LeaseTable.Arn
                 Condition:
-                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [lease#*, node#*, config#*, pause#*, breaker#*, approval#*, table] }
+                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [lease#*, node#*, config#*, signed#*, pause#*, breaker#*, approval#*, table] }
+                  'Null': { dynamodb:LeadingKeys: 'false' }
+              # Its write to the lease drops the proof, so it logs the proof's vote first.
+              - Sid: LogVotes
+                Effect: Allow
+                Action: dynamodb:PutItem
+                Resource: !GetAtt LeaseTable.Arn
+                Condition:
+                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [signed#*] }
                   'Null': { dynamodb:LeadingKeys: 'false' }
               # Without holder: the recorded active stays.
               - Sid: WriteLease
@@ -2307,7 +2325,7 @@ Resources:
                 Action: dynamodb:GetItem
                 Resource: !GetAtt LeaseTable.Arn
                 Condition:
-                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [lease#*, node#*, config#*, vault#*, breaker#*, quarantine#*, table] }
+                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [lease#*, node#*, config#*, signed#*, vault#*, breaker#*, quarantine#*, table] }
                   'Null': { dynamodb:LeadingKeys: 'false' }
               # With Reinstate and Enrol the only one that writes holder.
               - Sid: Quarantine
@@ -2398,8 +2416,18 @@ Resources:
                 Action: dynamodb:GetItem
                 Resource: !GetAtt LeaseTable.Arn
                 Condition:
-                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [lease#*, config#*] }
+                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [lease#*, node#*, config#*, signed#*] }
                   'Null': { dynamodb:LeadingKeys: 'false' }
+              # The last vote of the imported sign state, and nothing of the sealed key.
+              - Sid: ReadImportedVote
+                Effect: Allow
+                Action: dynamodb:GetItem
+                Resource: !GetAtt LeaseTable.Arn
+                Condition:
+                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [vault#*] }
+                  ForAllValues:StringEquals: { dynamodb:Attributes: [pk, watermark] }
+                  StringEquals: { dynamodb:Select: SPECIFIC_ATTRIBUTES }
+                  'Null': { dynamodb:LeadingKeys: 'false', dynamodb:Attributes: 'false' }
               - Sid: OwnLog
                 Effect: Allow
                 Action: [logs:CreateLogStream, logs:PutLogEvents]
@@ -2553,7 +2581,15 @@ Resources:
                 Action: dynamodb:GetItem
                 Resource: !GetAtt LeaseTable.Arn
                 Condition:
-                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [lease#*, node#*, config#*, vault#*, breaker#*, approval#*, table] }
+                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [lease#*, node#*, config#*, signed#*, vault#*, breaker#*, approval#*, table] }
+                  'Null': { dynamodb:LeadingKeys: 'false' }
+              # Its write to the lease drops the proof, so it logs the proof's vote first.
+              - Sid: LogVotes
+                Effect: Allow
+                Action: dynamodb:PutItem
+                Resource: !GetAtt LeaseTable.Arn
+                Condition:
+                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [signed#*] }
                   'Null': { dynamodb:LeadingKeys: 'false' }
               # All that a release writes, and the term.
               - Sid: WriteLease

@@ -39,6 +39,8 @@ export const keyOf = {
   client: (validator: string, node: string) => `node#${validator}#${node}#client`,
   config: (validator: string) => `config#${validator}`,
   configBefore: (validator: string) => `config#${validator}#before`,
+  /** The votes that earlier terms recorded. */
+  signed: (validator: string) => `signed#${validator}`,
   fleet: () => 'fleet',
   /** That people have adopted a restored table. */
   table: () => 'table',

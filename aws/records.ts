@@ -48,6 +48,7 @@ import { ParseCache } from './parse-cache.ts';
 import { PastConfigs } from './past-configs.ts';
 import { exactly, putReport } from './report.ts';
 import { withSignal } from './signal.ts';
+import { VoteLog } from './vote-log.ts';
 import { Vaults, type Vault } from './vault.ts';
 import { asking, watcher, watchRecord, type WatchRecord } from './watch-items.ts';
 
@@ -84,6 +85,7 @@ const maxTries = 8;
 
 export class Records {
   readonly journal: Journal;
+  readonly votes: VoteLog;
   readonly past: PastConfigs;
   readonly vaults: Vaults;
   readonly #table: Table;
@@ -92,6 +94,7 @@ export class Records {
   constructor(table: Table) {
     this.#table = table;
     this.journal = new Journal(table);
+    this.votes = new VoteLog(table);
     this.past = new PastConfigs(table);
     this.vaults = new Vaults(table);
   }

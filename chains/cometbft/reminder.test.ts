@@ -101,7 +101,7 @@ describe('a floor that forbids what the chain waits for', () => {
   const sentence = (last: string): string =>
     [
       "FloorHolds: the chain waits for this validator's vote of height 16, round 0, step 2,",
-      `and this node signs nothing up to ${last}. Next: baton lower-floor VALIDATOR`,
+      `and this node signs nothing up to ${last}. Next: baton status VALIDATOR`,
     ].join(' ');
   test('is told, and the node is left alone', async () => {
     expect(await watched({ round: () => prevote, last: at(18, 2_147_483_647, 3) })).toEqual({

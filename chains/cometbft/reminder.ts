@@ -94,7 +94,7 @@ export class Reminder {
     if (refused && (again || markWord(last) !== duty)) {
       return [
         `${floorHolds}: the chain waits for this validator's vote of ${dutyOf(waiting.duty)},`,
-        `and this node signs nothing up to ${dutyOf(last)}. Next: baton lower-floor VALIDATOR`,
+        `and this node signs nothing up to ${dutyOf(last)}. Next: baton status VALIDATOR`,
       ].join(' ');
     }
     if (!again || forMs >= againMs) {

@@ -1,6 +1,7 @@
 import type { ValidatorConfig } from '../config/config.ts';
 import type { ExecutionName, NodeId } from '../safety/ids.ts';
 import type { Lease } from '../safety/lease.ts';
+import type { RecordedVote } from '../safety/recorded-votes.ts';
 import type { NodeReport } from '../safety/report.ts';
 import type { Here } from '../safety/table-identity.ts';
 import type { EpochMs } from '../safety/time.ts';
@@ -58,6 +59,8 @@ export interface AssessInput {
    * where the floor is to fall.
    */
   readonly awaited?: Watermark | null;
+  /** Votes that earlier terms recorded; read only where the floor is to fall. */
+  readonly earlierVotes?: readonly RecordedVote[];
   /**
    * When a planned move must begin, and whether it still stands; null for what is to begin at once.
    * One machine's clock is compared with another's here, as for a pause: what begins a little early

@@ -3,7 +3,12 @@ import type { NodeId } from '../safety/ids.ts';
 import type { Lease } from '../safety/lease.ts';
 import { dutyOf } from '../safety/watermark.ts';
 import type { AssessInput } from './assess-input.ts';
-import { loweringOf, type LoweredFloor } from './lower-floor.ts';
+import {
+  adviseFailBack,
+  loweringOf,
+  type FailBackAdvice,
+  type LoweredFloor,
+} from './lower-floor.ts';
 import { bounded, judge, refuse, type JudgedPrecondition, type Refusal } from './precondition.ts';
 import { firstWhy, judgeStandby } from './standby.ts';
 
@@ -126,14 +131,12 @@ export const judgeLowering = (of: AssessInput, lease: Lease): Choice => {
   const { config, awaited = null, head, waitsFor = null, request } = of;
   const status = `baton status ${config.id}`;
   const required = 'below the duty that the chain waits for';
-  const found = loweringOf({ lease, awaited, head, reports: of.reports });
-  const stays = (why: string): Choice =>
-    nobody(
-      'floor',
-      why,
-      required,
-      refuse('FloorStays', `The floor of ${config.id} stays: ${why}.`, status),
-    );
+  const input = { lease, awaited, head, reports: of.reports, earlierVotes: of.earlierVotes };
+  const found = loweringOf(input);
+  const stays = (why: string, advice: FailBackAdvice | null = null): Choice => {
+    const message = `The floor of ${config.id} stays: ${why}.${advice ? ` ${advice.message}` : ''}`;
+    return nobody('floor', why, required, refuse('FloorStays', message, advice?.command ?? status));
+  };
   if (request.cause.kind !== 'operator') return stays('only a person may ask for this');
   // What is known of the vote before is told by the release alone.
   if (lease.phase !== 'HELD' && lease.phase !== 'RELEASED') {
@@ -142,7 +145,7 @@ export const judgeLowering = (of: AssessInput, lease: Lease): Choice => {
   if (waitsFor !== 'validator') {
     return stays('the vantages do not show a halted chain that waits for this validator');
   }
-  if ('why' in found) return stays(found.why);
+  if ('why' in found) return stays(found.why, adviseFailBack(config, input));
   return {
     judged: [judge('floor', dutyOf(found.lower.from), required, null)],
     candidate: lease.holder,

@@ -11,13 +11,13 @@ const at = (height: number, round: number, step: number): Watermark => ({
   round,
   step,
 });
-const high = at(102, 0, 3);
+const high = at(102, 2_147_483_647, 3);
 const awaited = at(101, 0, 2);
 const held = leaseOf({ watermark: high });
 /** Released with what the node before has handed over. */
 const handed = (known: Watermark, handover: boolean): Lease => ({
   ...held,
-  evidence: proof({ watermark: known }),
+  evidence: proof({ node: birch, watermark: known }),
   sealed: {
     node: birch,
     term: t(2),
@@ -107,12 +107,14 @@ describe('a term that was given without a proof', () => {
     expect(
       loweringOf({ lease, awaited, head: 100, reports: { [birch]: undefined } }),
     ).toHaveProperty('lower');
-    expect(after({ watermark: awaited })).toHaveProperty('lower');
+    expect(after({ watermark: high })).toHaveProperty('lower');
     expect(after({ watermark: at(100, 0, 3), handover })).toHaveProperty('lower');
     expect(after({ watermark: null, handover })).toHaveProperty('lower');
   });
-  test('may have a lower floor where the holder itself has handed that vote over: its guard does not sign below its own record', () => {
-    expect(after({ watermark: awaited, handover }, amber)).toHaveProperty('lower');
+  test('falls only to the vote that the holder itself has handed over, which it can then repeat', () => {
+    expect(after({ watermark: awaited, handover }, amber)).toEqual({
+      lower: { from: high, to: awaited, head: 100 },
+    });
   });
 });
 
@@ -121,7 +123,7 @@ test('the risk is told in sentences, with both marks', () => {
     [
       'The previous holder may have signed one more vote that nobody has seen.',
       'If it did, this can cause a double signature and put the stake at risk.',
-      'The floor falls from height 102, round 0, step 3 to height 101, round 0, step 1.',
+      'The floor falls from height 102, round 2147483647, step 3 to height 101, round 0, step 1.',
     ].join(' '),
   );
 });

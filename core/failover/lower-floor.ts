@@ -1,8 +1,19 @@
 import * as z from 'zod';
+import type { ValidatorConfig } from '../config/config.ts';
 import { term } from '../safety/ids.ts';
 import type { Lease } from '../safety/lease.ts';
+import { findVotes, votesAt, type RecordedVote } from '../safety/recorded-votes.ts';
 import type { NodeReport } from '../safety/report.ts';
-import { covers, dutyOf, justBelow, watermark, type Watermark } from '../safety/watermark.ts';
+import {
+  covers,
+  dutyOf,
+  heightOf,
+  isSameMark,
+  justBelow,
+  watermark,
+  type Watermark,
+} from '../safety/watermark.ts';
+import { farAhead } from './far-mark.ts';
 
 /**
  * The way out for a chain that waits for a duty which the floor of the term forbids. Nobody knows
@@ -30,25 +41,32 @@ export interface LoweringInput {
   readonly awaited: Watermark | null;
   readonly head: number | null;
   readonly reports: Readonly<Record<string, NodeReport | undefined>>;
+  /** Votes that earlier terms recorded, oldest first. */
+  readonly earlierVotes?: readonly RecordedVote[] | undefined;
 }
 
-/**
- * The last votes that others than the holder have handed over. A record without a vote tells a
- * floor, and no more. The lease knows only the vote that came with its term; each node's report
- * goes on telling its own, whatever became of that term. What the holder itself has signed, its
- * guard knows.
- */
-const votesOfOthers = ({
-  lease,
-  reports,
-}: LoweringInput): readonly (Watermark | null | undefined)[] => [
-  lease.sealed?.handover === undefined ? undefined : lease.evidence?.watermark,
-  ...Object.values(reports).map((report) =>
-    report?.node === lease.holder || report?.relinquished?.handover === undefined
-      ? undefined
-      : report.relinquished.watermark,
-  ),
-];
+/** The highest recorded vote at or above the awaited duty, or null. */
+const findBlockingVote = (input: LoweringInput): RecordedVote | null => {
+  const { lease, awaited, reports, earlierVotes = [] } = input;
+  const floor = lease.watermark;
+  if (awaited === null || floor?.kind !== awaited.kind) return null;
+  const votes = [
+    ...earlierVotes,
+    ...findVotes(lease, Object.values(reports)),
+    // Releases without a vote log dropped the proof, and left its vote only in the floor.
+    ...(heightOf(floor) === heightOf(awaited) ? votesAt(null, floor) : []),
+  ];
+  // An operator has set aside a far record that the floor omits: see docs/far-record.md.
+  const maxHeight = Math.max(heightOf(floor), heightOf(awaited) + farAhead);
+  let highest: RecordedVote | null = null;
+  for (const vote of votes) {
+    const mark = vote.watermark;
+    if (mark.kind !== awaited.kind || !covers(mark, awaited) || heightOf(mark) > maxHeight)
+      continue;
+    if (highest === null || !covers(highest.watermark, mark)) highest = vote;
+  }
+  return highest;
+};
 
 export const loweringOf = (of: LoweringInput): Lowering => {
   const { lease, awaited, head } = of;
@@ -68,16 +86,42 @@ export const loweringOf = (of: LoweringInput): Lowering => {
       why: `the floor of its term does not forbid ${dutyOf(awaited)}, for which the chain waits`,
     };
   }
-  // A vote that was handed over is given again in the same words: any others would be a second one.
-  const known = votesOfOthers(of).find(
-    (vote) => vote?.kind === awaited.kind && covers(vote, awaited),
-  );
-  if (known) {
+  const vote = findBlockingVote(of);
+  if (vote === null) return { lower: { from, to, head } };
+  const signed = dutyOf(vote.watermark);
+  if (vote.node === null) {
+    return { why: `the key has signed up to ${signed}, and only that signer can repeat its vote` };
+  }
+  if (vote.node !== lease.holder) {
     return {
-      why: `the record of an earlier holder shows that it signed up to ${dutyOf(known)}: fail over to it again`,
+      why: `the record of an earlier holder shows that it signed up to ${signed}: fail over to it again`,
     };
   }
-  return { lower: { from, to, head } };
+  // At this floor the holder can repeat its stored signature, but sign nothing new for that duty,
+  // even after it lost its disk.
+  if (isSameMark(vote.watermark, awaited) && !isSameMark(from, awaited)) {
+    return { lower: { from, to: awaited, head } };
+  }
+  return { why: `the holder has signed up to ${signed} itself, and can only repeat that vote` };
+};
+
+export interface FailBackAdvice {
+  readonly message: string;
+  readonly command: string;
+}
+
+/** How to return to the node that signed the awaited vote; null if no other node is known to. */
+export const adviseFailBack = (
+  config: ValidatorConfig,
+  input: LoweringInput,
+): FailBackAdvice | null => {
+  const signer = findBlockingVote(input)?.node;
+  const name = config.nodes.find(({ id }) => id === signer && id !== input.lease.holder)?.name;
+  if (name === undefined) return null;
+  return {
+    message: `Fail back to ${name}, which can repeat its vote. If it is still fenced, first run: baton readmit ${config.id} ${name}.`,
+    command: `baton failover ${config.id} --to ${name}`,
+  };
 };
 
 /** What is at stake, for whoever asks and whoever approves. */

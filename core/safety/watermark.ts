@@ -154,6 +154,10 @@ export const markUpTo = (reached: number, duty: DutyNumbering): Watermark => {
   return { kind: duty.kind, slot: reached, source: epoch, target: epoch + 1 };
 };
 
+/** True for a consensus mark that `markUpTo` made: no real vote has its round. */
+export const isEstimate = (mark: Watermark): boolean =>
+  mark.kind === 'consensus' && mark.round === highestRound;
+
 /**
  * The floor for the next holder: the exact last duty when the proof carries it, else the head seen
  * after the proof plus a margin, else null. Null means that nobody knows what was signed: no

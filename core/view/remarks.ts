@@ -93,19 +93,22 @@ const stalled = (seen: ValidatorSnapshot, { health, couldMove }: Judged): Remark
       ((one.end?.atMs ?? one.startedMs) >= beganMs || one.execution === unfinished?.claim),
   );
   const [last] = tried;
-  const lowers =
-    unfinished?.phase === 'RELEASED' &&
-    tried.some(({ end }) => end?.next.startsWith('baton lower-floor'));
+  // Where the floor keeps the holder silent, the newest advice counts: lower it, or fail back.
+  const floorAdvice =
+    unfinished?.phase === 'RELEASED'
+      ? tried.find(({ end }) => /^baton (lower-floor|failover \S+ --to) /.test(end?.next ?? ''))
+          ?.end?.next
+      : undefined;
   const parts = [
     last && `Tried ${last.execution}: ${last.end?.what ?? 'It stopped before its end.'}`,
     unfinished && `Term ${unfinished.term} is unfinished (${unfinished.claim}).`,
     outlookOf(seen),
-    couldMove.answer === 'no' && !lowers && couldMove.reason,
+    couldMove.answer === 'no' && floorAdvice === undefined && couldMove.reason,
   ];
   const move = last?.end?.what.startsWith('DryRun:')
     ? last.end.next
     : `baton failover ${validator}`;
-  const command = lowers ? `baton lower-floor ${validator}` : (couldMove.next ?? move);
+  const command = floorAdvice ?? couldMove.next ?? move;
   const level = seen.pause ? look : act;
   return level(health === 'failing' ? 'down' : 'stuck', parts.filter(Boolean).join(' '), command);
 };

@@ -12,6 +12,7 @@ import { homeVantage } from '../../core/watch/shard.ts';
 import type { VerdictState } from '../../core/watch/verdict.ts';
 import { frozenNow } from '../../readers/breaker.ts';
 import { quarantinedOf } from '../../readers/quarantine.ts';
+import { readEarlierVotes } from '../../readers/recorded-votes.ts';
 import { callAndWait, readReports } from '../../readers/reports.ts';
 import { lookHere } from '../../readers/table-identity.ts';
 import { needConfig, needDriven } from '../../readers/validator.ts';
@@ -109,6 +110,10 @@ const decide: Task<
         : null,
     ]);
   const awaited = input.lowerFloor === true ? await deps.chains.awaited(config, signal) : null;
+  const earlierVotes =
+    input.lowerFloor === true && lease
+      ? await readEarlierVotes(deps, { lease, reports: Object.values(reports) }, signal)
+      : [];
   const waitsFor = await waitsForOf(deps, { config, told, lease, reports: risen.reports }, signal);
 
   const assessment = assessRequest({
@@ -134,6 +139,7 @@ const decide: Task<
       cause: input.cause,
     },
     awaited,
+    earlierVotes,
     dryRun: deps.settings.dryRun,
     approvalAlways: deps.settings.approvalRequired,
     window,

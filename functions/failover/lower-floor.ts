@@ -10,7 +10,7 @@ import type { Plan } from '../../core/failover/plan.ts';
 import { approves } from '../../core/safety/approval.ts';
 import { nextTerm } from '../../core/safety/ids.ts';
 import type { Lease, Sealed } from '../../core/safety/lease.ts';
-import { readReports } from '../../readers/reports.ts';
+import { readLoweringInput } from '../../readers/recorded-votes.ts';
 import type { Deps } from '../frame/deps.ts';
 
 export interface LoweringRequest {
@@ -44,13 +44,7 @@ export const approvedFloor = async (
       fix: `baton status ${config.id}`,
     });
   }
-  const nodes = config.nodes.map(({ id }) => id);
-  const [awaited, head, reports] = await Promise.all([
-    deps.chains.awaited(config, signal),
-    deps.chains.headOf(config, signal),
-    readReports(deps, config.id, nodes, signal),
-  ]);
-  const now = loweringOf({ lease, awaited, head, reports });
+  const now = loweringOf(await readLoweringInput(deps, { config, lease }, signal));
   return 'lower' in now && hashOf(now.lower) === hashOf(plan.lower) ? now.lower : null;
 };
 

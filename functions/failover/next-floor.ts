@@ -3,6 +3,7 @@ import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
 import { farAhead, reachOf } from '../../core/failover/far-mark.ts';
 import type { Lease, Sealed } from '../../core/safety/lease.ts';
+import { findVotes, type RecordedVote } from '../../core/safety/recorded-votes.ts';
 import { type NodeReport, handoverOf } from '../../core/safety/report.ts';
 import { placeOf } from '../../core/safety/table-identity.ts';
 import {
@@ -16,6 +17,7 @@ import {
   type Watermark,
   dutyOf,
 } from '../../core/safety/watermark.ts';
+import { readValidReport } from '../../readers/recorded-votes.ts';
 import type { Deps } from '../frame/deps.ts';
 
 /** Why there is no floor, for people. */
@@ -23,24 +25,6 @@ const noFloor = (head: number | null, { heights, maxLag }: NodeHeights): string 
   const unknown = 'the last duty of the fenced node is not known, and';
   if (head === null) return `${unknown} too few vantages show the head of the chain`;
   return `${unknown} the vantages show head ${head} while a node has reported ${Math.max(...heights.map((height) => height ?? 0))}, more than ${maxLag} ahead`;
-};
-
-/**
- * The fenced node's report. A node without a guard has none. A failed read throws, because the
- * report may show a greater height than the vantages.
- */
-const lastReportOf = async (
-  { records }: Pick<Deps, 'records'>,
-  { validator, holder }: Lease,
-  signal: AbortSignal,
-): Promise<NodeReport | undefined> => {
-  try {
-    return await records.readReport(validator, holder, signal);
-  } catch (error) {
-    // A retry cannot mend a malformed report.
-    if (error instanceof BatonError && error.code === 'LeaseInvalid') return undefined;
-    throw error;
-  }
 };
 
 /**
@@ -92,15 +76,38 @@ const soundOf = async (
 };
 
 /**
- * A record far above the head is neither taken nor left out: the node may really have signed it. A
- * person may have accepted a high floor at enrolment, so the floor of the term counts like the
+ * A person may have accepted a high floor at enrolment, so the floor of the term counts like the
  * head.
  */
-const needNear = ({ config, mark, before, head }: ClaimedMark): void => {
+const isNear = ({ config, mark, before, head }: ClaimedMark): boolean => {
   const duty = dutyKindOf(config);
   const { maxLag, watermarkMargin } = config.policy;
   const known = Math.max(head ?? 0, before === null ? 0 : reachOf(before, duty));
-  if (reachOf(mark, duty) <= known + Math.max(farAhead, maxLag) + watermarkMargin) return;
+  return reachOf(mark, duty) <= known + Math.max(farAhead, maxLag) + watermarkMargin;
+};
+
+/**
+ * The floor of the last term, raised to every vote that was recorded for the fenced node. A term
+ * that was taken again has dropped the first proof, and the next proof may name an older duty or
+ * none. Far records are left out, as docs/far-record.md describes.
+ */
+const raiseToVotes = (
+  { config, lease, head }: Pick<ClaimedMark, 'config' | 'head'> & { readonly lease: Lease },
+  votes: readonly RecordedVote[],
+): Watermark | null => {
+  const before = lease.watermark ?? null;
+  const { kind } = dutyKindOf(config);
+  return votes
+    .filter(({ node, watermark: mark }) => node === lease.holder && mark.kind === kind)
+    .map(({ watermark: mark }) => mark)
+    .filter((mark) => isNear({ config, mark, before, head }))
+    .reduce<Watermark | null>(highest, before);
+};
+
+/** A record far above the head is neither taken nor left out: the node may really have signed it. */
+const needNear = (claimed: ClaimedMark): void => {
+  if (isNear(claimed)) return;
+  const { mark, head } = claimed;
   throw new BatonError(
     'WatermarkUnknown',
     `the fenced node's record ends at ${dutyOf(mark)}, far above the head (${head ?? 'not seen'}): see docs/far-record.md`,
@@ -127,12 +134,18 @@ export const needFloor = async (
   const { config, lease, head } = of;
   const { policy } = config;
   const duty = dutyKindOf(config);
-  const fenced = await lastReportOf(deps, lease, signal);
+  // A failed read throws, because the report may show a greater height than the vantages.
+  const [fenced, logged] = await Promise.all([
+    readValidReport(deps, { validator: lease.validator, node: lease.holder }, signal),
+    deps.records.votes.read(lease.validator, signal),
+  ]);
   const nodes = { heights: [of.candidate?.height, fenced?.height], maxLag: policy.maxLag };
   const told = lease.evidence?.watermark;
   const mark = told?.kind === duty.kind ? told : undefined;
-  const before = lease.watermark ?? null;
-  if (mark) needNear({ config, mark, before, head: head ?? of.candidate?.height ?? null });
+  const knownHead = head ?? of.candidate?.height ?? null;
+  if (mark) needNear({ config, mark, before: lease.watermark ?? null, head: knownHead });
+  const votes = [...logged, ...findVotes({}, [fenced])];
+  const before = raiseToVotes({ config, lease, head: knownHead }, votes);
   const sound = mark && (await soundOf(deps, { config, mark, before, head }, signal));
   const evidence = sound === undefined ? {} : { watermark: sound };
   // The node's record may be too low but never too high, so it is a lower bound.

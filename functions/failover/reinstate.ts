@@ -3,6 +3,7 @@ import { BatonError } from '../../core/errors.ts';
 import { attemptId, nextTerm } from '../../core/safety/ids.ts';
 import { reinstate as reinstateWrite } from '../../core/safety/lease.ts';
 import { needClosedBreaker } from '../../readers/breaker.ts';
+import { logVotes } from '../../readers/recorded-votes.ts';
 import { needHere } from '../../readers/table-identity.ts';
 import { needConfig, needDriven } from '../../readers/validator.ts';
 import { reinstate as contract } from '../contract.ts';
@@ -48,7 +49,8 @@ export const reinstate: Task<
       fix: `baton seal ${config.id} --key-file FILE`,
     });
   }
-  await needHere(deps, { config, lease, relinquishes: true }, signal);
+  const reports = await needHere(deps, { config, lease, relinquishes: true }, signal);
+  await logVotes(deps, { lease, reports }, signal);
 
   const head = await deps.chains.headOf(config, signal);
   const lower = await approvedFloor(

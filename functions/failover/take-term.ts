@@ -11,6 +11,7 @@ import { accepts } from '../../core/safety/proofs.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { withNames } from '../../core/view/words.ts';
 import { needClosedBreaker } from '../../readers/breaker.ts';
+import { logVotes } from '../../readers/recorded-votes.ts';
 import { needHere } from '../../readers/table-identity.ts';
 import { needConfig } from '../../readers/validator.ts';
 import { takeTerm as contract } from '../contract.ts';
@@ -137,6 +138,8 @@ export const takeTerm: Task<
   }
   const relinquishes = accepts(config.policy, 'relinquished');
   const reports = await needHere(deps, { config, lease: seen, relinquishes }, signal);
+  // The write below drops the proof, and with it the last vote of the previous holder.
+  await logVotes(deps, { lease: seen, reports }, signal);
 
   const quiet = await untilQuiet(deps, { config, plan, seen, waiting }, signal);
   if (quiet.later) return { state: 'later', ...quiet.later };

@@ -1,7 +1,10 @@
 import type { ValidatorConfig } from '../../core/config/config.ts';
+import { adviseFailBack, loweringOf } from '../../core/failover/lower-floor.ts';
+import type { Lease } from '../../core/safety/lease.ts';
 import { durationMs, elapsedMs } from '../../core/safety/time.ts';
-import { covers, dutyOf, heightOf, type Watermark } from '../../core/safety/watermark.ts';
+import { covers, dutyOf, heightOf } from '../../core/safety/watermark.ts';
 import { nameOf } from '../../core/view/words.ts';
+import { readLoweringInput } from '../../readers/recorded-votes.ts';
 import { needConfig, needDriven } from '../../readers/validator.ts';
 import { verify as contract } from '../contract.ts';
 import type { Deps } from '../frame/deps.ts';
@@ -16,14 +19,23 @@ const maxLooks = 60;
  * Where the floor of its term is what keeps the holder silent, no time and no other holder helps.
  */
 const whyHeld = async (
-  { chains }: Pick<Deps, 'chains'>,
-  { config, floor }: { readonly config: ValidatorConfig; readonly floor: Watermark | undefined },
+  deps: Pick<Deps, 'chains' | 'records'>,
+  { config, lease }: { readonly config: ValidatorConfig; readonly lease: Lease },
   signal: AbortSignal,
 ): Promise<string> => {
-  const awaited = floor && (await chains.awaited(config, signal));
+  const floor = lease.watermark;
+  const awaited = floor && (await deps.chains.awaited(config, signal));
   if (!awaited || awaited.kind !== floor.kind || !covers(floor, awaited)) return '';
   const held = `The chain waits for ${dutyOf(awaited)}, and the holder may sign nothing up to ${dutyOf(floor)}.`;
-  return ` ${held} Two people can lower that floor (baton lower-floor ${config.id}).`;
+  const input = await readLoweringInput(deps, { config, lease }, signal);
+  const lowering = loweringOf(input);
+  // The state machine takes the command in brackets as the operator's next step.
+  if ('lower' in lowering) {
+    return ` ${held} Two people can lower that floor (baton lower-floor ${config.id}).`;
+  }
+  const advice = adviseFailBack(config, input);
+  const command = advice?.command ?? `baton status ${config.id}`;
+  return ` ${held} The floor stays: ${lowering.why} (${command}).${advice ? ` ${advice.message}` : ''}`;
 };
 
 /**
@@ -38,7 +50,8 @@ export const verify: Task<
   const { clock } = deps;
   const startedMs = clock.steadyMs();
   const { config } = await needConfig(deps, input.validator, signal);
-  const { watermark } = await needDriven(deps, input, signal);
+  const lease = await needDriven(deps, input, signal);
+  const { watermark } = lease;
   const floor = watermark === undefined ? 0 : heightOf(watermark);
   const aboveOf = (seen: number | null): number | null =>
     seen === null ? null : Math.max(seen, floor);
@@ -73,7 +86,7 @@ export const verify: Task<
     above === null
       ? 'Too few vantages show the chain.'
       : `No signature above ${above} yet, after ${Math.round(waitedMs() / 1_000)} s.`;
-  const sentence = `${seen}${late ? await whyHeld(deps, { config, floor: watermark }, signal) : ''}`;
+  const sentence = `${seen}${late ? await whyHeld(deps, { config, lease }, signal) : ''}`;
   return {
     state: late ? 'exhausted' : 'pending',
     pass: input.pass + 1,

@@ -19,6 +19,8 @@ const clientItems = ['', '2', '3', '4'].flatMap((place) => {
 const shards = 'the simulator has one watcher; functions/watch/shards.test.ts shows several';
 const gate =
   'no validator of the simulator has custody gate; test/iam/gate.test.ts asks each of these with its real input';
+const heldByFloor =
+  'read where a floor keeps the holder silent; functions/failover/recorded-votes.test.ts does';
 const attesting =
   'an approval is pressed here; functions/people/slack-form.test.ts sends an attestation, and Answer makes the same calls for one';
 
@@ -49,6 +51,11 @@ export const unseen: Readonly<Record<string, string>> = {
   'SlackRole ReadItems dynamodb:GetItem config#*': attesting,
   'SlackRole ReadItems dynamodb:GetItem looks#*': attesting,
   'SlackRole CountAnswer dynamodb:PutItem looks#*': attesting,
+  'AssessRole ReadItems dynamodb:GetItem signed#*': heldByFloor,
+  'AssessRole ReadImportedVote ': heldByFloor,
+  'VerifyRole ReadItems dynamodb:GetItem node#*': heldByFloor,
+  'VerifyRole ReadItems dynamodb:GetItem signed#*': heldByFloor,
+  'VerifyRole ReadImportedVote ': heldByFloor,
   'ReinstateRole ReadItems dynamodb:GetItem approval#*':
     'read where two people lower a floor; functions/failover/lower-floor.test.ts does',
 

@@ -1,4 +1,5 @@
 import { loweringOf, type LoweringInput } from '../../core/failover/lower-floor.ts';
+import type { EvidenceKind } from '../../core/safety/evidence.ts';
 import {
   applyWrite,
   recordProof,
@@ -9,6 +10,7 @@ import {
   type Lease,
   type LeaseWrite,
 } from '../../core/safety/lease.ts';
+import { appendVotes, findVotes, type RecordedVote } from '../../core/safety/recorded-votes.ts';
 import {
   covers,
   floorAfter,
@@ -27,7 +29,8 @@ import { replaced } from './intern.ts';
 
 /**
  * A chain that makes no block without this validator. No duty is signed twice, also where people
- * lower a floor; and from every state there is a way on which the chain comes back.
+ * lower a floor; and the chain can come back from every state, unless the only disk that holds a
+ * recorded vote is lost.
  */
 
 export interface NeededScope {
@@ -35,9 +38,10 @@ export interface NeededScope {
   readonly heights: number;
   /**
    * `person`: whoever lowers the floor is wrong about the vote that nobody has seen. `own`: a lower
-   * floor is taken for all that this disk knows.
+   * floor is taken for all that this disk knows. `unlogged`: a new term drops the proof without logging its
+   * vote.
    */
-  readonly broken: 'person' | 'own' | null;
+  readonly broken: 'person' | 'own' | 'unlogged' | null;
 }
 
 interface Signer {
@@ -53,6 +57,13 @@ interface Vote {
   readonly content: string;
 }
 
+/** What a guard reported when it last relinquished. */
+interface Relinquish {
+  readonly mark: Watermark;
+  /** The vote in its handover. */
+  readonly vote: Watermark | null;
+}
+
 interface World {
   readonly lease: Lease;
   readonly signers: readonly Signer[];
@@ -61,14 +72,15 @@ interface World {
   readonly vote: Vote | null;
   /** What the holder before has handed over. */
   readonly handed: LastDuty | null;
-  /**
-   * The last vote that each node has handed over, in whatever term: its report goes on telling it.
-   */
-  readonly words: readonly (Watermark | null)[];
+  readonly words: readonly (Relinquish | null)[];
+  readonly log: readonly RecordedVote[];
+  /** The node whose proof first named `vote`. Only the checker reads it. */
+  readonly recordedBy: number | null;
   /** The floor from which this term was lowered. */
   readonly lowered: Watermark | null;
 }
 
+const newDisk: Signer = { disk: null, own: null, open: false };
 const first = 10;
 const margin = 2;
 const contents = ['x', 'y'] as const;
@@ -97,39 +109,54 @@ const floorOf = ({ lease, head }: World): Watermark | null =>
     margin,
   });
 
-const moveSteps = (world: World, { terms }: NeededScope): Step<World>[] => {
+/** What Baton reads of the guards. */
+const reportsOf = ({ lease, words }: World): LoweringInput['reports'] =>
+  Object.fromEntries(
+    words.flatMap((word, index) => {
+      if (word === null) return [];
+      const handover = word.vote && { term: lease.term, bytes: btoa(JSON.stringify(word.vote)) };
+      const relinquished = {
+        term: lease.term,
+        watermark: word.mark,
+        ...(handover && { handover }),
+      };
+      return [[idOf(index), reportOf({ node: idOf(index), relinquished })]];
+    }),
+  );
+
+/** The log after `logVotes`, which precedes each write that drops the proof. */
+const logVotes = (world: World, { broken }: NeededScope): World['log'] => {
+  if (broken === 'unlogged') return world.log;
+  const votes = findVotes(world.lease, Object.values(reportsOf(world)));
+  return appendVotes(world.log, votes) ?? world.log;
+};
+
+const moveSteps = (world: World, scope: NeededScope): Step<World>[] => {
   const { lease, signers } = world;
   const holder = indexOf(lease.holder);
   const steps: Step<World>[] = [];
-  if (lease.phase === 'HELD' || lease.phase === 'RELEASED') {
-    const candidate = idOf(1 - holder);
-    if (lease.phase === 'RELEASED' && lease.term > 1) {
-      steps.push({
-        say: () => 'The lease is settled.',
-        to: {
-          ...world,
-          lease: written(lease, settle(drivenOf(lease), { attempt: named(lease, 'Settle') })),
-        },
-      });
-    }
-    if (lease.term < terms) {
-      steps.push({
-        say: () => `Term ${lease.term + 1} is taken from ${nameOf(lease.holder)}.`,
-        kind: 'operator',
-        to: {
-          ...world,
-          lease: written(
-            lease,
-            takeTerm(lease, { claim: one, candidate, attempt: named(lease, 'TakeTerm') }),
-          ),
-        },
-      });
-    }
+  if (lease.phase === 'RELEASED' && lease.term > 1) {
+    steps.push({
+      say: () => 'The lease is settled.',
+      to: {
+        ...world,
+        lease: written(lease, settle(drivenOf(lease), { attempt: named(lease, 'Settle') })),
+      },
+    });
+  }
+  if (lease.phase !== 'FENCING' && lease.term < scope.terms) {
+    const by = { claim: one, candidate: idOf(1 - holder), attempt: named(lease, 'TakeTerm') };
+    steps.push({
+      say: () => `Term ${lease.term + 1} is taken from ${nameOf(lease.holder)}.`,
+      kind: 'operator',
+      to: { ...world, lease: written(lease, takeTerm(lease, by)), log: logVotes(world, scope) },
+    });
   }
   if (lease.phase === 'FENCING') {
     const disk = signers[holder]?.disk ?? null;
-    const fence = (mark: Watermark | null): Lease => {
+    const fence = (kind: EvidenceKind, mark: Watermark | null): Lease => {
       const evidence = proof({
+        kind,
         node: lease.holder,
         term: lease.term,
         ...(mark === null ? {} : { watermark: mark }),
@@ -141,21 +168,36 @@ const moveSteps = (world: World, { terms }: NeededScope): Step<World>[] => {
     };
     const known = highest(disk?.watermark ?? null, lease.watermark ?? null);
     const handed = disk !== null && disk.content !== '' ? disk : null;
+    const namesVote = handed !== null && isSameMark(handed.watermark, markAt(world.head + 1));
+    const recordedBy = world.recordedBy ?? (namesVote ? holder : null);
+    const word = disk && known && { mark: known, vote: handed?.watermark ?? null };
     steps.push(
       {
         say: () => `${nameOf(lease.holder)} is fenced, and hands its record over.`,
         to: {
           ...world,
-          lease: fence(known),
+          lease: fence('relinquished', known),
           signers: closed(signers),
           handed,
-          words: replaced(world.words, holder, handed && known),
+          words: replaced(world.words, holder, word),
+          recordedBy,
+        },
+      },
+      {
+        say: () => `${nameOf(lease.holder)} is stopped, and the proof names its watermark.`,
+        kind: 'trouble',
+        to: {
+          ...world,
+          lease: fence('stopped', disk?.watermark ?? null),
+          signers: closed(signers),
+          handed: null,
+          recordedBy,
         },
       },
       {
         say: () => `${nameOf(lease.holder)} is fenced, and its record is gone with it.`,
         kind: 'trouble',
-        to: { ...world, lease: fence(null), signers: closed(signers), handed: null },
+        to: { ...world, lease: fence('powered-off', null), signers: closed(signers), handed: null },
       },
     );
   }
@@ -186,9 +228,9 @@ const moveSteps = (world: World, { terms }: NeededScope): Step<World>[] => {
 };
 
 /** The holder loses its disk, gives its term up, and gets a new one without any proof. */
-const lostSteps = (world: World, { terms }: NeededScope): Step<World>[] => {
+const lostSteps = (world: World, scope: NeededScope): Step<World>[] => {
   const { lease, signers } = world;
-  if (lease.phase !== 'RELEASED' || lease.term + 2 > terms) return [];
+  if (lease.phase !== 'RELEASED' || lease.term + 2 > scope.terms) return [];
   const taken = written(
     lease,
     takeTerm(lease, { claim: one, candidate: lease.holder, attempt: named(lease, 'TakeTerm') }),
@@ -211,45 +253,31 @@ const lostSteps = (world: World, { terms }: NeededScope): Step<World>[] => {
       to: {
         ...world,
         lease: after,
-        signers: replaced(closed(signers), holder, { disk: null, own: null, open: false }),
+        signers: replaced(closed(signers), holder, newDisk),
         handed: null,
         words: replaced(world.words, holder, null),
+        log: logVotes(world, scope),
         lowered: null,
       },
     },
   ];
 };
 
-/** What Baton reads of them. */
-const reportsOf = ({ lease, words }: World): LoweringInput['reports'] =>
-  Object.fromEntries(
-    words.flatMap((word, index) =>
-      word === null
-        ? []
-        : [
-            [
-              idOf(index),
-              reportOf({
-                node: idOf(index),
-                relinquished: {
-                  term: lease.term,
-                  watermark: word,
-                  handover: { term: lease.term, bytes: 'eA==' },
-                },
-              }),
-            ],
-          ],
-    ),
-  );
-
 /**
  * Two people answer for it: the vote that no record tells of, if there is one, has burned with its
  * machine.
  */
-const lowerSteps = (world: World, { terms, broken }: NeededScope): Step<World>[] => {
+const lowerSteps = (world: World, scope: NeededScope): Step<World>[] => {
+  const { terms, broken } = scope;
   const { lease, head, vote } = world;
   if ((lease.phase !== 'HELD' && lease.phase !== 'RELEASED') || lease.term + 2 > terms) return [];
-  const found = loweringOf({ lease, awaited: markAt(head + 1), head, reports: reportsOf(world) });
+  const found = loweringOf({
+    lease,
+    awaited: markAt(head + 1),
+    head,
+    reports: reportsOf(world),
+    earlierVotes: world.log,
+  });
   if ('why' in found) return [];
   const { from, to } = found.lower;
   const taken = written(
@@ -264,11 +292,12 @@ const lowerSteps = (world: World, { terms, broken }: NeededScope): Step<World>[]
       attempt: named(taken, 'Reinstate'),
     }),
   );
-  const known = [...world.words, world.signers[indexOf(lease.holder)]?.own?.watermark ?? null];
-  const burned =
-    vote !== null &&
-    broken !== 'person' &&
-    !known.some((mark) => mark !== null && covers(mark, markAt(head + 1)));
+  const own = world.signers[indexOf(lease.holder)]?.own;
+  const isKnown = world.recordedBy !== null || (own && covers(own.watermark, markAt(head + 1)));
+  const burned = broken !== 'person' && !isKnown;
+  const signers = closed(world.signers).map((signer) =>
+    burned && signer.own && covers(signer.own.watermark, markAt(head + 1)) ? newDisk : signer,
+  );
   return [
     {
       say: () =>
@@ -277,9 +306,10 @@ const lowerSteps = (world: World, { terms, broken }: NeededScope): Step<World>[]
       to: {
         ...world,
         lease: after,
-        signers: closed(world.signers),
+        signers,
         vote: burned ? null : vote,
         handed: null,
+        log: logVotes(world, scope),
         lowered: from,
       },
     },
@@ -367,7 +397,7 @@ const blockSteps = (world: World, { heights }: NeededScope): Step<World>[] => {
     {
       say: () => `The vote gets out, and block ${head + 1} is made.`,
       kind: runs ? 'itself' : 'trouble',
-      to: { ...world, head: head + 1, vote: null },
+      to: { ...world, head: head + 1, vote: null, recordedBy: null },
     },
   ];
 };
@@ -376,11 +406,13 @@ export const neededModel = (name: string, scope: NeededScope): Model<World> => (
   name,
   initial: {
     lease: leaseOf({ phase: 'RELEASED', watermark: markAt(first) }),
-    signers: [0, 1].map(() => ({ disk: null, own: null, open: false })),
+    signers: [newDisk, newDisk],
     head: first,
     vote: null,
     handed: null,
     words: [null, null],
+    log: [],
+    recordedBy: null,
     lowered: null,
   },
   steps: (world) => [
@@ -391,7 +423,7 @@ export const neededModel = (name: string, scope: NeededScope): Model<World> => (
     ...blockSteps(world, scope),
   ],
   wrong: () => null,
-  encode: ({ lease, signers, head, vote, handed, words, lowered }) => {
+  encode: ({ lease, signers, head, vote, handed, words, log, recordedBy, lowered }) => {
     const duty = (one: LastDuty | null): string =>
       one === null ? '' : `${markWord(one.watermark)}${one.content}`;
     const mark = (one: Watermark | null | undefined): string => (one ? markWord(one) : '');
@@ -403,18 +435,33 @@ export const neededModel = (name: string, scope: NeededScope): Model<World> => (
         lease.candidate,
         mark(lease.watermark),
         mark(lease.evidence?.watermark),
+        lease.evidence?.watermark && lease.evidence.node,
       ],
       ...signers.map(({ disk, own, open }) => `${duty(disk)}/${duty(own)}/${open}`),
       ...[
         head,
         vote === null ? '' : `${vote.by}${vote.content}`,
         duty(handed),
-        ...words.map(mark),
+        ...words.map((word) => `${mark(word?.mark)}/${mark(word?.vote)}`),
+        // A vote for a decided height blocks nothing any more.
+        log
+          .filter(({ watermark }) => heightOf(watermark) > head)
+          .map(({ node, watermark }) => `${node}${mark(watermark)}`)
+          .join(),
+        recordedBy,
         mark(lowered),
       ],
     ].join(';');
   },
 });
+
+/** The disk that could repeat a recorded vote is lost. Baton then offers no way on, by design. */
+export const isVoteLost = (state: unknown): boolean => {
+  const { recordedBy, signers, head } = state as World;
+  if (recordedBy === null) return false;
+  const own = signers[recordedBy]?.own;
+  return !own || !covers(own.watermark, markAt(head + 1));
+};
 
 /** More than any way back takes. */
 const most = 20;

@@ -7,7 +7,7 @@ import type { Model } from './explorer.ts';
 import { roundsToHeal } from './fence/heal.ts';
 import { fenceModel } from './fence/model.ts';
 import type { Assumption, Scope as FenceScope, World } from './fence/world.ts';
-import { neededModel, stepsToBlock, type NeededScope } from './needed.ts';
+import { isVoteLost, neededModel, stepsToBlock, type NeededScope } from './needed.ts';
 import { tableModel, type TableScope } from './table.ts';
 import { watermarkModel, type WatermarkScope } from './watermark.ts';
 
@@ -94,7 +94,7 @@ const needed: Scope = {
   about:
     'a chain that makes no block without this validator: no duty is signed twice, and it comes back',
   model: () => any(neededModel('needed', baseNeeded)),
-  heal: (state) => stepsToBlock(state, baseNeeded),
+  heal: (state) => (isVoteLost(state) ? 0 : stepsToBlock(state, baseNeeded)),
   most: tooMany,
 };
 const approval = (
@@ -376,6 +376,12 @@ export const controls: readonly Control[] = [
     name: 'lowered-below-own',
     about: 'a lower floor is taken for all that a node knows, also of what it has signed itself',
     model: () => any(neededModel('lowered-below-own', { ...baseNeeded, broken: 'own' })),
+    most: tooMany,
+  },
+  {
+    name: 'lowered-below-proof',
+    about: 'a new term drops a proof without logging its vote, and the floor is then lowered',
+    model: () => any(neededModel('lowered-below-proof', { ...baseNeeded, broken: 'unlogged' })),
     most: tooMany,
   },
   {

@@ -2,6 +2,7 @@ import type { AlertTest } from '../../aws/alert-test.ts';
 import type { FenceIntent, Records, WatchRecord } from '../../aws/records.ts';
 import type { CommandResult } from '../../aws/ssm-command.ts';
 import type { TableSafety } from '../../aws/table.ts';
+import type { VoteLog } from '../../aws/vote-log.ts';
 import type { Listed, Execution, WorkflowEvent } from '../../aws/workflow.ts';
 import { hashOf } from '../../core/canonical.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
@@ -17,6 +18,7 @@ import {
   type LeaseWrite,
   type WriteOutcome,
 } from '../../core/safety/lease.ts';
+import { appendVotes, votesAt, type RecordedVote } from '../../core/safety/recorded-votes.ts';
 import type { PlacedReport, Adoption, TableFacts } from '../../core/safety/table-identity.ts';
 import type { Watermark } from '../../core/safety/watermark.ts';
 import type { WaitsFor } from '../../core/watch/standstill.ts';
@@ -73,7 +75,12 @@ export class World {
   others: { owner: string; generation: number; round: number; atMs?: number } | undefined;
   /** Of each fence command of the term. */
   intents: FenceIntent[] = [];
-  vault: { box: string; dataKey: string } | undefined = { box: 'Ym94', dataKey: 'a2V5' };
+  /** The vote log. */
+  votes: RecordedVote[] = [];
+  vault: { box: string; dataKey: string; watermark?: Watermark } | undefined = {
+    box: 'Ym94',
+    dataKey: 'a2V5',
+  };
   sent: string[] = [];
   commandResult: CommandResult = { outcome: 'pending' };
   rejoinResult: CommandResult = { outcome: 'pending' };
@@ -159,7 +166,15 @@ export class World {
   }
 
   deps(): Deps {
+    const votes: Pick<VoteLog, keyof VoteLog> = {
+      read: async () => this.#give('votes', this.votes),
+      readImported: async () => votesAt(null, this.vault?.watermark),
+      append: async (_, added) => {
+        this.votes = appendVotes(this.#give('votes', this.votes), added) ?? this.votes;
+      },
+    };
     const records: Partial<Records> = {
+      votes: votes as VoteLog,
       journal: this.journal.make(this.#up.bind(this)),
       readConfig: async () => {
         this.#up('config');

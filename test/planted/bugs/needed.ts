@@ -150,20 +150,27 @@ export const neededBugs: readonly Bug[] = [
     'The chain waits for a vote that the floor forbids, so the floor may fall; that the vote was signed, and handed over, is not looked at.',
     {
       file: 'core/failover/lower-floor.ts',
-      find: 'vote?.kind === awaited.kind && covers(vote, awaited)',
-      replace: 'false',
+      find: 'if (vote === null) return',
+      replace: 'if (vote === null || head > 0) return',
+    },
+    { kind: 'explore', scope: 'needed', quick: false },
+  ),
+  of(
+    'only-a-handover-records-a-vote',
+    'watermark',
+    'A `stopped` proof names a watermark but hands over no vote, so it does not count.',
+    {
+      file: 'core/safety/recorded-votes.ts',
+      find: '...(evidence ? votesAt(evidence.node, evidence.watermark) : []),',
+      replace: '',
     },
     { kind: 'explore', scope: 'needed', quick: false },
   ),
   of(
     'new-term-forgets-the-vote-before',
     'watermark',
-    'The vote that was handed over came with the term, and that term is over; the report of the node that signed it is not looked at.',
-    {
-      file: 'core/failover/lower-floor.ts',
-      find: '...Object.values(reports).map(',
-      replace: '...Object.values({} as typeof reports).map(',
-    },
+    'The vote came with the proof of a term that is over; the vote log is not read.',
+    { file: 'core/failover/lower-floor.ts', find: '...earlierVotes,', replace: '' },
     { kind: 'explore', scope: 'needed', quick: false },
   ),
 ];

@@ -104,9 +104,9 @@ export const workflowBugs: readonly Bug[] = [
     'The key was released, so the candidate will sign: a failover that failed ends as done (power-tuning: a failed run ends SUCCEEDED).',
     [
       {
-        find: '\'baton failover \') & $validator %}"\n        }\n      },\n      "Default": "Conclude"',
+        find: '\')\') : \'baton failover \' & $validator %}"\n        }\n      },\n      "Default": "Conclude"',
         replace:
-          '\'baton failover \') & $validator %}"\n        }\n      },\n      "Default": "Settle"',
+          '\')\') : \'baton failover \' & $validator %}"\n        }\n      },\n      "Default": "Settle"',
       },
     ],
     'NotSigning',

@@ -1,0 +1,291 @@
+import { describe, expect, test } from 'vitest';
+import { hashOf } from '../../core/canonical.ts';
+import type { Plan } from '../../core/failover/plan.ts';
+import { evidenceKinds, type EvidenceKind } from '../../core/safety/evidence.ts';
+import type { NodeId } from '../../core/safety/ids.ts';
+import { recordProof } from '../../core/safety/lease.ts';
+import type { Watermark } from '../../core/safety/watermark.ts';
+import {
+  amber,
+  attempt,
+  birch,
+  cedar,
+  leaseOf,
+  proof,
+  reportOf,
+  robin,
+  run,
+  t,
+  v,
+} from '../../test/support/core.ts';
+import { never, World } from '../../test/support/deps.ts';
+import { assess } from './assess.ts';
+import { reinstate } from './reinstate.ts';
+import { releaseKey } from './release-key.ts';
+import { takeTerm } from './take-term.ts';
+import { verify } from './verify.ts';
+
+/** The chain stands at 100 and waits for a prevote that amber signed before it went down. */
+
+const at = (height: number, round: number, step: number): Watermark => ({
+  kind: 'consensus',
+  height,
+  round,
+  step,
+});
+const prevote = at(101, 0, 2);
+const estimate = at(102, 2_147_483_647, 3);
+const cause = { kind: 'operator', by: robin, reason: 'The chain waits.' } as const;
+const remaining = () => 100_000;
+
+const haltedWorld = (): World => {
+  const world = new World();
+  world.config = {
+    ...world.config,
+    policy: { ...world.config.policy, mode: 'auto', evidence: [...evidenceKinds] },
+  };
+  return Object.assign(world, {
+    observe: () => 'failing',
+    waitsFor: 'validator',
+    awaited: prevote,
+    silent: new Set(),
+  });
+};
+
+const driven = ({ lease }: World) => ({ validator: v, term: lease!.term, claim: lease!.claim });
+
+const take = async (world: World, candidate: NodeId) => {
+  const { term, phase, holder } = world.lease!;
+  const plan: Plan = {
+    validator: v,
+    kind: 'failover',
+    execution: run(`t${term}`),
+    cause,
+    term,
+    phase,
+    holder,
+    candidate,
+    accepts: world.config.policy.evidence,
+    approval: { required: false, quorum: 1, approvers: ['role/approver'] },
+    config: hashOf(world.config),
+  };
+  const input = { plan, planHash: hashOf(plan), approvalId: null };
+  await world.clock.run(takeTerm(input, world.deps(), never, remaining));
+};
+
+const prove = (world: World, kind: EvidenceKind, watermark?: Watermark) => {
+  const { holder: node, term } = world.lease!;
+  const evidence = proof({ kind, node, term, ...(watermark && { watermark }) });
+  world.write(recordProof(driven(world), { evidence, attempt: attempt(`proof/${term}`) }));
+};
+
+const release = async (world: World) => {
+  world.quarantines.clear();
+  const input = { ...driven(world), candidate: world.lease!.candidate };
+  await world.clock.run(releaseKey(input, world.deps(), never, remaining));
+};
+
+const failOver = async (world: World, to: NodeId, kind: EvidenceKind, watermark?: Watermark) => {
+  await take(world, to);
+  prove(world, kind, watermark);
+  await release(world);
+};
+
+const reinstateHolder = (world: World) =>
+  world.clock.run(
+    reinstate({ ...driven(world), holder: world.lease!.holder }, world.deps(), never, remaining),
+  );
+
+const requestLowering = (world: World) =>
+  world.clock.run(
+    assess(
+      { validator: v, kind: 'failover', lowerFloor: true, execution: run('lower'), cause },
+      world.deps(),
+      never,
+      remaining,
+    ),
+  );
+
+const verifyMessage = async (world: World) => {
+  const input = { ...driven(world), holder: birch, pass: 1, waitedMs: 1_000_000, baseline: null };
+  return (await world.clock.run(verify(input, world.deps(), never, remaining))).sentence;
+};
+
+const relinquish = (world: World, watermark: Watermark, vote?: Watermark) => {
+  const handover = vote && { term: t(1), bytes: btoa(`${JSON.stringify(vote)}\n{}\n`) };
+  const relinquished = { term: t(2), watermark, ...(handover && { handover }) };
+  world.reports.set(amber, reportOf({ relinquished }));
+};
+
+describe.each<[string, (world: World) => Promise<unknown>]>([
+  ['a stopped proof', (world) => failOver(world, birch, 'stopped', prevote)],
+  ['a relinquish without a handover', (world) => failOver(world, birch, 'relinquished', prevote)],
+  ['a proof of a later step', (world) => failOver(world, birch, 'stopped', at(101, 0, 3))],
+  [
+    'a report that lost the race to another proof',
+    async (world) => {
+      await failOver(world, birch, 'lapsed');
+      relinquish(world, prevote);
+    },
+  ],
+  [
+    'a handover below an estimated watermark',
+    async (world) => {
+      await failOver(world, birch, 'relinquished', estimate);
+      relinquish(world, estimate, prevote);
+    },
+  ],
+  [
+    'a report that was overwritten since',
+    async (world) => {
+      await failOver(world, birch, 'lapsed');
+      relinquish(world, prevote);
+      await take(world, birch);
+      await reinstateHolder(world);
+      world.reports.set(amber, reportOf());
+    },
+  ],
+  [
+    'a proof that a retaken term dropped before the release',
+    async (world) => {
+      await take(world, birch);
+      prove(world, 'stopped', prevote);
+      await failOver(world, birch, 'powered-off');
+    },
+  ],
+  [
+    'a proof that Reinstate dropped',
+    async (world) => {
+      await take(world, birch);
+      prove(world, 'stopped', prevote);
+      await reinstateHolder(world);
+      await failOver(world, birch, 'powered-off');
+    },
+  ],
+  [
+    'an earlier term, below a floor that was estimated since',
+    async (world) => {
+      await failOver(world, birch, 'stopped', prevote);
+      await take(world, birch);
+      await reinstateHolder(world);
+      expect(world.lease?.watermark).toEqual(estimate);
+    },
+  ],
+  [
+    'an earlier term, which the next holder inherited and reported as its own watermark',
+    async (world) => {
+      await failOver(world, birch, 'stopped', prevote);
+      await take(world, birch);
+      prove(world, 'stopped', prevote);
+      await reinstateHolder(world);
+    },
+  ],
+])('a vote recorded by %s', (_, history) => {
+  test('keeps the floor, and Assess advises failing back', async () => {
+    const world = haltedWorld();
+    await history(world);
+    expect(await requestLowering(world)).toMatchObject({
+      decision: 'refused',
+      code: 'FloorStays',
+      sentence: expect.stringContaining('Fail back to amber') as string,
+      next: 'baton failover hub-1 --to amber',
+    });
+  });
+  test('makes Verify advise failing back, not lowering the floor', async () => {
+    const world = haltedWorld();
+    await history(world);
+    const message = await verifyMessage(world);
+    expect(message).toContain('(baton failover hub-1 --to amber)');
+    expect(message).not.toContain('lower-floor');
+  });
+});
+
+describe('the floor stays, with no node to fail back to,', () => {
+  test.each<[string, (world: World) => void]>([
+    [
+      'for the vote in an imported sign state',
+      (world) => {
+        world.lease = leaseOf({ watermark: estimate });
+        world.vault = { ...world.vault!, watermark: prevote };
+      },
+    ],
+    [
+      'for a vote that an earlier release left only in the floor',
+      (world) => (world.lease = leaseOf({ term: t(4), watermark: prevote })),
+    ],
+    [
+      'for the report of a fenced node that has left the configuration',
+      (world) => {
+        const evidence = proof({ kind: 'lapsed', node: cedar });
+        const relinquished = { term: t(2), watermark: prevote };
+        world.lease = leaseOf({ term: t(2), watermark: estimate, evidence });
+        world.reports.set(cedar, reportOf({ node: cedar, relinquished }));
+      },
+    ],
+  ])('%s', async (_, arrange) => {
+    const world = haltedWorld();
+    arrange(world);
+    expect(await requestLowering(world)).toMatchObject({
+      code: 'FloorStays',
+      next: 'baton status hub-1',
+    });
+  });
+});
+
+test('after a fail-back, the floor falls to the recorded vote and no further', async () => {
+  const world = haltedWorld();
+  await failOver(world, birch, 'stopped', prevote);
+  await failOver(world, amber, 'powered-off');
+  expect(await requestLowering(world)).toMatchObject({
+    plan: { holder: amber, lower: { from: estimate, to: prevote } },
+  });
+});
+
+describe('the floor may fall', () => {
+  test.each<[string, (world: World) => Promise<unknown>]>([
+    ['when no proof names a vote', (world) => failOver(world, birch, 'powered-off')],
+    [
+      'when the recorded vote is an earlier one',
+      async (world) => {
+        await failOver(world, birch, 'stopped', at(100, 0, 3));
+        await failOver(world, amber, 'powered-off');
+      },
+    ],
+    [
+      'when the proof only repeats an estimated floor',
+      async (world) => {
+        await failOver(world, birch, 'powered-off');
+        await failOver(world, amber, 'stopped', estimate);
+      },
+    ],
+    [
+      'when a far record was set aside by another proof',
+      async (world) => {
+        await take(world, birch);
+        prove(world, 'stopped', at(1_000_000, 0, 2));
+        await failOver(world, birch, 'powered-off');
+        expect(world.lease?.watermark).toEqual(estimate);
+      },
+    ],
+  ])('%s', async (_, history) => {
+    const world = haltedWorld();
+    await history(world);
+    expect(await requestLowering(world)).toMatchObject({ plan: { lower: { to: at(101, 0, 1) } } });
+  });
+});
+
+test('a second proof from an older disk does not put the floor below the first', async () => {
+  const world = haltedWorld();
+  await take(world, birch);
+  prove(world, 'stopped', prevote);
+  await failOver(world, birch, 'stopped', at(100, 0, 3));
+  expect(world.lease?.watermark).toEqual(estimate);
+});
+
+test('TakeTerm keeps the proof while its vote cannot be logged', async () => {
+  const world = haltedWorld();
+  await failOver(world, birch, 'stopped', prevote);
+  world.down.add('votes');
+  await expect(take(world, amber)).rejects.toMatchObject({ code: 'LeaseUnreachable' });
+  expect(world.lease).toMatchObject({ term: 2, evidence: { watermark: prevote } });
+});
