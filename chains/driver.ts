@@ -115,6 +115,8 @@ export interface DriverOptions<Node extends ChainConfig = ChainConfig> {
   /** The user that the validator's unit runs as. Without it, that is the guard's own user. */
   readonly unitUid?: (() => Promise<number | null>) | undefined;
   readonly systemctl: Systemctl;
+  /** False when the unit is down, but something that it launched may still run. */
+  readonly isStopConfirmed?: (() => boolean) | undefined;
   /** The hold rule, asked before each signature and again before it leaves. */
   readonly maySign: () => boolean;
 }

@@ -16,8 +16,8 @@ import type { Activation, DriverOptions } from './driver.ts';
  */
 
 /**
- * systemd's view of units. `isDown` is true only when systemd says that the unit is down and
- * nothing of it runs.
+ * A unit with all that it launches. `isDown` is true only when systemd says that the unit is down,
+ * and neither a process nor a container of it is known to run (guard/validator-unit.ts).
  */
 export interface Units {
   start(unit: string): Promise<boolean>;

@@ -2,11 +2,11 @@ import { readFileSync, statSync } from 'node:fs';
 import { isDeepStrictEqual } from 'node:util';
 import type { ClientCheck, Launch } from '../chains/client-check.ts';
 import type { ChainConfig } from '../core/config/config.ts';
-import { clientSeen, type ClientSeen } from '../core/guard/client.ts';
+import { clientSeen, noProofPrefix, type ClientSeen } from '../core/guard/client.ts';
 import { durationMs, type Clock } from '../core/safety/time.ts';
 import type { Systemctl } from '../runtime/commands.ts';
 
-/** Tells `baton doctor` which client this node runs, and how. No decision rests on it. */
+/** Reports to `baton doctor` which client this node runs, and whether its stop can be proven. */
 
 const everyMs = durationMs(30_000);
 const maxFileBytes = 1_000_000;
@@ -40,24 +40,37 @@ export const launchOf = async (
 };
 
 interface ClientWatch {
-  readonly check: ClientCheck;
+  readonly check: ClientCheck | undefined;
+  /** What would prevent a proof, as `cause: fix`. */
+  readonly audit?: (() => Promise<string | null>) | undefined;
   readonly chain: ChainConfig;
   readonly launch: () => Promise<Launch>;
   readonly write: (seen: ClientSeen) => Promise<void>;
   readonly clock: Pick<Clock, 'sleep'>;
 }
 
+const toSetting = (obstacle: string): ClientSeen['setting'] => {
+  const split = obstacle.lastIndexOf(': ');
+  return {
+    state: 'on',
+    sentence: `${noProofPrefix}${obstacle.slice(0, split).slice(0, 400)}.`,
+    fix: `On that machine, ${obstacle.slice(split + 2)} (docs/fences.md).`,
+  };
+};
+
 /** Runs until the signal, and writes only what has changed. It never throws. */
 export const watchClient = async (
-  { check, chain, launch, write, clock }: ClientWatch,
+  { check, audit, chain, launch, write, clock }: ClientWatch,
   signal: AbortSignal,
 ): Promise<void> => {
   let written: ClientSeen | undefined;
   while (!signal.aborted) {
     try {
-      const release = await check.release(chain, signal).catch(() => written?.release ?? null);
-      const setting = check.setting ? { setting: check.setting(await launch()) } : {};
-      const seen = clientSeen.parse({ release, ...setting });
+      const obstacle = (await audit?.()) ?? null;
+      const release = await check?.release(chain, signal).catch(() => written?.release);
+      let setting = check?.setting?.(await launch());
+      if (obstacle !== null && setting?.state !== 'on') setting = toSetting(obstacle);
+      const seen = clientSeen.parse({ release: release ?? null, ...(setting && { setting }) });
       if (!isDeepStrictEqual(seen, written)) await write(seen);
       written = seen;
     } catch {

@@ -10,6 +10,7 @@ import { parseWith } from '../core/parse.ts';
 import { nodeId, validatorId } from '../core/safety/ids.ts';
 import { timing } from '../core/safety/timing.ts';
 import { decodeText } from '../runtime/text-file.ts';
+import { launches } from '../runtime/workload.ts';
 import { checkPeers, peers } from './peers/config.ts';
 
 /**
@@ -44,6 +45,8 @@ export const guardConfig = z.strictObject({
   custody: z.enum(['release', 'gate']).prefault('release'),
   /** The validator's own systemd unit. */
   unit: z.string().regex(/^[A-Za-z0-9@._-]{1,100}\.service$/),
+  /** What the unit launches, where its commands do not show that. */
+  launches: launches.optional(),
   paths: z.strictObject({ keyDir: absolute, stateDir: absolute }),
   timing: timing.prefault({}),
   onControlPlaneLoss: z.enum(['stop', 'hold', 'ask']).prefault('stop'),
@@ -52,6 +55,10 @@ export const guardConfig = z.strictObject({
   build: z.string().min(1).max(80),
 });
 export type GuardConfig = z.infer<typeof guardConfig>;
+
+/** There the key never leaves the guard, so no proof depends on what the unit launches. */
+export const isGuardSigner = ({ chain }: Pick<GuardConfig, 'chain'>): boolean =>
+  registry[chain.kind]?.guardSigns(chain) === true;
 
 const othersMayWrite = 0o022;
 

@@ -286,6 +286,7 @@ export class Guard {
         await this.#close();
         return;
       }
+      void this.#options.unit?.audit();
       this.#say(`The gate is open in term ${term}.`);
       await this.#report({}).catch(() => undefined);
     } catch (error) {
@@ -308,6 +309,7 @@ export class Guard {
     try {
       await this.#driver.demote(this.#stopSignal());
       this.#active = false;
+      if (this.#options.unit) await this.#options.unit.confirmStop();
       const own: Watermark | null = this.#options.reporter.lostRecord
         ? null
         : await this.#driver.watermark();

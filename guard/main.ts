@@ -19,10 +19,9 @@ import type { ClientSeen } from '../core/guard/client.ts';
 import type { NodeReport } from '../core/safety/report.ts';
 import { durationMs } from '../core/safety/time.ts';
 import { randomHex, systemClock } from '../runtime/clock.ts';
-import { Systemctl } from '../runtime/commands.ts';
 import { answerOf } from './check.ts';
 import { launchOf, watchClient } from './client-watch.ts';
-import { loadGuardConfig, type GuardConfig } from './config.ts';
+import { isGuardSigner, loadGuardConfig, type GuardConfig } from './config.ts';
 import { credentialsOf } from './credentials.ts';
 import { Guard } from './guard.ts';
 import { lockGuard } from './lock.ts';
@@ -37,6 +36,8 @@ import { restart } from './restart.ts';
 import { ServiceNotify } from './systemd-notify.ts';
 import { homeOf } from './table-file.ts';
 import { keepTerm, termSeen } from './term-file.ts';
+import { createValidatorUnit } from './unit-host.ts';
+import type { ValidatorUnit } from './validator-unit.ts';
 import { guardVersion } from './version.ts';
 import { loopLimits, Watchdog } from './watchdog.ts';
 import { WriterFile, placeOf } from './writer-file.ts';
@@ -84,13 +85,8 @@ const waitsForTable = (watchdog: Watchdog): void => {
   saidWaiting = true;
 };
 
-/** A guard that signs by itself needs little `stopMs`, but systemd still needs its time. */
-const leastSystemctlMs = 3_000;
-const systemctlOf = ({ timing }: GuardConfig): Systemctl =>
-  new Systemctl({ timeoutMs: Math.max(leastSystemctlMs, timing.stopMs) });
-
-const unitUidOf = (config: GuardConfig) => (): Promise<number | null> =>
-  systemctlOf(config).uid(config.unit);
+const openUnit = (config: GuardConfig): ValidatorUnit =>
+  createValidatorUnit(config, { isSandboxed: !isDrill(config, process.env['BATON_ROOT']) });
 
 type Runs = Pick<Guard, 'run'>;
 
@@ -121,6 +117,8 @@ const partsOf = (config: GuardConfig, notify: ServiceNotify, startAnew?: () => v
   const timeout = (): AbortSignal => systemClock.timeout(config.timing.readTimeoutMs);
   const tell = (id: string): Promise<void> =>
     records.writeRest(config, { table: id, term: termSeen(stateDir) }, timeout());
+  const unit = openUnit(config);
+  const signingUnit = isGuardSigner(config) ? undefined : unit;
   const reporter = new Reporter({
     config,
     clock: systemClock,
@@ -133,6 +131,7 @@ const partsOf = (config: GuardConfig, notify: ServiceNotify, startAnew?: () => v
     read: (signal) => records.readReport(config.validator, config.node, signal),
     write: (report, over, signal) => records.writeReport(report, over, signal),
     mark: (report, rival, signal) => records.markRival(report, rival, signal),
+    confirmStop: signingUnit && (() => signingUnit.confirmStop()),
     diskFreeBytes: () => diskFreeBytes(config.paths.stateDir),
     pause: (signal) => {
       waitsForTable(watchdog);
@@ -150,18 +149,30 @@ const partsOf = (config: GuardConfig, notify: ServiceNotify, startAnew?: () => v
   const withClientWatch = (guard: Runs): Runs => ({
     run: async (signal) => {
       const check = await chainOf({ id: config.validator, chain: config.chain }).clientCheck?.();
-      const systemctl = systemctlOf(config);
       const watch = {
         chain: config.chain,
         clock: systemClock,
-        launch: () => launchOf(systemctl, config.unit),
+        launch: () => launchOf(unit, config.unit),
+        audit: signingUnit && (() => signingUnit.audit()),
         write: (seen: ClientSeen) => records.writeClient(config, seen, timeout()),
       };
-      await Promise.all([guard.run(signal), check && watchClient({ ...watch, check }, signal)]);
+      await Promise.all([guard.run(signal), watchClient({ ...watch, check }, signal)]);
     },
   });
   const ring = (report: NodeReport): Promise<void> => records.journal.ring(report, timeout());
-  return { caller, table, lease, keys, state, watchdog, reporter, ring, withClientWatch };
+  return {
+    caller,
+    table,
+    lease,
+    keys,
+    state,
+    watchdog,
+    reporter,
+    ring,
+    withClientWatch,
+    unit,
+    signingUnit,
+  };
 };
 
 const guardOf = (
@@ -169,11 +180,8 @@ const guardOf = (
   notify: ServiceNotify,
   { driverOf, startAnew }: { driverOf: (options: DriverOptions) => Driver; startAnew: () => void },
 ): Runs => {
-  const { lease, keys, state, watchdog, reporter, ring, withClientWatch } = partsOf(
-    config,
-    notify,
-    startAnew,
-  );
+  const { lease, keys, state, watchdog, reporter, ring, withClientWatch, unit, signingUnit } =
+    partsOf(config, notify, startAnew);
   const { peers } = config;
   const guard = new Guard({
     config,
@@ -190,14 +198,16 @@ const guardOf = (
     reporter,
     ring,
     say,
+    unit: signingUnit,
     driver: (maySign) =>
       driverOf({
         config,
         state,
         clock: systemClock,
-        systemctl: systemctlOf(config),
+        systemctl: unit,
+        isStopConfirmed: () => unit.isStopConfirmed(),
         maySign,
-        unitUid: unitUidOf(config),
+        unitUid: () => unit.uid(config.unit),
       }),
     keepTerm: (term) => {
       keepTerm(config.paths.stateDir, term);
@@ -234,7 +244,7 @@ const memberGuardOf = (
     publicKey,
   }: { driverOf: (options: MemberDriverOptions) => MemberDriver; publicKey: string | null },
 ): Runs => {
-  const { caller, table, keys, state, watchdog, reporter, withClientWatch } = partsOf(
+  const { caller, table, keys, state, watchdog, reporter, withClientWatch, unit } = partsOf(
     config,
     notify,
   );
@@ -252,10 +262,10 @@ const memberGuardOf = (
         state,
         clock: systemClock,
         maySign,
-        unitUid: unitUidOf(config),
+        unitUid: () => unit.uid(config.unit),
         claim: (claim, signal) => arbiter.claim(claim, signal),
         look: ({ validator: of, lane }, signal) => arbiter.read(of, signal, lane),
-        restart: () => systemctlOf(config).restart(config.unit),
+        restart: () => unit.restart(config.unit),
       }),
     readMember: (signal) => members.read(validator, node, signal),
     openKey: memberKeyOf({ config, keys, publicKey, caller }),
@@ -277,7 +287,7 @@ const driverFor = async (config: GuardConfig): Promise<Driver> => {
     config,
     state,
     clock: systemClock,
-    systemctl: systemctlOf(config),
+    systemctl: openUnit(config),
     maySign: () => false,
   });
 };

@@ -6,6 +6,7 @@ import type { Clock, DurationMs } from '../core/safety/time.ts';
 import type { GuardConfig } from './config.ts';
 import type { Peers } from './peers/peers.ts';
 import type { Reporter, Word } from './report.ts';
+import type { ValidatorUnit } from './validator-unit.ts';
 import type { Loop } from './watchdog.ts';
 
 export interface GuardOptions {
@@ -25,6 +26,8 @@ export interface GuardOptions {
   /** Keeps on the disk that this term is held here, before its first signature. */
   readonly keepTerm?: (term: Term) => void;
   readonly driver: (maySign: () => boolean) => Driver;
+  /** Absent where the guard is the signer. */
+  readonly unit?: Pick<ValidatorUnit, 'audit' | 'confirmStop'> | undefined;
   /** With policy `ask`: every other guard of the validator. */
   readonly peers?: Pick<Peers, 'asks' | 'run'> | undefined;
   readonly say: (sentence: string) => void;

@@ -58,6 +58,8 @@ export interface ReporterOptions {
   readonly memory: Memory;
   /** Deletes a watermark that is older than the node's last report. */
   readonly forget: () => void;
+  /** Rejects while something that the validator's unit launched may still sign. */
+  readonly confirmStop?: (() => Promise<void>) | undefined;
   readonly diskFreeBytes: () => number | null;
   /** Waits between tries to read the own item at start. */
   readonly pause: (signal: AbortSignal) => Promise<void>;
@@ -86,7 +88,7 @@ export const isAcknowledged = async (
     return true;
   } catch (error) {
     const { name, message } = error as Error;
-    if (['NodeCloned', 'TableReplaced'].includes(name)) say(message);
+    if (['NodeCloned', 'TableReplaced', 'StopUnproven'].includes(name)) say(message);
     return false;
   }
 };
@@ -222,12 +224,14 @@ export class Reporter {
   }
 
   async #write(word: Partial<Word>, signal?: AbortSignal): Promise<void> {
-    const { clock, memory, forget, config } = this.#options;
+    const { clock, memory, forget, config, confirmStop } = this.#options;
     const why = this.#whyNotWrite();
     if (why !== null) throw this.#closed(why);
     if (word.signing === true) this.distress = null;
     // Delete the watermark first, then report it as lost.
     const lost = this.waits ? lostTermOf(this.word, memory.last, this.#past) : {};
+    // A term that is given up at start is a proof like any other.
+    if (lost.relinquished && confirmStop) await confirmStop();
     if (lost.relinquished && this.word && !continues(this.word, memory.last)) forget();
     const next = this.#next({ ...lost, ...word });
     const over = overOf(this.#state);

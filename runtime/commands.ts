@@ -121,8 +121,14 @@ const noUid = 4_294_967_295;
 export class Systemctl {
   readonly #timeoutMs: number;
   readonly #empty: CgroupsEmpty;
+  readonly #run: typeof runCommand;
 
-  constructor(options: { timeoutMs: number; cgroupsEmpty?: CgroupsEmpty }) {
+  constructor(options: {
+    timeoutMs: number;
+    cgroupsEmpty?: CgroupsEmpty;
+    run?: typeof runCommand;
+  }) {
+    this.#run = options.run ?? runCommand;
     this.#timeoutMs = options.timeoutMs;
     this.#empty = options.cgroupsEmpty ?? cgroupsEmpty;
   }
@@ -133,11 +139,16 @@ export class Systemctl {
 
   /** Empty when systemd gives no answer. */
   async properties(unit: string, names: readonly string[]): Promise<ReadonlyMap<string, string>> {
-    const { exitCode, stdout } = await runCommand(
+    return readProperties(await this.show(unit, names));
+  }
+
+  /** The same as text, in which a property may have several lines. */
+  async show(unit: string, names: readonly string[]): Promise<string> {
+    const { exitCode, stdout } = await this.#run(
       ['systemctl', 'show', '-p', names.join(','), unit],
       { timeoutMs: this.#timeoutMs },
     );
-    return readProperties(exitCode === 0 ? stdout : '');
+    return exitCode === 0 ? stdout : '';
   }
 
   /**
@@ -154,18 +165,17 @@ export class Systemctl {
   /** Of the processes in the unit. systemd tells them, because the guard cannot see into /proc. */
   async commandLines(unit: string): Promise<string[]> {
     const argv = ['systemctl', 'status', '--full', '--no-pager', '--lines=0', unit];
-    return commandLinesIn((await runCommand(argv, { timeoutMs: this.#timeoutMs })).stdout);
+    return commandLinesIn((await this.#run(argv, { timeoutMs: this.#timeoutMs })).stdout);
   }
 
   async start(unit: string): Promise<boolean> {
     return (
-      (await runCommand(['systemctl', 'start', unit], { timeoutMs: this.#timeoutMs })).exitCode ===
-      0
+      (await this.#run(['systemctl', 'start', unit], { timeoutMs: this.#timeoutMs })).exitCode === 0
     );
   }
 
   async stop(unit: string): Promise<void> {
-    await runCommand(['systemctl', 'stop', unit], { timeoutMs: this.#timeoutMs });
+    await this.#run(['systemctl', 'stop', unit], { timeoutMs: this.#timeoutMs });
   }
 
   /**
@@ -174,7 +184,7 @@ export class Systemctl {
    */
   async restart(unit: string): Promise<boolean> {
     return (
-      (await runCommand(['systemctl', 'try-restart', unit], { timeoutMs: this.#timeoutMs }))
+      (await this.#run(['systemctl', 'try-restart', unit], { timeoutMs: this.#timeoutMs }))
         .exitCode === 0
     );
   }
@@ -184,7 +194,7 @@ export class Systemctl {
    * and is not needed. Whether they are gone `isDown` tells.
    */
   async kill(unit: string): Promise<void> {
-    await runCommand(['systemctl', 'kill', '--signal=SIGKILL', unit], {
+    await this.#run(['systemctl', 'kill', '--signal=SIGKILL', unit], {
       timeoutMs: this.#timeoutMs,
     });
   }

@@ -11,7 +11,7 @@ export const rules: ChainRules = {
   },
   duty: (chain) => ({ kind: 'eip3076', slotsPerEpoch: configOf(chain).slotsPerEpoch }),
   // A client that holds its keys may wake from a freeze and sign before it is told to give them up.
-  guardSigns: (chain) => configOf(chain).mode === 'signer',
+  guardSigns: (chain) => chain['mode'] === 'signer',
   arbiter: (chain) => configOf(chain).mode === 'signer',
   // Each key votes once an epoch; its blocks are too few to count.
   signaturesPerHour: (chain, blockMs = 12_000) => {

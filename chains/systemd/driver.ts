@@ -27,7 +27,7 @@ const maxPolls = 400;
 
 export type SystemdOptions = Pick<
   DriverOptions<SystemdNode>,
-  'config' | 'state' | 'clock' | 'systemctl'
+  'config' | 'state' | 'clock' | 'systemctl' | 'isStopConfirmed'
 >;
 
 /** What a health command printed, or null. */
@@ -139,6 +139,8 @@ export class SystemdDriver implements Driver {
     const { config, systemctl: units, clock } = this.#options;
     await bringDown({ unit: config.unit, units, stopMs: config.timing.stopMs, clock });
     wipe(config.paths.keyDir);
+    // A fence would report the stored number as the last duty.
+    if (this.#options.isStopConfirmed?.() === false) return;
     const mark = await this.#readSlot();
     if (mark) this.#options.state.save({ watermark: mark, detail: null });
   }

@@ -19,6 +19,12 @@ export const clientSeen = z.strictObject({
 });
 export type ClientSeen = z.infer<typeof clientSeen>;
 
+/**
+ * Begins a `setting` that explains why the node cannot prove a stop. It has no field of its own,
+ * because released command lines refuse unknown fields.
+ */
+export const noProofPrefix = 'No stop can be proven: ';
+
 /** A client's release that Baton was tested with. */
 export interface TestedClient {
   readonly name: string;

@@ -106,8 +106,8 @@ export const guardBugs: readonly Bug[] = [
     [
       {
         file: guard,
-        find: '      await this.#driver.demote(this.#stopSignal());\n      this.#active = false;\n      const own',
-        replace: '      const own',
+        find: '      await this.#driver.demote(this.#stopSignal());\n      this.#active = false;\n      if (this.#options.unit)',
+        replace: '      if (this.#options.unit)',
       },
     ],
     tests,

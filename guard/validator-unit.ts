@@ -1,0 +1,215 @@
+import { basename } from 'node:path';
+import { bringDown } from '../chains/node.ts';
+import { noProofPrefix } from '../core/guard/client.ts';
+import type { Clock, DurationMs } from '../core/safety/time.ts';
+import { Systemctl } from '../runtime/commands.ts';
+import {
+  Containers,
+  isStopped,
+  type Container,
+  type ContainerHost,
+} from '../runtime/containers.ts';
+import {
+  containerTools,
+  declareContainer,
+  resolveWorkload,
+  workloadProperties,
+  type Launches,
+  type ReadHead,
+  type Workload,
+} from '../runtime/workload.ts';
+
+class StopUnproven extends Error {
+  override readonly name = 'StopUnproven';
+}
+
+/** What the validator's unit needs from its machine, besides systemd. */
+export interface UnitHost extends ContainerHost {
+  readonly readHead: ReadHead;
+  /** One line that outlives the guard and that the fence shares: see `#observe`. */
+  readonly observation: { read(): string; write(line: string): void };
+}
+
+export type ValidatorUnitOptions = ConstructorParameters<typeof Systemctl>[0] & {
+  readonly unit: string;
+  readonly launches: Launches | undefined;
+  readonly stopMs: DurationMs;
+  readonly clock: Clock;
+  readonly host: UnitHost;
+};
+
+/**
+ * The validator's unit together with the container that it launches, which runs outside the unit's
+ * cgroup. `isDown` is true when nothing is known to run, so that a broken runtime or an unknown
+ * launcher keeps no node from signing. A proof also needs `confirmStop`.
+ */
+export class ValidatorUnit extends Systemctl {
+  readonly #options: ValidatorUnitOptions;
+  #workload: Workload | null = null;
+  /** Why the last `isDown` that was true proves nothing. */
+  #unconfirmed: string | null = null;
+
+  constructor(options: ValidatorUnitOptions) {
+    super(options);
+    this.#options = options;
+  }
+
+  /** Reads the unit's definition again. A masked unit has none, and keeps the last one. */
+  async resolve(): Promise<Workload> {
+    const { unit, launches, host } = this.#options;
+    const shown = await this.show(unit, workloadProperties);
+    if (this.#workload === null || /^ExecStart=./m.test(shown)) {
+      const workload = await resolveWorkload(shown, {
+        declared: launches,
+        readHead: host.readHead,
+        wasPlain: (program) => host.observation.read() === `right :${program}`,
+      });
+      // Without the unit's user and environment, the runtime might show other containers.
+      if (shown === '') return { kind: 'unknown', reason: 'cannot be read', usesRuntime: false };
+      this.#workload = workload;
+    }
+    return this.#workload;
+  }
+
+  async #containers(): Promise<Containers | null> {
+    const workload = this.#workload ?? (await this.resolve());
+    return workload.kind === 'container' ? new Containers(workload, this.#options.host) : null;
+  }
+
+  override async start(unit: string): Promise<boolean> {
+    await this.resolve();
+    const started = await super.start(unit);
+    await (await this.#containers())?.settle();
+    return started;
+  }
+
+  override async stop(unit: string): Promise<void> {
+    const runtime = await this.#containers();
+    if (runtime === null) return super.stop(unit);
+    if (this.#options.host.observation.read() !== `right ${runtime.selector}`) await this.audit();
+    const graceSeconds = Math.floor(this.#options.stopMs / 2_000);
+    const stopContainers = async (): Promise<void> => {
+      const running = (await runtime.list())?.filter(({ status }) => status === 'running') ?? [];
+      await Promise.all(running.map((container) => runtime.stop(container, graceSeconds)));
+    };
+    await Promise.all([super.stop(unit), stopContainers()]);
+  }
+
+  override async kill(unit: string): Promise<void> {
+    const killContainers = async (): Promise<void> => {
+      const runtime = await this.#containers();
+      if (runtime === null) return;
+      const alive = (await runtime.list())?.filter((container) => !isStopped(container)) ?? [];
+      await Promise.all(alive.map((container) => runtime.kill(container)));
+    };
+    await Promise.all([super.kill(unit), killContainers()]);
+  }
+
+  override async isDown(unit: string): Promise<boolean> {
+    // The unit first: while it runs, it may start another container.
+    if (!(await super.isDown(unit))) return false;
+    const runtime = await this.#containers();
+    if (runtime === null) {
+      this.#unconfirmed = this.#workload === null ? `${unit} cannot be read` : null;
+      return true;
+    }
+    const found = await runtime.settle();
+    if (found?.every(isStopped) === false) return false;
+    this.#unconfirmed = this.#runtimeObstacle(found);
+    return true;
+  }
+
+  #runtimeObstacle(found: readonly Container[] | null): string | null {
+    if (this.#workload?.kind !== 'container') return null;
+    const { runtime, selector } = this.#workload;
+    if (found === null) {
+      return `${basename(runtime)} does not report the state of container ${selector}: check that it works for the unit's user`;
+    }
+    return found.some(({ restarts }) => restarts)
+      ? `container ${selector} has a restart policy, which may start it after a reboot: create it without one`
+      : null;
+  }
+
+  #launchObstacle(workload: Workload): string | null {
+    const { unit, host } = this.#options;
+    if (workload.kind === 'unknown') return `${unit} ${workload.reason}`;
+    const line = host.observation.read();
+    if (workload.kind === 'processes') {
+      return line === 'wrong :processes'
+        ? `${unit} ran a container runtime: ${declareContainer}`
+        : null;
+    }
+    return line === `wrong ${workload.selector}`
+      ? `${unit} was active without a container ${workload.selector}: ${declareContainer}`
+      : null;
+  }
+
+  /**
+   * Compares an active unit with what it should have launched. After the stop, a misspelled name
+   * would look like a removed container, and a hidden runtime like no container at all.
+   */
+  async #observe(workload: Workload, found: readonly Container[] | null): Promise<void> {
+    const { unit, host } = this.#options;
+    const isActive = async (): Promise<boolean> =>
+      (await this.property(unit, 'ActiveState')) === 'active';
+    const before = host.observation.read();
+    let line = before;
+    if (workload.kind === 'processes') {
+      const programs = (await this.commandLines(unit)).map(
+        (command) => command.split(' ')[0] ?? '',
+      );
+      if (programs.some((program) => containerTools.test(basename(program)))) {
+        line = 'wrong :processes';
+      } else if (before !== 'wrong :processes' || (programs.length > 0 && (await isActive()))) {
+        line = `right :${workload.program}`;
+      }
+    } else if (workload.kind === 'container' && found !== null) {
+      const right = `right ${workload.selector}`;
+      if (found.length > 0) line = right;
+      else if (before !== right && (await isActive())) line = `wrong ${workload.selector}`;
+    } else if (before.startsWith('right :')) line = '';
+    if (line !== before) host.observation.write(line);
+  }
+
+  /**
+   * Turns restart policies off, because a machine that was fenced by its power must not boot into
+   * a signing container.
+   * @returns what would prevent a proof, with the fix; null if nothing would.
+   */
+  async audit(): Promise<string | null> {
+    const workload = await this.resolve();
+    const runtime = await this.#containers();
+    const listed = runtime && (await runtime.list());
+    await this.#observe(workload, listed);
+    const found = runtime && (await runtime.settle(listed));
+    return this.#launchObstacle(workload) ?? this.#runtimeObstacle(found);
+  }
+
+  /** Whether the last `isDown` that was true covered everything that the unit launches. */
+  isStopConfirmed(): boolean {
+    return (
+      this.#workload !== null &&
+      this.#unconfirmed === null &&
+      this.#launchObstacle(this.#workload) === null
+    );
+  }
+
+  /**
+   * Call it after a demotion, before reporting a proof.
+   * @throws Error when something that the unit launched may still sign.
+   */
+  async confirmStop(): Promise<void> {
+    const { unit, stopMs, clock } = this.#options;
+    const workload = await this.resolve();
+    // A driver that took the key from a running node leaves its unit up. Otherwise ask once more:
+    // a daemon may complete a start after its client was killed.
+    if (
+      this.#unconfirmed !== null ||
+      (workload.kind === 'container' && (await super.isDown(unit)))
+    ) {
+      await bringDown({ unit, units: this, stopMs, clock });
+    }
+    const obstacle = this.#launchObstacle(workload) ?? this.#unconfirmed;
+    if (obstacle !== null) throw new StopUnproven(`${noProofPrefix}${obstacle}.`);
+  }
+}
