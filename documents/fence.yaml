@@ -1,5 +1,5 @@
 # Baton · fence
-# Brings this node to where it provably cannot sign: stops and masks the validator, stops its guard, kills what is left, wipes the key,
+# Brings this node to where it provably cannot sign: stops and masks the validator, stops its guard, kills what is left and its container, wipes the key,
 # verifies each of these, and prints one JSON line. It is evidence only when every verification held.
 # Refuses when anything else on this machine may still sign with the key, and says what it is.
 # Runs as root on: Linux with systemd 239 or later. Least agent version: 3.3.2746.0 (interpolationType ENV_VAR).
@@ -66,6 +66,240 @@ mainSteps:
           keep_term() { { printf '%s fenced\n' "$SSM_Term" >"$state/term.new" && sync "$state/term.new" && mv -f "$state/term.new" "$state/term"; } 2>/dev/null; }
           keep_term || true
 
+          # --- What the unit launches. guard/validator-unit.ts applies the same rule, and a test keeps this block equal in `fence` and `inspect`.
+          # A masked unit shows nothing, so a fence and the uninstaller keep what it showed before.
+          shown=$(systemctl show -p Type,RemainAfterExit,PAMName,EnvironmentFiles,User,Group,SupplementaryGroups,Environment,ExecCondition,ExecStartPre,ExecStartPost,ExecStop,ExecStopPost,ExecStart "$unit" 2>/dev/null) || shown=''
+          values() { printf '%s\n' "$shown" | sed -n "s/^$1=\(..*\)/\1/p"; }
+          [ -n "$(values ExecStart)" ] || shown=$(cat "$state/unit" 2>/dev/null || sed -n '1{N;s/\(.*\)\n\(.*\)/ExecStart={ path=\1 ; argv[]=\2 ; ignore_errors=no }/p;}' "$state/program" 2>/dev/null) || shown=''
+          guard_file=$({ cat "$root/etc/baton/$SSM_Validator.json" || cat "$state/guard.json"; } 2>/dev/null | tr -d ' \t\r\n')
+          field() { printf '%s\n' "$1" | sed -n "s/.*\"$2\":\"\([^\"]*\)\".*/\1/p"; } # JSON NAME
+          observed=$(cat "$state/launch" 2>/dev/null) || observed=''
+          # Quotes are no part of the words, and systemd may show them.
+          unquoted() { tr -d "\"'\\\\"; }
+          is_name() { case "$1" in '' | [!A-Za-z0-9]* | *[!A-Za-z0-9_.-]*) return 1 ;; esac; }
+          is_container_tool() { case "${1##*/}" in docker | podman | nerdctl | docker-compose | podman-compose | conmon | ctr | crictl | kubectl | lxc | lxc-start | incus | machinectl) ;; *) return 1 ;; esac; }
+          is_passive() { case "$1" in pull | build | create | stop | kill | rm | down | wait | logs | ps | inspect | network | volume | image | login) ;; *) return 1 ;; esac; }
+          is_switch() {
+            case "$1" in
+              --rm | --init | --detach | --interactive | --tty | --privileged | --read-only | --replace | --no-healthcheck | --attach) ;;
+              --build | --remove-orphans | --force-recreate | --no-color | --abort-on-container-exit | --wait) ;;
+              - | -*[!aditPq]* | [!-]*) return 1 ;;
+            esac
+          }
+          is_shell_script() { head -c 200 "$1" 2>/dev/null | head -n 1 | grep -Eaq '^#! ?[^ ]*/(env +)?(sh|bash|dash)([[:space:]]|$)'; }
+          read_option() { # WORD NEXT; sets option and value, and fails if it took NEXT for the value
+            case "$1" in
+              --*=*) option=${1%%=*} value=${1#*=} ;;
+              -[!-]?*) value=${1#-?} && option=${1%"$value"} value=${value#=} ;;
+              *) option=$1 value=$2 && return 1 ;;
+            esac
+          }
+          # These two print NAME or PROJECT/ for what a command starts, nothing if it starts nothing, and fail if that cannot be known.
+          parse_compose() {
+            project='' readable=yes
+            while case "${1:-}" in -*) ;; *) false ;; esac do
+              if ! is_switch "$1"; then
+                read_option "$1" "${2:-}" || [ $# = 1 ] || shift
+                case "$option" in -p | --project-name) project=$value ;; -f | --file | --env-file | --project-directory) ;; *) readable=no ;; esac
+              fi
+              shift
+            done
+            if is_passive "${1:-}"; then return 0; fi
+            [ "${1:-}:$readable" = up:yes ] || return 1
+            shift
+            for word; do is_switch "$word" || return 1; done
+            is_name "$project" && echo "$project/"
+          }
+          parse_runtime() {
+            [ "${1:-}" != container ] || shift
+            [ $# -gt 0 ] || return 1
+            verb=$1 name=''
+            shift
+            if [ "$verb" = compose ]; then parse_compose "$@"; return; fi
+            if is_passive "$verb"; then return 0; fi
+            while case "${1:-}" in -*) ;; *) false ;; esac do
+              if ! is_switch "$1"; then
+                read_option "$1" "${2:-}" || [ $# = 1 ] || shift
+                [ "$verb:$option" != run:--name ] || name=$value
+              fi
+              shift
+            done
+            [ "$verb:$#" != start:1 ] || name=$1
+            is_name "$name" && echo "$name"
+          }
+          # The scan_ functions print one line for each finding. They see $role (main, helper or stop) and $depth.
+          scan_runtime() { # WORD...
+            runtime=$1 parse=false disposable=no
+            shift
+            case "${runtime##*/}" in
+              docker | podman | nerdctl) parse=parse_runtime ;;
+              *-compose) parse=parse_compose runtime=${tool%-compose} ;;
+            esac
+            case "${1:-}:${2:-}" in run:* | *:run) disposable=yes ;; esac
+            if ! selector=$("$parse" "$@"); then echo "unnamed runs $tool without a container name that Baton can read"
+            elif [ -n "$selector" ]; then echo "target $selector $runtime $disposable $user"
+            elif [ "$role" = main ]; then echo 'attaches yes'
+            fi
+          }
+          scan_script() { # TEXT
+            code=$(printf '%s\n' "$1" | sed '/^[[:blank:]]*#/d' | sed -e ':a' -e '/\\$/{N;s/\\\n/ /;ba' -e '}')
+            case "$depth:$code" in 3:* | *[\`\(\)]*) echo 'opaque runs a script that Baton cannot follow' ;; esac
+            [ "$depth" -lt 3 ] || return 0
+            commands=$(printf '%s\n' "$code" | sed 's/>&[0-9-]/>/g; s/&>/>/g' | tr ';&|`()' '[\n*]' | unquoted | grep '[^[:space:]]') || return 0
+            left=$(printf '%s\n' "$commands" | wc -l)
+            printf '%s\n' "$commands" | while read -r line; do
+              left=$((left - 1))
+              if [ "$role" = main ] && [ "$left" -gt 0 ]; then scan_command helper $((depth + 1)) "$line"; else scan_command "$role" $((depth + 1)) "$line"; fi
+            done
+          }
+          scan_file() { # FILE [script]
+            case "$1" in
+              /*) file=$1 ;;
+              */*) file='' ;;
+              *) file=$(IFS=:; for folder in $search_path; do case "$folder" in /*) if [ -f "$folder/$1" ]; then echo "$folder/$1"; break; fi ;; esac; done) ;;
+            esac
+            if [ ! -f "$file" ]; then echo "unreadable runs $1, which Baton cannot read"
+            elif [ "$(head -c 4 "$file" | tr -d '\0')" = "$(printf '\177ELF')" ]; then
+              [ "$role" != helper ] || [ "$1" = "$main_program" ] || echo "opaque runs $1 beside its main program"
+            elif { [ $# = 2 ] || is_shell_script "$file"; } && [ "$(wc -c <"$file")" -lt 8192 ]; then scan_script "$(cat "$file")"
+            else echo "opaque runs $1, which is not a short shell script"
+            fi
+          }
+          scan_program() { # WORD...
+            program=$1 operand=${2:-} previous='' wraps=no hides=no
+            shift
+            for word; do
+              case "$word" in
+                run | start | up | compose | container) if is_container_tool "$previous"; then hides=yes; fi ;;
+                *docker.sock* | *podman.sock*) hides=yes ;;
+                *=*) ;;
+                /*.sh) wraps=yes ;;
+              esac
+              [ "$previous" != -- ] || operand=$word
+              previous=$word
+            done
+            if [ "$hides" = yes ]; then echo "unnamed runs a container through $tool"; return; fi
+            case "$tool" in
+              : | '[' | test | true | false | set | unset | cd | ulimit | umask | echo | printf | trap | wait | exit | fi | done) return ;;
+              mkdir | rm | cp | mv | ln | chown | chmod | touch | install | cat | sleep | sysctl | kill | logger) return ;;
+              systemd-run | systemctl | service | sudo | su | runuser | setpriv | doas | gosu | ssh | at | make | xargs | find | flock | chroot | nsenter | unshare) wraps=yes ;;
+              cgexec | screen | tmux | tini | dumb-init | daemonize | start-stop-daemon | supervisorctl | busybox | eval | source | . | perl | ruby | python | python[0-9]* | *\$*) wraps=yes ;;
+            esac
+            case "$operand" in /*) if [ -f "$operand" ] && is_shell_script "$operand"; then wraps=yes; fi ;; esac
+            if [ "$wraps" = yes ]; then echo "opaque runs $tool, which may start anything"; else scan_file "$program"; fi
+          }
+          scan_command() ( # ROLE DEPTH LINE
+            role=$1 depth=$2 user=''
+            set -f
+            # Split into words on purpose.
+            # shellcheck disable=SC2086
+            set -- $3
+            while [ $# -gt 0 ]; do
+              case "$1" in DOCKER_*=* | CONTAINER_*=* | CONTAINERS_*=* | XDG_*=*) echo 'redirects yes' ;; esac
+              case "${1##*/}" in
+                env | exec | export | nice | ionice | timeout | taskset | chrt | numactl | stdbuf | setsid | nohup | if | then | elif | else | while | until | do | !) ;;
+                *) printf '%s\n' "$1" | grep -Eq '^(-|[A-Za-z0-9_]+=|[0-9][0-9.,-]*[smhd]?$|0x[0-9a-f]+$)' || break ;;
+              esac
+              shift
+            done
+            [ $# -gt 0 ] || exit 0
+            if [ "${1##*/}" = sudo ] && is_container_tool "${2:-}"; then user=root && shift; fi
+            tool=${1##*/}
+            if is_container_tool "$tool"; then scan_runtime "$@"; exit; fi
+            case "$tool" in
+              systemd-nspawn) case " $* " in *' --keep-unit '*) ;; *) echo 'unnamed runs systemd-nspawn without --keep-unit' ;; esac ;;
+              sh | bash | dash)
+                inline=no
+                while shift; do case "${1:-}" in --*) ;; -*c) inline=yes ;; -*) ;; *) break ;; esac done
+                if [ $# = 0 ]; then echo 'opaque runs a shell'; elif [ "$inline" = yes ]; then scan_script "$*"; else scan_file "$1" script; fi
+                ;;
+              *) scan_program "$@" ;;
+            esac
+          )
+          command_lines() { values "$1" | sed 's/^{ path=\([^ ]*\) ; argv\[\]=[^ ]*\(.*\) ; ignore_errors=.*/\1\2/; t; s/.*/?/' | unquoted; }
+          main_program=$(command_lines ExecStart | sed -n '$s/ .*//; $p')
+          search_path=$(values Environment | sed -n 's/^\(.* \)\{0,1\}PATH=\([^ ]*\).*/\2/p')
+          : "${search_path:=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin}"
+          findings=$(
+            [ -n "$main_program" ] || echo 'opaque has no command that systemd reports'
+            for kind in ExecCondition ExecStartPre ExecStartPost ExecStop ExecStopPost ExecStart; do
+              case "$shown" in *"$kind="*) ;; *) continue ;; esac
+              case "$kind:$(values "$kind" | wc -l)" in ExecStop*) role=stop ;; ExecStart:1) role=main ;; *) role=helper ;; esac
+              command_lines "$kind" | while read -r line; do
+                if [ "$line" = '?' ]; then echo 'opaque has a command that Baton cannot parse'; else scan_command "$role" 0 "$line" || echo 'opaque has a command that Baton cannot parse'; fi
+              done
+            done
+            [ -z "$(values PAMName)" ] || echo 'opaque moves its processes into a login session'
+          )
+          finding() { [ -z "$findings" ] || printf '%s\n' "$findings" | sed -n "/^$1 /{s///p;q;}"; }
+          targets=$(printf '%s\n' "$findings" | sed -n 's/^target \([^ ]*\).*/\1/p' | sort -u | wc -l)
+          unnamed=$(finding unnamed) opaque=$(finding opaque)
+          case "$targets:$(values Type):$(values RemainAfterExit)" in 0:oneshot:* | 0:*:yes) : "${opaque:=stays active without a process}" ;; esac
+          case "$targets:$(finding attaches):$(finding redirects)" in
+            0:yes:*) : "${unnamed:=attaches to a container that it does not start}" ;;
+            0:* | 1:*:) ;;
+            1:*) : "${unnamed:=selects the runtime with a variable outside Environment=}" ;;
+            *) : "${unnamed:=starts several containers}" ;;
+          esac
+          [ "$observed" = "right :$main_program" ] || : "${opaque:=$(finding unreadable)}"
+          read -r selector runtime disposable user <<TARGET
+          $(finding target)
+          TARGET
+          # From here on $selector is the container, if there is one, and $obstacle is why no stop can be proven.
+          declare_container="name its container in launches in the guard's file"
+          declared=$(printf '%s\n' "$guard_file" | sed -n 's/.*"launches":\({[^}]*}\).*/\1/p')
+          obstacle=''
+          if [ -n "$declared" ]; then
+            derived=$selector
+            runtime=$(field "$declared" runtime) user=$(field "$declared" user) selector=$(field "$declared" container)
+            : "${selector:=$(field "$declared" composeProject)/$(field "$declared" composeService)}"
+            [ "$derived" = "$selector" ] || disposable=no
+            case "$targets:$selector/" in "1:${derived%/}/"*) ;; 1:*) obstacle="$unit starts $derived, not $selector: $declare_container" ;; esac
+            case "$runtime" in docker | podman | nerdctl) ;; *) obstacle="launches in the guard's file is not valid: restart the guard to see why" ;; esac
+          elif [ -n "$unnamed" ]; then obstacle="$unit $unnamed: $declare_container"
+          elif [ -n "$opaque" ] && [ -n "$selector" ]; then obstacle="$unit $opaque: $declare_container"
+          elif [ -n "$opaque" ] && [ "$(field "$guard_file" launches)" != processes ]; then
+            obstacle="$unit $opaque: set launches in the guard's file to its container, or to processes"
+          fi
+          [ -z "$obstacle" ] || selector=''
+          # Where the guard is the signer, the key never reaches the unit.
+          case "$guard_file" in *'"kind":"cometbft"'* | *'"mode":"signer"'*) guard_signs=yes ;; *) guard_signs=no ;; esac
+
+          # The runtime is called with the unit's user and environment, which decide what containers it sees.
+          case "$user" in
+            '') settings=$(printf '%s\n' "$shown" | sed -n '/^\(User\|Group\|SupplementaryGroups\|Environment\)=./p; s/^EnvironmentFiles=\(.*\) (ignore_errors=.*/EnvironmentFile=-\1/p') ;;
+            root) settings='' ;;
+            *) settings="User=$user" ;;
+          esac
+          call_runtime() (
+            if [ -z "$settings" ]; then exec timeout 5 "$runtime" "$@"; fi
+            set -- -- /usr/bin/env "$runtime" "$@"
+            set -f
+            IFS='
+          '
+            for setting in RuntimeMaxSec=5 KillMode=process $settings; do set -- "--property=$setting" "$@"; done
+            exec timeout 5 systemd-run --quiet --wait --pipe --collect "$@"
+          ) </dev/null 2>/dev/null 9>&-
+          # Prints "ID STATUS PID POLICY" for each container. `inspect` fails alike for a missing container and a dead daemon, so only a listing shows that none exists.
+          list_once() {
+            case "$selector" in
+              */) set -- --filter "label=com.docker.compose.project=${selector%/}" ;;
+              */*) set -- --filter "label=com.docker.compose.project=${selector%/*}" --filter "label=com.docker.compose.service=${selector#*/}" ;;
+              *) set -- --filter "name=^/?$(printf '%s' "$selector" | sed 's/\./[.]/g')\$" ;;
+            esac
+            ids=$(call_runtime ps --all --quiet "$@") || return 1
+            [ -n "$ids" ] || return 0
+            # Built apart, for two braces in a row would be a parameter to SSM.
+            format=$(printf '{%s} ' '{.Id}' '{.State.Status}' '{.State.Pid}' '{.HostConfig.RestartPolicy.Name}')
+            # shellcheck disable=SC2086
+            states=$(call_runtime container inspect --format "${format% }" $ids) || return 1
+            [ "$(printf '%s\n' "$states" | grep -Ecx '[0-9a-f]+ [a-z]+ [0-9]+ ?[^ ]*')" = "$(printf '%s\n' "$ids" | wc -l)" ] && printf '%s\n' "$states"
+          }
+          list_containers() { list_once || list_once; }
+          has_policy() { printf '%s\n' "$1" | grep -Evxq '|[^ ]+ [^ ]+ [0-9]+ ?(no|never)?'; }
+          runtime_fails="${runtime##*/} does not report the state of container $selector: check that it works for the unit's user"
+          policy_remains="container $selector has a restart policy, which may start it after a reboot: create it without one"
+
           # Processes in the unit's cgroup and below it: systemd counts tasks only where the kernel's controller for them is in use.
           processes() {
             for tree in "$root/sys/fs/cgroup/systemd" "$root/sys/fs/cgroup/unified" "$root/sys/fs/cgroup"; do
@@ -73,6 +307,26 @@ mainSteps:
               find "$tree" -mindepth 1 -maxdepth 6 -type d ! -name '*.slice' ! -name "$1" -prune -o -type d -name "$1" -print 2>/dev/null
             done | while read -r group; do find "$group" -name cgroup.procs -exec cat {} +; done
           }
+          # After the stop, a misspelled name would look like a removed container, and a hidden runtime like no container at all.
+          if [ -n "$selector" ]; then
+            if [ "$observed" != "right $selector" ] && containers=$(list_containers); then
+              if [ -n "$containers" ]; then observed="right $selector"
+              elif [ "$(systemctl show -p ActiveState --value "$unit" 2>/dev/null)" = active ]; then observed="wrong $selector"
+              fi
+            fi
+            [ "$observed" != "wrong $selector" ] || obstacle="$unit was active without a container $selector: $declare_container"
+          elif [ -z "$obstacle" ]; then
+            for process in $(processes "$unit" 2>/dev/null); do
+              if is_container_tool "$(readlink "$root/proc/$process/exe" 2>/dev/null | sed 's/ (deleted)$//')"; then observed='wrong :processes'; fi
+            done
+            [ "$observed" != 'wrong :processes' ] || obstacle="$unit ran a container runtime: $declare_container"
+          fi
+          printable() { printf '%s' "$1" | tr -cd "A-Za-z0-9 .,:=@_/()'\$-" | head -c 300; }
+          # --- End of the shared block.
+          # A full disk is no reason not to stop it.
+          keep() { (umask 077 && printf '%s\n' "$2" >"$state/$1.new" && sync "$state/$1.new" && mv -f "$state/$1.new" "$state/$1") 2>/dev/null || true; }
+          [ -z "$main_program" ] || keep unit "$shown"
+          [ -z "$observed" ] || keep launch "$observed"
 
           # What the unit runs, asked while systemd still knows it and kept beside the watermark: a masked unit tells nothing. Below it the programs that
           # a start script has started; the tools of the system, and interpreters, are no validators.
@@ -104,12 +358,47 @@ mainSteps:
           force "$unit"
           force "$guard"
 
+          # A container is a process of its runtime, and outlives the unit. Paused, stopping, restarting or of a new status, it may sign again.
+          stop_containers() {
+            for _ in 1 2 3 4 5 6; do
+              failure=$runtime_fails
+              containers=$(list_containers) || return 1
+              failure=''
+              while read -r id status pid policy; do
+                [ -n "$id" ] || continue
+                case "$status:$pid" in exited:0 | stopped:0 | created:0 | configured:0 | dead:0) alive=no ;; *) alive=yes ;; esac
+                # Podman learns of an exit only from conmon, which dies with the unit. Such an orphan would block the next start.
+                if [ "$pid" != 0 ] && [ ! -e "$root/proc/$pid" ] && [ "$(call_runtime info --format "$(printf '{%s}' '{.Host.ServiceIsRemote}')")" = false ]; then
+                  alive=no
+                  [ "$disposable" = no ] || call_runtime rm --force "$id" >/dev/null || true
+                fi
+                if has_policy "$id $status $pid $policy"; then
+                  : "${failure:=$policy_remains}"
+                  # Podman before 5.1 cannot change the policy; there only removal ends it.
+                  call_runtime update --restart=no "$id" >/dev/null || [ "$disposable:$alive" != yes:no ] || call_runtime rm --force "$id" >/dev/null || true
+                fi
+                [ "$alive" = yes ] || continue
+                failure="container $selector is still $status: ${runtime##*/} kill $(printf '%.12s' "$id")"
+                # An older guard stored the last duty while this container went on signing.
+                if [ "$(field "$guard_file" kind)" = systemd ]; then rm -rf "$root$mark" "$root$mark"@*@*; fi
+                call_runtime kill "$id" >/dev/null || true
+                # Under cgroup v1 a frozen process dies only when it is thawed. Between two restarts there is no process to kill.
+                [ "$status" != paused ] || call_runtime unpause "$id" >/dev/null || true
+                [ "$status" = running ] || call_runtime stop -t 0 "$id" >/dev/null || true
+              done <<CONTAINERS
+          $containers
+          CONTAINERS
+              [ -n "$failure" ] || return 0
+              sleep 0.2
+            done
+            return 1
+          }
+          [ -z "$selector" ] || stop_containers || true
+
           if [ -d "$root$keys" ]; then
             find "$root$keys" -type f -exec sh -c 'for f do size=$(wc -c <"$f"); dd if=/dev/zero of="$f" bs=1 count="$size" conv=notrunc 2>/dev/null; rm -f "$f"; done' sh {} +
           fi
 
-          # Quotes are no part of the words, and systemd may show them.
-          unquoted() { tr -d "\"'\\\\"; }
           property() { systemctl show -p "$2" --value "$1" 2>/dev/null || printf 'unknown'; }
           counted() { [ -e "$root/sys/fs/cgroup/systemd/cgroup.procs" ] || [ -e "$root/sys/fs/cgroup/cgroup.procs" ]; }
           wait_stopped() {
@@ -148,75 +437,11 @@ mainSteps:
           words=$(printf '%s\n' "$told" | sed -n 2p | unquoted)
           resolved=$(readlink -f "$program" || printf '%s' "$program")
 
-          # A unit that only starts a container: what signs is a process of the runtime, and the runtime alone ends it.
-          name_in() { # WORD... of `docker run` or `docker start`; prints the name that it gives, if any
-            verb='' skip=no
-            for word; do
-              if [ "$skip" = name ]; then printf '%s' "$word"; return; fi
-              if [ "$skip" = yes ]; then skip=no; continue; fi
-              case "$verb:$word" in
-                # Of another daemon than the one that is asked here.
-                :-*) return ;;
-                run:--name) skip=name ;;
-                run:--name=*) printf '%s' "${word#*=}"; return ;;
-                start:-* | *:--*=* | *:--rm | *:--init | *:--detach | *:--interactive | *:--tty | *:--privileged | *:--read-only | *:--replace) ;;
-                *:--*) skip=yes ;;
-                *:-[ditPq] | *:-??*) ;;
-                *:-?) skip=yes ;;
-                :container) ;;
-                :run | :start) verb=$word ;;
-                start:*) printf '%s' "$word"; return ;;
-                # The image: what follows is for the program in it.
-                *) return ;;
-              esac
-            done
-          }
-          starts_one() { # WORD... from a runtime's name on, behind another program; the name may also be a folder or a value there
-            [ ! -d "$root$1" ] || return 1
-            case " $* " in *' run '* | *' start '* | *' up '*) return 0 ;; esac
-            case "${1##*/}" in lxc-start | systemd-nspawn) return 0 ;; *) return 1 ;; esac
-          }
-          tool='' hidden=no
-          set -f
-          # Split into words on purpose.
-          # shellcheck disable=SC2086
-          set -- $words
-          set +f
-          while [ $# -gt 0 ] && [ -z "$tool" ]; do
-            case "$1" in -* | *=* | [0-9]*) shift; continue ;; esac
-            case "${1##*/}" in
-              docker | podman | nerdctl | docker-compose | podman-compose | ctr | crictl | lxc | lxc-start | incus | machinectl | systemd-nspawn)
-                if [ "$hidden" = no ] || starts_one "$@"; then tool=${1##*/} runtime=$1; fi
-                ;;
-              # Behind these, the runtime talks to the daemon that the fence asks.
-              sh | bash | dash | env | exec | sudo | nice | ionice | timeout | taskset | chrt | numactl | stdbuf | setsid | nohup) ;;
-              *) hidden=yes ;;
-            esac
-            shift
-          done
-          case "$tool: $* " in
-            :* | systemd-nspawn:*' --keep-unit '*) ;;
-            systemd-nspawn:*) refuse "$unit has its container in another unit: add --keep-unit to systemd-nspawn" ;;
-            docker:* | podman:* | nerdctl:*)
-              [ "$hidden" = no ] || refuse "$unit starts a container behind another program, which may use another daemon: let ExecStart begin with $tool"
-              container=$(name_in "$@")
-              # A variable is no name either.
-              case "$container" in '' | *[!A-Za-z0-9_.-]*) container='' ;; esac
-              [ -n "$container" ] || refuse "$unit starts a container whose name its command does not give: start it with $tool run --name NAME"
-              # Apart, for two braces in a row would be a parameter to SSM.
-              brace='{'
-              tries=0
-              while :; do
-                names=$(timeout 10 "$runtime" ps --format "$brace$brace.Names}}" 2>/dev/null) || refuse "$tool does not tell whether container $container still runs"
-                printf '%s\n' "$names" | tr ',' '\n' | grep -Fqx -e "$container" || break
-                [ "$tries" -lt 5 ] || refuse "container $container still runs: $tool kill $container"
-                timeout 10 "$runtime" kill "$container" >/dev/null 2>&1 || true
-                tries=$((tries + 1))
-                sleep 0.2
-              done
-              ;;
-            *) refuse "$unit starts a container with $tool, whose end cannot be asked for here: start it with docker run --name NAME" ;;
-          esac
+          # Once more, now that the unit is gone: a daemon may complete a start after its client was killed.
+          if [ "$guard_signs" = no ]; then
+            [ -z "$obstacle" ] || refuse "$(printable "$obstacle")"
+            [ -z "$selector" ] || stop_containers || refuse "$(printable "$failure")"
+          fi
 
           # Each of these prints a line for a process that may still sign: its number, and why.
           proc="$root/proc"
@@ -287,11 +512,9 @@ mainSteps:
               printf '%s is a second guard of this validator\n' "${holder:-0}"
             done
           }
-          config="$root/etc/baton/$SSM_Validator.json"
-          told_by_config() { tr -d ' \t\r\n' <"$config" 2>/dev/null | sed -n "s/.*\"$1\":\"\([^\"]*\)\".*/\1/p"; }
           # Beside a guard that signs itself: a signer that was there before it.
           second_signer() {
-            chain=$(told_by_config chainId)
+            chain=$(field "$guard_file" chainId)
             find "$proc"/[0-9]*/exe -maxdepth 0 -lname '*/tmkms*' 2>/dev/null | sed 's|.*/\([0-9]*\)/exe$|\1|' | while read -r process; do
               texts=$(tr '\0' '\n' <"$proc/$process/cmdline" | while read -r word; do
                 case "$word" in /*) cat "$proc/$process/root$word" ;; *.toml) cat "$proc/$process/cwd/$word" ;; esac
@@ -335,7 +558,7 @@ mainSteps:
             have_key
             second_guard
             # Where the guard signs, a node that runs beside it asks for signatures in vain.
-            if [ "$(told_by_config kind)" = cometbft ]; then second_signer; else second_program; fi
+            if [ "$(field "$guard_file" kind)" = cometbft ]; then second_signer; else second_program; fi
           }
           [ "$locked" = yes ] || refuse "another command of this validator is at work, or its lock cannot be taken"
           # Who had the key when it was wiped, and lives, is there at each look. What somebody runs for a moment is not, nor what is just ending.

@@ -27,7 +27,7 @@ while [ $# -gt 0 ]; do
     -P) since 246 "$1"; property=$2; value=yes; shift ;;
     --value) value=yes ;;
     -s) shift ;;
-    --signal=* | --kill-who=* | --no-pager | --no-legend | --no-block | --now | --force | --quiet | -q | --runtime) ;;
+    --signal=* | --kill-who=* | --no-pager | --no-legend | --no-block | --now | --force | --quiet | -q | --runtime | --full | --lines=*) ;;
     --kill-whom=*) since 252 "$1" ;;
     --what=*) since 243 "$1" ;;
     --legend=*) since 247 "$1" ;;
@@ -39,7 +39,11 @@ while [ $# -gt 0 ]; do
   esac
   shift
 done
-tell() { if [ "$value" = yes ]; then cat; else sed "s/^/$1=/"; fi; }
+tell() {
+  while read -r line || [ -n "$line" ]; do
+    if [ "$value" = yes ]; then printf '%s\\n' "$line"; else printf '%s=%s\\n' "$1" "$line"; fi
+  done
+}
 case "$verb" in
   stop) echo "stop $unit" >> "$state/log"; [ ! -e "$state/$unit.stubborn" ] || exit 1; echo inactive > "$state/$unit.active" ;;
   start) echo active > "$state/$unit.active" ;;
@@ -51,6 +55,7 @@ case "$verb" in
     [ -e "$state/$unit.immortal" ] || echo failed > "$state/$unit.active" ;;
   is-active) [ "$(cat "$state/$unit.active")" = active ] ;;
   daemon-reload) ;;
+  status) cat "$state/$unit.status" ;;
   show) for one in $(echo "$property" | tr ',' ' '); do case "$one" in
       ActiveState) cat "$state/$unit.active" ;;
       TasksCurrent) cat "$state/$unit.tasks" 2>/dev/null || echo '${version < 240 ? '18446744073709551615' : '[not set]'}' ;;
@@ -60,7 +65,9 @@ case "$verb" in
       Transient) if [ -e "$state/$unit.transient" ]; then echo yes; else echo no; fi ;;
       MainPID) cat "$state/$unit.pid" 2>/dev/null || echo 0 ;;
       Job | ControlGroup | Slice) echo ;;
-    esac | tell "$one"; done ;;
+      *) [ -e "$state/$unit.masked" ] || [ ! -e "$state/$unit.properties" ] ||
+        while IFS='=' read -r name text; do [ "$name" != "$one" ] || echo "$text"; done < "$state/$unit.properties" ;;
+    esac > "$state/shown.$$"; tell "$one" < "$state/shown.$$"; done ;;
   *) refuse "Unknown operation $verb." ;;
 esac
 `;
@@ -123,6 +130,16 @@ export class FakeNode {
 
   state(name: string, content = ''): void {
     writeFileSync(join(this.root, 'state', name), content);
+  }
+
+  /** @param service the lines of its `[Service]`, which `systemctl show` then reports. */
+  defineUnit(unit: string, service: string): void {
+    const shown = service.replaceAll(
+      /^(Exec\w+)=((\S+).*)$/gm,
+      '$1={ path=$3 ; argv[]=$2 ; ignore_errors=no ; pid=0 }',
+    );
+    this.state(`${unit}.exec`, /^ExecStart=(.*)$/m.exec(shown)?.[1]);
+    this.state(`${unit}.properties`, `${shown}\n`);
   }
 
   /** What the unit's cgroup holds, as the kernel would show it. */

@@ -1,9 +1,8 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdirSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
+import { readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { judgeStop } from '../../core/fleet/fence-test.ts';
 import { v } from '../support/core.ts';
 import { FakeNode, type FakeProcess } from './fake-node.ts';
 
@@ -27,9 +26,9 @@ const sh = realpathSync('/bin/sh');
 const shell = sh.split('/').at(-1);
 const execOf = (command: string): string =>
   `{ path=${command.split(' ')[0]} ; argv[]=${command} ; ignore_errors=no ; pid=7 }`;
-/** What the daily test of the fence says. */
-const tested = (): string =>
-  judgeStop({ validator: v, nonce: 'a'.repeat(32), output: node.run('inspect').last }).code;
+const declaresProcesses = (): void => {
+  writeFileSync(join(node.root, 'etc/baton/hub-1.json'), '{"launches": "processes"}');
+};
 const guardSigns = (): void => {
   const facts = join(node.root, 'etc/baton/hub-1.env');
   writeFileSync(facts, readFileSync(facts, 'utf8').replace('STANDBY_RUNS=no', 'STANDBY_RUNS=yes'));
@@ -83,6 +82,7 @@ describe('a second process of the validator’s program', () => {
     expect(node.run('fence')).toMatchObject(refused(reason));
   });
   test('of an interpreter is told by the whole command', () => {
+    declaresProcesses();
     node.state(
       'x.service.exec',
       '{ path=/bin/sh ; argv[]=/bin/sh -c "sign me" ; ignore_errors=no ; pid=7 }',
@@ -97,6 +97,7 @@ describe('a second process of the validator’s program', () => {
     );
   });
   test('that a start script has started is known by what ran in the unit, also when the document is sent again', () => {
+    declaresProcesses();
     node.state('x.service.exec', execOf('/opt/x/start.sh'));
     node.inProc('4710', { exe: '/opt/x/signer', cgroup: '0::/system.slice/x.service\n' });
     node.inCgroup('system.slice/x.service', '4710\n');
@@ -109,6 +110,7 @@ describe('a second process of the validator’s program', () => {
     expect(node.run('fence').last['reason']).toMatch(reason);
   });
   test('whose start script has started an interpreter: another program of it is left alone', () => {
+    declaresProcesses();
     node.state('x.service.exec', execOf('/opt/x/start.sh'));
     node.inProc('4710', { exe: '/opt/java/bin/java', cgroup: '0::/system.slice/x.service\n' });
     node.inCgroup('system.slice/x.service', '4710\n');
@@ -301,134 +303,5 @@ describe('where the guard is the signer', () => {
     expect(node.run('fence')).toMatchObject(
       refused('process 4711 (tmkms) is a signer whose chain cannot be told: kill 4711'),
     );
-  });
-});
-
-describe('a unit that only starts a container', () => {
-  const starts = (command: string): void => {
-    node.state('x.service.exec', execOf(command));
-  };
-  /** A docker whose containers run until they are killed. */
-  const docker = (script = ''): string =>
-    node.program(
-      'docker',
-      `${script}
-state="$BATON_ROOT/state"
-case "$1" in
-  ps) if [ "$3" = '{{.Names}}' ] && [ -e "$state/runs" ]; then cat "$state/runs"; fi ;;
-  kill) echo "docker kill $2" >> "$state/log"; [ -e "$state/undying" ] || sed -i "/^$2$/d" "$state/runs" ;;
-esac`,
-    );
-  const log = (): string => readFileSync(join(node.root, 'state', 'log'), 'utf8');
-  test.each([
-    [
-      'run --rm -it -v /run/baton/hub-1:/keys -p 80:80 --network host --name hub image start --name other',
-    ],
-    ['run --name=hub image'],
-    ['container run -d --name hub image'],
-    ['start -a hub'],
-  ])('docker %s: the runtime is asked to end it, and whether it has', (command) => {
-    starts(`${docker()} ${command}`);
-    node.state('runs', 'neighbour\nhub\n');
-    expect(node.run('fence')).toMatchObject(proven);
-    expect(log()).toContain('docker kill hub\n');
-    expect(readFileSync(join(node.root, 'state/runs'), 'utf8')).toBe('neighbour\n');
-  });
-  test('by a shell is seen too', () => {
-    node.state(
-      'x.service.exec',
-      `{ path=/bin/sh ; argv[]=/bin/sh -c "exec ${docker()} run --name hub image" ; ignore_errors=no ; pid=7 }`,
-    );
-    node.state('runs', 'hub\n');
-    expect(tested()).toBe('works');
-    expect(node.run('fence')).toMatchObject(proven);
-    expect(log()).toContain('docker kill hub\n');
-  });
-  test.each(['/usr/bin/timeout 5m', '/usr/bin/nice -n 10', '/usr/bin/env HOME=/var/lib/hub'])(
-    'behind %s is ended too',
-    (wrapper) => {
-      starts(`${wrapper} ${docker()} run --name hub image`);
-      node.state('runs', 'hub\n');
-      expect(tested()).toBe('works');
-      expect(node.run('fence')).toMatchObject(proven);
-      expect(log()).toContain('docker kill hub\n');
-    },
-  );
-  test.each([
-    'gaiad start --mode docker',
-    '0gchaind --home /srv/docker start',
-    'env HOME=/srv/docker gaiad start',
-  ])('is not what %s does', (command) => {
-    mkdirSync(join(node.root, 'srv/docker'), { recursive: true });
-    starts(`/usr/bin/${command}`);
-    expect(tested()).toBe('works');
-    expect(node.run('fence')).toMatchObject(proven);
-  });
-  test('that does not end is no proof', () => {
-    starts(`${docker()} run --name hub image`);
-    node.state('runs', 'hub\n');
-    node.state('undying');
-    expect(node.run('fence')).toMatchObject(refused('container hub still runs: docker kill hub'));
-  });
-  test('of which the runtime does not tell is no proof', () => {
-    starts(`${docker('exit 1')} run --name hub image`);
-    expect(node.run('fence')).toMatchObject(
-      refused('docker does not tell whether container hub still runs'),
-    );
-  });
-  test.each([
-    [
-      'docker run --rm image start',
-      'x.service starts a container whose name its command does not give: start it with docker run --name NAME',
-    ],
-    [
-      'docker compose up',
-      'x.service starts a container whose name its command does not give: start it with docker run --name NAME',
-    ],
-    ...['ctr', 'crictl', 'lxc', 'lxc-start', 'incus', 'machinectl', 'docker-compose'].map(
-      (tool) => [
-        `${tool} start hub`,
-        `x.service starts a container with ${tool}, whose end cannot be asked for here: start it with docker run --name NAME`,
-      ],
-    ),
-    [
-      'env docker run --rm image start',
-      'x.service starts a container whose name its command does not give: start it with docker run --name NAME',
-    ],
-    ...['sudo -u hub', 'ssh other', 'flock /run/hub.lock', 'sh -c cd /srv &&'].map((wrapper) => [
-      `${wrapper} podman run --name hub image`,
-      'x.service starts a container behind another program, which may use another daemon: let ExecStart begin with podman',
-    ]),
-    ...['', 'flock /run/hub.lock '].map((wrapper) => [
-      `${wrapper}systemd-nspawn -M hub`,
-      'x.service has its container in another unit: add --keep-unit to systemd-nspawn',
-    ]),
-  ])('%s says what to do, and the test of the fence says so before', (command, reason) => {
-    docker();
-    starts(`/usr/bin/${command}`);
-    expect(tested()).toBe('CommandUnusable');
-    expect(node.run('fence')).toMatchObject(refused(reason));
-  });
-  test.each([
-    ['a name that is for the program in it', 'run --rm image start --name other'],
-    ['a name in a variable', 'run --name ${NAME} image'],
-    ['a name that another daemon knows', '--host tcp://10.0.0.1 run --name hub image'],
-  ])('%s is none to ask for', (_, command) => {
-    starts(`${docker()} ${command}`);
-    expect(tested()).toBe('CommandUnusable');
-    expect(node.run('fence').last['reason']).toContain('whose name its command does not give');
-  });
-  test('is read from the command by the same lines in fence and inspect', () => {
-    const linesIn = (name: string): string | undefined => {
-      const text = readFileSync(join(import.meta.dirname, `../../documents/${name}.yaml`), 'utf8');
-      return /name_in\(\) \{.*case "\$tool: /s.exec(text)?.[0].replace(' runtime=$1', '');
-    };
-    expect(linesIn('inspect')).toContain('crictl');
-    expect(linesIn('inspect')).toBe(linesIn('fence'));
-  });
-  test('systemd-nspawn within the unit is stopped with it', () => {
-    starts('/usr/bin/systemd-nspawn --keep-unit -M hub');
-    expect(tested()).toBe('works');
-    expect(node.run('fence')).toMatchObject(proven);
   });
 });

@@ -8,6 +8,7 @@ import { bugsOf, type Bug } from '../bug.ts';
 const document = 'documents/fence.yaml';
 const commands = 'functions/failover/fence-command.ts';
 const outside = 'test/documents/outside.slow.test.ts';
+const stopCases = 'test/documents/stop-cases.slow.test.ts';
 const documentTests = 'test/documents/documents.slow.test.ts';
 const systemctlTests = 'test/documents/systemctl.test.ts';
 const commandTests = 'functions/failover/fence-command.test.ts';
@@ -61,12 +62,25 @@ export const stopBugs: readonly Bug[] = [
     [
       {
         file: document,
-        find: 'docker:* | podman:* | nerdctl:*)\n',
-        replace: 'docker:* | podman:* | nerdctl:*) ;;\n            never:*)\n',
+        find: 'stop_containers || refuse "$(printable "$failure")"',
+        replace: 'true',
       },
     ],
-    outside,
-    'that does not end is no proof',
+    stopCases,
+    'a container that survives its kill the fence gives no proof',
+  ),
+  of(
+    'a-paused-container-is-stopped',
+    'The container is not running, so it signs nothing; it is paused, and signs again when it is thawed.',
+    [
+      {
+        file: 'runtime/containers.ts',
+        find: 'stoppedStatuses.includes(status) && pid === 0',
+        replace: "status !== 'running'",
+      },
+    ],
+    stopCases,
+    'a container that is paused the guard proves the stop',
   ),
   of(
     'a-mount-of-the-key-is-not-seen',
