@@ -46,7 +46,7 @@ export interface Chain extends ChainRules {
     /** What follows `--key-file`. */
     readonly seal: string;
   };
-  /** Commands that the guard runs as root, by their field. */
+  /** Commands that the guard runs, each as its owner, by their field. */
   readonly commandsOf?: (node: ChainConfig) => Readonly<Record<string, readonly string[] | null>>;
   /**
    * What the installer says about a configuration that works and should be better; empty for

@@ -3,7 +3,7 @@ import type { Term } from '../core/safety/ids.ts';
 import type { Clock } from '../core/safety/time.ts';
 import type { Timing } from '../core/safety/timing.ts';
 import type { Ceiling, Watermark } from '../core/safety/watermark.ts';
-import type { Systemctl } from '../runtime/commands.ts';
+import type { runCommand, Systemctl } from '../runtime/commands.ts';
 import type { StateFile } from './watermark-file.ts';
 
 export interface Health {
@@ -117,6 +117,8 @@ export interface DriverOptions<Node extends ChainConfig = ChainConfig> {
   readonly systemctl: Systemctl;
   /** False when the unit is down, but something that it launched may still run. */
   readonly isStopConfirmed?: (() => boolean) | undefined;
+  /** Runs the configured commands, each as its owner. Without it, they run as the guard. */
+  readonly run?: typeof runCommand | undefined;
   /** The hold rule, asked before each signature and again before it leaves. */
   readonly maySign: () => boolean;
 }

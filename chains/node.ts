@@ -55,13 +55,14 @@ export const partsOf = ({
   state,
   clock,
   systemctl,
+  run = runCommand,
 }: Omit<DriverOptions, 'maySign'>): NodeParts => ({
   unit: config.unit,
   stopMs: config.timing.stopMs,
   paths: config.paths,
   clock,
   units: systemctl,
-  run: runCommand,
+  run,
   forget: () => {
     state.remove();
   },
@@ -271,7 +272,7 @@ export class Rest {
     });
     if (!ended) {
       throw new Error(
-        `it signed in this term before its guard ended, and rests for ${Math.ceil(leftMs() / 1_000)} s more`,
+        `it may have signed just before it stopped, and rests for ${Math.ceil(leftMs() / 1_000)} s more`,
       );
     }
   }

@@ -11,6 +11,7 @@ import { loadGuardConfig, type GuardConfig } from './config.ts';
 import { credentialsOf } from './credentials.ts';
 import { thisMachine, type Machine } from './machine-facts.ts';
 import { refuseUnsafe } from './preflight.ts';
+import { listUserCommands } from './programs.ts';
 
 /**
  * What the installer asks the guard before anything is written: is this configuration one that the
@@ -82,6 +83,7 @@ export const checkedConfig = async (
     leaseMs: timing.leaseMs,
     onControlPlaneLoss,
     build,
+    ...(listUserCommands(config, machine).length > 0 ? { userCommands: 'yes' } : {}),
     ...(warning ? { warning } : {}),
   };
   const lines = Object.entries(facts).map(([name, value]) => `${name}=${String(value)}`);

@@ -301,6 +301,7 @@ sees=yes
 if grep -Eq '"([^"]* )?(unix://)?/(home|root|run/user)/' "$config"; then sees=read-only; fi
 # The SSM agent of a hybrid node keeps the machine's credentials in /root/.aws.
 case "$(fact node)" in mi-*) sees=read-only ;; esac
+[ "$(fact userCommands)" != yes ] || sees=read-only
 sed -e "s|^ExecStart=.*|ExecStart=$command --config /etc/baton/%i.json|" -e "s|^ProtectHome=.*|ProtectHome=$sees|" \
   "$stage/systemd/baton-guard@.service" >"$stage/installed/guard.service"
 # Some nodes keep their record of what they signed, or their keys, in files of their own user: the guard puts them there and gives them away.
@@ -308,6 +309,11 @@ writes=$(fact writes)
 standby=$(fact standby)
 if [ "$standby" = yes ] && [ "$kind" != cometbft ]; then
   opened="CapabilityBoundingSet=CAP_CHOWN\nSystemCallFilter=@chown\n${writes:+ReadWritePaths=$writes\n}"
+  sed -i "s|^\[Install\]\$|$opened\n[Install]|" "$stage/installed/guard.service"
+fi
+# A command that another user owns runs as that user, and the guard must still be able to kill it.
+if [ "$(fact userCommands)" = yes ]; then
+  opened='CapabilityBoundingSet=CAP_SETUID CAP_SETGID CAP_KILL\nSystemCallFilter=@setuid capset\n'
   sed -i "s|^\[Install\]\$|$opened\n[Install]|" "$stage/installed/guard.service"
 fi
 if [ "$kind" = cometbft ]; then form='validator-signer.conf'; else form='validator-bound.conf'; fi

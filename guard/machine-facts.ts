@@ -1,6 +1,6 @@
 import { lstatSync, readdirSync, readFileSync, realpathSync, type Stats } from 'node:fs';
 import { release } from 'node:os';
-import { normalize, resolve } from 'node:path';
+import { dirname, normalize, resolve } from 'node:path';
 import { isSea } from 'node:sea';
 import { clockSamples, type ClockSample } from '../runtime/clock.ts';
 
@@ -40,6 +40,27 @@ export const isWithin = (path: string, folder: string): boolean =>
   `${normalize(path)}/`.startsWith(
     folder === '/' ? '/' : `${normalize(folder).replace(/\/$/, '')}/`,
   );
+
+export const isTrusted = (machine: Machine, { uid }: FileFacts): boolean =>
+  uid === 0 || uid === machine.uid;
+
+export const parentsOf = (path: string): string[] => {
+  const parents: string[] = [];
+  for (let at = dirname(path); ; at = dirname(at)) {
+    parents.unshift(at);
+    if (at === dirname(at)) return parents;
+  }
+};
+
+/**
+ * As it is when every link is followed; of what is not there yet, the folder that it will come
+ * into.
+ */
+export const existingPart = (machine: Machine, path: string): string => {
+  for (let at = path; ; at = dirname(at)) {
+    if (at === dirname(at) || machine.file(at) !== null) return machine.real(at);
+  }
+};
 
 const unescaped = (text: string): string =>
   text.replace(/\\([0-7]{3})/g, (_, digits: string) =>

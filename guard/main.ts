@@ -31,6 +31,7 @@ import { memberKeyOf } from './member-key.ts';
 import { privateKeyOf } from './peers/config.ts';
 import { Peers } from './peers/peers.ts';
 import { isDrill, refuseUnsafe } from './preflight.ts';
+import { createCommandRunner } from './programs.ts';
 import { Reporter } from './report.ts';
 import { restart } from './restart.ts';
 import { ServiceNotify } from './systemd-notify.ts';
@@ -304,7 +305,12 @@ const guardFor = async (
     const publicKey = chain.publicKeyOf(config.chain);
     return memberGuardOf(config, notify, { driverOf, publicKey });
   }
-  return guardOf(config, notify, { driverOf: await chain.driver(), startAnew });
+  const createDriver = await chain.driver();
+  const run = isDrill(config, process.env['BATON_ROOT'])
+    ? undefined
+    : await createCommandRunner(config, thisMachine);
+  const driverOf = (options: DriverOptions): Driver => createDriver({ ...options, run });
+  return guardOf(config, notify, { driverOf, startAnew });
 };
 
 const main = async (): Promise<void> => {

@@ -521,26 +521,38 @@ test.each<[string, Changes]>([
     'chain.healthCommand',
     { files: { '/usr/local/bin': folder(0o1777), '/usr/bin/h': file(0o755) } },
   ],
-  [
-    'chain.healthCommand',
-    {
-      files: {
-        '/usr/bin/h': { kind: 'link', mode: 0o777, uid: 0 },
-        '/home/sol': folder(0o755, 1_001),
-      },
-      real: { '/usr/bin/h': '/home/sol/h' },
-    },
-  ],
-  [
-    'chain.stateCheckCommand',
-    {
-      files: { '/srv/check': file(0o644, 1_001) },
-      chain: { ...configOf().chain, stateCheckCommand: ['env', 'A=1', '/bin/sh', '/srv/check'] },
-    },
-  ],
+  ['chain.healthCommand', { files: { '/usr/bin/h': file(0o775) } }],
 ])('what root runs must be root’s alone: %s', async (field, changes) => {
   expect(await refusals(changes)).toEqual([
     expect.stringMatching(`^PathUnsafe ${field}: .* is run by root`),
+  ]);
+});
+
+const agave = '/home/sol/.local/share/solana/install/active_release/bin/agave-validator';
+const solana = {
+  kind: 'solana',
+  client: 'agave',
+  command: [agave],
+  ledger: '/mnt/ledger',
+  identity: '1'.repeat(32),
+  spareIdentity: '2'.repeat(32),
+  spareKeypair: '/home/sol/spare-identity.json',
+  rpc: 'http://127.0.0.1:8899',
+};
+const solHome = { '/home/sol': folder(0o750, 1_001), '/home/sol/.local': folder(0o775, 1_001) };
+
+test.each(['check', 'guard'] as const)('agave in a home passes as %s', async (as) => {
+  const files = { ...solHome, [agave]: file(0o775, 1_001) };
+  expect(await refusals({ as, chain: solana, files })).toEqual([]);
+});
+
+test.each([
+  ['a second user owns', file(0o755, 1_002)],
+  ['everyone can write', file(0o757, 1_001)],
+  ["root's group can write", file(0o775)],
+])('a program in a home that %s is refused', async (_, program) => {
+  expect(await refusals({ chain: solana, files: { ...solHome, [agave]: program } })).toEqual([
+    `PathUnsafe chain.command: ${agave} is run by uid 1001, and another user may change ${agave}: expected uid 1001 alone`,
   ]);
 });
 

@@ -5,14 +5,17 @@ import { clockFault } from '../runtime/clock.ts';
 import type { GuardConfig } from './config.ts';
 import { hibernatesBy } from './hibernation.ts';
 import {
+  existingPart,
+  isTrusted,
   isWithin,
   mountOf,
+  parentsOf,
   swapsOf,
   takesNoswap,
   type FileFacts,
   type Machine,
 } from './machine-facts.ts';
-import { programsOf } from './programs.ts';
+import { findUnsafePrograms } from './programs.ts';
 
 /**
  * What the machine must be like before a guard starts on it. Each refusal names the field, what was
@@ -47,8 +50,6 @@ const refuse = (
     of,
   );
 
-const isTrusted = (machine: Machine, { uid }: FileFacts): boolean =>
-  uid === 0 || uid === machine.uid;
 const foreign = (field: string, path: string, { uid }: FileFacts): BatonError =>
   refuse('PathUnsafe', {
     field,
@@ -57,14 +58,6 @@ const foreign = (field: string, path: string, { uid }: FileFacts): BatonError =>
     expected: 'root',
     fix: `chown root:root ${quoted(path)}`,
   });
-
-const parentsOf = (path: string): string[] => {
-  const parents: string[] = [];
-  for (let at = dirname(path); ; at = dirname(at)) {
-    parents.unshift(at);
-    if (at === dirname(at)) return parents;
-  }
-};
 
 /**
  * Who may write to a folder may put another file in the place of the one that was checked. A sticky
@@ -109,16 +102,6 @@ const ownFault = (
     of.refused === othersAny ? 'nothing for group and others' : 'no write for group and others';
   const fix = `chmod ${of.refused === othersAny ? 'go=' : 'go-w'} ${quoted(path)}`;
   return refuse('PathUnsafe', { field, path, is: `mode ${octal(found.mode)}`, expected, fix });
-};
-
-/**
- * As it is when every link is followed; of what is not there yet, the folder that it will come
- * into.
- */
-const existingPart = (machine: Machine, path: string): string => {
-  for (let at = path; ; at = dirname(at)) {
-    if (at === dirname(at) || machine.file(at) !== null) return machine.real(at);
-  }
 };
 
 // Before the installation the configuration lies anywhere: the installer copies it to where only
@@ -181,33 +164,17 @@ const pathFaults: Check = (asked) => {
  * A program may lie in another user's home for good reasons, so the advice is a copy and not a
  * change of owner.
  */
-const programFaults: Check = (asked) => {
-  const { config, machine, as } = asked;
-  return programsOf(config, machine, as === 'guard').flatMap(({ field, path }) => {
-    const real = existingPart(machine, path);
-    const way = [...parentsOf(path), ...parentsOf(real), path, real];
-    const open = way.find((one) => {
-      const found = machine.file(one);
-      if (found === null) return false;
-      const keepsItsFiles = found.kind === 'folder' && (found.mode & sticky) !== 0 && one !== real;
-      return (
-        !isTrusted(machine, found) ||
-        (found.kind !== 'link' && (found.mode & othersWrite) !== 0 && !keepsItsFiles)
-      );
+const programFaults: Check = ({ config, machine, as }) =>
+  findUnsafePrograms(config, machine, as === 'guard').map(({ field, path, uid, changeable }) => {
+    const user = uid === 0 ? 'root' : `uid ${uid}`;
+    return refuse('PathUnsafe', {
+      field,
+      path,
+      is: `run by ${user}, and another user may change ${changeable}`,
+      expected: `${user} alone`,
+      fix: `install -o root -g root -m 0755 ${quoted(path)} /usr/local/bin/  # and use that copy; or give ${quoted(changeable)} to ${user} alone`,
     });
-    if (open === undefined) return [];
-    const fix = `install -o root -g root -m 0755 ${quoted(path)} /usr/local/bin/  # and use that copy; or give ${quoted(open)} to root alone`;
-    return [
-      refuse('PathUnsafe', {
-        field,
-        path,
-        is: `run by root, and another user may change ${open}`,
-        expected: 'root alone',
-        fix,
-      }),
-    ];
   });
-};
 
 /** Whoever may make the node's socket may ask for signatures. */
 const socketFaults: Check = ({ config: { chain }, machine }) => {

@@ -27,7 +27,7 @@ const maxPolls = 400;
 
 export type SystemdOptions = Pick<
   DriverOptions<SystemdNode>,
-  'config' | 'state' | 'clock' | 'systemctl' | 'isStopConfirmed'
+  'config' | 'state' | 'clock' | 'systemctl' | 'run' | 'isStopConfirmed'
 >;
 
 /** What a health command printed, or null. */
@@ -45,6 +45,7 @@ export const readSlot = (stdout: string): Watermark | null =>
 
 export class SystemdDriver implements Driver {
   readonly #options: SystemdOptions;
+  readonly #run: typeof runCommand;
   #closing = false;
   #activating = false;
   readonly #rest: Rest;
@@ -52,6 +53,7 @@ export class SystemdDriver implements Driver {
 
   constructor(options: SystemdOptions) {
     this.#options = options;
+    this.#run = options.run ?? runCommand;
     this.#rest = new Rest(options.clock, durationMs(options.config.chain.restMs));
     this.#trouble = new UnitTrouble(options.systemctl, options.config.unit, options.clock);
     mkdirSync(options.config.paths.keyDir, { recursive: true, mode: 0o700 });
@@ -83,8 +85,7 @@ export class SystemdDriver implements Driver {
     if (again === true) await this.#rest.end(() => this.#closing, signal);
     if (
       chain.stateCheckCommand &&
-      (await runCommand(chain.stateCheckCommand, { timeoutMs: config.timing.stopMs })).exitCode !==
-        0
+      (await this.#run(chain.stateCheckCommand, { timeoutMs: config.timing.stopMs })).exitCode !== 0
     ) {
       throw new Error('the state check did not pass');
     }
@@ -97,7 +98,7 @@ export class SystemdDriver implements Driver {
     if (!(await systemctl.start(unit))) throw new Error(`${unit} does not start`);
     for (let poll = 0; poll < maxPolls && !this.#isClosing(); poll += 1) {
       if (
-        (await runCommand(chain.readinessCommand, { timeoutMs: config.timing.stopMs })).exitCode ===
+        (await this.#run(chain.readinessCommand, { timeoutMs: config.timing.stopMs })).exitCode ===
         0
       ) {
         return;
@@ -112,7 +113,7 @@ export class SystemdDriver implements Driver {
    * may have signed up to there.
    */
   async #raised(floor: Watermark): Promise<Watermark> {
-    const { exitCode, stdout } = await runCommand(this.#options.config.chain.healthCommand, {
+    const { exitCode, stdout } = await this.#run(this.#options.config.chain.healthCommand, {
       timeoutMs: this.#options.config.timing.stopMs,
     });
     const height = exitCode === 0 ? readHealth(stdout)?.height : null;
@@ -148,7 +149,7 @@ export class SystemdDriver implements Driver {
   async #readSlot(): Promise<Watermark | null> {
     const { watermarkCommand } = this.#options.config.chain;
     if (watermarkCommand === null) return null;
-    const { exitCode, stdout } = await runCommand(watermarkCommand, {
+    const { exitCode, stdout } = await this.#run(watermarkCommand, {
       timeoutMs: this.#options.config.timing.stopMs,
     });
     return exitCode === 0 ? readSlot(stdout) : null;
@@ -165,7 +166,7 @@ export class SystemdDriver implements Driver {
   async health(active: boolean, signal: AbortSignal): Promise<Health> {
     const { config } = this.#options;
     signal.throwIfAborted();
-    const { exitCode, stdout } = await runCommand(config.chain.healthCommand, {
+    const { exitCode, stdout } = await this.#run(config.chain.healthCommand, {
       timeoutMs: config.timing.stopMs,
     });
     const told = exitCode === 0 ? readHealth(stdout) : null;
