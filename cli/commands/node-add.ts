@@ -12,6 +12,7 @@ import {
   adminOf,
   requireInstalls,
 } from '../nodes/admin.ts';
+import { listChainDifferences } from '../nodes/chain-differences.ts';
 import {
   chooseNodes,
   labelOf,
@@ -209,6 +210,14 @@ export const addNodes = async (
   const plan = sites.map((site) => siteLine(admin, site));
   for (const entry of entries) plan.push(await planLine(admin, entry));
   for (const line of plan) context.output.progress(`+ ${line}`);
+  for (const entry of entries) {
+    const fields = listChainDifferences(entry.config, entry.guard['chain']);
+    if (fields.length === 0) continue;
+    context.output.progress(
+      `! ${labelOf(entry)}: its guard's file differs from ${file} in ${fields.join(', ')}. ` +
+        'The guard accepts only the key that its own file names. Correct that file, unless this node still holds the key from before a key change.',
+    );
+  }
   await requireYes(context, options.yes === true, 'Go on?');
 
   for (const site of sites) await deploySite(admin, site);
