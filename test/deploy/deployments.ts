@@ -26,7 +26,6 @@ export const deployments: readonly Deployment[] = [
       ApprovalRequired: 'false',
       AlertEmail: 'oncall@example.com',
       CreateHumanRoles: 'false',
-      LegacyRequesterRights: 'true',
       PermissionsBoundaryArn: `arn:aws:iam::${account}:policy/boundary`,
     },
   },
