@@ -1,9 +1,11 @@
 import type { Lanes } from '../chains/chain.ts';
 import { chainOf } from '../chains/registry.ts';
 import type { ValidatorConfig } from '../core/config/config.ts';
+import { BatonError } from '../core/errors.ts';
 import type { Arbiter, Lane } from '../core/safety/arbiter.ts';
+import { attemptId } from '../core/safety/ids.ts';
 import type { Watermark } from '../core/safety/watermark.ts';
-import { mapConcurrently } from '../runtime/map-concurrently.ts';
+import { mapAll } from '../runtime/map-concurrently.ts';
 import type { Context } from './context.ts';
 
 /** A validator's arbiter as one thing, of however many items it is made. */
@@ -19,22 +21,10 @@ const placesOf = (config: ValidatorConfig): readonly LanePart[] =>
   lanesOf(config)?.all ?? [{ part: (whole) => whole }];
 
 /** Does it for each of the items, some at a time. @throws what the first of them threw. */
-export const forEachLane = async <T>(
+export const forEachLane = <T>(
   config: ValidatorConfig,
   act: (place: LanePart) => Promise<T>,
-): Promise<T[]> => {
-  const done = await mapConcurrently(placesOf(config), mostAtOnce, async (place) => {
-    try {
-      return { value: await act(place) };
-    } catch (error) {
-      return { error };
-    }
-  });
-  return done.map((one) => {
-    if ('value' in one) return one.value;
-    throw one.error as Error;
-  });
-};
+): Promise<T[]> => mapAll(placesOf(config), mostAtOnce, act);
 
 /** The last item that is opened: when it is there, all are. */
 export const readLast = (
@@ -66,4 +56,41 @@ export const wholeOf = (
     claimed: items.length === 1 ? first.claimed : null,
     writes: items.reduce((sum, { version }) => sum + version, 0),
   };
+};
+
+/** @returns undefined when any of its items is not there. */
+export const readWhole = async (
+  { arbiter }: Pick<Context, 'arbiter'>,
+  config: ValidatorConfig,
+): Promise<WholeArbiter | undefined> =>
+  wholeOf(
+    config,
+    await forEachLane(config, ({ lane }) => arbiter.read(config.id, undefined, lane)),
+  );
+
+/**
+ * Closes every item for good. `earlier` is true if all were closed already.
+ * @throws BatonError ArbiterMissing, or LeaseUnreachable if the table does not respond.
+ */
+export const closeLanes = async (
+  { arbiter }: Pick<Context, 'arbiter'>,
+  config: ValidatorConfig,
+): Promise<{ watermark: Watermark; earlier: boolean }> => {
+  const { id } = config;
+  const attempt = attemptId.parse(`close/${id}`);
+  const closed = await forEachLane(config, async ({ lane }) => {
+    const outcome = await arbiter.close({ validator: id, lane, attempt });
+    if (outcome.outcome !== 'unknown') return outcome.outcome === 'done' ? outcome : undefined;
+    throw new BatonError(
+      'LeaseUnreachable',
+      `no answer to the closing of ${id}: it may or may not have happened`,
+      { cause: outcome.cause, fix: 'Run the same command again to find out.' },
+    );
+  });
+  const whole = wholeOf(
+    config,
+    closed.map((lane) => lane?.item),
+  );
+  if (whole) return { watermark: whole.watermark, earlier: closed.every((lane) => lane?.earlier) };
+  throw new BatonError('ArbiterMissing', `${id} has no arbiter`, { fix: `baton gate show ${id}` });
 };
