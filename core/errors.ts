@@ -17,6 +17,8 @@ export const errorCodes = [
   'KeyMissing',
   /** The key file is malformed or belongs to another validator. */
   'KeyInvalid',
+  /** The key belongs to another validator of this stack, or has left for another stack. */
+  'KeyInUse',
   /** The plan has changed since you read it. */
   'PlanChanged',
   /** Another term or execution has taken over. This is normal. */
@@ -53,6 +55,8 @@ export const errorCodes = [
   'EvidenceRefused',
   /** No accepted proof is available for the recorded active, so Baton started nothing. */
   'EvidenceImpossible',
+  /** Nothing proves that the last holder of a retired validator has stopped. */
+  'HolderNotFenced',
   /** The chain shows that the validator is still signing. */
   'HolderSigns',
   /** Another execution is moving the validator, or has moved it. */

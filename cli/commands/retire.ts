@@ -1,7 +1,10 @@
+import type { Retirement } from '../../aws/past-configs.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
+import { isPlaceholder, shortestStatement } from '../../core/people/statement.ts';
 import { readLast } from '../arbiter-lanes.ts';
-import { configOf, type Context, parseValidator, requireYes } from '../context.ts';
+import { configOf, type Context, parseValidator, parseWords, requireYes } from '../context.ts';
+import { endLease } from '../end-lease.ts';
 import type { Answer } from '../output.ts';
 
 const requireAtRest = async (context: Context, config: ValidatorConfig): Promise<void> => {
@@ -19,43 +22,80 @@ const requireAtRest = async (context: Context, config: ValidatorConfig): Promise
   }
 };
 
+export interface RetireOptions {
+  readonly yes: boolean;
+  /** Also fence the holder and end the lease. */
+  readonly stop?: boolean;
+  /** With `stop`: what a second operator did to a machine that gives no proof. */
+  readonly attest?: string;
+}
+
+const parseStatement = ({ stop, attest }: RetireOptions): string | undefined => {
+  if (attest === undefined) return undefined;
+  const field = '--attest';
+  if (stop !== true) {
+    throw new BatonError('InputInvalid', '--attest needs --stop', { field, fix: 'Add --stop.' });
+  }
+  const statement = parseWords(attest, field);
+  if (statement.length >= shortestStatement && !isPlaceholder(statement, [])) return statement;
+  throw new BatonError('InputInvalid', `"${statement}" does not state what became of the machine`, {
+    field,
+    fix: 'State in your own words why the machine can never sign again.',
+  });
+};
+
+const writeRetirement = async (
+  context: Context,
+  { config, hash }: { readonly config: ValidatorConfig; readonly hash: string },
+): Promise<Retirement> => {
+  await requireAtRest(context, config);
+  const retired = { config, by: await context.whoAmI(), atMs: context.clock.epochMs() };
+  if (await context.records.past.retire(retired, hash)) return retired;
+  throw new BatonError(
+    'PlanChanged',
+    `somebody changed ${config.id} in the meantime; nothing was written`,
+    { fix: `baton retire ${config.id}` },
+  );
+};
+
 /**
- * Takes a validator out of the fleet. Its lease and its sealed key stay: a term never starts anew,
+ * Takes a validator out of the fleet. Its lease and its sealed key stay: a term never starts again,
  * and no key is lost.
  */
 export const retire = async (
   context: Context,
   name: string,
-  { yes }: { readonly yes: boolean },
+  options: RetireOptions,
 ): Promise<Answer> => {
   const validator = parseValidator(name);
-  const { records } = context;
-  if (!(await records.past.retirement(validator))) {
-    const { config, hash } = await configOf(context, validator);
-    await requireYes(
+  const statement = parseStatement(options);
+  const confirm = (): Promise<void> =>
+    requireYes(
       context,
-      yes,
-      `Baton will neither watch nor move ${validator}. Type ${validator} to retire it:`,
+      options.yes,
+      options.stop
+        ? `${validator} will stop signing. Type ${validator} to retire it:`
+        : `Baton will neither watch nor move ${validator}. Type ${validator} to retire it:`,
       validator,
     );
-    await requireAtRest(context, config);
-    if (
-      !(await records.past.retire(
-        { config, by: await context.whoAmI(), atMs: context.clock.epochMs() },
-        hash,
-      ))
-    ) {
-      throw new BatonError(
-        'PlanChanged',
-        `somebody changed ${validator} in the meantime; nothing was written`,
-        { fix: `baton retire ${validator}` },
-      );
-    }
+  let retired = await context.records.past.retirement(validator);
+  if (!retired) {
+    const stored = await configOf(context, validator);
+    await confirm();
+    retired = await writeRetirement(context, stored);
+  } else if (options.stop) {
+    await confirm();
   }
-  await records.dropFromFleet(validator);
+  await context.records.dropFromFleet(validator);
+  const ended =
+    options.stop && retired.config.custody === 'release'
+      ? await endLease(context, retired, { statement })
+      : undefined;
   return {
     lines: [
-      `${validator} is retired. A node that signs for it keeps signing until you remove that node.`,
+      ended
+        ? `${validator} is retired, and its lease has ended. ${ended.evidence?.how ?? ''}`
+        : `${validator} is retired. A node that signs for it keeps signing until you remove that node.`,
       `  next: baton node remove --all --validator ${validator}`,
       '  Then take it out of validators.yaml, and close any page about it that is still open.',
     ],

@@ -28,6 +28,7 @@ export interface AdminSite extends Site {
   readonly stacks: Stacks;
   readonly machines: MachineSetup;
   readonly install: Pick<Command, 'sendOnce' | 'result'>;
+  readonly fence: Pick<Command, 'sendOnce' | 'result'>;
   readonly boundary: string | undefined;
 }
 
@@ -137,6 +138,11 @@ export const adminOf = async (context: Context, options: AdminOptions): Promise<
         document: `${home.stack}-install`,
         deliverySeconds: 60,
         longestReason: 900,
+      }),
+      fence: new Command({
+        client: ssm(place),
+        document: `${home.stack}-fence`,
+        deliverySeconds: 30,
       }),
       boundary: betweenCommas(options.boundaries).find((arn) => accountIn(arn) === site.account),
     };

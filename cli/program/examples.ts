@@ -18,7 +18,7 @@ export const examples: Readonly<Record<string, readonly string[]>> = {
     'baton upgrade hub-1 --skip-stack --client-path /usr/local/bin/gaiad --client-binary gaiad',
   ],
   undo: ['baton undo hub-1'],
-  retire: ['baton retire hub-1'],
+  retire: ['baton retire hub-1', 'baton retire hub-1 --stop'],
   'export-key': [
     'baton export-key hub-1 --to arn:aws:kms:us-east-1:444455556666:key/11111111-2222-3333-4444-555555555555',
   ],

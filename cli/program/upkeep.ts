@@ -89,16 +89,26 @@ export const registerUpkeep = (program: Command, run: Run): void => {
   const retiring = program
     .command('retire <validator>')
     .description('stop watching and moving a validator; its lease and its sealed key stay')
+    .option('--stop', 'also fence its holder and end its lease, which frees the key for another id')
+    .option(
+      '--attest <statement>',
+      'with --stop, as a second person: state why a lost machine cannot sign',
+    )
     .option(...yes);
   retiring.action(
     run(async (context, name = '') =>
-      (await import('../commands/retire.ts')).retire(context, name, { yes: flag(retiring, 'yes') }),
+      (await import('../commands/retire.ts')).retire(context, name, {
+        ...retiring.opts(),
+        yes: flag(retiring, 'yes'),
+      }),
     ),
   );
 
   const exporting = program
     .command('export-key <validator>')
-    .description('write the key of a retired validator, sealed for another stack of this Region')
+    .description(
+      'fence a retired validator, and write its key sealed for another stack of this Region',
+    )
     .requiredOption('--to <arn>', 'CustodyKeyArn of that stack')
     .option('--out <file>', 'the output file (default: VALIDATOR.sealed.json)')
     .option(...yes);

@@ -14,7 +14,7 @@ import {
   type ValidatorId,
 } from './ids.ts';
 import { termAfter, type PlacedReport } from './table-identity.ts';
-import { watermark, type Watermark } from './watermark.ts';
+import { highest, watermark, type Watermark } from './watermark.ts';
 
 /**
  * The lease: who may sign, and the only ways in which that can change.
@@ -22,6 +22,8 @@ import { watermark, type Watermark } from './watermark.ts';
  *     Enrol → HELD ── TakeTerm ──▶ FENCING ── RecordProof ──▶ FENCED ── Release ──▶ RELEASED ── Settle ──▶ HELD
  *                 (any phase can be taken:          └─ Reinstate (term+1) ─┴──────────────▲
  *                  term+1, holder unchanged)
+ *
+ * A lease ends in FENCED under `endClaim`, which no execution has, so nothing releases it.
  *
  * A transition is data: what must be true of the item (`expect`) and what is then written (`set`,
  * `remove`). The DynamoDB adapter compiles it to one conditional UpdateItem; the explorer judges it
@@ -80,7 +82,7 @@ export const lease = z.strictObject({
 export type Lease = z.infer<typeof lease>;
 
 export type TransitionName =
-  'Enrol' | 'TakeTerm' | 'RecordProof' | 'Release' | 'Settle' | 'Reinstate';
+  'Enrol' | 'TakeTerm' | 'RecordProof' | 'Release' | 'Settle' | 'Reinstate' | 'RaiseFloor' | 'End';
 
 /** What must be true of the stored item; `absent` means that there is no item. */
 export type Expectation =
@@ -236,6 +238,36 @@ export const reinstate = (
   },
   remove: ['evidence'],
 });
+
+/** Makes every later holder start above `floor`. Only from HELD, where no release is in flight. */
+export const raiseFloor = (
+  seen: Lease,
+  by: { floor: Watermark; attempt: AttemptId },
+): LeaseWrite => ({
+  transition: 'RaiseFloor',
+  validator: seen.validator,
+  attempt: by.attempt,
+  expect: { absent: false, term: seen.term, phases: ['HELD'] },
+  set: { watermark: highest(seen.watermark ?? null, by.floor) ?? by.floor },
+  remove: [],
+});
+
+/** The claim under which an operator takes the last term of a retired validator. */
+export const endClaim = 'retired' as ExecutionName;
+
+/** Ends a lease whose holder an execution has already fenced. That execution can no longer release. */
+export const end = (seen: Lease, by: { attempt: AttemptId }): LeaseWrite => ({
+  transition: 'End',
+  validator: seen.validator,
+  attempt: by.attempt,
+  expect: { absent: false, term: seen.term, phases: ['FENCED'] },
+  set: { claim: endClaim },
+  remove: [],
+});
+
+/** The last holder is proven fenced, and no other node is about to get the key. */
+export const isEnded = (found: Lease | undefined): boolean =>
+  found?.phase === 'FENCED' && found.claim === endClaim;
 
 /**
  * True when the stored item meets the expectation. The same judgement DynamoDB makes of the

@@ -1,0 +1,172 @@
+import type { Retirement } from '../aws/past-configs.ts';
+import { nodeLabel, type ValidatorConfig } from '../core/config/config.ts';
+import { BatonError } from '../core/errors.ts';
+import { personOf } from '../core/safety/approval.ts';
+import type { Evidence, EvidenceKind } from '../core/safety/evidence.ts';
+import { attemptId, type AttemptId } from '../core/safety/ids.ts';
+import { end, endClaim, isEnded, recordProof, takeTerm, type Lease } from '../core/safety/lease.ts';
+import { accepts, proofOfLapse, proofOfRelinquish, type Proof } from '../core/safety/proofs.ts';
+import type { NodeReport } from '../core/safety/report.ts';
+import { whyNoLapse } from '../core/safety/table-identity.ts';
+import { durationMs, elapsedMs } from '../core/safety/time.ts';
+import { lapseMs } from '../core/safety/timing.ts';
+import { needHere } from '../readers/table-identity.ts';
+import { randomHex } from '../runtime/clock.ts';
+import type { Context } from './context.ts';
+
+/**
+ * Ends the lease of a retired validator: takes a term, as a failover does, and records a proof that
+ * the holder is fenced. The lease then stays FENCED, so no guard signs, also after a reboot.
+ */
+
+const pollMs = durationMs(500);
+const requestMs = durationMs(10_000);
+/** Time for a guard to stop its validator, beyond the time that it may take to read the lease. */
+const stopMs = 30_000;
+
+export interface EndOptions {
+  /** Runs the fence command on the holder. Only an administrator has the right to. */
+  readonly stop?: (lease: Lease) => Promise<Proof>;
+  /** What a second operator did to the machine. */
+  readonly statement?: string | undefined;
+}
+
+const newAttempt = (): AttemptId => attemptId.parse(`${endClaim}/${randomHex(8)}`);
+
+/** A holder that an execution has fenced needs no new proof. */
+const takeLastTerm = async (
+  context: Context,
+  config: ValidatorConfig,
+  lease: Lease,
+): Promise<Lease> => {
+  const signal = context.clock.timeout(requestMs);
+  const reports = await needHere(context, { config, lease, relinquishes: true }, signal);
+  if (lease.claim === endClaim && lease.phase === 'FENCING') return lease;
+  const attempt = newAttempt();
+  return context.lease.mustWrite(
+    lease.phase === 'FENCED'
+      ? end(lease, { attempt })
+      : takeTerm(lease, { claim: endClaim, candidate: lease.holder, attempt, reports }),
+  );
+};
+
+const proveLapse = async (
+  { records, tableCheck, clock }: Context,
+  { timing }: ValidatorConfig,
+  lease: Lease,
+  waitedMs: number,
+): Promise<Proof> => {
+  const report = await records.readPlaced(lease.validator, lease.holder);
+  const proof = proofOfLapse(lease, report, { waitedMs, timing, atMs: clock.epochMs() });
+  if (proof.outcome !== 'proof') return proof;
+  const reason = whyNoLapse(report, await tableCheck.identity(clock.timeout(requestMs)));
+  return reason === null ? proof : { outcome: 'none', reason };
+};
+
+interface EvidenceSearch {
+  readonly evidence?: Evidence;
+  /** Why each accepted kind of evidence gave no proof. */
+  readonly reasons: readonly string[];
+  /** The holder's report, if its guard wrote one while we waited. */
+  readonly liveReport?: NodeReport | undefined;
+}
+
+const seekEvidence = async (
+  context: Context,
+  config: ValidatorConfig,
+  lease: Lease,
+  { stop }: EndOptions,
+): Promise<EvidenceSearch> => {
+  const { records, clock } = context;
+  const startedMs = clock.steadyMs();
+  const first = await records.readReport(lease.validator, lease.holder);
+  const leaseMs = durationMs(Math.max(first?.leaseMs ?? 0, config.timing.leaseMs));
+  const polls = Math.ceil((lapseMs(leaseMs, config.timing) + stopMs) / pollMs);
+  let report = first;
+  let reasons: string[] = [];
+  for (let poll = 0; poll <= polls; poll += 1) {
+    const waitedMs = elapsedMs(startedMs, clock.steadyMs());
+    const seekers: Partial<Record<EvidenceKind, () => Promise<Proof>>> = {
+      relinquished: async () => proofOfRelinquish(lease, report, { atMs: clock.epochMs() }),
+      lapsed: () => proveLapse(context, config, lease, waitedMs),
+      // As in a failover, the guard is asked first.
+      ...(stop && waitedMs >= config.timing.softFenceMs ? { stopped: () => stop(lease) } : {}),
+    };
+    reasons = [];
+    for (const [kind, seek] of Object.entries(seekers)) {
+      if (!accepts(config.policy, kind as EvidenceKind)) continue;
+      const proof = await seek();
+      if (proof.outcome === 'proof') return { evidence: proof.evidence, reasons: [] };
+      reasons.push(`${kind}: ${proof.reason}`);
+    }
+    await clock.sleep(pollMs);
+    report = await records.readReport(lease.validator, lease.holder);
+  }
+  return { reasons, liveReport: report?.sequence === first?.sequence ? undefined : report };
+};
+
+const requireSecondOperator = async (context: Context, retired: Retirement): Promise<string> => {
+  const caller = await context.whoAmI();
+  if (personOf(caller) !== personOf(retired.by)) return caller;
+  throw new BatonError(
+    'ApproverNotAllowed',
+    `you retired ${retired.config.id}, so the statement must come from a second person`,
+    { field: '--attest', fix: 'Ask another custodian to run the same command.' },
+  );
+};
+
+/**
+ * Safe to repeat: it continues in the term that it took before.
+ * @throws BatonError HolderNotFenced or HolderSigns if there is no proof. The lease then stays
+ * FENCING.
+ */
+export const endLease = async (
+  context: Context,
+  retired: Retirement,
+  options: EndOptions = {},
+): Promise<Lease> => {
+  const { config } = retired;
+  const { id } = config;
+  const found = await context.lease.read(id);
+  // After the lease: a validator that was restored while the operator read the prompt keeps signing.
+  if ((await context.records.past.retirement(id))?.atMs !== retired.atMs) {
+    throw new BatonError('PlanChanged', `somebody changed ${id} in the meantime`, {
+      fix: `baton status ${id}`,
+    });
+  }
+  if (!found) {
+    throw new BatonError('LeaseMissing', `the enrolment of ${id} was never finished`, {
+      fix: `baton undo ${id}, then finish it: baton apply validators.yaml`,
+    });
+  }
+  if (isEnded(found)) return found;
+  const { statement } = options;
+  const attester = statement === undefined ? null : await requireSecondOperator(context, retired);
+  const holder = nodeLabel(config, found.holder);
+  context.output.progress(
+    `Ending the lease of ${id}: waiting for proof that ${holder} has stopped.`,
+  );
+  const lease = await takeLastTerm(context, config, found);
+  if (isEnded(lease)) return lease;
+
+  const result = await seekEvidence(context, config, lease, options);
+  let { evidence } = result;
+  // A guard that still reports contradicts the statement that its machine is gone.
+  if (!evidence && attester !== null && statement !== undefined && !result.liveReport) {
+    const { holder: node, term } = lease;
+    const atMs = context.clock.epochMs();
+    evidence = { kind: 'attested', node, term, by: attester, atMs, how: statement };
+  }
+  if (evidence)
+    return context.lease.mustWrite(recordProof(lease, { evidence, attempt: newAttempt() }));
+
+  const reasons =
+    result.reasons.join('; ') || 'policy.evidence accepts no proof that this command can get';
+  throw new BatonError(
+    result.liveReport?.signing === true ? 'HolderSigns' : 'HolderNotFenced',
+    `there is no proof that ${holder} has stopped signing for ${id} (${reasons}). Its guard will not open again.`,
+    {
+      fix: `Start its guard, and run this again. For a lost machine, a second custodian runs: baton retire ${id} --stop --attest STATEMENT`,
+    },
+  );
+};

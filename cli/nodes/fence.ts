@@ -1,0 +1,52 @@
+import type { NodeConfig } from '../../core/config/config.ts';
+import { BatonError } from '../../core/errors.ts';
+import { nonceOf } from '../../core/failover/fence-nonce.ts';
+import type { Lease } from '../../core/safety/lease.ts';
+import { proofOfStop, type Proof } from '../../core/safety/proofs.ts';
+import type { Admin } from './admin.ts';
+import { poll } from './step.ts';
+
+/** SSM has half a minute to deliver the fence command, and a minute to run it. */
+const commandMs = 100_000;
+
+const runFence = async (admin: Admin, node: NodeConfig, lease: Lease): Promise<Proof> => {
+  const { fence } = admin.at(node);
+  const { validator, term, holder } = lease;
+  // A repeated `node remove` must send a new command, not find the one that failed.
+  const attempt = admin.clock.epochMs();
+  const nonce = nonceOf(lease, attempt);
+  const commandId = await fence.sendOnce({ node: holder, validator, term, nonce });
+  const result = await poll(
+    admin,
+    commandMs,
+    () => fence.result({ commandId, node: holder }),
+    ({ outcome }) => outcome !== 'pending',
+  );
+  if (result.outcome !== 'done') {
+    return {
+      outcome: 'none',
+      reason: 'reason' in result ? result.reason : 'the node did not respond',
+    };
+  }
+  const report = await admin.records.readReport(validator, holder);
+  const { output } = result;
+  const atMs = admin.clock.epochMs();
+  return proofOfStop(
+    lease,
+    { instance: holder, nonce, attempt, commandId, output, report, atMs },
+    nonceOf,
+  );
+};
+
+/** Seeks the proof `stopped` with an administrator's rights. The command is sent at most once. */
+export const fenceByCommand = (
+  admin: Admin,
+  node: NodeConfig,
+): ((lease: Lease) => Promise<Proof>) => {
+  let proof: Promise<Proof> | undefined;
+  return (lease) =>
+    (proof ??= runFence(admin, node, lease).catch((error: unknown) => {
+      if (!(error instanceof BatonError)) throw error;
+      return { outcome: 'none', reason: error.message };
+    }));
+};
