@@ -11,8 +11,9 @@ export const rules: ChainRules = {
   kind: 'solana',
   config,
   keysOf: (chain) => {
-    const { genesisHash, identity } = configOf(chain);
-    return [`${genesisHash} ${identity}`];
+    const { genesisHash, identity, voteAccount } = configOf(chain);
+    // Two identities with the voter key of one vote account would both vote.
+    return [...new Set([identity, voteAccount])].map((key) => `${genesisHash} ${key}`);
   },
   duty: () => ({ kind: 'slot' }),
   guardSigns: () => false,
