@@ -41,6 +41,8 @@ export const keyOf = {
   configBefore: (validator: string) => `config#${validator}#before`,
   /** The votes that earlier terms recorded. */
   signed: (validator: string) => `signed#${validator}`,
+  /** No validator has the empty id, and custodians of every release may write under `config#`. */
+  keyClaim: (hash: string) => `config##key#${hash}`,
   fleet: () => 'fleet',
   /** That people have adopted a restored table. */
   table: () => 'table',

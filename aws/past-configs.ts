@@ -13,10 +13,16 @@ const retirement = z.strictObject({
   config: validatorConfig,
   by: z.string(),
   atMs: z.number(),
-  /** The custody key of the stack that has its key now. Then it never comes back here. */
+  /**
+   * Who has its key now: the ARN of another stack's custody key, or the id of another validator of
+   * this stack. Once this is set, the retirement cannot be undone.
+   */
   carriedTo: z.string().optional(),
 });
 export type Retirement = z.infer<typeof retirement>;
+
+export const isExported = (retired: Retirement | undefined): boolean =>
+  retired?.carriedTo?.startsWith('arn:') === true;
 
 /**
  * Configurations that no longer count: the one before the last change, and that of a retired

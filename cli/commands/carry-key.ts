@@ -1,18 +1,20 @@
 import * as z from 'zod';
+import type { Retirement } from '../../aws/past-configs.ts';
 import { vault } from '../../aws/vault.ts';
-import type { ValidatorConfig } from '../../core/config/config.ts';
 import { kmsKeyArn } from '../../core/config/kms-key.ts';
 import { BatonError } from '../../core/errors.ts';
 import { parseWith } from '../../core/parse.ts';
 import { validatorId } from '../../core/safety/ids.ts';
 import type { Watermark } from '../../core/safety/watermark.ts';
 import { readTextFile } from '../../runtime/text-file.ts';
-import { forEachLane, wholeOf } from '../arbiter-lanes.ts';
+import { checkOne, requireSilentKeys, withClaims, type Admission } from '../admission/admit.ts';
+import { highestMark } from '../admission/floor.ts';
+import { readWhole } from '../arbiter-lanes.ts';
 import { type Context, parseValidator, requireYes } from '../context.ts';
+import { endLease } from '../end-lease.ts';
 import { writeWhole, textOf } from '../init/file.ts';
 import type { Answer } from '../output.ts';
 import { valueOf } from '../plan/text.ts';
-import { requireSilence } from '../require-silence.ts';
 import { lastMarkOf } from './export-state.ts';
 
 /**
@@ -26,17 +28,44 @@ const carried = z.strictObject({
   vault,
 });
 
-const signedUpTo = async (context: Context, config: ValidatorConfig): Promise<Watermark> => {
-  if (config.custody === 'release') return lastMarkOf(context, config);
-  const arbiter = wholeOf(
-    config,
-    await forEachLane(config, ({ lane }) => context.arbiter.read(config.id, undefined, lane)),
-  );
+/** Proves that nothing in this stack can sign any more. @returns what may have been signed. */
+const endSigning = async (context: Context, retired: Retirement): Promise<Watermark> => {
+  const { config } = retired;
+  if (config.custody === 'release') {
+    const { evidence } = await endLease(context, retired);
+    const estimate = await lastMarkOf(context, config);
+    return highestMark(config, [estimate, evidence?.watermark]) ?? estimate;
+  }
+  const arbiter = await readWhole(context, config);
   if (arbiter?.phase === 'closed') return arbiter.watermark;
   throw new BatonError('StillInUse', `the arbiter of ${config.id} is not closed`, {
     fix: `baton undo ${config.id}, then: baton gate close ${config.id}`,
   });
 };
+
+/** The fenced holder's last signatures may still be reaching the vantages, so one refusal is retried. */
+const requireSilentAfterFence = async (context: Context, admission: Admission): Promise<void> => {
+  for (let attempt = 0; attempt < 2; attempt += 1) {
+    try {
+      await requireSilentKeys(context, [admission]);
+      return;
+    } catch (error) {
+      if (!(error instanceof BatonError) || error.code !== 'HolderSigns') throw error;
+    }
+  }
+  throw new BatonError(
+    'HolderSigns',
+    `${admission.config.id} has stopped in this stack, but the chain shows recent signatures of its key; no file was written`,
+    {
+      fix: 'Run this again after a duty period (on Ethereum, 13 minutes). If they continue, find the other signer.',
+    },
+  );
+};
+
+const alreadyCarried = (validator: string, to = 'somebody else'): BatonError =>
+  new BatonError('ValidatorRetired', `${validator} went to ${to} already`, {
+    fix: 'Export it from there.',
+  });
 
 export const exportKey = async (
   context: Context,
@@ -68,36 +97,44 @@ export const exportKey = async (
       fix: 'Name another file with --out.',
     });
   }
-  const sealed = await records.readVault(validator);
+  if (retired.carriedTo !== undefined && retired.carriedTo !== keyArn) {
+    throw alreadyCarried(validator, retired.carriedTo);
+  }
+  const admission = await checkOne(context, { config: retired.config, purpose: 'use' });
+  const sealed = admission.vault;
   if (!sealed) {
     throw new BatonError('KeyMissing', `${validator} has no sealed key`, {
       fix: 'A key in KMS needs no export: name it in the other stack.',
     });
   }
+  // Before the validator stops: a refusal of KMS must cost no signature.
+  const box = await keys.carryTo(keyArn, { vault: sealed, validator });
   await requireYes(
     context,
     options.yes,
-    `${validator} can never run under this stack again. Type ${validator} to go on:`,
+    `${validator} will stop signing, and can never run under this stack again. Type ${validator} to go on:`,
     validator,
   );
-  await requireSilence(context, [retired.config]);
-  const watermark = await signedUpTo(context, retired.config);
-  const box = await keys.carryTo(keyArn, { vault: sealed, validator });
-  // The mark comes before the file, so no file exists while this stack could take the validator
-  // back.
-  if (!(await records.past.markCarried(retired, keyArn))) {
-    throw new BatonError(
-      'ValidatorRetired',
-      `${validator} went to ${retired.carriedTo ?? 'somebody else'} already`,
-      { fix: 'Export it from the stack that has it now.' },
-    );
-  }
+  let watermark = await endSigning(context, retired);
+  await requireSilentAfterFence(context, admission);
+  await withClaims(context, admission, {
+    prepare: async (signedBefore) => {
+      watermark = highestMark(retired.config, [watermark, ...signedBefore]) ?? watermark;
+    },
+    // The mark comes before the file, so no file exists while this stack could take the validator
+    // back.
+    commit: async () => {
+      if (!(await records.past.markCarried(retired, keyArn))) throw alreadyCarried(validator);
+    },
+  });
 
+  const { publicKey } = sealed;
   const content: z.input<typeof carried> = {
     format: 1,
     validator,
     keyArn,
-    vault: { ...sealed, ...box, watermark },
+    // Only these fields: the import of earlier releases refuses others.
+    vault: { ...box, ...(publicKey === undefined ? {} : { publicKey }), watermark },
   };
   await writeWhole(`${JSON.stringify(content, null, 2)}\n`, file, 'anything');
   return {
@@ -124,13 +161,23 @@ export const importKey = async (context: Context, file: string): Promise<Answer>
       { fix: 'Name the right stack with --stack and --profile.' },
     );
   }
+  if (await context.records.past.retirement(validator)) {
+    throw new BatonError('ValidatorRetired', `${validator} is retired in this stack`, {
+      fix: 'Seal the recovery copy under another id: docs/retire.md.',
+    });
+  }
   const there = await context.records.readVault(validator);
   if (there && there.box !== sealed.box) {
     throw new BatonError('AlreadyEnrolled', `another key of ${validator} is sealed here already`, {
       fix: `baton doctor ${validator} --vault`,
     });
   }
-  if (!there) await context.records.writeVault(validator, sealed);
+  if (!there) {
+    // A stored validator gets a key only through the admission check of `apply`.
+    const { vaults } = context.records;
+    const isStored = (await context.records.readConfig(validator)) !== undefined;
+    await (isStored ? vaults.stage(validator, sealed) : vaults.write(validator, sealed));
+  }
   return {
     lines: [
       `The key of ${validator} is sealed in this stack.`,

@@ -7,6 +7,7 @@ import { mayAsk } from '../../core/guard/member.ts';
 import type { NodeId } from '../../core/safety/ids.ts';
 import { mapConcurrently } from '../../runtime/map-concurrently.ts';
 import { type Context, requireYes } from '../context.ts';
+import { endLease } from '../end-lease.ts';
 import { type Admin, type AdminOptions, adminOf, requireInstalls } from '../nodes/admin.ts';
 import {
   chooseNodes,
@@ -15,13 +16,14 @@ import {
   type NodeChoice,
   type NodeEntry,
 } from '../nodes/entries.ts';
+import { fenceByCommand } from '../nodes/fence.ts';
 import { requireAgent, runJob } from '../nodes/installer.ts';
 import { hasOwnRole, removeFromRole } from '../nodes/node-role.ts';
 import { deploySite, machineRole, sitesOf } from '../nodes/sites.ts';
 import { step } from '../nodes/step.ts';
 import type { Answer } from '../output.ts';
 import { changeOf } from '../plan/changes.ts';
-import { writeOver } from './apply.ts';
+import { writeOver } from '../plan/write.ts';
 
 export interface RemoveOptions extends AdminOptions, NodeChoice {
   /** The machine is lost, so nothing is run on it. */
@@ -88,6 +90,31 @@ const uninstall = async (admin: Admin, entry: NodeEntry): Promise<boolean> => {
   return true;
 };
 
+/**
+ * Ends the lease of a retired holder while its guard and its role can still give a proof. The node is
+ * removed without one too, but then the key stays bound to this validator.
+ * @returns a warning if there is no proof.
+ */
+const fenceRetiredHolder = async (
+  admin: Admin,
+  { config, node }: NodeEntry,
+  gone: boolean,
+): Promise<string[]> => {
+  const retired = await admin.records.past.retirement(config.id);
+  if (!retired || (await admin.lease.read(config.id))?.holder !== node.id) return [];
+  try {
+    await endLease(admin, retired, gone ? {} : { stop: fenceByCommand(admin, node) });
+    return [];
+  } catch (error) {
+    const codes = ['HolderNotFenced', 'HolderSigns', 'TableReplaced'];
+    if (!(error instanceof BatonError) || !codes.includes(error.code)) throw error;
+    return [
+      `  Its key cannot be exported or enrolled again yet: ${error.message}`,
+      `  ${error.fix}`,
+    ];
+  }
+};
+
 const takeIdentity = async (admin: Admin, entry: NodeEntry): Promise<void> => {
   const { node } = entry;
   const site = admin.at(node);
@@ -107,6 +134,7 @@ const removeOne = async (
   await step(admin, `${label}: 1/3 taking it out of the stored configuration`, () =>
     unlist(admin, entry),
   );
+  const warnings = await fenceRetiredHolder(admin, entry, gone === true);
   const uninstalled =
     !gone &&
     hasId(node) &&
@@ -118,6 +146,7 @@ const removeOne = async (
   const dropped = stored !== undefined && (await dropEntry(file, entry, stored.config.holder));
   return [
     `${label} is removed. ${uninstalled ? 'Its validator unit stays stopped and masked.' : 'Nothing was run on the machine.'}`,
+    ...warnings,
     ...(dropped ? [] : [`  Take it out of ${file}.`]),
     ...(hasOwnRole(admin, node) ? [`  The role that you made stays: ${node.principal}`] : []),
   ];

@@ -1,34 +1,79 @@
-import type { Retirement } from '../../aws/past-configs.ts';
+import { isExported, type Retirement } from '../../aws/past-configs.ts';
 import { registry } from '../../chains/registry.ts';
 import { checkValidator } from '../../core/config/check.ts';
 import { BatonError } from '../../core/errors.ts';
+import { endClaim } from '../../core/safety/lease.ts';
+import {
+  checkAdmission,
+  checkOne,
+  requireSilentKeys,
+  withClaims,
+  type Admission,
+} from '../admission/admit.ts';
+import { raiseFloorTo } from '../admission/floor.ts';
+import { isSigningHere } from '../admission/own-signer.ts';
 import { configOf, type Context, parseValidator, requireYes } from '../context.ts';
 import type { Answer } from '../output.ts';
 import { changeLines, changeOf } from '../plan/changes.ts';
-import { writeOver } from './apply.ts';
+import { farState } from '../plan/floors.ts';
+import { readFloor, writeChange } from '../plan/write.ts';
+
+/** A floor never falls, and `undo` has no option to accept one that is far ahead. */
+const requireNearState = async (
+  context: Context,
+  admission: Admission | undefined,
+): Promise<void> => {
+  const far = admission && (await farState(context, admission.config, admission.staged));
+  if (far) throw new BatonError('InputInvalid', far.sentence, { fix: far.fix });
+};
 
 const bringBack = async (context: Context, retired: Retirement, yes: boolean): Promise<Answer> => {
-  const { id } = retired.config;
-  const refused = new BatonError('ValidatorRetired', `the key of ${id} went to another stack`, {
-    fix: 'Run it there. To come back, see docs/retire.md.',
-  });
-  if (retired.carriedTo !== undefined) throw refused;
+  const { config, carriedTo } = retired;
+  const { id } = config;
+  if (carriedTo !== undefined) {
+    const owner = isExported(retired) ? 'another stack' : carriedTo;
+    throw new BatonError('ValidatorRetired', `the key of ${id} went to ${owner}`, {
+      fix: 'Run it there. To come back, see docs/retire.md.',
+    });
+  }
+  const lease = await context.lease.read(id);
+  const commit = async (): Promise<void> => {
+    // The list first: if the second write fails, the same command goes on.
+    await context.records.writeFleet([id]);
+    if (await context.records.past.bringBack(retired)) return;
+    if (await context.records.past.retirement(id)) await context.records.dropFromFleet(id);
+    throw new BatonError('PlanChanged', `somebody changed ${id} in the meantime`, {
+      fix: `baton status ${id}`,
+    });
+  };
+  // Without a lease nothing is revived: a retired arbiter is closed for good.
+  const admission =
+    lease &&
+    (await checkOne(context, {
+      config,
+      purpose: 'restore',
+      signsHere: await isSigningHere(context, config),
+    }));
+  await requireNearState(context, admission);
   await requireYes(
     context,
     yes,
     `Baton may release the key of ${id} again. Is it true that no signer outside this stack has used it since?`,
   );
-  // The list first: if the second write fails, the same command goes on.
-  await context.records.writeFleet([id]);
-  if (!(await context.records.past.bringBack(retired))) {
-    throw new BatonError('PlanChanged', `somebody changed ${id} in the meantime`, {
-      fix: `baton status ${id}`,
+  if (admission) {
+    const isSilent = await requireSilentKeys(context, [admission]);
+    await withClaims(context, admission, {
+      prepare: (signedBefore) => raiseFloorTo(context, admission, { signedBefore, isSilent }),
+      commit,
     });
+  } else {
+    await commit();
   }
-  return {
-    lines: [`${id} is watched again.`, `  next: baton doctor ${id}`],
-    json: { validator: id, undone: 'retire' },
-  };
+  const next =
+    lease?.claim === endClaim
+      ? `  Its lease was ended, so nobody signs until a new term begins: baton failover ${id}`
+      : `  next: baton doctor ${id}`;
+  return { lines: [`${id} is watched again.`, next], json: { validator: id, undone: 'retire' } };
 };
 
 /**
@@ -52,9 +97,23 @@ export const undo = async (
     });
   }
   const { change } = await changeOf(context, checkValidator(before, registry));
-  for (const line of changeLines(change)) context.output.progress(line);
+  const admissions = await checkAdmission(context, [
+    { config: change.config, purpose: 'change', stored: change.before },
+  ]);
+  const [admission] = admissions;
+  await requireNearState(context, admission);
+  for (const line of changeLines({ ...change, staged: admission?.staged }))
+    context.output.progress(line);
   await requireYes(context, yes, 'Write this?');
-  await writeOver(context, { ...change, over: hash });
+  if (!(await requireSilentKeys(context, admissions))) {
+    throw new BatonError(
+      'InputInvalid',
+      `giving ${validator} its earlier key needs your statement that no other copy of it can sign`,
+      { fix: 'Change the file back, then: baton apply validators.yaml --attest STATEMENT' },
+    );
+  }
+  const floor = admission?.mustBeSilent ? (await readFloor(context, admission)).floor : undefined;
+  await writeChange(context, { ...change, over: hash }, admission, { floor, isSilent: true });
   return {
     lines: [
       `${validator} has its earlier configuration again.`,

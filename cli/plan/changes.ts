@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto';
+import type { Vault } from '../../aws/vault.ts';
 import { registry } from '../../chains/registry.ts';
 import { hashOf } from '../../core/canonical.ts';
 import { timingArithmetic } from '../../core/config/check-timing.ts';
@@ -27,6 +28,8 @@ export interface Change {
   readonly over: string | null;
   readonly before: ValidatorConfig | undefined;
   readonly fields: readonly (FieldChange & { readonly consequence: Consequence | null })[];
+  /** A replacement key that `apply` has admitted with this change. */
+  readonly staged?: Vault | undefined;
   /** The sum of the timing, in words. */
   readonly timing: string;
 }
@@ -53,7 +56,7 @@ const requireCustody = (
 ): void => {
   if ((of.stored === undefined || of.stored === custody) && !of.other) return;
   const now = custody === 'gate' ? 'release' : 'gate';
-  const end = now === 'gate' ? `baton gate close ${id}` : 'fence its holder';
+  const end = now === 'gate' ? `baton gate close ${id}` : `baton retire ${id} --stop`;
   throw new BatonError(
     'CustodyFixed',
     `${id}: custody is ${custody} in the file, and it was enrolled with ${now}: it never changes`,
@@ -89,7 +92,8 @@ export const changeOf = async (context: Reads, config: ValidatorConfig): Promise
     });
   }
   const lease = await context.lease.read(config.id);
-  const found = await readLast(context, config);
+  // The lanes of added keys are not open yet.
+  const found = await readLast(context, stored?.config ?? config);
   const activeActive = config.custody === 'gate';
   requireCustody(config, {
     stored: stored?.config.custody,
@@ -165,8 +169,9 @@ const heads: Readonly<Record<ChangeKind, (config: ValidatorConfig) => string>> =
 };
 
 /** For people: every field that changes, and what it means. */
-export const changeLines = ({ config, kind, fields, timing }: Change): string[] => [
+export const changeLines = ({ config, kind, fields, timing, staged }: Change): string[] => [
   heads[kind](config),
+  ...(staged && kind === 'change' ? ['  ~ the sealed key is replaced'] : []),
   ...fields.flatMap((one) => [
     `  ${fieldLine(one)}`,
     ...(one.consequence === null

@@ -1,3 +1,4 @@
+import type { Vault } from '../../aws/vault.ts';
 import { dutyKindOf } from '../../chains/registry.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
@@ -94,16 +95,17 @@ export const lowFloor = (
   return `${config.id}: the sealed sign state ends at ${shown(height)}, and the chain is at ${shown(head)}: is it from the last signer? ${goesOn}`;
 };
 
-/** What the sealed sign state would do to an enrolment. */
-const ofState = async (context: FloorNeeds, change: Change): Promise<FarFloor | null> => {
-  const { config } = change;
-  const { vaults } = context.records;
-  const mark = ((await vaults.readStaged(config.id)) ?? (await vaults.readKey(config.id)))
-    ?.watermark;
+/** What an imported sign state would do to the floor. */
+export const farState = async (
+  context: FloorNeeds,
+  config: ValidatorConfig,
+  vault: Vault | undefined,
+): Promise<FarFloor | null> => {
+  const mark = vault?.watermark;
   if (mark?.kind !== dutyKindOf(config).kind) return null;
   const head = await context.chains.headOf(config, context.clock.timeout(headMs));
   // Without a head nobody is enrolled at all.
-  const far = head === null ? null : farFloor(change, mark, head);
+  const far = head === null ? null : farFloor({ config }, mark, head);
   const fix = `Is it the sign state of another chain? Seal again with the right one: baton seal ${config.id} --key-file FILE --state FILE --replace.`;
   return (
     far && { ...far, sentence: `The sealed sign state is far above the head. ${far.sentence}`, fix }
@@ -142,9 +144,15 @@ const ofAnotherChain = async (context: FloorNeeds, change: Change): Promise<FarF
 };
 
 /** What a person must be asked about this change, or null. */
-export const floorToAsk = (context: FloorNeeds, change: Change): Promise<FarFloor | null> => {
-  if (change.kind === 'unchanged') return Promise.resolve(null);
-  return change.kind === 'enrol' ? ofState(context, change) : ofAnotherChain(context, change);
+export const floorToAsk = async (context: FloorNeeds, change: Change): Promise<FarFloor | null> => {
+  const { config, kind, staged } = change;
+  if (kind === 'unchanged') return null;
+  if (kind === 'change') {
+    return (await ofAnotherChain(context, change)) ?? farState(context, config, staged);
+  }
+  const { vaults } = context.records;
+  const vault = (await vaults.readStaged(config.id)) ?? (await vaults.readKey(config.id));
+  return farState(context, config, vault);
 };
 
 /** The change as people read it, with the floor said beside the chain. */

@@ -31,6 +31,10 @@ const registerApply = (program: Command, run: Run): void => {
     .option(
       '--accept-floor <height>',
       'accept floors far above the chain head; give the heights that apply reported, comma-separated',
+    )
+    .option(
+      '--reclaim <validators>',
+      'enrol keys that were exported under these ids and are fenced in the other stack, comma-separated',
     );
   applying.action(
     run(async (context, file) => {
@@ -38,11 +42,13 @@ const registerApply = (program: Command, run: Run): void => {
       const attest = option(applying, 'attest');
       const planned = option(applying, 'plan');
       const acceptFloor = option(applying, 'acceptFloor');
+      const reclaim = option(applying, 'reclaim');
       return apply(context, file ?? '', {
         yes: flag(applying, 'yes'),
         ...(attest === undefined ? {} : { attest }),
         ...(planned === undefined ? {} : { plan: planned }),
         ...(acceptFloor === undefined ? {} : { acceptFloor }),
+        ...(reclaim === undefined ? {} : { reclaim }),
       });
     }),
   );

@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { DeleteItemCommand } from '@aws-sdk/client-dynamodb';
 import { KMSClient } from '@aws-sdk/client-kms';
@@ -11,6 +11,14 @@ import type { Sealed } from '../../core/safety/lease.ts';
 import { LocalKms } from '../../local/aws/kms.ts';
 import { rootArn, startAwsServer } from '../../local/aws/server.ts';
 import { systemClock } from '../../runtime/clock.ts';
+import {
+  chainSignedBy,
+  enrolKey,
+  powerOff,
+  readLease,
+  run,
+  runGuard,
+} from '../support/admission-bench.ts';
 import {
   alive,
   client,
@@ -75,12 +83,20 @@ test('a key goes to one other stack, unopened and with its floor, and the first 
 
   expect(await exportTo('2')).toContain('StillInUse');
   await first.type('retire', 'hub-1', '--yes');
+  expect(await exportTo('4')).toContain('CarryToKeyArn');
+  expect((await readLease())?.phase).toBe('HELD');
   alive([amber, birch]);
   expect(await exportTo('2')).toContain('HolderSigns');
-  alive([]);
-  expect(await exportTo('4')).toContain('CarryToKeyArn');
+  // The holder's machine is off and the chain is silent. That is no fence.
+  powerOff();
+  chainSignedBy();
+  expect(await exportTo('2')).toContain('HolderNotFenced');
+  expect(existsSync(out)).toBe(false);
+  await runGuard();
   set({ head: 150 });
   for (let time = 0; time < 2; time += 1) expect(await exportTo('2')).toContain('baton import-key');
+  expect(await readLease()).toMatchObject({ phase: 'FENCED', evidence: { kind: 'relinquished' } });
+  expect(await first.type('import-key', out)).toContain('KeyInvalid');
   expect(await exportTo('3')).toContain('ValidatorRetired');
   expect(await first.type('undo', 'hub-1', '--yes')).toContain('ValidatorRetired');
   expect(new Set(first.calls)).toEqual(new Set(['ReEncrypt']));
@@ -104,5 +120,33 @@ test('a key goes to one other stack, unopened and with its floor, and the first 
   expect(lease?.watermark).toMatchObject({ height: 152 });
   expect(await next.context.keys.open({ sealed: lease?.sealed as Sealed, validator: hub })).toEqual(
     secret,
+  );
+});
+
+test('an exported key comes back under another id only with --reclaim', async () => {
+  const next = await stackWith(arnOf('2'));
+  const first = await stackWith(arnOf('1'), [next.kms]);
+  await enrolled();
+  await first.type('seal', 'hub-1', '--key-file', file('key.json', hubKey.file), '--replace');
+  await runGuard();
+  await run('retire', 'hub-1', '--yes');
+  const exportKey = () =>
+    first.type('export-key', 'hub-1', '--to', arnOf('2'), '--out', join(dir, 'back.json'), '--yes');
+  expect(await exportKey()).toContain('baton import-key');
+  chainSignedBy();
+  expect(await enrolKey('hub-2')).toBe('KeyInUse');
+  expect(await enrolKey('hub-2', hubKey, {}, '--reclaim', 'hub-1')).toBe('ok');
+  expect(await exportKey()).toContain('KeyInUse');
+});
+
+test('a closed arbiter does not export a key that another validator has taken over', async () => {
+  const next = await stackWith(arnOf('2'));
+  const first = await stackWith(arnOf('1'), [next.kms]);
+  await enrolled((validator) => (validator['custody'] = 'gate'));
+  await run('gate', 'close', 'hub-1', '--yes');
+  expect(await enrolKey('hub-2')).toBe('ok');
+  await run('retire', 'hub-1', '--yes');
+  expect(await first.type('export-key', 'hub-1', '--to', arnOf('2'), '--yes')).toContain(
+    'KeyInUse',
   );
 });

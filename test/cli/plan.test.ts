@@ -16,7 +16,7 @@ import {
   told,
   useCli,
 } from '../support/cli-bench.ts';
-import { attempt, birch, configOf, run, yaml, hubKey } from '../support/core.ts';
+import { attempt, birch, configOf, run, yaml, keyOfSeed } from '../support/core.ts';
 
 useCli();
 
@@ -168,8 +168,10 @@ describe('plan', () => {
   });
   test('of a file without a validator that is configured says that it stays', async () => {
     await enrolled();
+    const otherKey = keyOfSeed(Buffer.alloc(32, 9));
     const other = yaml((one) => {
       one['id'] = 'hub-2';
+      one['chain'] = { kind: 'cometbft', chainId: 'hub', publicKey: otherKey.publicKey };
     });
     const path = file('validators.yaml', stringify(other));
     expect(await baton('plan', path)).toBe(0);
@@ -179,7 +181,7 @@ describe('plan', () => {
       '  hub-1: not in this file; it stays as it is stored, and is watched and moved as before\n' +
         '      next: baton pause hub-1, or for good: baton retire hub-1\n',
     );
-    await baton('seal', 'hub-2', '--key-file', file('key', hubKey.file));
+    await baton('seal', 'hub-2', '--key-file', file('key', otherKey.file));
     expect(await baton('apply', path, '--yes', '--attest', statement)).toBe(0);
     expect(await records().readFleet()).toEqual(['hub-1', 'hub-2']);
     expect(await records().readConfig(hub)).toBeDefined();

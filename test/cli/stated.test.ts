@@ -267,6 +267,10 @@ describe('another chain for a validator that is enrolled', () => {
       one['chain'] = { kind: 'near', chainId: 'mainnet', accountId: 'hub.pool.near' };
     };
     expect(await baton('apply', validators(near), '--yes')).toBe(2);
+    expect(told).toMatchObject({ error: { code: 'KeyInvalid' } });
+    // Only the floor can refuse a key that the first release sealed without its public key.
+    await records().writeVault(hub, { box: 'Ym94', dataKey: 'a2V5' });
+    expect(await baton('apply', validators(near), '--yes')).toBe(2);
     expect(told).toMatchObject({
       error: { message: expect.stringContaining('a floor of another kind of chain') as string },
     });

@@ -38,7 +38,6 @@ export const unseen: Readonly<Record<string, string>> = {
   ),
   'CustodianPolicy ReadItems dynamodb:BatchGetItem ':
     'the same items as GetItem; a statement of its own would not fit into the policy',
-  'CustodianPolicy ListValidators ': 'test/iam/scan.test.ts checks this call by itself',
   'GateNodePolicy ': gate,
   'CustodianPolicy OpenAndClose ': gate,
   'CustodianPolicy StoreKeyAndConfig dynamodb:PutItem member#*': gate,

@@ -159,10 +159,10 @@ export const contextFor = (output: Output): Context => {
         box: plaintext.toString('base64'),
         dataKey: 'a2V5',
       }),
-      releaseTo: async ({ node, term }: { node: typeof amber; term: number }) => ({
+      releaseTo: async ({ node, term, vault }: Parameters<Context['keys']['releaseTo']>[0]) => ({
         node,
         term,
-        box: 'Ym94',
+        box: vault.box,
         dataKey: 'a2V5',
         grantToken: 'g',
       }),

@@ -264,10 +264,10 @@ describe('banned calls', () => {
   test('randomness comes from runtime/clock.ts', () => {
     expect(matches(timed, /\bMath\.random\(|\brandomBytes\(|\brandomUUID\(/)).toEqual([]);
   });
-  test('no table scan, transaction or TTL', () => {
+  test('no table scan, transaction or TTL, except the scan that admits a key', () => {
     expect(
       matches(
-        shipped.filter((file) => folderOf(file) !== 'local'),
+        shipped.filter((file) => !/^local\/|^aws\/key-claims\.ts$/.test(file)),
         /\b(ScanCommand|TransactWriteItemsCommand|UpdateTimeToLiveCommand)\b/,
       ),
     ).toEqual([]);

@@ -109,8 +109,8 @@ export const statedBugs: readonly Bug[] = [
     [
       {
         file: 'cli/commands/apply.ts',
-        find: '(await requireSilence(context, enrolling))',
-        replace: 'enrolling.length < 0',
+        find: '(await requireSilentKeys(context, admissions))',
+        replace: '(admissions.length >= 0)',
       },
     ],
     cliTests,
@@ -122,14 +122,14 @@ export const statedBugs: readonly Bug[] = [
     [
       {
         file: 'cli/commands/apply.ts',
-        find: '  const floors = await floorsOf(context, enrolling);\n',
+        find: '  const floors = await readFloors(context, newKeys);\n',
         replace: '',
       },
       {
         file: 'cli/commands/apply.ts',
-        find: '  if (!(await requireSilence(',
+        find: '  const silence = await confirmSilence(',
         replace:
-          '  const floors = await floorsOf(context, enrolling);\n  if (!(await requireSilence(',
+          '  const floors = await readFloors(context, newKeys);\n  const silence = await confirmSilence(',
       },
     ],
     cliTests,
@@ -167,8 +167,8 @@ export const statedBugs: readonly Bug[] = [
     [
       {
         file: 'cli/plan/floors.ts',
-        find: "change.kind === 'enrol' ? ofState(context, change) : ofAnotherChain(context, change)",
-        replace: "change.kind === 'enrol' ? ofState(context, change) : Promise.resolve(null)",
+        find: '(await ofAnotherChain(context, change)) ?? ',
+        replace: '',
       },
     ],
     cliTests,

@@ -126,7 +126,7 @@ export const surveyBugs: readonly Bug[] = [
     'DescribeTable is not allowed to this role, and enrolling must not fail for that: no answer is taken for a good one.',
     [
       {
-        file: 'cli/commands/apply.ts',
+        file: 'cli/admission/table.ts',
         find: "if (state === 'unknown')",
         replace: "if (state === ('never' as string))",
       },

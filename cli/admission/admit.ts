@@ -1,0 +1,255 @@
+import type { Vault } from '../../aws/vault.ts';
+import { chainOf } from '../../chains/registry.ts';
+import { hashOf } from '../../core/canonical.ts';
+import type { ValidatorConfig } from '../../core/config/config.ts';
+import { BatonError } from '../../core/errors.ts';
+import type { Watermark } from '../../core/safety/watermark.ts';
+import type { Context } from '../context.ts';
+import { requireSilence } from '../require-silence.ts';
+import { HeldClaims } from './claims.ts';
+import {
+  isDaemon,
+  listKeys,
+  narrowToKeys,
+  withoutKeys,
+  withoutPublicKeys,
+  type ChainKey,
+} from './keys.ts';
+import {
+  indexKeys,
+  readClaims,
+  requireNoOtherOwner,
+  type KeyIndex,
+  type OwnerQuery,
+} from './owners.ts';
+import { isMatch, selectKey, type SelectedKey } from './select-key.ts';
+import { requireSafeTable } from './table.ts';
+
+/**
+ * The admission check. Every command that can lead a key to a node, revive a lease or take a key out
+ * of the stack goes through these steps (docs/keys.md lists the commands):
+ *
+ *     checkAdmission ──▶ confirm ──▶ requireSilentKeys ──▶ withClaims(write)
+ *     table, key, owners             the chain             owners again, conditional writes
+ */
+
+export interface AdmissionRequest {
+  readonly config: ValidatorConfig;
+  /**
+   * `enrol`: all keys are new. `change`: only what differs from `stored` is checked. `restore` and
+   * `use`: the validator has the keys already; `use` never installs a staged key.
+   */
+  readonly purpose: 'enrol' | 'change' | 'restore' | 'use';
+  readonly stored?: ValidatorConfig | undefined;
+  /** With `restore` and `use`: one of its own nodes is signing, so the chain cannot be silent. */
+  readonly signsHere?: boolean;
+}
+
+export interface Admission extends SelectedKey {
+  readonly config: ValidatorConfig;
+  readonly query: OwnerQuery;
+  readonly removed: readonly ChainKey[];
+  /** The validator with only the keys that must be silent, or null if there are none. */
+  readonly mustBeSilent: ValidatorConfig | null;
+  readonly index: KeyIndex;
+}
+
+type AdmissionPlan = Omit<Admission, 'index'>;
+
+/** The configuration that the sealed key was admitted for. It lags after an interrupted change. */
+const findAdmittedConfig = async (
+  { records }: Context,
+  stored: ValidatorConfig,
+  sealed: Vault | undefined,
+): Promise<ValidatorConfig> => {
+  const fits = (config: ValidatorConfig): boolean =>
+    chainOf(config).publicKeyOf(config.chain) === sealed?.publicKey;
+  if (fits(stored)) return stored;
+  const before = await records.past.before(stored.id, hashOf(stored));
+  return before && fits(before) ? before : stored;
+};
+
+/**
+ * On NEAR, Polkadot and Solana a validator can get another key without a change of configuration.
+ * While the chain still accepts the old key, its signatures are the holder's own.
+ */
+const isKeyRotated = async (
+  context: Context,
+  config: ValidatorConfig,
+  sealed: Vault | undefined,
+  staged: Vault,
+): Promise<boolean> =>
+  sealed?.publicKey !== undefined &&
+  sealed.publicKey !== staged.publicKey &&
+  !(await isMatch(context, config, sealed));
+
+/** @returns null if the change concerns no key. */
+const planChange = async (
+  context: Context,
+  config: ValidatorConfig,
+  stored: ValidatorConfig,
+  reclaim: readonly string[],
+): Promise<AdmissionPlan | null> => {
+  const { vaults } = context.records;
+  const oldKeys = listKeys(stored);
+  const newKeys = listKeys(config);
+  const hasSameSource = config.kmsKey === stored.kmsKey && config.chain.kind === stored.chain.kind;
+  const hasSameCount = oldKeys.length === newKeys.length;
+  const hasSameKeys = hasSameSource && hasSameCount && withoutKeys(newKeys, oldKeys).length === 0;
+  const hasStaged = (await vaults.readStaged(config.id)) !== undefined;
+  if (hasSameKeys && !hasStaged) return null;
+  // Only the network's name or a daemon's vantages change. The vantages may not have followed yet.
+  const isRenamed =
+    hasSameSource &&
+    (isDaemon(config) || (hasSameCount && withoutPublicKeys(newKeys, oldKeys).length === 0));
+  const sealed = await vaults.read(config.id);
+  const selected =
+    isRenamed && !hasStaged
+      ? { vault: sealed, staged: undefined }
+      : await selectKey(context, config, { mayPromote: true });
+  const { staged } = selected;
+  if (hasSameKeys && !staged) return null;
+
+  const admitted = staged ? await findAdmittedConfig(context, stored, sealed) : stored;
+  const before = listKeys(admitted, sealed);
+  const keys = listKeys(config, selected.vault);
+  const added = withoutKeys(keys, before);
+  const removed = withoutKeys(before, keys);
+  // A key that only moves to a renamed network is the one that the holder signs with, and a daemon's
+  // counter shows the holder whatever its key.
+  const unknown = isDaemon(config) ? [] : withoutPublicKeys(added, before);
+  const isRotated =
+    staged !== undefined &&
+    removed.length + added.length === 0 &&
+    (await isKeyRotated(context, config, sealed, staged));
+  const silent = isRotated ? keys : unknown;
+  return {
+    ...selected,
+    config,
+    query: { validator: config.id, keys: isRotated ? keys : added, isNew: true, reclaim },
+    removed,
+    mustBeSilent: silent.length === 0 ? null : narrowToKeys(config, silent),
+  };
+};
+
+const planWhole = async (
+  context: Context,
+  { config, purpose, stored, signsHere }: AdmissionRequest,
+  reclaim: readonly string[],
+): Promise<AdmissionPlan> => {
+  const selected = await selectKey(context, config, { mayPromote: purpose !== 'use' });
+  const keys = listKeys(config, selected.vault);
+  return {
+    ...selected,
+    config,
+    query: { validator: config.id, keys, isNew: purpose === 'enrol', reclaim },
+    removed: stored ? withoutKeys(listKeys(stored), keys) : [],
+    mustBeSilent: signsHere === true ? null : config,
+  };
+};
+
+const checkOwners = async (
+  context: Context,
+  plans: readonly AdmissionPlan[],
+): Promise<KeyIndex> => {
+  await requireSafeTable(context);
+  const index = await indexKeys(context);
+  for (const { query } of plans) await requireNoOtherOwner(context, index, query);
+  return index;
+};
+
+/**
+ * Everything that can refuse a key without waiting for the chain. Reads only.
+ * @param reclaim exported validators whose key, the operator states, has come back.
+ * @returns an admission for each request that concerns a key.
+ * @throws BatonError TableUnsafe, TableReplaced, KeyMissing, KeyInvalid or KeyInUse.
+ */
+export const checkAdmission = async (
+  context: Context,
+  requests: readonly AdmissionRequest[],
+  reclaim: readonly string[] = [],
+): Promise<Admission[]> => {
+  const plans: AdmissionPlan[] = [];
+  for (const request of requests) {
+    const { config, purpose, stored } = request;
+    const plan =
+      purpose === 'change' && stored
+        ? await planChange(context, config, stored, reclaim)
+        : await planWhole(context, request, reclaim);
+    if (plan) plans.push(plan);
+  }
+  if (plans.length === 0) return [];
+  const index = await checkOwners(context, plans);
+  return plans.map((plan) => ({ ...plan, index }));
+};
+
+/** The same for the keys that one validator already has. */
+export const checkOne = async (
+  context: Context,
+  request: AdmissionRequest & { readonly purpose: 'restore' | 'use' },
+): Promise<Admission> => {
+  const plan = await planWhole(context, request, []);
+  return { ...plan, index: await checkOwners(context, [plan]) };
+};
+
+/**
+ * @returns false if the chain cannot confirm the silence, for example because it has halted.
+ * @throws BatonError HolderSigns.
+ */
+export const requireSilentKeys = (
+  context: Context,
+  admissions: readonly Admission[],
+): Promise<boolean> =>
+  requireSilence(
+    context,
+    admissions.flatMap(({ mustBeSilent }) => mustBeSilent ?? []),
+  );
+
+export interface ClaimedWrite<T> {
+  /** Runs while the claims are held, with what former owners of the keys may have signed. */
+  readonly prepare?: (signedBefore: readonly Watermark[]) => Promise<void>;
+  /** The one conditional write that gives the validator its keys. It throws if it is refused. */
+  readonly commit: () => Promise<T>;
+}
+
+/**
+ * Claims the keys, shuts out their former owners, writes, and installs a staged key.
+ * @throws BatonError KeyInUse if another command got there first; then nothing is written.
+ */
+export const withClaims = async <T>(
+  context: Context,
+  { config, query, index, removed, staged }: Admission,
+  { prepare, commit }: ClaimedWrite<T>,
+): Promise<T> => {
+  const { keys, takeovers } = await requireNoOtherOwner(context, index, query);
+  // The holder keeps a removed key until its next term, so the key stays claimed.
+  const dropped = (await readClaims(context, removed)).filter(
+    ({ claim }) => (claim?.validator ?? config.id) === config.id,
+  );
+  const claims = new HeldClaims(context, config.id);
+  let isCommitting = false;
+  let result: T;
+  try {
+    await claims.take([...keys, ...dropped]);
+    const signedBefore: Watermark[] = [];
+    for (const takeOver of takeovers) {
+      signedBefore.push(...(await takeOver()).filter((mark) => mark !== undefined));
+    }
+    await prepare?.(signedBefore);
+    isCommitting = true;
+    result = await commit();
+  } catch (error) {
+    const isRefused = error instanceof BatonError && error.code !== 'LeaseUnreachable';
+    if (!isCommitting || isRefused) await claims.rollBack();
+    throw error;
+  }
+  if (staged && !(await context.records.vaults.promote(config.id, staged))) {
+    throw new BatonError(
+      'PlanChanged',
+      `${config.id}: its configuration was written, but somebody sealed another key in the meantime`,
+      { fix: 'Check and install that key: baton apply validators.yaml' },
+    );
+  }
+  await claims.markDropped(dropped);
+  return result;
+};

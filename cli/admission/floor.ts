@@ -1,0 +1,113 @@
+import { dutyKindOf } from '../../chains/registry.ts';
+import type { ValidatorConfig } from '../../core/config/config.ts';
+import { BatonError } from '../../core/errors.ts';
+import { attemptId } from '../../core/safety/ids.ts';
+import { raiseFloor } from '../../core/safety/lease.ts';
+import { covers, dutyOf, highest, type Watermark } from '../../core/safety/watermark.ts';
+import { randomHex } from '../../runtime/clock.ts';
+import { forEachLane, readLast } from '../arbiter-lanes.ts';
+import type { Context } from '../context.ts';
+import type { Admission } from './admit.ts';
+
+/** A key that joins an enrolled validator brings its own history, which the floor must cover. */
+
+/** Ignores watermarks of another kind of chain. */
+export const highestMark = (
+  config: ValidatorConfig,
+  marks: readonly (Watermark | null | undefined)[],
+): Watermark | null => {
+  const { kind } = dutyKindOf(config);
+  let result: Watermark | null = null;
+  for (const mark of marks) {
+    if (mark?.kind === kind) result = highest(result, mark);
+  }
+  return result;
+};
+
+const raiseLease = async (
+  { lease: leases }: Context,
+  { id }: ValidatorConfig,
+  floor: Watermark,
+): Promise<void> => {
+  const lease = await leases.read(id);
+  const current = lease?.watermark;
+  // A floor of another kind of chain already blocks every release.
+  if (!lease || (current && (current.kind !== floor.kind || covers(current, floor)))) return;
+  if (lease.phase !== 'HELD') {
+    throw new BatonError(
+      'StillInUse',
+      `the lease of ${id} is ${lease.phase}, so its floor cannot be raised for the new key`,
+      { fix: `Run the same command again when the failover has ended: baton status ${id}` },
+    );
+  }
+  const attempt = attemptId.parse(`raise-floor/${randomHex(8)}`);
+  await leases.mustWrite(raiseFloor(lease, { floor, attempt }));
+};
+
+/**
+ * Opens a lane for each key that has none. Only a signature moves an open lane, so one that is below
+ * the key's history is refused.
+ */
+const openLanes = async (
+  { arbiter }: Context,
+  config: ValidatorConfig,
+  { recorded, floor }: { readonly recorded: Watermark | null; readonly floor: Watermark },
+): Promise<void> => {
+  const { id } = config;
+  const attempt = attemptId.parse(`add-key/${randomHex(8)}`);
+  const fix = `Close the arbiter, and enrol the keys under another id: baton gate close ${id}`;
+  await forEachLane(config, async ({ lane, part }) => {
+    const outcome = await arbiter.open({ validator: id, lane, floor: part(floor), attempt });
+    if (outcome.outcome === 'done') return;
+    if (outcome.outcome === 'unknown' || !outcome.found) {
+      throw new BatonError('LeaseUnreachable', `no response from the arbiter of ${id}`, {
+        cause: 'cause' in outcome ? outcome.cause : undefined,
+        fix: 'Run the same command again.',
+      });
+    }
+    if (outcome.found.phase === 'closed') {
+      throw new BatonError('ArbiterClosed', `the arbiter of ${id} is closed for this key`, { fix });
+    }
+    if (recorded && !covers(outcome.found.watermark, part(recorded))) {
+      throw new BatonError(
+        'WatermarkUnknown',
+        `the new key of ${id} has signed up to ${dutyOf(recorded)}, which is above its arbiter`,
+        { fix },
+      );
+    }
+  });
+};
+
+export interface PastDuties {
+  /** What former owners of the keys may have signed. */
+  readonly signedBefore: readonly Watermark[];
+  /** The head of the chain and a margin, if the validator gets a key that is new to it. */
+  readonly floor?: Watermark | undefined;
+  /** The chain has confirmed that the new keys are silent. */
+  readonly isSilent: boolean;
+}
+
+export const raiseFloorTo = async (
+  context: Context,
+  { config, vault, staged, mustBeSilent }: Admission,
+  history: PastDuties,
+): Promise<void> => {
+  // The state of a key that the validator already has is in its floor, unless people lowered that.
+  const imported = (staged ?? mustBeSilent) ? vault?.watermark : undefined;
+  const recorded = highestMark(config, [imported, ...history.signedBefore]);
+  const floor = highestMark(config, [recorded, history.floor]);
+  if (config.custody === 'release') {
+    // One floor serves all keys, so the margin would cost the others duties at the next move.
+    const needed = history.isSilent ? recorded : floor;
+    if (needed) await raiseLease(context, config, needed);
+    return;
+  }
+  if (!floor || !mustBeSilent) return;
+  const stored = (await context.records.readConfig(config.id))?.config;
+  if (stored && (await readLast(context, stored))?.phase === 'closed') {
+    throw new BatonError('ArbiterClosed', `the arbiter of ${config.id} is closed`, {
+      fix: 'Enrol the keys under another id: docs/active-active.md.',
+    });
+  }
+  await openLanes(context, mustBeSilent, { recorded, floor });
+};
