@@ -71,6 +71,11 @@ export class Vaults {
     await this.#put(validator, record, null);
   }
 
+  /** @returns false if the sealed key is no longer `current`. */
+  replace(validator: ValidatorId, record: Vault, current: Vault | undefined): Promise<boolean> {
+    return this.#put(validator, record, unchanged(current));
+  }
+
   /** The details go first, under the key's hash, so a key never has those of another. */
   async #put(validator: ValidatorId, record: Vault, condition: Condition | null): Promise<boolean> {
     const { raw, voter, imported, ...key } = record;
@@ -107,7 +112,7 @@ export class Vaults {
     const waiting = await this.readStaged(validator);
     if (waiting === undefined) return isSame(await this.read(validator), staged);
     if (!isSame(waiting, staged)) return false;
-    if (!(await this.#put(validator, staged, unchanged(current)))) return false;
+    if (!(await this.replace(validator, staged, current))) return false;
     await this.discard(validator, staged);
     return true;
   }

@@ -113,14 +113,20 @@ const changesFloor = ({ isLive, sealed }: Target, { watermark }: SealedState): b
   watermark !== undefined &&
   !(sealed?.watermark && isSameMark(sealed.watermark, watermark));
 
-const store = async (
-  { records: { vaults } }: Context,
+/**
+ * Opening keystores takes minutes, during which `apply` may have admitted another key.
+ * @returns false in that case.
+ */
+const writeDirectly = async (
+  { records }: Context,
   validator: ValidatorId,
-  { staged }: Target,
+  { stored, sealed, staged }: Target,
   record: Vault,
-): Promise<void> => {
-  await vaults.write(validator, record);
-  if (staged) await vaults.discard(validator, staged);
+): Promise<boolean> => {
+  if (stored === undefined && (await records.readConfig(validator))) return false;
+  if (!(await records.vaults.replace(validator, record, sealed))) return false;
+  if (staged) await records.vaults.discard(validator, staged);
+  return true;
 };
 
 const describeStaged = ({ sealed }: Target, file = 'validators.yaml'): string =>
@@ -175,8 +181,8 @@ export const seal = async (
     key.plaintext.fill(0);
     key.forPeople.fill(0);
   }
+  isStaged ||= !(await writeDirectly(context, validator, target, record));
   if (isStaged) await context.records.vaults.stage(validator, record);
-  else await store(context, validator, target, record);
 
   const { publicKey, passedOver } = key;
   const recovery = writeRecovery ? recoveryFile : null;

@@ -2,9 +2,12 @@ import { GetItemCommand } from '@aws-sdk/client-dynamodb';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { stringify } from 'yaml';
 import { base58 } from '../../chains/base58.ts';
+import { seal as sealCommand } from '../../cli/commands/seal.ts';
+import { silent } from '../../local/drill/enrol.ts';
 import {
   baton,
   client,
+  contextFor,
   dir,
   enrolled,
   file,
@@ -169,6 +172,20 @@ describe('for an enrolled validator', () => {
     expect(await seal(hubKey.file, '--replace', '--file', fleet())).toBe(0);
     expect((await sealed())?.box).toBe(Buffer.from('next secret').toString('base64'));
   });
+});
+
+test('a replacement is staged if apply enrols the earlier key meanwhile', async () => {
+  await seal(hubKey.file);
+  const context = contextFor(silent(() => undefined));
+  const encrypt = context.keys.seal.bind(context.keys);
+  context.keys.seal = async (input) => {
+    expect(await apply(), text).toBe(0);
+    return encrypt(input);
+  };
+  const next = file('next.yaml', stringify(yaml(withChain(chains.other))));
+  await sealCommand(context, 'hub-1', file('key', other.file), { replace: true, file: next });
+  expect(await sealed()).toMatchObject({ publicKey: hubKey.publicKey });
+  expect(await staged()).toMatchObject({ publicKey: other.publicKey });
 });
 
 test.each([
