@@ -1,148 +1,192 @@
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { readFileSync } from 'node:fs';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { ArbiterMemory } from '../../chains/arbiter-memory.ts';
+import { OwnVote } from '../../chains/cometbft/own-vote.ts';
 import type { Vote } from '../../chains/cometbft/privval/read.ts';
 import { Signer } from '../../chains/cometbft/privval/signer.ts';
 import { HistoryStore } from '../../chains/ethereum/signer/store.ts';
 import { RecordFile } from '../../chains/own-record.ts';
+import { Unnamed } from '../../chains/polkadot/unnamed.ts';
 import { StateFile } from '../../chains/watermark-file.ts';
 import { term } from '../../core/safety/ids.ts';
+import { epochMs } from '../../core/safety/time.ts';
 import type { Watermark } from '../../core/safety/watermark.ts';
 import { guardConfigOf } from '../../guard/config.ts';
+import { homeOf } from '../../guard/table-file.ts';
 import { keepTerm } from '../../guard/term-file.ts';
 import { WriterFile } from '../../guard/writer-file.ts';
-import { sample, sampleFile } from './stored.ts';
+import { systemClock } from '../../runtime/clock.ts';
+import { restoreFolder, sample, sampleFile, type StoredFolder } from './stored.ts';
+import { releases } from './tree.ts';
 
 /**
  * `/var/lib/baton/VALIDATOR` as guards of the release left it: whoever goes on from there signs no
  * duty twice.
  */
 
-const folders = sample<Record<string, Record<string, string>>>('folders.json');
-let dir = '';
-const at = (name: string): string => join(dir, name);
-beforeAll(() => {
-  dir = mkdtempSync(join(tmpdir(), 'released-'));
-  for (const [name, files] of Object.entries(folders)) {
-    mkdirSync(at(name), { mode: 0o700 });
-    for (const [file, text] of Object.entries(files)) {
-      writeFileSync(join(at(name), file), text, { mode: 0o600 });
-    }
-  }
-});
-afterAll(() => {
-  rmSync(dir, { recursive: true, force: true });
-});
-const stateOf = (name: string): StateFile => new StateFile(join(at(name), 'watermark.json'));
+describe.each(releases)('%s', (release) => {
+  const folders = sample<Record<string, StoredFolder>>(release, 'folders.json');
+  let dir = '';
+  const at = (name: string): string => join(dir, name);
+  beforeAll(() => {
+    dir = mkdtempSync(join(tmpdir(), 'released-'));
+    for (const [name, files] of Object.entries(folders)) restoreFolder(at(name), files);
+  });
+  afterAll(() => {
+    rmSync(dir, { recursive: true, force: true });
+  });
+  const stateOf = (name: string): StateFile => new StateFile(join(at(name), 'watermark.json'));
 
-test('there is one of every chain and custody', () => {
-  expect(Object.keys(folders).sort()).toEqual([
-    'cometbft',
-    'cometbft-gate',
-    'ethereum',
-    'ethereum-gate',
-    'ethereum-keymanager',
-    'near',
-    'polkadot',
-    'solana',
-    'systemd-amber',
-    'systemd-birch',
-  ]);
-});
-
-test.each(Object.keys(folders))('%s: who wrote last is known', (name) => {
-  const written = JSON.parse(folders[name]?.['writer.json'] ?? '{}') as object;
-  expect(new WriterFile({ stateDir: at(name), place: null }).last).toMatchObject(written);
-});
-
-test.each(Object.keys(folders).filter((name) => folders[name]?.['term'] !== undefined))(
-  '%s: a term that is over is refused',
-  (name) => {
-    const seen = Number(folders[name]?.['term']?.split(' ')[0]);
-    expect(seen).toBeGreaterThan(0);
-    if (seen > 1) {
-      expect(() => {
-        keepTerm(at(name), term.parse(seen - 1));
-      }).toThrow(`a command has seen term ${seen} on this node`);
-    }
-    keepTerm(at(name), term.parse(seen));
-  },
-);
-
-describe('the watermark', () => {
-  const floor = { kind: 'eip3076', slot: 70, source: 2, target: 3 };
-  test.each<[string, object]>([
-    ['cometbft', { kind: 'consensus', height: 5, round: 1, step: 3 }],
-    ['cometbft-gate', { kind: 'consensus', height: 5, round: 1, step: 3 }],
-    ['ethereum', floor],
-    ['ethereum-gate', floor],
-  ])('of %s is what was signed last', (name, mark) => {
-    expect(stateOf(name).load()?.watermark).toEqual(mark);
+  test('there is one of every chain and custody', () => {
+    expect(Object.keys(folders).sort()).toEqual([
+      'cometbft',
+      'cometbft-gate',
+      'ethereum',
+      'ethereum-gate',
+      'ethereum-keymanager',
+      'near',
+      'polkadot',
+      'solana',
+      'systemd-amber',
+      'systemd-birch',
+    ]);
   });
 
-  const hash = (byte: number): Uint8Array => new Uint8Array(32).fill(byte);
-  const precommit = (of: Partial<Vote> = {}): Vote => ({
-    kind: 'vote',
-    type: 2,
-    height: 5n,
-    round: 1,
-    blockId: { hash: hash(1), parts: { total: 1, hash: hash(2) } },
-    timestamp: { seconds: 1_700_000_009n, nanos: 1 },
-    address: new Uint8Array(20),
-    index: 0,
-    extension: new Uint8Array(0),
-    ...of,
+  test.each(Object.keys(folders))('%s: who wrote last is known', (name) => {
+    const written = JSON.parse(folders[name]?.['writer.json'] ?? '{}') as object;
+    expect(new WriterFile({ stateDir: at(name), place: null }).last).toMatchObject(written);
   });
-  test('lets CometBFT repeat the very message, and no other of that height', () => {
-    const { plain } = sample<{ plain: Record<string, string> }>('keys.json');
-    const signer = new Signer({ chainId: 'hub', state: stateOf('cometbft'), isOpen: () => true });
-    signer.load(Buffer.from(plain['hub'] ?? '', 'base64'), {
-      kind: 'consensus',
-      height: 3,
-      round: 0,
-      step: 3,
+
+  test.each(Object.keys(folders).filter((name) => folders[name]?.['term'] !== undefined))(
+    '%s: a term that is over is refused',
+    (name) => {
+      const seen = Number(folders[name]?.['term']?.split(' ')[0]);
+      expect(seen).toBeGreaterThan(0);
+      if (seen > 1) {
+        expect(() => {
+          keepTerm(at(name), term.parse(seen - 1));
+        }).toThrow(`a command has seen term ${seen} on this node`);
+      }
+      keepTerm(at(name), term.parse(seen));
+    },
+  );
+
+  describe('the watermark', () => {
+    const floor = { kind: 'eip3076', slot: 70, source: 2, target: 3 };
+    test.each<[string, object]>([
+      ['cometbft', { kind: 'consensus', height: 5, round: 1, step: 3 }],
+      ['cometbft-gate', { kind: 'consensus', height: 5, round: 1, step: 3 }],
+      ['ethereum', floor],
+      ['ethereum-gate', floor],
+    ])('of %s is what was signed last', (name, mark) => {
+      expect(stateOf(name).load()?.watermark).toEqual(mark);
     });
-    const again = signer.sign(precommit(), 'hub');
-    const [, detail = ''] = folders['cometbft']?.['watermark.json']?.split('\n') ?? [];
-    expect(again.ok && Buffer.from(again.signed.signature).toString('base64')).toBe(
-      (JSON.parse(detail) as { signature: string }).signature,
-    );
-    expect(
-      signer.sign(
-        precommit({ blockId: { hash: hash(3), parts: { total: 1, hash: hash(4) } } }),
-        'hub',
-      ),
-    ).toMatchObject({ ok: false });
-    expect(signer.sign(precommit({ height: 4n }), 'hub')).toMatchObject({ ok: false });
-    expect(signer.sign(precommit({ height: 6n }), 'hub')).toMatchObject({ ok: true });
+
+    const hash = (byte: number): Uint8Array => new Uint8Array(32).fill(byte);
+    const precommit = (of: Partial<Vote> = {}): Vote => ({
+      kind: 'vote',
+      type: 2,
+      height: 5n,
+      round: 1,
+      blockId: { hash: hash(1), parts: { total: 1, hash: hash(2) } },
+      timestamp: { seconds: 1_700_000_009n, nanos: 1 },
+      address: new Uint8Array(20),
+      index: 0,
+      extension: new Uint8Array(0),
+      ...of,
+    });
+    test('lets CometBFT repeat the very message, and no other of that height', () => {
+      const { plain } = sample<{ plain: Record<string, string> }>(release, 'keys.json');
+      const signer = new Signer({ chainId: 'hub', state: stateOf('cometbft'), isOpen: () => true });
+      signer.load(Buffer.from(plain['hub'] ?? '', 'base64'), {
+        kind: 'consensus',
+        height: 3,
+        round: 0,
+        step: 3,
+      });
+      const again = signer.sign(precommit(), 'hub');
+      const [, detail = ''] = folders['cometbft']?.['watermark.json']?.split('\n') ?? [];
+      expect(again.ok && Buffer.from(again.signed.signature).toString('base64')).toBe(
+        (JSON.parse(detail) as { signature: string }).signature,
+      );
+      expect(
+        signer.sign(
+          precommit({ blockId: { hash: hash(3), parts: { total: 1, hash: hash(4) } } }),
+          'hub',
+        ),
+      ).toMatchObject({ ok: false });
+      expect(signer.sign(precommit({ height: 4n }), 'hub')).toMatchObject({ ok: false });
+      expect(signer.sign(precommit({ height: 6n }), 'hub')).toMatchObject({ ok: true });
+    });
+  });
+
+  test.each(['ethereum', 'ethereum-gate'])('%s: the record of each key is whole', (name) => {
+    const root = `0x${'3'.repeat(64)}`;
+    const store = new HistoryStore({
+      file: join(at(name), 'signed.jsonl'),
+      chain: `0x${'0'.repeat(64)}`,
+    });
+    expect([...(store.load()?.values() ?? [])]).toEqual([
+      { block: { slot: 70, signingRoot: root }, vote: { source: 2, target: 3, signingRoot: root } },
+    ]);
+  });
+
+  test('a client that has the keys is known by the floor that it was given', () => {
+    const given = JSON.parse(
+      readFileSync(join(at('ethereum-keymanager'), 'given-floor.json'), 'utf8'),
+    ) as Watermark;
+    expect(given).toEqual({ kind: 'eip3076', slot: 64, source: 1, target: 2 });
+  });
+
+  test('Solana’s own record is of the term in which it was opened', () => {
+    expect(new RecordFile(at('solana')).load()).toEqual({ term: 2, exact: true });
+  });
+
+  test('the configuration of a guard is taken, with all that it says', () => {
+    const text = readFileSync(sampleFile(release, 'guard.json'), 'utf8');
+    expect(guardConfigOf(text, 'drill.json')).toMatchObject(JSON.parse(text) as object);
   });
 });
 
-test.each(['ethereum', 'ethereum-gate'])('%s: the record of each key is whole', (name) => {
-  const root = `0x${'3'.repeat(64)}`;
-  const store = new HistoryStore({
-    file: join(at(name), 'signed.jsonl'),
-    chain: `0x${'0'.repeat(64)}`,
+describe('the files that 0f1f427 added', () => {
+  const folders = sample<Record<string, StoredFolder>>('0f1f427', 'folders.json');
+  const restore = (name: string): string => {
+    const stateDir = mkdtempSync(join(tmpdir(), 'released-'));
+    onTestFinished(() => rmSync(stateDir, { recursive: true, force: true }));
+    restoreFolder(stateDir, folders[name] ?? {});
+    return stateDir;
+  };
+
+  test('a guard recognises its table, and notices another', async () => {
+    const stateDir = restore('systemd-birch');
+    const hasMoved = async (id: string): Promise<boolean> => {
+      const identity = async () => ({ id, restored: null });
+      return (await homeOf({ stateDir, identity, tell: async () => {}, say: () => {} })).moved;
+    };
+    expect(await hasMoved(folders['systemd-birch']?.['table']?.trim() ?? '')).toBe(false);
+    expect(await hasMoved('another-table')).toBe(true);
   });
-  expect([...(store.load()?.values() ?? [])]).toEqual([
-    { block: { slot: 70, signingRoot: root }, vote: { source: 2, target: 3, signingRoot: root } },
-  ]);
-});
 
-test('a client that has the keys is known by the floor that it was given', () => {
-  const given = JSON.parse(
-    readFileSync(join(at('ethereum-keymanager'), 'given-floor.json'), 'utf8'),
-  ) as Watermark;
-  expect(given).toEqual({ kind: 'eip3076', slot: 64, source: 1, target: 2 });
-});
+  test('a member remembers how many writes its arbiter had', () => {
+    const memory = new ArbiterMemory({ stateDir: restore('cometbft-gate'), clock: systemClock });
+    expect([memory.goesOn('', 11), memory.goesOn('', 12)]).toEqual([false, true]);
+  });
 
-test('Solana’s own record is of the term in which it was opened', () => {
-  expect(new RecordFile(at('solana')).load()).toEqual({ term: 2, exact: true });
-});
+  test("a lowered floor stops at the node's own last vote", () => {
+    const stateDir = restore('cometbft');
+    const state = new StateFile(join(stateDir, 'watermark.json'));
+    const signed = state.load();
+    const from = { kind: 'consensus', height: 9, round: 0, step: 3 } as const;
+    state.save({ watermark: from, detail: null });
+    const lowerFloor = { term: term.parse(3), from, to: { ...from, height: 4 } };
+    expect(new OwnVote({ stateDir, state }).lower({ lowerFloor })).toBe(true);
+    expect(state.load()).toEqual(signed);
+  });
 
-test('the configuration of a guard is taken, with all that it says', () => {
-  const text = readFileSync(sampleFile('guard.json'), 'utf8');
-  expect(guardConfigOf(text, 'drill.json')).toMatchObject(JSON.parse(text) as object);
+  test('a Polkadot standby knows when the chain last named none of its keys', () => {
+    const clock = { epochMs: () => epochMs(Number(folders['polkadot']?.['unnamed']) + 1_000) };
+    expect(new Unnamed({ stateDir: restore('polkadot'), clock }).holds).toBe(true);
+  });
 });

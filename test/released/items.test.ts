@@ -1,4 +1,4 @@
-import { DynamoDBClient, PutItemCommand, type AttributeValue } from '@aws-sdk/client-dynamodb';
+import { DynamoDBClient, type AttributeValue } from '@aws-sdk/client-dynamodb';
 import { KMSClient } from '@aws-sdk/client-kms';
 import { unmarshall } from '@aws-sdk/util-dynamodb';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
@@ -13,35 +13,22 @@ import { MemberStore } from '../../aws/members.ts';
 import { Records } from '../../aws/records.ts';
 import { RelayLog } from '../../aws/relay-log.ts';
 import { SlackThreads } from '../../aws/slack-threads.ts';
+import { TableCheck } from '../../aws/table.ts';
 import { nodeId, term, validatorId, type NodeId, type ValidatorId } from '../../core/safety/ids.ts';
 import { LocalKms } from '../../local/aws/kms.ts';
 import { startAwsServer, type AwsServer } from '../../local/aws/server.ts';
 import { localCredentials, startDynamo, type LocalDynamo } from '../../local/dynamo.ts';
 import { systemClock } from '../../runtime/clock.ts';
-import { sample } from './stored.ts';
+import { restoreItems, sample } from './stored.ts';
+import { releases } from './tree.ts';
 
 /** The table of the release, item by item, opened by the code of today; and its sealed keys. */
 
 type Item = Record<string, AttributeValue>;
-const items = sample<Item[]>('items.json');
 const keyOf = (item: Item): string => item['pk']?.S ?? '';
 
 let dynamo: LocalDynamo;
 let table: Table;
-beforeAll(async () => {
-  dynamo = await startDynamo();
-  table = {
-    client: new DynamoDBClient({ ...localCredentials, endpoint: dynamo.endpoint }),
-    table: 'baton',
-  };
-  for (const item of items) {
-    await table.client.send(new PutItemCommand({ TableName: 'baton', Item: item }));
-  }
-});
-afterAll(async () => {
-  table.client.destroy();
-  await dynamo.close();
-});
 
 type Read = (
   names: readonly [string, string, string],
@@ -56,7 +43,7 @@ const slack = (): SlackThreads =>
   new SlackThreads({ table, randomHex: (bytes) => '0'.repeat(2 * bytes) });
 
 /** How each kind is read today, and what of it must be told. Undefined: all that is stored. */
-const readers: Readonly<Record<string, Read>> = {
+const firstReaders: Readonly<Record<string, Read>> = {
   lease: ([validator]) => new LeaseStore(table).read(v(validator)),
   node: ([validator, node]) => records().readReport(v(validator), n(node)),
   member: ([validator, node]) => new MemberStore(table).read(v(validator), n(node)),
@@ -82,9 +69,9 @@ const readers: Readonly<Record<string, Read>> = {
   relay: async (_, { version, messages }) => ({
     version,
     messages: await Promise.all(
-      (messages as { id: string }[]).map(async ({ id }) => ({
-        id,
-        taken: await new RelayLog(table).takenBy({ id }),
+      (messages as { id: string }[]).map(async (message) => ({
+        ...message,
+        taken: await new RelayLog(table).takenBy(message),
       })),
     ),
   }),
@@ -95,72 +82,127 @@ const readers: Readonly<Record<string, Read>> = {
   }),
 };
 
-test('there is an item of every kind', () => {
-  expect(new Set(items.map((item) => keyOf(item).split('#')[0]))).toEqual(
-    new Set(Object.keys(readers)),
+/** With the kinds that 0f1f427 added. */
+const readers: Readonly<Record<string, Read>> = {
+  ...firstReaders,
+  'node table': async ([validator, node]) =>
+    (await records().readPlaced(v(validator), n(node)))?.rest,
+  'node client': async ([validator, node]) => ({
+    client: await records().readClient(v(validator), n(node)),
+  }),
+  'config before': async ([validator]) => {
+    const next = (await records().readConfig(v(validator)))?.hash ?? '';
+    return { config: await records().past.before(v(validator), next), next };
+  },
+  'config retired': async ([validator]) => ({
+    retired: await records().past.retirement(v(validator)),
+  }),
+  'history attempts': async ([validator], { version }) => ({
+    version,
+    attempts: await records().journal.readAttempts(v(validator)),
+  }),
+  'watch outage': ([validator, , vantage]) => records().journal.readOutage(v(validator), vantage),
+  'watch silent': ([validator, , vantage]) => records().journal.readSilence(v(validator), vantage),
+  bell: () => records().journal.readBell(),
+  looks: async ([id]) => ({ looks: await new Approvals(table).looks(id) }),
+  survey: async (_, { notes }) => {
+    const validators = (notes as { validator: string }[]).map(({ validator }) => v(validator));
+    const read = await records().journal.readSurvey(validators);
+    return { notes: validators.map((validator) => ({ validator, ...read.get(validator) })) };
+  },
+  table: () => new TableCheck(table).adoption(),
+};
+
+const kindOf = (item: Item): string => {
+  const [prefix = '', , ...rest] = keyOf(item).split('#');
+  const variants = [...rest, ...('retired' in item ? ['retired'] : [])];
+  return (
+    variants.map((variant) => `${prefix} ${variant}`).find((kind) => kind in readers) ?? prefix
   );
-});
+};
 
-describe('an item of the release says what it said', () => {
-  test.each(items.map((item) => [keyOf(item), item] as const))('%s', async (pk, item) => {
-    const { pk: _, ...said } = unmarshall(item);
-    const [kind = '', first = '', second = '', third = ''] = pk.split('#');
-    expect(await readers[kind]?.([first, second, third], said)).toMatchObject(said);
-  });
-});
-
-describe('a key that the release has sealed', () => {
-  const { keyId, master, plain } = sample<{
-    keyId: string;
-    master: string;
-    plain: Record<string, string>;
-  }>('keys.json');
-  let aws: AwsServer;
-  let keys: Keys;
+describe.each(releases)('%s', (release) => {
+  const items = sample<Item[]>(release, 'items.json');
   beforeAll(async () => {
-    const kms = new LocalKms({
-      clock: systemClock,
-      keyId,
-      policy: {},
-      grantDelayMs: 0,
-      master: Buffer.from(master, 'base64'),
-    });
-    aws = await startAwsServer([kms]);
-    keys = new Keys({
-      client: new KMSClient({ ...localCredentials, endpoint: aws.endpoint }),
-      keyId,
+    dynamo = await startDynamo();
+    table = {
+      client: new DynamoDBClient({ ...localCredentials, endpoint: dynamo.endpoint }),
+      table: 'baton',
+    };
+    await restoreItems(table.client, release);
+  });
+  afterAll(async () => {
+    table.client.destroy();
+    await dynamo.close();
+  });
+
+  test('there is an item of every kind', () => {
+    expect(new Set(items.map(kindOf))).toEqual(
+      new Set(Object.keys(release === '37763fa' ? firstReaders : readers)),
+    );
+  });
+
+  describe('an item of the release says what it said', () => {
+    test.each(items.map((item) => [keyOf(item), item] as const))('%s', async (pk, item) => {
+      const { pk: _, ...said } = unmarshall(item);
+      const [, first = '', second = '', third = ''] = pk.split('#');
+      expect(await readers[kindOf(item)]?.([first, second, third], said)).toMatchObject(said);
     });
   });
-  afterAll(() => aws.close());
 
-  test.each(Object.entries(plain))(
-    'of %s goes to another node and opens there',
-    async (name, expected) => {
-      const [validator, node] = [v(name), n('i-0b0b000000000002')];
-      const vault = await records().readVault(validator);
-      if (!vault) throw new Error('there is no vault');
-      const principal = `arn:aws:sts::123456789012:assumed-role/node/${node}`;
-      const sealed = await keys.releaseTo({
-        vault,
-        validator,
-        node,
-        term: term.parse(9),
-        principal,
+  describe('a key that the release has sealed', () => {
+    const { keyId, master, plain } = sample<{
+      keyId: string;
+      master: string;
+      plain: Record<string, string>;
+    }>(release, 'keys.json');
+    let aws: AwsServer;
+    let keys: Keys;
+    beforeAll(async () => {
+      const kms = new LocalKms({
+        clock: systemClock,
+        keyId,
+        policy: {},
+        grantDelayMs: 0,
+        master: Buffer.from(master, 'base64'),
       });
-      expect((await keys.open({ sealed, validator })).toString('base64')).toBe(expected);
-    },
-  );
-  test('opens for the holder, from the lease and from its membership', async () => {
-    const [lease, member] = [
-      await new LeaseStore(table).read(v('drill')),
-      await new MemberStore(table).read(v('hub'), n('i-0b0b000000000002')),
-    ];
-    if (!lease?.sealed || !member?.sealed) throw new Error('no key is sealed');
-    expect(
-      (await keys.open({ sealed: lease.sealed, validator: v('drill') })).toString('base64'),
-    ).toBe(plain['drill']);
-    expect(
-      (await keys.open({ sealed: member.sealed, validator: v('hub') })).toString('base64'),
-    ).toBe(plain['hub']);
+      aws = await startAwsServer([kms]);
+      keys = new Keys({
+        client: new KMSClient({ ...localCredentials, endpoint: aws.endpoint }),
+        keyId,
+      });
+    });
+    afterAll(() => aws.close());
+
+    test.each(Object.entries(plain))(
+      'of %s goes to another node and opens there',
+      async (name, expected) => {
+        const [validator, node] = [v(name), n('i-0b0b000000000002')];
+        const vault = await records().readVault(validator);
+        if (!vault) throw new Error('there is no vault');
+        const principal = `arn:aws:sts::123456789012:assumed-role/node/${node}`;
+        const sealed = await keys.releaseTo({
+          vault,
+          validator,
+          node,
+          term: term.parse(9),
+          principal,
+        });
+        expect((await keys.open({ sealed, validator })).toString('base64')).toBe(expected);
+      },
+    );
+    test('opens for the holder, from the lease and from its membership', async () => {
+      const [lease, member] = [
+        await new LeaseStore(table).read(v('drill')),
+        await new MemberStore(table).read(v('hub'), n('i-0b0b000000000002')),
+      ];
+      if (!lease?.sealed || !member?.sealed) throw new Error('no key is sealed');
+      expect(
+        (await keys.open({ sealed: lease.sealed, validator: v('drill') })).toString('base64'),
+      ).toBe(plain['drill']);
+      expect(
+        (await keys.open({ sealed: member.sealed, validator: v('hub') })).toString('base64'),
+      ).toBe(plain['hub']);
+    });
   });
 });

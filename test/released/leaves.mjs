@@ -11,9 +11,10 @@ import {
 } from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { stringify } from 'yaml';
+import { load } from './load.mjs';
 
 /** Runs inside the tree of a release: every import is of its code, and what it writes is what it wrote in the field. Keys and accounts are made up. */
 
@@ -30,7 +31,6 @@ syncBuiltinESMExports();
 const [out = ''] = process.argv.slice(2);
 const keep = (name, value) =>
   writeFileSync(join(out, name), typeof value === 'string' ? value : JSON.stringify(value));
-const of = (path) => import(`../../${path}`);
 const [
   { makeWorld },
   { scenarios },
@@ -49,15 +49,15 @@ const [
       'runtime/clock.ts',
     ],
     ...['cli/commands/failover.ts', 'cli/commands/bundle.ts'],
-  ].map(of),
+  ].map((path) => load(path)),
 );
-const { apply } = await of('cli/commands/apply.ts');
-const { seal } = await of('cli/commands/seal.ts');
-const { pause } = await of('cli/commands/pause.ts');
-const { breaker } = await of('cli/commands/breaker.ts');
-const { alertTest } = await of('cli/commands/alert-test.ts');
-const { gate } = await of('cli/commands/gate.ts');
-const { canonicalJson } = await of('core/plan.ts');
+const { apply } = await load('cli/commands/apply.ts');
+const { seal } = await load('cli/commands/seal.ts');
+const { pause } = await load('cli/commands/pause.ts');
+const { breaker } = await load('cli/commands/breaker.ts');
+const { alertTest } = await load('cli/commands/alert-test.ts');
+const { gate } = await load('cli/commands/gate.ts');
+const { canonicalJson } = await load('core/canonical.ts', 'core/plan.ts');
 
 const validator = 'drill';
 const dir = mkdtempSync(join(tmpdir(), 'baton-samples-'));
@@ -69,7 +69,14 @@ const place = '0f0e0d0c-0000-4000-8000-000000000001 net:[4026531840]';
 /** Nothing of the machine that this ran on. */
 const textOf = (file) => readFileSync(file, 'utf8').replace(/[0-9a-f-]{36} net:\[\d+\]/, place);
 const filesIn = (folder) =>
-  Object.fromEntries(readdirSync(folder).map((name) => [name, textOf(join(folder, name))]));
+  Object.fromEntries(
+    readdirSync(folder, { withFileTypes: true }).map((entry) => [
+      entry.name,
+      entry.isDirectory() ? null : textOf(join(folder, entry.name)),
+    ]),
+  );
+/** What the first release did not store. */
+const later = basename(out) === '37763fa' ? null : await import('./leaves-0f1f427.mjs');
 
 /** A whole failover with two questions to people, and after it a command of each kind. */
 const scenario = scenarios.attested;
@@ -158,7 +165,7 @@ try {
     chains: { ...contextOf('custodian').chains, headOf: async () => 100 },
   };
   const seed = randomBytes(32);
-  const { privateKeyOf, rawPublicKeyOf } = await of('runtime/ed25519.ts');
+  const { privateKeyOf, rawPublicKeyOf } = await load('runtime/ed25519.ts');
   const publicKey = rawPublicKeyOf(privateKeyOf(seed));
   const cometbft = {
     type: 'tendermint/PrivKeyEd25519',
@@ -169,7 +176,7 @@ try {
     pub_key: { type: 'tendermint/PubKeyEd25519', value: publicKey.toString('base64') },
     priv_key: cometbft,
   };
-  const { scryptKeystore, vector } = await of('test/support/keystore.ts');
+  const { scryptKeystore, vector } = await load('test/support/keystore.ts');
   const nodes = [amber, birch].map(({ name, id }) => ({
     name,
     id,
@@ -187,7 +194,7 @@ try {
     holder: 'amber',
     nodes,
     vantages,
-    policy: { approvers: ['role/baton-approver'] },
+    policy: { approvers: ['role/baton-approver'], haltAfterMs: 10_000 },
   });
   const validators = [
     gated('hub', { kind: 'cometbft', chainId: 'hub', publicKey: publicKey.toString('base64') }),
@@ -211,7 +218,7 @@ try {
   await gate(custodian, { verb: 'add', validator: 'hub', node: 'birch' }, { yes: true });
 
   const table = { client: dynamo, table: cloud.deployment.table };
-  const { SlackThreads } = await of('aws/slack-threads.ts');
+  const { SlackThreads } = await load('aws/slack-threads.ts');
   const slack = new SlackThreads({ table, randomHex });
   const [approval] = Object.keys(items).filter((pk) => pk.startsWith('approval#'));
   await slack.add(ended.name, {
@@ -220,13 +227,14 @@ try {
     approval: approval.slice('approval#'.length),
   });
   await slack.claim(ended.name, 'begun');
-  const { RelayLog } = await of('aws/relay-log.ts');
-  await new RelayLog(table).note('9d3e7f5a-0000-4000-8000-000000000001', ['on-call']);
+  const { RelayLog } = await load('aws/relay-log.ts');
+  const id = '9d3e7f5a-0000-4000-8000-000000000001';
+  const alert = later ? { id, key: validator, at: '2026-01-01T00:00:00.000Z', over: false } : id;
+  await new RelayLog(table).note(alert, ['on-call']);
   const fenceTest = cloud.deployment.functions.find(
     ({ logicalId }) => logicalId === 'FenceTestFunction',
   );
   console.error(await cloud.lambda.invoke(fenceTest.name, { validator }));
-  await look();
 
   const sealedUnder = items['vault#drill'].dataKey.S;
   const opens = (master) => {
@@ -242,14 +250,21 @@ try {
       return false;
     }
   };
+  const master = drawn.find(opens);
+  const more = await later?.storeItems({ world, custodian, master, out, file, nodes, vantages });
+  await look();
   keep('keys.json', {
     keyId: cloud.deployment.custodyKey,
-    master: drawn.find(opens).toString('base64'),
+    master: master.toString('base64'),
+    ...(more && { otherStack: more.otherStack }),
     // As the guard gets them: a key file as it is, the seed of a CometBFT key, one secret a line.
     plain: Object.fromEntries(
-      Object.entries({ drill: chain.keyFile, hub: seed, beacon: `${vector.secret}\n` }).map(
-        ([name, key]) => [name, Buffer.from(key).toString('base64')],
-      ),
+      Object.entries({
+        drill: chain.keyFile,
+        hub: seed,
+        beacon: `${vector.secret}\n`,
+        ...more?.plain,
+      }).map(([name, key]) => [name, Buffer.from(key).toString('base64')]),
     ),
   });
   keep(
@@ -266,24 +281,28 @@ try {
       filesIn(join(sandbox.root, 'var/lib/baton', validator)),
     ]),
   );
-  const { StateFile } = await of('chains/state.ts');
-  const { MemoryFile } = await of('guard/memory.ts');
-  const { keepTerm } = await of('guard/term-file.ts');
-  const { RecordFile } = await of('chains/own-record.ts');
-  const { Signer } = await of('chains/cometbft/privval/signer.ts');
-  const { HistoryStore } = await of('chains/ethereum/signer/store.ts');
-  const { KeymanagerDriver } = await of('chains/ethereum/driver-keymanager.ts');
+  const { StateFile } = await load('chains/watermark-file.ts', 'chains/state.ts');
+  const { MemoryFile, WriterFile = MemoryFile } = await load(
+    'guard/writer-file.ts',
+    'guard/memory.ts',
+  );
+  const { keepTerm } = await load('guard/term-file.ts');
+  const { RecordFile } = await load('chains/own-record.ts');
+  const { Signer } = await load('chains/cometbft/privval/signer.ts');
+  const { HistoryStore } = await load('chains/ethereum/signer/store.ts');
+  const { KeymanagerDriver } = await load('chains/ethereum/driver-keymanager.ts');
+  const chainFolders = [];
   const folderOf = (name, term, fill) => {
     const stateDir = join(dir, name);
     mkdirSync(stateDir);
-    new MemoryFile({ stateDir, place }).save({
+    new WriterFile({ stateDir, place }).save({
       writer: 'a'.repeat(32),
       acked: 41,
       sent: 42,
     });
     if (term !== null) keepTerm(stateDir, term);
     fill(stateDir, new StateFile(join(stateDir, 'watermark.json')));
-    folders[name] = filesIn(stateDir);
+    chainFolders.push(name);
   };
   const floor = { kind: 'eip3076', slot: 64, source: 1, target: 2 };
   const precommit = {
@@ -340,6 +359,8 @@ try {
   folderOf('solana', 2, (stateDir) => new RecordFile(stateDir).save({ term: 2, exact: true }));
   folderOf('near', 2, () => undefined);
   folderOf('polkadot', 2, () => undefined);
+  await later?.storeFiles({ dir, clock: systemClock });
+  for (const name of chainFolders) folders[name] = filesIn(join(dir, name));
   keep('folders.json', folders);
   if (existsSync(join(amber.sandbox.root, 'etc/baton/drill.json'))) {
     const text = readFileSync(join(amber.sandbox.root, 'etc/baton/drill.json'), 'utf8');

@@ -1,19 +1,26 @@
 import { execFileSync } from 'node:child_process';
-import { copyFileSync, mkdirSync } from 'node:fs';
+import { copyFileSync, mkdirSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { released, releasedTree } from './tree.ts';
+import { releasedTree, releases } from './tree.ts';
 
 /**
- * `node test/released/make.ts` runs the release and stores a sample of each thing that it leaves
- * behind, in the folder of its name.
+ * `node test/released/make.ts COMMIT` runs that release and stores a sample of each thing that it
+ * leaves behind, in the folder of its name. That folder must hold a validators.yaml.
  */
 
-const tree = releasedTree();
-const there = join(tree, 'test', 'released');
-const out = join(import.meta.dirname, released);
-mkdirSync(join(there, released), { recursive: true });
-copyFileSync(join(out, 'validators.yaml'), join(there, released, 'validators.yaml'));
+const release = releases.find((commit) => commit === process.argv[2]);
+if (release === undefined) throw new Error(`expected a release: ${releases.join(' or ')}`);
+const tree = releasedTree(release);
+const scripts = join(tree, 'test', 'released');
+const out = join(import.meta.dirname, release);
+mkdirSync(scripts, { recursive: true });
+for (const script of readdirSync(import.meta.dirname).filter((name) => name.endsWith('.mjs'))) {
+  copyFileSync(join(import.meta.dirname, script), join(scripts, script));
+}
 for (const script of ['offers.mjs', 'leaves.mjs']) {
-  copyFileSync(join(import.meta.dirname, script), join(there, script));
-  execFileSync(process.execPath, [join(there, script), out], { cwd: tree, stdio: 'inherit' });
+  execFileSync(process.execPath, [join(scripts, script), out], {
+    cwd: tree,
+    stdio: 'inherit',
+    env: { ...process.env, AWS_EC2_METADATA_DISABLED: 'true' },
+  });
 }

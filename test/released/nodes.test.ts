@@ -4,61 +4,65 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { requestOf } from '../../core/slack/request.ts';
 import { FakeNode } from '../documents/fake-node.ts';
 import { formOf, payloadOf, submissionOf } from '../support/slack.ts';
-import { sample, sampleFile } from './stored.ts';
+import { restoreFolder, sample, sampleFile, type StoredFolder } from './stored.ts';
+import { releases } from './tree.ts';
 
 /** Nodes and messages are older than the stack that comes upon them. */
 
-describe('a node that the release has set up', () => {
-  let node: FakeNode;
-  beforeEach(() => {
-    node = new FakeNode();
-    const files = sample<Record<string, Record<string, string>>>('folders.json')['cometbft'] ?? {};
-    for (const [name, text] of Object.entries(files)) {
-      writeFileSync(join(node.root, 'var/lib/baton/hub-1', name), text);
-    }
-    writeFileSync(join(node.root, 'etc/baton/hub-1.env'), readFileSync(sampleFile('facts.env')));
-  });
-  afterEach(() => {
-    node.remove();
-  });
-  test('is fenced by the document of today, which tells its last duty', () => {
-    const { code, last } = node.run('fence', { SSM_Term: '3' });
-    expect([code, last]).toMatchObject([
-      0,
-      { ok: true, term: 3, watermark: { kind: 'consensus', height: 5, round: 1, step: 3 } },
-    ]);
-  });
-  test('keeps the term that its guard held: an older fence is refused', () => {
-    expect(node.run('fence', { SSM_Term: '1' })).toMatchObject({
-      code: 1,
-      last: { ok: false, code: 'OldTerm' },
+describe.each(releases)('%s', (release) => {
+  describe('a node that the release has set up', () => {
+    let node: FakeNode;
+    beforeEach(() => {
+      node = new FakeNode();
+      const { cometbft = {} } = sample<Record<string, StoredFolder>>(release, 'folders.json');
+      restoreFolder(join(node.root, 'var/lib/baton/hub-1'), cometbft);
+      writeFileSync(
+        join(node.root, 'etc/baton/hub-1.env'),
+        readFileSync(sampleFile(release, 'facts.env')),
+      );
+    });
+    afterEach(() => {
+      node.remove();
+    });
+    test('is fenced by the document of today, which tells its last duty', () => {
+      const { code, last } = node.run('fence', { SSM_Term: '3' });
+      expect([code, last]).toMatchObject([
+        0,
+        { ok: true, term: 3, watermark: { kind: 'consensus', height: 5, round: 1, step: 3 } },
+      ]);
+    });
+    test('keeps the term that its guard held: an older fence is refused', () => {
+      expect(node.run('fence', { SSM_Term: '1' })).toMatchObject({
+        code: 1,
+        last: { ok: false, code: 'OldTerm' },
+      });
     });
   });
-});
 
-describe('a message in Slack from before the upgrade', () => {
-  const { actions, value, metadata } = sample<{
-    actions: Record<string, string>;
-    value: string;
-    metadata: string;
-  }>('slack.json');
-  const bytes = (payload: unknown): Uint8Array => new TextEncoder().encode(formOf(payload));
-  const about = { approvalId: 'a'.repeat(32), plan: 'f'.repeat(64) };
-  test.each(Object.entries(actions))('can be answered: %s', (asks, action) => {
-    const press = payloadOf({ actions: [{ type: 'button', action_id: action, value }] });
-    expect(requestOf(bytes(press))).toMatchObject({ kind: 'click', asks, ...about });
-  });
-  test('has a dialog that is taken', () => {
-    const sent = submissionOf({});
-    const view = {
-      ...(sent['view'] as object),
-      callback_id: actions['attest'],
-      private_metadata: metadata,
-    };
-    expect(requestOf(bytes({ ...sent, view }))).toMatchObject({
-      kind: 'form',
-      ...about,
-      message: { channel: 'C0FAILOVERS' },
+  describe('a message in Slack from before the upgrade', () => {
+    const { actions, value, metadata } = sample<{
+      actions: Record<string, string>;
+      value: string;
+      metadata: string;
+    }>(release, 'slack.json');
+    const bytes = (payload: unknown): Uint8Array => new TextEncoder().encode(formOf(payload));
+    const about = { approvalId: 'a'.repeat(32), plan: 'f'.repeat(64) };
+    test.each(Object.entries(actions))('can be answered: %s', (asks, action) => {
+      const press = payloadOf({ actions: [{ type: 'button', action_id: action, value }] });
+      expect(requestOf(bytes(press))).toMatchObject({ kind: 'click', asks, ...about });
+    });
+    test('has a dialog that is taken', () => {
+      const sent = submissionOf({});
+      const view = {
+        ...(sent['view'] as object),
+        callback_id: actions['attest'],
+        private_metadata: metadata,
+      };
+      expect(requestOf(bytes({ ...sent, view }))).toMatchObject({
+        kind: 'form',
+        ...about,
+        message: { channel: 'C0FAILOVERS' },
+      });
     });
   });
 });

@@ -1,20 +1,19 @@
-import { readFileSync, writeFileSync } from 'node:fs';
-import { basename, join } from 'node:path';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { parse } from 'yaml';
 import * as z from 'zod';
+import { load } from './load.mjs';
 
 /** Runs inside the tree of a release, and notes what people and programs rest on: commands, files, the template, and what one build says to another. */
 
 const [out = ''] = process.argv.slice(2);
 const keep = (name, value) => writeFileSync(join(out, name), JSON.stringify(value));
-const of = (path) => import(`../../${path}`);
 
-const { programFor } = await of('cli/baton.ts');
-const { registerDrill } = await of('cli/drill.ts');
-const { exitCodes, exitCodeOf } = await of('cli/exit-codes.ts');
-const { errorCodes } = await of('core/errors.ts');
+const { programFor } = await load('cli/baton.ts');
+const { exitCodes, exitCodeOf } = await load('cli/exit-codes.ts');
+const { errorCodes } = await load('core/errors.ts');
 const program = programFor();
-registerDrill(program);
+if (existsSync('cli/drill.ts')) (await load('cli/drill.ts')).registerDrill(program);
 const optionsOf = (command) =>
   command.options.map(({ flags, mandatory, argChoices = [] }) => ({
     flags,
@@ -54,17 +53,14 @@ keep('cli.json', {
   ),
 });
 
-const { registry } = await of('chains/registry.ts');
-const { parseValidatorsFile } = await of('core/parse.ts');
+const { registry } = await load('chains/registry.ts');
+const { parseValidatorsFile } = await load('core/config/validators-file.ts', 'core/parse.ts');
 keep(
   'validators.json',
-  parseValidatorsFile(
-    parse(readFileSync(join('test/released', basename(out), 'validators.yaml'), 'utf8')),
-    registry,
-  ),
+  parseValidatorsFile(parse(readFileSync(join(out, 'validators.yaml'), 'utf8')), registry),
 );
 
-const { loadTemplate } = await of('local/template/index.ts');
+const { loadTemplate } = await load('local/template/index.ts');
 const { Parameters, Outputs, Resources } = loadTemplate('template.yaml').tree;
 const kept = [
   'AWS::DynamoDB::Table',
@@ -127,16 +123,16 @@ keep('template.json', {
 keep('failover.asl.json', JSON.parse(readFileSync('statemachines/failover.asl.json', 'utf8')));
 
 const schemas = {
-  lease: (await of('core/lease.ts')).lease,
-  node: (await of('core/report.ts')).nodeReport,
-  member: (await of('core/member.ts')).member,
-  arbiter: (await of('core/gate.ts')).arbiter,
-  question: (await of('core/ask.ts')).question,
-  answer: (await of('core/ask.ts')).answer,
-  answerRequest: (await of('core/answer.ts')).answerRequest,
-  answerReply: (await of('core/answer.ts')).answerReply,
-  guardConfig: (await of('guard/config.ts')).guardConfig,
-  validatorsFile: (await of('chains/registry.ts')).validatorsFile,
+  lease: (await load('core/safety/lease.ts', 'core/lease.ts')).lease,
+  node: (await load('core/safety/report.ts', 'core/report.ts')).nodeReport,
+  member: (await load('core/guard/member.ts', 'core/member.ts')).member,
+  arbiter: (await load('core/safety/arbiter.ts', 'core/gate.ts')).arbiter,
+  question: (await load('core/safety/peer-promises.ts', 'core/ask.ts')).question,
+  answer: (await load('core/safety/peer-promises.ts', 'core/ask.ts')).answer,
+  answerRequest: (await load('core/people/answer.ts', 'core/answer.ts')).answerRequest,
+  answerReply: (await load('core/people/answer.ts', 'core/answer.ts')).answerReply,
+  guardConfig: (await load('guard/config.ts')).guardConfig,
+  validatorsFile: (await load('chains/registry.ts')).validatorsFile,
 };
 const bare = (key, value) => (['description', '$schema'].includes(key) ? undefined : value);
 const described = (schema) =>
@@ -147,7 +143,7 @@ keep(
 );
 
 // What stands in messages and on nodes that are older than the stack.
-const slack = await of('core/slack.ts');
+const slack = await load('core/slack/request.ts', 'core/slack.ts');
 const record = { id: 'a'.repeat(32), planHash: 'f'.repeat(64) };
 const click = {
   approvalId: record.id,
@@ -158,9 +154,9 @@ keep('slack.json', {
   actions: { approve: slack.approveAction, deny: slack.denyAction, attest: slack.attestAction },
   value: slack.buttonValueOf(record),
   metadata: slack.metadataOf(click),
-  fields: [slack.statementField, slack.validatorField],
+  fields: [slack.statementField, slack.nodeField ?? slack.validatorField],
 });
-const { factsOf } = await of('local/node/facts.ts');
+const { factsOf } = await load('local/node/facts.ts');
 writeFileSync(
   join(out, 'facts.env'),
   factsOf({ validator: 'hub-1', unit: 'x.service', standbyRuns: false }),

@@ -13,6 +13,7 @@ import { parseValidatorsFile } from '../../core/config/validators-file.ts';
 import type { ErrorCode } from '../../core/errors.ts';
 import { loadTemplate } from '../../local/template/index.ts';
 import { sample, sampleFile } from './stored.ts';
+import { releases } from './tree.ts';
 import type { Shape } from './wider.ts';
 
 /** What people, scripts and other stacks rest on since the release. */
@@ -54,173 +55,180 @@ const fieldsOf = (
   ...[...anyOf, ...oneOf].flatMap((one) => fieldsOf(one, path)),
 ];
 
-describe('the command line', () => {
-  const then = sample<Cli>('cli.json');
-  const program = programFor();
+describe.each(releases)('%s', (release) => {
+  describe('the command line', () => {
+    const then = sample<Cli>(release, 'cli.json');
+    const program = programFor();
 
-  const taken = (command: Command | undefined, options: readonly Option[]): void => {
-    for (const { flags, choices } of options) {
-      const now = command?.options.find((one) => typed(one.flags) === typed(flags));
-      expect(now, flags).toBeDefined();
-      if (now?.argChoices) {
-        expect(now.argChoices, flags).toEqual(expect.arrayContaining([...choices]));
+    const taken = (command: Command | undefined, options: readonly Option[]): void => {
+      for (const { flags, choices } of options) {
+        const now = command?.options.find((one) => typed(one.flags) === typed(flags));
+        expect(now, flags).toBeDefined();
+        if (now?.argChoices) {
+          expect(now.argChoices, flags).toEqual(expect.arrayContaining([...choices]));
+        }
       }
-    }
-    const needed =
-      command?.options.filter(({ mandatory }) => mandatory).map(({ flags }) => typed(flags)) ?? [];
-    expect(
-      options.filter(({ mandatory }) => mandatory).map(({ flags }) => typed(flags)),
-      'what must be given',
-    ).toEqual(expect.arrayContaining(needed));
-  };
-  test.each(Object.keys(then.commands))('baton %s takes what it took', (name) => {
-    const command = program.commands.find((one) => one.name() === name);
-    const before = then.commands[name];
-    taken(command, before?.options ?? []);
-    for (const [index, argument] of (command?.registeredArguments ?? []).entries()) {
-      const was = before?.arguments[index];
+      const needed =
+        command?.options.filter(({ mandatory }) => mandatory).map(({ flags }) => typed(flags)) ??
+        [];
       expect(
-        argument.required && was?.required !== true,
-        `argument ${index + 1} must be given`,
-      ).toBe(false);
-      if (argument.argChoices) {
-        expect(argument.argChoices).toEqual(expect.arrayContaining([...(was?.choices ?? [])]));
+        options.filter(({ mandatory }) => mandatory).map(({ flags }) => typed(flags)),
+        'what must be given',
+      ).toEqual(expect.arrayContaining(needed));
+    };
+    test.each(Object.keys(then.commands))('baton %s takes what it took', (name) => {
+      const command = program.commands.find((one) => one.name() === name);
+      const before = then.commands[name];
+      taken(command, before?.options ?? []);
+      for (const [index, argument] of (command?.registeredArguments ?? []).entries()) {
+        const was = before?.arguments[index];
+        expect(
+          argument.required && was?.required !== true,
+          `argument ${index + 1} must be given`,
+        ).toBe(false);
+        if (argument.argChoices) {
+          expect(argument.argChoices).toEqual(expect.arrayContaining([...(was?.choices ?? [])]));
+        }
       }
-    }
-    expect(command?.registeredArguments.length).toBeGreaterThanOrEqual(
-      before?.arguments.length ?? 0,
-    );
-  });
-  test('every command takes what all took', () => {
-    taken(program, then.options);
-  });
-  test('an exit code means what it meant, for each failure', () => {
-    expect(exitCodes).toMatchObject(then.exitCodes);
-    expect(
-      Object.fromEntries(
-        Object.keys(then.errors).map((code) => [code, exitCodeOf(code as ErrorCode)]),
-      ),
-    ).toEqual(then.errors);
-  });
-  test('--json prints every field that it printed', () => {
-    const { properties = {} } = JSON.parse(
-      readFileSync(join(root, 'docs', 'cli.schema.json'), 'utf8'),
-    ) as Shape;
-    const gone = Object.entries(then.json).flatMap(([command, fields]) => {
-      const now = new Set(fieldsOf(properties[command] ?? {}));
-      return fields.filter((field) => !now.has(field)).map((field) => `${command}: ${field}`);
+      expect(command?.registeredArguments.length).toBeGreaterThanOrEqual(
+        before?.arguments.length ?? 0,
+      );
     });
-    expect(gone).toEqual([]);
-  });
-});
-
-describe('validators.yaml', () => {
-  const value = parse(readFileSync(sampleFile('validators.yaml'), 'utf8')) as unknown;
-  const saidIn = (of: unknown, path = ''): string[] => {
-    if (Array.isArray(of)) return of.flatMap((one: unknown) => saidIn(one, `${path}[].`));
-    if (of === null || typeof of !== 'object') return [];
-    return Object.entries(of).flatMap(([name, inner]) => [
-      `${path}${name}`,
-      ...saidIn(inner, `${path}${name}.`),
-    ]);
-  };
-  test('has every field that there was', () => {
-    const all = fieldsOf(sample<Record<string, Shape>>('schemas.json')['validatorsFile'] ?? {});
-    expect(all.length).toBeGreaterThan(50);
-    const said = saidIn(value);
-    expect(all.filter((field) => !said.includes(field))).toEqual([]);
-  });
-  test('means what it meant, also where it says nothing', () => {
-    expect(parseValidatorsFile(value, registry)).toMatchObject(sample<object>('validators.json'));
-  });
-});
-
-test('a bundle is sound, and claims what it claimed', () => {
-  const dir = mkdtempSync(join(tmpdir(), 'released-'));
-  try {
-    const file = join(dir, 'bundle.jsonl');
-    writeFileSync(file, gunzipSync(readFileSync(sampleFile('bundle.jsonl.gz'))));
-    const { json, exitCode } = verifyBundle(file, {
-      expect: readFileSync(sampleFile('bundle.last'), 'utf8').trim(),
+    test('every command takes what all took', () => {
+      taken(program, then.options);
     });
-    expect(exitCode).toBe(0);
-    expect(json).toMatchObject({
-      ok: true,
-      expected: true,
-      execution: expect.stringMatching(/^drill\.t1\./) as string,
+    test('an exit code means what it meant, for each failure', () => {
+      expect(exitCodes).toMatchObject(then.exitCodes);
+      expect(
+        Object.fromEntries(
+          Object.keys(then.errors).map((code) => [code, exitCodeOf(code as ErrorCode)]),
+        ),
+      ).toEqual(then.errors);
     });
-    expect(
-      (json['claims'] as { state: string }[]).filter(({ state }) => state !== 'holds'),
-    ).toEqual([]);
-  } finally {
-    rmSync(dir, { recursive: true, force: true });
-  }
-});
-
-describe('the template', () => {
-  interface Parameter {
-    readonly Type: string;
-    readonly Default?: unknown;
-    readonly AllowedValues?: readonly unknown[];
-  }
-  interface Kept {
-    readonly Type: string;
-    readonly DeletionPolicy?: string;
-    readonly Properties: Readonly<Record<string, unknown>>;
-  }
-  const then = sample<{
-    parameters: Record<string, Parameter>;
-    outputs: string[];
-    resources: Record<string, Kept>;
-  }>('template.json');
-  const { tree } = loadTemplate(join(root, 'template.yaml'));
-  const now = tree as unknown as {
-    Parameters: Record<string, Parameter>;
-    Outputs: object;
-    Resources: Record<string, Kept>;
-  };
-  test('takes every parameter of a deployed stack, and asks for no new one', () => {
-    for (const [name, { Type, Default, AllowedValues = [] }] of Object.entries(then.parameters)) {
-      const found = now.Parameters[name];
-      expect(found, name).toMatchObject({ Type, ...(Default === undefined ? {} : { Default }) });
-      if (found?.AllowedValues) {
-        expect(found.AllowedValues, name).toEqual(expect.arrayContaining([...AllowedValues]));
-      }
-    }
-    const asked = Object.entries(now.Parameters).filter(
-      ([name, { Default }]) =>
-        Default === undefined && then.parameters[name]?.Default === undefined,
-    );
-    expect(asked.map(([name]) => name).filter((name) => !(name in then.parameters))).toEqual([]);
-  });
-  test('gives every output', () => {
-    expect(Object.keys(now.Outputs)).toEqual(expect.arrayContaining(then.outputs));
-  });
-  test.each(Object.keys(then.resources))(
-    '%s is the same thing: an update replaces nothing',
-    (id) => {
-      const [before, after] = [then.resources[id], now.Resources[id]];
-      expect(after).toMatchObject({
-        Type: before?.Type,
-        ...(before?.DeletionPolicy === undefined
-          ? {}
-          : { DeletionPolicy: expect.stringMatching(/^Retain(ExceptOnCreate)?$/) as string }),
+    test('--json prints every field that it printed', () => {
+      const { properties = {} } = JSON.parse(
+        readFileSync(join(root, 'docs', 'cli.schema.json'), 'utf8'),
+      ) as Shape;
+      const gone = Object.entries(then.json).flatMap(([command, fields]) => {
+        const now = new Set(fieldsOf(properties[command] ?? {}));
+        return fields.filter((field) => !now.has(field)).map((field) => `${command}: ${field}`);
       });
-      const names = [
-        'TableName',
-        'KeySchema',
-        'KeySpec',
-        'KeyUsage',
-        'MultiRegion',
-        'RoleName',
-        'ManagedPolicyName',
-        'AliasName',
-        'Path',
-        ...(before?.Type === 'AWS::IAM::ManagedPolicy' ? ['Description'] : []),
-      ];
-      for (const name of names) {
-        expect(after?.Properties[name], name).toEqual(before?.Properties[name]);
+      expect(gone).toEqual([]);
+    });
+  });
+
+  describe('validators.yaml', () => {
+    const value = parse(readFileSync(sampleFile(release, 'validators.yaml'), 'utf8')) as unknown;
+    const saidIn = (of: unknown, path = ''): string[] => {
+      if (Array.isArray(of)) return of.flatMap((one: unknown) => saidIn(one, `${path}[].`));
+      if (of === null || typeof of !== 'object') return [];
+      return Object.entries(of).flatMap(([name, inner]) => [
+        `${path}${name}`,
+        ...saidIn(inner, `${path}${name}.`),
+      ]);
+    };
+    test('has every field that there was', () => {
+      const all = fieldsOf(
+        sample<Record<string, Shape>>(release, 'schemas.json')['validatorsFile'] ?? {},
+      );
+      expect(all.length).toBeGreaterThan(50);
+      const said = saidIn(value);
+      expect(all.filter((field) => !said.includes(field))).toEqual([]);
+    });
+    test('means what it meant, also where it says nothing', () => {
+      expect(parseValidatorsFile(value, registry)).toMatchObject(
+        sample<object>(release, 'validators.json'),
+      );
+    });
+  });
+
+  test('a bundle is sound, and claims what it claimed', () => {
+    const dir = mkdtempSync(join(tmpdir(), 'released-'));
+    try {
+      const file = join(dir, 'bundle.jsonl');
+      writeFileSync(file, gunzipSync(readFileSync(sampleFile(release, 'bundle.jsonl.gz'))));
+      const { json, exitCode } = verifyBundle(file, {
+        expect: readFileSync(sampleFile(release, 'bundle.last'), 'utf8').trim(),
+      });
+      expect(exitCode).toBe(0);
+      expect(json).toMatchObject({
+        ok: true,
+        expected: true,
+        execution: expect.stringMatching(/^drill\.t1\./) as string,
+      });
+      expect(
+        (json['claims'] as { state: string }[]).filter(({ state }) => state !== 'holds'),
+      ).toEqual([]);
+    } finally {
+      rmSync(dir, { recursive: true, force: true });
+    }
+  });
+
+  describe('the template', () => {
+    interface Parameter {
+      readonly Type: string;
+      readonly Default?: unknown;
+      readonly AllowedValues?: readonly unknown[];
+    }
+    interface Kept {
+      readonly Type: string;
+      readonly DeletionPolicy?: string;
+      readonly Properties: Readonly<Record<string, unknown>>;
+    }
+    const then = sample<{
+      parameters: Record<string, Parameter>;
+      outputs: string[];
+      resources: Record<string, Kept>;
+    }>(release, 'template.json');
+    const { tree } = loadTemplate(join(root, 'template.yaml'));
+    const now = tree as unknown as {
+      Parameters: Record<string, Parameter>;
+      Outputs: object;
+      Resources: Record<string, Kept>;
+    };
+    test('takes every parameter of a deployed stack, and asks for no new one', () => {
+      for (const [name, { Type, Default, AllowedValues = [] }] of Object.entries(then.parameters)) {
+        const found = now.Parameters[name];
+        expect(found, name).toMatchObject({ Type, ...(Default === undefined ? {} : { Default }) });
+        if (found?.AllowedValues) {
+          expect(found.AllowedValues, name).toEqual(expect.arrayContaining([...AllowedValues]));
+        }
       }
-    },
-  );
+      const asked = Object.entries(now.Parameters).filter(
+        ([name, { Default }]) =>
+          Default === undefined && then.parameters[name]?.Default === undefined,
+      );
+      expect(asked.map(([name]) => name).filter((name) => !(name in then.parameters))).toEqual([]);
+    });
+    test('gives every output', () => {
+      expect(Object.keys(now.Outputs)).toEqual(expect.arrayContaining(then.outputs));
+    });
+    test.each(Object.keys(then.resources))(
+      '%s is the same thing: an update replaces nothing',
+      (id) => {
+        const [before, after] = [then.resources[id], now.Resources[id]];
+        expect(after).toMatchObject({
+          Type: before?.Type,
+          ...(before?.DeletionPolicy === undefined
+            ? {}
+            : { DeletionPolicy: expect.stringMatching(/^Retain(ExceptOnCreate)?$/) as string }),
+        });
+        const names = [
+          'TableName',
+          'KeySchema',
+          'KeySpec',
+          'KeyUsage',
+          'MultiRegion',
+          'RoleName',
+          'ManagedPolicyName',
+          'AliasName',
+          'Path',
+          ...(before?.Type === 'AWS::IAM::ManagedPolicy' ? ['Description'] : []),
+        ];
+        for (const name of names) {
+          expect(after?.Properties[name], name).toEqual(before?.Properties[name]);
+        }
+      },
+    );
+  });
 });

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { answer } from '../../cli/commands/approve.ts';
 import { failover } from '../../cli/commands/failover.ts';
 import { withProtocols } from '../../core/guard/builds.ts';
@@ -12,33 +12,11 @@ import { scenarios } from '../../local/drill/scenarios.ts';
 import { until } from '../../local/drill/until.ts';
 import { guardMain, guardUnit, makeWorld, type World } from '../../local/drill/world.ts';
 import { systemClock } from '../../runtime/clock.ts';
-import { releasedTree } from './tree.ts';
+import { releasedTree, releases } from './tree.ts';
 
-/** Guards of the release, out of the history, under the functions and the workflow of today. */
+/** Guards of each release, out of the history, under the functions and the workflow of today. */
 
-const releasedGuard = join(releasedTree(), 'guard', 'main.ts');
 const id = validatorId.parse(validator);
-const usual = {
-  clock: systemClock,
-  chain: 'ticker',
-  guarded: true,
-  keep: false,
-  built: null,
-  guardMain: releasedGuard,
-} as const;
-
-test('a crash is over, and nobody signs twice', async () => {
-  const told: string[] = [];
-  const tell = (sentence: string): void => {
-    told.push(sentence);
-  };
-  const result = await runDrill({ ...usual, scenario: 'crash', ask: null, tell }, () => undefined);
-  expect(result, told.join('\n')).toMatchObject({
-    ok: true,
-    end: 'SUCCEEDED',
-    findings: { doubleSigned: 0, late: 0 },
-  });
-});
 
 /** As `install.sh` does it: the validator stops with its guard, and comes up with the new one. */
 const upgrade = async (
@@ -66,61 +44,93 @@ const upgrade = async (
   });
 };
 
-/**
- * The stack is new; then the standby, a switchover, and the node that held before: docs/upgrade.md.
- */
-test('an upgrade node by node: somebody signs all the time, and nobody twice', async () => {
-  const world = await makeWorld({
-    ...usual,
-    scenario: scenarios.switchover,
-    withSlack: false,
-    progress: () => undefined,
-    onClose: () => undefined,
-  });
-  const { chain, amber, birch, contextOf } = world;
-  const signsOn = async (): Promise<void> => {
-    const head = await chain.head();
-    await until(systemClock, 30_000, `a signature above ${head}`, () =>
-      chain.firstSignedAbove(head),
+describe.each(releases)('guards of %s', (release) => {
+  const usual = {
+    clock: systemClock,
+    chain: 'ticker',
+    guarded: true,
+    keep: false,
+    built: null,
+    guardMain: join(releasedTree(release), 'guard', 'main.ts'),
+  } as const;
+
+  test('a crash is over, and nobody signs twice', async () => {
+    const told: string[] = [];
+    const tell = (sentence: string): void => {
+      told.push(sentence);
+    };
+    const result = await runDrill(
+      { ...usual, scenario: 'crash', ask: null, tell },
+      () => undefined,
     );
-  };
-  try {
-    const context = contextOf('requester');
-    await signsOn();
-    const from = await chain.head();
-    await upgrade(context, birch);
-    await signsOn();
-    const asked = { kind: 'switchover', to: 'birch', reason: 'the upgrade', wait: false } as const;
-    await failover(context, validator, asked);
-    const ended = await until(systemClock, 60_000, 'the end of the switchover', async () => {
-      const waits = await context.approvals.waiting(id);
-      if (waits?.state === 'pending') {
-        await answer(contextOf('approver'), validator, {
-          answer: 'approve',
-          purpose: 'approval',
-          plan: waits.planHash,
-        });
-      }
-      const [execution] = world.cloud.states.executions();
-      return execution !== undefined && execution.status !== 'RUNNING' && execution;
+    expect(result, told.join('\n')).toMatchObject({
+      ok: true,
+      end: 'SUCCEEDED',
+      findings: { doubleSigned: 0, late: 0 },
     });
-    expect(await context.workflow.describe(executionName.parse(ended.name))).toMatchObject({
-      status: 'SUCCEEDED',
+  });
+
+  /**
+   * The stack is new; then the standby, a switchover, and the node that held before: docs/upgrade.md.
+   */
+  test('an upgrade node by node: somebody signs all the time, and nobody twice', async () => {
+    const world = await makeWorld({
+      ...usual,
+      scenario: scenarios.switchover,
+      withSlack: false,
+      progress: () => undefined,
+      onClose: () => undefined,
     });
-    expect(amber.sandbox.state()).toBe('running');
-    const switchedAt = await chain.head();
-    await upgrade(context, amber);
-    await signsOn();
-    expect(await context.lease.read(id)).toMatchObject({
-      holder: birch.id,
-      phase: 'HELD',
-      term: 2,
-    });
-    await chain.waitUntilTold(switchedAt);
-    expect(
-      await chain.findings({ from, switchedAt, oldNode: 'amber', newNode: 'birch' }),
-    ).toMatchObject({ doubleSigned: 0, late: 0 });
-  } finally {
-    await world.close();
-  }
+    const { chain, amber, birch, contextOf } = world;
+    const signsOn = async (): Promise<void> => {
+      const head = await chain.head();
+      await until(systemClock, 30_000, `a signature above ${head}`, () =>
+        chain.firstSignedAbove(head),
+      );
+    };
+    try {
+      const context = contextOf('requester');
+      await signsOn();
+      const from = await chain.head();
+      await upgrade(context, birch);
+      await signsOn();
+      const asked = {
+        kind: 'switchover',
+        to: 'birch',
+        reason: 'the upgrade',
+        wait: false,
+      } as const;
+      await failover(context, validator, asked);
+      const ended = await until(systemClock, 60_000, 'the end of the switchover', async () => {
+        const waits = await context.approvals.waiting(id);
+        if (waits?.state === 'pending') {
+          await answer(contextOf('approver'), validator, {
+            answer: 'approve',
+            purpose: 'approval',
+            plan: waits.planHash,
+          });
+        }
+        const [execution] = world.cloud.states.executions();
+        return execution !== undefined && execution.status !== 'RUNNING' && execution;
+      });
+      expect(await context.workflow.describe(executionName.parse(ended.name))).toMatchObject({
+        status: 'SUCCEEDED',
+      });
+      expect(amber.sandbox.state()).toBe('running');
+      const switchedAt = await chain.head();
+      await upgrade(context, amber);
+      await signsOn();
+      expect(await context.lease.read(id)).toMatchObject({
+        holder: birch.id,
+        phase: 'HELD',
+        term: 2,
+      });
+      await chain.waitUntilTold(switchedAt);
+      expect(
+        await chain.findings({ from, switchedAt, oldNode: 'amber', newNode: 'birch' }),
+      ).toMatchObject({ doubleSigned: 0, late: 0 });
+    } finally {
+      await world.close();
+    }
+  });
 });

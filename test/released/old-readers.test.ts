@@ -1,5 +1,3 @@
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import * as z from 'zod';
 import { validatorsFile } from '../../chains/registry.ts';
@@ -10,6 +8,8 @@ import { lease } from '../../core/safety/lease.ts';
 import { answer, question } from '../../core/safety/peer-promises.ts';
 import { nodeReport } from '../../core/safety/report.ts';
 import { guardConfig } from '../../guard/config.ts';
+import { sample } from './stored.ts';
+import { releases } from './tree.ts';
 import { wider, type Shape } from './wider.ts';
 
 /**
@@ -17,12 +17,8 @@ import { wider, type Shape } from './wider.ts';
  * become more than it was then.
  */
 
-const then = JSON.parse(
-  readFileSync(join(import.meta.dirname, '37763fa', 'schemas.json'), 'utf8'),
-) as Record<string, Shape>;
 const now = (schema: z.ZodType): Shape =>
   z.toJSONSchema(schema, { io: 'input', unrepresentable: 'any' }) as Shape;
-const released = (name: string): Shape => then[name] ?? {};
 
 const stops = (what: string, found: readonly string[]): string =>
   [
@@ -30,39 +26,44 @@ const stops = (what: string, found: readonly string[]): string =>
     `Keep new facts in an item of their own. What they do not know: ${found.join('; ')}`,
   ].join(' ');
 
-describe('what guards of the release read', () => {
-  test.each<[string, z.ZodType, string]>([
-    ['the lease', lease, 'lease'],
-    ['a member of custody gate', member, 'member'],
-    ['the arbiter', arbiter, 'arbiter'],
-    ['a question of another guard', question, 'question'],
-    ['the answer of another guard', answer, 'answer'],
-    ['the answer to a person’s command line', answerReply, 'answerReply'],
-  ])('%s has no field and no word that they do not know', (what, schema, name) => {
-    const found = wider(now(schema), released(name));
-    expect(found, stops(what, found)).toEqual([]);
-  });
-  // Guards write their own report: its readers are functions, which are upgraded first. New fields
-  // are theirs to add.
-  test('a report has no other word and no wider limit in a field that they know', () => {
-    const found = wider(now(nodeReport), { ...released('node'), additionalProperties: true });
-    expect(found, stops('the report of a node', found)).toEqual([]);
-  });
-});
+describe.each(releases)('%s', (release) => {
+  const then = sample<Record<string, Shape>>(release, 'schemas.json');
+  const released = (name: string): Shape => then[name] ?? {};
 
-describe('what the release wrote is taken still', () => {
-  test.each<[string, z.ZodType, string]>([
-    ['a lease', lease, 'lease'],
-    ['a report of a guard', nodeReport, 'node'],
-    ['a member of custody gate', member, 'member'],
-    ['the arbiter', arbiter, 'arbiter'],
-    ['a question of another guard', question, 'question'],
-    ['the answer of another guard', answer, 'answer'],
-    ['a person’s answer by the command line', answerRequest, 'answerRequest'],
-    ['the configuration of a guard', guardConfig, 'guardConfig'],
-    ['validators.yaml', validatorsFile, 'validatorsFile'],
-  ])('%s', (_, schema, name) => {
-    expect(wider(released(name), now(schema))).toEqual([]);
+  describe('what guards of the release read', () => {
+    test.each<[string, z.ZodType, string]>([
+      ['the lease', lease, 'lease'],
+      ['a member of custody gate', member, 'member'],
+      ['the arbiter', arbiter, 'arbiter'],
+      ['a question of another guard', question, 'question'],
+      ['the answer of another guard', answer, 'answer'],
+      ['the answer to a person’s command line', answerReply, 'answerReply'],
+    ])('%s has no field and no word that they do not know', (what, schema, name) => {
+      const found = wider(now(schema), released(name));
+      expect(found, stops(what, found)).toEqual([]);
+    });
+    // Guards write their own report: its readers are functions, which are upgraded first. New fields
+    // are theirs to add.
+    test('a report has no other word and no wider limit in a field that they know', () => {
+      const found = wider(now(nodeReport), { ...released('node'), additionalProperties: true });
+      expect(found, stops('the report of a node', found)).toEqual([]);
+    });
+  });
+
+  describe('what the release wrote is taken still', () => {
+    test.each<[string, z.ZodType, string]>([
+      ['a lease', lease, 'lease'],
+      ['a report of a guard', nodeReport, 'node'],
+      ['a member of custody gate', member, 'member'],
+      ['the arbiter', arbiter, 'arbiter'],
+      ['a question of another guard', question, 'question'],
+      ['the answer of another guard', answer, 'answer'],
+      ['a person’s answer by the command line', answerRequest, 'answerRequest'],
+      ['the configuration of a guard', guardConfig, 'guardConfig'],
+      ['validators.yaml', validatorsFile, 'validatorsFile'],
+    ])('%s', (_, schema, name) => {
+      expect(wider(released(name), now(schema))).toEqual([]);
+    });
   });
 });
 

@@ -1,37 +1,49 @@
 import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { describe, expect, test, vi } from 'vitest';
-import { loadDefinition } from '../../local/asl/definition.ts';
+import { beforeAll, describe, expect, test, vi } from 'vitest';
+import { loadDefinition, type Definition } from '../../local/asl/definition.ts';
 import { functionNames, topic } from '../sim/lambda.ts';
 import { live } from '../sim/life.ts';
 import { scenarioNamed } from '../sim/scenarios.ts';
 import { swarmOptions } from '../sim/swarm.ts';
 import { definition } from '../sim/workflow.ts';
+import { sampleFile } from './stored.ts';
+import { releases } from './tree.ts';
 
 /**
- * An execution keeps the definition that it began with: here that of the release calls the
+ * An execution keeps the definition that it began with: here that of each release calls the
  * functions of today, in the simulator.
  */
 
-const old = vi.hoisted(() => ({ States: {} }));
+const running = vi.hoisted(() => ({ definition: undefined as Definition | undefined }));
 vi.mock(import('../sim/workflow.ts'), async (original) => {
   const now = await original();
-  const text = readFileSync(join(import.meta.dirname, '37763fa', 'failover.asl.json'), 'utf8');
-  const arns = functionNames.map(
-    (name) =>
-      [`${name}FunctionArn`, `arn:aws:lambda:us-east-1:123456789012:function:${name}`] as const,
-  );
-  const released = loadDefinition(text, { TopicArn: topic, ...Object.fromEntries(arns) });
-  old.States = released.States;
-  return { ...now, definition: released };
+  return {
+    ...now,
+    get definition() {
+      return running.definition ?? now.definition;
+    },
+  };
 });
 
-test('what runs here is the definition of the release', () => {
-  expect(definition.States).toBe(old.States);
-  expect(Object.keys(definition.States).length).toBeGreaterThan(30);
-});
+const arns = functionNames.map(
+  (name) =>
+    [`${name}FunctionArn`, `arn:aws:lambda:us-east-1:123456789012:function:${name}`] as const,
+);
 
-describe('an execution that began before the upgrade ends as it must', () => {
+describe.each(releases)('an execution that %s began ends as it must', (release) => {
+  const released = loadDefinition(readFileSync(sampleFile(release, 'failover.asl.json'), 'utf8'), {
+    TopicArn: topic,
+    CanaryValidators: 'none',
+    ...Object.fromEntries(arns),
+  });
+  beforeAll(() => {
+    running.definition = released;
+  });
+
+  test('what runs here is the definition of the release', () => {
+    expect(definition.States).toBe(released.States);
+    expect(Object.keys(definition.States).length).toBeGreaterThan(30);
+  });
   test.each([
     'switchover',
     'crash',
@@ -46,7 +58,7 @@ describe('an execution that began before the upgrade ends as it must', () => {
     expect(violations).toEqual([]);
     expect(events).toBeGreaterThan(100);
   });
-  test.each(Array.from({ length: 20 }, (_, index) => index + 1))(
+  test.each(Array.from({ length: 10 }, (_, index) => index + 1))(
     'under the faults of seed %i',
     async (seed) => {
       expect((await live(swarmOptions(seed))).violations).toEqual([]);

@@ -1,9 +1,34 @@
-import { readFileSync } from 'node:fs';
+import { PutItemCommand, type AttributeValue, type DynamoDBClient } from '@aws-sdk/client-dynamodb';
+import { mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { released } from './tree.ts';
+import { tagDisk } from '../../runtime/tag.ts';
+import type { Release } from './tree.ts';
 
-/** What the release left behind, as `make.ts` took it. */
+/** What a release left behind, as `make.ts` took it. */
 
-export const sampleFile = (name: string): string => join(import.meta.dirname, released, name);
-export const sample = <T>(name: string): T =>
-  JSON.parse(readFileSync(sampleFile(name), 'utf8')) as T;
+export const sampleFile = (release: Release, name: string): string =>
+  join(import.meta.dirname, release, name);
+export const sample = <T>(release: Release, name: string): T =>
+  JSON.parse(readFileSync(sampleFile(release, name), 'utf8')) as T;
+
+/** Writes the release's items into the table `baton`. */
+export const restoreItems = async (client: DynamoDBClient, release: Release): Promise<void> => {
+  for (const item of sample<Record<string, AttributeValue>[]>(release, 'items.json')) {
+    await client.send(new PutItemCommand({ TableName: 'baton', Item: item }));
+  }
+};
+
+/** The text of each file of a guard's state folder. Null is a tag (runtime/tag.ts). */
+export type StoredFolder = Readonly<Record<string, string | null>>;
+
+/** A tag's name ends in the time at which it was made: with the stored one it would be a copy. */
+export const restoreFolder = (folder: string, files: StoredFolder): void => {
+  mkdirSync(folder, { recursive: true, mode: 0o700 });
+  for (const [name, text] of Object.entries(files)) {
+    const path = join(folder, name);
+    if (text === null) {
+      mkdirSync(path);
+      renameSync(path, path.replace(/[^@]+$/, tagDisk.birthOf(path)));
+    } else writeFileSync(path, text, { mode: 0o600 });
+  }
+};

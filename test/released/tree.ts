@@ -10,12 +10,17 @@ import { dirname, join } from 'node:path';
 const root = join(import.meta.dirname, '..', '..');
 
 /**
- * What counts as released: everything that was stored with it, and that uses it, goes on working.
+ * The released commits, oldest first. Everything that was stored with one, and that uses one, goes
+ * on working.
  */
-export const released = '37763fa';
+export const releases = ['37763fa', '0f1f427'] as const;
+export type Release = (typeof releases)[number];
+
+/** The first release. */
+export const [released] = releases;
 
 /** @returns its folder. @throws Error when the history does not reach that far. */
-export const releasedTree = (commit = released): string => {
+export const releasedTree = (commit: Release = released): string => {
   const folder = join(root, '.cache', 'released', commit);
   if (existsSync(folder)) return folder;
   const git = (...args: string[]): Buffer =>

@@ -1,0 +1,91 @@
+import { stringify } from 'yaml';
+import { describe, expect, test } from 'vitest';
+import { validatorId } from '../../core/safety/ids.ts';
+import { client, file, records, set, statement, useCli } from '../support/cli-bench.ts';
+import { startStack, type StoredKeys } from './stack.ts';
+import { restoreItems, sample, sampleFile } from './stored.ts';
+import { releases } from './tree.ts';
+
+/** Today's commands go on from what a release has stored. */
+
+useCli();
+
+const openStack = async (release: (typeof releases)[number]) => {
+  await restoreItems(client, release);
+  return startStack(sample<StoredKeys>(release, 'keys.json'));
+};
+const succeeded = { exitCode: 0, text: expect.any(String) as string };
+
+test.each(releases)(
+  'the validators of %s can be changed and keep their leases',
+  async (release) => {
+    const { baton, context } = await openStack(release);
+    const fleet = await records().readFleet();
+    const readLeases = () => Promise.all(fleet.map((id) => context.lease.read(id)));
+    const leases = await readLeases();
+    const stored = await Promise.all(fleet.map((id) => records().readConfig(id)));
+    const validators = stored.map((item) => ({
+      ...item?.config,
+      policy: { ...item?.config.policy, maxPerDay: 9 },
+    }));
+    const path = file('validators.yaml', stringify({ version: 1, validators }));
+    expect(await baton('apply', path, '--yes')).toEqual(succeeded);
+    for (const id of fleet)
+      expect((await records().readConfig(id))?.config.policy.maxPerDay).toBe(9);
+    expect(await readLeases()).toEqual(leases);
+  },
+);
+
+describe('what 0f1f427 added', () => {
+  const release = '0f1f427';
+  const carried = validatorId.parse('carried');
+
+  test('undo restores the configuration before the last change', async () => {
+    const { baton } = await openStack(release);
+    const id = validatorId.parse('changed');
+    const before = await records().past.before(id, (await records().readConfig(id))?.hash ?? '');
+    expect(before).toBeDefined();
+    expect(await baton('undo', id, '--yes')).toEqual(succeeded);
+    expect((await records().readConfig(id))?.config).toEqual(before);
+  });
+
+  test('undo brings a retired validator back', async () => {
+    const { baton } = await openStack(release);
+    expect(await baton('undo', 'retired', '--yes')).toEqual(succeeded);
+    expect(await records().readFleet()).toContain('retired');
+  });
+
+  test('an exported validator stays retired', async () => {
+    const { baton } = await openStack(release);
+    expect((await baton('undo', carried, '--yes')).text).toContain('ValidatorRetired');
+    expect(await records().readConfig(carried)).toBeUndefined();
+  });
+
+  test('an exported key enrols in the other stack, above its watermark', async () => {
+    const { otherStack, plain } = sample<Required<StoredKeys>>(release, 'keys.json');
+    const { vault } = sample<{ vault: { publicKey: string; watermark: { height: number } } }>(
+      release,
+      'exported-key.json',
+    );
+    const { baton, context } = await startStack(otherStack);
+    const node = 'i-0ceda00000000003';
+    const validator = {
+      id: carried,
+      chain: { kind: 'cometbft', chainId: 'carried', publicKey: vault.publicKey },
+      holder: 'cedar',
+      nodes: [
+        { name: 'cedar', id: node, principal: `arn:aws:sts::222222222222:assumed-role/n/${node}` },
+      ],
+      vantages: [1, 2].map((port) => ({ name: `v${port}`, url: `http://127.0.0.1:${port}` })),
+      policy: { mode: 'watch', approvers: ['role/baton-approver'] },
+    };
+    const path = file('validators.yaml', stringify({ version: 1, validators: [validator] }));
+    set({ head: vault.watermark.height - 10 });
+    expect(await baton('import-key', sampleFile(release, 'exported-key.json'))).toEqual(succeeded);
+    expect(await baton('apply', path, '--yes', '--attest', statement)).toEqual(succeeded);
+    const { sealed, watermark } = (await context.lease.read(carried)) ?? {};
+    expect(watermark).toEqual(vault.watermark);
+    const key = sealed && (await context.keys.open({ sealed, validator: carried }));
+    expect(key?.toString('base64')).toBe(plain[carried]);
+  });
+});
