@@ -1,16 +1,16 @@
-import { stringify } from 'yaml';
 import { describe, expect, test } from 'vitest';
+import { stringify } from 'yaml';
 import { validatorId } from '../../core/safety/ids.ts';
 import { client, file, records, set, statement, useCli } from '../support/cli-bench.ts';
 import { startStack, type StoredKeys } from './stack.ts';
 import { restoreItems, sample, sampleFile } from './stored.ts';
-import { releases } from './tree.ts';
+import { releases, type Release } from './tree.ts';
 
 /** Today's commands go on from what a release has stored. */
 
 useCli();
 
-const openStack = async (release: (typeof releases)[number]) => {
+const openStack = async (release: Release) => {
   await restoreItems(client, release);
   return startStack(sample<StoredKeys>(release, 'keys.json'));
 };
@@ -35,6 +35,27 @@ test.each(releases)(
     expect(await readLeases()).toEqual(leases);
   },
 );
+
+test.each([
+  ['37763fa', 'hub'],
+  ['0f1f427', 'hub'],
+  ['0f1f427', 'changed'],
+  ['0f1f427', 'retired'],
+  ['0f1f427', 'carried'],
+] as const)('the key that %s stored for %s enrols under no second id', async (release, name) => {
+  const { baton, context } = await openStack(release);
+  const id = validatorId.parse(name);
+  const stored = (await records().readConfig(id)) ?? (await records().past.retirement(id));
+  const renamed = { ...stored?.config, id: validatorId.parse('renamed') };
+  const path = file('validators.yaml', stringify({ version: 1, validators: [renamed] }));
+  const { plain } = sample<StoredKeys>(release, 'keys.json');
+  const key = file('key', Buffer.from(plain[name] ?? '', 'base64'));
+  expect(await baton('seal', renamed.id, '--key-file', key, '--file', path)).toEqual(succeeded);
+  const { text } = await baton('apply', path, '--yes', '--attest', statement);
+  expect(text).toMatch(new RegExp(`KeyInUse.*${name}`));
+  expect(await records().readConfig(renamed.id)).toBeUndefined();
+  expect(await context.lease.read(renamed.id)).toBeUndefined();
+});
 
 describe('what 0f1f427 added', () => {
   const release = '0f1f427';
