@@ -3905,6 +3905,7 @@ Resources:
               ForAllValues:StringLike:
                 dynamodb:LeadingKeys:
                   - member#${aws:PrincipalTag/baton-validator}#${aws:PrincipalTag/baton-node}
+                  - member#${aws:PrincipalTag/baton-validator}#${aws:PrincipalTag/baton-node}#table
                   - arbiter#${aws:PrincipalTag/baton-validator}
                   - arbiter#${aws:PrincipalTag/baton-validator}#*
               'Null': { dynamodb:LeadingKeys: 'false', aws:PrincipalTag/baton-validator: 'false', aws:PrincipalTag/baton-node: 'false' }
@@ -3932,6 +3933,7 @@ Resources:
               ForAllValues:StringLike:
                 dynamodb:LeadingKeys:
                   - member#${aws:PrincipalTag/baton-validator-2}#${aws:PrincipalTag/baton-node}
+                  - member#${aws:PrincipalTag/baton-validator-2}#${aws:PrincipalTag/baton-node}#table
                   - arbiter#${aws:PrincipalTag/baton-validator-2}
                   - arbiter#${aws:PrincipalTag/baton-validator-2}#*
               'Null': { dynamodb:LeadingKeys: 'false', aws:PrincipalTag/baton-validator-2: 'false', aws:PrincipalTag/baton-node: 'false' }
@@ -3959,6 +3961,7 @@ Resources:
               ForAllValues:StringLike:
                 dynamodb:LeadingKeys:
                   - member#${aws:PrincipalTag/baton-validator-3}#${aws:PrincipalTag/baton-node}
+                  - member#${aws:PrincipalTag/baton-validator-3}#${aws:PrincipalTag/baton-node}#table
                   - arbiter#${aws:PrincipalTag/baton-validator-3}
                   - arbiter#${aws:PrincipalTag/baton-validator-3}#*
               'Null': { dynamodb:LeadingKeys: 'false', aws:PrincipalTag/baton-validator-3: 'false', aws:PrincipalTag/baton-node: 'false' }
@@ -3986,6 +3989,7 @@ Resources:
               ForAllValues:StringLike:
                 dynamodb:LeadingKeys:
                   - member#${aws:PrincipalTag/baton-validator-4}#${aws:PrincipalTag/baton-node}
+                  - member#${aws:PrincipalTag/baton-validator-4}#${aws:PrincipalTag/baton-node}#table
                   - arbiter#${aws:PrincipalTag/baton-validator-4}
                   - arbiter#${aws:PrincipalTag/baton-validator-4}#*
               'Null': { dynamodb:LeadingKeys: 'false', aws:PrincipalTag/baton-validator-4: 'false', aws:PrincipalTag/baton-node: 'false' }

@@ -17,6 +17,7 @@ import {
   type DutyClaim,
   type Lane,
   type Opening,
+  type Raising,
   type Unknown,
 } from '../core/safety/arbiter.ts';
 import type { ValidatorId } from '../core/safety/ids.ts';
@@ -29,6 +30,7 @@ import { withSignal } from './signal.ts';
  * The arbiter in DynamoDB. Every change is one conditional UpdateItem of one item:
  *
  *     open    there is no item                     claim   open, and the watermark lies below the duty         close   open
+ *     raise   open, and the version that was read
  *
  *     accepted ──▶ done, won          refused ──▶ judged by core/safety/arbiter.ts from the item as it stands (ALL_OLD)
  *     no answer, or an item that cannot be trusted ──▶ unknown: nothing leaves, and the same write may be sent again
@@ -138,6 +140,23 @@ export const compileClaim = (
   );
 };
 
+export const compileRaising = (
+  { validator, lane, attempt, version, watermark: raised }: Raising,
+  table: string,
+): UpdateItemCommandInput =>
+  compile(
+    {
+      place: { validator, lane },
+      set: { watermark: raised, claimed: null, attempt },
+      condition: {
+        text: '#phase = :open AND #version = :seen',
+        names: ['phase'],
+        values: { open: 'open', seen: version },
+      },
+    },
+    table,
+  );
+
 export const compileClosing = (
   { validator, lane, attempt }: Closing,
   table: string,
@@ -208,6 +227,19 @@ export class ArbiterStore {
       return { outcome: 'unknown', cause: new Error('the answer holds another claim') };
     }
     return { outcome: 'won', item: answer.item, claimed: judged.claimed };
+  }
+
+  /** Raises the watermark of a restored arbiter. Never throws: an error is `unknown`. */
+  async raise(raising: Raising, signal?: AbortSignal): Promise<ArbiterOutcome | Unknown> {
+    const write = () => {
+      parseWith(watermark, raising.watermark, mine('Raise'));
+      return compileRaising(raising, this.#table.table);
+    };
+    const answer = await this.#send(raising, write, signal);
+    if (answer.outcome === 'unknown') return answer;
+    return answer.accepted
+      ? { outcome: 'done', item: answer.item, earlier: false }
+      : { outcome: 'refused', found: answer.item };
   }
 
   /** Closes it for ever: a fence for all signers at once. Never throws: trouble is `unknown`. */

@@ -1,7 +1,11 @@
 import { member, type Member, type MemberOver } from '../core/guard/member.ts';
 import { parseWith } from '../core/parse.ts';
 import type { NodeId, ValidatorId } from '../core/safety/ids.ts';
+import { memberAdmission, type MemberAdmission } from '../core/safety/member-table.ts';
 import { absent, keyOf, putItem, readParsed, type Table } from './items.ts';
+
+const admissionKey = (validator: ValidatorId, node: NodeId): string =>
+  `${keyOf.member(validator, node)}#table`;
 
 /** Who signs for a validator of custody `gate`: one item per node. */
 export class MemberStore {
@@ -17,6 +21,24 @@ export class MemberStore {
       validator,
       node,
     });
+  }
+
+  /** A consistent read. @throws as `read`. */
+  readAdmission(
+    validator: ValidatorId,
+    node: NodeId,
+    signal?: AbortSignal,
+  ): Promise<MemberAdmission | undefined> {
+    return readParsed(this.#table, admissionKey(validator, node), memberAdmission, signal);
+  }
+
+  /** @throws BatonError LeaseUnreachable. */
+  async writeAdmission(
+    validator: ValidatorId,
+    node: NodeId,
+    admission: MemberAdmission,
+  ): Promise<void> {
+    await putItem(this.#table, admissionKey(validator, node), admission, null);
   }
 
   /**

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import * as z from 'zod';
 import { addMs, durationMs, steadyMs, type Clock, type SteadyMs } from '../core/safety/time.ts';
 import { replaceDurably } from '../runtime/durable.ts';
+import type { Disk } from './watermark-file.ts';
 
 /**
  * How many writes the arbiter has shown, by lane, for the next life of this signer: one that shows
@@ -13,16 +14,28 @@ import { replaceDurably } from '../runtime/durable.ts';
 const everyMs = durationMs(60_000);
 const counts = z.record(z.string().max(120), z.number().int().min(1));
 
+const fileIn = (stateDir: string): string => join(stateDir, 'arbiter.json');
+
+/** The counts of one table mean nothing in another. Call it before the signer's first claim. */
+export const forgetArbiter = (stateDir: string, disk: Pick<Disk, 'rmSync'>): void => {
+  disk.rmSync(fileIn(stateDir), { force: true });
+};
+
 export class ArbiterMemory {
   readonly #file: string;
   readonly #clock: Pick<Clock, 'steadyMs'>;
-  readonly #seen: Map<string, number>;
+  #loaded: Map<string, number> | undefined;
   #nextMs: SteadyMs = steadyMs(0);
 
   constructor(of: { readonly stateDir: string; readonly clock: Pick<Clock, 'steadyMs'> }) {
-    this.#file = join(of.stateDir, 'arbiter.json');
+    this.#file = fileIn(of.stateDir);
     this.#clock = of.clock;
-    this.#seen = this.#load();
+  }
+
+  /** Loaded at first use, so that `forgetArbiter` still takes effect after the driver is built. */
+  get #seen(): Map<string, number> {
+    this.#loaded ??= this.#load();
+    return this.#loaded;
   }
 
   #load(): Map<string, number> {

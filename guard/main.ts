@@ -17,6 +17,7 @@ import { timingArithmetic } from '../core/config/check-timing.ts';
 import { BatonError } from '../core/errors.ts';
 import type { ClientSeen } from '../core/guard/client.ts';
 import type { NodeReport } from '../core/safety/report.ts';
+import type { TableFacts } from '../core/safety/table-identity.ts';
 import { durationMs } from '../core/safety/time.ts';
 import { randomHex, systemClock } from '../runtime/clock.ts';
 import { answerOf } from './check.ts';
@@ -28,6 +29,7 @@ import { lockGuard } from './lock.ts';
 import { thisMachine } from './machine-facts.ts';
 import { MemberGuard } from './member-guard.ts';
 import { memberKeyOf } from './member-key.ts';
+import { MemberTable } from './member-table.ts';
 import { privateKeyOf } from './peers/config.ts';
 import { Peers } from './peers/peers.ts';
 import { isDrill, refuseUnsafe } from './preflight.ts';
@@ -95,7 +97,7 @@ type Runs = Pick<Guard, 'run'>;
  * What the guard of either custody stands on.
  * @param startAnew ends this guard, and systemd starts the next.
  */
-const partsOf = (config: GuardConfig, notify: ServiceNotify, startAnew?: () => void) => {
+const partsOf = (config: GuardConfig, notify: ServiceNotify, startAnew: () => void) => {
   const region = regionOf(config);
   const caller = credentialsOf(config, region, say);
   const table = {
@@ -116,8 +118,21 @@ const partsOf = (config: GuardConfig, notify: ServiceNotify, startAnew?: () => v
     },
   });
   const timeout = (): AbortSignal => systemClock.timeout(config.timing.readTimeoutMs);
-  const tell = (id: string): Promise<void> =>
-    records.writeRest(config, { table: id, term: termSeen(stateDir) }, timeout());
+  const identity = (): Promise<TableFacts | null> => new TableCheck(table).identity(timeout());
+  const members = new MemberStore(table);
+  const memberTable = new MemberTable({
+    stateDir,
+    timing: config.timing,
+    clock: systemClock,
+    identity,
+    readMember: (signal) => members.read(config.validator, config.node, signal),
+    readAdmission: (signal) => members.readAdmission(config.validator, config.node, signal),
+    onReplaced: startAnew,
+  });
+  const tell = async (id: string): Promise<void> => {
+    if (config.custody === 'gate') await memberTable.requireRecorded(id, timeout());
+    await records.writeRest(config, { table: id, term: termSeen(stateDir) }, timeout());
+  };
   const unit = openUnit(config);
   const signingUnit = isGuardSigner(config) ? undefined : unit;
   const reporter = new Reporter({
@@ -139,13 +154,12 @@ const partsOf = (config: GuardConfig, notify: ServiceNotify, startAnew?: () => v
       return systemClock.sleep(durationMs(500), signal);
     },
     timeout,
-    home: () =>
-      homeOf({ stateDir, say, identity: () => new TableCheck(table).identity(timeout()), tell }),
+    home: () => homeOf({ stateDir, say, identity, tell }),
     // With custody gate there is none.
     readLease: async (signal) =>
       config.custody === 'gate' ? undefined : lease.read(config.validator, signal),
     termSeen: () => termSeen(stateDir),
-    ...(startAnew ? { onWentBack: startAnew } : {}),
+    onWentBack: startAnew,
   });
   const withClientWatch = (guard: Runs): Runs => ({
     run: async (signal) => {
@@ -170,6 +184,7 @@ const partsOf = (config: GuardConfig, notify: ServiceNotify, startAnew?: () => v
     watchdog,
     reporter,
     ring,
+    memberTable,
     withClientWatch,
     unit,
     signingUnit,
@@ -243,15 +258,16 @@ const memberGuardOf = (
   {
     driverOf,
     publicKey,
-  }: { driverOf: (options: MemberDriverOptions) => MemberDriver; publicKey: string | null },
+    startAnew,
+  }: {
+    driverOf: (options: MemberDriverOptions) => MemberDriver;
+    publicKey: string | null;
+    startAnew: () => void;
+  },
 ): Runs => {
-  const { caller, table, keys, state, watchdog, reporter, withClientWatch, unit } = partsOf(
-    config,
-    notify,
-  );
+  const { caller, table, keys, state, watchdog, reporter, memberTable, withClientWatch, unit } =
+    partsOf(config, notify, startAnew);
   const arbiter = new ArbiterStore(table);
-  const members = new MemberStore(table);
-  const { validator, node } = config;
   const guard = new MemberGuard({
     config,
     clock: systemClock,
@@ -262,13 +278,13 @@ const memberGuardOf = (
         config,
         state,
         clock: systemClock,
-        maySign,
+        maySign: () => maySign() && memberTable.isCurrent(),
         unitUid: () => unit.uid(config.unit),
         claim: (claim, signal) => arbiter.claim(claim, signal),
         look: ({ validator: of, lane }, signal) => arbiter.read(of, signal, lane),
         restart: () => unit.restart(config.unit),
       }),
-    readMember: (signal) => members.read(validator, node, signal),
+    readMember: (signal) => memberTable.read(signal),
     openKey: memberKeyOf({ config, keys, publicKey, caller }),
     onCycle: (loop) => {
       watchdog.beat(loop);
@@ -303,7 +319,7 @@ const guardFor = async (
   if (config.custody === 'gate' && chain.memberDriver) {
     const driverOf = await chain.memberDriver();
     const publicKey = chain.publicKeyOf(config.chain);
-    return memberGuardOf(config, notify, { driverOf, publicKey });
+    return memberGuardOf(config, notify, { driverOf, publicKey, startAnew });
   }
   const createDriver = await chain.driver();
   const run = isDrill(config, process.env['BATON_ROOT'])

@@ -2,6 +2,7 @@ import { describe, expect, test } from 'vitest';
 import type { Health } from '../chains/driver.ts';
 import type { MemberDriver, MemberKey } from '../chains/member-driver.ts';
 import { kmsKeyArn } from '../core/config/kms-key.ts';
+import { BatonError } from '../core/errors.ts';
 import type { Member } from '../core/guard/member.ts';
 import { durationMs } from '../core/safety/time.ts';
 import { timing } from '../core/safety/timing.ts';
@@ -62,6 +63,7 @@ interface Bench {
   readonly driver: TestDriver;
   member: Member | undefined;
   reachable: boolean;
+  refusal?: BatonError | undefined;
   opens: number;
   failOpen: boolean;
   openMs: number;
@@ -108,6 +110,7 @@ const withGuard = async (act: (bench: Bench) => Promise<void>): Promise<Bench> =
     reporter,
     readMember: async () => {
       if (!bench.reachable) throw new TypeError('no table');
+      if (bench.refusal) throw bench.refusal;
       return bench.member;
     },
     openKey: async ({ sealed }) => {
@@ -162,6 +165,20 @@ describe('a member', () => {
       await bench.during(600_000);
       expect(signs(bench)).toBe(true);
       expect(bench.said.at(-1)).toBe('Its membership cannot be read (TypeError).');
+    });
+  });
+  test('whose membership is void drops its key, and reports why until it is valid again', async () => {
+    await withGuard(async (bench) => {
+      await bench.during(1_500);
+      bench.refusal = new BatonError('TableReplaced', 'it is void.', { fix: 'baton gate add' });
+      await bench.during(4_000);
+      expect(signs(bench)).toBe(false);
+      expect(bench.driver.log.at(-1)).toBe('demote');
+      expect(bench.reporter.distress).toBe('TableReplaced: it is void. Next: baton gate add');
+      bench.refusal = undefined;
+      await bench.during(4_000);
+      expect(signs(bench)).toBe(true);
+      expect(bench.reporter.distress).toBe(null);
     });
   });
   test.each<[string, (bench: Bench) => void]>([

@@ -1,5 +1,6 @@
 import type { Health } from '../chains/driver.ts';
 import type { MemberDriver, MemberKey } from '../chains/member-driver.ts';
+import { BatonError } from '../core/errors.ts';
 import { mayAsk, type Member } from '../core/guard/member.ts';
 import { reportEveryMs } from '../core/guard/pace.ts';
 import { durationMs, elapsedMs, type Clock } from '../core/safety/time.ts';
@@ -21,7 +22,10 @@ const longestActionMs = 60_000;
 export interface MemberGuardOptions {
   readonly config: Pick<GuardConfig, 'validator' | 'node' | 'timing'>;
   readonly clock: Clock;
-  /** A consistent read; rejects when the table gives no answer in time. */
+  /**
+   * A consistent read; rejects when the table gives no answer in time. TableReplaced and
+   * GuardRefused mean that this node must not sign.
+   */
   readonly readMember: (signal: AbortSignal) => Promise<Member | undefined>;
   /** The key of a member, which is wiped once the driver has it, or the way to it. */
   readonly openKey: (member: Member, signal: AbortSignal) => Promise<MemberKey>;
@@ -43,6 +47,8 @@ export class MemberGuard {
   #member: number | null = null;
   /** The version of the membership whose key is loaded. */
   #held: number | null = null;
+  /** Why the last refused read gave no membership. */
+  #refusal: string | null = null;
   #said = '';
 
   constructor(options: MemberGuardOptions) {
@@ -91,15 +97,29 @@ export class MemberGuard {
         );
         if (!signal.aborted) this.#take(found, signal);
       } catch (error) {
-        // The key stays: whether it signs is for the arbiter to say.
-        if (!signal.aborted) this.#say(`Its membership cannot be read (${(error as Error).name}).`);
+        if (!signal.aborted) this.#onReadError(error);
       }
       onCycle?.('read');
       await clock.sleep(config.timing.pollMs, signal).catch(() => undefined);
     }
   }
 
+  #onReadError(error: unknown): void {
+    if (!(error instanceof BatonError) || !['TableReplaced', 'GuardRefused'].includes(error.code)) {
+      // The key stays: whether it signs is for the arbiter to say.
+      this.#say(`Its membership cannot be read (${(error as Error).name}).`);
+      return;
+    }
+    this.#member = null;
+    if (this.#held !== null) this.#drop();
+    this.#refusal = `${error.code}: ${error.message} Next: ${error.fix}`.slice(0, 500);
+    this.#options.reporter.distress = this.#refusal;
+    this.#say(this.#refusal);
+  }
+
   #take(found: Member | undefined, signal: AbortSignal): void {
+    const { reporter } = this.#options;
+    if (reporter.distress === this.#refusal) reporter.distress = null;
     const member = found && mayAsk(found) ? found : null;
     this.#member = member?.version ?? null;
     if (this.#held !== null && this.#held !== this.#member) {
@@ -184,7 +204,7 @@ export class MemberGuard {
       reporter.health = health;
       // The next read opens it anew, from what the disk holds.
       if (health.stalled === true && this.#held !== null) this.#drop();
-      const now = `${this.#held ?? ''} ${health.synced} ${health.distress ?? ''}`;
+      const now = `${this.#held ?? ''} ${health.synced} ${health.distress ?? ''} ${reporter.distress ?? ''}`;
       if (
         now !== last ||
         elapsedMs(lastMs, clock.steadyMs()) >=

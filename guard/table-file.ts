@@ -23,9 +23,10 @@ const nowhere: HomeTable = { moved: false, settle: async () => undefined };
 /** Beside `writer.json`, which earlier guards read strictly. */
 const fileOf = (stateDir: string): string => join(stateDir, 'table');
 
-const keptIn = (file: string, disk: Disk): string | null => {
+/** The table that the previous guard on this disk used, if it recorded one. */
+export const readLastTable = (stateDir: string, disk: Disk): string | null => {
   try {
-    return disk.readFileSync(file, 'utf8').trim();
+    return disk.readFileSync(fileOf(stateDir), 'utf8').trim();
   } catch {
     return null;
   }
@@ -53,7 +54,7 @@ export const homeOf = async (of: {
   }
   const file = fileOf(stateDir);
   const { id, restored } = facts;
-  let kept = keptIn(file, disk);
+  let kept = readLastTable(stateDir, disk);
   // A new disk, or one of an earlier build, names no table. In a restored table it counts as moved.
   const moved = kept === null ? restored !== null : kept !== id;
   if (moved) {

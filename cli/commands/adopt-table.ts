@@ -1,8 +1,10 @@
 import { restoredText } from '../../aws/table.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
+import { mayAsk } from '../../core/guard/member.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import type { Lease } from '../../core/safety/lease.ts';
+import { isAdmitted, needsAdoption, reportsVoid } from '../../core/safety/member-table.ts';
 import {
   adoptedHere,
   placeOf,
@@ -12,11 +14,15 @@ import {
   type TableFacts,
 } from '../../core/safety/table-identity.ts';
 import { durationMs } from '../../core/safety/time.ts';
+import { dutyOf } from '../../core/safety/watermark.ts';
 import { readPlaced } from '../../readers/table-identity.ts';
+import { requireIdentity } from '../adopted-table.ts';
+import { readWhole } from '../arbiter-lanes.ts';
 import { nodeLabel, type Context } from '../context.ts';
 import { exitCodes } from '../exit-codes.ts';
 import type { Answer } from '../output.ts';
 import { changesOf } from '../plan/changes.ts';
+import { raiseArbiter } from '../raise-arbiter.ts';
 import { wordsFor } from '../stated.ts';
 
 /**
@@ -37,19 +43,12 @@ interface ValidatorInTable {
   readonly config: ValidatorConfig;
   readonly lease: Lease | undefined;
   readonly reports: Readonly<Record<string, PlacedReport | undefined>>;
+  /** Custody `gate`: the nodes whose membership is void in this table. */
+  readonly voidMembers: readonly ValidatorConfig['nodes'][number][];
 }
 
 const readMs = durationMs(10_000);
 const shortestStatement = 20;
-
-/** @throws BatonError LeaseUnreachable. */
-const needFacts = async (context: Context): Promise<TableFacts> => {
-  const facts = await context.tableCheck.identity(context.clock.timeout(readMs));
-  if (facts) return facts;
-  throw new BatonError('LeaseUnreachable', 'DynamoDB did not report the id of the table', {
-    fix: 'Check that you may call dynamodb:DescribeTable on it, then run it again.',
-  });
-};
 
 interface ConfigsToAdopt {
   readonly configs: readonly ValidatorConfig[];
@@ -73,9 +72,7 @@ const heldAgainst = async (context: Context, file: string): Promise<ConfigsToAdo
   }
   const later = changes.filter(({ kind }) => kind === 'enrol').map(({ config }) => config.id);
   return {
-    configs: changes
-      .filter(({ kind, config }) => kind === 'unchanged' && config.custody === 'release')
-      .map(({ config }) => config),
+    configs: changes.filter(({ kind }) => kind === 'unchanged').map(({ config }) => config),
     others: [
       ...later.map(
         (id) =>
@@ -89,14 +86,28 @@ const heldAgainst = async (context: Context, file: string): Promise<ConfigsToAdo
   };
 };
 
-const readOne = async (context: Context, config: ValidatorConfig): Promise<ValidatorInTable> => {
+const readOne = async (
+  context: Context,
+  config: ValidatorConfig,
+  table: TableFacts,
+): Promise<ValidatorInTable> => {
   const signal = context.clock.timeout(readMs);
   const [lease, reports] = await Promise.all([
     context.lease.read(config.id, signal),
     readPlaced(context, config, signal),
   ]);
-  return { config, lease, reports };
+  const voidMembers = [];
+  for (const node of config.custody === 'gate' ? config.nodes : []) {
+    if (!mayAsk(await context.members.read(config.id, node.id, signal))) continue;
+    const admission = await context.members.readAdmission(config.id, node.id, signal);
+    if (!isAdmitted(table, admission) || reportsVoid(reports[node.id])) voidMembers.push(node);
+  }
+  return { config, lease, reports, voidMembers };
 };
+
+/** A closed arbiter signs nothing in either table, so there is nothing to adopt. */
+const isClosed = async (context: Context, config: ValidatorConfig): Promise<boolean> =>
+  config.custody === 'gate' && (await readWhole(context, config))?.phase === 'closed';
 
 /**
  * Everywhere this machine is a node.
@@ -198,16 +209,28 @@ interface AdoptionStatus {
   readonly next: string | null;
 }
 
+const findMissing = (nodes: AdoptionStatus['nodes']): string | undefined =>
+  nodes.find(({ place, without }) => place !== 'here' && !without)?.name;
+
 /**
  * The recorded active was given its term before the copy, and gives it up when its guard starts
  * here.
  */
 const nextOf = (
-  { config, lease, reports }: ValidatorInTable,
-  missing: string | undefined,
+  { config, lease, reports, voidMembers }: ValidatorInTable,
+  nodes: AdoptionStatus['nodes'],
+  file: string,
 ): string | null => {
+  const missing = findMissing(nodes);
   if (missing !== undefined) {
-    return `start the guard of ${missing} with this table, then: baton status ${config.id}`;
+    const then = config.custody === 'gate' ? `adopt-table ${file}` : `status ${config.id}`;
+    return `start the guard of ${missing} with this table, then: baton ${then}`;
+  }
+  const toAdd = voidMembers.filter(({ name }) =>
+    nodes.some((node) => node.name === name && !node.without),
+  );
+  if (toAdd.length > 0) {
+    return toAdd.map(({ name }) => `baton gate add ${config.id} ${name}`).join(' && ');
   }
   const gaveUp =
     lease !== undefined && (reports[lease.holder]?.relinquished?.term ?? 0) >= lease.term;
@@ -219,8 +242,7 @@ const nextOf = (
 
 const tellOne = (
   seen: ValidatorInTable,
-  table: TableFacts,
-  without: readonly Stated[],
+  { table, without, file }: { table: TableFacts; without: readonly Stated[]; file: string },
 ): AdoptionStatus => {
   const { config, reports } = seen;
   const nodes = config.nodes.map(({ id, name }) => ({
@@ -231,7 +253,7 @@ const tellOne = (
   return {
     validator: config.id,
     nodes,
-    next: nextOf(seen, nodes.find((one) => one.place !== 'here' && !one.without)?.name),
+    next: nextOf(seen, nodes, file),
   };
 };
 
@@ -255,10 +277,12 @@ export const adoptTable = async (
   file: string,
   options: AdoptOptions,
 ): Promise<Answer> => {
-  const table = await needFacts(context);
+  const table = await requireIdentity(context);
   const { configs, others } = await heldAgainst(context, file);
   const seen: ValidatorInTable[] = [];
-  for (const config of configs) seen.push(await readOne(context, config));
+  for (const config of configs) {
+    if (!(await isClosed(context, config))) seen.push(await readOne(context, config, table));
+  }
   const found = await context.tableCheck.adoption(context.clock.timeout(readMs));
   const before = adoptedHere(table, found);
   const by = await context.whoAmI();
@@ -271,8 +295,25 @@ export const adoptTable = async (
     ),
     ...added,
   ];
-  const validators = [...new Set([...(before?.validators ?? []), ...configs.map(({ id }) => id)])];
-  const told = seen.map((one) => tellOne(one, table, without));
+  const told = seen.map((one) => tellOne(one, { table, without, file }));
+  const unadopted = seen.filter(
+    ({ config: { id, custody, nodes }, reports }) =>
+      custody === 'gate' &&
+      needsAdoption({ validator: id, nodes, table, adoption: found, reports }),
+  );
+  // An arbiter's floor holds only if no member can still sign through the previous table.
+  const toRaise = unadopted.filter(({ config }) =>
+    told.some(
+      ({ validator, nodes }) => validator === config.id && findMissing(nodes) === undefined,
+    ),
+  );
+  const leased = seen.filter(({ config }) => config.custody === 'release');
+  const adopting = [...leased, ...toRaise].map(({ config }) => config.id);
+  const validators = [...new Set([...(before?.validators ?? []), ...adopting])];
+  const waiting = unadopted
+    .filter((validator) => !toRaise.includes(validator))
+    .map(({ config }) => `${config.id} is not adopted until each of its nodes uses this table.`);
+  const status = waiting.length > 0 ? { exitCode: exitCodes.refused } : {};
   const lines = [
     what,
     ...seen.flatMap((one, index) => linesOf(one, told[index] as AdoptionStatus)),
@@ -281,9 +322,11 @@ export const adoptTable = async (
   const json = { table: table.id, restored: table.restored !== null, validators: told };
   const known =
     added.length === 0 &&
+    toRaise.length === 0 &&
     (table.restored === null || validators.length === before?.validators.length);
-  if (known) {
-    return { lines: [...lines, 'There is nothing to adopt.'], json: { ...json, adopted: false } };
+  if (known || (waiting.length > 0 && adopting.length === 0 && added.length === 0)) {
+    const outcome = waiting.length > 0 ? waiting : ['There is nothing to adopt.'];
+    return { lines: [...lines, ...outcome], json: { ...json, adopted: false }, ...status };
   }
   for (const line of lines) context.output.progress(line);
   if (
@@ -297,6 +340,11 @@ export const adoptTable = async (
       json: { ...json, adopted: false },
       exitCode: exitCodes.refused,
     };
+  }
+  const raised: string[] = [];
+  for (const { config, reports } of toRaise) {
+    const floor = await raiseArbiter(context, config, Object.values(reports));
+    raised.push(`  ${config.id}: its arbiter allows nothing at or below ${dutyOf(floor)}.`);
   }
   if (
     !(await context.tableCheck.adopt(
@@ -313,7 +361,9 @@ export const adoptTable = async (
   );
   return {
     lines: [
-      `Adopted${configs.length === 0 ? '' : ` for ${configs.map(({ id }) => id).join(', ')}`}.`,
+      `Adopted${adopting.length === 0 ? '' : ` for ${adopting.join(', ')}`}.`,
+      ...raised,
+      ...waiting,
       ...next,
     ],
     json: { ...json, adopted: true },

@@ -3,9 +3,11 @@ import { BatonError } from '../../core/errors.ts';
 import { mayAsk, memberTerm, nextVersion, type Member } from '../../core/guard/member.ts';
 import type { Arbiter, Lane } from '../../core/safety/arbiter.ts';
 import { attemptId } from '../../core/safety/ids.ts';
+import { isAdmitted, reportsVoid } from '../../core/safety/member-table.ts';
 import type { NodeReport } from '../../core/safety/report.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { dutyOf } from '../../core/safety/watermark.ts';
+import { requireAdoptedTable } from '../adopted-table.ts';
 import { forEachLane, wholeOf, type WholeArbiter } from '../arbiter-lanes.ts';
 import { configOf, nodeLabel, parseValidator, type Context } from '../context.ts';
 import { checkKmsKey } from '../kms-key.ts';
@@ -19,7 +21,16 @@ import { farFloor } from '../plan/floors.ts';
 
 export type GateContext = Pick<
   Context,
-  'records' | 'arbiter' | 'chains' | 'members' | 'keys' | 'kmsKeys' | 'whoAmI' | 'clock' | 'confirm'
+  | 'records'
+  | 'arbiter'
+  | 'chains'
+  | 'members'
+  | 'keys'
+  | 'kmsKeys'
+  | 'whoAmI'
+  | 'clock'
+  | 'confirm'
+  | 'tableCheck'
 >;
 
 export const gateVerbs = ['show', 'add', 'remove', 'close'] as const;
@@ -184,10 +195,13 @@ const add = async (
       },
     );
   }
+  const { table, reports } = await requireAdoptedTable(context, config);
   const before = await context.members.read(config.id, node.id);
+  const admitted = isAdmitted(table, await context.members.readAdmission(config.id, node.id));
+  const isValid = mayAsk(before) && admitted && !reportsVoid(reports[node.id]);
   // The same kind of key as it has: from a sealed one to one in KMS, or to another there, a member
   // is written anew.
-  if (mayAsk(before) && before?.kmsKey === config.kmsKey) {
+  if (isValid && before?.kmsKey === config.kmsKey) {
     return {
       lines: [`${node.name} is a member of ${config.id} already.`],
       json: { validator: config.id, node: node.id, member: true },
@@ -207,6 +221,8 @@ const add = async (
     },
     before,
   );
+  // Last, so that the guard never takes the copied membership for a valid one.
+  if (!admitted) await context.members.writeAdmission(config.id, node.id, { table: table.id });
   const where = config.kmsKey === undefined ? 'opens the key' : 'looks at the key in KMS';
   return {
     lines: [
@@ -289,7 +305,9 @@ const close = async (
   config: ValidatorConfig,
   { yes }: GateOptions,
 ): Promise<Answer> => {
-  await arbiterOf(context, config);
+  const { phase } = await arbiterOf(context, config);
+  // Closing a copy stops no member of the previous table, and its watermark is not the last duty.
+  if (phase === 'open') await requireAdoptedTable(context, config);
   const sure =
     yes ||
     (await context.confirm(

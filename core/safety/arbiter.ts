@@ -7,7 +7,7 @@ import {
   type NodeId,
   type ValidatorId,
 } from './ids.ts';
-import { compare, covers, watermark, type Watermark, isSameMark } from './watermark.ts';
+import { compare, covers, highest, watermark, type Watermark, isSameMark } from './watermark.ts';
 
 /**
  * Custody `gate` (active-active): several nodes run signers for one validator, and every signature
@@ -99,6 +99,15 @@ export interface Closing {
   readonly validator: ValidatorId;
   readonly lane?: Lane | undefined;
   readonly attempt: AttemptId;
+}
+
+/** One conditional write: the item must be open, and still have this version. */
+export interface Raising {
+  readonly validator: ValidatorId;
+  readonly lane?: Lane | undefined;
+  readonly attempt: AttemptId;
+  readonly version: number;
+  readonly watermark: Watermark;
 }
 
 /** What became of a claim. Only `won` and `repeat` carry a signature that may leave. */
@@ -193,6 +202,33 @@ export const applyOpening = (found: Arbiter | undefined, opening: Opening): Arbi
     },
     earlier: false,
   };
+};
+
+/** The write that lifts a restored arbiter to a floor; null if it allows no claim below it. */
+export const planRaising = (
+  found: Arbiter | undefined,
+  { floor, attempt }: Pick<Opening, 'floor' | 'attempt'>,
+): Raising | null => {
+  if (found?.phase !== 'open' || covers(found.watermark, floor)) return null;
+  const { validator, version } = found;
+  const raised = highest(found.watermark, floor) ?? floor;
+  return { validator, lane: found.lane, attempt, version, watermark: raised };
+};
+
+/** The stored signature is dropped: it belongs to the old watermark. */
+export const applyRaising = (found: Arbiter | undefined, raising: Raising): ArbiterOutcome => {
+  if (found?.phase !== 'open' || found.version !== raising.version) {
+    return { outcome: 'refused', found };
+  }
+  const { attempt, version } = raising;
+  const item = {
+    ...found,
+    watermark: raising.watermark,
+    claimed: null,
+    attempt,
+    version: version + 1,
+  };
+  return { outcome: 'done', item, earlier: false };
 };
 
 /** A refused closing: closed is closed, whoever did it. */

@@ -80,7 +80,8 @@ export interface TableStanding {
   readonly table: TableFacts;
   readonly adoption: Adoption | undefined;
   readonly reports: Readonly<Record<string, PlacedReport | undefined>>;
-  readonly lease: { readonly holder: NodeId; readonly releasedTerm: Term };
+  /** Custody `gate` has none. */
+  readonly lease: { readonly holder: NodeId; readonly releasedTerm: Term } | undefined;
   /**
    * The recorded active has relinquished this term, or still may, which shows that it reads this
    * table. No other proof shows that: a stopped guard could start again on the old table.
@@ -107,7 +108,7 @@ export const adoptCommand = 'baton adopt-table validators.yaml';
  * put back from a copy. Null when there is none.
  */
 const newerTerm = (
-  { holder, releasedTerm }: TableStanding['lease'],
+  { holder, releasedTerm }: NonNullable<TableStanding['lease']>,
   report: NodeReport | undefined,
 ): Term | null => {
   if (report?.armedTerm === undefined || report.node === holder) return null;
@@ -171,14 +172,14 @@ export const whyNotHere = (of: TableStanding): NotHere | null => {
     const report = reports[id];
     const place = placeOf(report, table);
     const mayShow =
-      relinquishes && id === lease.holder && report !== undefined && place === 'unknown';
+      relinquishes && id === lease?.holder && report !== undefined && place === 'unknown';
     if (place !== 'here' && !mayShow) {
       return {
         sentence: `${name} (${id}) is not known to rest on this table: ${tellPlace(report, place)}.`,
         next: adoptCommand,
       };
     }
-    const newer = newerTerm(lease, report);
+    const newer = lease ? newerTerm(lease, report) : null;
     if (newer !== null) {
       return {
         sentence: `${name} (${id}) held term ${newer}, of which this lease knows nothing: the lease was put back from a copy.`,

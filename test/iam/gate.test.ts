@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { compileClaim, compileClosing, compileOpening } from '../../aws/arbiter.ts';
+import { compileClaim, compileClosing, compileOpening, compileRaising } from '../../aws/arbiter.ts';
 import { toItem } from '../../aws/items.ts';
 import { claimOf } from '../../core/safety/arbiter.ts';
 import type { Call } from '../sim/clients.ts';
@@ -71,6 +71,12 @@ const calls: readonly (readonly [string, Who, string, object])[] = [
       get(`member#${v}#${amber}`),
     ],
     [
+      `a node reads its admission to a restored table (baton-validator${suffix})`,
+      tagged(suffix),
+      'GetItem',
+      get(`member#${v}#${amber}#table`),
+    ],
+    [
       `a node looks at the arbiter (baton-validator${suffix})`,
       tagged(suffix),
       'GetItem',
@@ -94,6 +100,18 @@ const calls: readonly (readonly [string, Who, string, object])[] = [
     custodian,
     'UpdateItem',
     compileOpening({ validator: v, lane: 'ablock', floor: duty, attempt: attempt('e') }, tableName),
+  ],
+  [
+    'a custodian raises a restored arbiter',
+    custodian,
+    'UpdateItem',
+    compileRaising({ validator: v, version: 1, watermark: duty, attempt: attempt('r') }, tableName),
+  ],
+  [
+    'a custodian admits a member to a restored table',
+    custodian,
+    'PutItem',
+    { TableName: tableName, Item: toItem({ pk: `${member.pk}#table`, table: 'copy' }) },
   ],
   [
     'a custodian closes',

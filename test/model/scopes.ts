@@ -7,6 +7,7 @@ import type { Model } from './explorer.ts';
 import { roundsToHeal } from './fence/heal.ts';
 import { fenceModel } from './fence/model.ts';
 import type { Assumption, Scope as FenceScope, World } from './fence/world.ts';
+import { memberTableModel, type MemberTableScope } from './member-table.ts';
 import { isVoteLost, neededModel, stepsToBlock, type NeededScope } from './needed.ts';
 import { tableModel, type TableScope } from './table.ts';
 import { watermarkModel, type WatermarkScope } from './watermark.ts';
@@ -96,6 +97,20 @@ const needed: Scope = {
   model: () => any(neededModel('needed', baseNeeded)),
   heal: (state) => (isVoteLost(state) ? 0 : stepsToBlock(state, baseNeeded)),
   most: tooMany,
+};
+const baseMemberTable: MemberTableScope = { heights: 2, maxVersion: 2, broken: null };
+const gateTable: Scope = {
+  name: 'gate-table',
+  about: 'active-active: the table is copied, and members move between both arbiters',
+  model: () => any(memberTableModel('gate-table', baseMemberTable)),
+  most: tooMany,
+};
+const memberTableBreaks: Readonly<Record<NonNullable<MemberTableScope['broken']>, string>> = {
+  'copied-member': 'a guard signs by a membership that was restored from a backup',
+  returns: 'a guard that returns to the previous table signs by its membership there',
+  unadopted: 'a member is added to a restored table that nobody has adopted',
+  'adopted-early': 'a restored table is adopted while a member still uses the previous one',
+  'not-raised': 'adoption leaves the restored arbiter where the backup had it',
 };
 const approval = (
   name: string,
@@ -232,6 +247,7 @@ export const scopes: readonly Scope[] = [
   ),
   watermark('watermark-three-nodes', 'the same with three nodes', { nodes: 3 }),
   needed,
+  gateTable,
   approval(
     'approval',
     'one approver: late, doubled, by the requester in another role, by a stranger',
@@ -425,6 +441,18 @@ export const controls: readonly Control[] = [
           ...baseTable,
           terms: 3,
           broken: broken as TableScope['broken'],
+        }),
+      ),
+    most: tooMany,
+  })),
+  ...Object.entries(memberTableBreaks).map(([broken, about]) => ({
+    name: `gate-table-${broken}`,
+    about,
+    model: () =>
+      any(
+        memberTableModel(`gate-table-${broken}`, {
+          ...baseMemberTable,
+          broken: broken as MemberTableScope['broken'],
         }),
       ),
     most: tooMany,

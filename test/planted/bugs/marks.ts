@@ -193,8 +193,8 @@ export const marksBugs: readonly Bug[] = [
     [
       {
         file: 'chains/arbiter-memory.ts',
-        find: 'this.#seen = this.#load();',
-        replace: 'this.#seen = new Map();',
+        find: 'this.#loaded ??= this.#load();',
+        replace: 'this.#loaded ??= new Map();',
       },
     ],
     'chains/arbiter-back.test.ts',

@@ -64,7 +64,7 @@ export const tableBugs: readonly Bug[] = [
     [
       {
         file,
-        find: "relinquishes && id === lease.holder && report !== undefined && place === 'unknown'",
+        find: "relinquishes && id === lease?.holder && report !== undefined && place === 'unknown'",
         replace: 'id === lease.holder',
       },
     ],

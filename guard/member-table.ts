@@ -1,0 +1,168 @@
+import { join } from 'node:path';
+import { forgetArbiter } from '../chains/arbiter-memory.ts';
+import { realDisk, type Disk } from '../chains/watermark-file.ts';
+import { BatonError } from '../core/errors.ts';
+import { mayAsk, type Member } from '../core/guard/member.ts';
+import {
+  arriveAt,
+  memberPlace,
+  whyVoid,
+  type MemberAdmission,
+  type MemberPlace,
+} from '../core/safety/member-table.ts';
+import { adoptCommand, type TableFacts } from '../core/safety/table-identity.ts';
+import { elapsedMs, type Clock, type SteadyMs } from '../core/safety/time.ts';
+import type { Timing } from '../core/safety/timing.ts';
+import { replaceDurably } from '../runtime/durable.ts';
+import { readLastTable } from './table-file.ts';
+
+/** Deleting a table and restoring it under the same name takes longer than this. */
+const minRestoreMs = 60_000;
+
+/** A file that cannot be read counts as naming another table. */
+const unknownPlace: MemberPlace = { table: 'unknown', voidVersion: 0 };
+
+export interface MemberTableOptions {
+  readonly stateDir: string;
+  readonly timing: Pick<Timing, 'pollMs'>;
+  readonly clock: Pick<Clock, 'steadyMs'>;
+  readonly readMember: (signal: AbortSignal) => Promise<Member | undefined>;
+  readonly readAdmission: (signal: AbortSignal) => Promise<MemberAdmission | undefined>;
+  /** Uncached; null if DynamoDB does not answer. */
+  readonly identity: (signal: AbortSignal) => Promise<TableFacts | null>;
+  /** The table was replaced under this guard, which must restart to report to the new one. */
+  readonly onReplaced: () => void;
+  readonly disk?: Disk;
+}
+
+/** Reads a node's membership, and refuses it unless it is valid in the table that returned it. */
+export class MemberTable {
+  readonly #options: MemberTableOptions;
+  readonly #file: string;
+  #place: MemberPlace | null;
+  /** The place came from the guard of an earlier release, or from nowhere. */
+  #isFirstRecord = false;
+  #table: TableFacts | null = null;
+  #admission: MemberAdmission | undefined;
+  /** When the last read from `#table` began; null once the table was missing or replaced. */
+  #readMs: SteadyMs | null = null;
+  #hasFailed = false;
+  #recordedTable: string | null = null;
+
+  constructor(options: MemberTableOptions) {
+    this.#options = options;
+    this.#file = join(options.stateDir, 'member-table.json');
+    this.#place = this.#loadPlace();
+  }
+
+  /** False while the table could have been replaced unnoticed: nothing may be signed then. */
+  isCurrent(): boolean {
+    const { clock, timing } = this.#options;
+    return (
+      this.#readMs !== null &&
+      elapsedMs(this.#readMs, clock.steadyMs()) < minRestoreMs + timing.pollMs
+    );
+  }
+
+  /**
+   * Call it before reporting that the guard uses this table. Once the disk names it, a return to
+   * the previous table voids the membership there.
+   * @throws unless the disk names it.
+   */
+  async requireRecorded(table: string, signal: AbortSignal): Promise<void> {
+    if (this.#recordedTable === null) await this.read(signal).catch(() => undefined);
+    if (this.#recordedTable !== table) throw new Error(`table ${table} is not recorded on disk`);
+  }
+
+  /**
+   * @throws BatonError TableReplaced for a void membership, GuardRefused if the table cannot be
+   * identified or recorded, and whatever a failed read throws.
+   */
+  async read(signal: AbortSignal): Promise<Member | undefined> {
+    const startedMs = this.#options.clock.steadyMs();
+    const member = await this.#noteFailure(this.#options.readMember(signal));
+    const table = await this.#identify(signal);
+    const place = this.#record(table, member?.version ?? 0);
+    this.#readMs = startedMs;
+    if (!member || !mayAsk(member)) return member;
+    if (table.restored && this.#admission?.table !== table.id) {
+      this.#admission = await this.#noteFailure(this.#options.readAdmission(signal));
+    }
+    const reason = whyVoid({ table, place, version: member.version, admission: this.#admission });
+    if (reason === null) return member;
+    throw new BatonError('TableReplaced', `this node signs nothing: ${reason}.`, {
+      fix: `${adoptCommand}, then baton gate add ${member.validator} ${member.node}`,
+    });
+  }
+
+  async #noteFailure<T>(read: Promise<T>): Promise<T> {
+    try {
+      return await read;
+    } catch (error) {
+      this.#hasFailed = true;
+      const cause = (error as Error).cause as Error | undefined;
+      if (cause?.name === 'ResourceNotFoundException') this.#readMs = null;
+      throw error;
+    }
+  }
+
+  /** A table can only be replaced during an outage, so DynamoDB is queried at start and after one. */
+  async #identify(signal: AbortSignal): Promise<TableFacts> {
+    const known = this.#table;
+    if (known && !this.#hasFailed && this.isCurrent()) return known;
+    const found = await this.#options.identity(signal);
+    if (found === null) {
+      if (known && this.isCurrent()) return known;
+      throw new BatonError(
+        'GuardRefused',
+        'this node signs nothing: DynamoDB did not report which table this is.',
+        { fix: 'Check that the role of this node may call dynamodb:DescribeTable on it.' },
+      );
+    }
+    if (known && found.id !== known.id) {
+      this.#readMs = null;
+      this.#options.onReplaced();
+      throw new BatonError('TableReplaced', 'the table was replaced under this guard.', {
+        fix: 'docs/runbooks/TableUnsafe.md',
+      });
+    }
+    this.#hasFailed = false;
+    this.#table = found;
+    return found;
+  }
+
+  #loadPlace(): MemberPlace | null {
+    const { stateDir, disk = realDisk } = this.#options;
+    try {
+      return memberPlace.parse(JSON.parse(disk.readFileSync(this.#file, 'utf8')));
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code !== 'ENOENT') return unknownPlace;
+      this.#isFirstRecord = true;
+      // Guards of earlier releases recorded only the table.
+      const table = readLastTable(stateDir, disk);
+      return table === null ? null : { table, voidVersion: 0 };
+    }
+  }
+
+  #record(table: TableFacts, version: number): MemberPlace {
+    const place = arriveAt(table, this.#place, version);
+    if (this.#recordedTable === table.id) return place;
+    const { stateDir, disk = realDisk } = this.#options;
+    const hasMoved = this.#place !== null && this.#place.table !== table.id;
+    const file = this.#file;
+    const text = `${JSON.stringify(place)}\n`;
+    try {
+      // Adoption raises a restored arbiter, but its write count stays behind the previous table's.
+      if (hasMoved || (table.restored && this.#isFirstRecord)) forgetArbiter(stateDir, disk);
+      replaceDurably({ file, temporary: `${file}.tmp`, text, what: 'the table' }, disk);
+    } catch (cause) {
+      throw new BatonError('GuardRefused', `this node signs nothing: ${file} cannot be written.`, {
+        cause,
+        fix: 'Check the free space and permissions of that folder.',
+      });
+    }
+    this.#place = place;
+    this.#recordedTable = table.id;
+    return place;
+  }
+}
