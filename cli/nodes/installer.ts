@@ -23,6 +23,8 @@ const installed = z.object({
   unit: text,
   clientVersion: text,
   clientMark: text,
+  /** The installer's warnings. An older document has none. */
+  warning: z.string().max(900).optional(),
 });
 export type Installed = z.infer<typeof installed>;
 
@@ -85,7 +87,10 @@ export const runJob = async (
     ({ outcome }) => outcome !== 'pending',
   );
   const told = result.outcome === 'done' ? installed.safeParse(result.output).data : undefined;
-  if (told?.nonce === nonce) return told;
+  if (told?.nonce === nonce) {
+    if (told.warning) admin.output.progress(`! ${labelOf(entry)}: ${told.warning}`);
+    return told;
+  }
   if (result.outcome === 'failed' && result.code === 'HolderSigns') {
     throw new BatonError(
       'StillInUse',
