@@ -10,6 +10,7 @@ import type { NodeReport } from '../core/safety/report.ts';
 import { whyNoLapse } from '../core/safety/table-identity.ts';
 import { durationMs, elapsedMs } from '../core/safety/time.ts';
 import { lapseMs } from '../core/safety/timing.ts';
+import { logVotes } from '../readers/recorded-votes.ts';
 import { needHere } from '../readers/table-identity.ts';
 import { randomHex } from '../runtime/clock.ts';
 import type { Context } from './context.ts';
@@ -42,6 +43,7 @@ const takeLastTerm = async (
   const signal = context.clock.timeout(requestMs);
   const reports = await needHere(context, { config, lease, relinquishes: true }, signal);
   if (lease.claim === endClaim && lease.phase === 'FENCING') return lease;
+  await logVotes(context, { lease, reports }, signal);
   const attempt = newAttempt();
   return context.lease.mustWrite(
     lease.phase === 'FENCED'

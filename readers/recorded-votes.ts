@@ -5,6 +5,7 @@ import type { NodeId } from '../core/safety/ids.ts';
 import type { Lease } from '../core/safety/lease.ts';
 import { findVotes, type RecordedVote } from '../core/safety/recorded-votes.ts';
 import type { NodeReport } from '../core/safety/report.ts';
+import type { Watermark } from '../core/safety/watermark.ts';
 import { readReports } from './reports.ts';
 import type { Sources } from './sources.ts';
 
@@ -84,4 +85,16 @@ export const readLoweringInput = async (
   const current = { lease, reports: Object.values(reports) };
   const earlierVotes = await readEarlierVotes(deps, current, signal);
   return { lease, awaited, head, reports, earlierVotes };
+};
+
+/** Every recorded vote of a validator, for the validator that takes its key over. */
+export const readAllVotes = async (
+  deps: VoteSources,
+  { config, lease }: { readonly config: ValidatorConfig; readonly lease: Lease },
+  signal: AbortSignal,
+): Promise<Watermark[]> => {
+  const nodes = config.nodes.map(({ id }) => id);
+  const reports = Object.values(await readReports(deps, config.id, nodes, signal));
+  const earlier = await readEarlierVotes(deps, { lease, reports }, signal);
+  return [...earlier, ...findVotes(lease, reports)].map(({ watermark }) => watermark);
 };

@@ -3,6 +3,7 @@ import { chainOf } from '../../chains/registry.ts';
 import { hashOf } from '../../core/canonical.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
+import { votesAt } from '../../core/safety/recorded-votes.ts';
 import type { Watermark } from '../../core/safety/watermark.ts';
 import type { Context } from '../context.ts';
 import { requireSilence } from '../require-silence.ts';
@@ -235,6 +236,9 @@ export const withClaims = async <T>(
     for (const takeOver of takeovers) {
       signedBefore.push(...(await takeOver()).filter((mark) => mark !== undefined));
     }
+    // The floor may be lowered later, but never below these.
+    const votes = signedBefore.flatMap((mark) => votesAt(null, mark));
+    await context.records.votes.append(config.id, votes);
     await prepare?.(signedBefore);
     isCommitting = true;
     result = await commit();

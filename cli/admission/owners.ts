@@ -6,7 +6,9 @@ import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import { isEnded, type Lease } from '../../core/safety/lease.ts';
+import { durationMs } from '../../core/safety/time.ts';
 import type { Watermark } from '../../core/safety/watermark.ts';
+import { readAllVotes } from '../../readers/recorded-votes.ts';
 import { mapAll } from '../../runtime/map-concurrently.ts';
 import { closeLanes, readWhole } from '../arbiter-lanes.ts';
 import type { Context } from '../context.ts';
@@ -25,9 +27,10 @@ import {
  * on the chain plays no part here: only a fence frees a key.
  */
 
-export type OwnerContext = Pick<Context, 'table' | 'records' | 'lease' | 'arbiter'>;
+export type OwnerContext = Pick<Context, 'table' | 'records' | 'lease' | 'arbiter' | 'clock'>;
 
 export const maxConcurrentRequests = 20;
+const readMs = durationMs(10_000);
 
 /** Validators by key name: those that list the key, and those that did before their last change. */
 export interface KeyIndex {
@@ -169,9 +172,11 @@ const requireFenced = async (
 
   const lease = await context.lease.read(id);
   if (!lease) throw unfinished;
-  if (isDropped && (await holderHasNewKey(context, config, lease))) {
-    return async () => [lease.watermark];
-  }
+  const readSigned: Takeover = async () => [
+    lease.watermark,
+    ...(await readAllVotes(context, { config, lease }, context.clock.timeout(readMs))),
+  ];
+  if (isDropped && (await holderHasNewKey(context, config, lease))) return readSigned;
   if (retired && isEnded(lease)) {
     return async () => {
       const isPermanent =
@@ -183,7 +188,7 @@ const requireFenced = async (
           `baton status ${id}`,
         );
       }
-      return [lease.watermark, lease.evidence?.watermark];
+      return readSigned();
     };
   }
   if (retired) {

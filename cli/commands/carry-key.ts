@@ -1,11 +1,19 @@
 import * as z from 'zod';
 import type { Retirement } from '../../aws/past-configs.ts';
 import { vault } from '../../aws/vault.ts';
+import type { ValidatorConfig } from '../../core/config/config.ts';
 import { kmsKeyArn } from '../../core/config/kms-key.ts';
 import { BatonError } from '../../core/errors.ts';
 import { parseWith } from '../../core/parse.ts';
 import { validatorId } from '../../core/safety/ids.ts';
-import type { Watermark } from '../../core/safety/watermark.ts';
+import { maxLoggedVotes, votesAt } from '../../core/safety/recorded-votes.ts';
+import { durationMs } from '../../core/safety/time.ts';
+import {
+  heightOf,
+  watermark as watermarkSchema,
+  type Watermark,
+} from '../../core/safety/watermark.ts';
+import { readAllVotes } from '../../readers/recorded-votes.ts';
 import { readTextFile } from '../../runtime/text-file.ts';
 import { checkOne, requireSilentKeys, withClaims, type Admission } from '../admission/admit.ts';
 import { highestMark } from '../admission/floor.ts';
@@ -26,15 +34,18 @@ const carried = z.strictObject({
   validator: validatorId,
   keyArn: kmsKeyArn,
   vault,
+  /** Recorded votes above the head of the chain. Absent if there are none, as on a running chain. */
+  votes: z.array(watermarkSchema).max(maxLoggedVotes).optional(),
 });
+
+const readMs = durationMs(10_000);
 
 /** Proves that nothing in this stack can sign any more. @returns what may have been signed. */
 const endSigning = async (context: Context, retired: Retirement): Promise<Watermark> => {
   const { config } = retired;
   if (config.custody === 'release') {
-    const { evidence } = await endLease(context, retired);
-    const estimate = await lastMarkOf(context, config);
-    return highestMark(config, [estimate, evidence?.watermark]) ?? estimate;
+    await endLease(context, retired);
+    return lastMarkOf(context, config);
   }
   const arbiter = await readWhole(context, config);
   if (arbiter?.phase === 'closed') return arbiter.watermark;
@@ -60,6 +71,18 @@ const requireSilentAfterFence = async (context: Context, admission: Admission): 
       fix: 'Run this again after a duty period (on Ethereum, 13 minutes). If they continue, find the other signer.',
     },
   );
+};
+
+/** The other stack may lower its floor for a halted chain, but never below these. */
+const readPendingVotes = async (
+  context: Context,
+  config: ValidatorConfig,
+): Promise<Watermark[]> => {
+  const lease = await context.lease.read(config.id);
+  if (!lease) return [];
+  const head = (await context.chains.headOf(config, context.clock.timeout(readMs))) ?? -1;
+  const votes = await readAllVotes(context, { config, lease }, context.clock.timeout(readMs));
+  return votes.filter((vote) => heightOf(vote) > head).slice(-maxLoggedVotes);
 };
 
 const alreadyCarried = (validator: string, to = 'somebody else'): BatonError =>
@@ -117,9 +140,10 @@ export const exportKey = async (
   );
   let watermark = await endSigning(context, retired);
   await requireSilentAfterFence(context, admission);
+  const votes = await readPendingVotes(context, retired.config);
   await withClaims(context, admission, {
     prepare: async (signedBefore) => {
-      watermark = highestMark(retired.config, [watermark, ...signedBefore]) ?? watermark;
+      watermark = highestMark(retired.config, [watermark, ...votes, ...signedBefore]) ?? watermark;
     },
     // The mark comes before the file, so no file exists while this stack could take the validator
     // back.
@@ -135,6 +159,7 @@ export const exportKey = async (
     keyArn,
     // Only these fields: the import of earlier releases refuses others.
     vault: { ...box, ...(publicKey === undefined ? {} : { publicKey }), watermark },
+    ...(votes.length === 0 ? {} : { votes }),
   };
   await writeWhole(`${JSON.stringify(content, null, 2)}\n`, file, 'anything');
   return {
@@ -153,6 +178,7 @@ export const importKey = async (context: Context, file: string): Promise<Answer>
     validator,
     keyArn,
     vault: sealed,
+    votes = [],
   } = parseWith(carried, valueOf(text, file), { what: file, code: 'InputInvalid', fix });
   if (!context.keys.isOwn(keyArn)) {
     throw new BatonError(
@@ -172,6 +198,10 @@ export const importKey = async (context: Context, file: string): Promise<Answer>
       fix: `baton doctor ${validator} --vault`,
     });
   }
+  await context.records.votes.append(
+    validator,
+    votes.flatMap((vote) => votesAt(null, vote)),
+  );
   if (!there) {
     // A stored validator gets a key only through the admission check of `apply`.
     const { vaults } = context.records;

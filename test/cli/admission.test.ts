@@ -98,6 +98,7 @@ describe.each([
     expect(await enrolKey(renamed)).toBe('ok');
     // The vantages show 100: the old holder's last vote is the floor.
     expect((await readLease(renamed))?.watermark).toEqual(mark(130));
+    expect(await records().votes.read(renamed)).toEqual([{ node: null, watermark: mark(130) }]);
     expect(await run('undo', 'hub-1', '--yes')).toBe('ValidatorRetired');
     expect(text).toContain('went to cosmos-main');
   });

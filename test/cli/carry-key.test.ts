@@ -150,3 +150,20 @@ test('a closed arbiter does not export a key that another validator has taken ov
     'KeyInUse',
   );
 });
+
+test('a vote that a halted chain has not decided goes with the key', async () => {
+  const next = await stackWith(arnOf('2'));
+  const first = await stackWith(arnOf('1'), [next.kms]);
+  await enrolled();
+  await first.type('seal', 'hub-1', '--key-file', file('key.json', hubKey.file), '--replace');
+  const vote = { kind: 'consensus', height: 101, round: 0, step: 2 } as const;
+  await runGuard(hub, vote);
+  await run('retire', 'hub-1', '--yes');
+  const out = join(dir, 'halted.json');
+  await first.type('export-key', 'hub-1', '--to', arnOf('2'), '--out', out, '--yes');
+  for (const pk of [keyOf.config(hub), keyOf.lease(hub), keyOf.vault(hub), keyOf.signed(hub)]) {
+    await client.send(new DeleteItemCommand({ TableName: 'baton', Key: { pk: { S: pk } } }));
+  }
+  await next.type('import-key', out);
+  expect(await records().votes.read(hub)).toEqual([{ node: null, watermark: vote }]);
+});

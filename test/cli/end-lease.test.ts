@@ -69,6 +69,21 @@ test('a holder that a failover has fenced needs no new proof, and that failover 
   expect(isEnded(await readLease())).toBe(true);
 });
 
+test('the vote in the proof of the last failover stays recorded', async () => {
+  await enrolKey('hub-1');
+  const vote = { kind: 'consensus', height: 101, round: 0, step: 2 } as const;
+  const evidence = proof({ kind: 'stopped', node: birch, watermark: vote });
+  await putItem(
+    { client, table: 'baton' },
+    keyOf.lease(hub),
+    { ...(await readLease()), evidence },
+    null,
+  );
+  await runGuard();
+  await stop();
+  expect(await records().votes.read(hub)).toEqual([{ node: birch, watermark: vote }]);
+});
+
 test('a validator that is restored during the prompt keeps its lease', async () => {
   await enrolKey('hub-1');
   const retired = await retirement();
