@@ -4579,6 +4579,7 @@ Resources:
                     fence-test#*,
                     table,
                     vault#*,
+                    signed#*,
                   ]
               'Null': { dynamodb:LeadingKeys: 'false' }
           # All but the task token.
@@ -4612,7 +4613,7 @@ Resources:
               StringEquals: { dynamodb:Select: SPECIFIC_ATTRIBUTES }
               'Null': { dynamodb:LeadingKeys: 'false', dynamodb:Attributes: 'false' }
           # Finds retired validators too, which the item fleet omits. Item names only.
-          - Sid: ListValidators
+          - Sid: ListIds
             Effect: Allow
             Action: dynamodb:Scan
             Resource: !GetAtt LeaseTable.Arn
@@ -4625,7 +4626,7 @@ Resources:
             Action: dynamodb:PutItem
             Resource: !GetAtt LeaseTable.Arn
             Condition:
-              ForAllValues:StringLike: { dynamodb:LeadingKeys: [vault#*, config#*, fleet, member#*, table] }
+              ForAllValues:StringLike: { dynamodb:LeadingKeys: [vault#*, config#*, signed#*, fleet, member#*, table] }
               'Null': { dynamodb:LeadingKeys: 'false' }
           - Sid: Enrol
             Effect: Allow

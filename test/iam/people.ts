@@ -39,8 +39,10 @@ import { cancel } from '../../cli/commands/planned.ts';
 import { readmit } from '../../cli/commands/readmit.ts';
 import { recover } from '../../cli/commands/recover.ts';
 import { report } from '../../cli/commands/report.ts';
+import { retire } from '../../cli/commands/retire.ts';
 import { seal } from '../../cli/commands/seal.ts';
 import { status } from '../../cli/commands/status.ts';
+import { undo } from '../../cli/commands/undo.ts';
 import type { Context } from '../../cli/context.ts';
 import { lookBySdk, type LookClients } from '../../cli/doctor/stack-reader-aws.ts';
 import { ServiceError } from '../../local/aws/server.ts';
@@ -53,7 +55,7 @@ import { requestsBy } from '../sim/people.ts';
 import { scenarioNamed } from '../sim/scenarios.ts';
 import { named, whole, type Wire } from '../sim/wire.ts';
 import { World } from '../sim/world.ts';
-import { alex, recordOf, robin, yaml, keyOfSeed } from '../support/core.ts';
+import { alex, recordOf, reportOf, robin, yaml, keyOfSeed } from '../support/core.ts';
 
 /**
  * People at the command line, against the simulated services, each under the role that they should
@@ -215,6 +217,34 @@ const bundles = async (context: Context): Promise<void> => {
   }
 };
 
+/** The guard stands still here, so its report is written for it. */
+const endsLease = async (context: Context, world: World): Promise<void> => {
+  const node = (await context.lease.read(validator))?.holder;
+  if (node === undefined) throw new Error('the validator is not enrolled');
+  const watermark = { kind: 'consensus', height: 1, round: 0, step: 2 } as const;
+  const pk = keyOf.node(validator, node);
+  const relinquish = (term: number): void => {
+    const relinquished = { term, watermark };
+    world.table.items.set(pk, toItem({ ...reportOf({ node, signing: false }), relinquished, pk }));
+  };
+  relinquish(1);
+  const table = (await context.tableCheck.identity())?.id;
+  for (const { id } of world.config.nodes) {
+    const put = (key: string, value: object): void => {
+      world.table.items.set(key, toItem({ ...value, pk: key }));
+    };
+    if (id !== node)
+      put(keyOf.node(validator, id), {
+        ...reportOf({ node: id, signing: false }),
+        armedTerm: undefined,
+      });
+    put(keyOf.rest(validator, id), { table, term: 1 });
+  }
+  const clock = { ...context.clock, sleep: async () => relinquish(2) };
+  await retire({ ...context, clock }, validator, { yes: true, stop: true });
+  await undo(context, validator, { yes: true });
+};
+
 const seals = async (world: World, onCall: OnCall): Promise<void> => {
   const folder = mkdtempSync(join(tmpdir(), 'baton-people-'));
   try {
@@ -243,6 +273,7 @@ const seals = async (world: World, onCall: OnCall): Promise<void> => {
     await status(context, undefined);
     await doctor(context, undefined, { vault: true });
     await explainPolicy(context, validator);
+    await endsLease(context, world);
   } finally {
     rmSync(folder, { recursive: true });
   }
