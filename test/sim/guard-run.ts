@@ -1,5 +1,9 @@
 import { configOf, nodeOf } from '../../chains/cometbft/config.ts';
-import type { Driver, DriverOptions } from '../../chains/driver.ts';
+import type { Driver } from '../../chains/driver.ts';
+import { nodeOf as parseDaemonNode } from '../../chains/systemd/config.ts';
+import { SystemdDriver } from '../../chains/systemd/driver.ts';
+import type { ValidatorUnit } from '../../guard/validator-unit.ts';
+import { launchOf, watchClient } from '../../guard/client-watch.ts';
 import { privateKeyOf, rawPublicKeyOf } from '../../runtime/ed25519.ts';
 import { dirname } from 'node:path';
 import { Keys } from '../../aws/keys.ts';
@@ -7,7 +11,7 @@ import { LeaseStore } from '../../aws/lease.ts';
 import { Records } from '../../aws/records.ts';
 import { TableCheck } from '../../aws/table.ts';
 import { BatonError } from '../../core/errors.ts';
-import { durationMs } from '../../core/safety/time.ts';
+import { durationMs, type Clock } from '../../core/safety/time.ts';
 import { guardConfig, type GuardConfig } from '../../guard/config.ts';
 import { CometbftDriver } from '../../chains/cometbft/driver.ts';
 import type { ConnectionOptions } from '../../chains/cometbft/privval/connection.ts';
@@ -69,7 +73,8 @@ export interface Daemon {
   readonly guardFile: Readonly<Record<string, unknown>>;
   /** The key in the memory of its process. */
   readonly publicKey: string | null;
-  createDriver(options: Omit<DriverOptions, 'systemctl'>): Driver;
+  /** The guard's view of the unit, which each guard process builds for itself. */
+  openUnit(config: GuardConfig, clock: Clock): ValidatorUnit;
   /** Programs that `guard` starts run on this daemon's machine, as children of `proc`. */
   hostGuard<T>(proc: Proc, guard: () => T): T;
   ask(duty: Vote | Proposal): void;
@@ -222,7 +227,10 @@ export class GuardRun {
     const table = { client: clients.dynamo, table: tableName };
     const [lease, records] = [new LeaseStore(table), new Records(table)];
     const keys = new Keys({ client: clients.kms, keyId: config.keyId });
+    const unit = this.#machine.daemon?.openUnit(config, clock);
+    if (unit) this.#auditUnit(unit, config, records);
     const reporter = new Reporter({
+      confirmStop: unit && (() => unit.confirmStop()),
       config,
       clock,
       writer: this.#machine.options.random.hex(16),
@@ -280,7 +288,8 @@ export class GuardRun {
       keepTerm: (term) => {
         keepTerm(dirname(markFile), term, this.#machine.disk.asDisk());
       },
-      driver: (maySign) => this.#driver(config, maySign),
+      driver: (maySign) => this.#driver(config, maySign, unit),
+      unit,
       readLease: (signal) => lease.read(config.validator, signal),
       peekLease: (signal) => lease.peek(config.validator, signal),
       openKey: async (found, signal) => {
@@ -302,12 +311,34 @@ export class GuardRun {
     });
   }
 
-  #driver(config: GuardConfig, maySign: () => boolean): Driver {
+  #auditUnit(unit: ValidatorUnit, config: GuardConfig, records: Records): void {
+    const { clock } = this.proc;
+    void watchClient(
+      {
+        chain: config.chain,
+        clock,
+        check: undefined,
+        launch: () => launchOf(unit, config.unit),
+        audit: () => unit.audit(),
+        write: (seen) =>
+          records.writeClient(config, seen, clock.timeout(config.timing.readTimeoutMs)),
+      },
+      this.#stopper.signal,
+    );
+  }
+
+  #driver(config: GuardConfig, maySign: () => boolean, unit: ValidatorUnit | undefined): Driver {
     this.maySign = maySign;
     const machine = this.#machine;
     const state = new StateFile(markFile, machine.disk.asDisk());
-    if (machine.daemon) {
-      return machine.daemon.createDriver({ config, state, clock: this.proc.clock, maySign });
+    if (unit) {
+      return new SystemdDriver({
+        config: { ...config, chain: parseDaemonNode(config.chain) },
+        state,
+        clock: this.proc.clock,
+        systemctl: unit,
+        isStopConfirmed: () => unit.isStopConfirmed(),
+      });
     }
     return new CometbftDriver({
       config: { ...config, chain: nodeOf(config.chain) },

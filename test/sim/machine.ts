@@ -26,6 +26,8 @@ export class Machine {
   daemon: Daemon | null = null;
   /** The operating system runs. */
   up = false;
+  /** It never boots again. */
+  destroyed = false;
   frozen = false;
   nodeUp = false;
   synced = false;
@@ -109,7 +111,7 @@ export class Machine {
 
   /** Comes up with what its disk holds, and with nothing else. */
   boot(): void {
-    if (this.up) return;
+    if (this.up || this.destroyed) return;
     this.#setPower('running');
     this.up = true;
     this.#boots += 1;

@@ -37,6 +37,8 @@ const { values } = parseArgs({
 
 const ciSeeds = 2_000;
 const usualSeeds = 500;
+/** An operator run costs about twice as much as another. */
+const seedsPerOperatorRun = 2;
 const shownLines = 80;
 const nowMs = (): number => systemClock.steadyMs();
 
@@ -136,7 +138,7 @@ const batchOf = (): Batch => {
       : Number(values.seeds);
   return {
     seeds: values.operator ? 0 : seeds,
-    operatorSeeds: values.operator ? seeds : 0,
+    operatorSeeds: values.operator ? seeds : Math.ceil(seeds / seedsPerOperatorRun),
     from: Number(values.from),
     singles: values.singles || values.ci,
     pairs: values.pairs || values.ci,

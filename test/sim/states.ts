@@ -1,3 +1,4 @@
+import { ExecutionDoesNotExist } from '@aws-sdk/client-sfn';
 import type { Definition } from '../../local/asl/definition.ts';
 import {
   Interpretation,
@@ -104,7 +105,7 @@ export class SimStates {
     const found = this.executions.get(name);
     const seenMs = this.#options.scheduler.nowMs - staleMs;
     if (!found || found.startMs > seenMs) {
-      throw new ServiceError('ExecutionDoesNotExist', 'Execution Does Not Exist');
+      throw new ExecutionDoesNotExist({ message: 'Execution Does Not Exist', $metadata: {} });
     }
     return { status: found.endedMs > seenMs ? 'RUNNING' : found.status, error: found.error };
   }

@@ -14,7 +14,7 @@ import type { Context } from '../../../cli/context.ts';
 import type { Answer } from '../../../cli/output.ts';
 import type { ValidatorId } from '../../../core/safety/ids.ts';
 import type { Prng } from '../prng.ts';
-import { keys, type Key } from './keys.ts';
+import { firstKey, keys, type Key } from './keys.ts';
 import type { Stack } from './stack.ts';
 import { formatEntry, watchedKey, type Policy } from './validators.ts';
 
@@ -40,17 +40,22 @@ export interface Invocation {
   readonly detail?: string;
   /** Counted under this name instead of the command's. */
   readonly variant?: string;
+  /** Defaults to the usual custodian. */
+  readonly by?: string;
   readonly run: (context: Context) => Promise<Answer>;
 }
 
 export interface Command {
   readonly name: string;
   readonly weight: number;
+  /** It continues what another command began, so no run leaves it out. */
+  readonly isFollowUp?: true;
   readonly fits: (target: Target) => boolean;
   readonly prepare: (target: Target) => Invocation;
 }
 
 const reason = 'Planned work.';
+const secondCustodian = 'arn:aws:sts::123456789012:assumed-role/custodian/kim';
 const yes = { yes: true };
 
 const isEnrolled = ({ stack, id }: Target): boolean =>
@@ -101,7 +106,8 @@ export const prepareSeal = (target: Target, key: Key, replace: boolean): Invocat
 
 const drawSeal = (target: Target, replace: boolean): Invocation => {
   const own = keys.filter(({ home }) => home === target.stack.name);
-  return prepareSeal(target, target.random.pick(own), replace);
+  const reused = own.includes(firstKey) && target.random.chance(0.4);
+  return prepareSeal(target, reused ? firstKey : target.random.pick(own), replace);
 };
 
 const applyVariant = (target: Target, key: Key): string => {
@@ -126,6 +132,7 @@ export const prepareApply = (target: Target, key: Key): Invocation => {
 
 export const applyCommand: Command = {
   name: 'apply',
+  isFollowUp: true,
   weight: 8,
   fits: (target) => {
     const key = sealedKey(target);
@@ -148,13 +155,13 @@ const move = (kind: 'failover' | 'switchover'): Command => ({
 export const commands: readonly Command[] = [
   {
     name: 'seal',
-    weight: 1,
+    weight: 1.5,
     fits: (target) => sealedKey(target) === undefined,
     prepare: (target) => drawSeal(target, false),
   },
   {
     name: 'seal --replace',
-    weight: 0.6,
+    weight: 0.8,
     fits: (target) => sealedKey(target) !== undefined,
     prepare: (target) => drawSeal(target, true),
   },
@@ -168,12 +175,29 @@ export const commands: readonly Command[] = [
   },
   {
     name: 'retire',
-    weight: 2,
+    weight: 1.5,
     fits: isEnrolled,
     prepare: ({ id }) => ({ run: (context) => retire(context, id, yes) }),
   },
   {
+    name: 'retire --stop',
+    weight: 0.4,
+    fits: (target) => isEnrolled(target) || isRetired(target),
+    prepare: ({ id }) => ({ run: (context) => retire(context, id, { ...yes, stop: true }) }),
+  },
+  {
+    name: 'retire --stop --attest',
+    weight: 2,
+    fits: (target) => isRetired(target) && target.stack.lease(target.id)?.phase === 'FENCING',
+    prepare: ({ stack, id }) => {
+      stack.destroyNodes(id);
+      const options = { ...yes, stop: true, attest: 'I terminated both of its instances.' };
+      return { by: secondCustodian, run: (context) => retire(context, id, options) };
+    },
+  },
+  {
     name: 'export-key',
+    isFollowUp: true,
     weight: 8,
     fits: (target) => isRetired(target) && !existsSync(exportFile(target, target.otherStack)),
     prepare: (target) => {
@@ -184,6 +208,7 @@ export const commands: readonly Command[] = [
   },
   {
     name: 'import-key',
+    isFollowUp: true,
     weight: 16,
     fits: (target) =>
       existsSync(exportFile(target, target.stack)) && sealedKey(target) === undefined,
@@ -196,7 +221,7 @@ export const commands: readonly Command[] = [
   move('failover'),
   {
     name: 'pause',
-    weight: 0.3,
+    weight: 0.15,
     fits: isEnrolled,
     prepare: ({ id }) => ({ run: (context) => pause(context, id, { reason }) }),
   },
@@ -208,7 +233,7 @@ export const commands: readonly Command[] = [
   },
   {
     name: 'readmit',
-    weight: 0.5,
+    weight: 0.3,
     fits: (target) => isEnrolled(target) && target.stack.states.executions.size > 0,
     prepare: ({ stack, id, random }) => {
       const node = `${stack.name}-${id}-${random.pick(['amber', 'birch'])}`;

@@ -1,11 +1,11 @@
-import { mkdirSync, rmSync } from 'node:fs';
-import { join } from 'node:path';
+import { rmSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { voteTypes, type Proposal, type Vote } from '../../../chains/cometbft/privval/read.ts';
-import type { Driver, DriverOptions } from '../../../chains/driver.ts';
-import { nodeOf } from '../../../chains/systemd/config.ts';
-import { SystemdDriver } from '../../../chains/systemd/driver.ts';
-import { Systemctl, type Ran } from '../../../runtime/commands.ts';
-import type { Daemon } from '../guard-run.ts';
+import type { Clock } from '../../../core/safety/time.ts';
+import type { GuardConfig } from '../../../guard/config.ts';
+import { ValidatorUnit } from '../../../guard/validator-unit.ts';
+import { runCommand, type Ran } from '../../../runtime/commands.ts';
+import { markFile, type Daemon } from '../guard-run.ts';
 import type { Machine } from '../machine.ts';
 import type { Proc } from '../proc.ts';
 import { Docker } from './docker.ts';
@@ -13,7 +13,7 @@ import { currentMachine, type Exec } from './sandbox.ts';
 import { Signer } from './signer.ts';
 import { failure, printed, Systemd, unitName, type After } from './systemd.ts';
 
-/** A machine's validator of kind `systemd`: the real driver over a fake systemd and Docker. */
+/** A machine's validator of kind `systemd`: the machine's side, with a fake systemd and Docker. */
 
 export interface DaemonOptions {
   /** A real folder of this machine's own. */
@@ -22,8 +22,10 @@ export interface DaemonOptions {
   readonly onUnknownProgram: (commandLine: string) => void;
 }
 
-/** As guard/main.ts sets it. */
+// As guard/unit-host.ts sets them.
 const systemctlTimeoutMs = 3_000;
+const runtimeTimeoutMs = 5_000;
+const observationFile = '/var/lib/baton/launch';
 
 export class SystemdDaemon implements Daemon {
   readonly guardFile: Daemon['guardFile'];
@@ -41,8 +43,6 @@ export class SystemdDaemon implements Daemon {
     this.#machine = machine;
     this.#options = options;
     this.#keyDir = join(options.folder, 'run');
-    const stateDir = join(options.folder, 'state');
-    mkdirSync(stateDir, { recursive: true });
     const after = this.#after;
     const shutdownMs = random.pick([random.between(50, 400), random.between(1_000, 9_000), null]);
     const signer = new Signer({ keyDir: this.#keyDir, after, shutdownMs });
@@ -53,7 +53,7 @@ export class SystemdDaemon implements Daemon {
     this.#systemd = this.#newSystemd();
     this.guardFile = {
       unit: unitName,
-      paths: { keyDir: this.#keyDir, stateDir },
+      paths: { keyDir: this.#keyDir, stateDir: dirname(markFile) },
       chain: {
         kind: 'systemd',
         healthCommand: ['health'],
@@ -79,15 +79,26 @@ export class SystemdDaemon implements Daemon {
     return new Systemd(this.docker ?? this.#signer, this.#after, () => this.#machine.nodeMasked);
   }
 
-  createDriver(options: Omit<DriverOptions, 'systemctl'>): Driver {
-    const { config } = options;
-    return new SystemdDriver({
-      ...options,
-      config: { ...config, chain: nodeOf(config.chain) },
-      systemctl: new Systemctl({
-        timeoutMs: systemctlTimeoutMs,
-        cgroupsEmpty: () => !this.#systemd.isRunning,
-      }),
+  openUnit({ unit, launches, timing }: GuardConfig, clock: Clock): ValidatorUnit {
+    const { disk } = this.#machine;
+    return new ValidatorUnit({
+      unit,
+      launches,
+      clock,
+      stopMs: timing.stopMs,
+      timeoutMs: systemctlTimeoutMs,
+      cgroupsEmpty: () => !this.#systemd.isRunning,
+      host: {
+        run: (argv) => runCommand(argv, { timeoutMs: runtimeTimeoutMs }),
+        hasProcess: () => true,
+        readHead: async (file) => (file === this.#signer.commandLine ? '\x7fELF' : null),
+        observation: {
+          read: () => disk.read(observationFile) ?? '',
+          write: (line) => {
+            disk.put(observationFile, line);
+          },
+        },
+      },
     });
   }
 

@@ -22,17 +22,29 @@ const disturbContainer = (machine: Machine, lengthMs: number): void => {
   });
 };
 
-const startOutage = ({ machines, random, scheduler, log }: Shared): void => {
+const repairLater = ({ scheduler, log }: Shared, machine: Machine, lengthMs: number): void => {
+  scheduler.after(lengthMs, 'repair', () => {
+    log(`${machine.name} is repaired.`);
+    machine.heal();
+  });
+};
+
+export const shutDownSigners = (shared: Shared): void => {
+  for (const machine of shared.machines.filter((candidate) => candidate.canSign())) {
+    machine.pullPlug();
+    repairLater(shared, machine, shared.random.between(10_000, 120_000));
+  }
+};
+
+const startOutage = (shared: Shared): void => {
+  const { machines, random } = shared;
   const signing = machines.filter((machine) => machine.canSign());
   const machine = random.pick(signing.length > 0 && random.chance(0.75) ? signing : machines);
   const lengthMs = random.between(2_000, random.chance(0.5) ? 20_000 : 120_000);
   if (machine.daemon && random.chance(0.25)) disturbContainer(machine, lengthMs);
   else if (random.chance(0.5)) strike(machine, random.pick(['powerOff', 'freeze']), lengthMs);
   else strike(machine, random.pick(hostFaults), lengthMs);
-  scheduler.after(lengthMs, 'repair', () => {
-    log(`${machine.name} is repaired.`);
-    machine.heal();
-  });
+  repairLater(shared, machine, lengthMs);
 };
 
 /** Goes on until faults are disabled. */

@@ -30,7 +30,7 @@ const firstSignatureMs = 40_000;
 const aftermathMs = 12_000;
 
 const drawPolicy = (random: Prng): Policy => {
-  const kind = random.chance(0.3) ? 'systemd' : 'cometbft';
+  const kind = random.chance(0.35) ? 'systemd' : 'cometbft';
   const onControlPlaneLoss = random.chance(0.15) ? 'hold' : 'stop';
   // A lapsed lease proves nothing of a daemon that signs on while its guard is frozen.
   const mayLapse = kind === 'cometbft' && onControlPlaneLoss === 'stop';
@@ -112,13 +112,17 @@ const simulate = async (seed: number, random: Prng, folder: string): Promise<Ope
     checker.violate('the first validator never signed');
   }
 
+  if (random.chance(0.3)) {
+    log('An earlier release enrolled it, so its key has no claim.');
+    oldStack.dropKeyClaims();
+  }
   faults.enabled = true;
   if (policy.kind === 'cometbft' && random.chance(0.15)) {
     log('The chain needs key-a from now on.');
     chain.need();
   }
   if (random.chance(0.15)) watchEveryMinute(shared, oldStack, 0);
-  drawOutages(shared, random.between(5_000, 30_000));
+  drawOutages(shared, random.pick([8_000, 25_000, 80_000]));
   let isDone = false;
   void operator.work(steps).then(() => {
     isDone = true;

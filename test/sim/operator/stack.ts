@@ -59,6 +59,8 @@ export class Stack {
   /** What the guards of each validator were installed with. */
   readonly #installed = new Map<string, { config: ValidatorConfig }>();
 
+  readonly #destroyed = new Set<string>();
+
   constructor(name: string, shared: Shared) {
     const { scheduler, random, wire, chain, faults, seed } = shared;
     const { machines } = this;
@@ -127,6 +129,23 @@ export class Stack {
   /** Undefined for a retired validator too. */
   config(id: string): ValidatorConfig | undefined {
     return this.read(keyOf.config(id))?.['config'] as ValidatorConfig | undefined;
+  }
+
+  /** Makes it true that no node of this validator can ever sign again. */
+  destroyNodes(id: string): void {
+    this.#destroyed.add(id);
+    for (const machine of this.machines.values()) {
+      if (machine.options.config.id !== id) continue;
+      machine.destroyed = true;
+      machine.pullPlug();
+    }
+  }
+
+  /** Leaves the table as a release without key claims would have written it. */
+  dropKeyClaims(): void {
+    for (const pk of this.table.items.keys()) {
+      if (pk.startsWith(keyOf.keyClaim(''))) this.table.items.delete(pk);
+    }
   }
 
   #onWrite({ pk, before, after, by }: TableWrite): void {
@@ -203,6 +222,7 @@ export class Stack {
     }
     this.machines.set(node.id, machine);
     this.#shared.machines.push(machine);
+    machine.destroyed = this.#destroyed.has(files.config.id);
     machine.boot();
   }
 }
