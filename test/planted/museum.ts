@@ -17,6 +17,7 @@ import { marksBugs } from './bugs/marks.ts';
 import { memberSignerBugs } from './bugs/member-signer.ts';
 import { neededBugs } from './bugs/needed.ts';
 import { offBugs } from './bugs/off.ts';
+import { operatorBugs } from './bugs/operator.ts';
 import { askBugs } from './bugs/peer-promises.ts';
 import { powerBugs } from './bugs/power.ts';
 import { recoverBugs } from './bugs/recover.ts';
@@ -68,4 +69,5 @@ export const museum: readonly Bug[] = [
   ...stormBugs,
   ...marksBugs,
   ...neededBugs,
+  ...operatorBugs,
 ];
