@@ -3,7 +3,7 @@ import { BatonError } from '../core/errors.ts';
 import type { LoweringInput } from '../core/failover/lower-floor.ts';
 import type { NodeId } from '../core/safety/ids.ts';
 import type { Lease } from '../core/safety/lease.ts';
-import { findVotes, type RecordedVote } from '../core/safety/recorded-votes.ts';
+import { findVotes, votesInFloor, type RecordedVote } from '../core/safety/recorded-votes.ts';
 import type { NodeReport } from '../core/safety/report.ts';
 import type { Watermark } from '../core/safety/watermark.ts';
 import { readReports } from './reports.ts';
@@ -38,7 +38,7 @@ const readFencedVotes = async (
 };
 
 /**
- * Logs the votes in the lease's proof and in the reports. Call it before a write that drops the
+ * Logs the votes in the lease and in the reports. Call it before a write that drops the
  * proof.
  * @throws BatonError LeaseUnreachable or LeaseInvalid.
  */
@@ -48,7 +48,11 @@ export const logVotes = async (
   signal: AbortSignal,
 ): Promise<void> => {
   const { lease, reports } = current;
-  const votes = [...findVotes(lease, reports), ...(await readFencedVotes(deps, current, signal))];
+  const votes = [
+    ...findVotes(lease, reports),
+    ...(await readFencedVotes(deps, current, signal)),
+    ...votesInFloor(lease),
+  ];
   await deps.records.votes.append(lease.validator, votes, signal);
 };
 

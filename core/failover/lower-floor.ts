@@ -2,7 +2,7 @@ import * as z from 'zod';
 import type { ValidatorConfig } from '../config/config.ts';
 import { term } from '../safety/ids.ts';
 import type { Lease } from '../safety/lease.ts';
-import { findVotes, votesAt, type RecordedVote } from '../safety/recorded-votes.ts';
+import { findVotes, votesInFloor, type RecordedVote } from '../safety/recorded-votes.ts';
 import type { NodeReport } from '../safety/report.ts';
 import {
   covers,
@@ -53,8 +53,7 @@ const findBlockingVote = (input: LoweringInput): RecordedVote | null => {
   const votes = [
     ...earlierVotes,
     ...findVotes(lease, Object.values(reports)),
-    // Releases without a vote log dropped the proof, and left its vote only in the floor.
-    ...(heightOf(floor) === heightOf(awaited) ? votesAt(null, floor) : []),
+    ...(heightOf(floor) === heightOf(awaited) ? votesInFloor(lease) : []),
   ];
   // An operator has set aside a far record that the floor omits: see docs/far-record.md.
   const maxHeight = Math.max(heightOf(floor), heightOf(awaited) + farAhead);

@@ -58,6 +58,13 @@ export const findVotes = (
   ];
 };
 
+/**
+ * A proof that was dropped without logging, by an earlier release or by `baton retire`, has left its
+ * vote only in the floor. The next estimate would hide it.
+ */
+export const votesInFloor = ({ watermark: floor }: Pick<Lease, 'watermark'>): RecordedVote[] =>
+  floor?.kind === 'consensus' ? votesAt(null, floor) : [];
+
 /** Returns the log with these votes, or null if it has them all. A duty keeps its first node. */
 export const appendVotes = (
   log: readonly RecordedVote[],

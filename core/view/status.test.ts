@@ -133,6 +133,17 @@ describe('a validator that is down', () => {
       },
       'baton lower-floor hub-1',
     ],
+    [
+      {
+        lease: leaseOf({ phase: 'RELEASED' }),
+        claimRunning: false,
+        attempts: [
+          ended('Refused', 'FloorStays.', 'baton failover hub-1 --to birch'),
+          ended('NotSigning', 'Floor.', 'baton lower-floor hub-1'),
+        ],
+      },
+      'baton failover hub-1 --to birch',
+    ],
   ])('advises no failover that would not help: %#', (change, command) => {
     expect(viewOf({ verdict: 'failing', ...change }).remarks[0]?.command).toBe(command);
   });

@@ -232,6 +232,14 @@ describe('the floor stays, with no node to fail back to,', () => {
   });
 });
 
+test('a vote that was left only in the floor survives the next estimate', async () => {
+  const world = haltedWorld();
+  world.lease = leaseOf({ term: t(4), watermark: prevote });
+  await failOver(world, birch, 'powered-off');
+  expect(world.lease.watermark).toEqual(estimate);
+  expect(await requestLowering(world)).toMatchObject({ code: 'FloorStays' });
+});
+
 test('after a fail-back, the floor falls to the recorded vote and no further', async () => {
   const world = haltedWorld();
   await failOver(world, birch, 'stopped', prevote);

@@ -432,6 +432,18 @@ test('who is kept silent by its floor is told that way out', async () => {
   });
 });
 
+test('a holder whose floor is a recorded vote ends with the advice to fail back', async () => {
+  const sentence = 'The floor stays (baton failover hub-1 --to amber). Fail back to amber.';
+  const { result, states } = await execute({
+    Verify: [{ state: 'exhausted', pass: 40, waitedMs: 120_000, baseline: 40, sentence }],
+  });
+  expect(states).not.toContain('Reassess');
+  expect(result).toMatchObject({
+    error: 'NotSigning',
+    cause: expect.stringContaining('Next: baton failover hub-1 --to amber') as string,
+  });
+});
+
 test('a floor that people have lowered is given to the holder itself, and nobody is fenced', async () => {
   const mark = { kind: 'consensus', height: 101, round: 0, step: 1 };
   const plan = { ...proceed.plan, lower: { from: { ...mark, height: 102 }, to: mark, head: 100 } };

@@ -10,7 +10,12 @@ import {
   type Lease,
   type LeaseWrite,
 } from '../../core/safety/lease.ts';
-import { appendVotes, findVotes, type RecordedVote } from '../../core/safety/recorded-votes.ts';
+import {
+  appendVotes,
+  findVotes,
+  votesInFloor,
+  type RecordedVote,
+} from '../../core/safety/recorded-votes.ts';
 import {
   covers,
   floorAfter,
@@ -128,7 +133,7 @@ const reportsOf = ({ lease, words }: World): LoweringInput['reports'] =>
 const logVotes = (world: World, { broken }: NeededScope): World['log'] => {
   if (broken === 'unlogged') return world.log;
   const votes = findVotes(world.lease, Object.values(reportsOf(world)));
-  return appendVotes(world.log, votes) ?? world.log;
+  return appendVotes(world.log, [...votes, ...votesInFloor(world.lease)]) ?? world.log;
 };
 
 const moveSteps = (world: World, scope: NeededScope): Step<World>[] => {
