@@ -6,6 +6,7 @@ import { cloneModel, type CloneScope } from './clone.ts';
 import type { Model } from './explorer.ts';
 import { roundsToHeal } from './fence/heal.ts';
 import { fenceModel } from './fence/model.ts';
+import { retireModel } from './fence/retire.ts';
 import type { Assumption, Scope as FenceScope, World } from './fence/world.ts';
 import { memberTableModel, type MemberTableScope } from './member-table.ts';
 import { isVoteLost, neededModel, stepsToBlock, type NeededScope } from './needed.ts';
@@ -246,6 +247,12 @@ export const scopes: readonly Scope[] = [
     { chain: 'systemd' },
   ),
   watermark('watermark-three-nodes', 'the same with three nodes', { nodes: 3 }),
+  {
+    name: 'retire',
+    about: 'an operator ends the lease beside a running execution: nobody signs after that',
+    model: () => any(retireModel('retire', { ...base, terms: 3, calm: true, skipsProof: false })),
+    most: tooMany,
+  },
   needed,
   gateTable,
   approval(
@@ -362,6 +369,12 @@ export const controls: readonly Control[] = [
     about: 'lapsed is taken for a daemon that signs by itself (the configuration refuses it)',
     model: () =>
       any(fenceModel('lapsed-daemon', { ...base, accepts: ['lapsed'], driver: 'daemon' })),
+    most: tooMany,
+  },
+  {
+    name: 'retire-unproven',
+    about: 'an operator ends the lease without proof that its holder has stopped',
+    model: () => any(retireModel('retire-unproven', { ...base, skipsProof: true })),
     most: tooMany,
   },
   {

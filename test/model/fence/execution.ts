@@ -117,6 +117,8 @@ const afterReply = (
     case 'Settle':
       return { ...execution, at: 'Done' };
     case 'Enrol':
+    case 'RaiseFloor':
+    case 'End':
       return execution;
   }
 };
@@ -124,6 +126,8 @@ const afterReply = (
 /** Who waits for the reply to this write. */
 const waitsFor: Readonly<Record<LeaseWrite['transition'], Execution['at'] | null>> = {
   Enrol: null,
+  RaiseFloor: null,
+  End: null,
   TakeTerm: 'TakeTerm',
   RecordProof: 'Fence',
   Release: 'ReleaseKey',
