@@ -15,6 +15,8 @@ import { durationMs, type Clock } from '../../core/safety/time.ts';
 import { guardConfig, type GuardConfig } from '../../guard/config.ts';
 import { CometbftDriver } from '../../chains/cometbft/driver.ts';
 import type { ConnectionOptions } from '../../chains/cometbft/privval/connection.ts';
+import type { CometbftMemberOptions } from '../../chains/cometbft/member-driver.ts';
+import type { Member } from '../../core/guard/member.ts';
 import { Guard } from '../../guard/guard.ts';
 import { homeOf } from '../../guard/table-file.ts';
 import { WriterFile } from '../../guard/writer-file.ts';
@@ -25,6 +27,7 @@ import { Reporter } from '../../guard/report.ts';
 import { keepTerm, termSeen } from '../../guard/term-file.ts';
 import { StateFile } from '../../chains/watermark-file.ts';
 import { clientsFor, type Clients, type Services } from './clients.ts';
+import { createMemberGuard, createMemberTable } from './member-guard.ts';
 import { Proc } from './proc.ts';
 import type { Caller, Wire, whole } from './wire.ts';
 import type { NodeConfig, ValidatorConfig } from '../../core/config/config.ts';
@@ -52,6 +55,8 @@ export interface MachineOptions {
   readonly node: NodeConfig;
   /** The stack's custody key. */
   readonly keyId: string;
+  /** A real folder of its own, for code that uses real files. */
+  readonly folder?: string;
   readonly rate: number;
   readonly aheadMs: number;
   readonly scheduler: Scheduler;
@@ -110,6 +115,7 @@ const guardConfigOf = (machine: GuardHost): GuardConfig => {
     unit: 'gaiad.service',
     paths: { keyDir: '/run/baton/hub-1', stateDir: '/var/lib/baton/hub-1' },
     build: 'sim',
+    custody: config.custody,
     timing: config.timing,
     onControlPlaneLoss: config.policy.onControlPlaneLoss,
     ...(machine.daemon?.guardFile ?? {
@@ -159,7 +165,7 @@ export class GuardRun {
   publicKey = '';
   readonly #machine: GuardHost;
   readonly #stopper = new AbortController();
-  #signer: Signer | null = null;
+  #signer: ConnectionOptions['signer'] | null = null;
   #beforeDuty: ConnectionOptions['beforeDuty'];
   /** A node asks for one duty after the other. */
   #answered = Promise.resolve();
@@ -170,9 +176,12 @@ export class GuardRun {
     this.proc = new Proc(scheduler, `guard ${machine.name}`, { rate, aheadMs });
   }
 
-  /** The gate itself is asked, with a duty that it can only refuse. */
+  /**
+   * The gate itself is asked, with a duty that it can only refuse. False for an active-active
+   * member: the arbiter decides for it.
+   */
   canSign(): boolean {
-    if (!this.maySign() || this.#signer === null) return false;
+    if (!this.maySign() || !(this.#signer instanceof Signer)) return false;
     const asked = this.#signer.sign(probeDuty, chainId);
     if (asked.ok) throw new Error('a duty below the floor was signed');
     return asked.code === refusalCodes.watermark;
@@ -182,7 +191,7 @@ export class GuardRun {
     const answer = async (): Promise<void> => {
       await this.#beforeDuty?.(Number(duty.height));
       if (this.proc.dead) return;
-      const outcome = this.#signer?.sign(duty, chainId);
+      const outcome = await this.#signer?.sign(duty, chainId);
       if (outcome?.ok === true && !this.proc.dead) {
         onSigned(Buffer.from(outcome.signed.signature).toString('hex'));
       }
@@ -220,7 +229,7 @@ export class GuardRun {
     return clientsFor(options.wire, options.services(), caller);
   }
 
-  #build(): Guard {
+  #build(): Pick<Guard, 'run'> {
     const config = guardConfigOf(this.#machine);
     const { clock } = this.proc;
     const clients = this.#clients(config);
@@ -229,6 +238,14 @@ export class GuardRun {
     const keys = new Keys({ client: clients.kms, keyId: config.keyId });
     const unit = this.#machine.daemon?.openUnit(config, clock);
     if (unit) this.#auditUnit(unit, config, records);
+    const parts = { config, clock, table };
+    const restart = (): void => {
+      this.stop();
+    };
+    const memberTable =
+      config.custody === 'gate'
+        ? createMemberTable(parts, this.#machine.disk.asDisk(), restart)
+        : null;
     const reporter = new Reporter({
       confirmStop: unit && (() => unit.confirmStop()),
       config,
@@ -254,7 +271,10 @@ export class GuardRun {
           disk: this.#machine.disk.asDisk(),
           identity: () =>
             new TableCheck(table).identity(clock.timeout(config.timing.readTimeoutMs)),
-          tell: (id) => {
+          tell: async (id) => {
+            if (memberTable) {
+              await memberTable.requireRecorded(id, clock.timeout(config.timing.readTimeoutMs));
+            }
             const where = {
               table: id,
               term: termSeen(dirname(markFile), this.#machine.disk.asDisk()),
@@ -267,24 +287,42 @@ export class GuardRun {
         }),
       readLease: (signal) => lease.read(config.validator, signal),
       termSeen: () => termSeen(dirname(markFile), this.#machine.disk.asDisk()),
-      onWentBack: () => {
-        this.stop();
-      },
+      onWentBack: restart,
     });
+    const openKey = async (
+      { sealed }: Pick<Member, 'sealed'>,
+      signal: AbortSignal,
+    ): Promise<Buffer> => {
+      if (sealed?.node !== config.node) {
+        throw new BatonError('KeyMissing', 'no key is sealed for this node', {
+          fix: 'baton failover',
+        });
+      }
+      const key = await keys.open({ sealed, validator: config.validator }, signal);
+      this.publicKey = derivePublicKey(key);
+      return key;
+    };
+    const say = (sentence: string): void => {
+      if (sentence.startsWith('NodeCloned: another guard has this node identity')) {
+        this.displaced = true;
+      }
+      this.unproven =
+        /^NodeUnproven: .* the end of ([0-9a-f]{32}) here/.exec(sentence)?.[1] ?? this.unproven;
+      this.#machine.options.say(`Guard of ${this.#machine.name}: ${sentence}`);
+    };
+    if (memberTable) {
+      const { folder } = this.#machine.options;
+      if (folder === undefined) throw new TypeError('a member needs a real folder');
+      const node = this.#connectNode();
+      return createMemberGuard(parts, { reporter, say, openKey, memberTable, folder, node });
+    }
     return new Guard({
       config,
       clock,
       reporter,
       ring: (report) => records.journal.ring(report, clock.timeout(config.timing.readTimeoutMs)),
       deadlineTickMs,
-      say: (sentence) => {
-        if (sentence.startsWith('NodeCloned: another guard has this node identity')) {
-          this.displaced = true;
-        }
-        this.unproven =
-          /^NodeUnproven: .* the end of ([0-9a-f]{32}) here/.exec(sentence)?.[1] ?? this.unproven;
-        this.#machine.options.say(`Guard of ${this.#machine.name}: ${sentence}`);
-      },
+      say,
       keepTerm: (term) => {
         keepTerm(dirname(markFile), term, this.#machine.disk.asDisk());
       },
@@ -292,22 +330,8 @@ export class GuardRun {
       unit,
       readLease: (signal) => lease.read(config.validator, signal),
       peekLease: (signal) => lease.peek(config.validator, signal),
-      openKey: async (found, signal) => {
-        if (
-          !found.sealed ||
-          found.sealed.node !== config.node ||
-          found.sealed.term !== found.term
-        ) {
-          throw new BatonError(
-            'KeyMissing',
-            `no key is sealed for this node in term ${found.term}`,
-            { fix: 'baton failover' },
-          );
-        }
-        const key = await keys.open({ sealed: found.sealed, validator: config.validator }, signal);
-        this.publicKey = derivePublicKey(key);
-        return key;
-      },
+      openKey: ({ sealed, term }, signal) =>
+        openKey({ sealed: sealed?.term === term ? sealed : null }, signal),
     });
   }
 
@@ -329,24 +353,30 @@ export class GuardRun {
 
   #driver(config: GuardConfig, maySign: () => boolean, unit: ValidatorUnit | undefined): Driver {
     this.maySign = maySign;
-    const machine = this.#machine;
-    const state = new StateFile(markFile, machine.disk.asDisk());
+    const node = this.#connectNode();
     if (unit) {
       return new SystemdDriver({
         config: { ...config, chain: parseDaemonNode(config.chain) },
-        state,
+        state: node.state,
         clock: this.proc.clock,
         systemctl: unit,
         isStopConfirmed: () => unit.isStopConfirmed(),
       });
     }
     return new CometbftDriver({
+      ...node,
       config: { ...config, chain: nodeOf(config.chain) },
-      state,
       clock: this.proc.clock,
       maySign,
+    });
+  }
+
+  /** The state file, and the socket and RPC of the machine's CometBFT node. */
+  #connectNode(): Required<Pick<CometbftMemberOptions, 'state' | 'dial' | 'ask' | 'restart'>> {
+    const machine = this.#machine;
+    return {
+      state: new StateFile(markFile, machine.disk.asDisk()),
       dial: ({ signer, beforeDuty, signal }) => {
-        if (!(signer instanceof Signer)) throw new Error('the simulated guard signs by its lease');
         this.#signer = signer;
         this.#beforeDuty = beforeDuty;
         const ended = new Promise<void>((resolve) => {
@@ -363,6 +393,7 @@ export class GuardRun {
       },
       restart: async () => {
         machine.killNode(restartMs);
+        return true;
       },
       ask: async (_, path) => {
         if (!machine.nodeUp) throw new Error('the node is down');
@@ -378,6 +409,6 @@ export class GuardRun {
           },
         };
       },
-    });
+    };
   }
 }

@@ -44,7 +44,10 @@ export class Checker {
     }
   }
 
-  /** No two machines may be able to sign with one key, whether or not a duty is due. */
+  /**
+   * No two machines may be able to sign with one key, whether or not a duty is due. Active-active
+   * members may, so only their signatures count.
+   */
   checkSigners(machines: readonly Machine[]): void {
     const loaded: { readonly key: string; readonly machine: Machine }[] = [];
     for (const machine of machines) {

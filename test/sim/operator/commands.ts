@@ -4,6 +4,7 @@ import { keyOf } from '../../../aws/items.ts';
 import { apply } from '../../../cli/commands/apply.ts';
 import { exportKey, importKey } from '../../../cli/commands/carry-key.ts';
 import { failover } from '../../../cli/commands/failover.ts';
+import { gate } from '../../../cli/commands/gate.ts';
 import { lowerFloor } from '../../../cli/commands/lower-floor.ts';
 import { pause, resume } from '../../../cli/commands/pause.ts';
 import { readmit } from '../../../cli/commands/readmit.ts';
@@ -16,7 +17,14 @@ import type { ValidatorId } from '../../../core/safety/ids.ts';
 import type { Prng } from '../prng.ts';
 import { firstKey, keys, type Key } from './keys.ts';
 import type { Stack } from './stack.ts';
-import { formatEntry, watchedKey, type Policy } from './validators.ts';
+import {
+  colors,
+  formatEntry,
+  nodeName,
+  watchedKey,
+  type Entry,
+  type Policy,
+} from './validators.ts';
 
 /**
  * The commands that the operator may type. Any of them can be drawn for any validator at any time.
@@ -29,6 +37,7 @@ export interface Target {
   readonly stack: Stack;
   readonly otherStack: Stack;
   readonly id: ValidatorId;
+  readonly custody: Entry['custody'];
   readonly policy: Policy;
   readonly random: Prng;
   /** Where the operator keeps files. */
@@ -58,11 +67,21 @@ const reason = 'Planned work.';
 const secondCustodian = 'arn:aws:sts::123456789012:assumed-role/custodian/kim';
 const yes = { yes: true };
 
-const isEnrolled = ({ stack, id }: Target): boolean =>
-  stack.config(id) !== undefined && stack.lease(id) !== undefined;
+const readArbiterPhase = ({ stack, id }: Target): unknown =>
+  stack.read(keyOf.arbiter(id))?.['phase'];
+const wasEnrolled = (target: Target): boolean =>
+  target.stack.lease(target.id) !== undefined || readArbiterPhase(target) !== undefined;
+const isEnrolled = (target: Target): boolean =>
+  target.stack.config(target.id) !== undefined && wasEnrolled(target);
+const hasOpenArbiter = (target: Target): boolean => readArbiterPhase(target) === 'open';
+const lacksMember = ({ stack, id }: Target): boolean =>
+  stack.config(id)?.nodes.some((node) => !stack.read(keyOf.member(id, node.id))?.['sealed']) ===
+  true;
+const mayRetire = (target: Target): boolean => isEnrolled(target) && !hasOpenArbiter(target);
 const isRetired = ({ stack, id }: Target): boolean =>
   stack.read(keyOf.config(id))?.['retired'] !== undefined;
-const isMovable = (target: Target): boolean => isEnrolled(target) && !target.stack.states.running;
+const isMovable = (target: Target): boolean =>
+  target.custody === 'release' && isEnrolled(target) && !target.stack.states.running;
 const isPaused = ({ stack, id }: Target): boolean =>
   stack.read(keyOf.pause(id))?.['reason'] !== undefined;
 
@@ -88,9 +107,9 @@ const writeNewFile = ({ folder, random }: Target, text: string): string => {
 };
 
 const writeValidators = (target: Target, key: Key): string => {
-  const { stack, id, random, policy } = target;
-  const holder = random.pick(['amber', 'birch'] as const);
-  const entry = { stack: stack.name, id, key, holder, maxPerDay: 99 + random.int(2) };
+  const { stack, id, random, custody, policy } = target;
+  const holder = random.pick(colors);
+  const entry = { stack: stack.name, id, key, custody, holder, maxPerDay: 99 + random.int(2) };
   const validators = [formatEntry(entry, policy)];
   return writeNewFile(target, JSON.stringify({ version: 1, validators }));
 };
@@ -112,7 +131,7 @@ const drawSeal = (target: Target, replace: boolean): Invocation => {
 
 const applyVariant = (target: Target, key: Key): string => {
   const { stack, id } = target;
-  if (stack.lease(id)) return changesKey(target, key) ? 'key change' : 'change';
+  if (wasEnrolled(target)) return changesKey(target, key) ? 'key change' : 'change';
   const isUsed = [...stack.machines.values()].some(
     ({ options: { config } }) => config.id !== id && watchedKey(config) === key.publicKey,
   );
@@ -143,6 +162,17 @@ export const applyCommand: Command = {
     const sealed = target.random.chance(0.9) ? sealedKey(target) : undefined;
     return prepareApply(target, sealed ?? target.random.pick(keys));
   },
+};
+
+const drawNode = ({ stack, id, random }: Target): string =>
+  nodeName(stack.name, id, random.pick(colors));
+
+export const prepareGate = (target: Target, verb: 'add' | 'remove' | 'close'): Invocation => {
+  const node = verb === 'close' ? undefined : drawNode(target);
+  return {
+    detail: node ?? '',
+    run: (context) => gate(context, { verb, validator: target.id, node }, yes),
+  };
 };
 
 const move = (kind: 'failover' | 'switchover'): Command => ({
@@ -176,13 +206,13 @@ export const commands: readonly Command[] = [
   {
     name: 'retire',
     weight: 1.5,
-    fits: isEnrolled,
+    fits: mayRetire,
     prepare: ({ id }) => ({ run: (context) => retire(context, id, yes) }),
   },
   {
     name: 'retire --stop',
     weight: 0.4,
-    fits: (target) => isEnrolled(target) || isRetired(target),
+    fits: (target) => mayRetire(target) || isRetired(target),
     prepare: ({ id }) => ({ run: (context) => retire(context, id, { ...yes, stop: true }) }),
   },
   {
@@ -217,6 +247,25 @@ export const commands: readonly Command[] = [
       return { run: (context) => importKey(context, exportFile(target, to)) };
     },
   },
+  {
+    name: 'gate add',
+    isFollowUp: true,
+    weight: 4,
+    fits: (target) => hasOpenArbiter(target) && lacksMember(target),
+    prepare: (target) => prepareGate(target, 'add'),
+  },
+  {
+    name: 'gate remove',
+    weight: 0.5,
+    fits: hasOpenArbiter,
+    prepare: (target) => prepareGate(target, 'remove'),
+  },
+  {
+    name: 'gate close',
+    weight: 2,
+    fits: hasOpenArbiter,
+    prepare: (target) => prepareGate(target, 'close'),
+  },
   move('switchover'),
   move('failover'),
   {
@@ -235,9 +284,9 @@ export const commands: readonly Command[] = [
     name: 'readmit',
     weight: 0.3,
     fits: (target) => isEnrolled(target) && target.stack.states.executions.size > 0,
-    prepare: ({ stack, id, random }) => {
-      const node = `${stack.name}-${id}-${random.pick(['amber', 'birch'])}`;
-      return { detail: node, run: (context) => readmit(context, id, node, { reason }) };
+    prepare: (target) => {
+      const node = drawNode(target);
+      return { detail: node, run: (context) => readmit(context, target.id, node, { reason }) };
     },
   },
   {

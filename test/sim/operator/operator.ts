@@ -18,11 +18,13 @@ export const addCounts = (total: CommandCounts, more: CommandCounts): void => {
 };
 
 /** How much less likely a command is where it does not fit. */
-const misfitFactor = 0.02;
+const misfitFactor = 0.015;
 /** The same for a command that this run neglects. */
 const neglectFactor = 0.03;
 /** How much less likely a command is after each refusal in a row. */
-const refusalFactor = 0.4;
+const refusalFactor = 0.2;
+/** After these the operator just tries again. */
+const transientErrors = /LeaseUnreachable|PlanChanged|KeyServiceFailed|StaleTerm/;
 const chances = { overlap: 0.15, disruption: 0.25, twoApplies: 0.3, neglect: 0.4, shutDown: 0.7 };
 const maxSuspendedMs = 30_000;
 
@@ -154,7 +156,8 @@ export class Operator {
     proc.kill();
     if (result === null) return;
     counts[result === 'accepted' ? 'accepted' : 'refused'] += 1;
-    const refusals = result === 'accepted' ? 0 : this.#countRefusals(name, target) + 1;
+    const isRefused = result !== 'accepted' && !transientErrors.test(result);
+    const refusals = isRefused ? this.#countRefusals(name, target) + 1 : 0;
     this.#refusals.set(`${name} ${stack.name} ${id}`, refusals);
     log(`${line}: ${result}.`);
     // The error says to stop the signer. The operator only switches its machine off for a while.

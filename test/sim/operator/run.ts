@@ -6,13 +6,13 @@ import { Prng } from '../prng.ts';
 import { Scheduler } from '../scheduler.ts';
 import { Wire } from '../wire.ts';
 import { Checker } from './checker.ts';
-import { prepareApply, prepareSeal, type Target } from './commands.ts';
+import { prepareApply, prepareGate, prepareSeal, type Target } from './commands.ts';
 import { firstKey } from './keys.ts';
 import { Operator, type CommandCounts } from './operator.ts';
 import { drawOutages } from './outages.ts';
 import { inSandbox } from './sandbox.ts';
 import { Stack, type Shared } from './stack.ts';
-import { firstId, ids, watchedKey, type Policy } from './validators.ts';
+import { firstId, secondId, watchedKey, type Policy } from './validators.ts';
 
 /**
  * One operator run: two stacks on one chain. One validator is enrolled and signs. Then commands,
@@ -23,7 +23,7 @@ export interface OperatorOutcome extends Outcome {
   readonly commands: CommandCounts;
 }
 
-const steps = 16;
+const steps = 18;
 const maxWorkMs = 240_000;
 const firstSignatureMs = 40_000;
 /** Long enough for a returned machine to read its lease and sign. */
@@ -77,6 +77,8 @@ const enrolFirst = async (shared: Shared, target: Target): Promise<void> => {
   const installer = new Operator(shared, [target]);
   await installer.type('seal', target, prepareSeal(target, firstKey, false));
   await installer.type('apply', target, prepareApply(target, firstKey));
+  if (target.custody === 'gate')
+    await installer.type('gate add', target, prepareGate(target, 'add'));
 };
 
 const watchEveryMinute = (shared: Shared, stack: Stack, afterMs: number): void => {
@@ -93,11 +95,19 @@ const simulate = async (seed: number, random: Prng, folder: string): Promise<Ope
   const { scheduler, faults, chain, checker, machines, log } = shared;
   const policy = drawPolicy(random);
   const [oldStack, newStack] = [new Stack('old', shared), new Stack('new', shared)];
-  const first = { stack: oldStack, otherStack: newStack, id: firstId, policy, random, folder };
-  const targets = ids.flatMap((id): Target[] => [
-    { ...first, id },
-    { ...first, id, stack: newStack, otherStack: oldStack },
-  ]);
+  const hasGates =
+    policy.kind === 'cometbft' && policy.onControlPlaneLoss === 'stop' && random.chance(0.25);
+  const createTarget = (stack: Stack, otherStack: Stack, id: Target['id']): Target => {
+    const custody = hasGates && random.chance(0.6) ? 'gate' : 'release';
+    return { stack, otherStack, id, custody, policy, random, folder };
+  };
+  const first = createTarget(oldStack, newStack, firstId);
+  const targets = [
+    first,
+    createTarget(oldStack, newStack, secondId),
+    createTarget(newStack, oldStack, firstId),
+    createTarget(newStack, oldStack, secondId),
+  ];
   const operator = new Operator(shared, targets);
   const runFor = (lengthMs: number, isOver: () => boolean): Promise<boolean> =>
     scheduler.run(scheduler.nowMs + lengthMs, isOver, () => {

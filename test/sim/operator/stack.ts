@@ -1,3 +1,4 @@
+import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { unmarshall } from '@aws-sdk/util-dynamodb';
 import { keyOf } from '../../../aws/items.ts';
@@ -56,7 +57,7 @@ export class Stack {
   });
   readonly #shared: Shared;
   readonly #services: Services;
-  /** What the guards of each validator were installed with. */
+  /** What the guard of each node was installed with. */
   readonly #installed = new Map<string, { config: ValidatorConfig }>();
 
   readonly #destroyed = new Set<string>();
@@ -166,28 +167,34 @@ export class Stack {
     }
   }
 
+  /** A new node comes up soon. After a key change, its guard may keep the old file for long. */
   #installLater(config: ValidatorConfig): void {
     const { scheduler, random } = this.#shared;
-    scheduler.after(random.between(0, 3_000), 'install', () => {
-      this.#install(this.config(config.id) ?? config);
-    });
+    for (const node of config.nodes) {
+      const isLate = this.#installed.has(node.id) && random.chance(0.6);
+      scheduler.after(random.between(0, isLate ? 90_000 : 3_000), 'install', () => {
+        this.#install(this.config(config.id) ?? config, node);
+      });
+    }
   }
 
-  /** Brings up the nodes of a new validator, and reinstalls their guards after a key change. */
-  #install(config: ValidatorConfig): void {
-    const installed = this.#installed.get(config.id);
+  #install(config: ValidatorConfig, node: NodeConfig): void {
+    const installed = this.#installed.get(node.id);
     if (!installed) {
       const files = { config };
-      this.#installed.set(config.id, files);
-      for (const node of config.nodes) this.#addMachine(files, node);
+      this.#installed.set(node.id, files);
+      this.#addMachine(files, node);
     } else if (watchedKey(installed.config) !== watchedKey(config)) {
+      this.#shared.log(`The guard of ${node.name} is installed for the new key.`);
       installed.config = config;
-      for (const { id } of config.nodes) this.machines.get(id)?.killGuard();
+      this.machines.get(node.id)?.killGuard();
     }
   }
 
   #addMachine(files: { readonly config: ValidatorConfig }, node: NodeConfig): void {
-    const { scheduler, random, wire, chain, checker, log, folder } = this.#shared;
+    const { scheduler, random, wire, chain, checker, log } = this.#shared;
+    const folder = join(this.#shared.folder, node.name);
+    mkdirSync(folder);
     const machine: Machine = new Machine({
       get config() {
         return files.config;
@@ -196,6 +203,7 @@ export class Stack {
         return files.config.nodes.find(({ id }) => id === node.id) ?? node;
       },
       keyId: this.keyId,
+      folder,
       rate: 1 + random.between(-drift, drift),
       aheadMs: random.between(-2_000, 2_000),
       scheduler,
@@ -214,7 +222,7 @@ export class Stack {
     });
     if (files.config.chain.kind === 'systemd') {
       machine.daemon = new SystemdDaemon(machine, {
-        folder: join(folder, node.name),
+        folder,
         onUnknownProgram: (commandLine) => {
           checker.violate(`the simulator has no fake for ${commandLine}`);
         },

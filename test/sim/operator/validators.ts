@@ -7,7 +7,14 @@ import { keys, type Key } from './keys.ts';
 /** The entries that the operator writes into validators.yaml. */
 
 export const firstId = validatorId.parse('hub-1');
-export const ids: readonly ValidatorId[] = [firstId, validatorId.parse('hub-2')];
+export const secondId = validatorId.parse('hub-2');
+
+/** Each validator has one node of each color in each stack. */
+export const colors = ['amber', 'birch'] as const;
+type Color = (typeof colors)[number];
+
+export const nodeName = (stack: string, id: string, color: Color): string =>
+  `${stack}-${id}-${color}`;
 
 /** What all validators of a run share. */
 export interface Policy {
@@ -22,15 +29,16 @@ export interface Entry {
   readonly stack: string;
   readonly id: ValidatorId;
   readonly key: Key;
-  readonly holder: 'amber' | 'birch';
+  readonly custody: ValidatorConfig['custody'];
+  readonly holder: Color;
   /** A harmless setting, so that there are changes to apply and to undo. */
   readonly maxPerDay: number;
 }
 
-const createNode = ({ stack, id }: Entry, color: string, power: boolean): unknown => {
+const createNode = ({ stack, id }: Entry, color: Color, power: boolean): unknown => {
   const instance = `i-${Buffer.from(`${stack}${id.slice(-1)}${color.slice(0, 4)}`).toString('hex')}0`;
   return {
-    name: `${stack}-${id}-${color}`,
+    name: nodeName(stack, id, color),
     id: instance,
     principal: `arn:aws:sts::123456789012:assumed-role/node/${instance}`,
     power,
@@ -51,8 +59,9 @@ const createChain = (kind: Policy['kind'], key: Key): unknown =>
 export const formatEntry = (entry: Entry, { kind, power, ...policy }: Policy): unknown => ({
   id: entry.id,
   chain: createChain(kind, entry.key),
-  holder: `${entry.stack}-${entry.id}-${entry.holder}`,
-  nodes: ['amber', 'birch'].map((color) => createNode(entry, color, power)),
+  custody: entry.custody,
+  holder: nodeName(entry.stack, entry.id, entry.holder),
+  nodes: colors.map((color) => createNode(entry, color, power)),
   vantages: [
     { name: 'east', url: 'http://127.0.0.1:1' },
     { name: 'west', url: 'http://127.0.0.1:2' },
