@@ -114,6 +114,11 @@ export interface DriverOptions<Node extends ChainConfig = ChainConfig> {
   readonly clock: Clock;
   /** The user that the validator's unit runs as. Without it, that is the guard's own user. */
   readonly unitUid?: (() => Promise<number | null>) | undefined;
+  /**
+   * The user of the unit's container on the host: undefined if the unit has no container, and null
+   * if its user cannot be found.
+   */
+  readonly containerUid?: (() => Promise<number | null | undefined>) | undefined;
   readonly systemctl: Systemctl;
   /** False when the unit is down, but something that it launched may still run. */
   readonly isStopConfirmed?: (() => boolean) | undefined;

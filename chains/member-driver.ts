@@ -48,6 +48,7 @@ export interface MemberDriverOptions<Node extends ChainConfig = ChainConfig> {
   readonly state: StateFile;
   readonly clock: Clock;
   readonly unitUid?: DriverOptions['unitUid'];
+  readonly containerUid?: DriverOptions['containerUid'];
   /** This node is a member: asked before each claim and again before a signature leaves. */
   readonly maySign: () => boolean;
   /** One request to the arbiter, which the signal ends. Never rejects. */

@@ -185,6 +185,24 @@ export class ValidatorUnit extends Systemctl {
     return this.#launchObstacle(workload) ?? this.#runtimeObstacle(found);
   }
 
+  /** For the installer: like `audit`, but it changes nothing. */
+  async preview(): Promise<{ readonly kind: Workload['kind']; readonly obstacle: string | null }> {
+    const workload = await this.resolve();
+    const found = (await (await this.#containers())?.list()) ?? null;
+    const obstacle = this.#launchObstacle(workload) ?? this.#runtimeObstacle(found && []);
+    return { kind: workload.kind, obstacle };
+  }
+
+  /** As `DriverOptions.containerUid`. */
+  async containerUid(): Promise<number | null | undefined> {
+    const workload = await this.resolve();
+    if (workload.kind !== 'unknown') return (await this.#containers())?.findUid();
+    // An unknown launcher whose processes are in the unit needs no more than the unit's user.
+    const isOutside =
+      workload.usesRuntime || (await this.commandLines(this.#options.unit)).length === 0;
+    return isOutside ? null : undefined;
+  }
+
   /** Whether the last `isDown` that was true covered everything that the unit launches. */
   isStopConfirmed(): boolean {
     return (

@@ -107,6 +107,29 @@ export class Containers {
     return this.list();
   }
 
+  /**
+   * The user on the host that the containers' programs run as; null unless there is exactly one. An
+   * entry point may start as root and drop its rights, so any other user comes before root.
+   */
+  async findUid(): Promise<number | null> {
+    const pids = new Set(
+      ((await this.list()) ?? []).map(({ pid }) => pid).filter((pid) => pid > 0),
+    );
+    const { stdout } = await this.#host.run(['ps', '-e', '-o', 'pid=,ppid=,uid='], []);
+    const processes = stdout.split('\n').map((line) => line.trim().split(/\s+/).map(Number));
+    const uids = new Set<number>();
+    // The loop also visits the children that it adds.
+    for (const member of pids) {
+      for (const [pid = 0, parent, uid = 0] of processes) {
+        if (pid === member) uids.add(uid);
+        if (parent === member) pids.add(pid);
+      }
+    }
+    if (uids.size > 1) uids.delete(0);
+    const [uid = null] = uids;
+    return uids.size === 1 ? uid : null;
+  }
+
   async stop({ id }: Container, graceSeconds: number): Promise<void> {
     await this.#call('stop', '-t', String(graceSeconds), id);
   }

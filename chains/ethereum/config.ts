@@ -72,8 +72,8 @@ export const node = z
     /** With mode signer: where the guard listens, on 127.0.0.1, for the validator client. */
     signerPort: z.number().int().min(1_024).max(65_535).optional(),
     /**
-     * With mode signer: the only user that may ask. Needed when it is not the user of the unit, as in
-     * a container.
+     * With mode signer: the only user that may ask. Needed when the guard cannot find the user of the
+     * unit's container.
      */
     clientUid: z.number().int().min(0).optional(),
     /**

@@ -17,7 +17,7 @@ import { slashable, type BlsOutcome } from './signer/signer.ts';
 
 export type SignerDriverOptions = Pick<
   DriverOptions<EthereumNode>,
-  'config' | 'state' | 'clock' | 'maySign' | 'unitUid'
+  'config' | 'state' | 'clock' | 'maySign' | 'unitUid' | 'containerUid'
 >;
 
 /** A third of a slot: a vote that waits longer for the table is late anyway. */
@@ -39,6 +39,7 @@ export class SignerDriver implements Driver {
       state: options.state,
       clock: options.clock,
       unitUid: options.unitUid,
+      containerUid: options.containerUid,
       isOpen: () => this.#isOpen(),
     });
   }

@@ -42,6 +42,7 @@ export class EthereumMemberDriver implements MemberDriver {
       state: options.state,
       clock: options.clock,
       unitUid: options.unitUid,
+      containerUid: options.containerUid,
       isOpen: () => this.#gate && options.maySign(),
     });
   }

@@ -1,35 +1,59 @@
 import type { Socket } from 'node:net';
+import { elapsedMs, type Clock, type SteadyMs } from '../../../core/safety/time.ts';
 import { ownerOf } from '../../../runtime/socket-owner.ts';
+import type { DriverOptions } from '../../driver.ts';
+
+/** Each lookup of a container starts several programs. */
+const refreshEveryMs = 10_000;
+
+interface CallersOptions {
+  readonly clock: Pick<Clock, 'steadyMs'>;
+  /** Null when it is not known now. */
+  readonly unitUid: () => Promise<number | null>;
+  readonly containerUid?: DriverOptions['containerUid'];
+}
 
 /**
  * Only the user of the validator client gets a signature. Every user of the machine can reach
- * loopback.
+ * loopback. The unit's user controls its container, so both count.
  */
 export class Callers {
-  readonly #clientUid: () => Promise<number | null>;
+  readonly #options: CallersOptions;
   readonly #admitted = new WeakSet<Socket>();
-  #uid: number | null = null;
-  #asking: Promise<number | null> | null = null;
+  #unitUid: number | null = null;
+  #containerUid: number | null | undefined;
+  #lookup: Promise<void> | null = null;
+  #refreshedMs: SteadyMs | null = null;
   #stranger: number | null = null;
   #clientCame = false;
 
-  /**
-   * @param clientUid null when it is not known now. Asked again after a mismatch: a dynamic user
-   * changes.
-   */
-  constructor(clientUid: () => Promise<number | null>) {
-    this.#clientUid = clientUid;
+  constructor(options: CallersOptions) {
+    this.#options = options;
+  }
+
+  #lookUp(): Promise<void> {
+    const { unitUid, containerUid } = this.#options;
+    this.#lookup ??= Promise.all([unitUid(), containerUid?.()])
+      .then(([unit, container]) => {
+        this.#unitUid = unit ?? this.#unitUid;
+        // A runtime that fails for a moment does not change the user.
+        if (container !== null || this.#containerUid === undefined) this.#containerUid = container;
+      })
+      .finally(() => (this.#lookup = null));
+    return this.#lookup;
+  }
+
+  #isClient(uid: number): boolean {
+    return uid === this.#unitUid || uid === this.#containerUid;
   }
 
   async admits(socket: Socket): Promise<boolean> {
     if (this.#admitted.has(socket)) return true;
     const uid = await ownerOf(socket);
     if (uid === null) return false;
-    if (uid !== this.#uid) {
-      this.#asking ??= this.#clientUid().finally(() => (this.#asking = null));
-      this.#uid = (await this.#asking) ?? this.#uid;
-    }
-    if (uid !== this.#uid) {
+    // A dynamic user changes, and so does the user of a new image.
+    if (!this.#isClient(uid)) await this.#lookUp();
+    if (!this.#isClient(uid)) {
       this.#stranger = uid;
       return false;
     }
@@ -38,12 +62,24 @@ export class Callers {
     return true;
   }
 
-  /**
-   * Only strangers have asked so far: the client probably runs in a container. A standby shows this
-   * before it is needed.
-   */
+  /** Looks for the container's user in the background, because a standby's client may never call. */
+  refresh(): void {
+    const nowMs = this.#options.clock.steadyMs();
+    const isFresh =
+      this.#refreshedMs !== null && elapsedMs(this.#refreshedMs, nowMs) < refreshEveryMs;
+    if (this.#clientCame || isFresh || typeof this.#containerUid === 'number') return;
+    this.#refreshedMs = nowMs;
+    void this.#lookUp();
+  }
+
+  /** Why the client may get no signature. A standby shows this before it is needed. */
   get trouble(): string | null {
-    if (this.#clientCame || this.#stranger === null) return null;
-    return `CallerRefused: uid ${this.#stranger} asks for signatures, and is not the user of the unit. If that is the client, set chain.clientUid.`;
+    if (this.#clientCame) return null;
+    if (this.#stranger !== null) {
+      return `CallerRefused: uid ${this.#stranger} asks for signatures, and is not the user of the unit. If that is the client, set chain.clientUid.`;
+    }
+    return this.#containerUid === null
+      ? "ClientUnknown: the guard cannot find the user of the client's container. Start the client, or set chain.clientUid."
+      : null;
   }
 }

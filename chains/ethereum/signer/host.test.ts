@@ -46,7 +46,10 @@ const withRoot = (type: string): object => {
 };
 
 describe.each(['release', 'gate'])('custody %s', (custody) => {
-  const opened = async (more: object = {}, unit = { uid: me }) => {
+  const opened = async (
+    more: object = {},
+    unit: { uid: number; container?: number | null } = { uid: me },
+  ) => {
     const beacon = await serveBeacon(beaconWorld());
     const signerPort = await freePort();
     const chain = nodeOf({
@@ -65,6 +68,7 @@ describe.each(['release', 'gate'])('custody %s', (custody) => {
       clock: systemClock,
       maySign: () => true,
       unitUid: async () => unit.uid,
+      containerUid: async () => unit.container,
       claim: async ({ claimed }: { claimed: unknown }) => ({ outcome: 'repeat', claimed }),
     } as never;
     const driver =
@@ -134,6 +138,19 @@ describe.each(['release', 'gate'])('custody %s', (custody) => {
     expect(await distress()).toMatch(/^CallerRefused: .* set chain.clientUid/);
     unit.uid = me;
     expect([await sign(voteOf(4, 5)), await distress()]).toEqual([200, null]);
+  });
+
+  test("the user of the unit's container gets signatures", async () => {
+    const { sign, distress } = await opened({}, { uid: me + 1, container: me });
+    expect([await distress(), await sign(voteOf(4, 5))]).toEqual([null, 200]);
+  });
+
+  test("a container's user that cannot be found makes the node not ready, unless clientUid is set", async () => {
+    const unit = { uid: me + 1, container: null };
+    const { distress } = await opened({}, unit);
+    await expect.poll(distress).toMatch(/^ClientUnknown: .* set chain.clientUid/);
+    const configured = await opened({ clientUid: me }, unit);
+    expect([await configured.distress(), await configured.sign(voteOf(4, 5))]).toEqual([null, 200]);
   });
 
   test.runIf(me === 0)(

@@ -45,13 +45,19 @@ export class SignerHost {
     readonly isOpen: () => boolean;
     readonly clock: Clock;
     readonly unitUid?: DriverOptions['unitUid'];
+    readonly containerUid?: DriverOptions['containerUid'];
   }) {
     const { chain, stateDir, state, isOpen } = of;
     this.#chain = chain;
     this.#clock = of.clock;
     this.#forkVersion = chain.genesisForkVersion;
     const { unitUid = async () => process.getuid?.() ?? null } = of;
-    this.#callers = new Callers(async () => chain.clientUid ?? unitUid());
+    const { clientUid } = chain;
+    this.#callers = new Callers(
+      clientUid === undefined
+        ? { clock: of.clock, unitUid, containerUid: of.containerUid }
+        : { clock: of.clock, unitUid: async () => clientUid },
+    );
     this.#horizon = new Horizon({
       clock: of.clock,
       slack: chain.slotsPerEpoch,
@@ -145,6 +151,7 @@ export class SignerHost {
     of: { readonly isOpened: boolean; readonly trouble: string | null },
     signal: AbortSignal,
   ): Promise<Health> {
+    this.#callers.refresh();
     const { synced, height, answers } = await beaconHealth(this.#chain.beacon, signal);
     this.#horizon.saw(height);
     if (of.isOpened && !this.signer.loaded) {
