@@ -44,6 +44,7 @@ mainSteps:
           fact() { sed -n "s/^$1=//p" "/etc/baton/$SSM_Validator.env" 2>/dev/null | head -n 1; }
 
           umask 022
+          warning=''
           home="/opt/baton/$SSM_Validator"
           config="/etc/baton/$SSM_Validator.json"
           work=/opt/baton/.job
@@ -92,6 +93,7 @@ mainSteps:
             fi
             spare_holder
             try sh "$work/release/install.sh" --validator "$SSM_Validator" --config "$work/config" --unit "$unit"
+            warning=$(sed -n 's/^Warning: //p' "$work/said" | tr '\n"\134' '   ' | tr -cd ' -~' | head -c 900)
           }
 
           install_client() {
@@ -145,6 +147,6 @@ mainSteps:
           version='' mark=''
           [ -z "$client" ] || version=$(client_version)
           [ ! -f "$home/client" ] || mark=$(tr -cd 'a-f0-9' <"$home/client")
-          printf '{"baton":"install","nonce":"%s","arch":"%s","hasNode":%s,"release":"%s","config":"%s","guard":"%s","unit":"%s","clientVersion":"%s","clientMark":"%s","ok":true}\n' \
+          printf '{"baton":"install","nonce":"%s","arch":"%s","hasNode":%s,"release":"%s","config":"%s","guard":"%s","unit":"%s","clientVersion":"%s","clientMark":"%s","warning":"%s","ok":true}\n' \
             "$SSM_Nonce" "$(uname -m)" "$has_node" "$(sum_of "$home/current/SHA256SUMS")" "$(sum_of "$config")" \
-            "$(state_of "baton-guard@$SSM_Validator.service")" "$(state_of "$unit")" "$version" "$mark"
+            "$(state_of "baton-guard@$SSM_Validator.service")" "$(state_of "$unit")" "$version" "$mark" "$warning"

@@ -2,16 +2,19 @@ import { existsSync, lstatSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { guardDynamo } from '../aws/clients.ts';
 import { LeaseStore } from '../aws/lease.ts';
+import { bringDown } from '../chains/node.ts';
 import { registry } from '../chains/registry.ts';
 import { stateOf } from '../chains/watermark-file.ts';
 import type { ChainConfig } from '../core/config/config.ts';
 import { BatonError } from '../core/errors.ts';
+import { systemClock } from '../runtime/clock.ts';
 import { decodeText } from '../runtime/text-file.ts';
-import { loadGuardConfig, type GuardConfig } from './config.ts';
+import { isGuardSigner, loadGuardConfig, type GuardConfig } from './config.ts';
 import { credentialsOf } from './credentials.ts';
 import { thisMachine, type Machine } from './machine-facts.ts';
 import { refuseUnsafe } from './preflight.ts';
 import { listUserCommands } from './programs.ts';
+import { createValidatorUnit } from './unit-host.ts';
 
 /**
  * What the installer asks the guard before anything is written: is this configuration one that the
@@ -121,6 +124,26 @@ export const heldHere = async (
   }
 };
 
+/** Lines of NAME=VALUE: what the unit launches, and why its stop could not be proven. */
+const checkUnit = async (file: string): Promise<string> => {
+  const config = loadGuardConfig(file);
+  if (isGuardSigner(config)) return '';
+  const { kind, obstacle } = await createValidatorUnit(config, { isSandboxed: false }).preview();
+  return `launches=${kind}\nobstacle=${obstacle ?? ''}\n`;
+};
+
+/**
+ * Stops the unit and its container when no guard runs.
+ * @throws Error when the stop cannot be confirmed.
+ */
+const stopUnit = async (file: string): Promise<string> => {
+  const config = loadGuardConfig(file);
+  const units = createValidatorUnit(config, { isSandboxed: true });
+  await bringDown({ unit: config.unit, units, stopMs: config.timing.stopMs, clock: systemClock });
+  await units.confirmStop();
+  return '';
+};
+
 /** The answer to one of the installer's questions, or null when the guard is to run. */
 export const answerOf = async (
   argv: Readonly<Record<string, unknown>>,
@@ -129,6 +152,8 @@ export const answerOf = async (
 ): Promise<string | null> => {
   const { version: asked, 'check-config': file, 'key-file': keyFiles, 'held-here': held } = argv;
   if (asked === true) return `${version}\n`;
+  if (typeof argv['check-unit'] === 'string') return checkUnit(argv['check-unit']);
+  if (typeof argv['stop-unit'] === 'string') return stopUnit(argv['stop-unit']);
   if (typeof held === 'string') return `${await heldHere(held, signal())}\n`;
   return typeof file === 'string' ? checkedConfig(file, (keyFiles ?? []) as string[]) : null;
 };

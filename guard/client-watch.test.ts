@@ -5,7 +5,9 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { clientCheck as cometbft } from '../chains/cometbft/client-check.ts';
 import { clientCheck as ethereum } from '../chains/ethereum/client-check.ts';
+import { judgeClients } from '../cli/doctor/judge-client.ts';
 import type { ClientSeen } from '../core/guard/client.ts';
+import { amber, configOf } from '../test/support/core.ts';
 import { launchOf, watchClient } from './client-watch.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'baton-client-'));
@@ -94,4 +96,30 @@ test('the guard writes each change once, again after a refusal, and keeps a sile
     stop.signal,
   );
   expect(written.map((release) => release?.version)).toEqual([undefined, '1', '1', '2']);
+});
+
+test('doctor fails with the fix when the node cannot prove a stop, and passes once it can', async () => {
+  const obstacles = ['x.service runs tmux, which may start anything: set launches', null];
+  const findings: unknown[] = [];
+  const stop = new AbortController();
+  const config = { ...configOf(), chain: { kind: 'systemd' } };
+  await watchClient(
+    {
+      chain: config.chain,
+      check: undefined,
+      audit: async () => obstacles.shift() ?? null,
+      launch: () => launch(''),
+      write: async (value) => {
+        findings.push(judgeClients(config, { [amber]: { value } }));
+      },
+      clock: {
+        sleep: async () => {
+          if (obstacles.length === 0) stop.abort();
+        },
+      },
+    },
+    stop.signal,
+  );
+  expect(findings).toMatchObject([[{ check: 'stop-proof', node: 'amber', state: 'fail' }], []]);
+  expect(JSON.stringify(findings)).toMatch(/runs tmux.*On that machine, set launches/);
 });

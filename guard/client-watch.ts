@@ -43,6 +43,7 @@ interface ClientWatch {
   readonly check: ClientCheck | undefined;
   /** What would prevent a proof, as `cause: fix`. */
   readonly audit?: (() => Promise<string | null>) | undefined;
+  readonly log?: (message: string) => void;
   readonly chain: ChainConfig;
   readonly launch: () => Promise<Launch>;
   readonly write: (seen: ClientSeen) => Promise<void>;
@@ -60,13 +61,16 @@ const toSetting = (obstacle: string): ClientSeen['setting'] => {
 
 /** Runs until the signal, and writes only what has changed. It never throws. */
 export const watchClient = async (
-  { check, audit, chain, launch, write, clock }: ClientWatch,
+  { check, audit, log, chain, launch, write, clock }: ClientWatch,
   signal: AbortSignal,
 ): Promise<void> => {
   let written: ClientSeen | undefined;
+  let logged: string | null = null;
   while (!signal.aborted) {
     try {
       const obstacle = (await audit?.()) ?? null;
+      if (obstacle !== null && obstacle !== logged) log?.(`${noProofPrefix}${obstacle}.`);
+      logged = obstacle;
       const release = await check?.release(chain, signal).catch(() => written?.release);
       let setting = check?.setting?.(await launch());
       if (obstacle !== null && setting?.state !== 'on') setting = toSetting(obstacle);

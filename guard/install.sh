@@ -157,11 +157,21 @@ if [ "$act" = uninstall ]; then
   file="/etc/systemd/system/$unit"
   # What it runs, for a fence that comes later (documents/fence.yaml): a masked unit tells nothing.
   ran=$(systemctl show -p ExecStart --value "$unit" | sed -n '1s/^{ path=\([^ ;]*\) ; argv\[\]=\(.*\) ; ignore_errors=.*/\1\n\2/p')
+  config="/etc/baton/$validator.json"
   if [ -n "$ran" ]; then
     install -d -m 0700 "/var/lib/baton/$validator"
     printf '%s\n' "$ran" >"/var/lib/baton/$validator/program"
+    (umask 077 && systemctl show "$unit" >"/var/lib/baton/$validator/unit")
   fi
+  [ ! -e "$config" ] || install -D -m 0600 "$config" "/var/lib/baton/$validator/guard.json"
   systemctl stop "$unit" || fail "$unit does not stop; nothing was taken away" 3
+  # A container outlives its unit. A fence has stopped that of a masked unit, and an older release does not know the question.
+  launch=''
+  [ -z "$ran" ] || launch=$("$home/current/run" --check-unit "$config" 2>/dev/null) || launch=''
+  case "$launch" in
+    launches=container*) why=$("$home/current/run" --stop-unit "$config") || fail "the container of $unit may still run; nothing was taken away: $why" 3 ;;
+    launches=unknown*) say "Warning: what $unit has launched may still run. Stop it yourself." ;;
+  esac
   if [ -e "$file" ] && [ "$(readlink "$file" || true)" != /dev/null ]; then
     mv -f "$file" "$file.uninstalled"
     systemctl daemon-reload
@@ -261,6 +271,9 @@ belongs stateDir "/var/lib/baton/$validator"
 [ -z "$socket" ] || belongs socket "$socket"
 [ "$wrong" = no ] || fail "--config '$config' does not belong to this validator and unit"
 [ -z "$(fact warning)" ] || say "Warning: $(fact warning)"
+launch=$(check --check-unit "$config") || launch="obstacle=The guard cannot read $unit"
+facts=$(printf '%s\n' "$facts" "$launch")
+[ -z "$(fact obstacle)" ] || say "Warning: this node can sign, but no failover can prove that it has stopped. $(fact obstacle). See docs/fences.md."
 kind=$(fact kind)
 socket=$(fact socket)
 no_shared_socket "$socket"
@@ -315,6 +328,10 @@ fi
 if [ "$(fact userCommands)" = yes ]; then
   opened='CapabilityBoundingSet=CAP_SETUID CAP_SETGID CAP_KILL\nSystemCallFilter=@setuid capset\n'
   sed -i "s|^\[Install\]\$|$opened\n[Install]|" "$stage/installed/guard.service"
+fi
+# BindsTo ends the unit with its guard, but not the unit's container. At boot the guard's first demotion comes before podman revives containers.
+if [ "$(fact launches)" = container ]; then
+  sed -i -e "s|^Restart=always\$|ExecStopPost=-$command --stop-unit /etc/baton/%i.json\n&|" -e 's|^After=.*|& docker.service\nBefore=podman-restart.service|' "$stage/installed/guard.service"
 fi
 if [ "$kind" = cometbft ]; then form='validator-signer.conf'; else form='validator-bound.conf'; fi
 sed -e "s|@VALIDATOR@|$validator|g" -e "s|@SOCKET@|$socket|g" "$stage/systemd/$form" >"$stage/installed/validator.conf"

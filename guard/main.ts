@@ -168,6 +168,7 @@ const partsOf = (config: GuardConfig, notify: ServiceNotify, startAnew: () => vo
         chain: config.chain,
         clock: systemClock,
         launch: () => launchOf(unit, config.unit),
+        log: say,
         audit: signingUnit && (() => signingUnit.audit()),
         write: (seen: ClientSeen) => records.writeClient(config, seen, timeout()),
       };
@@ -224,6 +225,7 @@ const guardOf = (
         isStopConfirmed: () => unit.isStopConfirmed(),
         maySign,
         unitUid: () => unit.uid(config.unit),
+        containerUid: () => unit.containerUid(),
       }),
     keepTerm: (term) => {
       keepTerm(config.paths.stateDir, term);
@@ -280,6 +282,7 @@ const memberGuardOf = (
         clock: systemClock,
         maySign: () => maySign() && memberTable.isCurrent(),
         unitUid: () => unit.uid(config.unit),
+        containerUid: () => unit.containerUid(),
         claim: (claim, signal) => arbiter.claim(claim, signal),
         look: ({ validator: of, lane }, signal) => arbiter.read(of, signal, lane),
         restart: () => unit.restart(config.unit),
@@ -336,6 +339,8 @@ const main = async (): Promise<void> => {
     'key-file': { type: 'string', multiple: true },
     'held-here': { type: 'string' },
     restart: { type: 'string' },
+    'check-unit': { type: 'string' },
+    'stop-unit': { type: 'string' },
   } as const;
   const { values } = parseArgs({ options: { config: { type: 'string' }, ...asked } });
   const answer = await answerOf(values, () => systemClock.timeout(durationMs(5_000)), guardVersion);

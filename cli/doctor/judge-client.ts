@@ -1,6 +1,11 @@
 import { testedClients } from '../../chains/tested-clients.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
-import { testedAs, type ClientSeen, type TestedClient } from '../../core/guard/client.ts';
+import {
+  noProofPrefix,
+  testedAs,
+  type ClientSeen,
+  type TestedClient,
+} from '../../core/guard/client.ts';
 import type { NodeId } from '../../core/safety/ids.ts';
 import {
   fail,
@@ -13,7 +18,7 @@ import {
   type Observed,
 } from './finding.ts';
 
-/** Judges the client on each node: its release, and the setting that stops a standby. */
+/** Judges the client on each node: its release, the setting that stops a standby, and its stop proof. */
 
 const nameOf = ({ name, version }: TestedClient): string => `${name} ${version}`;
 
@@ -51,17 +56,17 @@ export const judgeClients = (
   clients: Readonly<Record<NodeId, Observed<ClientSeen | undefined>>>,
 ): Finding[] => {
   const tested = testedClients[config.chain.kind];
-  if (!tested) return [];
   return config.nodes.flatMap(({ id, name }) => {
     const seen = clients[id] ?? { value: undefined };
     const of = { validator: config.id, node: name };
-    const release = seenAs(seen, `baton status ${config.id}`, (found) =>
-      tellRelease(found, tested, config.id),
-    );
+    const release =
+      tested &&
+      seenAs(seen, `baton status ${config.id}`, (found) => tellRelease(found, tested, config.id));
     const setting = valueOf(seen)?.setting;
+    const check = setting?.sentence.startsWith(noProofPrefix) ? 'stop-proof' : 'client-settings';
     return [
-      { check: 'client', ...of, ...release },
-      ...(setting ? [{ check: 'client-settings', ...of, ...tellSetting(setting) }] : []),
+      ...(release ? [{ check: 'client', ...of, ...release }] : []),
+      ...(setting ? [{ check, ...of, ...tellSetting(setting) }] : []),
     ];
   });
 };

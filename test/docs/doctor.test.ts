@@ -19,6 +19,7 @@ import {
 import type { StackFacts, ValidatorFacts } from '../../cli/doctor/stack-reader.ts';
 import { judgeWatchers } from '../../cli/doctor/watchers.ts';
 import { exitCodes } from '../../cli/exit-codes.ts';
+import { noProofPrefix } from '../../core/guard/client.ts';
 import { epochMs } from '../../core/safety/time.ts';
 import { amber, birch, configOf, leaseOf, reportOf, robin, v } from '../support/core.ts';
 
@@ -92,6 +93,9 @@ test('names every check, in their order', () => {
     ...judgeMachines(machines, config),
     ...judgeClients(config, {
       [amber]: { value: { release: null, setting: { state: 'off', sentence: '', fix: '' } } },
+      [birch]: {
+        value: { release: null, setting: { state: 'on', sentence: noProofPrefix, fix: '' } },
+      },
     }),
   ];
   const names = [...new Set(checks.map(({ check }) => check))];

@@ -164,6 +164,7 @@ export const withGuard = async (
     home?: Partial<HomeTable>;
     termSeen?: number;
     peers?: GuardOptions['peers'];
+    unit?: GuardOptions['unit'];
   } = {},
 ): Promise<Bench> => {
   const clock = new VirtualClock();
@@ -204,6 +205,7 @@ export const withGuard = async (
     mark: async (_report, rival) => {
       bench.marked.push(rival);
     },
+    confirmStop: of.unit?.confirmStop,
     diskFreeBytes: () => 1,
     home: async () => ({ moved: false, settle: async () => undefined, ...of.home }),
     readLease: async () => bench.lease,
@@ -232,6 +234,7 @@ export const withGuard = async (
   const guard = new Guard({
     config,
     peers: of.peers,
+    unit: of.unit,
     clock,
     reporter,
     ring: async () => {

@@ -1,0 +1,53 @@
+import { expect, test } from 'vitest';
+import { fencing, reportOf, t } from '../test/support/core.ts';
+import { TestMemory, withGuard } from '../test/support/guard-bench.ts';
+
+/** A guard whose unit may have left something running. */
+
+const unprovenUnit = () => {
+  const state = { confirmed: false, audits: 0 };
+  const unit = {
+    audit: async () => {
+      state.audits += 1;
+      return null;
+    },
+    confirmStop: async () => {
+      if (!state.confirmed) throw Object.assign(new Error('vc may run'), { name: 'StopUnproven' });
+    },
+  };
+  return { state, unit };
+};
+
+test('signs and closes as usual, and relinquishes only once the stop is confirmed', async () => {
+  const { state, unit } = unprovenUnit();
+  await withGuard(
+    async (bench) => {
+      await bench.during(1_000);
+      expect([bench.driver.open, bench.stored?.distress, state.audits]).toEqual([true, null, 1]);
+      bench.lease = fencing();
+      await bench.during(20_000);
+      expect([bench.driver.open, bench.stored?.relinquished]).toEqual([false, undefined]);
+      expect(bench.said).toContain('relinquish failed: vc may run');
+      state.confirmed = true;
+      await bench.during(5_000);
+      expect(bench.stored?.relinquished?.term).toBe(2);
+    },
+    { unit },
+  );
+});
+
+test('gives up the term of a lost record only once the stop is confirmed', async () => {
+  const { state, unit } = unprovenUnit();
+  const stored = reportOf({ armedTerm: t(1), writer: 'b'.repeat(32) });
+  await withGuard(
+    async (bench) => {
+      await bench.during(600_000);
+      expect([bench.driver.open, bench.stored?.relinquished]).toEqual([false, undefined]);
+      expect(bench.said).toContain('vc may run');
+      state.confirmed = true;
+      await bench.during(60_000);
+      expect([bench.driver.open, bench.stored?.relinquished?.term]).toEqual([false, 1]);
+    },
+    { unit, stored, memory: new TestMemory(undefined) },
+  );
+});
