@@ -31,10 +31,15 @@ export class RigMachine {
      * it.
      */
     sharedIn?: string;
+    /** It may run containers, boots in this cgroup, and writes to `rootfs` itself. */
+    containersIn?: string;
   }): Promise<RigMachine> {
-    const { rootfs, name, clock, binds = [], sharedIn } = options;
+    const { rootfs, name, clock, binds = [], sharedIn, containersIn } = options;
+    const group = sharedIn ?? containersIn;
     const argv = [
-      '--volatile=overlay',
+      ...(containersIn
+        ? ['--capability=all', '--system-call-filter=add_key keyctl bpf']
+        : ['--volatile=overlay']),
       ...bootArgv({
         name,
         root: rootfs,
@@ -42,15 +47,17 @@ export class RigMachine {
         binds,
       }),
     ];
-    const enter = sharedIn
+    const enter = group
       ? trees.map(
           (tree) =>
-            `mkdir -p ${tree}/${sharedIn}/${name}; echo 0 >${tree}/${sharedIn}/${name}/cgroup.procs;`,
+            `mkdir -p ${tree}/${group}/${name}; echo 0 >${tree}/${group}/${name}/cgroup.procs;`,
         )
       : [];
     const machine = new RigMachine(
       spawn('sh', ['-ec', `${enter.join('')} exec systemd-nspawn "$@"`, 'sh', ...argv], {
         stdio: 'ignore',
+        // The controllers of cgroup v1 would be read-only there.
+        env: { ...process.env, ...(containersIn && { SYSTEMD_NSPAWN_UNIFIED_HIERARCHY: '1' }) },
       }),
     );
     try {

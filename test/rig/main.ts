@@ -21,7 +21,7 @@ const mostJobs = 8;
 const usage = `Usage: npm run rig -- [--only NAME,NAME] [--quick] [--no-control] [--jobs N] [--list]
 
   --only NAMES    these scenarios, by their names as --list shows them
-  --quick         the few that .ci/run takes
+  --quick         only the short ones
   --no-control    not once more without the safety mechanism
   --jobs N        runs at a time, 1 to ${mostJobs}; each waits more than it works (2)
   --list          the scenarios

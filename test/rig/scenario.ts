@@ -55,7 +55,7 @@ export interface RigScenario extends RigSetup {
   /** Empty where there is nothing that could be taken away: `safeBecause` says why. */
   readonly control: readonly Removal[];
   readonly safeBecause: string | null;
-  /** In `.ci/run` too. */
+  /** Selected by `--quick`. */
   readonly quick: boolean;
 }
 
