@@ -37,17 +37,21 @@ import { requireSafeTable } from './table.ts';
 export interface AdmissionRequest {
   readonly config: ValidatorConfig;
   /**
-   * `enrol`: all keys are new. `change`: only what differs from `stored` is checked. `restore` and
-   * `use`: the validator has the keys already; `use` never installs a staged key.
+   * - `enrol`: all keys are new.
+   * - `change`: only what differs from `stored` is checked.
+   * - `restore`: the validator has the keys already, and a staged one is installed.
+   * - `use`: the same without a staged key.
+   * - `adopt`: as `use`, in a restored table that is about to be adopted.
    */
-  readonly purpose: 'enrol' | 'change' | 'restore' | 'use';
+  readonly purpose: 'enrol' | 'change' | 'restore' | 'use' | 'adopt';
   readonly stored?: ValidatorConfig | undefined;
-  /** With `restore` and `use`: one of its own nodes is signing, so the chain cannot be silent. */
+  /** Of keys that it has already: its own nodes may be signing, so the chain cannot be silent. */
   readonly signsHere?: boolean;
 }
 
 export interface Admission extends SelectedKey {
   readonly config: ValidatorConfig;
+  readonly purpose: AdmissionRequest['purpose'];
   readonly query: OwnerQuery;
   readonly removed: readonly ChainKey[];
   /** The validator with only the keys that must be silent, or null if there are none. */
@@ -127,6 +131,7 @@ const planChange = async (
   return {
     ...selected,
     config,
+    purpose: 'change',
     query: { validator: config.id, keys: isRotated ? keys : added, isNew: true, reclaim },
     removed,
     mustBeSilent: silent.length === 0 ? null : narrowToKeys(config, silent),
@@ -138,11 +143,14 @@ const planWhole = async (
   { config, purpose, stored, signsHere }: AdmissionRequest,
   reclaim: readonly string[],
 ): Promise<AdmissionPlan> => {
-  const selected = await selectKey(context, config, { mayPromote: purpose !== 'use' });
+  const selected = await selectKey(context, config, {
+    mayPromote: purpose === 'enrol' || purpose === 'restore',
+  });
   const keys = listKeys(config, selected.vault);
   return {
     ...selected,
     config,
+    purpose,
     query: { validator: config.id, keys, isNew: purpose === 'enrol', reclaim },
     removed: stored ? withoutKeys(listKeys(stored), keys) : [],
     mustBeSilent: signsHere === true ? null : config,
@@ -153,7 +161,8 @@ const checkOwners = async (
   context: Context,
   plans: readonly AdmissionPlan[],
 ): Promise<KeyIndex> => {
-  await requireSafeTable(context);
+  const needsAdoption = plans.some(({ purpose }) => purpose === 'enrol' || purpose === 'use');
+  await requireSafeTable(context, { needsAdoption });
   const index = await indexKeys(context);
   for (const { query } of plans) await requireNoOtherOwner(context, index, query);
   return index;

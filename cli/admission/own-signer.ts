@@ -1,8 +1,14 @@
+import { dutyKindOf } from '../../chains/registry.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { durationMs } from '../../core/safety/time.ts';
+import { endOf } from '../../core/safety/watermark.ts';
 import { readReports, uncalledMs, untilRisen } from '../../readers/reports.ts';
+import { readWhole } from '../arbiter-lanes.ts';
 import type { Context } from '../context.ts';
 
+/** The chain cannot be silent while the validator's own nodes sign. These functions detect that. */
+
+const requestMs = durationMs(10_000);
 const readMs = durationMs(uncalledMs + 10_000);
 
 /** Whether a guard of this validator is alive and reports that it signs. */
@@ -21,4 +27,22 @@ export const isSigningHere = async (
     signal,
   );
   return nodes.some((node) => reports[node]?.signing === true && !silent.includes(node));
+};
+
+/**
+ * Custody gate: whether the arbiter accounts for the signatures on the chain. Then a replacement
+ * member need not wait for those of the last one to age.
+ */
+export const explainsSignatures = async (
+  context: Context,
+  config: ValidatorConfig,
+): Promise<boolean> => {
+  const before = await readWhole(context, config);
+  if (!before) return false;
+  const height = endOf(before.watermark, dutyKindOf(config));
+  const signed = await context.chains.signedAbove(config, height, context.clock.timeout(requestMs));
+  if (signed === false) return true;
+  // A member claims each duty before its signature leaves.
+  if ((await readWhole(context, config))?.writes !== before.writes) return true;
+  return signed === null && isSigningHere(context, config);
 };

@@ -10,6 +10,7 @@ import { durationMs } from '../../core/safety/time.ts';
 import type { Watermark } from '../../core/safety/watermark.ts';
 import { readAllVotes } from '../../readers/recorded-votes.ts';
 import { mapAll } from '../../runtime/map-concurrently.ts';
+import { requireAdoptedTable } from '../adopted-table.ts';
 import { closeLanes, readWhole } from '../arbiter-lanes.ts';
 import type { Context } from '../context.ts';
 import {
@@ -27,7 +28,10 @@ import {
  * on the chain plays no part here: only a fence frees a key.
  */
 
-export type OwnerContext = Pick<Context, 'table' | 'records' | 'lease' | 'arbiter' | 'clock'>;
+export type OwnerContext = Pick<
+  Context,
+  'table' | 'records' | 'lease' | 'arbiter' | 'clock' | 'tableCheck'
+>;
 
 export const maxConcurrentRequests = 20;
 const readMs = durationMs(10_000);
@@ -162,6 +166,7 @@ const requireFenced = async (
     if (arbiter?.phase === 'closed') return async () => [arbiter.watermark];
     if (!arbiter) throw unfinished;
     if (isDropped && hasKeySet(config)) {
+      await requireAdoptedTable(context, config);
       return async () => [(await closeLanes(context, narrowed)).watermark];
     }
     throw inUse(

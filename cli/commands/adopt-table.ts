@@ -16,6 +16,7 @@ import {
 import { durationMs } from '../../core/safety/time.ts';
 import { dutyOf } from '../../core/safety/watermark.ts';
 import { readPlaced } from '../../readers/table-identity.ts';
+import { checkAdmission, requireSilentKeys, type AdmissionRequest } from '../admission/admit.ts';
 import { requireIdentity } from '../adopted-table.ts';
 import { readWhole } from '../arbiter-lanes.ts';
 import { nodeLabel, type Context } from '../context.ts';
@@ -267,6 +268,25 @@ const linesOf = ({ config }: ValidatorInTable, { nodes, next }: AdoptionStatus):
 ];
 
 /**
+ * The backup does not know of a key that has since gone to another id or stack. The chain shows that,
+ * unless one of the validator's own nodes may still sign through the previous table.
+ */
+const admitKeys = async (
+  context: Context,
+  adopting: readonly ValidatorInTable[],
+  statuses: readonly AdoptionStatus[],
+): Promise<void> => {
+  const requests = adopting.map(({ config, reports }): AdmissionRequest => {
+    const nodes = statuses.find(({ validator }) => validator === config.id)?.nodes ?? [];
+    const isSigning = config.nodes.some(
+      ({ id }, index) => reports[id]?.signing === true && nodes[index]?.without !== true,
+    );
+    return { config, purpose: 'adopt', signsHere: isSigning || findMissing(nodes) !== undefined };
+  });
+  await requireSilentKeys(context, await checkAdmission(context, requests));
+};
+
+/**
  * Shows which table this is and who rests on it, asks, and then lets Baton release in it each
  * validator of which every node does.
  * @throws BatonError TableReplaced when the file is not what the table holds; nothing is written
@@ -341,6 +361,9 @@ export const adoptTable = async (
       exitCode: exitCodes.refused,
     };
   }
+  const isNew = ({ config }: ValidatorInTable): boolean =>
+    before?.validators.includes(config.id) !== true;
+  await admitKeys(context, [...leased.filter(isNew), ...toRaise], told);
   const raised: string[] = [];
   for (const { config, reports } of toRaise) {
     const floor = await raiseArbiter(context, config, Object.values(reports));

@@ -1,16 +1,15 @@
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
 import { mayAsk, memberTerm, nextVersion, type Member } from '../../core/guard/member.ts';
-import type { Arbiter, Lane } from '../../core/safety/arbiter.ts';
-import { attemptId } from '../../core/safety/ids.ts';
 import { isAdmitted, reportsVoid } from '../../core/safety/member-table.ts';
 import type { NodeReport } from '../../core/safety/report.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { dutyOf } from '../../core/safety/watermark.ts';
+import { checkOne, requireSilentKeys } from '../admission/admit.ts';
+import { explainsSignatures } from '../admission/own-signer.ts';
 import { requireAdoptedTable } from '../adopted-table.ts';
-import { forEachLane, wholeOf, type WholeArbiter } from '../arbiter-lanes.ts';
+import { closeLanes, readWhole, type WholeArbiter } from '../arbiter-lanes.ts';
 import { configOf, nodeLabel, parseValidator, type Context } from '../context.ts';
-import { checkKmsKey } from '../kms-key.ts';
 import type { Answer } from '../output.ts';
 import { farFloor } from '../plan/floors.ts';
 
@@ -19,20 +18,6 @@ import { farFloor } from '../plan/floors.ts';
  * once.
  */
 
-export type GateContext = Pick<
-  Context,
-  | 'records'
-  | 'arbiter'
-  | 'chains'
-  | 'members'
-  | 'keys'
-  | 'kmsKeys'
-  | 'whoAmI'
-  | 'clock'
-  | 'confirm'
-  | 'tableCheck'
->;
-
 export const gateVerbs = ['show', 'add', 'remove', 'close'] as const;
 export type GateVerb = (typeof gateVerbs)[number];
 
@@ -40,7 +25,7 @@ export interface GateOptions {
   readonly yes: boolean;
 }
 
-const activeActiveConfig = async (context: GateContext, name: string): Promise<ValidatorConfig> => {
+const activeActiveConfig = async (context: Context, name: string): Promise<ValidatorConfig> => {
   const { config } = await configOf(context, parseValidator(name));
   if (config.custody === 'gate') return config;
   throw new BatonError(
@@ -66,23 +51,13 @@ const nodeOf = (
 };
 
 /** @throws BatonError ArbiterMissing. */
-const needWhole = (
-  config: ValidatorConfig,
-  items: readonly (Arbiter | undefined)[],
-): WholeArbiter => {
-  const found = wholeOf(config, items);
+const arbiterOf = async (context: Context, config: ValidatorConfig): Promise<WholeArbiter> => {
+  const found = await readWhole(context, config);
   if (found) return found;
   throw new BatonError('ArbiterMissing', `${config.id} has no arbiter: nothing is signed`, {
     fix: 'baton apply validators.yaml',
   });
 };
-
-/** @throws BatonError ArbiterMissing. */
-const arbiterOf = async (context: GateContext, config: ValidatorConfig): Promise<WholeArbiter> =>
-  needWhole(
-    config,
-    await forEachLane(config, ({ lane }) => context.arbiter.read(config.id, undefined, lane)),
-  );
 
 const stateOf = (member: Member | undefined, report: NodeReport | undefined): string => {
   if (!mayAsk(member)) return 'no member';
@@ -92,7 +67,7 @@ const stateOf = (member: Member | undefined, report: NodeReport | undefined): st
   return `member, ${doing}${report.synced ? '' : ', not synced'}${report.distress === null ? '' : `: ${report.distress}`}`;
 };
 
-const show = async (context: GateContext, config: ValidatorConfig): Promise<Answer> => {
+const show = async (context: Context, config: ValidatorConfig): Promise<Answer> => {
   const found = await arbiterOf(context, config);
   const nodes = await Promise.all(
     config.nodes.map(async ({ id, name }) => ({
@@ -135,11 +110,7 @@ const show = async (context: GateContext, config: ValidatorConfig): Promise<Answ
 };
 
 /** Over what was read and nothing else. @throws BatonError StaleTerm. */
-const write = async (
-  context: GateContext,
-  next: Member,
-  before: Member | undefined,
-): Promise<void> => {
+const write = async (context: Context, next: Member, before: Member | undefined): Promise<void> => {
   if (await context.members.write(next, before?.version ?? null)) return;
   throw new BatonError(
     'StaleTerm',
@@ -148,26 +119,18 @@ const write = async (
   );
 };
 
-/**
- * A key that is sealed for the node, or the name of the one in KMS, once it is seen to be this
- * validator's.
- */
+/** The admitted key, sealed for the node; or the name of the one in KMS. */
 const keyFor = async (
-  context: GateContext,
+  context: Context,
   config: ValidatorConfig,
   node: ValidatorConfig['nodes'][number],
 ): Promise<Pick<Member, 'sealed' | 'kmsKey'>> => {
   const { id, kmsKey } = config;
-  if (kmsKey !== undefined) {
-    await checkKmsKey(context, config);
-    return { sealed: null, kmsKey };
-  }
-  const vault = await context.records.readVault(id);
-  if (!vault) {
-    throw new BatonError('KeyMissing', `${id}: no key is sealed`, {
-      fix: `baton seal ${id} --key-file FILE`,
-    });
-  }
+  const signsHere = await explainsSignatures(context, config);
+  const admission = await checkOne(context, { config, purpose: 'use', signsHere });
+  await requireSilentKeys(context, [admission]);
+  const { vault } = admission;
+  if (kmsKey !== undefined || !vault) return { sealed: null, kmsKey };
   return {
     sealed: await context.keys.releaseTo({
       vault,
@@ -180,7 +143,7 @@ const keyFor = async (
 };
 
 const add = async (
-  context: GateContext,
+  context: Context,
   config: ValidatorConfig,
   name: string | undefined,
 ): Promise<Answer> => {
@@ -233,7 +196,7 @@ const add = async (
 };
 
 const remove = async (
-  context: GateContext,
+  context: Context,
   config: ValidatorConfig,
   name: string | undefined,
 ): Promise<Answer> => {
@@ -272,36 +235,8 @@ const remove = async (
   };
 };
 
-const closeLane = async (
-  context: GateContext,
-  { id }: ValidatorConfig,
-  lane: Lane | undefined,
-): Promise<{ readonly item: Arbiter; readonly earlier: boolean }> => {
-  const outcome = await context.arbiter.close({
-    validator: id,
-    lane,
-    attempt: attemptId.parse(`close/${id}`),
-  });
-  if (outcome.outcome === 'unknown') {
-    throw new BatonError(
-      'LeaseUnreachable',
-      `no answer to the closing of ${id}: it may or may not have happened`,
-      {
-        cause: outcome.cause,
-        fix: 'Run the same command again to find out.',
-      },
-    );
-  }
-  if (outcome.outcome === 'refused') {
-    throw new BatonError('ArbiterMissing', `${id} has no arbiter`, {
-      fix: `baton gate show ${id}`,
-    });
-  }
-  return outcome;
-};
-
 const close = async (
-  context: GateContext,
+  context: Context,
   config: ValidatorConfig,
   { yes }: GateOptions,
 ): Promise<Answer> => {
@@ -321,12 +256,7 @@ const close = async (
       exitCode: 4,
     };
   }
-  const closed = await forEachLane(config, ({ lane }) => closeLane(context, config, lane));
-  const { watermark } = needWhole(
-    config,
-    closed.map(({ item }) => item),
-  );
-  const earlier = closed.every((one) => one.earlier);
+  const { watermark, earlier } = await closeLanes(context, config);
   return {
     lines: [
       `${config.id}: the arbiter is closed${earlier ? ' already' : ''}. Nothing above ${dutyOf(watermark)} was or will be signed through it.`,
@@ -338,7 +268,7 @@ const close = async (
 
 /** @throws BatonError InputInvalid for a verb that is none. */
 export const gate = async (
-  context: GateContext,
+  context: Context,
   of: { verb: string; validator: string; node: string | undefined },
   options: GateOptions,
 ): Promise<Answer> => {

@@ -6,6 +6,7 @@ import { KeyClaims } from '../../aws/key-claims.ts';
 import { keySetOf } from '../../chains/ethereum/key-set.ts';
 import { listKeys } from '../../cli/admission/keys.ts';
 import { apply } from '../../cli/commands/apply.ts';
+import { gate } from '../../cli/commands/gate.ts';
 import { undo } from '../../cli/commands/undo.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import { silent } from '../../local/drill/enrol.ts';
@@ -20,8 +21,10 @@ import {
   sealKey,
 } from '../support/admission-bench.ts';
 import {
+  alive,
   client,
   contextFor,
+  dynamo,
   file,
   hub,
   records,
@@ -30,7 +33,17 @@ import {
   text,
   useCli,
 } from '../support/cli-bench.ts';
-import { birch, configOf, fencing, hubKey, keyOfSeed, t } from '../support/core.ts';
+import {
+  amber,
+  birch,
+  configOf,
+  fencing,
+  hubKey,
+  keyOfSeed,
+  leaseOf,
+  reportOf,
+  t,
+} from '../support/core.ts';
 
 useCli();
 
@@ -359,6 +372,88 @@ describe('the undo of a retirement', () => {
     await runGuard();
     expect(await run('undo', 'hub-1', '--yes')).toBe('ok');
   });
+});
+
+describe('gate add', () => {
+  const add = (node: string) => run('gate', 'add', 'hub-1', node);
+  const enrolled = async () => {
+    chainSignedBy();
+    await enrolKey('hub-1', hubKey, { custody: 'gate' });
+  };
+
+  test('is refused while the key signs and no member does', async () => {
+    await enrolled();
+    chainSignedBy(hubKey);
+    expect(await add('amber')).toBe('HolderSigns');
+    await records().writeReport(reportOf());
+    alive([amber]);
+    expect(await add('birch')).toBe('ok');
+  });
+
+  test.each([
+    [true, 'HolderSigns'],
+    [false, 'ok'],
+  ])('with a signature above the arbiter: %s, gives %s', async (signedAbove, expected) => {
+    await enrolled();
+    chainSignedBy(hubKey);
+    const seen = context();
+    const chains = { ...seen.chains, signedAbove: async () => signedAbove };
+    const result = await gate(
+      { ...seen, chains },
+      { verb: 'add', validator: hub, node: 'amber' },
+      { yes: true },
+    ).then(
+      () => 'ok',
+      (error: Error) => error.name,
+    );
+    expect(result).toBe(expected);
+  });
+
+  test('is refused if an earlier release has enrolled the key twice', async () => {
+    await enrolled();
+    await records().writeConfig({ ...configOf(), id: renamed });
+    await putItem(table(), keyOf.lease(renamed), leaseOf({ validator: renamed }), null);
+    expect(await add('amber')).toBe('KeyInUse');
+  });
+});
+
+describe('a restored table', () => {
+  const restored = async (custody: string) => {
+    chainSignedBy();
+    await enrolKey('hub-1', hubKey, { custody });
+    await dynamo.restore(await dynamo.backup(), 'baton');
+  };
+
+  test('takes the key change that its backup lacks, so that it can be adopted', async () => {
+    await restored('release');
+    expect(await changeKey()).toBe('ok');
+    expect(await run('adopt-table', fileFor('hub-1', newKey), '--yes')).toBe('ok');
+  });
+
+  test('enrols nothing until it is adopted', async () => {
+    await restored('release');
+    expect(await enrolKey(renamed, newKey)).toBe('TableUnsafe');
+    expect(await run('adopt-table', fileFor('hub-1'), '--yes')).toBe('ok');
+    expect(await enrolKey(renamed, newKey)).toBe('ok');
+  });
+
+  test.each(['release', 'gate'])(
+    'is not adopted for a key of custody %s that has since left and signs',
+    async (custody) => {
+      await restored(custody);
+      const rest = { table: (await context().tableCheck.identity())?.id ?? '', term: 1 };
+      for (const node of [amber, birch]) {
+        const report = reportOf({ node, signing: false, height: null });
+        await records().writeReport(report);
+        await records().writeRest(report, rest);
+      }
+      const adopt = () => run('adopt-table', fileFor('hub-1', hubKey, { custody }), '--yes');
+      chainSignedBy(hubKey);
+      expect(await adopt()).toBe('HolderSigns');
+      chainSignedBy();
+      expect(await adopt()).toBe('ok');
+    },
+  );
 });
 
 describe.each(['release', 'gate'])('sets of Ethereum keys under custody %s', (custody) => {
