@@ -8,7 +8,7 @@ export interface CiJob {
   readonly command: string;
   /** Its share of the machine. Default: 1. Use 0 for a download, and Infinity to run alone. */
   readonly cores?: number;
-  /** It has no timers, so it yields the CPU to tests that have. */
+  /** It has no timers, so it yields the CPU to the integration tests, which have. */
   readonly lowPriority?: boolean;
   /** It runs vitest, whose tests are counted one by one. */
   readonly vitest?: boolean;
@@ -51,7 +51,7 @@ const execute = async (
 ): Promise<{ exitCode: number | null; output: string }> => {
   const reporters = ` --reporter=default --reporter=json --outputFile.json='${path}.json'`;
   const script = job.vitest === true ? command + reporters : command;
-  const nice = ['nice', '-n', job.lowPriority === true ? '19' : '0'];
+  const nice = ['nice', '-n', job.lowPriority === true ? '10' : '0'];
   rmSync(`${path}.json`, { force: true });
   // A file, because a process that outlives the job would hold a pipe open.
   const log = openSync(`${path}.log`, 'w');

@@ -16,11 +16,13 @@ export interface CiPart extends JobGroup {
 const npm = (script: string, args = ''): string =>
   `npm run --silent ${script} -- ${args}`.trimEnd();
 const alone = (command: string): CiJob => ({ command, cores: Infinity });
-const search = (command: string): CiJob => ({ command, lowPriority: true });
+const lowPriority = (command: string): CiJob => ({ command, lowPriority: true });
+const explore = (args: string): CiJob => ({ command: npm('explore', args) });
+const sim = (args: string): CiJob => ({ command: npm('sim', args) });
 
 /** A crash exits with 1 too, so the violation must be in the output. */
 const simControl = (args: string, violation: RegExp): CiJob => ({
-  ...search(npm('sim', args)),
+  ...sim(args),
   exitCode: 1,
   output: violation,
 });
@@ -67,8 +69,8 @@ export const defaultParts: readonly CiPart[] = [
     description: 'every scope and control of the explorer',
     needs: [],
     jobs: [
-      ...scopes.map(({ name }) => search(npm('explore', `--scope ${name}`))),
-      ...controls.map(({ name }) => search(npm('explore', `--control ${name}`))),
+      ...scopes.map(({ name }) => explore(`--scope ${name}`)),
+      ...controls.map(({ name }) => explore(`--control ${name}`)),
     ],
   },
   {
@@ -76,8 +78,8 @@ export const defaultParts: readonly CiPart[] = [
     description: '300 simulator seeds; 100 of active-active, and its controls',
     needs: [],
     jobs: [
-      ...[1, 101, 201].map((from) => search(npm('sim', `--seeds 100 --from ${from}`))),
-      search(npm('sim', '--gate --seeds 100')),
+      ...[1, 101, 201].map((from) => sim(`--seeds 100 --from ${from}`)),
+      sim('--gate --seeds 100'),
       ...Object.keys(plants).map((plant) =>
         simControl(`--gate --seeds 5 --plant ${plant}`, /^Violated: two signatures/m),
       ),
@@ -87,7 +89,6 @@ export const defaultParts: readonly CiPart[] = [
     name: 'fuzz',
     description: '5,000 inputs for each parser',
     needs: [],
-    // Its watchdog takes a slow input for a hang, so it keeps its priority.
     jobs: [{ command: npm('fuzz', '--inputs 5000') }],
   },
   {
@@ -101,13 +102,16 @@ export const defaultParts: readonly CiPart[] = [
     name: 'lint',
     description: 'eslint, prettier and shellcheck, on source and tests',
     needs: ['shellcheck'],
-    jobs: [search(npm('lint')), search("git ls-files -z -- .ci/run '*.sh' | xargs -0 shellcheck")],
+    jobs: [
+      lowPriority(npm('lint')),
+      lowPriority("git ls-files -z -- .ci/run '*.sh' | xargs -0 shellcheck"),
+    ],
   },
   {
     name: 'types',
     description: 'the types of the source',
     needs: [],
-    jobs: [search(npm('types'))],
+    jobs: [lowPriority(npm('types'))],
   },
   {
     name: 'deploy',

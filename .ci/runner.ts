@@ -26,6 +26,8 @@ export interface FinishedJob extends JobResult {
   readonly endMs: number;
 }
 
+const maxLinesOnSuccess = 60;
+
 const formatTime = (ms: number): string => {
   const seconds = Math.round(ms / 1_000);
   return `${Math.floor(seconds / 60)}:${String(seconds % 60).padStart(2, '0')}`;
@@ -43,7 +45,10 @@ export const runParts = async (
     const endMs = systemClock.steadyMs();
     const status = result.failed === 0 ? 'ok' : 'FAILED';
     print(`== ${part}: ${job.command}: ${status}, ${formatTime(endMs - startMs)}`);
-    if (result.output.trim() !== '') print(result.output.trimEnd());
+    const lines = result.output.trimEnd().split('\n');
+    const shown = result.failed === 0 ? lines.slice(-maxLinesOnSuccess) : lines;
+    if (shown.length < lines.length) print(`(the rest is in ${path}.log)`);
+    if (result.output.trim() !== '') print(shown.join('\n'));
     return { ...result, part, command: job.command, log: `${path}.log`, startMs, endMs };
   };
 
