@@ -1,9 +1,19 @@
 import { describe, expect, test } from 'vitest';
-import { amber, birch, leaseOf, proof, reportOf, t } from '../../test/support/core.ts';
+import {
+  amber,
+  birch,
+  cedar,
+  configOf,
+  leaseOf,
+  proof,
+  reportOf,
+  t,
+} from '../../test/support/core.ts';
+import type { NodeId } from '../safety/ids.ts';
 import type { Lease } from '../safety/lease.ts';
 import type { NodeReport } from '../safety/report.ts';
 import type { Watermark } from '../safety/watermark.ts';
-import { loweringOf, riskOfLowering, type LoweringInput } from './lower-floor.ts';
+import { adviseFailBack, loweringOf, riskOfLowering, type LoweringInput } from './lower-floor.ts';
 
 const at = (height: number, round: number, step: number): Watermark => ({
   kind: 'consensus',
@@ -115,6 +125,71 @@ describe('a term that was given without a proof', () => {
     expect(after({ watermark: awaited, handover }, amber)).toEqual({
       lower: { from: high, to: awaited, head: 100 },
     });
+  });
+});
+
+describe('votes of earlier terms', () => {
+  type Vote = [NodeId | null, Watermark];
+  const input = (votes: Vote[], floor = high): LoweringInput => ({
+    lease: leaseOf({ watermark: floor }),
+    awaited,
+    head: 100,
+    reports: {},
+    earlierVotes: votes.map(([node, watermark]) => ({ node, watermark })),
+  });
+  const precommit = at(101, 0, 3);
+  const far = at(602, 0, 2);
+
+  test.each<[string, LoweringInput, string]>([
+    ['an imported vote', input([[null, awaited]]), 'only that signer can repeat its vote'],
+    ['a vote that only the floor shows', input([], awaited), 'only that signer'],
+    ["the holder's own later vote", input([[amber, precommit]]), 'can only repeat that vote'],
+    ["the holder's own vote at the floor", input([[amber, awaited]], awaited), 'can only repeat'],
+    [
+      'the first signer of a vote',
+      input([
+        [birch, awaited],
+        [amber, awaited],
+      ]),
+      'earlier holder',
+    ],
+    [
+      'the highest vote',
+      input([
+        [amber, awaited],
+        [birch, precommit],
+      ]),
+      'step 3: fail over',
+    ],
+    ['a vote just short of far', input([[birch, at(601, 0, 2)]]), 'earlier holder'],
+    ['a far vote that the floor covers', input([[birch, far]], far), 'earlier holder'],
+  ])('the floor stays for %s', (_, found, why) => {
+    expect(loweringOf(found)).toEqual({ why: expect.stringContaining(why) as string });
+  });
+  test.each<[string, LoweringInput]>([
+    ['a far vote that was set aside', input([[birch, far]])],
+    ['a duty of another kind', input([[birch, { kind: 'slot', slot: 101 }]])],
+    ['a floor at a height that nobody can have voted for', input([], at(102, 0, 3))],
+  ])('the floor may fall despite %s', (_, found) => {
+    expect(loweringOf(found)).toMatchObject({ lower: { to: at(101, 0, 1) } });
+  });
+  test('the advice names the node that signed', () => {
+    expect(adviseFailBack(configOf(), input([[birch, awaited]]))).toEqual({
+      message: expect.stringContaining('baton readmit hub-1 birch') as string,
+      command: 'baton failover hub-1 --to birch',
+    });
+  });
+  test.each<[string, LoweringInput]>([
+    ['no vote', input([])],
+    ["the holder's own vote", input([[amber, awaited]])],
+    ['a node that has left', input([[cedar, awaited]])],
+    ['no awaited duty', { ...input([[birch, awaited]]), awaited: null }],
+    [
+      'a lease without a floor',
+      { ...input([[birch, awaited]]), lease: leaseOf({ watermark: undefined }) },
+    ],
+  ])('there is nobody to fail back to with %s', (_, found) => {
+    expect(adviseFailBack(configOf(), found)).toBe(null);
   });
 });
 

@@ -449,6 +449,14 @@ describe('a floor that is to fall', () => {
       verdict: 'closed',
     });
   });
+  test('stays for the vote of an earlier holder, and names the way back to it', () => {
+    const earlierVotes = [{ node: birch, watermark: at(101, 3) }];
+    expect(assessRequest(falls({ earlierVotes }))).toMatchObject({
+      code: 'FloorStays',
+      sentence: expect.stringContaining('again. Fail back to birch') as string,
+      next: 'baton failover hub-1 --to birch',
+    });
+  });
 });
 
 test('every gate fits into what the state machine carries, however long the words', () => {

@@ -108,6 +108,26 @@ describe('adopt-table', () => {
     });
     expect(await readArbiter()).toMatchObject({ watermark: upTo(202) });
   });
+  test('raises the blocks and votes of every Ethereum key', async () => {
+    const publicKeys = [`0x${'a'.repeat(96)}`, `0x${'b'.repeat(96)}`];
+    const genesisValidatorsRoot = `0x${'0'.repeat(64)}`;
+    const path = await enrolled((validator) => {
+      validator['custody'] = 'gate';
+      validator['chain'] = { kind: 'ethereum', mode: 'signer', publicKeys, genesisValidatorsRoot };
+    });
+    await restore();
+    for (const node of [amber, birch]) await report(node);
+    expect(await baton('adopt-table', path, '--yes')).toBe(0);
+    const store = new ArbiterStore(table());
+    for (const key of publicKeys) {
+      expect(await store.read(hub, undefined, `${key}block`)).toMatchObject({
+        watermark: { slot: 202 },
+      });
+      expect(await store.read(hub, undefined, `${key}vote`)).toMatchObject({
+        watermark: { source: 6, target: 7 },
+      });
+    }
+  });
   test('counts a node that is ahead of the vantages', async () => {
     const path = await restoredWith(amber);
     await report(birch, { height: 202 });

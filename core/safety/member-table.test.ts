@@ -1,0 +1,138 @@
+import { describe, expect, test } from 'vitest';
+import { amber, attempt, birch, reportOf, v } from '../../test/support/core.ts';
+import { applyRaising, planRaising, type Arbiter } from './arbiter.ts';
+import {
+  arriveAt,
+  memberAdmission,
+  memberPlace,
+  needsAdoption,
+  reportsVoid,
+  whyNotSoleArbiter,
+  whyVoid,
+  type MemberTableStatus,
+} from './member-table.ts';
+import type { TableFacts } from './table-identity.ts';
+import type { Watermark } from './watermark.ts';
+
+const original: TableFacts = { id: 'original', restored: null };
+const copy: TableFacts = { id: 'copy', restored: { from: null, atMs: 0 } };
+
+test('stored admissions and places name their table', () => {
+  const place = { table: 'copy', voidVersion: 3 };
+  expect(memberPlace.parse(place)).toEqual(place);
+  expect(memberAdmission.safeParse({}).success).toBe(false);
+});
+
+test('only a move from another table voids the membership that the guard finds', () => {
+  const place = { table: 'copy', voidVersion: 2 };
+  expect(arriveAt(copy, place, 5)).toEqual(place);
+  expect(arriveAt(original, place, 5)).toEqual({ table: 'original', voidVersion: 5 });
+  expect(arriveAt(original, null, 5)).toEqual({ table: 'original', voidVersion: 0 });
+});
+
+test.each([
+  [original, undefined, 3, null],
+  [original, undefined, 2, 'it has used another table since it was added'],
+  [copy, { table: 'copy' }, 3, null],
+  [copy, { table: 'other' }, 3, 'its membership was restored from a backup'],
+  [copy, undefined, 3, 'its membership was restored from a backup'],
+])('whyVoid in %j with admission %j and version %i', (table, admission, version, reason) => {
+  const place = { table: table.id, voidVersion: 2 };
+  expect(whyVoid({ table, place, version, admission })).toBe(reason);
+});
+
+test('only the code TableReplaced reports a void membership', () => {
+  expect(reportsVoid({ distress: 'TableReplaced: it is void.' })).toBe(true);
+  for (const report of [undefined, { distress: null }, { distress: 'ValidatorDown: 5 s.' }]) {
+    expect(reportsVoid(report)).toBe(false);
+  }
+});
+
+describe('the arbiter of a table', () => {
+  const status = (
+    table: TableFacts,
+    {
+      adoptedFor = [] as (typeof v)[],
+      birchUses = table.id,
+      distress = null as string | null,
+    } = {},
+  ): MemberTableStatus => ({
+    validator: v,
+    nodes: [
+      { id: amber, name: 'amber' },
+      { id: birch, name: 'birch' },
+    ],
+    table,
+    adoption: { table: table.id, validators: adoptedFor, without: [], by: 'kim', atMs: 0 },
+    reports: {
+      [amber]: reportOf({ rest: { table: table.id, term: 0 } }),
+      [birch]: reportOf({ node: birch, distress, rest: { table: birchUses, term: 0 } }),
+    },
+  });
+
+  test('is the only one if the table was never replaced, or was adopted', () => {
+    expect(whyNotSoleArbiter({ ...status(original), adoption: undefined })).toBe(null);
+    expect(whyNotSoleArbiter(status(copy, { adoptedFor: [v] }))).toBe(null);
+  });
+  test.each([
+    ['the table was restored', status(copy)],
+    ['a node uses another table', status(original, { birchUses: 'other' })],
+    ['a guard reports a void membership', status(original, { distress: 'TableReplaced: x' })],
+  ])('needs adoption if %s', (_, found) => {
+    expect(needsAdoption(found)).toBe(true);
+    expect(whyNotSoleArbiter(found)).toEqual({
+      sentence: expect.stringContaining('is not adopted for hub-1') as string,
+      next: 'baton adopt-table validators.yaml',
+    });
+  });
+  test('is not the only one after adoption while a node is not known to use it', () => {
+    const adopted = status(copy, { adoptedFor: [v] });
+    const reports = { ...adopted.reports, [birch]: reportOf({ node: birch }) };
+    expect(whyNotSoleArbiter({ ...adopted, reports })?.sentence).toContain('birch');
+  });
+});
+
+describe('raising a restored arbiter', () => {
+  const votes = (source: number, target: number): Watermark => ({
+    kind: 'eip3076',
+    slot: 0,
+    source,
+    target,
+  });
+  const item: Arbiter = {
+    validator: v,
+    lane: 'avote',
+    phase: 'open',
+    watermark: votes(5, 6),
+    claimed: { content: 'a'.repeat(64), signature: 'QQ==', time: null, signer: amber },
+    version: 7,
+    attempt: attempt('claim'),
+  };
+  const plan = (found: Arbiter | undefined, floor: Watermark) =>
+    planRaising(found, { floor, attempt: attempt('adopt') });
+
+  test('lowers no part of its watermark, and drops the stored signature', () => {
+    const raising = plan(item, votes(4, 9))!;
+    expect(raising).toMatchObject({ validator: v, lane: 'avote' });
+    expect(applyRaising(item, raising)).toEqual({
+      outcome: 'done',
+      earlier: false,
+      item: { ...item, watermark: votes(5, 9), claimed: null, version: 8, attempt: 'adopt' },
+    });
+  });
+  test('is not needed if it is missing, closed or high enough', () => {
+    expect(plan(undefined, votes(8, 9))).toBe(null);
+    expect(plan({ ...item, phase: 'closed' }, votes(8, 9))).toBe(null);
+    expect(plan(item, votes(5, 6))).toBe(null);
+  });
+  test('is refused once it has changed', () => {
+    const raising = plan(item, votes(8, 9))!;
+    for (const found of [
+      undefined,
+      { ...item, version: 8 },
+      { ...item, phase: 'closed' as const },
+    ]) {
+      expect(applyRaising(found, raising)).toEqual({ outcome: 'refused', found });
+    }
+  });
+});
