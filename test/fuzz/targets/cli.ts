@@ -76,6 +76,11 @@ class FakeTable {
     input: Record<string, unknown>;
   }): Promise<Record<string, unknown>> {
     const { input } = command;
+    if (command.constructor.name === 'ScanCommand') {
+      const values = input['ExpressionAttributeValues'] as Record<':prefix', { S: string }>;
+      const keys = [...this.items.keys()].filter((name) => name.startsWith(values[':prefix'].S));
+      return { Items: keys.map(pk) };
+    }
     const key = ((input['Key'] ?? input['Item']) as { pk: { S: string } }).pk.S;
     if (command.constructor.name === 'GetItemCommand') {
       return { Item: projected(this.items.get(key), input as unknown as GetItemCommandInput) };
