@@ -3,7 +3,7 @@ import { basename, join } from 'node:path';
 import { loadDefinition } from '../../local/asl/definition.ts';
 import { readDocument, scriptOf } from '../../local/aws/ssm.ts';
 import { loadTemplate, type Template } from '../../local/template/index.ts';
-import { released, releasedTree } from '../released/tree.ts';
+import { releasedTree, releases } from '../released/tree.ts';
 import { aslFindings, substitutionFindings } from './asl.ts';
 import { driveBuilt } from './built.ts';
 import { budgetOf, bundleFindings, clientsOf, loadFindings, readBuild } from './bundles.ts';
@@ -159,15 +159,18 @@ const beyondLinters = async (tools: Tools, template: Template): Promise<void> =>
   for (const [name, check] of Object.entries(checks)) {
     await step(name, () => [...check(template), ...blind(name, check(old))]);
   }
-  await step(`an update from ${released} replaces no table, key or role`, () => {
-    const moved = structuredClone(template);
-    Object.assign(treeAt(moved.tree, 'Resources', 'FenceRole', 'Properties'), { Path: '/baton/' });
-    const from = (to: Template): Finding[] =>
-      deployments.flatMap((one) =>
-        replacementFindings(resolved(old, one), resolved(to, one), schemas),
-      );
-    return [...from(template), ...blind('replacements', from(moved))];
-  });
+  const moved = structuredClone(template);
+  Object.assign(treeAt(moved.tree, 'Resources', 'FenceRole', 'Properties'), { Path: '/baton/' });
+  for (const release of releases) {
+    await step(`an update from ${release} replaces no table, key or role`, () => {
+      const before = loadTemplate(join(releasedTree(release), 'template.yaml'));
+      const replaced = (after: Template): Finding[] =>
+        deployments.flatMap((deployment) =>
+          replacementFindings(resolved(before, deployment), resolved(after, deployment), schemas),
+        );
+      return [...replaced(template), ...blind('replacements', replaced(moved))];
+    });
+  }
   await step('the small templates fit into a request', bodyFindings);
   await step('empty and prose causes', causeFindings);
 };
