@@ -75,7 +75,8 @@ export const defaultParts: readonly CiPart[] = [
   },
   {
     name: 'sim',
-    description: '300 simulator seeds; 100 of active-active, and its controls',
+    description:
+      '300 simulator seeds and 150 operator runs; 100 seeds of active-active, and its controls',
     needs: [],
     jobs: [
       ...[1, 101, 201].map((from) => sim(`--seeds 100 --from ${from}`)),
