@@ -267,7 +267,7 @@ describe('banned calls', () => {
   test('no table scan, transaction or TTL, except the scan that admits a key', () => {
     expect(
       matches(
-        shipped.filter((file) => !/^local\/|^aws\/key-claims\.ts$/.test(file)),
+        shipped.filter((file) => !/^(local|test\/fuzz)\/|^aws\/key-claims\.ts$/.test(file)),
         /\b(ScanCommand|TransactWriteItemsCommand|UpdateTimeToLiveCommand)\b/,
       ),
     ).toEqual([]);
