@@ -39,7 +39,7 @@ export interface AdmissionRequest {
   /**
    * - `enrol`: all keys are new.
    * - `change`: only what differs from `stored` is checked.
-   * - `restore`: the validator has the keys already, and a staged one is installed.
+   * - `restore`: the validator has the keys already. A staged key replaces only a wrong one.
    * - `use`: the same without a staged key.
    * - `adopt`: as `use`, in a restored table that is about to be adopted.
    */
@@ -138,14 +138,19 @@ const planChange = async (
   };
 };
 
+const hasMatchingKey = async (context: Context, config: ValidatorConfig): Promise<boolean> => {
+  const sealed = await context.records.vaults.read(config.id);
+  return sealed !== undefined && isMatch(context, config, sealed);
+};
+
 const planWhole = async (
   context: Context,
   { config, purpose, stored, signsHere }: AdmissionRequest,
   reclaim: readonly string[],
 ): Promise<AdmissionPlan> => {
-  const selected = await selectKey(context, config, {
-    mayPromote: purpose === 'enrol' || purpose === 'restore',
-  });
+  const mayPromote =
+    purpose === 'enrol' || (purpose === 'restore' && !(await hasMatchingKey(context, config)));
+  const selected = await selectKey(context, config, { mayPromote });
   const keys = listKeys(config, selected.vault);
   return {
     ...selected,
@@ -153,7 +158,7 @@ const planWhole = async (
     purpose,
     query: { validator: config.id, keys, isNew: purpose === 'enrol', reclaim },
     removed: stored ? withoutKeys(listKeys(stored), keys) : [],
-    mustBeSilent: signsHere === true ? null : config,
+    mustBeSilent: signsHere === true && !selected.staged ? null : config,
   };
 };
 

@@ -361,6 +361,28 @@ describe('a key change', () => {
 });
 
 describe('the undo of a retirement', () => {
+  test('installs a staged key only in place of a wrong one, and only while it is silent', async () => {
+    chainSignedBy();
+    await enrolKey('hub-1');
+    await runGuard();
+    await run('retire', 'hub-1', '--yes');
+    await sealKey('hub-1', hubKey, fileFor('hub-1'), '--state', stateFile(140));
+    chainSignedBy(hubKey);
+    expect(await run('undo', 'hub-1', '--yes')).toBe('ok');
+    expect(await records().vaults.readStaged(hub)).toBeDefined();
+
+    await run('retire', 'hub-1', '--yes');
+    await records().writeVault(hub, {
+      box: 'Ym94',
+      dataKey: 'b3RoZXI=',
+      publicKey: newKey.publicKey,
+    });
+    expect(await run('undo', 'hub-1', '--yes')).toBe('HolderSigns');
+    chainSignedBy();
+    expect(await run('undo', 'hub-1', '--yes')).toBe('ok');
+    expect((await records().readVault(hub))?.publicKey).toBe(hubKey.publicKey);
+  });
+
   test('is refused while the key signs and no guard of this stack does', async () => {
     chainSignedBy();
     await enrolKey('hub-1');
