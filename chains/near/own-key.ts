@@ -5,20 +5,27 @@ import { base58, fromBase58 } from '../base58.ts';
 import type { NearNode } from './config.ts';
 
 /** near-cli writes `private_key`, and neard reads both names. */
-const keyFile = z.object({
+export const keyFile = z.object({
   account_id: z.string().max(64),
   public_key: z.string().max(200),
   secret_key: z.string().optional(),
   private_key: z.string().optional(),
 });
 
-/** Null unless the secret is a seed followed by the public key of that seed. */
-const derivePublicKey = (secret: string): string | null => {
+/** @returns why the file's secret does not give its `public_key`, or null. */
+export const findKeyFault = (
+  file: z.infer<typeof keyFile>,
+): { readonly field: string; readonly message: string } | null => {
+  const secret = file.secret_key ?? file.private_key ?? '';
   const pair = fromBase58(/^ed25519:([1-9A-HJ-NP-Za-km-z]{64,88})$/.exec(secret)?.[1] ?? '');
-  const derived = pair.length === 64 ? rawPublicKeyOf(privateKeyOf(pair.subarray(0, 32))) : null;
-  const isPair = derived?.equals(pair.subarray(32)) === true;
+  if (pair.length !== 64) {
+    return { field: 'secret_key', message: 'secret_key is no Ed25519 key of 64 bytes' };
+  }
+  const derived = rawPublicKeyOf(privateKeyOf(pair.subarray(0, 32)));
+  const fits =
+    derived.equals(pair.subarray(32)) && file.public_key === `ed25519:${base58(derived)}`;
   pair.fill(0);
-  return isPair ? `ed25519:${base58(derived)}` : null;
+  return fits ? null : { field: 'public_key', message: 'public_key does not belong to secret_key' };
 };
 
 /**
@@ -41,8 +48,7 @@ export const readOwnKey = (sealed: Buffer, { accountId, publicKey }: NearNode): 
       `KeyInvalid: the key is of ${file.account_id}, ${file.public_key}, not of ${accountId}, ${publicKey}. Seal the right key, or correct the guard's file`,
     );
   }
-  if (derivePublicKey(file.secret_key ?? file.private_key ?? '') !== publicKey) {
-    throw new Error(`KeyInvalid: secret_key is not the secret of ${publicKey}. Seal the right key`);
-  }
+  const fault = findKeyFault(file);
+  if (fault) throw new Error(`KeyInvalid: ${fault.message}. Seal the right key`);
   return text;
 };

@@ -81,7 +81,7 @@ describe('activation', () => {
     [
       'with the secret of another validator',
       () => key({ secret_key: `ed25519:${base58(Buffer.concat([otherSeed, otherPublic]))}` }),
-      'KeyInvalid: secret_key is not the secret of',
+      'KeyInvalid: public_key does not belong to secret_key',
     ],
     [
       'whose secret ends in this public key but has another seed',
@@ -89,7 +89,7 @@ describe('activation', () => {
         const own = fromBase58(made.chain.key.public_key.slice('ed25519:'.length));
         return key({ secret_key: `ed25519:${base58(Buffer.concat([otherSeed, own]))}` });
       },
-      'KeyInvalid: secret_key is not the secret of',
+      'KeyInvalid: public_key does not belong to secret_key',
     ],
     ['without a secret', () => key({ secret_key: undefined }), 'KeyInvalid: secret_key'],
     ['that is none', () => Buffer.from('{}'), 'no validator_key.json'],
