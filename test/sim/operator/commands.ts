@@ -38,6 +38,8 @@ export interface Target {
   readonly otherStack: Stack;
   readonly id: ValidatorId;
   readonly custody: Entry['custody'];
+  /** False for a stack that is meant to get its keys by import. */
+  readonly expectsSeal: boolean;
   readonly policy: Policy;
   readonly random: Prng;
   /** Where the operator keeps files. */
@@ -186,13 +188,13 @@ export const commands: readonly Command[] = [
   {
     name: 'seal',
     weight: 1.5,
-    fits: (target) => sealedKey(target) === undefined,
+    fits: (target) => target.expectsSeal && sealedKey(target) === undefined,
     prepare: (target) => drawSeal(target, false),
   },
   {
     name: 'seal --replace',
     weight: 0.8,
-    fits: (target) => sealedKey(target) !== undefined,
+    fits: (target) => target.expectsSeal && sealedKey(target) !== undefined,
     prepare: (target) => drawSeal(target, true),
   },
   applyCommand,

@@ -54,7 +54,6 @@ export class Operator {
   readonly #targets: readonly Target[];
   /** Each run neglects other commands, so that the rest are combined in depth. */
   readonly #neglected: readonly Command[];
-
   /** Refusals in a row, by command, stack and id. */
   readonly #refusals = new Map<string, number>();
 

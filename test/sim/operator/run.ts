@@ -77,14 +77,16 @@ const enrolFirst = async (shared: Shared, target: Target): Promise<void> => {
   const installer = new Operator(shared, [target]);
   await installer.type('seal', target, prepareSeal(target, firstKey, false));
   await installer.type('apply', target, prepareApply(target, firstKey));
-  if (target.custody === 'gate')
+  if (target.custody === 'gate') {
     await installer.type('gate add', target, prepareGate(target, 'add'));
+  }
 };
 
 const watchEveryMinute = (shared: Shared, stack: Stack, afterMs: number): void => {
   shared.scheduler.after(afterMs, 'schedule', () => {
-    for (const vantage of ['east', 'west'])
+    for (const vantage of ['east', 'west']) {
       void stack.lambda.invoke('Watch', { vantage }, undefined);
+    }
     watchEveryMinute(shared, stack, 60_000);
   });
 };
@@ -97,9 +99,11 @@ const simulate = async (seed: number, random: Prng, folder: string): Promise<Ope
   const [oldStack, newStack] = [new Stack('old', shared), new Stack('new', shared)];
   const hasGates =
     policy.kind === 'cometbft' && policy.onControlPlaneLoss === 'stop' && random.chance(0.25);
+  const isMigration = random.chance(0.7);
   const createTarget = (stack: Stack, otherStack: Stack, id: Target['id']): Target => {
     const custody = hasGates && random.chance(0.6) ? 'gate' : 'release';
-    return { stack, otherStack, id, custody, policy, random, folder };
+    const expectsSeal = stack === oldStack || !isMigration;
+    return { stack, otherStack, id, custody, expectsSeal, policy, random, folder };
   };
   const first = createTarget(oldStack, newStack, firstId);
   const targets = [
