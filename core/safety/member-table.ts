@@ -86,4 +86,9 @@ export const whyNotSoleArbiter = (status: MemberTableStatus): NotHere | null =>
         sentence: `The table was restored or replaced, and is not adopted for ${status.validator}: a member may still sign through the previous one.`,
         next: adoptCommand,
       }
-    : whyNotHere({ ...status, lease: undefined, relinquishes: false });
+    : whyNotHere({
+        ...status,
+        lease: undefined,
+        // Stryker disable next-line BooleanLiteral: equivalent because only a lease has a holder that could relinquish
+        relinquishes: false,
+      });

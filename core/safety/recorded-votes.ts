@@ -27,18 +27,18 @@ export const votesAt = (node: NodeId | null, mark: Watermark | null | undefined)
   mark && !isEstimate(mark) ? [{ node, watermark: mark }] : [];
 
 /** A CometBFT handover begins with a line that names its vote. */
-const parseHandoverVote = (bytes: string): Watermark | null => {
+const parseHandoverVote = (bytes: string, fallback: Watermark | null): Watermark | null => {
   try {
-    return watermark.parse(JSON.parse(atob(bytes).split('\n')[0] ?? ''));
+    return watermark.parse(JSON.parse(atob(bytes).replace(/\n.*/s, '')));
   } catch {
-    return null;
+    return fallback;
   }
 };
 
 /** A handover proves a vote even if the report's watermark is a higher, estimated floor. */
 const handedOverVotes = ({ node, relinquished }: NodeReport): RecordedVote[] => {
   if (!relinquished?.handover) return [];
-  const mark = parseHandoverVote(relinquished.handover.bytes) ?? relinquished.watermark;
+  const mark = parseHandoverVote(relinquished.handover.bytes, relinquished.watermark);
   return mark === null ? [] : [{ node, watermark: mark }];
 };
 

@@ -156,6 +156,7 @@ export const markUpTo = (reached: number, duty: DutyNumbering): Watermark => {
 
 /** True for a consensus mark that `markUpTo` made: no real vote has its round. */
 export const isEstimate = (mark: Watermark): boolean =>
+  // Stryker disable next-line ConditionalExpression: equivalent because no other kind of mark has a round
   mark.kind === 'consensus' && mark.round === highestRound;
 
 /**
