@@ -47,7 +47,7 @@ const run = async (parts: readonly CiPart[]): Promise<number> => {
     process.stderr.write('Interrupted.\n');
     return 130;
   }
-  const { ok, lines } = summarize(finished, systemClock.steadyMs() - startMs);
+  const { ok, lines } = summarize(finished, { npmMs, totalMs: systemClock.steadyMs() - startMs });
   print(lines.join('\n'));
   return ok ? 0 : 1;
 };

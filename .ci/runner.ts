@@ -76,12 +76,14 @@ export const runParts = async (
 /** Each failure, each part's time and counts, and the totals as the last line. */
 export const summarize = (
   jobs: readonly FinishedJob[],
-  totalMs: number,
+  { npmMs, totalMs }: { readonly npmMs: number; readonly totalMs: number },
 ): { ok: boolean; lines: string[] } => {
   const count = (list: readonly FinishedJob[]): string => {
     const sum = (key: 'passed' | 'failed'): number => list.reduce((n, job) => n + job[key], 0);
     return `${sum('passed')} passed, ${sum('failed')} failed`;
   };
+  const row = (name: string, ms: number): string =>
+    `${name.padEnd(14)} ${formatTime(ms).padStart(6)}`;
   const failed = jobs.filter((job) => job.failed > 0);
   const failures = failed.flatMap(({ part, command, log, errors }) => [
     `FAILED ${part}: ${command} (log: ${log})`,
@@ -90,11 +92,11 @@ export const summarize = (
   const table = [...Map.groupBy(jobs, ({ part }) => part)].map(([part, list]) => {
     const startMs = Math.min(...list.map((job) => job.startMs));
     const endMs = Math.max(...list.map((job) => job.endMs));
-    return `${part.padEnd(14)} ${formatTime(endMs - startMs).padStart(6)}  (${count(list)})`;
+    return `${row(part, endMs - startMs)}  (${count(list)})`;
   });
-  const total = `${'total'.padEnd(14)} ${formatTime(totalMs).padStart(6)}  (parts overlap)`;
+  const total = `${row('total', totalMs)}  (parts overlap)`;
   return {
-    ok: jobs.length > 0 && failed.length === 0,
-    lines: ['', ...failures, ...table, total, '', count(jobs)],
+    ok: jobs.some((job) => job.passed > 0) && failed.length === 0,
+    lines: ['', ...failures, row('npm', npmMs), ...table, total, '', count(jobs)],
   };
 };

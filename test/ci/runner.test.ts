@@ -21,7 +21,7 @@ const run = async (parts: Record<string, CiJob[]>, options: Partial<RunnerOption
       ...options,
     },
   );
-  const { ok, lines } = summarize(finished, 61_000);
+  const { ok, lines } = summarize(finished, { npmMs: 0, totalMs: 61_000 });
   return { ok, counts: lines.at(-1), text: lines.join('\n') };
 };
 
