@@ -1983,7 +1983,10 @@ Resources:
                 Resource: !GetAtt LeaseTable.Arn
                 Condition:
                   ForAllValues:StringLike:
-                    { dynamodb:LeadingKeys: [lease#*, node#*, config#*, signed#*, pause#*, breaker#*, quarantine#*, planned#*, history#*, watch#*, table] }
+                    {
+                      dynamodb:LeadingKeys:
+                        [lease#*, node#*, config#*, signed#*, pause#*, breaker#*, quarantine#*, planned#*, history#*, watch#*, table],
+                    }
                   'Null': { dynamodb:LeadingKeys: 'false' }
               # The last vote of the imported sign state, and nothing of the sealed key.
               - Sid: ReadImportedVote
