@@ -67,7 +67,7 @@ export const stopBugs: readonly Bug[] = [
       },
     ],
     stopCases,
-    'a container that survives its kill the fence gives no proof',
+    'a container that survives its kill',
   ),
   of(
     'a-paused-container-is-stopped',
@@ -80,7 +80,7 @@ export const stopBugs: readonly Bug[] = [
       },
     ],
     stopCases,
-    'a container that is paused the guard proves the stop',
+    'a container that is paused',
   ),
   of(
     'a-mount-of-the-key-is-not-seen',
