@@ -54,7 +54,7 @@ const expectOutcome = ({ refusal, containers = [] }: StopCase, reason: unknown) 
     expect(reason).toBeUndefined();
     expect(listSigners(node).sort()).toEqual(others.sort());
   } else {
-    expect(reason).toMatch(new RegExp(refusal));
+    expect(String(reason)).toMatch(new RegExp(refusal));
     expect(listSigners(node)).toEqual(expect.arrayContaining(others));
   }
 };

@@ -47,6 +47,12 @@ const plain: Record<string, StopCase> = {
     unit: 'Environment=A=b PATH=~:/bin\nExecStart=~/start.sh',
     files: script('# not docker (yet)\nset -e\nexport LOG=1\nexec signer \\\n  --id "$ID" 2>&1'),
   },
+  'a script with a condition': {
+    unit: 'ExecStart=~/start.sh',
+    files: script(
+      '[ "$1" != --version ] || exec echo v1\nexport A=http://b C=$HOST\nexec ~/signer /x.mjs',
+    ),
+  },
   'systemd-nspawn within the unit': { unit: 'ExecStart=systemd-nspawn --keep-unit -M hub' },
   'a program that a failed upgrade removed': {
     unit: 'ExecStart=~/gone',

@@ -125,10 +125,11 @@ const agentOf = (id: string): LocalMachine => {
   };
 };
 
-const tickEnv = () =>
-  `export TICK_URL=${chain.url} TICK_NODE=$(uname -n) TICK_KEY_DIR=/run/baton/hub-1 TICK_DIR=/var/lib/tick`;
+const tickEnv = (node = '$(uname -n)') =>
+  `export TICK_URL=${chain.url} TICK_NODE=${node} TICK_KEY_DIR=/run/baton/hub-1 TICK_DIR=/var/lib/tick`;
+/** Without `$(…)`, so that Baton can read what it launches. */
 const client = (version: string): string =>
-  `#!/bin/sh\n[ "$1" != --version ] || exec echo tickd v${version}\n${tickEnv()}\nexec /opt/runtime /opt/tick/tickd.mjs\n`;
+  `#!/bin/sh\n[ "$1" != --version ] || exec echo tickd v${version}\n${tickEnv('$HOST')}\nexec /opt/runtime /opt/tick/tickd.mjs\n`;
 
 /** With the chain's node on it, and nothing of Baton. */
 const boot = async (name: Name): Promise<void> => {
@@ -145,7 +146,7 @@ const boot = async (name: Name): Promise<void> => {
     name,
     `mkdir /var/lib/tick; cd /usr/local/bin; echo '${client('1.9.0')}' >tickd
     echo '#!/bin/sh\n${tickEnv()}\nexec /opt/runtime /opt/tick/tickctl.mjs "$1"' >tickctl; chmod 755 tickd tickctl
-    echo '[Service]\nExecStart=/usr/local/bin/tickd' >/usr/lib/systemd/system/tickd.service; systemctl daemon-reload
+    echo '[Service]\nEnvironment=HOST=%H\nExecStart=/usr/local/bin/tickd' >/usr/lib/systemd/system/tickd.service; systemctl daemon-reload
     systemctl set-environment ${Object.entries(envOf(name))
       .map((pair) => pair.join('='))
       .join(' ')}`,
