@@ -19,6 +19,7 @@ import {
   type ValidatorSeen,
 } from '../doctor/judge-validator.ts';
 import { readClients, readDeployed, readMachines, seenOf } from '../doctor/read.ts';
+import { checkSharedKeys } from '../doctor/shared-keys.ts';
 import { judgeWatchers } from '../doctor/watchers.ts';
 import { exitCodes } from '../exit-codes.ts';
 import type { Answer } from '../output.ts';
@@ -160,15 +161,9 @@ export const findingsOf = async (
     ...(machines[index] ?? []),
   ]);
   // Of one validator alone nobody can tell what the fleet needs.
+  const configs = read.flatMap(({ config }) => valueOf(config) ?? []);
   const shared =
-    only === undefined
-      ? [
-          judgeWatchers(
-            deployed,
-            read.flatMap(({ config }) => valueOf(config) ?? []),
-          ),
-        ]
-      : [];
+    only === undefined ? [judgeWatchers(deployed, configs), checkSharedKeys(configs)] : [];
   return [
     ...judgeStack(stack, nowMs),
     ...judgeDeployed(deployed, nowMs),

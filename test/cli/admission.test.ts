@@ -206,6 +206,16 @@ describe('a second id', () => {
     ).toHaveLength(1);
   });
 
+  test('that an earlier release let in is reported by doctor', async () => {
+    await enrolKey('hub-1');
+    await run('doctor');
+    expect(text).toContain('No two validators share a key');
+    await records().writeConfig({ ...configOf(), id: renamed });
+    await records().writeFleet([renamed]);
+    expect(await run('doctor')).toBe('exit 7');
+    expect(text).toContain(`hub-1 and cosmos-main share the key ${hubKey.publicKey}`);
+  });
+
   test('that an earlier release let in keeps the first from being restored', async () => {
     chainSignedBy();
     await enrolKey('hub-1');

@@ -16,6 +16,7 @@ import {
   overdueDays,
   type ValidatorSeen,
 } from '../../cli/doctor/judge-validator.ts';
+import { checkSharedKeys } from '../../cli/doctor/shared-keys.ts';
 import type { StackFacts, ValidatorFacts } from '../../cli/doctor/stack-reader.ts';
 import { judgeWatchers } from '../../cli/doctor/watchers.ts';
 import { exitCodes } from '../../cli/exit-codes.ts';
@@ -85,6 +86,7 @@ test('names every check, in their order', () => {
     ...stack,
     ...judgeDeployed(deployed, epochMs(1)),
     judgeWatchers(deployed, [config]),
+    checkSharedKeys([config]),
     ...judgeValidator(seen, { nowMs: epochMs(1), chains: registry }),
     ...judgeValidator(
       { ...seen, looks: { unknown: 'x' } },
