@@ -159,8 +159,9 @@ export const endLease = async (
     const atMs = context.clock.epochMs();
     evidence = { kind: 'attested', node, term, by: attester, atMs, how: statement };
   }
-  if (evidence)
+  if (evidence) {
     return context.lease.mustWrite(recordProof(lease, { evidence, attempt: newAttempt() }));
+  }
 
   const reasons =
     result.reasons.join('; ') || 'policy.evidence accepts no proof that this command can get';

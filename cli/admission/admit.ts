@@ -39,11 +39,12 @@ export interface AdmissionRequest {
   /**
    * - `enrol`: all keys are new.
    * - `change`: only what differs from `stored` is checked.
-   * - `restore`: the validator has the keys already. A staged key replaces only a wrong one.
-   * - `use`: the same without a staged key.
-   * - `adopt`: as `use`, in a restored table that is about to be adopted.
+   * - `restore`: a retired validator comes back. A staged key replaces only a wrong one.
+   * - `export`: a retired validator's sealed key leaves the stack.
+   * - `use`: a validator in service gives its sealed key to a member.
+   * - `adopt`: a validator is in service in a restored table that is about to be adopted.
    */
-  readonly purpose: 'enrol' | 'change' | 'restore' | 'use' | 'adopt';
+  readonly purpose: 'enrol' | 'change' | 'restore' | 'export' | 'use' | 'adopt';
   readonly stored?: ValidatorConfig | undefined;
   /** Of keys that it has already: its own nodes may be signing, so the chain cannot be silent. */
   readonly signsHere?: boolean;
@@ -132,7 +133,7 @@ const planChange = async (
     ...selected,
     config,
     purpose: 'change',
-    query: { validator: config.id, keys: isRotated ? keys : added, isNew: true, reclaim },
+    query: { validator: config.id, keys: isRotated ? keys : added, isInService: false, reclaim },
     removed,
     mustBeSilent: silent.length === 0 ? null : narrowToKeys(config, silent),
   };
@@ -152,11 +153,12 @@ const planWhole = async (
     purpose === 'enrol' || (purpose === 'restore' && !(await hasMatchingKey(context, config)));
   const selected = await selectKey(context, config, { mayPromote });
   const keys = listKeys(config, selected.vault);
+  const isInService = purpose === 'use' || purpose === 'adopt';
   return {
     ...selected,
     config,
     purpose,
-    query: { validator: config.id, keys, isNew: purpose === 'enrol', reclaim },
+    query: { validator: config.id, keys, isInService, reclaim },
     removed: stored ? withoutKeys(listKeys(stored), keys) : [],
     mustBeSilent: signsHere === true && !selected.staged ? null : config,
   };
@@ -166,7 +168,7 @@ const checkOwners = async (
   context: Context,
   plans: readonly AdmissionPlan[],
 ): Promise<KeyIndex> => {
-  const needsAdoption = plans.some(({ purpose }) => purpose === 'enrol' || purpose === 'use');
+  const needsAdoption = plans.some(({ purpose }) => ['enrol', 'export', 'use'].includes(purpose));
   await requireSafeTable(context, { needsAdoption });
   const index = await indexKeys(context);
   for (const { query } of plans) await requireNoOtherOwner(context, index, query);
@@ -177,7 +179,7 @@ const checkOwners = async (
  * Everything that can refuse a key without waiting for the chain. Reads only.
  * @param reclaim exported validators whose key, the operator states, has come back.
  * @returns an admission for each request that concerns a key.
- * @throws BatonError TableUnsafe, TableReplaced, KeyMissing, KeyInvalid or KeyInUse.
+ * @throws BatonError TableUnsafe, KeyMissing, KeyInvalid or KeyInUse.
  */
 export const checkAdmission = async (
   context: Context,
@@ -201,7 +203,7 @@ export const checkAdmission = async (
 /** The same for the keys that one validator already has. */
 export const checkOne = async (
   context: Context,
-  request: AdmissionRequest & { readonly purpose: 'restore' | 'use' },
+  request: AdmissionRequest & { readonly purpose: 'restore' | 'export' | 'use' },
 ): Promise<Admission> => {
   const plan = await planWhole(context, request, []);
   return { ...plan, index: await checkOwners(context, [plan]) };

@@ -16,9 +16,9 @@ import type { Context } from '../context.ts';
 import {
   describeKeys,
   hasKeySet,
+  isDaemon,
   listKeys,
   narrowToKeys,
-  isDaemon,
   withoutPublicKeys,
   type ChainKey,
 } from './keys.ts';
@@ -49,8 +49,8 @@ export interface ClaimedKey extends ChainKey {
 export interface OwnerQuery {
   readonly validator: ValidatorId;
   readonly keys: readonly ChainKey[];
-  /** The validator does not have these keys yet. */
-  readonly isNew: boolean;
+  /** The validator is in service with these keys, so an export by another id came before that. */
+  readonly isInService: boolean;
   /** Exported validators whose key, the operator states, has come back. */
   readonly reclaim: readonly string[];
 }
@@ -153,7 +153,7 @@ const requireFenced = async (
   const isReclaimed =
     query.reclaim.includes(id) ||
     keys.every(({ claim }) => ![undefined, null, id].includes(claim?.validator));
-  if (isListed && isExported(retired) && query.isNew && !isReclaimed) {
+  if (isListed && isExported(retired) && !query.isInService && !isReclaimed) {
     throw inUse(
       `was exported as ${id} to ${retired?.carriedTo}, and that stack can still use it`,
       `End it there first: baton retire ${id} --stop. Then add --reclaim ${id} to baton apply here.`,

@@ -123,7 +123,7 @@ export const exportKey = async (
   if (retired.carriedTo !== undefined && retired.carriedTo !== keyArn) {
     throw alreadyCarried(validator, retired.carriedTo);
   }
-  const admission = await checkOne(context, { config: retired.config, purpose: 'use' });
+  const admission = await checkOne(context, { config: retired.config, purpose: 'export' });
   const sealed = admission.vault;
   if (!sealed) {
     throw new BatonError('KeyMissing', `${validator} has no sealed key`, {

@@ -146,9 +146,14 @@ test('a closed arbiter does not export a key that another validator has taken ov
   await run('gate', 'close', 'hub-1', '--yes');
   expect(await enrolKey('hub-2')).toBe('ok');
   await run('retire', 'hub-1', '--yes');
-  expect(await first.type('export-key', 'hub-1', '--to', arnOf('2'), '--yes')).toContain(
-    'KeyInUse',
-  );
+  const exportKey = (id: string) =>
+    first.type('export-key', id, '--to', arnOf('2'), '--out', join(dir, 'taken.json'), '--yes');
+  expect(await exportKey('hub-1')).toContain('belongs to hub-2');
+  await first.type('seal', 'hub-2', '--key-file', file('key.json', hubKey.file), '--replace');
+  await runGuard('hub-2');
+  await run('retire', 'hub-2', '--yes');
+  expect(await exportKey('hub-2')).toContain('baton import-key');
+  expect(await exportKey('hub-1')).toContain('was exported as hub-2');
 });
 
 test('a vote that a halted chain has not decided goes with the key', async () => {
