@@ -1,6 +1,6 @@
-import { sim, type Bug } from '../bug.ts';
+import { bugsOf, sim, type Bug } from '../bug.ts';
 
-/** Ways to two signers that the simulator finds by drawing operator commands at random. */
+/** Ways to two signers by operator commands. The simulator finds the first three at random. */
 
 const catchers = [sim('--operator', '--seeds', '80')];
 
@@ -47,4 +47,17 @@ export const operatorBugs: readonly Bug[] = [
     ],
     catchers,
   },
+  bugsOf('lease')(
+    'key-claimed-without-a-condition',
+    'The claim was read a moment ago and nobody had it, so it is simply written. So does another apply.',
+    [
+      {
+        file: 'aws/key-claims.ts',
+        find: 'claim, condition);',
+        replace: 'claim, condition && null);',
+      },
+    ],
+    'test/cli/admission.test.ts',
+    'of five applies with one key, one enrols and the others leave nothing',
+  ),
 ];
