@@ -3,6 +3,7 @@ import { stateWriterOf } from '../../chains/sign-states.ts';
 import { hashOf } from '../../core/canonical.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
+import { isEnded } from '../../core/safety/lease.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import type { Watermark } from '../../core/safety/watermark.ts';
 import { nodeLabel, type Context, configOf, parseValidator } from '../context.ts';
@@ -69,10 +70,15 @@ export const exportStateOf = async (
   options: { readonly format: string },
 ): Promise<Answer> => {
   const validator = parseValidator(name);
-  const { config } =
-    (await context.records.past.retirement(validator)) ?? (await configOf(context, validator));
+  const retired = await context.records.past.retirement(validator);
+  const { config } = retired ?? (await configOf(context, validator));
   const write = stateWriterOf(config, options.format);
   const mark = await lastMarkOf(context, config);
+  if (retired && !isEnded(await context.lease.read(validator))) {
+    context.output.progress(
+      `! The holder of ${validator} signs again when its guard starts. Before you start another signer, end the lease: baton retire ${validator} --stop`,
+    );
+  }
   const text = write(mark);
   return {
     lines: text.split('\n'),

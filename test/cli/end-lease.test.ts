@@ -7,7 +7,16 @@ import { newHold, onRead } from '../../core/safety/right-to-sign.ts';
 import { durationMs, steadyMs } from '../../core/safety/time.ts';
 import { silent } from '../../local/drill/enrol.ts';
 import { enrolKey, powerOff, readLease, run, runGuard } from '../support/admission-bench.ts';
-import { alive, client, contextFor, hub, records, set, useCli } from '../support/cli-bench.ts';
+import {
+  alive,
+  client,
+  contextFor,
+  hub,
+  records,
+  set,
+  text,
+  useCli,
+} from '../support/cli-bench.ts';
 import { alex, amber, attempt, birch, fencing, hubKey, proof, reportOf } from '../support/core.ts';
 
 useCli();
@@ -82,6 +91,17 @@ test('the vote in the proof of the last failover stays recorded', async () => {
   await runGuard();
   await stop();
   expect(await records().votes.read(hub)).toEqual([{ node: birch, watermark: vote }]);
+});
+
+test('export-state of a retired validator warns until the lease has ended', async () => {
+  await enrolKey('hub-1');
+  await retirement();
+  expect(await run('export-state', 'hub-1', '--format', 'tmkms')).toBe('ok');
+  expect(text).toContain('end the lease: baton retire hub-1 --stop');
+  await runGuard();
+  await stop();
+  expect(await run('export-state', 'hub-1', '--format', 'tmkms')).toBe('ok');
+  expect(text).not.toContain('end the lease');
 });
 
 test('a validator that is restored during the prompt keeps its lease', async () => {
