@@ -86,6 +86,18 @@ const withCedar = (one: Record<string, unknown>): void => {
 };
 const fleet = (): unknown => yaml(withCedar);
 
+const pool = (): unknown =>
+  yaml((validator) => {
+    const genesisValidatorsRoot = `0x${'04'.repeat(32)}`;
+    validator['id'] = 'pool-1';
+    validator['chain'] = {
+      kind: 'ethereum',
+      mode: 'signer',
+      publicKeys: [vector.publicKey],
+      genesisValidatorsRoot,
+    };
+  });
+
 const word = (typed: string): string => {
   if (typed === 'incident.jsonl') return out();
   const content = files[typed];
@@ -228,7 +240,10 @@ test.each([...whole.values()].map((words) => [words.join(' '), words] as const))
     const copy = words.includes('--recovery')
       ? ['--recovery-out', join(dir, `${(sequence += 1)}.age`)]
       : [];
-    const code = await inWords(...words.map(word), ...copy, ...(added[words[0] ?? '']?.() ?? []));
+    const given = words.map(word);
+    if (words.includes('pool-1') && words.includes('--file'))
+      file('validators.yaml', stringify(pool()));
+    const code = await inWords(...given, ...copy, ...(added[words[0] ?? '']?.() ?? []));
     expect(understood, text).toContain(code);
   },
 );

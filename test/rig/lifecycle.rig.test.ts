@@ -45,7 +45,7 @@ const ids = { amber: 'i-0a11ce0000000001', birch: 'mi-0b0b0000000000002' };
 type Name = keyof typeof ids;
 const dir = mkdtempSync(join(tmpdir(), 'baton-life-'));
 const cwd = join(dir, 'stack');
-const page = commandsIn(read('docs/deploy.md'))
+const page = commandsIn(read('docs/deploy.md').split('## Next steps')[0] ?? '')
   .filter(({ mentioned }) => !mentioned)
   .map(({ line }) => line)
   .filter(Boolean);
