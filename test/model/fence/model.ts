@@ -1,7 +1,7 @@
 import type { Lease, LeaseWrite } from '../../../core/safety/lease.ts';
 import type { NodeReport } from '../../../core/safety/report.ts';
 import type { Model, Step } from '../explorer.ts';
-import { Codes } from '../intern.ts';
+import { Codes, once } from '../intern.ts';
 import { evidenceSteps } from './evidence.ts';
 import { executionSteps } from './execution.ts';
 import { faultSteps } from './faults.ts';
@@ -12,7 +12,7 @@ import { newWorld, nodeNames, type Execution, type Node, type Scope, type World 
 
 // What never changes, or is told by something else that is written, is left out: it cannot make two
 // states differ.
-const leaseText = (lease: Lease): string =>
+const leaseText = once((lease: Lease): string =>
   [
     lease.term,
     lease.holder,
@@ -23,7 +23,8 @@ const leaseText = (lease: Lease): string =>
     lease.evidence ? `${lease.evidence.kind}/${lease.evidence.node}/${lease.evidence.term}` : '',
     lease.sealed ? `${lease.sealed.node}/${lease.sealed.term}` : '',
     lease.attempt,
-  ].join(',');
+  ].join(','),
+);
 
 const writeText = (write: LeaseWrite): string =>
   [
@@ -34,51 +35,27 @@ const writeText = (write: LeaseWrite): string =>
     write.set.holder ?? '',
   ].join(',');
 
-const reportText = (report: NodeReport): string =>
-  [
-    report.armedTerm ?? 0,
-    report.armed,
-    report.leaseMs,
-    report.relinquished?.term ?? 0,
-    report.floor,
-  ].join(',');
+// Templates and loops, not arrays and `join`: these run for every step, and took a third of the time.
+const reportText = ({ armedTerm, armed, leaseMs, relinquished, floor }: NodeReport): string =>
+  `${armedTerm ?? 0},${armed},${leaseMs},${relinquished?.term ?? 0},${floor}`;
 
-const nodeText = (node: Node): string =>
-  [
-    node.hold.node,
-    node.on,
-    node.frozen,
-    node.up,
-    node.hold.floor,
-    node.hold.relinquished,
-    node.hold.term,
-    node.hold.deadlineMs,
-    node.slack,
-    node.gate,
-    node.stopping,
-    node.opening ? `${node.opening.term}/${node.opening.declared}` : '',
-    node.owed,
-    node.reads.map((read) => `${read.ageMs}/${read.slack}/${leaseText(read.lease)}`).join('+'),
-    reportText(node.report),
-    node.posted ? reportText(node.posted) : '',
-    node.commands.map(({ lease, ran }) => `${lease.term}/${lease.claim}/${ran}`).join('+'),
-    node.switchedOff,
-    node.loose,
-  ].join(';');
+const nodeText = (node: Node): string => {
+  const { hold, opening, posted } = node;
+  const flags = `${+node.on}${+node.frozen}${+node.up}${+node.stopping}${+node.switchedOff}${+node.loose}`;
+  let text = `${hold.node};${flags};${hold.floor};${hold.relinquished};${hold.term};${hold.deadlineMs}`;
+  text += `;${node.slack};${node.gate};${node.owed};${opening ? `${opening.term}/${opening.declared}` : ''}`;
+  text += `;${reportText(node.report)};${posted ? reportText(posted) : ''};`;
+  for (const read of node.reads) text += `${read.ageMs}/${read.slack}/${leaseText(read.lease)}+`;
+  text += ';';
+  for (const { lease, ran } of node.commands) text += `${lease.term}/${lease.claim}/${ran}+`;
+  return text;
+};
 
-const executionText = (execution: Execution): string =>
-  [
-    execution.claim,
-    execution.at,
-    execution.from,
-    execution.term,
-    execution.holder,
-    execution.waitedMs,
-    execution.haste,
-    execution.plan ? writeText(execution.plan) : '',
-    execution.sent.map(writeText).sort().join('+'),
-    execution.attested.join('+'),
-  ].join(';');
+const executionText = (execution: Execution): string => {
+  const { claim, at, from, term, holder, waitedMs, haste, plan, sent, attested } = execution;
+  const writes = `${plan ? writeText(plan) : ''};${sent.map(writeText).sort().join('+')}`;
+  return `${claim};${at};${from};${term};${holder};${waitedMs};${haste};${writes};${attested.join('+')}`;
+};
 
 export const fenceModel = (name: string, scope: Scope): Model<World> => {
   const leases = new Codes<Lease>(leaseText);
