@@ -6,8 +6,16 @@ process.env['AWS_EC2_METADATA_DISABLED'] = 'true';
 /** What they set would be met by other files: a silent logger, a clock of their own. */
 const apart = ['test/fuzz/fuzz.test.ts', 'test/sim/sim.test.ts'];
 
+/** Slow tests that repeat the searches and the drills at length. Only `.ci/run --full` runs them. */
+const long = [
+  'test/{model,sim,drill,accounts}/**/*.slow.test.ts',
+  'test/cli/recover*.slow.test.ts',
+];
+
+const slowTimeouts = { testTimeout: 300_000, hookTimeout: 300_000 };
+
 // `quick` and `apart` are what `npm test` runs; `slow` needs Java, Go or many seconds, `browser`
-// needs Chromium, `rig` root and systemd-nspawn: .ci/run runs all of them.
+// needs Chromium, `rig` root and systemd-nspawn: .ci/run --full runs all of them.
 export default defineConfig({
   test: {
     // All of the cores: most files wait for processes and timers of their own.
@@ -40,11 +48,11 @@ export default defineConfig({
           include: [
             '{core,chains,functions,readers,aws,console,relay,power,guard,cli,local,runtime,test}/**/*.slow.test.ts',
           ],
-          exclude: ['node_modules/**'],
-          testTimeout: 300_000,
-          hookTimeout: 300_000,
+          exclude: [...long, 'node_modules/**'],
+          ...slowTimeouts,
         },
       },
+      { test: { name: 'long', include: long, ...slowTimeouts } },
       {
         test: {
           name: 'browser',

@@ -31,6 +31,8 @@ const caches = {
 
 export type CiNeed = keyof typeof debianPackages | keyof typeof caches;
 
+export const isCache = (need: CiNeed): boolean => Object.hasOwn(caches, need);
+
 const succeeds = (command: string): boolean =>
   spawnSync('bash', ['-c', command], { stdio: 'ignore' }).status === 0;
 

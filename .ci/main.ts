@@ -1,6 +1,6 @@
 import { availableParallelism } from 'node:os';
 import { systemClock } from '../runtime/clock.ts';
-import { installStages } from './install.ts';
+import { installStages, isCache } from './install.ts';
 import { defaultParts, fullParts, type CiPart } from './parts.ts';
 import { runParts, summarize } from './runner.ts';
 
@@ -36,13 +36,16 @@ const run = async (parts: readonly CiPart[]): Promise<number> => {
   };
 
   const [debian = [], caches = []] = installStages(parts.flatMap(({ needs }) => needs));
-  const installed = [
-    ...(await runParts([{ name: 'install-debian', jobs: debian }], options)),
-    ...(await runParts([{ name: 'install', jobs: caches }], options)),
-  ];
+  const packages = await runParts([{ name: 'install-debian', jobs: debian }], options);
+  // The caches are mostly downloads, and the first parts need none of them.
+  const caching = runParts([{ name: 'install', jobs: caches }], options);
+  const results = await runParts(
+    parts.map((part) => (part.needs.some(isCache) ? { ...part, ready: caching } : part)),
+    options,
+  );
   // An installation can fail the run, but is no test.
-  const finished = installed.map((job) => ({ ...job, passed: 0 }));
-  finished.push(...(await runParts(parts, options)));
+  const installed = [...packages, ...(await caching)].map((job) => ({ ...job, passed: 0 }));
+  const finished = [...installed, ...results];
   if (interrupt.signal.aborted) {
     process.stderr.write('Interrupted.\n');
     return 130;

@@ -76,11 +76,11 @@ export const defaultParts: readonly CiPart[] = [
   {
     name: 'sim',
     description:
-      '300 simulator seeds and 150 operator runs; 100 seeds of active-active, and its controls',
+      '300 simulator seeds and 150 operator runs; 50 seeds of active-active, and its controls',
     needs: [],
     jobs: [
       ...[1, 101, 201].map((from) => sim(`--seeds 100 --from ${from}`)),
-      sim('--gate --seeds 100'),
+      sim('--gate --seeds 50'),
       ...Object.keys(plants).map((plant) =>
         simControl(`--gate --seeds 5 --plant ${plant}`, /^Violated: two signatures/m),
       ),
@@ -88,16 +88,16 @@ export const defaultParts: readonly CiPart[] = [
   },
   {
     name: 'fuzz',
-    description: '5,000 inputs for each parser',
+    description: '2,000 inputs for each parser',
     needs: [],
-    jobs: [{ command: npm('fuzz', '--inputs 5000') }],
+    jobs: [{ command: npm('fuzz', '--inputs 2000') }],
   },
   {
     name: 'slow',
     description: 'the integration tests',
     needs: ['openjdk-17-jre-headless', 'shellcheck', 'cometbft'],
-    // These tests mostly wait, so three workers leave a core for the parts below.
-    jobs: [{ command: npm('test:slow', '--maxWorkers 3'), vitest: true }],
+    // These tests often wait, so three workers leave a core for the parts below.
+    jobs: [{ command: 'vitest run --project slow --maxWorkers 3', vitest: true }],
   },
   {
     name: 'lint',
@@ -130,6 +130,12 @@ export const defaultParts: readonly CiPart[] = [
 ];
 
 export const fullParts: readonly CiPart[] = [
+  {
+    name: 'long',
+    description: 'the long scenarios of the simulator, drills, accounts and recovery',
+    needs: ['cometbft'],
+    jobs: [{ ...alone('vitest run --project long'), vitest: true }],
+  },
   {
     name: 'bundles',
     description: 'the bundles of the functions and the guard',

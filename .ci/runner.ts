@@ -8,6 +8,8 @@ import { runJob, type CiJob, type JobResult } from './job.ts';
 export interface JobGroup {
   readonly name: string;
   readonly jobs: readonly CiJob[];
+  /** Its jobs wait for this. */
+  readonly ready?: Promise<unknown>;
 }
 
 export interface RunnerOptions {
@@ -55,7 +57,8 @@ export const runParts = async (
   const started: Promise<FinishedJob>[] = [];
   const running = new Set<Promise<FinishedJob>>();
   let free = cores;
-  for (const { name, jobs } of parts) {
+  for (const { name, jobs, ready } of parts) {
+    await ready;
     for (const [index, job] of jobs.entries()) {
       const needed = Math.min(job.cores ?? 1, cores);
       while (free < needed) await Promise.race(running);

@@ -78,7 +78,7 @@ describe('.ci/run', () => {
     const { scripts } = JSON.parse(read('package.json')) as { scripts: Record<string, string> };
     const commands = allParts
       .flatMap(({ jobs }) => jobs.filter(({ vitest }) => vitest))
-      .map(({ command }) => scripts[/test[:\w]*/.exec(command)?.[0] ?? '']);
+      .map(({ command }) => scripts[/\btest[:\w]*/.exec(command)?.[0] ?? ''] ?? command);
     expect(
       commands
         .join(' ')

@@ -74,6 +74,8 @@ describe('scripts that the documents name', () => {
   const elsewhere: Readonly<Record<string, string>> = {
     schema: 'test/docs/schema.test.ts',
     cost: 'test/docs/cost.test.ts',
+    // CI runs its two projects as parts of their own.
+    'test:slow': 'test/ci/parts.test.ts',
     baton: 'test/docs/run.slow.test.ts',
     'bench:chain': 'test/bench/chain.test.ts',
     'bench:console': 'bench/console.ts',

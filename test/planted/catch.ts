@@ -146,6 +146,8 @@ export const runCatcher = async (catcher: Catcher, copy: string): Promise<Found>
     'apart',
     '--project',
     'slow',
+    '--project',
+    'long',
     ...which,
     '--reporter=json',
     `--outputFile=${reportFile}`,
