@@ -33,8 +33,14 @@ Parameters:
     Default: ''
     AllowedPattern: '^$|^arn:aws[a-z-]*:iam::(\d{12}|aws):policy/[\w+=,.@/-]{1,512}$'
     ConstraintDescription: empty or the ARN of an IAM policy
+  SeparateDocuments:
+    Type: String
+    Description: True if documents.yaml deploys rejoin and inspect. With them, this template is too large to deploy without S3.
+    Default: 'false'
+    AllowedValues: ['true', 'false']
 
 Conditions:
+  HasAllDocuments: !Equals [!Ref SeparateDocuments, 'false']
   HasBoundary: !Not [!Equals [!Ref PermissionsBoundaryArn, '']]
 
 Resources:
@@ -50,6 +56,7 @@ Resources:
         Fn::Transform: { Name: AWS::Include, Parameters: { Location: ../documents/fence.yaml } }
   RejoinDocument:
     Type: AWS::SSM::Document
+    Condition: HasAllDocuments
     Properties:
       Name: !Sub ${HomeStack}-rejoin
       DocumentType: Command
@@ -60,6 +67,7 @@ Resources:
         Fn::Transform: { Name: AWS::Include, Parameters: { Location: ../documents/rejoin.yaml } }
   InspectDocument:
     Type: AWS::SSM::Document
+    Condition: HasAllDocuments
     Properties:
       Name: !Sub ${HomeStack}-inspect
       DocumentType: Command
@@ -141,7 +149,7 @@ Resources:
               - Sid: SendThisDocument
                 Effect: Allow
                 Action: ssm:SendCommand
-                Resource: !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:document/${RejoinDocument}
+                Resource: !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:document/${HomeStack}-rejoin
               - Sid: ToMachinesOfThisStack
                 Effect: Allow
                 Action: ssm:SendCommand
@@ -186,7 +194,7 @@ Resources:
               - Sid: SendThisDocument
                 Effect: Allow
                 Action: ssm:SendCommand
-                Resource: !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:document/${InspectDocument}
+                Resource: !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:document/${HomeStack}-inspect
               - Sid: ToMachinesOfThisStack
                 Effect: Allow
                 Action: ssm:SendCommand
@@ -249,8 +257,8 @@ Resources:
                 Action: ssm:GetDocument
                 Resource:
                   - !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:document/${FenceDocument}
-                  - !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:document/${RejoinDocument}
-                  - !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:document/${InspectDocument}
+                  - !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:document/${HomeStack}-rejoin
+                  - !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:document/${HomeStack}-inspect
               - Sid: NeverOtherRegions
                 Effect: Deny
                 Action: [ec2:*, ssm:*]

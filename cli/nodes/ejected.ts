@@ -11,17 +11,19 @@ import { BatonError } from '../../core/errors.ts';
 import { version } from '../../runtime/installation.ts';
 import { failed } from './step.ts';
 
-export type TemplateName = 'reach' | 'machines' | 'node';
+export type TemplateName = 'reach' | 'documents' | 'machines' | 'node';
 
 /**
  * A small template with its documents written in: CloudFormation itself includes files from S3
- * only.
+ * only. A template in a request may have 51,200 bytes, so `reach` is deployed with
+ * SeparateDocuments=true, and the two documents that it then does not create are left empty.
  */
 export const templateIn = (folder: string, name: TemplateName): string => {
   const read = (file: string): string => readFileSync(join(folder, 'templates', file), 'utf8');
   return read(`${name}.yaml`).replaceAll(
     /Fn::Transform: \{ Name: AWS::Include, Parameters: \{ Location: (\S+) \} \}/g,
-    (_, file: string) => JSON.stringify(parse(read(file))),
+    (_, file: string) =>
+      name === 'reach' && !file.endsWith('/fence.yaml') ? '{}' : JSON.stringify(parse(read(file))),
   );
 };
 

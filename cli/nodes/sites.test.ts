@@ -41,7 +41,7 @@ test('the longest name that the templates accept is deployed', async () => {
   const stack = 'b'.repeat(maxHomeStackName);
   const { admin, site, deployed } = setUp(stack, away);
   await deploySite(admin, site);
-  expect(deployed).toEqual([`${stack}-reach`, `${stack}-machines`]);
+  expect(deployed).toEqual([`${stack}-reach`, `${stack}-documents`, `${stack}-machines`]);
   for (const name of ['reach', 'machines'] as const) {
     const [, pattern = ''] =
       /HomeStack:[^]*?AllowedPattern: ['"]?([^'"\n]+)/.exec(templateIn(root, name)) ?? [];

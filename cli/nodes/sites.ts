@@ -1,10 +1,10 @@
 import { isSameSite, type NamedSite, type Site, siteName } from '../../core/config/site.ts';
 import { BatonError } from '../../core/errors.ts';
 import type { Admin, AdminSite } from './admin.ts';
-import { templateIn } from './ejected.ts';
+import { templateIn, type TemplateName } from './ejected.ts';
 import { failed, step } from './step.ts';
 
-/** The stacks that each site with nodes needs: `machines`, and away from home `reach`. */
+/** The stacks that each site with nodes needs: `machines`, and away from home `reach` and `documents`. */
 
 /** Role, instance profile and policy of templates/machines.yaml share this name. */
 export const machineRole = ({ home }: Admin, { region }: Site): string =>
@@ -18,7 +18,7 @@ export const sitesOf = (admin: Admin, nodes: readonly NamedSite[]): AdminSite[] 
 export const maxHomeStackName = 32;
 
 /** @throws BatonError InputInvalid when the stack's name is too long for them. */
-const templatesAt = ({ home }: Admin, site: Site): ('reach' | 'machines')[] => {
+const templatesAt = ({ home }: Admin, site: Site): Exclude<TemplateName, 'node'>[] => {
   if (home.stack.length > maxHomeStackName) {
     throw new BatonError(
       'InputInvalid',
@@ -29,7 +29,7 @@ const templatesAt = ({ home }: Admin, site: Site): ('reach' | 'machines')[] => {
       },
     );
   }
-  return isSameSite(site, home) ? ['machines'] : ['reach', 'machines'];
+  return isSameSite(site, home) ? ['machines'] : ['reach', 'documents', 'machines'];
 };
 
 export const siteLine = (admin: Admin, site: Site): string =>
@@ -41,7 +41,13 @@ export const deploySite = async (admin: Admin, site: AdminSite): Promise<void> =
   const { home, stack, ejected } = admin;
   const { FenceRoleArn, RejoinRoleArn, FenceTestRoleArn } = stack.outputs;
   const own = {
-    reach: { ExternalId: home.externalId, FenceRoleArn, RejoinRoleArn, FenceTestRoleArn },
+    reach: {
+      ExternalId: home.externalId,
+      FenceRoleArn,
+      RejoinRoleArn,
+      FenceTestRoleArn,
+      SeparateDocuments: 'true',
+    },
     machines: { NodeRolePrefix: stack.parameters['NodeRolePrefix'] },
   };
   for (const template of templatesAt(admin, site)) {
@@ -58,11 +64,10 @@ export const deploySite = async (admin: Admin, site: AdminSite): Promise<void> =
       const usual = (site.account === home.account ? stack.parameters : before)[
         'PermissionsBoundaryArn'
       ];
+      const forRoles = { HomeAccount, PermissionsBoundaryArn: site.boundary ?? usual ?? '' };
       await site.stacks.deploy(name, templateIn(ejected.folder, template), {
         HomeStack: home.stack,
-        HomeAccount,
-        PermissionsBoundaryArn: site.boundary ?? usual ?? '',
-        ...own[template],
+        ...(template === 'documents' ? {} : { ...forRoles, ...own[template] }),
       });
     });
   }

@@ -8,7 +8,7 @@ import { type Finding, finding, treeAt } from './finding.ts';
 
 /** What AWS refuses or does otherwise, though every linter is content. */
 
-export const smallTemplates = ['reach', 'machines', 'node'] as const;
+export const smallTemplates = ['reach', 'documents', 'machines', 'node'] as const;
 
 /** The stack that each environment has deployed since the first release. */
 const environments = { default: 'baton', dev: 'baton-dev', prod: 'baton' };
