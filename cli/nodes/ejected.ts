@@ -13,17 +13,25 @@ import { failed } from './step.ts';
 
 export type TemplateName = 'reach' | 'documents' | 'machines' | 'node';
 
+/** The smallest valid content, for a document that is never created. */
+const placeholder = JSON.stringify({
+  schemaVersion: '2.2',
+  mainSteps: [{ name: 'none', action: 'aws:runShellScript', inputs: { runCommand: ['false'] } }],
+});
+
 /**
  * A small template with its documents written in: CloudFormation itself includes files from S3
  * only. A template in a request may have 51,200 bytes, so `reach` is deployed with
- * SeparateDocuments=true, and the two documents that it then does not create are left empty.
+ * SeparateDocuments=true, and the two documents that it then does not create get a placeholder.
  */
 export const templateIn = (folder: string, name: TemplateName): string => {
   const read = (file: string): string => readFileSync(join(folder, 'templates', file), 'utf8');
   return read(`${name}.yaml`).replaceAll(
     /Fn::Transform: \{ Name: AWS::Include, Parameters: \{ Location: (\S+) \} \}/g,
     (_, file: string) =>
-      name === 'reach' && !file.endsWith('/fence.yaml') ? '{}' : JSON.stringify(parse(read(file))),
+      name === 'reach' && !file.endsWith('/fence.yaml')
+        ? placeholder
+        : JSON.stringify(parse(read(file))),
   );
 };
 
