@@ -8,7 +8,7 @@ const apart = ['test/fuzz/fuzz.test.ts', 'test/sim/sim.test.ts'];
 
 /** Slow tests that repeat the searches and the drills at length. Only `.ci/run --full` runs them. */
 const long = [
-  'test/{model,sim,drill,accounts}/**/*.slow.test.ts',
+  'test/{model,sim,drill,accounts,chains}/**/*.slow.test.ts',
   'test/cli/recover*.slow.test.ts',
 ];
 

@@ -132,7 +132,7 @@ export const defaultParts: readonly CiPart[] = [
 export const fullParts: readonly CiPart[] = [
   {
     name: 'long',
-    description: 'the long scenarios of the simulator, drills, accounts and recovery',
+    description: 'the long scenarios of the simulator, drills, chains, accounts and recovery',
     needs: ['cometbft'],
     jobs: [{ ...alone('vitest run --project long'), vitest: true }],
   },
