@@ -55,7 +55,7 @@ export default tseslint.config(
     rules: { 'no-nested-ternary': 'error' },
   },
   {
-    files: ['cli/**', 'local/**', 'test/**', 'bench/**', 'guard/main.ts'],
+    files: ['cli/**', 'local/**', 'infra/**', 'test/**', 'bench/**', 'guard/main.ts'],
     rules: { 'no-console': 'off' },
   },
   {

@@ -717,7 +717,7 @@ Resources:
         RetryPolicy: { MaximumEventAgeInSeconds: 300, MaximumRetryAttempts: 1 }
         DeadLetterConfig: { Arn: !GetAtt DeadLetterQueue.Arn }
   # A failover is rare, and Lambda ends what is not called. Each function of its way is called every five minutes, as nothing but a warm-up
-  # (functions/frame/handler.ts). What is not delivered is not kept: the next one comes.
+  # (functions/middleware/handler.ts). What is not delivered is not kept: the next one comes.
   WarmAssess:
     Type: AWS::Scheduler::Schedule
     Condition: Home
@@ -892,7 +892,7 @@ Resources:
       TargetType: /
       UpdateMethod: NewVersion
       Content:
-        Fn::Transform: { Name: AWS::Include, Parameters: { Location: documents/fence.yaml } }
+        Fn::Transform: { Name: AWS::Include, Parameters: { Location: infra/documents/fence.yaml } }
   RejoinDocument:
     Type: AWS::SSM::Document
     Condition: Home
@@ -903,7 +903,7 @@ Resources:
       TargetType: /
       UpdateMethod: NewVersion
       Content:
-        Fn::Transform: { Name: AWS::Include, Parameters: { Location: documents/rejoin.yaml } }
+        Fn::Transform: { Name: AWS::Include, Parameters: { Location: infra/documents/rejoin.yaml } }
   InspectDocument:
     Type: AWS::SSM::Document
     Condition: Home
@@ -914,7 +914,7 @@ Resources:
       TargetType: /
       UpdateMethod: NewVersion
       Content:
-        Fn::Transform: { Name: AWS::Include, Parameters: { Location: documents/inspect.yaml } }
+        Fn::Transform: { Name: AWS::Include, Parameters: { Location: infra/documents/inspect.yaml } }
   # What baton node add and baton upgrade hand to nodes. A node fetches a file by a signed link, and checks its sum.
   # Kept, because CloudFormation cannot delete a bucket that holds files. It empties itself within a week.
   InstallBucket:
@@ -1308,7 +1308,7 @@ Resources:
     Metadata:
       BuildMethod: esbuild
       BuildProperties:
-        EntryPoints: [people/answer.ts]
+        EntryPoints: [operators/answer.ts]
         Format: esm
         OutExtension: [.js=.mjs]
         Target: node24
@@ -1346,7 +1346,7 @@ Resources:
     Metadata:
       BuildMethod: esbuild
       BuildProperties:
-        EntryPoints: [people/take-request.ts]
+        EntryPoints: [operators/take-request.ts]
         Format: esm
         OutExtension: [.js=.mjs]
         Target: node24
@@ -1384,7 +1384,7 @@ Resources:
     Metadata:
       BuildMethod: esbuild
       BuildProperties:
-        EntryPoints: [people/slack.ts]
+        EntryPoints: [operators/slack.ts]
         Format: esm
         OutExtension: [.js=.mjs]
         Target: node24
@@ -1428,7 +1428,7 @@ Resources:
     Metadata:
       BuildMethod: esbuild
       BuildProperties:
-        EntryPoints: [people/announce.ts]
+        EntryPoints: [operators/announce.ts]
         Format: esm
         OutExtension: [.js=.mjs]
         Target: node24
@@ -1647,7 +1647,7 @@ Resources:
     Metadata:
       BuildMethod: esbuild
       BuildProperties:
-        EntryPoints: [people/relay.ts]
+        EntryPoints: [operators/relay.ts]
         Format: esm
         OutExtension: [.js=.mjs]
         Target: node24
@@ -1813,7 +1813,7 @@ Resources:
     Metadata:
       BuildMethod: esbuild
       BuildProperties:
-        EntryPoints: [people/console.ts]
+        EntryPoints: [operators/console.ts]
         Format: esm
         OutExtension: [.js=.mjs]
         Target: node24
@@ -1956,7 +1956,7 @@ Resources:
       KmsKeyId: !GetAtt TableKey.Arn
 
   # == Permissions
-  # One role per function, with the calls that it makes and no others; docs/permissions.md says the same in words, test/iam holds both to it.
+  # One role per function, with the calls that it makes and no others; docs/permissions.md says the same in words, test/infra/iam holds both to it.
   # Conditions on sets come with a Null check: ForAllValues holds of a set that is empty.
   # ReadItems is held to the kinds of items that the function reads, WriteLease to the attributes that its transition writes.
 
@@ -2259,7 +2259,7 @@ Resources:
                 Effect: Allow
                 Action: dynamodb:DescribeTable
                 Resource: !GetAtt LeaseTable.Arn
-              # Nodes in other accounts and Regions: templates/reach.yaml makes this role there.
+              # Nodes in other accounts and Regions: infra/templates/reach.yaml makes this role there.
               - Sid: Reach
                 Effect: Allow
                 Action: sts:AssumeRole
@@ -2546,7 +2546,7 @@ Resources:
                 Effect: Allow
                 Action: ec2:DescribeInstances
                 Resource: '*'
-              # Nodes in other accounts and Regions: templates/reach.yaml makes this role there.
+              # Nodes in other accounts and Regions: infra/templates/reach.yaml makes this role there.
               - Sid: Reach
                 Effect: Allow
                 Action: sts:AssumeRole
@@ -3202,7 +3202,7 @@ Resources:
                 Effect: Allow
                 Action: sqs:SendMessage
                 Resource: !GetAtt DeadLetterQueue.Arn
-              # Nodes in other accounts and Regions: templates/reach.yaml makes this role there.
+              # Nodes in other accounts and Regions: infra/templates/reach.yaml makes this role there.
               - Sid: Reach
                 Effect: Allow
                 Action: sts:AssumeRole
@@ -4323,7 +4323,7 @@ Resources:
               Action: [kms:GetPublicKey, kms:GetKeyPolicy]
               Resource: !If [ManySigningKeys, !Sub 'arn:${AWS::Partition}:kms:*:*:key/*', !Ref SigningKeyArns]
             - !Ref AWS::NoValue
-          # Nodes in other accounts and Regions: templates/reach.yaml makes this role there.
+          # Nodes in other accounts and Regions: infra/templates/reach.yaml makes this role there.
           - Sid: Reach
             Effect: Allow
             Action: sts:AssumeRole

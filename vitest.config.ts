@@ -4,12 +4,12 @@ import { defineConfig } from 'vitest/config';
 process.env['AWS_EC2_METADATA_DISABLED'] = 'true';
 
 /** What they set would be met by other files: a silent logger, a clock of their own. */
-const apart = ['test/fuzz/fuzz.test.ts', 'test/sim/sim.test.ts'];
+const apart = ['test/safety/fuzz/fuzz.test.ts', 'test/safety/sim/sim.test.ts'];
 
 /** Slow tests that repeat the searches and the drills at length. Only `.ci/run --full` runs them. */
 const long = [
-  'test/{model,sim,drill,accounts,chains}/**/*.slow.test.ts',
-  'test/cli/recover*.slow.test.ts',
+  'test/{safety/model,safety/sim,integration/drill,integration/accounts,system/chains}/**/*.slow.test.ts',
+  'test/integration/cli/recover*.slow.test.ts',
 ];
 
 const slowTimeouts = { testTimeout: 300_000, hookTimeout: 300_000 };
@@ -27,9 +27,7 @@ export default defineConfig({
           // Files keep nothing in modules that another file could meet; loading them anew for each
           // file took as long as the tests.
           isolate: false,
-          include: [
-            '{core,chains,functions,readers,aws,console,relay,power,guard,cli,local,runtime,test}/**/*.test.ts',
-          ],
+          include: ['{core,adapters,chains,functions,guard,local,infra,cli,test}/**/*.test.ts'],
           exclude: [
             '**/*.slow.test.ts',
             '**/*.browser.test.ts',
@@ -46,7 +44,7 @@ export default defineConfig({
         test: {
           name: 'slow',
           include: [
-            '{core,chains,functions,readers,aws,console,relay,power,guard,cli,local,runtime,test}/**/*.slow.test.ts',
+            '{core,adapters,chains,functions,guard,local,infra,cli,test}/**/*.slow.test.ts',
           ],
           exclude: [...long, 'node_modules/**'],
           ...slowTimeouts,
@@ -69,7 +67,7 @@ export default defineConfig({
       {
         test: {
           name: 'package',
-          include: ['test/package/*.package.test.ts'],
+          include: ['test/infra/package/*.package.test.ts'],
           testTimeout: 900_000,
           hookTimeout: 600_000,
         },
@@ -78,7 +76,7 @@ export default defineConfig({
       {
         test: {
           name: 'rig',
-          include: ['test/rig/*.rig.test.ts'],
+          include: ['test/system/rig/*.rig.test.ts'],
           exclude: ['node_modules/**'],
           fileParallelism: false,
         },

@@ -25,8 +25,8 @@ const call = (file: string, expression: string): string =>
 /** Built once into .cache, before two jobs could build it at the same time. */
 const caches = {
   cometbft: call('local/testnet/binary.ts', 'cometbftBinary(console.log)'),
-  rootfs: call('test/rig/rootfs.ts', 'rootfs()'),
-  venv: call('test/deploy/tools.ts', 'ensureVenv(process.cwd(), console.log)'),
+  rootfs: call('test/system/rig/rootfs.ts', 'rootfs()'),
+  venv: call('test/infra/deploy/tools.ts', 'ensureVenv(process.cwd(), console.log)'),
 };
 
 export type CiNeed = keyof typeof debianPackages | keyof typeof caches;

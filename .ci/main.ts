@@ -1,5 +1,5 @@
 import { availableParallelism } from 'node:os';
-import { systemClock } from '../runtime/clock.ts';
+import { systemClock } from '../adapters/os/clock.ts';
 import { installStages, isCache } from './install.ts';
 import { defaultParts, fullParts, type CiPart } from './parts.ts';
 import { runParts, summarize } from './runner.ts';

@@ -1,6 +1,6 @@
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { systemClock } from '../runtime/clock.ts';
+import { systemClock } from '../adapters/os/clock.ts';
 import { runJob, type CiJob, type JobResult } from './job.ts';
 
 /** Starts the jobs in order, as cores become free. A failure stops no other job. */

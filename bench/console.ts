@@ -2,13 +2,13 @@ import { readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { join } from 'node:path';
 import type { Browser, Page } from 'playwright-core';
-import { fleetView } from '../console/fleet-view.ts';
-import { pageDocument, styleSheet, widget } from '../console/page.ts';
+import { fleetView } from '../functions/console/fleet-view.ts';
+import { pageDocument, styleSheet, widget } from '../functions/console/page.ts';
 import { durationMs } from '../core/safety/time.ts';
 import { closeServer, listen } from '../local/loopback.ts';
-import { headers } from '../local/web/server.ts';
-import { systemClock } from '../runtime/clock.ts';
-import { launch } from '../test/browser/chromium.ts';
+import { headers } from '../cli/local/web/server.ts';
+import { systemClock } from '../adapters/os/clock.ts';
+import { launch } from '../test/system/browser/chromium.ts';
 import { fleetOf, nowMs } from '../test/support/console.ts';
 
 /**
@@ -33,7 +33,10 @@ const mode = {
 } as const;
 const trivial =
   '<!doctype html><html lang="en"><head><meta charset="utf-8"><title>One</title></head><body><h1>One sentence.</h1></body></html>';
-const client = readFileSync(join(import.meta.dirname, '..', 'console', 'client.mjs'), 'utf8');
+const client = readFileSync(
+  join(import.meta.dirname, '..', 'functions', 'console', 'client.mjs'),
+  'utf8',
+);
 
 const median = (values: readonly number[]): number =>
   values.toSorted((a, b) => a - b)[Math.floor(values.length / 2)] ?? 0;

@@ -6,7 +6,7 @@ import { durationMs, elapsedMs } from '../core/safety/time.ts';
 import { NodeSandbox } from '../local/node/sandbox.ts';
 import { cometbftBinary } from '../local/testnet/binary.ts';
 import { Testnet } from '../local/testnet/testnet.ts';
-import { systemClock } from '../runtime/clock.ts';
+import { systemClock } from '../adapters/os/clock.ts';
 import { percentile } from './figures.ts';
 import { backAbove } from './gate/back.ts';
 import { faults, phasesOf, type Phase } from './gate/faults.ts';

@@ -5,8 +5,8 @@ import { json } from 'node:stream/consumers';
 import { promisify } from 'node:util';
 import { durationMs } from '../core/safety/time.ts';
 import { closeServer, listen } from '../local/loopback.ts';
-import { systemClock as clock } from '../runtime/clock.ts';
-import { root } from '../runtime/installation.ts';
+import { systemClock as clock } from '../adapters/os/clock.ts';
+import { root } from '../adapters/os/installation.ts';
 import { largeFleet } from '../test/support/large-fleet.ts';
 
 /**

@@ -8,7 +8,7 @@ import {
   type DutyClaim,
 } from '../core/safety/arbiter.ts';
 import type { NodeId } from '../core/safety/ids.ts';
-import { systemClock } from '../runtime/clock.ts';
+import { systemClock } from '../adapters/os/clock.ts';
 import { amber, attempt, birch, v } from '../test/support/core.ts';
 import { chainRoot, keyFile, publicKeys, voteOf } from '../test/support/ethereum.ts';
 import { block, dir, publicKey, seed, useFolder, vote } from '../test/support/privval.ts';

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import * as z from 'zod';
 import { addMs, durationMs, steadyMs, type Clock, type SteadyMs } from '../core/safety/time.ts';
-import { replaceDurably } from '../runtime/durable.ts';
+import { replaceDurably } from '../adapters/os/durable.ts';
 import type { Disk } from './watermark-file.ts';
 
 /**

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { readProperties } from '../runtime/commands.ts';
+import { readProperties } from '../adapters/os/commands.ts';
 import { Death } from './death.ts';
 
 const unit = (active: string, sub: string, restarts: number): string =>

@@ -1,4 +1,4 @@
-import type { Systemctl } from '../runtime/commands.ts';
+import type { Systemctl } from '../adapters/os/commands.ts';
 
 /**
  * Whether a unit that is away stays away: systemd has given it up, or it has died again after a

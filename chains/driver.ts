@@ -3,7 +3,7 @@ import type { Term } from '../core/safety/ids.ts';
 import type { Clock } from '../core/safety/time.ts';
 import type { Timing } from '../core/safety/timing.ts';
 import type { Ceiling, Watermark } from '../core/safety/watermark.ts';
-import type { runCommand, Systemctl } from '../runtime/commands.ts';
+import type { runCommand, Systemctl } from '../adapters/os/commands.ts';
 import type { StateFile } from './watermark-file.ts';
 
 export interface Health {

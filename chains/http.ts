@@ -1,7 +1,7 @@
 import { durationMs, type DurationMs } from '../core/safety/time.ts';
-import { systemClock } from '../runtime/clock.ts';
-import { textOf } from '../runtime/reply.ts';
-import { Turns } from '../runtime/turns.ts';
+import { systemClock } from '../adapters/os/clock.ts';
+import { textOf } from '../adapters/os/reply.ts';
+import { Turns } from '../adapters/os/turns.ts';
 
 /**
  * Asking a chain's endpoint: bounded in time, size and number, no redirects. What comes back is

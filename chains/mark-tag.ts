@@ -1,7 +1,7 @@
 import { highest, markWord, watermark, type Watermark } from '../core/safety/watermark.ts';
 
 /**
- * The newest mark as the word of a tag (runtime/tag.ts), with the begin of the hash of what was
+ * The newest mark as the word of a tag (adapters/os/tag.ts), with the begin of the hash of what was
  * signed there: `consensus-105-0-3.5f2a9c1d`.
  */
 

@@ -7,7 +7,7 @@ import {
   type DurationMs,
   type SteadyMs,
 } from '../core/safety/time.ts';
-import { runCommand } from '../runtime/commands.ts';
+import { runCommand } from '../adapters/os/commands.ts';
 import type { Activation, DriverOptions } from './driver.ts';
 
 /**

@@ -2,7 +2,7 @@ import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import * as z from 'zod';
 import { term, type Term } from '../core/safety/ids.ts';
-import { replaceDurably } from '../runtime/durable.ts';
+import { replaceDurably } from '../adapters/os/durable.ts';
 
 /**
  * For daemons that keep a record of their own of what they signed: of which term it is, and whether

@@ -4,7 +4,7 @@ import type { ValidatorConfig } from '../core/config/config.ts';
 import { durationMs } from '../core/safety/time.ts';
 import type { Compared, Signs } from '../core/watch/still-signing.ts';
 import { closeServer, listen } from '../local/loopback.ts';
-import { lookForSigns } from '../readers/still-signing.ts';
+import { lookForSigns } from '../functions/queries/still-signing.ts';
 import { configOf } from '../test/support/core.ts';
 import { VirtualClock } from '../test/support/virtual-clock.ts';
 import { addressOf } from './cometbft/probe.ts';

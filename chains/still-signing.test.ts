@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import type { ValidatorConfig } from '../core/config/config.ts';
 import { durationMs } from '../core/safety/time.ts';
-import { lookForSigns } from '../readers/still-signing.ts';
+import { lookForSigns } from '../functions/queries/still-signing.ts';
 import { beaconWorld, serveBeacon } from '../test/support/beacon.ts';
 import { configOf } from '../test/support/core.ts';
 import { chainRoot, publicKeys } from '../test/support/ethereum.ts';

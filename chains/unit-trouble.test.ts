@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { steadyMs } from '../core/safety/time.ts';
-import { readProperties } from '../runtime/commands.ts';
+import { readProperties } from '../adapters/os/commands.ts';
 import { UnitTrouble } from './unit-trouble.ts';
 
 const loops = 'keeps restarting';

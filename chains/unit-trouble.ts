@@ -1,5 +1,5 @@
 import { elapsedMs, type Clock, type SteadyMs } from '../core/safety/time.ts';
-import type { Systemctl } from '../runtime/commands.ts';
+import type { Systemctl } from '../adapters/os/commands.ts';
 
 const windowMs = 15_000;
 const leastRestarts = 2;

@@ -12,8 +12,8 @@ import {
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import type { Watermark } from '../core/safety/watermark.ts';
-import { SimDisk } from '../test/sim/disk.ts';
-import { Prng } from '../test/sim/prng.ts';
+import { SimDisk } from '../test/safety/sim/disk.ts';
+import { Prng } from '../test/safety/sim/prng.ts';
 import { dir, useFolder } from '../test/support/privval.ts';
 import { realDisk, StateFile, type Disk, type SignState } from './watermark-file.ts';
 

@@ -3,8 +3,13 @@ import { dirname, join } from 'node:path';
 import * as z from 'zod';
 import { BatonError } from '../core/errors.ts';
 import { covers, highest, watermark, type Watermark } from '../core/safety/watermark.ts';
-import { durableDisk, replaceDurably, syncFolder, type DurableDisk } from '../runtime/durable.ts';
-import { Tag, tagDisk, type TagDisk } from '../runtime/tag.ts';
+import {
+  durableDisk,
+  replaceDurably,
+  syncFolder,
+  type DurableDisk,
+} from '../adapters/os/durable.ts';
+import { Tag, tagDisk, type TagDisk } from '../adapters/os/tag.ts';
 import { highestOf, readTag, tagOf } from './mark-tag.ts';
 
 /**

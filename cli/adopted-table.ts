@@ -3,7 +3,7 @@ import { BatonError } from '../core/errors.ts';
 import { whyNotSoleArbiter, type MemberTableStatus } from '../core/safety/member-table.ts';
 import type { TableFacts } from '../core/safety/table-identity.ts';
 import { durationMs } from '../core/safety/time.ts';
-import { readPlaced } from '../readers/table-identity.ts';
+import { readPlaced } from '../functions/queries/table-identity.ts';
 import type { Context } from './context.ts';
 
 type TableContext = Pick<Context, 'tableCheck' | 'records' | 'clock'>;

@@ -5,7 +5,7 @@ import { BatonError } from '../core/errors.ts';
 import type { Arbiter, Lane } from '../core/safety/arbiter.ts';
 import { attemptId } from '../core/safety/ids.ts';
 import type { Watermark } from '../core/safety/watermark.ts';
-import { mapAll } from '../runtime/map-concurrently.ts';
+import { mapAll } from '../adapters/os/map-concurrently.ts';
 import type { Context } from './context.ts';
 
 /** A validator's arbiter as one thing, of however many items it is made. */

@@ -1,11 +1,11 @@
 #!/usr/bin/env node
 import { Command, CommanderError } from 'commander';
 import { BatonError } from '../core/errors.ts';
-import { registerCost } from '../local/cost/command.ts';
-import { registerDrill } from '../local/drill/command.ts';
-import { registerEject } from '../local/package/command.ts';
-import { registerLocal } from '../local/practice/command.ts';
-import { version } from '../runtime/installation.ts';
+import { registerCost } from './cost/command.ts';
+import { registerDrill } from './drill/command.ts';
+import { registerEject } from './eject/command.ts';
+import { registerLocal } from './local/command.ts';
+import { version } from '../adapters/os/installation.ts';
 import type { Context } from './context.ts';
 import type { GlobalOptions } from './global-options.ts';
 import { outputFor, type Output } from './output.ts';

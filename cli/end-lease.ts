@@ -1,4 +1,4 @@
-import type { Retirement } from '../aws/past-configs.ts';
+import type { Retirement } from '../adapters/aws/past-configs.ts';
 import { nodeLabel, type ValidatorConfig } from '../core/config/config.ts';
 import { BatonError } from '../core/errors.ts';
 import { personOf } from '../core/safety/approval.ts';
@@ -10,9 +10,9 @@ import type { NodeReport } from '../core/safety/report.ts';
 import { whyNoLapse } from '../core/safety/table-identity.ts';
 import { durationMs, elapsedMs } from '../core/safety/time.ts';
 import { lapseMs } from '../core/safety/timing.ts';
-import { logVotes } from '../readers/recorded-votes.ts';
-import { needHere } from '../readers/table-identity.ts';
-import { randomHex } from '../runtime/clock.ts';
+import { logVotes } from '../functions/queries/recorded-votes.ts';
+import { needHere } from '../functions/queries/table-identity.ts';
+import { randomHex } from '../adapters/os/clock.ts';
 import type { Context } from './context.ts';
 
 /**

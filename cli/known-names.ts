@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import { validatorId } from '../core/safety/ids.ts';
 import { durationMs } from '../core/safety/time.ts';
-import { systemClock } from '../runtime/clock.ts';
+import { systemClock } from '../adapters/os/clock.ts';
 import { namesStack, type GlobalOptions } from './global-options.ts';
 import { outputFor } from './output.ts';
 import { readText, valueOf } from './plan/text.ts';

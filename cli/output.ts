@@ -1,5 +1,5 @@
 import { BatonError } from '../core/errors.ts';
-import { utcMoments, withoutSpans } from '../core/people/moments.ts';
+import { utcMoments, withoutSpans } from '../core/approvals/moments.ts';
 import { printable, printableJson } from '../core/safety/text.ts';
 import { exitCodeOf, exitCodes } from './exit-codes.ts';
 

@@ -4,8 +4,8 @@ import type { ValidatorConfig } from '../core/config/config.ts';
 import { BatonError } from '../core/errors.ts';
 import { durationMs, type DurationMs } from '../core/safety/time.ts';
 import { atStake, type Compared, type Signs } from '../core/watch/still-signing.ts';
-import { lookForSigns } from '../readers/still-signing.ts';
-import { mapConcurrently } from '../runtime/map-concurrently.ts';
+import { lookForSigns } from '../functions/queries/still-signing.ts';
+import { mapConcurrently } from '../adapters/os/map-concurrently.ts';
 import type { Context } from './context.ts';
 import { checkEpochSilence } from './epoch-silence.ts';
 

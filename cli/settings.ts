@@ -1,10 +1,10 @@
 import { CloudFormationClient, DescribeStacksCommand } from '@aws-sdk/client-cloudformation';
 import { parseEnv } from 'node:util';
 import { defaultProvider } from '@aws-sdk/credential-provider-node';
-import { limits } from '../aws/clients.ts';
-import type { AwsCredentials } from '../aws/reach.ts';
+import { limits } from '../adapters/aws/clients.ts';
+import type { AwsCredentials } from '../adapters/aws/reach.ts';
 import { BatonError } from '../core/errors.ts';
-import { readTextFile } from '../runtime/text-file.ts';
+import { readTextFile } from '../adapters/os/text-file.ts';
 import type { GlobalOptions } from './global-options.ts';
 import { askAtTerminal } from './terminal.ts';
 

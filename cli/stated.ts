@@ -1,5 +1,5 @@
 import { BatonError } from '../core/errors.ts';
-import { isPlaceholder } from '../core/people/statement.ts';
+import { isPlaceholder } from '../core/approvals/statement.ts';
 import { parseWords, type Context } from './context.ts';
 
 /**

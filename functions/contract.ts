@@ -3,7 +3,7 @@ import { instant, asked, windowIsWhole, wholeWindow } from '../core/failover/ask
 import { plan } from '../core/failover/plan.ts';
 import { precondition, mostPreconditions } from '../core/failover/precondition.ts';
 import { personRequest, requestReply } from '../core/failover/request.ts';
-import { answerReply, answerRequest } from '../core/people/answer.ts';
+import { answerReply, answerRequest } from '../core/approvals/answer.ts';
 import { evidenceKinds } from '../core/safety/evidence.ts';
 import { executionName, nodeId, term, validatorId } from '../core/safety/ids.ts';
 import { oneLine } from '../core/safety/text.ts';

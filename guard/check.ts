@@ -1,14 +1,14 @@
 import { existsSync, lstatSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { guardDynamo } from '../aws/clients.ts';
-import { LeaseStore } from '../aws/lease.ts';
+import { guardDynamo } from '../adapters/aws/clients.ts';
+import { LeaseStore } from '../adapters/aws/lease.ts';
 import { bringDown } from '../chains/node.ts';
 import { registry } from '../chains/registry.ts';
 import { stateOf } from '../chains/watermark-file.ts';
 import type { ChainConfig } from '../core/config/config.ts';
 import { BatonError } from '../core/errors.ts';
-import { systemClock } from '../runtime/clock.ts';
-import { decodeText } from '../runtime/text-file.ts';
+import { systemClock } from '../adapters/os/clock.ts';
+import { decodeText } from '../adapters/os/text-file.ts';
 import { isGuardSigner, loadGuardConfig, type GuardConfig } from './config.ts';
 import { credentialsOf } from './credentials.ts';
 import { thisMachine, type Machine } from './machine-facts.ts';

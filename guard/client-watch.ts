@@ -4,7 +4,7 @@ import type { ClientCheck, Launch } from '../chains/client-check.ts';
 import type { ChainConfig } from '../core/config/config.ts';
 import { clientSeen, noProofPrefix, type ClientSeen } from '../core/guard/client.ts';
 import { durationMs, type Clock } from '../core/safety/time.ts';
-import type { Systemctl } from '../runtime/commands.ts';
+import type { Systemctl } from '../adapters/os/commands.ts';
 
 /** Reports to `baton doctor` which client this node runs, and whether its stop can be proven. */
 

@@ -9,8 +9,8 @@ import { BatonError } from '../core/errors.ts';
 import { parseWith } from '../core/parse.ts';
 import { nodeId, validatorId } from '../core/safety/ids.ts';
 import { timing } from '../core/safety/timing.ts';
-import { decodeText } from '../runtime/text-file.ts';
-import { launches } from '../runtime/workload.ts';
+import { decodeText } from '../adapters/os/text-file.ts';
+import { launches } from '../adapters/os/workload.ts';
 import { checkPeers, peers } from './peers/config.ts';
 
 /**

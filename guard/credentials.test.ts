@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { guardDynamo } from '../aws/clients.ts';
+import { guardDynamo } from '../adapters/aws/clients.ts';
 import { durationMs } from '../core/safety/time.ts';
 import { VirtualClock } from '../test/support/virtual-clock.ts';
 import type { GuardConfig } from './config.ts';

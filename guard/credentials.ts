@@ -1,8 +1,8 @@
 import { defaultProvider } from '@aws-sdk/credential-provider-node';
-import { type ClientPlace, sts } from '../aws/clients.ts';
-import { assumeRole, type AwsCredentials } from '../aws/reach.ts';
+import { type ClientPlace, sts } from '../adapters/aws/clients.ts';
+import { assumeRole, type AwsCredentials } from '../adapters/aws/reach.ts';
 import type { Clock, DurationMs } from '../core/safety/time.ts';
-import { systemClock } from '../runtime/clock.ts';
+import { systemClock } from '../adapters/os/clock.ts';
 import type { GuardConfig } from './config.ts';
 
 /** As whom the guard calls AWS. */

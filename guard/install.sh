@@ -155,7 +155,7 @@ fi
 if [ "$act" = uninstall ]; then
   # The mask first: from here on nothing starts the validator. systemd masks by a link of this name and lets a file that stands there win.
   file="/etc/systemd/system/$unit"
-  # What it runs, for a fence that comes later (documents/fence.yaml): a masked unit tells nothing.
+  # What it runs, for a fence that comes later (infra/documents/fence.yaml): a masked unit tells nothing.
   ran=$(systemctl show -p ExecStart --value "$unit" | sed -n '1s/^{ path=\([^ ;]*\) ; argv\[\]=\(.*\) ; ignore_errors=.*/\1\n\2/p')
   config="/etc/baton/$validator.json"
   if [ -n "$ran" ]; then

@@ -1,6 +1,6 @@
-import { signingKms, type ClientPlace } from '../aws/clients.ts';
-import type { Keys } from '../aws/keys.ts';
-import { KmsKey } from '../aws/kms-key.ts';
+import { signingKms, type ClientPlace } from '../adapters/aws/clients.ts';
+import type { Keys } from '../adapters/aws/keys.ts';
+import { KmsKey } from '../adapters/aws/kms-key.ts';
 import type { MemberKey } from '../chains/member-driver.ts';
 import { regionOfKey } from '../core/config/kms-key.ts';
 import { BatonError } from '../core/errors.ts';

@@ -2,7 +2,7 @@ import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
-import { unreachable } from '../aws/items.ts';
+import { unreachable } from '../adapters/aws/items.ts';
 import type { Member } from '../core/guard/member.ts';
 import type { MemberAdmission } from '../core/safety/member-table.ts';
 import type { TableFacts } from '../core/safety/table-identity.ts';

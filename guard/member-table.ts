@@ -13,7 +13,7 @@ import {
 import { adoptCommand, type TableFacts } from '../core/safety/table-identity.ts';
 import { elapsedMs, type Clock, type SteadyMs } from '../core/safety/time.ts';
 import type { Timing } from '../core/safety/timing.ts';
-import { replaceDurably } from '../runtime/durable.ts';
+import { replaceDurably } from '../adapters/os/durable.ts';
 import { readLastTable } from './table-file.ts';
 
 /** Deleting a table and restoring it under the same name takes longer than this. */

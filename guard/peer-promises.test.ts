@@ -4,7 +4,7 @@ import type { NodeId } from '../core/safety/ids.ts';
 import type { PromiseRound } from '../core/safety/peer-promises.ts';
 import type { NodeReport } from '../core/safety/report.ts';
 import { durationMs, steadyMs } from '../core/safety/time.ts';
-import { rawPublicKeyOf } from '../runtime/ed25519.ts';
+import { rawPublicKeyOf } from '../adapters/os/ed25519.ts';
 import { birch, cedar, fencing, leaseOf, reportOf, t } from '../test/support/core.ts';
 import { TestMemory, withGuard, type Bench } from '../test/support/guard-bench.ts';
 import type { GuardView } from './peers/peers.ts';

@@ -1,7 +1,7 @@
 import { dirname, join } from 'node:path';
 import { registry } from '../chains/registry.ts';
 import { BatonError } from '../core/errors.ts';
-import { clockFault } from '../runtime/clock.ts';
+import { clockFault } from '../adapters/os/clock.ts';
 import type { GuardConfig } from './config.ts';
 import { hibernatesBy } from './hibernation.ts';
 import {

@@ -2,7 +2,7 @@ import { basename, dirname, join, resolve } from 'node:path';
 import type { RunProgram } from '../chains/node.ts';
 import { registry } from '../chains/registry.ts';
 import { BatonError } from '../core/errors.ts';
-import { runCommand } from '../runtime/commands.ts';
+import { runCommand } from '../adapters/os/commands.ts';
 import type { GuardConfig } from './config.ts';
 import {
   existingPart,

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { durationMs } from '../core/safety/time.ts';
-import { systemClock } from '../runtime/clock.ts';
+import { systemClock } from '../adapters/os/clock.ts';
 import { ServiceNotify } from './systemd-notify.ts';
 
 /** What systemd is told, by a systemd-notify that writes it down. */

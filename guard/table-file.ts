@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { realDisk, type Disk } from '../chains/watermark-file.ts';
 import type { TableFacts } from '../core/safety/table-identity.ts';
-import { replaceDurably } from '../runtime/durable.ts';
+import { replaceDurably } from '../adapters/os/durable.ts';
 
 /**
  * Which table this node rests on: asked of DynamoDB once for each guard that starts, and kept on

@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { realDisk, type Disk } from '../chains/watermark-file.ts';
 import { BatonError } from '../core/errors.ts';
 import type { Term } from '../core/safety/ids.ts';
-import { replaceDurably } from '../runtime/durable.ts';
+import { replaceDurably } from '../adapters/os/durable.ts';
 
 /**
  * The highest term seen on this node, as the documents `fence` and `rejoin` keep it: what comes

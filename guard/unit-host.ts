@@ -1,10 +1,10 @@
 import { closeSync, constants, openSync, readFileSync, readSync } from 'node:fs';
 import { join } from 'node:path';
-import { systemClock } from '../runtime/clock.ts';
-import { runCommand } from '../runtime/commands.ts';
-import type { RunOnHost } from '../runtime/containers.ts';
-import { replaceDurably } from '../runtime/durable.ts';
-import { maxScriptBytes } from '../runtime/workload.ts';
+import { systemClock } from '../adapters/os/clock.ts';
+import { runCommand } from '../adapters/os/commands.ts';
+import type { RunOnHost } from '../adapters/os/containers.ts';
+import { replaceDurably } from '../adapters/os/durable.ts';
+import { maxScriptBytes } from '../adapters/os/workload.ts';
 import type { GuardConfig } from './config.ts';
 import { ValidatorUnit, type UnitHost } from './validator-unit.ts';
 

@@ -2,13 +2,13 @@ import { basename } from 'node:path';
 import { bringDown } from '../chains/node.ts';
 import { noProofPrefix } from '../core/guard/client.ts';
 import type { Clock, DurationMs } from '../core/safety/time.ts';
-import { Systemctl } from '../runtime/commands.ts';
+import { Systemctl } from '../adapters/os/commands.ts';
 import {
   Containers,
   isStopped,
   type Container,
   type ContainerHost,
-} from '../runtime/containers.ts';
+} from '../adapters/os/containers.ts';
 import {
   containerTools,
   declareContainer,
@@ -17,7 +17,7 @@ import {
   type Launches,
   type ReadHead,
   type Workload,
-} from '../runtime/workload.ts';
+} from '../adapters/os/workload.ts';
 
 class StopUnproven extends Error {
   override readonly name = 'StopUnproven';

@@ -1,6 +1,6 @@
 /**
  * What this build of the guard is; told by `--version`. The build puts the text in
- * (local/lambda/bundle-guard.ts).
+ * (infra/build/bundle-guard.ts).
  */
 declare const BATON_GUARD_VERSION: string | undefined;
 

@@ -3,7 +3,7 @@ import { dirname, join } from 'node:path';
 import * as z from 'zod';
 import { realDisk, type Disk } from '../chains/watermark-file.ts';
 import type { Remembered } from '../core/safety/sole-writer.ts';
-import { replaceDurably } from '../runtime/durable.ts';
+import { replaceDurably } from '../adapters/os/durable.ts';
 
 /**
  * What this machine remembers of the guard that wrote here last: on the same disk as the watermark,

@@ -8,7 +8,7 @@ import { once } from 'node:events';
 import { request } from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from 'vitest';
-import { TableCheck } from '../aws/table.ts';
+import { TableCheck } from '../adapters/aws/table.ts';
 import { localCredentials, startDynamo } from './dynamo.ts';
 
 test('a table that is restored is another one, and tells what it was made of', async () => {

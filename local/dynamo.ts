@@ -13,7 +13,7 @@ import { NodeHttpHandler } from '@smithy/node-http-handler';
 import dynalite from 'dynalite';
 import { Server, type IncomingMessage } from 'node:http';
 import { createRequire } from 'node:module';
-import { systemClock } from '../runtime/clock.ts';
+import { systemClock } from '../adapters/os/clock.ts';
 import { closeServer, listen } from './loopback.ts';
 
 /**

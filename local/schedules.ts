@@ -1,5 +1,5 @@
 import { durationMs, type Clock } from '../core/safety/time.ts';
-import { isWarmUp } from '../functions/frame/handler.ts';
+import { isWarmUp } from '../functions/middleware/handler.ts';
 import type { Deployment } from './deployment.ts';
 import type { LambdaPool } from './lambda/pool.ts';
 

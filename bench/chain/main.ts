@@ -4,7 +4,7 @@ import { parseArgs } from 'node:util';
 import { exitCodes } from '../../cli/exit-codes.ts';
 import { elapsedMs } from '../../core/safety/time.ts';
 import { cometbftBinary } from '../../local/testnet/binary.ts';
-import { systemClock } from '../../runtime/clock.ts';
+import { systemClock } from '../../adapters/os/clock.ts';
 import { writePart } from '../page.ts';
 import { figuresOf, partOf, rowsOf, tableOf, type Sample } from './report.ts';
 import { drilled, activeActive, restart } from './ways.ts';

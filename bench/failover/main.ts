@@ -1,10 +1,10 @@
 import { cpus, release, totalmem } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { plant } from '../../test/planted/bug.ts';
-import { newCopy, removeCopies } from '../../test/planted/copy.ts';
-import { codeRemoved } from '../../test/rig/control.ts';
-import { missingFor } from '../../test/rig/rootfs.ts';
+import { plant } from '../../test/safety/planted/bug.ts';
+import { newCopy, removeCopies } from '../../test/safety/planted/copy.ts';
+import { codeRemoved } from '../../test/system/rig/control.ts';
+import { missingFor } from '../../test/system/rig/rootfs.ts';
 import { writePart, writePlot } from '../page.ts';
 import { endRuns, runOne } from './one.ts';
 import { profileNames, profileSentence } from './profile.ts';

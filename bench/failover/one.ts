@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
-import { removeGroup } from '../../test/rig/node.ts';
+import { removeGroup } from '../../test/system/rig/node.ts';
 import type { Outcome } from './result.ts';
 
 /**

@@ -1,5 +1,5 @@
 import { durationMs, elapsedMs } from '../../core/safety/time.ts';
-import { randomHex } from '../../runtime/clock.ts';
+import { randomHex } from '../../adapters/os/clock.ts';
 import { isHeld } from './held.ts';
 import type { Running } from './tool.ts';
 import { pidPath, signerProgram, type Bench } from './world.ts';

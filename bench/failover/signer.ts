@@ -2,7 +2,7 @@ import { closeSync, openSync, writeFileSync, writeSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { parseArgs } from 'node:util';
 import { durationMs } from '../../core/safety/time.ts';
-import { systemClock } from '../../runtime/clock.ts';
+import { systemClock } from '../../adapters/os/clock.ts';
 import { GuardSocket } from './guard-socket.ts';
 import { tickMs } from './judge.ts';
 

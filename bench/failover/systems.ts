@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { build } from 'esbuild';
-import { rootfs } from '../../test/rig/rootfs.ts';
+import { rootfs } from '../../test/system/rig/rootfs.ts';
 
 /**
  * What is built and installed before the first run, once: the system of the machines with the tools
@@ -150,7 +150,7 @@ export const install = async (
 
 /** Its functions, and its guard as it goes to the nodes. */
 export const buildBaton = (tree: string): void => {
-  execFileSync(process.execPath, [join(tree, 'test', 'rig', 'build.ts')], {
+  execFileSync(process.execPath, [join(tree, 'test', 'system', 'rig', 'build.ts')], {
     cwd: tree,
     stdio: 'pipe',
   });

@@ -3,7 +3,7 @@ import { availableParallelism, cpus } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { durationMs, type DurationMs } from '../../core/safety/time.ts';
-import { systemClock } from '../../runtime/clock.ts';
+import { systemClock } from '../../adapters/os/clock.ts';
 import { dynamoMs } from '../failover/profile.ts';
 import { rangeOf, type Range } from '../figures.ts';
 import { writePart, writePlot } from '../page.ts';

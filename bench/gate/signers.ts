@@ -19,8 +19,8 @@ import {
   type ValidatorId,
 } from '../../core/safety/ids.ts';
 import type { Watermark } from '../../core/safety/watermark.ts';
-import { systemClock } from '../../runtime/clock.ts';
-import { privateKeyOf, rawPublicKeyOf } from '../../runtime/ed25519.ts';
+import { systemClock } from '../../adapters/os/clock.ts';
+import { privateKeyOf, rawPublicKeyOf } from '../../adapters/os/ed25519.ts';
 
 /** The signers as a guard runs them, each with its record on the disk, and duties of each chain. */
 

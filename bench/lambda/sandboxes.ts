@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { closeServer, listen } from '../../local/loopback.ts';
-import { systemClock } from '../../runtime/clock.ts';
+import { systemClock } from '../../adapters/os/clock.ts';
 
 /** Starts a function as Lambda does, in a new process each time, and tells how long that took. */
 

@@ -1,10 +1,10 @@
 import { BatchWriteItemCommand, DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { createServer } from 'node:http';
-import { keyOf, toItem } from '../../aws/items.ts';
+import { keyOf, toItem } from '../../adapters/aws/items.ts';
 import { hashOf } from '../../core/canonical.ts';
 import { localCredentials, startDynamo } from '../../local/dynamo.ts';
 import { listen } from '../../local/loopback.ts';
-import { systemClock } from '../../runtime/clock.ts';
+import { systemClock } from '../../adapters/os/clock.ts';
 import { addressesOf, committee, configAt, idOf, vantages } from './fleet.ts';
 
 /**

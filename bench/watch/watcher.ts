@@ -1,13 +1,13 @@
-import { dynamo } from '../../aws/clients.ts';
-import { LeaseStore } from '../../aws/lease.ts';
-import { Records } from '../../aws/records.ts';
+import { dynamo } from '../../adapters/aws/clients.ts';
+import { LeaseStore } from '../../adapters/aws/lease.ts';
+import { Records } from '../../adapters/aws/records.ts';
 import { RoundCache } from '../../chains/index.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import { durationMs, elapsedMs, type DurationMs } from '../../core/safety/time.ts';
 import { watcherName, homeVantage } from '../../core/watch/shard.ts';
-import { LastHeads } from '../../functions/between-calls/last-heads.ts';
-import type { Deps } from '../../functions/frame/deps.ts';
-import * as make from '../../functions/frame/make.ts';
+import { LastHeads } from '../../functions/cache/last-heads.ts';
+import type { Deps } from '../../functions/middleware/deps.ts';
+import * as make from '../../functions/middleware/make.ts';
 import { Shards } from '../../functions/watch/shards.ts';
 import { Watching } from '../../functions/watch/watch-fleet.ts';
 import {
@@ -17,7 +17,7 @@ import {
   type Watched,
   type WatchNeeds,
 } from '../../functions/watch/watch-round.ts';
-import { systemClock } from '../../runtime/clock.ts';
+import { systemClock } from '../../adapters/os/clock.ts';
 
 /**
  * The watcher of the bench: its rounds as functions/watch/watch.ts makes them, or, to compare, each

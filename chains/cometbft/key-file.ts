@@ -1,5 +1,5 @@
 import type { ChainConfig } from '../../core/config/config.ts';
-import { privateKeyOf, rawPublicKeyOf } from '../../runtime/ed25519.ts';
+import { privateKeyOf, rawPublicKeyOf } from '../../adapters/os/ed25519.ts';
 import { nodeOf } from './config.ts';
 
 /**

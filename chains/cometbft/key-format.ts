@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import { jsonBy } from '../../core/parse.ts';
-import { privateKeyOf, rawPublicKeyOf } from '../../runtime/ed25519.ts';
-import { decodeText } from '../../runtime/text-file.ts';
+import { privateKeyOf, rawPublicKeyOf } from '../../adapters/os/ed25519.ts';
+import { decodeText } from '../../adapters/os/text-file.ts';
 import {
   configured,
   invalidKey,

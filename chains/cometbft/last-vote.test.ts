@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import type { Term } from '../../core/safety/ids.ts';
 import type { Watermark } from '../../core/safety/watermark.ts';
-import { systemClock } from '../../runtime/clock.ts';
+import { systemClock } from '../../adapters/os/clock.ts';
 import { block, dir, driverConfig, seed, useFolder, vote } from '../../test/support/privval.ts';
 import { RecordFile } from '../own-record.ts';
 import { StateFile } from '../watermark-file.ts';

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import * as z from 'zod';
 import { loweringOrder, type LoweringOrder } from '../../core/failover/lower-floor.ts';
 import { covers, isSameMark, watermark, type Watermark } from '../../core/safety/watermark.ts';
-import { replaceDurably } from '../../runtime/durable.ts';
+import { replaceDurably } from '../../adapters/os/durable.ts';
 import { stateOf, type SignState, type StateFile } from '../watermark-file.ts';
 
 /**

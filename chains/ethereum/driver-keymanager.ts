@@ -2,8 +2,8 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync } from 'node:f
 import { join as pathOf } from 'node:path';
 import { durationMs, elapsedMs } from '../../core/safety/time.ts';
 import { watermarkAfter, type Watermark } from '../../core/safety/watermark.ts';
-import { replaceDurably } from '../../runtime/durable.ts';
-import { wipe } from '../../runtime/key-files.ts';
+import { replaceDurably } from '../../adapters/os/durable.ts';
+import { wipe } from '../../adapters/os/key-files.ts';
 import {
   untilAborted,
   type Activation,

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { timing } from '../../core/safety/timing.ts';
 import { freePort } from '../../local/loopback.ts';
-import { systemClock } from '../../runtime/clock.ts';
+import { systemClock } from '../../adapters/os/clock.ts';
 import { beaconWorld, serveBeacon } from '../../test/support/beacon.ts';
 import { t } from '../../test/support/core.ts';
 import {

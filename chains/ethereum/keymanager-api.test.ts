@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { systemClock } from '../../runtime/clock.ts';
+import { systemClock } from '../../adapters/os/clock.ts';
 import { selfSigned } from '../../test/support/certificate.ts';
 import { chainRoot, folder, publicKeys, useEthereumFolder } from '../../test/support/ethereum.ts';
 import { TlsServer } from '../../test/support/tls-server.ts';

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { request as requestByHttp, type IncomingMessage } from 'node:http';
 import { request as requestByHttps } from 'node:https';
-import { decodeText } from '../../runtime/text-file.ts';
+import { decodeText } from '../../adapters/os/text-file.ts';
 
 /** One request to a validator client's keymanager API, on loopback. */
 

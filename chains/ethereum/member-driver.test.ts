@@ -11,7 +11,7 @@ import {
   type Unknown,
 } from '../../core/safety/arbiter.ts';
 import { nodeId, type NodeId } from '../../core/safety/ids.ts';
-import { systemClock } from '../../runtime/clock.ts';
+import { systemClock } from '../../adapters/os/clock.ts';
 import { amber, attempt, birch, v } from '../../test/support/core.ts';
 import {
   blockOf,

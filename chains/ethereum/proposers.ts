@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { jsonIn } from '../../runtime/reply.ts';
+import { jsonIn } from '../../adapters/os/reply.ts';
 import type { ProposerSettings } from './config.ts';
 import { askKeymanager, type KeymanagerPlace } from './keymanager-api.ts';
 

@@ -11,7 +11,7 @@ import { NearDriver } from './driver.ts';
 
 /**
  * A neard that takes minutes to start, and answers nothing until then. What it does when it
- * answers: test/chains/near.slow.test.ts.
+ * answers: test/system/chains/near.slow.test.ts.
  */
 
 let home = '';

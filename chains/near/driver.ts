@@ -3,8 +3,8 @@ import { join, resolve } from 'node:path';
 import * as z from 'zod';
 import { durationMs, elapsedMs } from '../../core/safety/time.ts';
 import type { Watermark } from '../../core/safety/watermark.ts';
-import { wipe, writeNew } from '../../runtime/key-files.ts';
-import { replaceForUser } from '../../runtime/users-file.ts';
+import { wipe, writeNew } from '../../adapters/os/key-files.ts';
+import { replaceForUser } from '../../adapters/os/users-file.ts';
 import type { Activation, Driver, DriverOptions, Health } from '../driver.ts';
 import { getJson } from '../http.ts';
 import {

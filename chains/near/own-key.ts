@@ -1,6 +1,6 @@
 import * as z from 'zod';
-import { privateKeyOf, rawPublicKeyOf } from '../../runtime/ed25519.ts';
-import { decodeText } from '../../runtime/text-file.ts';
+import { privateKeyOf, rawPublicKeyOf } from '../../adapters/os/ed25519.ts';
+import { decodeText } from '../../adapters/os/text-file.ts';
 import { base58, fromBase58 } from '../base58.ts';
 import type { NearNode } from './config.ts';
 

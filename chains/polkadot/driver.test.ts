@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { durationMs } from '../../core/safety/time.ts';
-import { NodeUnits } from '../../local/chains/units.ts';
+import { NodeUnits } from '../../test/system/chains/fakes/units.ts';
 import { VirtualClock } from '../../test/support/virtual-clock.ts';
 import { PolkadotDriver } from './driver.ts';
 

@@ -1,7 +1,7 @@
 import { mkdirSync, readdirSync } from 'node:fs';
 import { durationMs, elapsedMs, type SteadyMs } from '../../core/safety/time.ts';
 import type { Watermark } from '../../core/safety/watermark.ts';
-import { wipe } from '../../runtime/key-files.ts';
+import { wipe } from '../../adapters/os/key-files.ts';
 import type { Activation, Driver, DriverOptions, Health } from '../driver.ts';
 import {
   bringDown,

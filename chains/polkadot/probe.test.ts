@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
-import { RpcError, serveRpc, type Endpoint } from '../../local/chains/rpc-server.ts';
+import { RpcError, serveRpc, type Endpoint } from '../../test/system/chains/fakes/rpc-server.ts';
 import { configOf } from '../../test/support/core.ts';
 import { badWays, RpcWorld } from '../../test/support/rpc-world.ts';
 import type { Before, ProbeReading } from '../probe.ts';

@@ -1,5 +1,5 @@
 import type * as z from 'zod';
-import { decodeText } from '../../runtime/text-file.ts';
+import { decodeText } from '../../adapters/os/text-file.ts';
 import type { Ask } from '../rpc.ts';
 import { keyList, type PolkadotNode } from './config.ts';
 import { storedAt } from './node-rpc.ts';

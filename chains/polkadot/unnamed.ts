@@ -1,7 +1,7 @@
 import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { durationMs, type Clock, type DurationMs } from '../../core/safety/time.ts';
-import { replaceDurably } from '../../runtime/durable.ts';
+import { replaceDurably } from '../../adapters/os/durable.ts';
 
 /**
  * When the chain was last seen to name the keys of this node nowhere. What the stash sets counts

@@ -1,7 +1,7 @@
 import type { Term } from '../../core/safety/ids.ts';
 import { durationMs, elapsedMs } from '../../core/safety/time.ts';
 import type { Watermark } from '../../core/safety/watermark.ts';
-import { decodeText } from '../../runtime/text-file.ts';
+import { decodeText } from '../../adapters/os/text-file.ts';
 import type { Activation, Driver, DriverOptions, Handover, Health } from '../driver.ts';
 import { bringDown, EarlierLife, partsOf, Standing, within, type NodeParts } from '../node.ts';
 import { RecordFile } from '../own-record.ts';

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import * as z from 'zod';
-import { privateKeyOf, rawPublicKeyOf } from '../../runtime/ed25519.ts';
+import { privateKeyOf, rawPublicKeyOf } from '../../adapters/os/ed25519.ts';
 import { base58 } from '../base58.ts';
 
 /** Keypair files of `solana-keygen`: a JSON array of 64 numbers, the seed and the public key. */

@@ -1,8 +1,8 @@
 import { brotliCompressSync } from 'node:zlib';
 import { expect, test } from 'vitest';
 import { handedOver } from '../../guard/options.ts';
-import { pairOf } from '../../local/chains/solana/pair.ts';
-import { towerOf, voteHistoryOf } from '../../local/chains/solana/saved.ts';
+import { pairOf } from '../../test/system/chains/fakes/solana/pair.ts';
+import { towerOf, voteHistoryOf } from '../../test/system/chains/fakes/solana/saved.ts';
 import { t } from '../../test/support/core.ts';
 import { packVotes, unpackVotes } from './packed-votes.ts';
 import { areVotes } from './saved-votes.ts';

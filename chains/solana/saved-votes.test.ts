@@ -2,8 +2,8 @@ import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync, symlinkSync
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { pairOf } from '../../local/chains/solana/pair.ts';
-import { towerOf } from '../../local/chains/solana/saved.ts';
+import { pairOf } from '../../test/system/chains/fakes/solana/pair.ts';
+import { towerOf } from '../../test/system/chains/fakes/solana/saved.ts';
 import { keysOf } from './keys.ts';
 import { hasVotes, areVotes, readVotes, setAside, votesFile, writeVotes } from './saved-votes.ts';
 

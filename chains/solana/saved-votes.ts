@@ -1,8 +1,8 @@
 import { verify } from 'node:crypto';
 import { existsSync, readFileSync, renameSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { publicKeyOf } from '../../runtime/ed25519.ts';
-import { replaceForUser } from '../../runtime/users-file.ts';
+import { publicKeyOf } from '../../adapters/os/ed25519.ts';
+import { replaceForUser } from '../../adapters/os/users-file.ts';
 import { fromBase58 } from '../base58.ts';
 
 /**

@@ -3,8 +3,8 @@ import { join } from 'node:path';
 import * as z from 'zod';
 import { durationMs } from '../../core/safety/time.ts';
 import { highest, type Watermark } from '../../core/safety/watermark.ts';
-import { runCommand } from '../../runtime/commands.ts';
-import { wipe, writeNew } from '../../runtime/key-files.ts';
+import { runCommand } from '../../adapters/os/commands.ts';
+import { wipe, writeNew } from '../../adapters/os/key-files.ts';
 import {
   untilAborted,
   type Activation,

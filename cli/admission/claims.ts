@@ -1,8 +1,8 @@
-import { KeyClaims, type KeyClaim } from '../../aws/key-claims.ts';
+import { KeyClaims, type KeyClaim } from '../../adapters/aws/key-claims.ts';
 import { BatonError } from '../../core/errors.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
-import { randomHex } from '../../runtime/clock.ts';
-import { mapAll } from '../../runtime/map-concurrently.ts';
+import { randomHex } from '../../adapters/os/clock.ts';
+import { mapAll } from '../../adapters/os/map-concurrently.ts';
 import type { Context } from '../context.ts';
 import { describeKeys } from './keys.ts';
 import { maxConcurrentRequests, type ClaimedKey } from './owners.ts';

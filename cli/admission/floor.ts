@@ -4,7 +4,7 @@ import { BatonError } from '../../core/errors.ts';
 import { attemptId } from '../../core/safety/ids.ts';
 import { raiseFloor } from '../../core/safety/lease.ts';
 import { covers, dutyOf, highest, type Watermark } from '../../core/safety/watermark.ts';
-import { randomHex } from '../../runtime/clock.ts';
+import { randomHex } from '../../adapters/os/clock.ts';
 import { forEachLane, readLast } from '../arbiter-lanes.ts';
 import type { Context } from '../context.ts';
 import type { Admission } from './admit.ts';

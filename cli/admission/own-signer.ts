@@ -2,7 +2,7 @@ import { dutyKindOf } from '../../chains/registry.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { endOf } from '../../core/safety/watermark.ts';
-import { readReports, uncalledMs, untilRisen } from '../../readers/reports.ts';
+import { readReports, uncalledMs, untilRisen } from '../../functions/queries/reports.ts';
 import { readWhole } from '../arbiter-lanes.ts';
 import type { Context } from '../context.ts';
 

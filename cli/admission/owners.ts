@@ -1,5 +1,5 @@
-import { KeyClaims, type KeyClaim } from '../../aws/key-claims.ts';
-import { isExported, type Retirement } from '../../aws/past-configs.ts';
+import { KeyClaims, type KeyClaim } from '../../adapters/aws/key-claims.ts';
+import { isExported, type Retirement } from '../../adapters/aws/past-configs.ts';
 import { chainOf } from '../../chains/registry.ts';
 import { hashOf } from '../../core/canonical.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
@@ -8,8 +8,8 @@ import type { ValidatorId } from '../../core/safety/ids.ts';
 import { isEnded, type Lease } from '../../core/safety/lease.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import type { Watermark } from '../../core/safety/watermark.ts';
-import { readAllVotes } from '../../readers/recorded-votes.ts';
-import { mapAll } from '../../runtime/map-concurrently.ts';
+import { readAllVotes } from '../../functions/queries/recorded-votes.ts';
+import { mapAll } from '../../adapters/os/map-concurrently.ts';
 import { requireAdoptedTable } from '../adopted-table.ts';
 import { closeLanes, readWhole } from '../arbiter-lanes.ts';
 import type { Context } from '../context.ts';

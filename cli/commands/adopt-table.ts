@@ -1,4 +1,4 @@
-import { restoredText } from '../../aws/table.ts';
+import { restoredText } from '../../adapters/aws/table.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
 import { mayAsk } from '../../core/guard/member.ts';
@@ -15,7 +15,7 @@ import {
 } from '../../core/safety/table-identity.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { dutyOf } from '../../core/safety/watermark.ts';
-import { readPlaced } from '../../readers/table-identity.ts';
+import { readPlaced } from '../../functions/queries/table-identity.ts';
 import { checkAdmission, requireSilentKeys, type AdmissionRequest } from '../admission/admit.ts';
 import { requireIdentity } from '../adopted-table.ts';
 import { readWhole } from '../arbiter-lanes.ts';

@@ -1,6 +1,6 @@
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
-import { isPlaceholder } from '../../core/people/statement.ts';
+import { isPlaceholder } from '../../core/approvals/statement.ts';
 import { atStake } from '../../core/watch/still-signing.ts';
 import { checkAdmission, requireSilentKeys, type Admission } from '../admission/admit.ts';
 import { type Context, parseWords } from '../context.ts';

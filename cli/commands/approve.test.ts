@@ -1,7 +1,7 @@
 import { afterEach, describe, expect, test, vi } from 'vitest';
 import { hashOf } from '../../core/canonical.ts';
 import { BatonError } from '../../core/errors.ts';
-import type { AnswerReply, AnswerRequest } from '../../core/people/answer.ts';
+import type { AnswerReply, AnswerRequest } from '../../core/approvals/answer.ts';
 import { configOf, recordOf, run, v } from '../../test/support/core.ts';
 import { contextFromEnvironment, type Context } from '../context.ts';
 import { outputFor } from '../output.ts';

@@ -5,9 +5,9 @@ import {
   shownDigits,
   type AnswerReply,
   type AnswerRequest,
-} from '../../core/people/answer.ts';
-import { nodeNamesOf } from '../../core/people/count-answer.ts';
-import { unseenWords, withNode } from '../../core/people/statement.ts';
+} from '../../core/approvals/answer.ts';
+import { nodeNamesOf } from '../../core/approvals/count-answer.ts';
+import { unseenWords, withNode } from '../../core/approvals/statement.ts';
 import type { ApprovalRecord, WaitingRecord } from '../../core/safety/approval.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import { durationMs } from '../../core/safety/time.ts';

@@ -9,8 +9,8 @@ import {
 } from '../../core/failover/breaker.ts';
 import { parseWith } from '../../core/parse.ts';
 import { utcOf } from '../../core/safety/time.ts';
-import { frozenNow } from '../../readers/breaker.ts';
-import { mapConcurrently } from '../../runtime/map-concurrently.ts';
+import { frozenNow } from '../../functions/queries/breaker.ts';
+import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
 import type { Context } from '../context.ts';
 import type { Answer } from '../output.ts';
 import { wordsFor } from '../stated.ts';

@@ -7,9 +7,9 @@ import {
   type ExecutionName,
   type ValidatorId,
 } from '../../core/safety/ids.ts';
-import { randomHex } from '../../runtime/clock.ts';
-import { version as versionHere } from '../../runtime/installation.ts';
-import { mapConcurrently } from '../../runtime/map-concurrently.ts';
+import { randomHex } from '../../adapters/os/clock.ts';
+import { version as versionHere } from '../../adapters/os/installation.ts';
+import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
 import { bundleOf, longestBundle, mostRecords } from '../bundle/format.ts';
 import { approvalIdsIn, bundleRecords, inputIn } from '../bundle/records.ts';
 import type { Context } from '../context.ts';

@@ -1,6 +1,6 @@
 import * as z from 'zod';
-import type { Retirement } from '../../aws/past-configs.ts';
-import { vault } from '../../aws/vault.ts';
+import type { Retirement } from '../../adapters/aws/past-configs.ts';
+import { vault } from '../../adapters/aws/vault.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { kmsKeyArn } from '../../core/config/kms-key.ts';
 import { BatonError } from '../../core/errors.ts';
@@ -13,8 +13,8 @@ import {
   watermark as watermarkSchema,
   type Watermark,
 } from '../../core/safety/watermark.ts';
-import { readAllVotes } from '../../readers/recorded-votes.ts';
-import { readTextFile } from '../../runtime/text-file.ts';
+import { readAllVotes } from '../../functions/queries/recorded-votes.ts';
+import { readTextFile } from '../../adapters/os/text-file.ts';
 import { checkOne, requireSilentKeys, withClaims, type Admission } from '../admission/admit.ts';
 import { highestMark } from '../admission/floor.ts';
 import { readWhole } from '../arbiter-lanes.ts';

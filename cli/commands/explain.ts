@@ -1,5 +1,5 @@
-import { stepsOf, forPeople } from '../../console/steps.ts';
-import type { ShownStep } from '../../console/view.ts';
+import { stepsOf, forPeople } from '../../core/view/steps.ts';
+import type { ShownStep } from '../../core/view/failover.ts';
 import { validatorOf } from '../../core/failover/execution-names.ts';
 import { parseWith } from '../../core/parse.ts';
 import { executionName } from '../../core/safety/ids.ts';

@@ -1,9 +1,9 @@
-import type { Execution } from '../../aws/workflow.ts';
-import { forPeople } from '../../console/steps.ts';
+import type { Execution } from '../../adapters/aws/workflow.ts';
+import { forPeople } from '../../core/view/steps.ts';
 import { BatonError } from '../../core/errors.ts';
 import { basisOf } from '../../core/failover/attempts.ts';
 import { failoverName, validatorOf } from '../../core/failover/execution-names.ts';
-import { isPending } from '../../core/people/answer.ts';
+import { isPending } from '../../core/approvals/answer.ts';
 import {
   type ExecutionName,
   type NodeId,
@@ -14,7 +14,7 @@ import type { Lease } from '../../core/safety/lease.ts';
 import { durationMs, type EpochMs } from '../../core/safety/time.ts';
 import { questionOf, type OpenQuestion } from '../../core/view/question.ts';
 import { endingIn, endingLines } from '../../core/view/standing.ts';
-import { randomHex } from '../../runtime/clock.ts';
+import { randomHex } from '../../adapters/os/clock.ts';
 import { configOf, needRelease, parseValidator, parseWords, type Context } from '../context.ts';
 import { exitCodes } from '../exit-codes.ts';
 import { parseAt, parseWindow, type MoveWindow } from '../move-window.ts';

@@ -7,7 +7,7 @@ import {
   toldNow,
 } from '../../core/failover/hourly-limit.ts';
 import { utcOf } from '../../core/safety/time.ts';
-import { mapConcurrently } from '../../runtime/map-concurrently.ts';
+import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
 import { configOf, parseValidator, type Context } from '../context.ts';
 import type { Answer } from '../output.ts';
 import { wordsFor } from '../stated.ts';

@@ -7,7 +7,7 @@ import { executionName } from '../../core/safety/ids.ts';
 import { utcOf } from '../../core/safety/time.ts';
 import { attemptLines } from '../../core/view/attempt.ts';
 import { endingIn } from '../../core/view/standing.ts';
-import { mapConcurrently } from '../../runtime/map-concurrently.ts';
+import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
 import { configOf, parseValidator, type Context } from '../context.ts';
 import type { Answer } from '../output.ts';
 

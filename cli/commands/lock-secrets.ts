@@ -1,4 +1,4 @@
-import { secretsAlias } from '../../aws/secrets.ts';
+import { secretsAlias } from '../../adapters/aws/secrets.ts';
 import { BatonError } from '../../core/errors.ts';
 import type { Context } from '../context.ts';
 import type { Answer } from '../output.ts';

@@ -1,7 +1,7 @@
 import { BatonError } from '../../core/errors.ts';
 import { failoverName } from '../../core/failover/execution-names.ts';
 import { dutyOf } from '../../core/safety/watermark.ts';
-import { randomHex } from '../../runtime/clock.ts';
+import { randomHex } from '../../adapters/os/clock.ts';
 import {
   configOf,
   needRelease,

@@ -1,5 +1,5 @@
-import { sha256Of } from '../../aws/install-bucket.ts';
-import type { HybridActivation, FoundMachine } from '../../aws/machine-setup.ts';
+import { sha256Of } from '../../adapters/aws/install-bucket.ts';
+import type { HybridActivation, FoundMachine } from '../../adapters/aws/machine-setup.ts';
 import { hasId } from '../../core/config/draft.ts';
 import { siteName } from '../../core/config/site.ts';
 import { BatonError } from '../../core/errors.ts';

@@ -5,7 +5,7 @@ import { hasId } from '../../core/config/draft.ts';
 import { BatonError } from '../../core/errors.ts';
 import { mayAsk } from '../../core/guard/member.ts';
 import type { NodeId } from '../../core/safety/ids.ts';
-import { mapConcurrently } from '../../runtime/map-concurrently.ts';
+import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
 import { type Context, requireYes } from '../context.ts';
 import { endLease } from '../end-lease.ts';
 import { type Admin, type AdminOptions, adminOf, requireInstalls } from '../nodes/admin.ts';

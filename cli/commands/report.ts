@@ -1,12 +1,12 @@
 import { z } from 'zod';
-import type { Listed } from '../../aws/workflow.ts';
+import type { Listed } from '../../adapters/aws/workflow.ts';
 import { BatonError } from '../../core/errors.ts';
 import { isDrill } from '../../core/failover/execution-names.ts';
 import { daysSince } from '../../core/fleet/survey.ts';
 import { parseWith } from '../../core/parse.ts';
 import { executionName, type ValidatorId } from '../../core/safety/ids.ts';
 import { dayMs, utcOf } from '../../core/safety/time.ts';
-import { mapConcurrently } from '../../runtime/map-concurrently.ts';
+import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
 import { configOf, parseValidator, type Context } from '../context.ts';
 import { overdueDays } from '../doctor/judge-validator.ts';
 import type { Answer } from '../output.ts';

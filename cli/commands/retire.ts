@@ -1,7 +1,7 @@
-import type { Retirement } from '../../aws/past-configs.ts';
+import type { Retirement } from '../../adapters/aws/past-configs.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
-import { isPlaceholder, shortestStatement } from '../../core/people/statement.ts';
+import { isPlaceholder, shortestStatement } from '../../core/approvals/statement.ts';
 import { readLast } from '../arbiter-lanes.ts';
 import { configOf, type Context, parseValidator, parseWords, requireYes } from '../context.ts';
 import { endLease } from '../end-lease.ts';

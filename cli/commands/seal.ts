@@ -1,4 +1,4 @@
-import type { Vault } from '../../aws/vault.ts';
+import type { Vault } from '../../adapters/aws/vault.ts';
 import { configOf as ethereumConfig } from '../../chains/ethereum/config.ts';
 import { BatonError } from '../../core/errors.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';

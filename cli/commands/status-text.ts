@@ -11,7 +11,7 @@ import { runbookOf } from '../../core/view/remarks.ts';
 import type { ValidatorSnapshot } from '../../core/view/snapshot.ts';
 import type { ValidatorStatus } from '../../core/view/status.ts';
 import { listOf } from '../../core/view/words.ts';
-import { root } from '../../runtime/installation.ts';
+import { root } from '../../adapters/os/installation.ts';
 import { plannedLines } from './planned.ts';
 
 /** The view of each validator, as lines of a terminal. */

@@ -1,4 +1,4 @@
-import { isExported, type Retirement } from '../../aws/past-configs.ts';
+import { isExported, type Retirement } from '../../adapters/aws/past-configs.ts';
 import { registry } from '../../chains/registry.ts';
 import { checkValidator } from '../../core/config/check.ts';
 import { BatonError } from '../../core/errors.ts';

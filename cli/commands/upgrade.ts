@@ -2,7 +2,7 @@ import { chainLabel, type ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
 import { parseLength } from '../../core/failover/pause.ts';
 import { canaryWatcher, homeVantage } from '../../core/watch/shard.ts';
-import { mapConcurrently } from '../../runtime/map-concurrently.ts';
+import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
 import { configOf, type Context, parseValidator, requireYes } from '../context.ts';
 import {
   type Admin,

@@ -2,7 +2,7 @@ import { readFileSync, statSync } from 'node:fs';
 import { z } from 'zod';
 import { BatonError } from '../../core/errors.ts';
 import { parseWith } from '../../core/parse.ts';
-import { decodeText, encodingOf } from '../../runtime/text-file.ts';
+import { decodeText, encodingOf } from '../../adapters/os/text-file.ts';
 import { claimsOf, type Claim } from '../bundle/claims.ts';
 import { checkBundle, longestBundle } from '../bundle/format.ts';
 import { exitCodes } from '../exit-codes.ts';

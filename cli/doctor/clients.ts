@@ -1,7 +1,7 @@
 import { CloudWatchClient } from '@aws-sdk/client-cloudwatch';
 import { LambdaClient } from '@aws-sdk/client-lambda';
 import { SchedulerClient } from '@aws-sdk/client-scheduler';
-import { limits } from '../../aws/clients.ts';
+import { limits } from '../../adapters/aws/clients.ts';
 
 /** Clients that only the command line needs: no function holds them. */
 

@@ -34,7 +34,7 @@ export const seenOf = async <T>(read: Promise<T>): Promise<Observed<T>> => {
 const documentsOf = (look: StackLook, signal: AbortSignal): Promise<DocumentSeen[]> =>
   Promise.all(
     documentNames.map(async (name) => {
-      const file = join(root, 'documents', `${name}.yaml`);
+      const file = join(root, 'infra', 'documents', `${name}.yaml`);
       const here = valueOf(await readFile(file, 'utf8'), file);
       const full = `${look.stack}-${name}`;
       const there = await look.document(full, signal);

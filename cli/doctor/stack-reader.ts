@@ -1,4 +1,4 @@
-import type { SecretsSeen } from '../../aws/secrets.ts';
+import type { SecretsSeen } from '../../adapters/aws/secrets.ts';
 import type { NamedSite } from '../../core/config/site.ts';
 import type { NodeId } from '../../core/safety/ids.ts';
 import type { Observed } from './finding.ts';

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { validatorId } from '../../core/safety/ids.ts';
-import { minutesPerMonth } from '../../local/cost/model.ts';
-import { readPrices } from '../../local/cost/prices.ts';
+import { minutesPerMonth } from '../cost/model.ts';
+import { readPrices } from '../cost/prices.ts';
 import { configOf } from '../../test/support/core.ts';
 import { tellWatchers, watcherUsd } from './watchers.ts';
 

@@ -6,8 +6,8 @@ import { canonicalJson } from '../../core/canonical.ts';
 import type { ValidatorsFile } from '../../core/config/config.ts';
 import { parseDraftFile } from '../../core/config/validators-file.ts';
 import { BatonError } from '../../core/errors.ts';
-import { randomHex } from '../../runtime/clock.ts';
-import { decodeText } from '../../runtime/text-file.ts';
+import { randomHex } from '../../adapters/os/clock.ts';
+import { decodeText } from '../../adapters/os/text-file.ts';
 import { documentOf, valueOf } from '../plan/text.ts';
 import type { InitAnswers } from './answers.ts';
 

@@ -2,7 +2,7 @@ import { dirname, join } from 'node:path';
 import { chainOf } from '../../chains/registry.ts';
 import type { NodeConfig, ValidatorConfig } from '../../core/config/config.ts';
 import { hasId, hasPrincipal } from '../../core/config/draft.ts';
-import { version } from '../../runtime/installation.ts';
+import { version } from '../../adapters/os/installation.ts';
 
 /** What is to be done for exactly this validator before it can be failed over. */
 

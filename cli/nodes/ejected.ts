@@ -6,9 +6,9 @@ import { promisify } from 'node:util';
 import { create, extract } from 'tar';
 import { parse } from 'yaml';
 import { buffer } from 'node:stream/consumers';
-import { sha256Of } from '../../aws/install-bucket.ts';
+import { sha256Of } from '../../adapters/aws/install-bucket.ts';
 import { BatonError } from '../../core/errors.ts';
-import { version } from '../../runtime/installation.ts';
+import { version } from '../../adapters/os/installation.ts';
 import { failed } from './step.ts';
 
 export type TemplateName = 'reach' | 'documents' | 'machines' | 'node';

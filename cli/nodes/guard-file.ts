@@ -2,7 +2,7 @@ import * as z from 'zod';
 import { chainOf } from '../../chains/registry.ts';
 import { BatonError } from '../../core/errors.ts';
 import { parseWith } from '../../core/parse.ts';
-import { readTextFile } from '../../runtime/text-file.ts';
+import { readTextFile } from '../../adapters/os/text-file.ts';
 import { unit } from '../init/answers.ts';
 import { guardFileOf, nodeSteps } from '../init/next-steps.ts';
 import { valueOf } from '../plan/text.ts';

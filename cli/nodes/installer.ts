@@ -1,13 +1,13 @@
 import * as z from 'zod';
 import { siteHint } from '../../core/config/site.ts';
 import { BatonError } from '../../core/errors.ts';
-import { randomHex } from '../../runtime/clock.ts';
+import { randomHex } from '../../adapters/os/clock.ts';
 import type { Admin } from './admin.ts';
 import { labelOf, type NodeEntry } from './entries.ts';
 import { failed, poll } from './step.ts';
 import { isOlder } from './versions.ts';
 
-/** Jobs for documents/install.yaml. */
+/** Jobs for infra/documents/install.yaml. */
 
 const text = z.string().max(100);
 /** A text is empty where the node has no such thing. */

@@ -7,7 +7,7 @@ import { templateIn } from './ejected.ts';
 import type { NodeEntry } from './entries.ts';
 import { failed } from './step.ts';
 
-/** A node's role at home: one stack of templates/node.yaml for each machine. */
+/** A node's role at home: one stack of infra/templates/node.yaml for each machine. */
 
 /** NodePolicy knows so many tags. */
 const mostValidators = 4;

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { templateIn } from './ejected.ts';
-import { root } from '../../runtime/installation.ts';
+import { root } from '../../adapters/os/installation.ts';
 import type { Admin, AdminSite } from './admin.ts';
 import { deploySite, maxHomeStackName, siteLine } from './sites.ts';
 

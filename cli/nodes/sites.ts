@@ -6,7 +6,7 @@ import { failed, step } from './step.ts';
 
 /** The stacks that each site with nodes needs: `machines`, and away from home `reach` and `documents`. */
 
-/** Role, instance profile and policy of templates/machines.yaml share this name. */
+/** Role, instance profile and policy of infra/templates/machines.yaml share this name. */
 export const machineRole = ({ home }: Admin, { region }: Site): string =>
   `${home.stack}-machine-${region}`;
 

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import type { Vault } from '../../aws/vault.ts';
+import type { Vault } from '../../adapters/aws/vault.ts';
 import { registry } from '../../chains/registry.ts';
 import { hashOf } from '../../core/canonical.ts';
 import { timingArithmetic } from '../../core/config/check-timing.ts';

@@ -1,6 +1,6 @@
 import { isScalar, parseDocument, visit, type Document, isAlias, isCollection, isPair } from 'yaml';
 import { BatonError } from '../../core/errors.ts';
-import { readTextFile } from '../../runtime/text-file.ts';
+import { readTextFile } from '../../adapters/os/text-file.ts';
 
 /** The text of validators.yaml: hostile until it is read. */
 

@@ -6,7 +6,7 @@ import { UnsupportedKey, type OpenedKey } from '../../chains/key-format.ts';
 import { keyFormatOf, keyFormats } from '../../chains/key-formats.ts';
 import type { ChainConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
-import { decodeText, readBytes } from '../../runtime/text-file.ts';
+import { decodeText, readBytes } from '../../adapters/os/text-file.ts';
 
 /** Opens what a person gives to `--key-file`. */
 

@@ -1,4 +1,4 @@
-import type { Vault } from '../../aws/vault.ts';
+import type { Vault } from '../../adapters/aws/vault.ts';
 import { condenseInterchange } from '../../chains/ethereum/condense-interchange.ts';
 import { describeInterchange } from '../../chains/ethereum/interchange.ts';
 import { dutyKindOf } from '../../chains/registry.ts';
@@ -7,7 +7,7 @@ import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
 import { farAhead } from '../../core/failover/far-mark.ts';
 import { dutyOf, heightOf, highest, type Watermark } from '../../core/safety/watermark.ts';
-import { streamTextFile } from '../../runtime/text-file.ts';
+import { streamTextFile } from '../../adapters/os/text-file.ts';
 
 /** The previous signer's state (`--state`), and whether it belongs to a key and a network. */
 

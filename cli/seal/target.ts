@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs';
-import type { Vault } from '../../aws/vault.ts';
+import type { Vault } from '../../adapters/aws/vault.ts';
 import { keyFormatOf } from '../../chains/key-formats.ts';
 import { registry } from '../../chains/registry.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';

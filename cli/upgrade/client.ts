@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import * as z from 'zod';
-import { sha256Of } from '../../aws/install-bucket.ts';
+import { sha256Of } from '../../adapters/aws/install-bucket.ts';
 import { BatonError } from '../../core/errors.ts';
 import { parseWith } from '../../core/parse.ts';
 

@@ -1,8 +1,8 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { LambdaClient } from '@aws-sdk/client-lambda';
-import { limits } from '../../aws/clients.ts';
-import { pinStable } from '../../aws/stable-alias.ts';
+import { limits } from '../../adapters/aws/clients.ts';
+import { pinStable } from '../../adapters/aws/stable-alias.ts';
 import type { Admin } from '../nodes/admin.ts';
 import { failed, step } from '../nodes/step.ts';
 

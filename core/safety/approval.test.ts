@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { alex, amber, recordOf, robin, run, sam, v } from '../../test/support/core.ts';
-import { decide, nodeNamesOf, type DecideOutcome } from '../people/count-answer.ts';
+import { decide, nodeNamesOf, type DecideOutcome } from '../approvals/count-answer.ts';
 import { approves, isApprover, personOf, type ApprovalRecord, type Decision } from './approval.ts';
 
 const yes = (by: string, of: Partial<Decision> = {}): Decision => ({

@@ -37,7 +37,7 @@ export type WriteReply =
   | { readonly outcome: 'unknown' }
   | { readonly outcome: 'refused'; readonly found: NodeReport | undefined };
 
-/** The condition that aws/report.ts puts to the table, in plain words. */
+/** The condition that adapters/aws/report.ts puts to the table, in plain words. */
 export const standsOn = (
   stored: NodeReport | undefined,
   over: ReportCondition,

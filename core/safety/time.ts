@@ -35,7 +35,7 @@ export const elapsedMs = (from: SteadyMs, to: SteadyMs): DurationMs =>
 export const addMs = (at: SteadyMs, length: DurationMs): SteadyMs => steadyMs(at + length);
 
 /**
- * The only source of time. Edges get it from `runtime/clock.ts`, tests from a virtual one; `core/`
+ * The only source of time. Edges get it from `adapters/os/clock.ts`, tests from a virtual one; `core/`
  * never holds one.
  */
 export interface Clock {

@@ -1,5 +1,5 @@
-import { commandsFor, shownDigits, isPending } from '../people/answer.ts';
-import { utcMoments } from '../people/moments.ts';
+import { commandsFor, shownDigits, isPending } from '../approvals/answer.ts';
+import { utcMoments } from '../approvals/moments.ts';
 import { personOf, type Decision, type ShownRecord } from '../safety/approval.ts';
 import type { EvidenceKind } from '../safety/evidence.ts';
 import { oneLine } from '../safety/text.ts';

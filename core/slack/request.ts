@@ -10,7 +10,7 @@ import {
 } from '../config/slack-names.ts';
 import { BatonError } from '../errors.ts';
 import { parseWith } from '../parse.ts';
-import { longestStatement, withNode, wrongStatement } from '../people/statement.ts';
+import { longestStatement, withNode, wrongStatement } from '../approvals/statement.ts';
 
 /**
  * What Slack sends when a person presses a button or sends our dialog: whose signature it is, and

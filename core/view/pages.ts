@@ -1,6 +1,6 @@
 import { hashOf } from '../canonical.ts';
 import type { SurveyNote } from '../fleet/survey-notes.ts';
-import type { Notice } from '../people/notice.ts';
+import type { Notice } from '../approvals/notice.ts';
 import { commonCause, fewestInCommon } from './fleet.ts';
 import { type Concern, type Remark, runbookOf } from './remarks.ts';
 import type { ValidatorStatus } from './status.ts';

@@ -1,4 +1,4 @@
-import { commandsFor } from '../people/answer.ts';
+import { commandsFor } from '../approvals/answer.ts';
 import { personOf, type WaitingRecord } from '../safety/approval.ts';
 import { deadlineOf } from './standing.ts';
 import { asSentence, type Named, withNames } from './words.ts';

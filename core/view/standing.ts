@@ -7,7 +7,7 @@ import { nameOf, spanOf } from './words.ts';
 
 /**
  * Whether a validator signs, and who may. Every place that tells people either takes its sentence
- * from here; test/tidy holds that.
+ * from here; test/repo/conventions holds that.
  */
 
 export interface SignerFacts {

@@ -1,5 +1,5 @@
 import { chainLabel } from '../config/config.ts';
-import { isPending } from '../people/answer.ts';
+import { isPending } from '../approvals/answer.ts';
 import type { Phase } from '../safety/lease.ts';
 import { ongoing } from '../watch/outage.ts';
 import type { Observation, VerdictState } from '../watch/verdict.ts';

@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
-import type { Notice } from '../../core/people/notice.ts';
+import type { Notice } from '../../core/approvals/notice.ts';
 import { alex } from '../../test/support/core.ts';
 import { makersOf, World } from '../../test/support/deps.ts';
 import { alertTest as contract } from '../contract.ts';
-import { handlerOf } from '../frame/handler.ts';
+import { handlerOf } from '../middleware/handler.ts';
 import { alertTest } from './alert-test.ts';
 
 const start = (world: World, sent: Notice[], took = true) => {

@@ -1,7 +1,7 @@
-import { sendTest } from '../../aws/send-alert-test.ts';
+import { sendTest } from '../../adapters/aws/send-alert-test.ts';
 import { alertTest as contract } from '../contract.ts';
-import { handlerOf, type Task } from '../frame/handler.ts';
-import * as make from '../frame/make.ts';
+import { handlerOf, type Task } from '../middleware/handler.ts';
+import * as make from '../middleware/make.ts';
 
 /**
  * Sends one test the way that alerts take, each time that the schedule asks. Nobody's

@@ -4,7 +4,7 @@ import { amber, birch, configOf, leaseOf, proof, run, t } from '../../test/suppo
 import { makersOf, never, type World } from '../../test/support/deps.ts';
 import { remaining, wellWorld } from '../../test/support/survey.ts';
 import * as contract from '../contract.ts';
-import { handlerOf } from '../frame/handler.ts';
+import { handlerOf } from '../middleware/handler.ts';
 import { drill } from './drill.ts';
 
 const dayMs = 86_400_000;

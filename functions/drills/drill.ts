@@ -1,12 +1,12 @@
 import { drillsDue, type DrillSeen, type DrillStart } from '../../core/fleet/drills-due.ts';
 import { type EpochMs, durationMs } from '../../core/safety/time.ts';
-import { frozenNow } from '../../readers/breaker.ts';
-import { readOne, type Reading } from '../../readers/reading.ts';
-import { mapConcurrently } from '../../runtime/map-concurrently.ts';
+import { frozenNow } from '../queries/breaker.ts';
+import { readOne, type Reading } from '../queries/reading.ts';
+import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
 import { drill as contract } from '../contract.ts';
-import type { Deps } from '../frame/deps.ts';
-import { handlerOf, type Task } from '../frame/handler.ts';
-import * as make from '../frame/make.ts';
+import type { Deps } from '../middleware/deps.ts';
+import { handlerOf, type Task } from '../middleware/handler.ts';
+import * as make from '../middleware/make.ts';
 import { judgementOf, lookOn, mostAtOnce, type SurveyNeeds } from '../watch/survey-read.ts';
 
 /** Names that were used before are passed over, so many at most. */

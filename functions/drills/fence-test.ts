@@ -1,10 +1,10 @@
 import { BatonError } from '../../core/errors.ts';
 import type { FenceTestRecord } from '../../core/fleet/fence-test.ts';
-import { needConfig } from '../../readers/validator.ts';
-import { mapConcurrently } from '../../runtime/map-concurrently.ts';
+import { needConfig } from '../queries/validator.ts';
+import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
 import { fenceTest as contract } from '../contract.ts';
-import { handlerOf, type Task } from '../frame/handler.ts';
-import * as make from '../frame/make.ts';
+import { handlerOf, type Task } from '../middleware/handler.ts';
+import * as make from '../middleware/make.ts';
 import { tryFences, type TrialNeeds } from './try-fences.ts';
 
 const idBytes = 8;

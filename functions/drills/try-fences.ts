@@ -13,10 +13,10 @@ import {
 import type { NodeId, ValidatorId } from '../../core/safety/ids.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import { durationMs } from '../../core/safety/time.ts';
-import { mapConcurrently } from '../../runtime/map-concurrently.ts';
+import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
 import { untilDone } from '../failover/run-document.ts';
 import { switchOf } from '../failover/seek-proof.ts';
-import type { Deps } from '../frame/deps.ts';
+import type { Deps } from '../middleware/deps.ts';
 
 /**
  * One validator's fences, each tried as far as it goes without stopping anything. Trouble with one

@@ -14,7 +14,7 @@ import {
 } from '../../test/support/core.ts';
 import { never, World as Plain } from '../../test/support/deps.ts';
 import { assess as contract, executionInput } from '../contract.ts';
-import type { Deps } from '../frame/deps.ts';
+import type { Deps } from '../middleware/deps.ts';
 import { assess } from './assess.ts';
 
 /**

@@ -16,7 +16,7 @@ import {
 } from '../../test/support/core.ts';
 import { never, verdictRequest, World } from '../../test/support/deps.ts';
 import { look, wellWorld } from '../../test/support/survey.ts';
-import type { Act } from '../frame/handler.ts';
+import type { Act } from '../middleware/handler.ts';
 import { watch } from '../watch/watch.ts';
 import { assess } from './assess.ts';
 import { reinstate } from './reinstate.ts';

@@ -5,10 +5,10 @@ import { asksAgainMs, outlookOf } from '../../core/view/remarks.ts';
 import type { ValidatorSnapshot } from '../../core/view/snapshot.ts';
 import { statusOf } from '../../core/view/status.ts';
 import { whyFailed, withNames } from '../../core/view/words.ts';
-import { readSnapshot, type SnapshotSources } from '../../readers/snapshot.ts';
+import { readSnapshot, type SnapshotSources } from '../queries/snapshot.ts';
 import { conclude as contract } from '../contract.ts';
-import { handlerOf, type Task } from '../frame/handler.ts';
-import * as make from '../frame/make.ts';
+import { handlerOf, type Task } from '../middleware/handler.ts';
+import * as make from '../middleware/make.ts';
 import { closingNotice } from './one-question.ts';
 
 /** From the first missed duty; where the watch saw none, from the proof of the fence. */

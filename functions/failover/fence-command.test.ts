@@ -1,5 +1,5 @@
 import { beforeEach, describe, expect, test } from 'vitest';
-import type { CommandResult } from '../../aws/ssm-command.ts';
+import type { CommandResult } from '../../adapters/aws/ssm-command.ts';
 import { nonceOf } from '../../core/failover/fence-nonce.ts';
 import { amber, fenceOutputOf, fencing, run } from '../../test/support/core.ts';
 import { never, World } from '../../test/support/deps.ts';

@@ -1,11 +1,11 @@
-import type { FenceIntent } from '../../aws/records.ts';
+import type { FenceIntent } from '../../adapters/aws/records.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { siteOf } from '../../core/config/site.ts';
 import { nonceOf } from '../../core/failover/fence-nonce.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import { proofOfStop, type Proof } from '../../core/safety/proofs.ts';
 import type { NodeReport } from '../../core/safety/report.ts';
-import type { Deps } from '../frame/deps.ts';
+import type { Deps } from '../middleware/deps.ts';
 
 /**
  * The commands that stop the recorded active, of one term. One whose end is no proof is followed by

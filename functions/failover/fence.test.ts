@@ -15,7 +15,7 @@ import {
   v,
 } from '../../test/support/core.ts';
 import { never, World } from '../../test/support/deps.ts';
-import type { Act } from '../frame/handler.ts';
+import type { Act } from '../middleware/handler.ts';
 import { fence } from './fence.ts';
 
 const remaining = (): number => 100_000;

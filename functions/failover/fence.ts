@@ -8,11 +8,11 @@ import { lapseMs, type Timing } from '../../core/safety/timing.ts';
 import { nameOf } from '../../core/view/words.ts';
 import { isSameReport } from '../../core/watch/holder-word.ts';
 import { homeVantage } from '../../core/watch/shard.ts';
-import { endAll } from '../../power/switch.ts';
-import { needConfig, needDriven } from '../../readers/validator.ts';
+import { endAll } from '../../adapters/power/switch.ts';
+import { needConfig, needDriven } from '../queries/validator.ts';
 import { fence as contract } from '../contract.ts';
-import { handlerOf, type Task } from '../frame/handler.ts';
-import * as make from '../frame/make.ts';
+import { handlerOf, type Task } from '../middleware/handler.ts';
+import * as make from '../middleware/make.ts';
 import { seekProof, type Pass } from './seek-proof.ts';
 
 /** How long one pass looks before it hands back to the state machine. */

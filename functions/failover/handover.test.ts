@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { amber, birch, fencing, proof, reportOf, run, t, v } from '../../test/support/core.ts';
 import { never, World } from '../../test/support/deps.ts';
-import type { Act } from '../frame/handler.ts';
+import type { Act } from '../middleware/handler.ts';
 import { reinstate } from './reinstate.ts';
 import { releaseKey } from './release-key.ts';
 

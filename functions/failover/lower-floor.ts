@@ -10,8 +10,8 @@ import type { Plan } from '../../core/failover/plan.ts';
 import { approves } from '../../core/safety/approval.ts';
 import { nextTerm } from '../../core/safety/ids.ts';
 import type { Lease, Sealed } from '../../core/safety/lease.ts';
-import { readLoweringInput } from '../../readers/recorded-votes.ts';
-import type { Deps } from '../frame/deps.ts';
+import { readLoweringInput } from '../queries/recorded-votes.ts';
+import type { Deps } from '../middleware/deps.ts';
 
 export interface LoweringRequest {
   readonly config: ValidatorConfig;

@@ -17,8 +17,8 @@ import {
   type Watermark,
   dutyOf,
 } from '../../core/safety/watermark.ts';
-import { readValidReport } from '../../readers/recorded-votes.ts';
-import type { Deps } from '../frame/deps.ts';
+import { readValidReport } from '../queries/recorded-votes.ts';
+import type { Deps } from '../middleware/deps.ts';
 
 /** Why there is no floor, for people. */
 const noFloor = (head: number | null, { heights, maxLag }: NodeHeights): string => {

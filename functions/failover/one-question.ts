@@ -1,10 +1,10 @@
 import { BatonError } from '../../core/errors.ts';
 import { givesWay } from '../../core/failover/asking.ts';
 import type { Plan } from '../../core/failover/plan.ts';
-import { isPending } from '../../core/people/answer.ts';
-import type { Notice } from '../../core/people/notice.ts';
+import { isPending } from '../../core/approvals/answer.ts';
+import type { Notice } from '../../core/approvals/notice.ts';
 import type { ApprovalRecord, WaitingRecord } from '../../core/safety/approval.ts';
-import type { Deps } from '../frame/deps.ts';
+import type { Deps } from '../middleware/deps.ts';
 
 export type QuestionNeeds = 'clock' | 'records' | 'approvals' | 'workflow' | 'questions' | 'notify';
 

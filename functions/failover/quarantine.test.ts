@@ -12,7 +12,7 @@ import {
   v,
 } from '../../test/support/core.ts';
 import { never, verdictRequest, World } from '../../test/support/deps.ts';
-import type { Act } from '../frame/handler.ts';
+import type { Act } from '../middleware/handler.ts';
 import { assess } from './assess.ts';
 import { rejoin } from './rejoin.ts';
 import { releaseKey } from './release-key.ts';

@@ -3,7 +3,7 @@ import type { ValidatorConfig } from '../../core/config/config.ts';
 import type { Plan } from '../../core/failover/plan.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import { durationMs, elapsedMs } from '../../core/safety/time.ts';
-import type { Deps } from '../frame/deps.ts';
+import type { Deps } from '../middleware/deps.ts';
 
 /**
  * How a switchover waits for a time in which nothing is due of the validator. It waits before the

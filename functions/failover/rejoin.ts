@@ -6,11 +6,11 @@ import type { Lease } from '../../core/safety/lease.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { markWord } from '../../core/safety/watermark.ts';
 import { nameOf } from '../../core/view/words.ts';
-import { needConfig, needDriven } from '../../readers/validator.ts';
+import { needConfig, needDriven } from '../queries/validator.ts';
 import { rejoin as contract } from '../contract.ts';
-import type { Deps } from '../frame/deps.ts';
-import { handlerOf, type Task } from '../frame/handler.ts';
-import * as make from '../frame/make.ts';
+import type { Deps } from '../middleware/deps.ts';
+import { handlerOf, type Task } from '../middleware/handler.ts';
+import * as make from '../middleware/make.ts';
 import { untilDone } from './run-document.ts';
 
 const waitMs = durationMs(45_000);

@@ -12,7 +12,7 @@ import {
   v,
 } from '../../test/support/core.ts';
 import { never, World } from '../../test/support/deps.ts';
-import type { Act } from '../frame/handler.ts';
+import type { Act } from '../middleware/handler.ts';
 import { reinstate } from './reinstate.ts';
 import { rejoin } from './rejoin.ts';
 import { releaseKey } from './release-key.ts';

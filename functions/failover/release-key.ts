@@ -6,13 +6,13 @@ import { attemptId } from '../../core/safety/ids.ts';
 import { release, type Lease } from '../../core/safety/lease.ts';
 import { accepts } from '../../core/safety/proofs.ts';
 import { dutyOf } from '../../core/safety/watermark.ts';
-import { needClosedBreaker } from '../../readers/breaker.ts';
-import { quarantinedOf } from '../../readers/quarantine.ts';
-import { needHere } from '../../readers/table-identity.ts';
-import { needConfig, needDriven } from '../../readers/validator.ts';
+import { needClosedBreaker } from '../queries/breaker.ts';
+import { quarantinedOf } from '../queries/quarantine.ts';
+import { needHere } from '../queries/table-identity.ts';
+import { needConfig, needDriven } from '../queries/validator.ts';
 import { releaseKey as contract } from '../contract.ts';
-import { handlerOf, type Task } from '../frame/handler.ts';
-import * as make from '../frame/make.ts';
+import { handlerOf, type Task } from '../middleware/handler.ts';
+import * as make from '../middleware/make.ts';
 import { withHandover, needFloor } from './next-floor.ts';
 
 /**

@@ -2,12 +2,12 @@ import { describe, expect, test } from 'vitest';
 import type { z } from 'zod';
 import { hashOf } from '../../core/canonical.ts';
 import type { Plan } from '../../core/failover/plan.ts';
-import { nodeNamesOf } from '../../core/people/count-answer.ts';
+import { nodeNamesOf } from '../../core/approvals/count-answer.ts';
 import type { ApprovalRecord } from '../../core/safety/approval.ts';
 import { amber, birch, robin, run, t, v } from '../../test/support/core.ts';
 import { never, World } from '../../test/support/deps.ts';
 import type { requestApproval as contract } from '../contract.ts';
-import { linkOf } from '../people/slack-show.ts';
+import { linkOf } from '../operators/slack-show.ts';
 import { requestApproval } from './request-approval.ts';
 
 const plan: Plan = {

@@ -8,13 +8,13 @@ import { slackMessageOf } from '../../core/slack/message.ts';
 import { questionOf } from '../../core/view/question.ts';
 import { nameOf } from '../../core/view/words.ts';
 import { atStake } from '../../core/watch/still-signing.ts';
-import { readStanding } from '../../readers/snapshot.ts';
-import { needConfig } from '../../readers/validator.ts';
+import { readStanding } from '../queries/snapshot.ts';
+import { needConfig } from '../queries/validator.ts';
 import { requestApproval as contract } from '../contract.ts';
-import { handlerOf, type Task } from '../frame/handler.ts';
-import * as make from '../frame/make.ts';
-import { lookBefore } from '../people/require-stopped.ts';
-import { linkOf } from '../people/slack-show.ts';
+import { handlerOf, type Task } from '../middleware/handler.ts';
+import * as make from '../middleware/make.ts';
+import { lookBefore } from '../operators/require-stopped.ts';
+import { linkOf } from '../operators/slack-show.ts';
 import { openQuestion, type QuestionNeeds } from './one-question.ts';
 
 /** What people are asked, before the command that answers it. */

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { CommandResult } from '../../aws/ssm-command.ts';
+import type { CommandResult } from '../../adapters/aws/ssm-command.ts';
 import { never } from '../../test/support/deps.ts';
 import { VirtualClock } from '../../test/support/virtual-clock.ts';
 import { untilDone } from './run-document.ts';

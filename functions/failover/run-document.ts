@@ -1,4 +1,4 @@
-import type { CommandResult } from '../../aws/ssm-command.ts';
+import type { CommandResult } from '../../adapters/aws/ssm-command.ts';
 import { durationMs, elapsedMs, type Clock } from '../../core/safety/time.ts';
 
 /** Sends a document until it has done its work, within the time of one invocation. */

@@ -16,9 +16,9 @@ import type { NodeReport } from '../../core/safety/report.ts';
 import { whyNoLapse } from '../../core/safety/table-identity.ts';
 import { timing } from '../../core/safety/timing.ts';
 import { isSameReport, type ReportName } from '../../core/watch/holder-word.ts';
-import { ec2Switch } from '../../power/ec2.ts';
-import type { PowerSwitch } from '../../power/switch.ts';
-import type { Deps } from '../frame/deps.ts';
+import { ec2Switch } from '../../adapters/power/ec2.ts';
+import type { PowerSwitch } from '../../adapters/power/switch.ts';
+import type { Deps } from '../middleware/deps.ts';
 import { readTries, stopByCommand, type Tries } from './fence-command.ts';
 
 /**

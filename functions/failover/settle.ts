@@ -1,8 +1,8 @@
 import { attemptId } from '../../core/safety/ids.ts';
 import { settle as settleWrite } from '../../core/safety/lease.ts';
 import { settle as contract } from '../contract.ts';
-import { handlerOf, type Task } from '../frame/handler.ts';
-import * as make from '../frame/make.ts';
+import { handlerOf, type Task } from '../middleware/handler.ts';
+import * as make from '../middleware/make.ts';
 
 /** RELEASED → HELD, after Verify saw it sign. */
 export const settle: Task<typeof contract, 'clock' | 'records' | 'lease'> = async (

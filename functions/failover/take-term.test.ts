@@ -17,7 +17,7 @@ import {
   t,
 } from '../../test/support/core.ts';
 import { never, verdictRequest as request, World } from '../../test/support/deps.ts';
-import type { Act } from '../frame/handler.ts';
+import type { Act } from '../middleware/handler.ts';
 import { assess } from './assess.ts';
 import { requestApproval } from './request-approval.ts';
 import { takeTerm } from './take-term.ts';

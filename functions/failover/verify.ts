@@ -4,12 +4,12 @@ import type { Lease } from '../../core/safety/lease.ts';
 import { durationMs, elapsedMs } from '../../core/safety/time.ts';
 import { covers, dutyOf, heightOf } from '../../core/safety/watermark.ts';
 import { nameOf } from '../../core/view/words.ts';
-import { readLoweringInput } from '../../readers/recorded-votes.ts';
-import { needConfig, needDriven } from '../../readers/validator.ts';
+import { readLoweringInput } from '../queries/recorded-votes.ts';
+import { needConfig, needDriven } from '../queries/validator.ts';
 import { verify as contract } from '../contract.ts';
-import type { Deps } from '../frame/deps.ts';
-import { handlerOf, type Task } from '../frame/handler.ts';
-import * as make from '../frame/make.ts';
+import type { Deps } from '../middleware/deps.ts';
+import { handlerOf, type Task } from '../middleware/handler.ts';
+import * as make from '../middleware/make.ts';
 
 const passMs = durationMs(3_000);
 const pollMs = durationMs(200);

@@ -10,8 +10,8 @@ import {
 import type { Cause } from '../../core/failover/plan.ts';
 import type { ExecutionName } from '../../core/safety/ids.ts';
 import { durationMs } from '../../core/safety/time.ts';
-import { frozenNow } from '../../readers/breaker.ts';
-import type { Deps } from '../frame/deps.ts';
+import { frozenNow } from '../queries/breaker.ts';
+import type { Deps } from '../middleware/deps.ts';
 
 /**
  * Failovers that start by themselves: no more than a few of one chain within an hour, and none

@@ -3,8 +3,8 @@ import type { ValidatorConfig } from '../../core/config/config.ts';
 import { elapsedMs, type SteadyMs } from '../../core/safety/time.ts';
 import { gather, type Gathered } from '../../core/watch/gather.ts';
 import type { Sample, Verdict } from '../../core/watch/verdict.ts';
-import type { Memories } from '../between-calls/last-heads.ts';
-import type { Deps } from '../frame/deps.ts';
+import type { Memories } from '../cache/last-heads.ts';
+import type { Deps } from '../middleware/deps.ts';
 import { probeAll, type ProbeRound } from './probe-vantages.ts';
 
 /** What the looks at one validator have shown so far. */

@@ -4,7 +4,7 @@ import type { NodeReport } from '../../core/safety/report.ts';
 import { durationMs, elapsedMs } from '../../core/safety/time.ts';
 import { holderWord, type HolderWord } from '../../core/watch/holder-word.ts';
 import { judgeSample, verdict } from '../../core/watch/verdict.ts';
-import type { Deps } from '../frame/deps.ts';
+import type { Deps } from '../middleware/deps.ts';
 import { lookAgain, noLooks, type JudgedLook, type LastLook } from './look-again.ts';
 import type { ProbeRound } from './probe-vantages.ts';
 

@@ -1,8 +1,8 @@
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { noteReports } from '../../core/guard/report-age.ts';
 import type { Outage } from '../../core/watch/outage.ts';
-import { readReports } from '../../readers/reports.ts';
-import type { Deps } from '../frame/deps.ts';
+import { readReports } from '../queries/reports.ts';
+import type { Deps } from '../middleware/deps.ts';
 
 /** An outage as a watcher carries it from round to round. */
 export interface NotedOutage {

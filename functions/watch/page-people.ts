@@ -1,9 +1,9 @@
 import { chainLabel, type ValidatorConfig } from '../../core/config/config.ts';
-import type { Notice } from '../../core/people/notice.ts';
+import type { Notice } from '../../core/approvals/notice.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { listOf } from '../../core/view/words.ts';
 import type { VerdictState } from '../../core/watch/verdict.ts';
-import type { Deps } from '../frame/deps.ts';
+import type { Deps } from '../middleware/deps.ts';
 
 /**
  * What the watch tells people of a validator. What many of one chain meet in the same round is one

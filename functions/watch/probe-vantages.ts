@@ -10,8 +10,8 @@ import {
   type Sample,
   type VerdictState,
 } from '../../core/watch/verdict.ts';
-import type { Memories } from '../between-calls/last-heads.ts';
-import type { Deps } from '../frame/deps.ts';
+import type { Memories } from '../cache/last-heads.ts';
+import type { Deps } from '../middleware/deps.ts';
 
 export interface ProbeRound {
   readonly sample: Sample;

@@ -1,4 +1,4 @@
-import type { Records } from '../../aws/records.ts';
+import type { Records } from '../../adapters/aws/records.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import { durationMs, type Clock, type DurationMs } from '../../core/safety/time.ts';
 import {
@@ -9,7 +9,7 @@ import {
   type ShardPlan,
   watcherName,
 } from '../../core/watch/shard.ts';
-import { Pulse, sequenceOf } from '../between-calls/pulse.ts';
+import { Pulse, sequenceOf } from '../cache/pulse.ts';
 
 /**
  * Several watchers of one vantage share the fleet. Each sees by the others' round counters who

@@ -3,8 +3,8 @@ import type { Lease } from '../../core/safety/lease.ts';
 import type { NodeReport } from '../../core/safety/report.ts';
 import { durationMs, elapsedMs, type SteadyMs } from '../../core/safety/time.ts';
 import { holderIsDown, type WaitsFor } from '../../core/watch/standstill.ts';
-import { calledMs, type Reports } from '../../readers/reports.ts';
-import type { Deps } from '../frame/deps.ts';
+import { calledMs, type Reports } from '../queries/reports.ts';
+import type { Deps } from '../middleware/deps.ts';
 import type { FreshVerdict } from './probe-vantages.ts';
 
 /**

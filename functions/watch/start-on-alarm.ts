@@ -3,10 +3,10 @@ import { chainLabel } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
 import { failoverName } from '../../core/failover/execution-names.ts';
 import { validatorId, type ValidatorId } from '../../core/safety/ids.ts';
-import { needConfig } from '../../readers/validator.ts';
+import { needConfig } from '../queries/validator.ts';
 import { startOnAlarm as contract } from '../contract.ts';
-import { handlerOf, type Task } from '../frame/handler.ts';
-import * as make from '../frame/make.ts';
+import { handlerOf, type Task } from '../middleware/handler.ts';
+import * as make from '../middleware/make.ts';
 import { startByItself, tellHeld } from './hourly-limit.ts';
 
 const longestReason = 1_000;

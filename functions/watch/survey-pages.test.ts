@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { Notice } from '../../core/people/notice.ts';
+import type { Notice } from '../../core/approvals/notice.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { birch, robin } from '../../test/support/core.ts';
 import { never } from '../../test/support/deps.ts';

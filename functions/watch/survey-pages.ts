@@ -3,10 +3,10 @@ import { noteReports } from '../../core/guard/report-age.ts';
 import { duePages, problemsOf } from '../../core/view/pages.ts';
 import { statusOf } from '../../core/view/status.ts';
 import { listOf } from '../../core/view/words.ts';
-import type { Reading } from '../../readers/reading.ts';
-import { type FleetFacts, snapshotOf, type SnapshotSources } from '../../readers/snapshot.ts';
-import { mapConcurrently } from '../../runtime/map-concurrently.ts';
-import type { Deps } from '../frame/deps.ts';
+import type { Reading } from '../queries/reading.ts';
+import { type FleetFacts, snapshotOf, type SnapshotSources } from '../queries/snapshot.ts';
+import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
+import type { Deps } from '../middleware/deps.ts';
 import { mostAtOnce } from './survey-read.ts';
 
 /** The survey notes which reports it saw, pages about each new problem, and closes what is over. */

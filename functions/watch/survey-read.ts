@@ -13,9 +13,9 @@ import type { ValidatorId } from '../../core/safety/ids.ts';
 import { phases } from '../../core/safety/lease.ts';
 import type { DurationMs, EpochMs } from '../../core/safety/time.ts';
 import { verdictStates } from '../../core/watch/verdict.ts';
-import { type Reading, nodesOf, lookOnce, readOne } from '../../readers/reading.ts';
-import { mapConcurrently } from '../../runtime/map-concurrently.ts';
-import type { Deps } from '../frame/deps.ts';
+import { type Reading, nodesOf, lookOnce, readOne } from '../queries/reading.ts';
+import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
+import type { Deps } from '../middleware/deps.ts';
 
 /**
  * One validator as `survey` reads it. Nothing here rejects: one validator's trouble never stops the

@@ -1,9 +1,9 @@
 import { BatonError } from '../../core/errors.ts';
 import { fenceTotals, type FencesSeen } from '../../core/fleet/fence-test.ts';
 import { daysSince, neverDays } from '../../core/fleet/survey.ts';
-import type { Reading } from '../../readers/reading.ts';
-import { mapConcurrently } from '../../runtime/map-concurrently.ts';
-import type { Deps } from '../frame/deps.ts';
+import type { Reading } from '../queries/reading.ts';
+import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
+import type { Deps } from '../middleware/deps.ts';
 import { mostAtOnce } from './survey-read.ts';
 
 /**

@@ -3,7 +3,7 @@ import { BatonError } from '../../core/errors.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { birch, fencing, leaseOf, reportOf } from '../../test/support/core.ts';
 import { figureOf, fleetOf, look, wellWorld } from '../../test/support/survey.ts';
-import type { Deps } from '../frame/deps.ts';
+import type { Deps } from '../middleware/deps.ts';
 
 describe('trouble', () => {
   test.each(['config', 'pause', 'history', 'watch', 'approvals', 'reports'])(

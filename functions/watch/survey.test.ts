@@ -15,8 +15,8 @@ import { makersOf, never, type World } from '../../test/support/deps.ts';
 import { figureOf, look, remaining, wellWorld } from '../../test/support/survey.ts';
 import * as contract from '../contract.ts';
 import { fenceTest } from '../drills/fence-test.ts';
-import type { Deps } from '../frame/deps.ts';
-import { handlerOf } from '../frame/handler.ts';
+import type { Deps } from '../middleware/deps.ts';
+import { handlerOf } from '../middleware/handler.ts';
 import { survey } from './survey.ts';
 
 const dayMs = 86_400_000;

@@ -1,10 +1,10 @@
 import { sentenceOf, totalsOf, type Totals } from '../../core/fleet/survey-totals.ts';
 import { durationMs } from '../../core/safety/time.ts';
-import { readFleetFacts } from '../../readers/snapshot.ts';
-import { LastReports } from '../between-calls/last-reports.ts';
+import { readFleetFacts } from '../queries/snapshot.ts';
+import { LastReports } from '../cache/last-reports.ts';
 import { survey as contract } from '../contract.ts';
-import { handlerOf, type Task } from '../frame/handler.ts';
-import * as make from '../frame/make.ts';
+import { handlerOf, type Task } from '../middleware/handler.ts';
+import * as make from '../middleware/make.ts';
 import { noteAndPage } from './survey-pages.ts';
 import {
   suspectTwo,

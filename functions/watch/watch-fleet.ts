@@ -3,7 +3,7 @@ import type { ExecutionName, ValidatorId } from '../../core/safety/ids.ts';
 import { durationMs, type DurationMs } from '../../core/safety/time.ts';
 import { isSameReport, type ReportName } from '../../core/watch/holder-word.ts';
 import { judgeSample } from '../../core/watch/verdict.ts';
-import type { Deps } from '../frame/deps.ts';
+import type { Deps } from '../middleware/deps.ts';
 import type { JudgedLook } from './look-again.ts';
 import { lookCloser } from './look-closer.ts';
 import { resume, unwatched, watchOne, type Watched, type WatchNeeds } from './watch-round.ts';

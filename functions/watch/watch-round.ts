@@ -1,4 +1,4 @@
-import type { WatchRecord } from '../../aws/records.ts';
+import type { WatchRecord } from '../../adapters/aws/records.ts';
 import type { RoundCache } from '../../chains/index.ts';
 import { type ValidatorConfig, chainLabel } from '../../core/config/config.ts';
 import { askingOf, episodeAfter } from '../../core/failover/asking.ts';
@@ -18,8 +18,8 @@ import {
   type VerdictState,
   judgeSample,
 } from '../../core/watch/verdict.ts';
-import { readStanding } from '../../readers/snapshot.ts';
-import type { Deps } from '../frame/deps.ts';
+import { readStanding } from '../queries/snapshot.ts';
+import type { Deps } from '../middleware/deps.ts';
 import { startByItself, type HeldBackBy } from './hourly-limit.ts';
 import { lookAgain, noLooks, type JudgedLook, type Looks } from './look-again.ts';
 import { noteOutage, type NotedOutage } from './note-outage.ts';

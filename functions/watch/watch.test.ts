@@ -5,7 +5,7 @@ import { makersOf, never, World } from '../../test/support/deps.ts';
 import { measuring, type Measured } from '../../test/support/measure.ts';
 import * as contract from '../contract.ts';
 import { settle } from '../failover/settle.ts';
-import { handlerOf, type Act } from '../frame/handler.ts';
+import { handlerOf, type Act } from '../middleware/handler.ts';
 import { watch } from './watch.ts';
 
 const driven = { validator: v, term: t(2), claim: run('one') };

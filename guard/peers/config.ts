@@ -7,7 +7,7 @@ import { checkAsk } from '../../core/config/check-timing.ts';
 import { BatonError } from '../../core/errors.ts';
 import { nodeId, type NodeId } from '../../core/safety/ids.ts';
 import type { Timing } from '../../core/safety/timing.ts';
-import { decodeText } from '../../runtime/text-file.ts';
+import { decodeText } from '../../adapters/os/text-file.ts';
 
 /**
  * Policy `ask`: where this guard is asked, the key that it signs with, and every other node of the

@@ -9,8 +9,8 @@ import {
 } from '../../core/safety/peer-promises.ts';
 import { maySign, type HoldState } from '../../core/safety/right-to-sign.ts';
 import { durationMs, elapsedMs, type Clock } from '../../core/safety/time.ts';
-import { randomHex } from '../../runtime/clock.ts';
-import { publicKeyOf } from '../../runtime/ed25519.ts';
+import { randomHex } from '../../adapters/os/clock.ts';
+import { publicKeyOf } from '../../adapters/os/ed25519.ts';
 import type { GuardConfig } from '../config.ts';
 import type { Reporter } from '../report.ts';
 import { ask, type Peer } from './client.ts';

@@ -2,7 +2,7 @@ import type { KeyObject } from 'node:crypto';
 import { createServer, type Server, type Socket } from 'node:net';
 import { question, type PeerAnswer, type PeerQuestion } from '../../core/safety/peer-promises.ts';
 import type { Clock, DurationMs } from '../../core/safety/time.ts';
-import { randomHex } from '../../runtime/clock.ts';
+import { randomHex } from '../../adapters/os/clock.ts';
 import { isSigned, lineOf, Lines, signedLine } from './wire.ts';
 
 /**

@@ -1,10 +1,10 @@
 import { EC2Client } from '@aws-sdk/client-ec2';
 import { afterEach, describe, expect, test } from 'vitest';
-import { Power } from '../../aws/power.ts';
+import { Power } from '../../adapters/aws/power.ts';
 import { proofOfPower } from '../../core/safety/power-proof.ts';
 import { durationMs } from '../../core/safety/time.ts';
-import { ec2Switch } from '../../power/ec2.ts';
-import { systemClock } from '../../runtime/clock.ts';
+import { ec2Switch } from '../../adapters/power/ec2.ts';
+import { systemClock } from '../../adapters/os/clock.ts';
 import { amber, birch, fencing, t, v } from '../../test/support/core.ts';
 import { localEc2, type Launched } from './ec2.ts';
 import { startAwsServer, type AwsServer } from './server.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { deploymentOf } from '../deployment.ts';
-import { templateFile } from '../lambda/built.ts';
+import { templateFile } from '../../infra/build/built.ts';
 import { alarmEvent, endEvent, matches, targetsOf } from './events.ts';
 
 const deployment = deploymentOf(templateFile, {});

@@ -1,7 +1,7 @@
 import { createPublicKey, generateKeyPairSync, sign, type KeyObject } from 'node:crypto';
 import { durationMs, type Clock } from '../../core/safety/time.ts';
-import { randomHex } from '../../runtime/clock.ts';
-import { privateKeyOf } from '../../runtime/ed25519.ts';
+import { randomHex } from '../../adapters/os/clock.ts';
+import { privateKeyOf } from '../../adapters/os/ed25519.ts';
 import { rootArn, ServiceError, type Caller } from './server.ts';
 
 /**

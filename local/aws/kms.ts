@@ -1,7 +1,7 @@
 import { createCipheriv, createDecipheriv } from 'node:crypto';
 import { canonicalJson } from '../../core/canonical.ts';
 import type { Clock } from '../../core/safety/time.ts';
-import { randomHex } from '../../runtime/clock.ts';
+import { randomHex } from '../../adapters/os/clock.ts';
 import type { LocalSigning } from './kms-signing.ts';
 import { rootArn, ServiceError, type Caller, type Service } from './server.ts';
 

@@ -1,8 +1,8 @@
 import { GetParameterCommand, SSMClient } from '@aws-sdk/client-ssm';
 import { afterAll, expect, test } from 'vitest';
-import { systemClock } from '../../runtime/clock.ts';
+import { systemClock } from '../../adapters/os/clock.ts';
 import { deploymentOf } from '../deployment.ts';
-import { templateFile } from '../lambda/built.ts';
+import { templateFile } from '../../infra/build/built.ts';
 import { secureParameterOf } from './parameters.ts';
 import { startAwsServer } from './server.ts';
 import { LocalSsm } from './ssm.ts';

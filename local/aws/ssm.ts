@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { parse } from 'yaml';
 import { z } from 'zod';
 import { durationMs, type Clock } from '../../core/safety/time.ts';
-import { randomHex } from '../../runtime/clock.ts';
+import { randomHex } from '../../adapters/os/clock.ts';
 import { type Machines, type ScriptResult, recordOf } from '../machines.ts';
 import { ServiceError, textOf, type Caller, type Service } from './server.ts';
 

@@ -1,9 +1,9 @@
 import { SNSClient } from '@aws-sdk/client-sns';
 import { afterAll, describe, expect, test } from 'vitest';
-import { Notify } from '../../aws/notify.ts';
+import { Notify } from '../../adapters/aws/notify.ts';
 import { epochMs, steadyMs, type Clock } from '../../core/safety/time.ts';
 import { deploymentOf, type Deployment } from '../deployment.ts';
-import { templateFile } from '../lambda/built.ts';
+import { templateFile } from '../../infra/build/built.ts';
 import type { InvokeResult } from '../lambda/pool.ts';
 import { startAwsServer } from './server.ts';
 import { localSns, type Published } from './small.ts';

@@ -3,7 +3,7 @@ import { createServer } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { systemClock } from '../../runtime/clock.ts';
+import { systemClock } from '../../adapters/os/clock.ts';
 import { closeServer, listen } from '../loopback.ts';
 import { LambdaPool } from './pool.ts';
 
@@ -81,7 +81,7 @@ describe('nothing else is', () => {
 });
 
 test('no code that is deployed knows the variable', () => {
-  const deployed = ['core', 'runtime', 'chains', 'aws', 'functions', 'readers', 'console', 'relay']
+  const deployed = ['core', 'adapters', 'chains', 'functions']
     .filter((folder) => existsSync(join(root, folder)))
     .flatMap((folder) =>
       readdirSync(join(root, folder), { recursive: true, encoding: 'utf8' }).map((name) =>

@@ -4,7 +4,7 @@ import { chmodSync, existsSync, mkdirSync, readFileSync, writeFileSync, rmSync }
 import { createConnection } from 'node:net';
 import { delimiter, join } from 'node:path';
 import { durationMs, type Clock } from '../../core/safety/time.ts';
-import { programFile } from '../../runtime/installation.ts';
+import { programFile } from '../../adapters/os/installation.ts';
 import type { LocalMachine, ScriptResult } from '../machines.ts';
 import { Link } from './link.ts';
 

@@ -13,7 +13,7 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { z } from 'zod';
 import { durationMs } from '../../core/safety/time.ts';
-import { systemClock } from '../../runtime/clock.ts';
+import { systemClock } from '../../adapters/os/clock.ts';
 
 /**
  * Stands in for systemd on one sandbox node: units with restart, BindsTo, mask, and kill by process

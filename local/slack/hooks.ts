@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { jsonIn } from '../../runtime/reply.ts';
+import { jsonIn } from '../../adapters/os/reply.ts';
 import { blocks, complaintsOf } from './blocks.ts';
 import type { MethodReply } from './methods.ts';
 import type { Workspace } from './workspace.ts';

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { durationMs } from '../../core/safety/time.ts';
-import { jsonIn, textOf } from '../../runtime/reply.ts';
+import { jsonIn, textOf } from '../../adapters/os/reply.ts';
 import { complaintsOf, view, type Block, type Button } from './blocks.ts';
 import { viewOf } from './methods.ts';
 import { signatureOf } from './signature.ts';

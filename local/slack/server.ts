@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import { join } from 'node:path';
 import { z } from 'zod';
-import { jsonIn } from '../../runtime/reply.ts';
+import { jsonIn } from '../../adapters/os/reply.ts';
 import { bytesOf, closeServer, listen } from '../loopback.ts';
 import { drawn } from './draw.ts';
 import { answerHook } from './hooks.ts';

@@ -1,5 +1,5 @@
 import { elapsedMs, type Clock, type SteadyMs } from '../../core/safety/time.ts';
-import { randomHex } from '../../runtime/clock.ts';
+import { randomHex } from '../../adapters/os/clock.ts';
 import type { Block, ViewSent } from './blocks.ts';
 
 /**

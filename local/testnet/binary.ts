@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { homedir } from 'node:os';
 import { BatonError } from '../../core/errors.ts';
-import { isPackage, root } from '../../runtime/installation.ts';
+import { isPackage, root } from '../../adapters/os/installation.ts';
 
 /** Finds CometBFT: BATON_COMETBFT, the cache, PATH; otherwise builds it with Go. */
 

@@ -1,7 +1,7 @@
 import { sign } from 'node:crypto';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { systemClock } from '../../runtime/clock.ts';
-import { privateKeyOf, rawPublicKeyOf } from '../../runtime/ed25519.ts';
+import { systemClock } from '../../adapters/os/clock.ts';
+import { privateKeyOf, rawPublicKeyOf } from '../../adapters/os/ed25519.ts';
 import { dutyMessage, Ledger } from './ledger.ts';
 
 /** The detector of the default drill must detect. */

@@ -2,7 +2,7 @@ import { verify } from 'node:crypto';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import { z } from 'zod';
 import { durationMs, type Clock, type SteadyMs } from '../../core/safety/time.ts';
-import { publicKeyOf } from '../../runtime/ed25519.ts';
+import { publicKeyOf } from '../../adapters/os/ed25519.ts';
 import { closeServer, listen } from '../loopback.ts';
 
 /**

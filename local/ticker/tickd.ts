@@ -12,8 +12,8 @@ import {
 import { join } from 'node:path';
 import { z } from 'zod';
 import { durationMs } from '../../core/safety/time.ts';
-import { systemClock } from '../../runtime/clock.ts';
-import { privateKeyOf, rawPublicKeyOf } from '../../runtime/ed25519.ts';
+import { systemClock } from '../../adapters/os/clock.ts';
+import { privateKeyOf, rawPublicKeyOf } from '../../adapters/os/ed25519.ts';
 import { dutyMessage } from './ledger.ts';
 
 /**

@@ -17,7 +17,7 @@ import { guardConfigOf } from '../../guard/config.ts';
 import { homeOf } from '../../guard/table-file.ts';
 import { keepTerm } from '../../guard/term-file.ts';
 import { WriterFile } from '../../guard/writer-file.ts';
-import { systemClock } from '../../runtime/clock.ts';
+import { systemClock } from '../../adapters/os/clock.ts';
 import { restoreFolder, sample, sampleFile, type StoredFolder } from './stored.ts';
 import { releases } from './tree.ts';
 

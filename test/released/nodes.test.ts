@@ -2,7 +2,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { requestOf } from '../../core/slack/request.ts';
-import { FakeNode } from '../documents/fake-node.ts';
+import { FakeNode } from '../integration/documents/fake-node.ts';
 import { formOf, payloadOf, submissionOf } from '../support/slack.ts';
 import { restoreFolder, sample, sampleFile, type StoredFolder } from './stored.ts';
 import { releases } from './tree.ts';

@@ -5,13 +5,13 @@ import { answer } from '../../cli/commands/approve.ts';
 import { failover } from '../../cli/commands/failover.ts';
 import { withProtocols } from '../../core/guard/builds.ts';
 import { executionName, validatorId } from '../../core/safety/ids.ts';
-import type { DrillNode } from '../../local/drill/chain.ts';
-import { validator } from '../../local/drill/enrol.ts';
-import { runDrill } from '../../local/drill/run.ts';
-import { scenarios } from '../../local/drill/scenarios.ts';
-import { until } from '../../local/drill/until.ts';
-import { guardMain, guardUnit, makeWorld, type World } from '../../local/drill/world.ts';
-import { systemClock } from '../../runtime/clock.ts';
+import type { DrillNode } from '../../cli/drill/chain.ts';
+import { validator } from '../../cli/drill/enrol.ts';
+import { runDrill } from '../../cli/drill/run.ts';
+import { scenarios } from '../../cli/drill/scenarios.ts';
+import { until } from '../../cli/drill/until.ts';
+import { guardMain, guardUnit, makeWorld, type World } from '../../cli/drill/world.ts';
+import { systemClock } from '../../adapters/os/clock.ts';
 import { releasedTree, releases } from './tree.ts';
 
 /** Guards of each release, out of the history, under the functions and the workflow of today. */

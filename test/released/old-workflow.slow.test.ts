@@ -1,11 +1,11 @@
 import { readFileSync } from 'node:fs';
 import { beforeAll, describe, expect, test, vi } from 'vitest';
 import { loadDefinition, type Definition } from '../../local/asl/definition.ts';
-import { functionNames, topic } from '../sim/lambda.ts';
-import { live } from '../sim/life.ts';
-import { scenarioNamed } from '../sim/scenarios.ts';
-import { swarmOptions } from '../sim/swarm.ts';
-import { definition } from '../sim/workflow.ts';
+import { functionNames, topic } from '../safety/sim/lambda.ts';
+import { live } from '../safety/sim/life.ts';
+import { scenarioNamed } from '../safety/sim/scenarios.ts';
+import { swarmOptions } from '../safety/sim/swarm.ts';
+import { definition } from '../safety/sim/workflow.ts';
 import { sampleFile } from './stored.ts';
 import { releases } from './tree.ts';
 
@@ -15,7 +15,7 @@ import { releases } from './tree.ts';
  */
 
 const running = vi.hoisted(() => ({ definition: undefined as Definition | undefined }));
-vi.mock(import('../sim/workflow.ts'), async (original) => {
+vi.mock(import('../safety/sim/workflow.ts'), async (original) => {
   const now = await original();
   return {
     ...now,

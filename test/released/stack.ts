@@ -1,12 +1,12 @@
 import { KMSClient } from '@aws-sdk/client-kms';
 import { onTestFinished } from 'vitest';
-import { Keys } from '../../aws/keys.ts';
+import { Keys } from '../../adapters/aws/keys.ts';
 import { programFor } from '../../cli/baton.ts';
 import type { Context } from '../../cli/context.ts';
 import { outputFor } from '../../cli/output.ts';
 import { LocalKms } from '../../local/aws/kms.ts';
 import { rootArn, startAwsServer, type AwsServer } from '../../local/aws/server.ts';
-import { systemClock } from '../../runtime/clock.ts';
+import { systemClock } from '../../adapters/os/clock.ts';
 import { contextFor } from '../support/cli-bench.ts';
 
 /** Today's command line, on the table of `useCli` and with a custody key from the samples. */

@@ -1,7 +1,7 @@
 import { PutItemCommand, type AttributeValue, type DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { tagDisk } from '../../runtime/tag.ts';
+import { tagDisk } from '../../adapters/os/tag.ts';
 import type { Release } from './tree.ts';
 
 /** What a release left behind, as `make.ts` took it. */
@@ -18,7 +18,7 @@ export const restoreItems = async (client: DynamoDBClient, release: Release): Pr
   }
 };
 
-/** The text of each file of a guard's state folder. Null is a tag (runtime/tag.ts). */
+/** The text of each file of a guard's state folder. Null is a tag (adapters/os/tag.ts). */
 export type StoredFolder = Readonly<Record<string, string | null>>;
 
 /** A tag's name ends in the time at which it was made: with the stored one it would be a copy. */

@@ -1,5 +1,5 @@
 import { stringify } from 'yaml';
-import { LeaseStore } from '../../aws/lease.ts';
+import { LeaseStore } from '../../adapters/aws/lease.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import type { Watermark } from '../../core/safety/watermark.ts';

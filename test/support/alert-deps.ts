@@ -1,6 +1,6 @@
-import type { AlertTest } from '../../aws/alert-test.ts';
-import type { Deps } from '../../functions/frame/deps.ts';
-import { publicHosts, type Hosts, type RelaySettings } from '../../relay/index.ts';
+import type { AlertTest } from '../../adapters/aws/alert-test.ts';
+import type { Deps } from '../../functions/middleware/deps.ts';
+import { publicHosts, type Hosts, type RelaySettings } from '../../adapters/alerts/index.ts';
 
 /** The part of the world of handlers that alerts and their tests take. */
 

@@ -1,8 +1,8 @@
 import { expect } from 'vitest';
 import type { ApprovalRecord } from '../../core/safety/approval.ts';
 import { announce as contract } from '../../functions/contract.ts';
-import { handlerOf } from '../../functions/frame/handler.ts';
-import { announce } from '../../functions/people/announce.ts';
+import { handlerOf } from '../../functions/middleware/handler.ts';
+import { announce } from '../../functions/operators/announce.ts';
 import { recordOf, run } from './core.ts';
 import { makersOf, World } from './deps.ts';
 import { blocks as asSlackTakesThem } from './slack.ts';

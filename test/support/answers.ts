@@ -1,6 +1,6 @@
-import { answerReply, answerRequest, type Answers } from '../../core/people/answer.ts';
-import type { Deps } from '../../functions/frame/deps.ts';
-import { giveAnswer } from '../../functions/people/give-answer.ts';
+import { answerReply, answerRequest, type Answers } from '../../core/approvals/answer.ts';
+import type { Deps } from '../../functions/middleware/deps.ts';
+import { giveAnswer } from '../../functions/operators/give-answer.ts';
 
 /** The endpoint in this process: what the Answer function does, for whoever `whoAmI` says. */
 type Needs = Pick<

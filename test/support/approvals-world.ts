@@ -1,6 +1,6 @@
-import type { Approvals } from '../../aws/approvals.ts';
+import type { Approvals } from '../../adapters/aws/approvals.ts';
 import { BatonError } from '../../core/errors.ts';
-import { decide } from '../../core/people/count-answer.ts';
+import { decide } from '../../core/approvals/count-answer.ts';
 import type { ApprovalRecord } from '../../core/safety/approval.ts';
 import type { Compared } from '../../core/watch/still-signing.ts';
 
@@ -30,7 +30,7 @@ export const approvalsIn = (
       if (!records.has(record.id)) records.set(record.id, record);
       return records.get(record.id)?.state === 'pending';
     },
-    // Races for the pointer are run in the simulator: test/sim/on-call.slow.test.ts.
+    // Races for the pointer are run in the simulator: test/safety/sim/on-call.slow.test.ts.
     point: async () => true,
     close: async (record) => {
       if (records.get(record.id)?.version !== record.version) return false;

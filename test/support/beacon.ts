@@ -8,7 +8,7 @@ import { chainRoot } from './ethereum.ts';
  * validator n in slot n of 8; two committees a slot, it is third in the second one.
  */
 
-/** test/chain/ethereum/stand-ins.test.ts holds it to a recording of this client. */
+/** test/system/ethereum/stand-ins.test.ts holds it to a recording of this client. */
 export const beaconStandsFor = 'Prysm v7.1.2';
 
 export interface BeaconWorld {

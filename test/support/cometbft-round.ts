@@ -1,6 +1,6 @@
 /**
  * The round in progress as a CometBFT node writes it: `/consensus_state`, four validators with 10
- * each. test/chains/cometbft-recorded.test.ts holds it to the real node's shape.
+ * each. test/system/chains/cometbft-recorded.test.ts holds it to the real node's shape.
  */
 
 export const standsFor = { client: 'CometBFT', version: 'v0.38.26' } as const;

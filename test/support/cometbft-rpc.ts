@@ -1,6 +1,6 @@
 /**
  * Results of a CometBFT node's RPC, cut to what Baton reads.
- * test/chains/cometbft-recorded.test.ts holds them to the real node's shapes.
+ * test/system/chains/cometbft-recorded.test.ts holds them to the real node's shapes.
  */
 
 export const standsFor = { client: 'CometBFT', version: 'v0.38.26' } as const;

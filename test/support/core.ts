@@ -7,7 +7,7 @@ import type { Lease } from '../../core/safety/lease.ts';
 import type { PeerQuestion } from '../../core/safety/peer-promises.ts';
 import type { PlacedReport } from '../../core/safety/table-identity.ts';
 import { durationMs } from '../../core/safety/time.ts';
-import { privateKeyOf, rawPublicKeyOf } from '../../runtime/ed25519.ts';
+import { privateKeyOf, rawPublicKeyOf } from '../../adapters/os/ed25519.ts';
 
 /**
  * Values that tests begin from. Each function gives a fresh one. Names are branded, not parsed: a

@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
-import { Approvals } from '../../aws/approvals.ts';
-import type { FullEvent } from '../../aws/workflow.ts';
+import { Approvals } from '../../adapters/aws/approvals.ts';
+import type { FullEvent } from '../../adapters/aws/workflow.ts';
 import { checkBundle, type BundleRecord } from '../../cli/bundle/format.ts';
 import { hashOf } from '../../core/canonical.ts';
 import { putQuestion } from './approvals-world.ts';

@@ -1,4 +1,4 @@
-import type { Journal } from '../../aws/journal.ts';
+import type { Journal } from '../../adapters/aws/journal.ts';
 import { type Attempt, withAttempt } from '../../core/failover/attempts.ts';
 import type { SurveyNote } from '../../core/fleet/survey-notes.ts';
 import { nameOfReport, type ReportName } from '../../core/watch/holder-word.ts';

@@ -7,7 +7,7 @@ import {
 } from '../../chains/ethereum/keymanager-api.ts';
 import { sealKeystore } from '../../chains/ethereum/keystore.ts';
 import { loadBls } from '../../chains/ethereum/signer/bls.ts';
-import { jsonIn } from '../../runtime/reply.ts';
+import { jsonIn } from '../../adapters/os/reply.ts';
 
 /** The same requests for a real client and for its stand-in, about a key that no chain knows. */
 

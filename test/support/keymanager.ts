@@ -17,7 +17,7 @@ import { chainRoot } from './ethereum.ts';
  * is `imported`.
  */
 
-/** test/chain/ethereum/stand-ins.test.ts holds it to a recording of this client. */
+/** test/system/ethereum/stand-ins.test.ts holds it to a recording of this client. */
 export const keymanagerStandsFor = 'Prysm v7.1.2';
 
 export const token = 'api-token-0x12';

@@ -1,5 +1,5 @@
-import type { Item } from '../../aws/batch.ts';
-import { keyOf, toItem } from '../../aws/items.ts';
+import type { Item } from '../../adapters/aws/batch.ts';
+import { keyOf, toItem } from '../../adapters/aws/items.ts';
 import { hashOf } from '../../core/canonical.ts';
 import { sheetOf } from '../../core/fleet/survey-notes.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';

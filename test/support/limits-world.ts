@@ -1,6 +1,6 @@
 import type { DynamoDBClient } from '@aws-sdk/client-dynamodb';
-import { Limits } from '../../aws/hourly-limit.ts';
-import { Table } from '../sim/table.ts';
+import { Limits } from '../../adapters/aws/hourly-limit.ts';
+import { Table } from '../safety/sim/table.ts';
 
 /** The count of failovers as the table keeps it: the real adapter over a table in this process. */
 

@@ -14,7 +14,7 @@ export const lookWell = (): StackLook => ({
   stack: 'baton',
   document: async (name) =>
     parse(
-      readFileSync(join(root, 'documents', `${name.replace('baton-', '')}.yaml`), 'utf8'),
+      readFileSync(join(root, 'infra', 'documents', `${name.replace('baton-', '')}.yaml`), 'utf8'),
     ) as unknown,
   at: () => undefined,
   concurrency: async () => 1_000,

@@ -1,4 +1,4 @@
-import type { Measure } from '../../functions/frame/metrics.ts';
+import type { Measure } from '../../functions/middleware/metrics.ts';
 
 /** Figures go nowhere. */
 export const unmeasured: Measure = {

@@ -1,6 +1,6 @@
 import type { KMSClient } from '@aws-sdk/client-kms';
 import type { PutParameterRequest, SSMClient } from '@aws-sdk/client-ssm';
-import { StackSecrets } from '../../aws/secrets.ts';
+import { StackSecrets } from '../../adapters/aws/secrets.ts';
 
 const refusal = (name: string): Error => Object.assign(new Error(name), { name });
 export const stackKey = 'alias/baton-secrets';

@@ -1,6 +1,6 @@
 import type { IncomingHttpHeaders, IncomingMessage, ServerResponse } from 'node:http';
 import type { WebhookPower } from '../../core/config/power.ts';
-import { signatureOf } from '../../relay/webhook.ts';
+import { signatureOf } from '../../adapters/alerts/webhook.ts';
 import { selfSigned } from './certificate.ts';
 import { TlsServer } from './tls-server.ts';
 

@@ -7,7 +7,7 @@ import type { BlockId, Proposal, Vote } from '../../chains/cometbft/privval/read
 import { Signer } from '../../chains/cometbft/privval/signer.ts';
 import { StateFile } from '../../chains/watermark-file.ts';
 import { timing } from '../../core/safety/timing.ts';
-import { privateKeyOf, rawPublicKeyOf } from '../../runtime/ed25519.ts';
+import { privateKeyOf, rawPublicKeyOf } from '../../adapters/os/ed25519.ts';
 
 /** Duties and a signer that tests of privval begin from. */
 

@@ -1,5 +1,5 @@
 import type { ChildProcess } from 'node:child_process';
-import { endKept } from '../../local/kept-process.ts';
+import { endKept } from './kept-process.ts';
 
 /** What systemd is to a client on a node, of a process on this machine. */
 export const unitOf = (start: () => ChildProcess, stopSignal: 'KILL' | 'TERM') => {

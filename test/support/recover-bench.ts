@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { expect } from 'vitest';
-import { LeaseStore } from '../../aws/lease.ts';
+import { LeaseStore } from '../../adapters/aws/lease.ts';
 import type { Prospect } from '../../cli/doctor/proof-outlook.ts';
 import { baton, client, dir, enrolled, hub, records, set, started, told } from './cli-bench.ts';
 import { amber, birch, reportOf } from './core.ts';

@@ -2,12 +2,12 @@ import { createHmac, timingSafeEqual } from 'node:crypto';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import { z } from 'zod';
 import { bytesOf, closeServer, listen } from '../../local/loopback.ts';
-import type { Hosts, RelaySettings } from '../../relay/index.ts';
+import type { Hosts, RelaySettings } from '../../adapters/alerts/index.ts';
 
 /**
  * PagerDuty, Opsgenie, Telegram and a receiver of webhooks, as far as Baton meets them: requests
  * held to what they document, their answers and their errors. Written from the documentation, not
- * from relay/.
+ * from adapters/alerts.
  */
 
 export const routingKey = 'R0UT1NGKEY00000000000000000SECRE';

@@ -1,6 +1,6 @@
-import type { CommandResult } from '../../aws/ssm-command.ts';
+import type { CommandResult } from '../../adapters/aws/ssm-command.ts';
 import type { FenceTestRecord, PowerTest } from '../../core/fleet/fence-test.ts';
-import type { Deps } from '../../functions/frame/deps.ts';
+import type { Deps } from '../../functions/middleware/deps.ts';
 
 /** No machine behind a controller or a webhook: whoever asks is told so. */
 export const noRemotePower = (): Deps['remotePower'] => {

@@ -1,6 +1,6 @@
-import { carryOut, type RequestNeeds } from '../../aws/carry-out.ts';
+import { carryOut, type RequestNeeds } from '../../adapters/aws/carry-out.ts';
 import { personRequest, type Requests } from '../../core/failover/request.ts';
-import { randomHex } from '../../runtime/clock.ts';
+import { randomHex } from '../../adapters/os/clock.ts';
 
 /** The endpoint's function, without the network in between. */
 export const requestsOf = (

@@ -1,4 +1,4 @@
-import type { Ordered, Sightings } from '../../power/switch.ts';
+import type { Ordered, Sightings } from '../../adapters/power/switch.ts';
 
 /** What every process of a test has seen together. */
 export class SeenOn implements Sightings {

@@ -3,7 +3,7 @@ import { epochMs, steadyMs, type Clock } from '../../core/safety/time.ts';
 import { closeServer, listen } from '../../local/loopback.ts';
 import { people, team } from '../../local/slack/people.ts';
 import { startSlack, type SlackServer } from '../../local/slack/server.ts';
-import { systemClock } from '../../runtime/clock.ts';
+import { systemClock } from '../../adapters/os/clock.ts';
 
 /** A workspace whose time the test moves, and an app that answers what the test says. */
 

@@ -1,8 +1,8 @@
-import type { SlackSettings } from '../../aws/slack-settings.ts';
-import type { Thread } from '../../aws/slack-threads.ts';
+import type { SlackSettings } from '../../adapters/aws/slack-settings.ts';
+import type { Thread } from '../../adapters/aws/slack-threads.ts';
 import type { SlackMessageAt } from '../../core/config/slack-names.ts';
 import type { SlackMessage } from '../../core/slack/message.ts';
-import type { Deps } from '../../functions/frame/deps.ts';
+import type { Deps } from '../../functions/middleware/deps.ts';
 
 const empty: Thread = { messages: [], said: [] };
 

@@ -5,7 +5,7 @@ import { people, team } from '../../local/slack/people.ts';
 import { startSlack, type SlackServer } from '../../local/slack/server.ts';
 import { signatureOf } from '../../local/slack/signature.ts';
 import type { Workspace } from '../../local/slack/workspace.ts';
-import { systemClock } from '../../runtime/clock.ts';
+import { systemClock } from '../../adapters/os/clock.ts';
 
 /**
  * Slack, as tests of Baton meet it: the workspace of the local cloud, and presses as it sends them,

@@ -1,4 +1,4 @@
-import type { SnsMessage } from '../../relay/alert.ts';
+import type { SnsMessage } from '../../adapters/alerts/alert.ts';
 
 /** Messages of the topic as SNS gives them to a function. */
 

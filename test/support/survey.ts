@@ -1,5 +1,5 @@
 import { validatorId } from '../../core/safety/ids.ts';
-import type { Deps } from '../../functions/frame/deps.ts';
+import type { Deps } from '../../functions/middleware/deps.ts';
 import { survey } from '../../functions/watch/survey.ts';
 import { configOf, leaseOf, robin } from './core.ts';
 import { never, World } from './deps.ts';

@@ -1,6 +1,6 @@
-import { until } from '../../../local/drill/until.ts';
-import { nodeAddress } from '../../../test/rig/net.ts';
-import type { RigNode } from '../../../test/rig/node.ts';
+import { until } from '../../../cli/drill/until.ts';
+import { nodeAddress } from '../../../test/system/rig/net.ts';
+import type { RigNode } from '../../../test/system/rig/node.ts';
 import type { Running, Tool } from '../tool.ts';
 import { pidPath, signerArgv, untilSigns, type Bench } from '../world.ts';
 

@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
 import { describe, expect, test } from 'vitest';
-import { systemClock } from '../../../runtime/clock.ts';
+import { systemClock } from '../../../adapters/os/clock.ts';
 import { publicKey, dir, signerOf, useFolder } from '../../../test/support/privval.ts';
 import { NodeHealth } from '../node-health.ts';
 import { Connection } from './connection.ts';

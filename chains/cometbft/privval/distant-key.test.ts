@@ -10,7 +10,7 @@ import {
   type ClaimOutcome,
   type DutyClaim,
 } from '../../../core/safety/arbiter.ts';
-import { privateKeyOf, publicKeyOf } from '../../../runtime/ed25519.ts';
+import { privateKeyOf, publicKeyOf } from '../../../adapters/os/ed25519.ts';
 import { amber, attempt, v } from '../../../test/support/core.ts';
 import { block, dir, publicKey, seed, useFolder, vote } from '../../../test/support/privval.ts';
 import { StateFile } from '../../watermark-file.ts';

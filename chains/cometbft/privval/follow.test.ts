@@ -12,7 +12,7 @@ import {
   type DutyClaim,
 } from '../../../core/safety/arbiter.ts';
 import type { NodeId } from '../../../core/safety/ids.ts';
-import { rawPublicKeyOf } from '../../../runtime/ed25519.ts';
+import { rawPublicKeyOf } from '../../../adapters/os/ed25519.ts';
 import { amber, attempt, birch, v } from '../../../test/support/core.ts';
 import type { MemberKey } from '../../member-driver.ts';
 import { StateFile } from '../../watermark-file.ts';

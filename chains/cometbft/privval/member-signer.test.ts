@@ -13,7 +13,7 @@ import {
   type Unknown,
 } from '../../../core/safety/arbiter.ts';
 import type { NodeId } from '../../../core/safety/ids.ts';
-import { privateKeyOf, publicKeyOf } from '../../../runtime/ed25519.ts';
+import { privateKeyOf, publicKeyOf } from '../../../adapters/os/ed25519.ts';
 import { amber, attempt, birch, v } from '../../../test/support/core.ts';
 import {
   block,

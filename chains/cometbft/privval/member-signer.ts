@@ -16,7 +16,7 @@ import {
   type LastDuty,
   type Watermark,
 } from '../../../core/safety/watermark.ts';
-import { privateKeyOf, publicKeyOf } from '../../../runtime/ed25519.ts';
+import { privateKeyOf, publicKeyOf } from '../../../adapters/os/ed25519.ts';
 import type { ArbiterMemory } from '../../arbiter-memory.ts';
 import { ArbiterAsk, type LookOnce } from '../../ask-arbiter.ts';
 import type { MemberKey } from '../../member-driver.ts';

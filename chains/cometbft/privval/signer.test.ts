@@ -3,7 +3,7 @@ import { verify } from 'node:crypto';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { publicKeyOf } from '../../../runtime/ed25519.ts';
+import { publicKeyOf } from '../../../adapters/os/ed25519.ts';
 import {
   hex,
   nil,

@@ -6,7 +6,7 @@ import {
   type LastDuty,
   type Watermark,
 } from '../../../core/safety/watermark.ts';
-import { privateKeyOf } from '../../../runtime/ed25519.ts';
+import { privateKeyOf } from '../../../adapters/os/ed25519.ts';
 import type { StateFile, SignState } from '../../watermark-file.ts';
 import { isSane, markOf } from './duty.ts';
 import type { Proposal, Vote } from './read.ts';

@@ -1,6 +1,6 @@
 import type { Socket } from 'node:net';
 import { elapsedMs, type Clock, type SteadyMs } from '../../../core/safety/time.ts';
-import { ownerOf } from '../../../runtime/socket-owner.ts';
+import { ownerOf } from '../../../adapters/os/socket-owner.ts';
 import type { DriverOptions } from '../../driver.ts';
 
 /** Each lookup of a container starts several programs. */

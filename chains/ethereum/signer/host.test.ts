@@ -3,8 +3,8 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { freePort } from '../../../local/loopback.ts';
-import { systemClock } from '../../../runtime/clock.ts';
-import { ownersIn } from '../../../runtime/socket-owner.ts';
+import { systemClock } from '../../../adapters/os/clock.ts';
+import { ownersIn } from '../../../adapters/os/socket-owner.ts';
 import { beaconWorld, serveBeacon } from '../../../test/support/beacon.ts';
 import { amber, v } from '../../../test/support/core.ts';
 import {

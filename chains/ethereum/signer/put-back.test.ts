@@ -1,7 +1,7 @@
 import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { systemClock } from '../../../runtime/clock.ts';
+import { systemClock } from '../../../adapters/os/clock.ts';
 import {
   blockOf,
   chainRoot,

@@ -11,8 +11,8 @@ import {
 import { dirname } from 'node:path';
 import * as z from 'zod';
 import { BatonError } from '../../../core/errors.ts';
-import { syncFolder } from '../../../runtime/durable.ts';
-import { Tag, tagDisk, type TagDisk } from '../../../runtime/tag.ts';
+import { syncFolder } from '../../../adapters/os/durable.ts';
+import { Tag, tagDisk, type TagDisk } from '../../../adapters/os/tag.ts';
 import { historyOf, merge, noHistory, raise, type KeyHistory } from '../eip3076.ts';
 import type { EthereumMark } from '../mark.ts';
 

@@ -1,0 +1,63 @@
+import { BatonError } from '../../core/errors.ts';
+import { frozenBy, isStop, whileFrozen } from '../../core/failover/breaker.ts';
+import type { PersonRequest, RequestReply } from '../../core/failover/request.ts';
+import { personOf } from '../../core/safety/approval.ts';
+import type { Records } from './records.ts';
+import { sendTest, type SendTestNeeds } from './send-alert-test.ts';
+import type { Workflow } from './workflow.ts';
+
+export interface RequestNeeds extends SendTestNeeds {
+  readonly workflow: Pick<Workflow, 'start'>;
+  readonly records: Pick<Records, 'readBreaker'>;
+}
+
+const tellStop = async (
+  by: string,
+  { records, notify }: RequestNeeds,
+  signal?: AbortSignal,
+): Promise<void> => {
+  const stop = frozenBy(await records.readBreaker(signal))?.open.find(
+    (one) => isStop(one) && one.by === by,
+  );
+  if (!stop) {
+    throw new BatonError('BreakerChanged', `${by} has not stopped failovers`, {
+      fix: 'baton breaker',
+    });
+  }
+  const message = `${personOf(by)} stopped all failovers. ${whileFrozen}\nReason: ${stop.what}\nNext: baton breaker`;
+  if (
+    await notify.send(
+      { kind: 'trouble', subject: 'Baton: a person stopped all failovers', message },
+      signal,
+    )
+  ) {
+    return;
+  }
+  throw new BatonError('AlertFailed', 'the topic did not take the message', {
+    fix: 'Tell those who are on call.',
+  });
+};
+
+/** Does what a requester asks for. @param by the ARN that AWS found behind the signature. */
+export const carryOut = async (
+  by: string,
+  request: PersonRequest,
+  deps: RequestNeeds,
+  signal?: AbortSignal,
+): Promise<RequestReply> => {
+  switch (request.want) {
+    case 'move': {
+      const { execution, move, reason } = request;
+      await deps.workflow.start(
+        { name: execution, input: { ...move, cause: { kind: 'operator', by, reason } } },
+        signal,
+      );
+      return { by };
+    }
+    case 'alert-test':
+      return { by, test: (await sendTest(by, deps, signal)).id };
+    case 'tell-stop':
+      await tellStop(by, deps, signal);
+      return { by };
+  }
+};

@@ -1,0 +1,125 @@
+import * as z from 'zod';
+import { BatonError } from '../../core/errors.ts';
+import { attempt, type Attempt, withAttempt } from '../../core/failover/attempts.ts';
+import { sheetOf, surveyNote, type SurveyNote } from '../../core/fleet/survey-notes.ts';
+import type { ValidatorId } from '../../core/safety/ids.ts';
+import { nameOfReport, reportName, type ReportName } from '../../core/watch/holder-word.ts';
+import { outage, type Outage } from '../../core/watch/outage.ts';
+import { absent, fromItem, keyOf, putItem, readItem, readParsed, type Table } from './items.ts';
+
+const attempts = z.object({ version: z.number(), attempts: z.array(attempt) });
+const sheet = z.object({ notes: z.array(surveyNote.extend({ validator: z.string() })) });
+const maxTries = 8;
+
+/** The next write replaces an item that a hand has broken. */
+const unlessBroken = (error: unknown): undefined => {
+  if (error instanceof BatonError && error.code === 'LeaseInvalid') return undefined;
+  throw error;
+};
+
+/**
+ * Notes on which no release rests. For people: attempts, outages and the survey's notes. For speed:
+ * the guards' bell, and which holder is silent.
+ */
+export class Journal {
+  readonly #table: Table;
+
+  constructor(table: Table) {
+    this.#table = table;
+  }
+
+  /** Newest first. */
+  async readAttempts(validator: ValidatorId, signal?: AbortSignal): Promise<Attempt[]> {
+    return (
+      (await readParsed(this.#table, keyOf.attempts(validator), attempts, signal))?.attempts ?? []
+    );
+  }
+
+  async noteAttempt(validator: ValidatorId, one: Attempt, signal?: AbortSignal): Promise<void> {
+    const pk = keyOf.attempts(validator);
+    for (let tries = 0; tries < maxTries; tries += 1) {
+      const found = await readParsed(this.#table, pk, attempts, signal);
+      const next = {
+        ...found,
+        version: (found?.version ?? 0) + 1,
+        attempts: withAttempt(found?.attempts ?? [], one),
+      };
+      const unchanged = found
+        ? { text: '#version = :seen', values: { ':seen': found.version } }
+        : absent;
+      if ((await putItem(this.#table, pk, next, unchanged, signal)).outcome === 'done') return;
+    }
+    throw new BatonError('LeaseUnreachable', `${maxTries} other writes to ${pk} came in between`, {
+      fix: 'Run it again.',
+    });
+  }
+
+  readOutage(
+    validator: ValidatorId,
+    vantage: string,
+    signal?: AbortSignal,
+  ): Promise<Outage | undefined> {
+    return readParsed(this.#table, keyOf.outage(validator, vantage), outage, signal).catch(
+      unlessBroken,
+    );
+  }
+
+  async writeOutage(
+    validator: ValidatorId,
+    vantage: string,
+    record: Outage,
+    signal?: AbortSignal,
+  ): Promise<void> {
+    await putItem(this.#table, keyOf.outage(validator, vantage), record, null, signal);
+  }
+
+  async ring(report: ReportName, signal?: AbortSignal): Promise<void> {
+    await putItem(this.#table, keyOf.bell(), nameOfReport(report), null, signal);
+  }
+
+  /** Who rang last. */
+  async readBell(signal?: AbortSignal): Promise<ReportName | undefined> {
+    const item = await readItem(this.#table, keyOf.bell(), signal, { eventual: true });
+    return item && fromItem(item, reportName, keyOf.bell());
+  }
+
+  /** This report stood still although its guard was called. */
+  async noteSilence(report: ReportName, vantage: string, signal?: AbortSignal): Promise<void> {
+    const pk = keyOf.silence(report.validator, vantage);
+    await putItem(this.#table, pk, nameOfReport(report), null, signal);
+  }
+
+  readSilence(
+    validator: ValidatorId,
+    vantage: string,
+    signal?: AbortSignal,
+  ): Promise<ReportName | undefined> {
+    return readParsed(this.#table, keyOf.silence(validator, vantage), reportName, signal);
+  }
+
+  /** By validator; it may hold others than those asked for. */
+  async readSurvey(
+    validators: readonly ValidatorId[],
+    signal?: AbortSignal,
+  ): Promise<Map<string, SurveyNote>> {
+    const sheets = await Promise.all(
+      [...new Set(validators.map(sheetOf))].map((name) =>
+        readParsed(this.#table, keyOf.survey(name), sheet, signal).catch(unlessBroken),
+      ),
+    );
+    return new Map(
+      sheets.flatMap((one) => one?.notes ?? []).map(({ validator, ...note }) => [validator, note]),
+    );
+  }
+
+  /** @param all the notes of the whole fleet. */
+  async writeSurvey(all: ReadonlyMap<string, SurveyNote>, signal?: AbortSignal): Promise<void> {
+    const named = [...all].map(([validator, note]) => ({ validator, ...note }));
+    const sheets = Map.groupBy(named, ({ validator }) => sheetOf(validator));
+    await Promise.all(
+      [...sheets].map(([name, notes]) =>
+        putItem(this.#table, keyOf.survey(name), { notes }, null, signal),
+      ),
+    );
+  }
+}

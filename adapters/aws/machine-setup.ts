@@ -1,0 +1,182 @@
+import {
+  AssociateIamInstanceProfileCommand,
+  CreateTagsCommand,
+  DeleteTagsCommand,
+  DescribeIamInstanceProfileAssociationsCommand,
+  DescribeInstancesCommand,
+  DisassociateIamInstanceProfileCommand,
+  type EC2Client,
+} from '@aws-sdk/client-ec2';
+import {
+  AttachRolePolicyCommand,
+  GetInstanceProfileCommand,
+  type IAMClient,
+} from '@aws-sdk/client-iam';
+import {
+  AddTagsToResourceCommand,
+  CreateActivationCommand,
+  DeleteActivationCommand,
+  DeregisterManagedInstanceCommand,
+  DescribeInstanceInformationCommand,
+  type InstanceInformation,
+  ListTagsForResourceCommand,
+  paginateDescribeActivations,
+  RemoveTagsFromResourceCommand,
+  type SSMClient,
+} from '@aws-sdk/client-ssm';
+import { type NodeId, nodeId } from '../../core/safety/ids.ts';
+
+export interface FoundMachine {
+  /** The role of its instance profile or hybrid activation. */
+  readonly role: string | undefined;
+  /** Its tag `baton`: the stack that may fence it. */
+  readonly stack: string | undefined;
+}
+
+export interface HybridActivation {
+  readonly id: string;
+  readonly code: string;
+}
+
+interface SetupClients {
+  readonly ec2: EC2Client;
+  readonly ssm: SSMClient;
+  readonly iam: IAMClient;
+}
+
+const tagKey = 'baton';
+const isHybrid = (node: NodeId): boolean => node.startsWith('mi-');
+const managed = (node: NodeId) => ({ ResourceType: 'ManagedInstance', ResourceId: node }) as const;
+const withoutPath = (name: string | undefined): string | undefined => name?.split('/').at(-1);
+
+/** What an administrator does to the machines of one site, on EC2 and elsewhere alike. */
+export class MachineSetup {
+  readonly #clients: SetupClients;
+
+  constructor(clients: SetupClients) {
+    this.#clients = clients;
+  }
+
+  async #agentBy(Key: string, value: string): Promise<InstanceInformation | undefined> {
+    const answer = await this.#clients.ssm.send(
+      new DescribeInstanceInformationCommand({ Filters: [{ Key, Values: [value] }] }),
+    );
+    return answer.InstanceInformationList?.[0];
+  }
+
+  /** The version of its SSM agent, while that is online. */
+  async agentVersion(node: NodeId): Promise<string | undefined> {
+    const agent = await this.#agentBy('InstanceIds', node);
+    return agent?.PingStatus === 'Online' ? agent.AgentVersion : undefined;
+  }
+
+  /** Undefined when this site has no such machine. */
+  async find(node: NodeId): Promise<FoundMachine | undefined> {
+    const { ec2, ssm, iam } = this.#clients;
+    if (isHybrid(node)) {
+      const agent = await this.#agentBy('InstanceIds', node);
+      if (!agent) return undefined;
+      const { TagList } = await ssm.send(new ListTagsForResourceCommand(managed(node)));
+      return {
+        role: withoutPath(agent.IamRole),
+        stack: TagList?.find(({ Key }) => Key === tagKey)?.Value,
+      };
+    }
+    const answer = await ec2
+      .send(new DescribeInstancesCommand({ InstanceIds: [node] }))
+      .catch((error: Error) => {
+        if (!error.name.startsWith('InvalidInstanceID')) throw error;
+      });
+    const instance = answer?.Reservations?.[0]?.Instances?.[0];
+    if (!instance || instance.State?.Name === 'terminated') return undefined;
+    const InstanceProfileName = withoutPath(instance.IamInstanceProfile?.Arn);
+    const profile =
+      InstanceProfileName === undefined
+        ? undefined
+        : await iam.send(new GetInstanceProfileCommand({ InstanceProfileName }));
+    return {
+      role: profile?.InstanceProfile?.Roles?.[0]?.RoleName,
+      stack: instance.Tags?.find(({ Key }) => Key === tagKey)?.Value,
+    };
+  }
+
+  async giveProfile(node: NodeId, name: string): Promise<void> {
+    await this.#clients.ec2.send(
+      new AssociateIamInstanceProfileCommand({
+        InstanceId: node,
+        IamInstanceProfile: { Name: name },
+      }),
+    );
+  }
+
+  async attachPolicy(RoleName: string, PolicyArn: string): Promise<void> {
+    await this.#clients.iam.send(new AttachRolePolicyCommand({ RoleName, PolicyArn }));
+  }
+
+  /** Takes away its instance profile, or its registration. */
+  async takeRole(node: NodeId): Promise<void> {
+    const { ec2, ssm } = this.#clients;
+    if (isHybrid(node)) {
+      await ssm.send(new DeregisterManagedInstanceCommand({ InstanceId: node }));
+      return;
+    }
+    const Filters = [
+      { Name: 'instance-id', Values: [node] },
+      { Name: 'state', Values: ['associated'] },
+    ];
+    const { IamInstanceProfileAssociations: found = [] } = await ec2.send(
+      new DescribeIamInstanceProfileAssociationsCommand({ Filters }),
+    );
+    for (const { AssociationId } of found) {
+      await ec2.send(new DisassociateIamInstanceProfileCommand({ AssociationId }));
+    }
+  }
+
+  async tag(node: NodeId, stack: string): Promise<void> {
+    const { ec2, ssm } = this.#clients;
+    const Tags = [{ Key: tagKey, Value: stack }];
+    if (isHybrid(node)) await ssm.send(new AddTagsToResourceCommand({ ...managed(node), Tags }));
+    else await ec2.send(new CreateTagsCommand({ Resources: [node], Tags }));
+  }
+
+  async untag(node: NodeId): Promise<void> {
+    const { ec2, ssm } = this.#clients;
+    if (isHybrid(node)) {
+      await ssm.send(new RemoveTagsFromResourceCommand({ ...managed(node), TagKeys: [tagKey] }));
+    } else {
+      await ec2.send(new DeleteTagsCommand({ Resources: [node], Tags: [{ Key: tagKey }] }));
+    }
+  }
+
+  /**
+   * The machine that has registered under this name; else a new activation, which replaces the
+   * unused ones. SSM shows a code only once.
+   */
+  async register(name: string, role: string): Promise<NodeId | HybridActivation> {
+    const { ssm } = this.#clients;
+    const earlier: string[] = [];
+    for await (const page of paginateDescribeActivations(
+      { client: ssm },
+      { Filters: [{ FilterKey: 'DefaultInstanceName', FilterValues: [name] }] },
+    )) {
+      earlier.push(
+        ...(page.ActivationList ?? [])
+          .filter((one) => one.DefaultInstanceName === name)
+          .flatMap((one) => one.ActivationId ?? []),
+      );
+    }
+    for (const ActivationId of earlier) {
+      const agent = await this.#agentBy('ActivationIds', ActivationId);
+      if (agent) return nodeId.parse(agent.InstanceId);
+      await ssm.send(new DeleteActivationCommand({ ActivationId }));
+    }
+    const { ActivationId: id = '', ActivationCode: code = '' } = await ssm.send(
+      new CreateActivationCommand({
+        DefaultInstanceName: name,
+        IamRole: role,
+        RegistrationLimit: 1,
+      }),
+    );
+    return { id, code };
+  }
+}

@@ -1,0 +1,232 @@
+import { DynamoDBClient, PutItemCommand } from '@aws-sdk/client-dynamodb';
+import { unmarshall } from '@aws-sdk/util-dynamodb';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { release } from '../../core/safety/lease.ts';
+import type { NodeReport } from '../../core/safety/report.ts';
+import { localCredentials, startDynamo, type LocalDynamo } from '../../local/dynamo.ts';
+import {
+  alex,
+  amber,
+  birch,
+  fencing,
+  recordOf,
+  reportOf,
+  run,
+  t,
+  v,
+} from '../../test/support/core.ts';
+import { Approvals } from './approvals.ts';
+import { keyOf, readItem, toItem, type Table } from './items.ts';
+import { LeaseStore } from './lease.ts';
+import { Records } from './records.ts';
+import { RelayLog } from './relay-log.ts';
+import { SlackThreads } from './slack-threads.ts';
+
+/** A table that a newer build has written into, too: what this one does not know stays as it is. */
+
+let dynamo: LocalDynamo;
+let table: Table;
+beforeAll(async () => {
+  dynamo = await startDynamo();
+  table = {
+    client: new DynamoDBClient({ ...localCredentials, endpoint: dynamo.endpoint }),
+    table: 'baton',
+  };
+});
+afterAll(async () => {
+  table.client.destroy();
+  await dynamo.close();
+});
+
+const newer = { colour: 'red', needs: [] };
+const put = async (pk: string, item: object): Promise<void> => {
+  await table.client.send(
+    new PutItemCommand({ TableName: 'baton', Item: toItem({ ...newer, ...item, pk }) }),
+  );
+};
+const stored = async (pk: string): Promise<Record<string, unknown>> =>
+  unmarshall((await readItem(table, pk)) ?? {});
+
+const writer = 'a'.repeat(32);
+const clear = { through: 1, by: alex, reason: 'Looked.', atMs: 1 };
+const suspicion = {
+  number: 1,
+  kind: 'slashed',
+  validator: v,
+  what: 'It was slashed.',
+  by: 'Watch',
+  atMs: 1,
+};
+const ended = { by: alex, reason: 'Looked.', atMs: 2 };
+const planned = {
+  execution: run('one'),
+  to: birch,
+  notBeforeMs: 1,
+  notAfterMs: 2,
+  by: alex,
+  reason: 'Kernel.',
+};
+
+describe('what a newer build wrote stays when this one', () => {
+  test.each<[string, string, object, (records: Records) => Promise<unknown>, object]>([
+    [
+      'leaves word in a report',
+      keyOf.node(v, amber),
+      reportOf({
+        writer,
+        sequence: 3,
+        relinquished: { term: t(1), watermark: null, size: 1 } as NodeReport['relinquished'],
+      }),
+      async (records) =>
+        records.markRival((await records.readReport(v, amber)) as NodeReport, 'b'.repeat(32)),
+      { rival: 'b'.repeat(32), relinquished: { term: 1, watermark: null, size: 1 } },
+    ],
+    [
+      'adds a validator',
+      keyOf.fleet(),
+      { validators: [v] },
+      (records) => records.writeFleet([v, 'hub-2' as typeof v]),
+      { validators: [v, 'hub-2'] },
+    ],
+    [
+      'notes a failover',
+      keyOf.history(v),
+      { failovers: [{ execution: 'one', atMs: 1, size: 1 }] },
+      (records) => records.addHistory(v, { execution: 'two', atMs: 2 }),
+      {
+        failovers: [
+          { execution: 'two', atMs: 2 },
+          { execution: 'one', atMs: 1, size: 1 },
+        ],
+      },
+    ],
+    [
+      'suspects',
+      keyOf.breaker('suspicions'),
+      { last: 1, found: [{ ...suspicion, size: 1 }] },
+      (records) =>
+        records.suspect({
+          kind: 'two-signers',
+          validator: v,
+          what: 'Two sign.',
+          by: 'Watch',
+          atMs: 2,
+        }),
+      {
+        last: 2,
+        found: [
+          { ...suspicion, size: 1 },
+          { number: 2, kind: 'two-signers', validator: v, what: 'Two sign.', by: 'Watch', atMs: 2 },
+        ],
+      },
+    ],
+    [
+      'clears the breaker',
+      keyOf.breaker('clearance'),
+      { through: 1, history: [{ ...clear, size: 1 }] },
+      async (records) =>
+        records.clearBreaker(await records.readBreaker(), { ...clear, through: 2 }),
+      {
+        through: 2,
+        history: [
+          { ...clear, size: 1 },
+          { ...clear, through: 2 },
+        ],
+      },
+    ],
+    [
+      'ends a quarantine',
+      keyOf.quarantine(v, amber),
+      { term: 2, kind: 'stopped', atMs: 1 },
+      async (records) => {
+        const found = await records.readQuarantine(v, amber);
+        return found && records.writeQuarantine(v, amber, { ...found, ended });
+      },
+      { ended },
+    ],
+    [
+      'calls a planned move off',
+      keyOf.planned(v),
+      planned,
+      async (records) => {
+        const found = await records.readPlanned(v);
+        return found && records.writePlanned(v, { ...found, cancelledBy: alex }, found.execution);
+      },
+      { cancelledBy: alex },
+    ],
+  ])('%s', async (_, pk, item, change, changed) => {
+    await put(pk, item);
+    await change(new Records(table));
+    expect(await stored(pk)).toEqual({ pk, ...newer, ...item, ...changed });
+  });
+
+  test('counts an answer', async () => {
+    const record = recordOf({
+      quorum: 3,
+      decisions: [{ by: `${alex}1`, answer: 'approve', atMs: 1, size: 1 } as never],
+    });
+    await put(keyOf.approval(record.id), record);
+    const given = { by: alex, answer: 'approve', atMs: 2 } as const;
+    await new Approvals(table).decide(record.id, given);
+    expect(await stored(keyOf.approval(record.id))).toMatchObject({
+      ...newer,
+      version: 2,
+      decisions: [...record.decisions, given],
+    });
+  });
+
+  test('notes what Slack shows, and who took a message', async () => {
+    await put(keyOf.slack('one'), { messages: [], said: [], version: 1, attempt: 'x' });
+    await new SlackThreads({ table, randomHex: (bytes) => 'c'.repeat(2 * bytes) }).claim(
+      'one',
+      'begun',
+    );
+    expect(await stored(keyOf.slack('one'))).toMatchObject({ ...newer, said: ['begun'] });
+    await put(keyOf.relay(), { version: 1, messages: [{ id: 'm', taken: ['a'], size: 1 }] });
+    await new RelayLog(table).note({ id: 'm' }, ['b']);
+    expect(await stored(keyOf.relay())).toMatchObject({
+      ...newer,
+      messages: [{ id: 'm', taken: ['a', 'b'], size: 1 }],
+    });
+  });
+});
+
+test('a new thing takes nothing over from the one before', async () => {
+  await put(keyOf.planned(v), planned);
+  const records = new Records(table);
+  await records.writePlanned(
+    v,
+    { ...(planned as never as Parameters<Records['writePlanned']>[1]), execution: run('two') },
+    run('one'),
+  );
+  expect(await stored(keyOf.planned(v))).not.toHaveProperty('colour');
+});
+
+test('a guard goes on under a lease with a field that it does not know, and no field of a report gets into the lease', async () => {
+  await put(keyOf.lease(v), fencing({ phase: 'FENCED' }));
+  const leases = new LeaseStore(table);
+  const before = await leases.read(v);
+  expect(JSON.parse(JSON.stringify(before))).toEqual(fencing({ phase: 'FENCED' }));
+  await put(
+    keyOf.node(v, amber),
+    reportOf({
+      relinquished: { term: t(2), watermark: { kind: 'slot', slot: 5, size: 1 } as never },
+    }),
+  );
+  const word = (await new Records(table).readReport(v, amber))?.relinquished;
+  const watermark = word?.watermark ?? undefined;
+  const claim = { validator: v, term: t(2), claim: run('one') };
+  await leases.mustWrite(
+    release(claim, {
+      candidate: birch,
+      attempt: 'one/Release' as never,
+      ...(watermark ? { watermark } : {}),
+    }),
+  );
+  expect(await stored(keyOf.lease(v))).toMatchObject({
+    ...newer,
+    phase: 'RELEASED',
+    watermark: { kind: 'slot', slot: 5 },
+  });
+  expect((await stored(keyOf.lease(v)))['watermark']).toEqual({ kind: 'slot', slot: 5 });
+});

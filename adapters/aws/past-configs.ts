@@ -1,0 +1,88 @@
+import * as z from 'zod';
+import { hashOf } from '../../core/canonical.ts';
+import { type ValidatorConfig, validatorConfig } from '../../core/config/config.ts';
+import type { ValidatorId } from '../../core/safety/ids.ts';
+import { fromItem, keyOf, putItem, readItem, readParsed, type Table } from './items.ts';
+
+const replaced = z.strictObject({
+  config: validatorConfig,
+  /** Hash of the configuration that replaced it. */ next: z.string(),
+});
+
+const retirement = z.strictObject({
+  config: validatorConfig,
+  by: z.string(),
+  atMs: z.number(),
+  /**
+   * Who has its key now: the ARN of another stack's custody key, or the id of another validator of
+   * this stack. Once this is set, the retirement cannot be undone.
+   */
+  carriedTo: z.string().optional(),
+});
+export type Retirement = z.infer<typeof retirement>;
+
+export const isExported = (retired: Retirement | undefined): boolean =>
+  retired?.carriedTo?.startsWith('arn:') === true;
+
+/**
+ * Configurations that no longer count: the one before the last change, and that of a retired
+ * validator.
+ */
+export class PastConfigs {
+  readonly #table: Table;
+
+  constructor(table: Table) {
+    this.#table = table;
+  }
+
+  /** Before `next` is written. */
+  async keep(config: ValidatorConfig, next: ValidatorConfig): Promise<void> {
+    await putItem(this.#table, keyOf.configBefore(config.id), { config, next: hashOf(next) }, null);
+  }
+
+  /** The configuration that the one with this hash replaced. */
+  async before(validator: ValidatorId, hash: string): Promise<ValidatorConfig | undefined> {
+    const found = await readParsed(this.#table, keyOf.configBefore(validator), replaced);
+    return found?.next === hash ? found.config : undefined;
+  }
+
+  async retirement(validator: ValidatorId): Promise<Retirement | undefined> {
+    const pk = keyOf.config(validator);
+    const item = await readItem(this.#table, pk);
+    return item?.['retired'] && fromItem(item, z.strictObject({ retired: retirement }), pk).retired;
+  }
+
+  /**
+   * It takes the place of the configuration, so no function of any build can act on the validator.
+   * Each write is false when another came in between.
+   */
+  retire(retired: Retirement, over: string): Promise<boolean> {
+    return this.#replace(retired.config, { retired }, '#hash = :over', { ':over': over });
+  }
+
+  markCarried(retired: Retirement, carriedTo: string): Promise<boolean> {
+    return this.#replaceRetired(retired, { retired: { ...retired, carriedTo } });
+  }
+
+  bringBack(retired: Retirement): Promise<boolean> {
+    return this.#replaceRetired(retired, { config: retired.config, hash: hashOf(retired.config) });
+  }
+
+  #replaceRetired({ config, atMs }: Retirement, item: Record<string, unknown>): Promise<boolean> {
+    const notCarried = ['#retired.#atMs = :atMs', 'attribute_not_exists(#retired.#carriedTo)'].join(
+      ' AND ',
+    );
+    return this.#replace(config, item, notCarried, { ':atMs': atMs });
+  }
+
+  async #replace(
+    { id }: ValidatorConfig,
+    item: Record<string, unknown>,
+    text: string,
+    values: Record<string, unknown>,
+  ): Promise<boolean> {
+    return (
+      (await putItem(this.#table, keyOf.config(id), item, { text, values })).outcome === 'done'
+    );
+  }
+}

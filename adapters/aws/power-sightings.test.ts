@@ -1,0 +1,47 @@
+import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
+import { expect, test } from 'vitest';
+import { amber, birch, t, v } from '../../test/support/core.ts';
+import { Refusal, someSignal, wired, type Answer } from '../../test/support/wire.ts';
+import { toItem } from './items.ts';
+import { PowerSightings } from './power-sightings.ts';
+
+const of = { validator: v, node: amber, term: t(2) };
+const pk = 'fence#hub-1#2#power';
+const sightingsWith = (answer: Answer) => {
+  const { sent, options } = wired(() => answer);
+  return {
+    sent,
+    sightings: new PowerSightings({ client: new DynamoDBClient(options), table: 'baton' }),
+  };
+};
+
+test('a machine that was seen on is noted beside the fence of its term', async () => {
+  const { sent, sightings } = sightingsWith({});
+  await sightings.note(of, someSignal());
+  expect(sent).toMatchObject([{ action: 'PutItem', input: { Item: toItem({ pk, node: amber }) } }]);
+});
+
+test('its chassis is noted by itself', async () => {
+  const { sent, sightings } = sightingsWith({});
+  await sightings.note({ ...of, part: 'chassis' }, someSignal());
+  expect(sent).toMatchObject([{ input: { Item: toItem({ pk: `${pk}#chassis`, node: amber }) } }]);
+});
+
+test('and is known by whoever looks, for exactly this node', async () => {
+  const { sent, sightings } = sightingsWith({ Item: toItem({ pk, node: amber }) });
+  expect([
+    await sightings.has(of, someSignal()),
+    await sightings.has({ ...of, node: birch }, someSignal()),
+  ]).toEqual([true, false]);
+  expect(sent[0]).toMatchObject({
+    action: 'GetItem',
+    input: { Key: { pk: { S: pk } }, ConsistentRead: true },
+  });
+  expect(await sightingsWith({}).sightings.has(of, someSignal())).toBe(false);
+});
+
+test('a table that gives no answer has seen nothing', async () => {
+  await expect(
+    sightingsWith(new Refusal('InternalServerError')).sightings.has(of, someSignal()),
+  ).rejects.toMatchObject({ code: 'LeaseUnreachable' });
+});

@@ -1,0 +1,194 @@
+import { EC2Client } from '@aws-sdk/client-ec2';
+import { describe, expect, test } from 'vitest';
+import { amber, birch } from '../../test/support/core.ts';
+import { Refusal, someSignal, wired, type Answer } from '../../test/support/wire.ts';
+import { Power } from './power.ts';
+
+const powerWith = (answer: Answer) => {
+  const { sent, options } = wired(() => answer);
+  return { sent, power: new Power({ client: new EC2Client(options) }) };
+};
+
+interface Machine {
+  readonly id: string;
+  readonly state?: string;
+}
+const machine = ({ id, state }: Machine): string =>
+  `<item><instanceId>${id}</instanceId>${state === undefined ? '' : `<instanceState><name>${state}</name></instanceState>`}</item>`;
+const shown = (...reservations: Machine[][]): string => {
+  const items = reservations.map(
+    (machines) => `<item><instancesSet>${machines.map(machine).join('')}</instancesSet></item>`,
+  );
+  return `<DescribeInstancesResponse><reservationSet>${items.join('')}</reservationSet></DescribeInstancesResponse>`;
+};
+
+/** As EC2 answers an order; the state before it is not looked at. */
+const stopping = (...machines: Machine[]): string => {
+  const items = machines.map(
+    ({ id, state = '' }) =>
+      `<item><instanceId>${id}</instanceId><previousState><name>running</name></previousState><currentState><name>${state}</name></currentState></item>`,
+  );
+  return `<StopInstancesResponse><instancesSet>${items.join('')}</instancesSet></StopInstancesResponse>`;
+};
+
+describe('off', () => {
+  test('is one order to exactly this machine that waits for no operating system', async () => {
+    const { sent, power } = powerWith(stopping({ id: amber, state: 'stopping' }));
+    const signal = someSignal();
+    expect(await power.off(amber, signal)).toBe('stopping');
+    expect(sent).toEqual([
+      {
+        action: 'StopInstances',
+        input: { 'InstanceId.1': amber, Force: 'true', SkipOsShutdown: 'true' },
+        signal,
+      },
+    ]);
+  });
+  test.each<[string, Answer]>([
+    ['of another machine', stopping({ id: birch, state: 'stopped' })],
+    [
+      'that names it twice',
+      stopping({ id: amber, state: 'stopped' }, { id: amber, state: 'stopped' }),
+    ],
+    ['without a machine', '<StopInstancesResponse/>'],
+  ])('tells no state by an answer %s', async (_, answer) => {
+    expect(await powerWith(answer).power.off(amber)).toBe('unknown');
+  });
+  test('that EC2 refuses is told with the machine, the reason and the command to type', async () => {
+    await expect(
+      powerWith(new Refusal('IncorrectInstanceState')).power.off(amber),
+    ).rejects.toMatchObject({
+      code: 'PowerFailed',
+      message: `EC2 did not take the order to stop ${amber}: IncorrectInstanceState`,
+      fix: `aws ec2 stop-instances --force --instance-ids ${amber}`,
+      cause: { name: 'IncorrectInstanceState' },
+    });
+  });
+});
+
+describe('the state', () => {
+  test('is asked of exactly this machine', async () => {
+    const { sent, power } = powerWith(shown([{ id: amber, state: 'running' }]));
+    const signal = someSignal();
+    await power.state(amber, signal);
+    expect(sent).toEqual([
+      { action: 'DescribeInstances', input: { 'InstanceId.1': amber }, signal },
+    ]);
+  });
+  test.each(['running', 'stopping', 'shutting-down', 'stopped', 'terminated'])(
+    '%s is EC2’s own word',
+    async (state) => {
+      expect(await powerWith(shown([{ id: amber, state }])).power.state(amber)).toBe(state);
+    },
+  );
+  test('is found among what else is shown', async () => {
+    const { power } = powerWith(
+      shown([{ id: birch, state: 'stopped' }], [], [{ id: amber, state: 'running' }]),
+    );
+    expect(await power.state(amber)).toBe('running');
+    const answer = shown([{ id: amber, state: 'running' }]).replace(
+      '<item>',
+      '<item><reservationId>r-1</reservationId></item><item>',
+    );
+    expect(await powerWith(answer).power.state(amber)).toBe('running');
+  });
+  test('comes with all that tells whether the memory was kept', async () => {
+    const more =
+      '<hibernationOptions><configured>true</configured></hibernationOptions><instanceLifecycle>spot</instanceLifecycle>' +
+      '<stateReason><code>Client.UserInitiatedHibernate</code><message>m</message></stateReason></item>';
+    const answer = shown([{ id: amber, state: 'stopped' }]).replace('</item>', more);
+    expect(await powerWith(answer).power.look(amber)).toEqual({
+      state: 'stopped',
+      hibernates: true,
+      reason: 'Client.UserInitiatedHibernate',
+      spot: true,
+    });
+    const plain = { state: 'stopped', hibernates: false, reason: '', spot: false };
+    expect(await powerWith(shown([{ id: amber, state: 'stopped' }])).power.look(amber)).toEqual(
+      plain,
+    );
+  });
+  test.each<[string, Answer]>([
+    ['another machine that is stopped', shown([{ id: birch, state: 'stopped' }])],
+    [
+      'the machine shown twice',
+      shown([{ id: amber, state: 'stopped' }], [{ id: amber, state: 'stopped' }]),
+    ],
+    ['a machine without a state', shown([{ id: amber }])],
+    [
+      'a reservation without machines',
+      '<DescribeInstancesResponse><reservationSet><item/></reservationSet></DescribeInstancesResponse>',
+    ],
+    ['no reservation', '<DescribeInstancesResponse/>'],
+    ['a refusal', new Refusal('InvalidInstanceID.NotFound')],
+    ['no answer', new Error('socket hang up')],
+  ])('%s is unknown', async (_, answer) => {
+    expect(await powerWith(answer).power.state(amber)).toBe('unknown');
+  });
+});
+
+const unprotected =
+  '<DescribeInstanceAttributeResponse><disableApiStop><value>false</value></disableApiStop></DescribeInstanceAttributeResponse>';
+
+describe('the test', () => {
+  const testWith = (dry: Answer, answer: Answer = shown([{ id: amber, state: 'running' }])) => {
+    const others: Record<string, Answer> = {
+      StopInstances: dry,
+      DescribeInstanceAttribute: unprotected,
+    };
+    const { sent, options } = wired(({ action }) => others[action] ?? answer);
+    return { sent, tested: new Power({ client: new EC2Client(options) }).test(amber) };
+  };
+  test('is a dry run of exactly the order, and a state', async () => {
+    const { sent, tested } = testWith(new Refusal('DryRunOperation'));
+    expect(await tested).toEqual({
+      works: true,
+      code: 'works',
+      how: 'EC2 would take the order to stop it, and shows it as running.',
+    });
+    expect(sent.map(({ action, input }) => [action, input])).toEqual([
+      [
+        'StopInstances',
+        { 'InstanceId.1': amber, Force: 'true', SkipOsShutdown: 'true', DryRun: 'true' },
+      ],
+      ['DescribeInstances', { 'InstanceId.1': amber }],
+      ['DescribeInstanceAttribute', { InstanceId: amber, Attribute: 'disableApiStop' }],
+    ]);
+  });
+  test.each<[string, string, Answer]>([
+    ['a right that is missing', 'PowerNotAllowed', new Refusal('UnauthorizedOperation')],
+    ['a machine that is gone', 'PowerUnreachable', new Refusal('InvalidInstanceID.NotFound')],
+    ['a service that is away', 'PowerUnreachable', new Refusal('InternalError')],
+    ['an order that was taken as if it were meant', 'PowerUnreachable', '<StopInstancesResponse/>'],
+  ])('%s is no success', async (_, code, dry) => {
+    expect(await testWith(dry).tested).toMatchObject({ works: false, code });
+  });
+  test('warns of an Auto Scaling group', async () => {
+    const tags =
+      '<tagSet><item><key>baton</key><value>baton</value></item><item><key>aws:autoscaling:groupName</key><value>nodes</value></item></tagSet>';
+    const answer = shown([{ id: amber, state: 'running' }]).replace('</item>', `${tags}</item>`);
+    expect(await testWith(new Refusal('DryRunOperation'), answer).tested).toEqual({
+      works: true,
+      code: 'works',
+      how:
+        'EC2 would take the order to stop it, and shows it as running. ' +
+        'Its Auto Scaling group nodes terminates it, with its disk, once it is stopped: take it out of there.',
+    });
+  });
+  test('an instance that EC2 would not stop is no success', async () => {
+    const answer = shown([{ id: amber, state: 'running' }]).replace(
+      '</item>',
+      '<rootDeviceType>instance-store</rootDeviceType></item>',
+    );
+    expect(await testWith(new Refusal('DryRunOperation'), answer).tested).toMatchObject({
+      works: false,
+      code: 'PowerUnusable',
+    });
+  });
+  test('an order that would be taken for a machine without a state is no success', async () => {
+    expect(await testWith(new Refusal('DryRunOperation'), shown()).tested).toMatchObject({
+      works: false,
+      code: 'PowerUnusable',
+    });
+  });
+});

@@ -1,0 +1,93 @@
+import { AssumeRoleCommand, type STSClient } from '@aws-sdk/client-sts';
+import {
+  isSameSite,
+  type NamedSite,
+  type Site,
+  siteFrom,
+  siteName,
+} from '../../core/config/site.ts';
+
+/**
+ * How a function or a person reaches the nodes of another site: by the roles of
+ * infra/templates/reach.yaml.
+ */
+
+export interface AwsCredentials {
+  readonly accessKeyId: string;
+  readonly secretAccessKey: string;
+  readonly sessionToken?: string;
+  readonly expiration?: Date;
+}
+
+export interface Home extends Site {
+  readonly partition: string;
+  readonly stack: string;
+  /** The id of the custody key: no other stack has it, and every caller knows it. */
+  readonly externalId: string;
+}
+
+/** The state machine is called STACK-failover. */
+export const homeBy = (stateMachine: string, custodyKey: string): Home => {
+  const [, partition = '', , region = '', account = '', , name = ''] = stateMachine.split(':');
+  return {
+    partition,
+    region,
+    account,
+    stack: name.replace(/-failover$/, ''),
+    externalId: custodyKey.slice(custodyKey.lastIndexOf('/') + 1),
+  };
+};
+
+/** Callers report an error by its name, so the name says which role it was. */
+export const assumeRole = async (
+  sts: STSClient,
+  input: { RoleArn: string; RoleSessionName: string; ExternalId?: string },
+): Promise<AwsCredentials> => {
+  try {
+    const { AccessKeyId, SecretAccessKey, SessionToken, Expiration } =
+      (await sts.send(new AssumeRoleCommand(input))).Credentials ?? {};
+    if (!AccessKeyId || !SecretAccessKey || !SessionToken || !Expiration) {
+      throw new Error('the answer holds no credentials');
+    }
+    return {
+      accessKeyId: AccessKeyId,
+      secretAccessKey: SecretAccessKey,
+      sessionToken: SessionToken,
+      expiration: Expiration,
+    };
+  } catch (cause) {
+    const name = `${(cause as Error).name} for ${input.RoleArn}`;
+    throw Object.assign(new Error(name, { cause }), { name });
+  }
+};
+
+export type ReachPurpose = 'fence' | 'rejoin' | 'fence-test' | 'doctor';
+
+/** Gives the client of a site; undefined at home. */
+export type Elsewhere<Client> = (site: NamedSite | undefined) => Client | undefined;
+
+/** Each site's client is made once. The SDK renews its credentials before they expire. */
+export const elsewhere = <Client>(
+  {
+    home,
+    sts,
+    purpose,
+  }: { readonly home: Home; readonly sts: STSClient; readonly purpose: ReachPurpose },
+  make: (config: { region: string; credentials: () => Promise<AwsCredentials> }) => Client,
+): Elsewhere<Client> => {
+  const clients = new Map<string, Client>();
+  return (named) => {
+    const site = siteFrom(home, named);
+    if (isSameSite(site, home)) return undefined;
+    const RoleArn = `arn:${home.partition}:iam::${site.account}:role/${home.stack}-reach-${site.region}-${purpose}`;
+    const credentials = (): Promise<AwsCredentials> =>
+      assumeRole(sts, {
+        RoleArn,
+        RoleSessionName: `baton-${purpose}`,
+        ExternalId: home.externalId,
+      });
+    const client = clients.get(siteName(site)) ?? make({ region: site.region, credentials });
+    clients.set(siteName(site), client);
+    return client;
+  };
+};

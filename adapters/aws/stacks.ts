@@ -1,0 +1,136 @@
+import {
+  type CloudFormationClient,
+  CreateStackCommand,
+  DeleteStackCommand,
+  DescribeStackEventsCommand,
+  DescribeStacksCommand,
+  UpdateStackCommand,
+  type UpdateStackInput,
+} from '@aws-sdk/client-cloudformation';
+import { type Clock, durationMs } from '../../core/safety/time.ts';
+
+type Values = Readonly<Record<string, string | undefined>>;
+
+export interface DeployedStack {
+  readonly status: string;
+  readonly parameters: Values;
+  readonly outputs: Values;
+}
+
+const pollMs = durationMs(2_000);
+/** Half an hour. */
+const maxPolls = 900;
+/** A stack in one of these states can only be deleted. */
+const unusable = ['ROLLBACK_COMPLETE', 'ROLLBACK_FAILED', 'CREATE_FAILED', 'DELETE_FAILED'];
+
+/** CloudFormation tells these cases by their message alone. */
+const says = (error: unknown, words: string): boolean =>
+  error instanceof Error && error.name === 'ValidationError' && error.message.includes(words);
+
+/**
+ * The CloudFormation stacks of one site. Each method first waits for what an earlier, interrupted
+ * run has begun.
+ */
+export class Stacks {
+  readonly #client: CloudFormationClient;
+  readonly #clock: Clock;
+
+  constructor(client: CloudFormationClient, clock: Clock) {
+    this.#client = client;
+    this.#clock = clock;
+  }
+
+  async read(name: string): Promise<DeployedStack | undefined> {
+    for (let poll = 0; poll < maxPolls; poll += 1) {
+      const answer = await this.#client
+        .send(new DescribeStacksCommand({ StackName: name }))
+        .catch((error: unknown) => {
+          if (!says(error, 'does not exist')) throw error;
+        });
+      const [found] = answer?.Stacks ?? [];
+      if (!found) return undefined;
+      const { StackStatus: status = '', Parameters = [], Outputs = [] } = found;
+      if (!status.endsWith('_IN_PROGRESS')) {
+        return {
+          status,
+          parameters: Object.fromEntries(
+            Parameters.map(({ ParameterKey = '', ParameterValue }) => [
+              ParameterKey,
+              ParameterValue,
+            ]),
+          ),
+          outputs: Object.fromEntries(
+            Outputs.map(({ OutputKey = '', OutputValue }) => [OutputKey, OutputValue]),
+          ),
+        };
+      }
+      await this.#clock.sleep(pollMs);
+    }
+    throw new Error(`stack ${name} is still in progress after half an hour`);
+  }
+
+  /** Makes the stack, or brings it to this template and these parameters. */
+  async deploy(name: string, template: string, parameters: Values): Promise<void> {
+    const input = {
+      TemplateBody: template,
+      Parameters: Object.entries(parameters).map(([ParameterKey, ParameterValue]) => ({
+        ParameterKey,
+        ParameterValue,
+      })),
+    };
+    const found = await this.read(name);
+    if (found && !unusable.includes(found.status)) return this.#update(name, input);
+    if (found) await this.delete(name);
+    await this.#client.send(
+      new CreateStackCommand({ ...input, StackName: name, Capabilities: ['CAPABILITY_NAMED_IAM'] }),
+    );
+    return this.#require(name, 'CREATE_COMPLETE');
+  }
+
+  /** Changes one parameter. The template and all other parameters stay. */
+  async setParameter(name: string, key: string, value: string): Promise<void> {
+    const Parameters = Object.keys((await this.read(name))?.parameters ?? {}).map((ParameterKey) =>
+      ParameterKey === key
+        ? { ParameterKey, ParameterValue: value }
+        : { ParameterKey, UsePreviousValue: true },
+    );
+    await this.#update(name, { UsePreviousTemplate: true, Parameters });
+  }
+
+  async delete(name: string): Promise<void> {
+    if (!(await this.read(name))) return;
+    await this.#client.send(new DeleteStackCommand({ StackName: name }));
+    await this.#require(name, undefined);
+  }
+
+  async #update(name: string, input: Partial<UpdateStackInput>): Promise<void> {
+    try {
+      await this.#client.send(
+        new UpdateStackCommand({
+          ...input,
+          StackName: name,
+          Capabilities: ['CAPABILITY_NAMED_IAM', 'CAPABILITY_AUTO_EXPAND'],
+        }),
+      );
+    } catch (error) {
+      if (says(error, 'No updates are to be performed')) return;
+      throw error;
+    }
+    await this.#require(name, 'UPDATE_COMPLETE');
+  }
+
+  async #require(name: string, wanted: string | undefined): Promise<void> {
+    const status = (await this.read(name))?.status;
+    if (status === wanted) return;
+    const { StackEvents = [] } = await this.#client.send(
+      new DescribeStackEventsCommand({ StackName: name }),
+    );
+    const cause = StackEvents.find(
+      ({ ResourceStatus, ResourceStatusReason }) =>
+        ResourceStatus?.endsWith('_FAILED') && !ResourceStatusReason?.includes('cancelled'),
+    );
+    throw new Error(
+      `stack ${name} is ${status}${cause ? `; ${cause.LogicalResourceId}: ${cause.ResourceStatusReason}` : ''}`,
+    );
+  }
+}

@@ -1,0 +1,116 @@
+import { EC2Client } from '@aws-sdk/client-ec2';
+import { expect, test } from 'vitest';
+import { amber } from '../../test/support/core.ts';
+import { Refusal, wired, type Answer } from '../../test/support/wire.ts';
+import type { DescribedInstance } from './ec2-instance.ts';
+import { whyUnstoppable } from './stoppable.ts';
+
+/**
+ * What a dry run passes over. What EC2 does not tell is no reason to believe that it would stop the
+ * machine.
+ */
+
+const running: DescribedInstance = { InstanceId: amber, State: { Name: 'running' } };
+const spot: DescribedInstance = {
+  ...running,
+  InstanceLifecycle: 'spot',
+  SpotInstanceRequestId: 'sir-1',
+};
+const unprotected = '<R><disableApiStop><value>false</value></disableApiStop></R>';
+
+const judge = (of: DescribedInstance, answers: Record<string, Answer>) => {
+  const { options } = wired(({ action }) => answers[action] ?? new Error('not asked for'));
+  return whyUnstoppable(new EC2Client(options), of, undefined);
+};
+
+test.each<[string, Answer, string, string]>([
+  [
+    'a right that is missing',
+    new Refusal('UnauthorizedOperation'),
+    'PowerNotAllowed',
+    'EC2 would not tell whether',
+  ],
+  ['a service that is away', new Refusal('InternalError'), 'PowerUnreachable', 'InternalError'],
+  ['an answer without the attribute', '<R/>', 'PowerUnusable', 'EC2 does not tell whether'],
+])('%s leaves open whether there is stop protection', async (_, answer, code, words) => {
+  expect(await judge(running, { DescribeInstanceAttribute: answer })).toEqual({
+    code,
+    how: expect.stringContaining(words) as string,
+  });
+});
+
+test.each<[string, DescribedInstance, Answer, string]>([
+  ['a right that is missing', spot, new Refusal('UnauthorizedOperation'), 'PowerNotAllowed'],
+  [
+    'another request',
+    spot,
+    '<R><spotInstanceRequestSet><item><spotInstanceRequestId>sir-2</spotInstanceRequestId></item></spotInstanceRequestSet></R>',
+    'PowerUnusable',
+  ],
+  ['no name of a request', { ...spot, SpotInstanceRequestId: null }, '<R/>', 'PowerUnusable'],
+])('%s leaves open what kind of Spot instance it is', async (_, of, answer, code) => {
+  const answers = { DescribeInstanceAttribute: unprotected, DescribeSpotInstanceRequests: answer };
+  expect(await judge(of, answers)).toMatchObject({ code });
+});
+
+test('a plain instance can be stopped', async () => {
+  expect(await judge(running, { DescribeInstanceAttribute: unprotected })).toBeNull();
+});
+
+const protects = (on: boolean): string =>
+  `<R><disableApiStop><value>${on}</value></disableApiStop></R>`;
+const requestOf = (type: string, interruption: string): string =>
+  `<R><spotInstanceRequestSet><item><spotInstanceRequestId>sir-1</spotInstanceRequestId><type>${type}</type>` +
+  `<instanceInterruptionBehavior>${interruption}</instanceInterruptionBehavior></item></spotInstanceRequestSet></R>`;
+
+test.each<[string, DescribedInstance, string]>([
+  [
+    'is terminated',
+    { ...running, State: { Name: 'terminated' } },
+    `EC2 shows ${amber} as terminated, and soon forgets it. Name the machine that took its place in validators.yaml.`,
+  ],
+  [
+    'is about to be',
+    { ...running, State: { Name: 'shutting-down' } },
+    `EC2 shows ${amber} as shutting-down, and soon forgets it. Name the machine that took its place in validators.yaml.`,
+  ],
+  [
+    'has no disk of its own',
+    { ...running, RootDeviceType: 'instance-store' },
+    `The root of ${amber} is an instance store, so EC2 cannot stop it. Launch one with an EBS root.`,
+  ],
+  [
+    'may keep its memory',
+    { ...running, HibernationOptions: { Configured: true } },
+    `${amber} is set up to hibernate, so stopped does not prove that its memory is gone. Launch one without hibernation.`,
+  ],
+])('an instance that %s is refused without another question', async (_, of, how) => {
+  expect(await judge(of, {})).toEqual({ code: 'PowerUnusable', how });
+});
+
+test('stop protection is refused, with the command that turns it off', async () => {
+  expect(await judge(running, { DescribeInstanceAttribute: protects(true) })).toEqual({
+    code: 'PowerUnusable',
+    how: `${amber} has stop protection. Turn it off: aws ec2 modify-instance-attribute --instance-id ${amber} --no-disable-api-stop`,
+  });
+});
+
+test.each<[string, string, string | null]>([
+  [
+    'one-time',
+    'terminate',
+    `${amber} is a Spot instance of a one-time request, so EC2 cannot stop it. Launch one on demand.`,
+  ],
+  [
+    'persistent',
+    'hibernate',
+    `EC2 hibernates the Spot instance ${amber} when it interrupts it, so stopped does not prove that its memory is gone.`,
+  ],
+  ['persistent', 'stop', null],
+])('a Spot request that is %s, with %s', async (type, interruption, how) => {
+  const answers = {
+    DescribeInstanceAttribute: protects(false),
+    DescribeSpotInstanceRequests: requestOf(type, interruption),
+  };
+  expect(await judge(spot, answers)).toEqual(how === null ? null : { code: 'PowerUnusable', how });
+});

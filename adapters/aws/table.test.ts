@@ -1,0 +1,158 @@
+import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
+import { describe, expect, test } from 'vitest';
+import { durationMs } from '../../core/safety/time.ts';
+import { VirtualClock } from '../../test/support/virtual-clock.ts';
+import { Refusal, someSignal, wired, type Answer } from '../../test/support/wire.ts';
+import { toItem } from './items.ts';
+import { TableCheck } from './table.ts';
+
+const checkWith = (answer: Answer) => {
+  const { sent, options } = wired(() => answer);
+  return { sent, check: new TableCheck({ client: new DynamoDBClient(options), table: 'baton' }) };
+};
+const described = (of: Record<string, unknown> = {}): Answer => ({
+  Table: { TableName: 'baton', ...of },
+});
+const replicas = { Replicas: [{ RegionName: 'eu-west-1' }, { RegionName: 'us-west-2' }] };
+
+test('the table itself is asked, and the wait can be ended', async () => {
+  const { sent, check } = checkWith(described());
+  const signal = someSignal();
+  expect(await check.safety(signal)).toEqual({
+    state: 'safe',
+    sentence: 'The table lies in one Region.',
+  });
+  expect(sent).toEqual([{ action: 'DescribeTable', input: { TableName: 'baton' }, signal }]);
+});
+
+test.each<[string, Record<string, unknown>]>([
+  ['no replicas', { Replicas: [] }],
+  ['no replicas, of the present version', { GlobalTableVersion: '2019.11.21' }],
+  ['no replicas, not strongly consistent', { MultiRegionConsistency: 'EVENTUAL' }],
+])('with %s it is safe', async (_, of) => {
+  expect(await checkWith(described(of)).check.safety()).toEqual({
+    state: 'safe',
+    sentence: 'The table lies in one Region.',
+  });
+});
+
+test.each<[string, Record<string, unknown>]>([
+  ['replicas', replicas],
+  [
+    'one replica and a witness',
+    {
+      Replicas: [{ RegionName: 'eu-west-1' }],
+      GlobalTableWitnesses: [{ RegionName: 'us-west-2' }],
+    },
+  ],
+])('strongly consistent over %s it is safe', async (_, of) => {
+  expect(
+    await checkWith(described({ ...of, MultiRegionConsistency: 'STRONG' })).check.safety(),
+  ).toEqual({
+    state: 'safe',
+    sentence: 'The table is strongly consistent over its Regions.',
+  });
+});
+
+test.each<[string, Record<string, unknown>, string]>([
+  ['replicas', replicas, 'eu-west-1, us-west-2'],
+  [
+    'replicas where the last writer wins',
+    { ...replicas, MultiRegionConsistency: 'EVENTUAL' },
+    'eu-west-1, us-west-2',
+  ],
+  [
+    'replicas of a consistency that is not known yet',
+    { ...replicas, MultiRegionConsistency: 'NEW' },
+    'eu-west-1, us-west-2',
+  ],
+  ['a replica without a name', { Replicas: [{}] }, 'an unnamed Region'],
+  [
+    'replicas of the legacy kind, which are not shown',
+    { GlobalTableVersion: '2017.11.29' },
+    'other Regions',
+  ],
+])('with %s it is no lock', async (_, of, where) => {
+  expect(await checkWith(described(of)).check.safety()).toEqual({
+    state: 'unsafe',
+    sentence: `The table has copies in ${where} and the last writer wins: it is no lock.`,
+  });
+});
+
+test.each<[string, Answer, string]>([
+  ['refused', new Refusal('AccessDeniedException'), 'AccessDeniedException'],
+  ['lost', new Error('socket hang up'), 'Error'],
+  ['empty', {}, 'ZodError'],
+  ['of no table', { Table: {} }, 'ZodError'],
+])('an answer that is %s tells nothing', async (_, answer, name) => {
+  expect(await checkWith(answer).check.safety()).toEqual({
+    state: 'unknown',
+    sentence: `Nobody knows whether the table is a lock: DescribeTable gave ${name}.`,
+  });
+});
+
+describe('which table it is', () => {
+  const restore = {
+    RestoreSummary: {
+      SourceTableArn: 'arn:aws:dynamodb:us-east-1:1:table/old',
+      RestoreDateTime: 1,
+      RestoreInProgress: false,
+    },
+  };
+  const facts = { id: 'id-1', restored: null };
+  test('is told by its id, with what it was restored from', async () => {
+    expect(await checkWith(described({ TableId: 'id-1' })).check.identity()).toEqual(facts);
+    expect(await checkWith(described({ TableId: 'id-2', ...restore })).check.identity()).toEqual({
+      id: 'id-2',
+      restored: { from: 'arn:aws:dynamodb:us-east-1:1:table/old', atMs: 1_000 },
+    });
+  });
+  test.each<[string, Answer]>([
+    ['refused', new Refusal('AccessDeniedException')],
+    ['lost', new Error('socket hang up')],
+    ['without an id', described()],
+  ])('nobody knows after an answer that is %s', async (_, answer) => {
+    expect(await checkWith(answer).check.identity()).toBe(null);
+  });
+  test('is asked again after half a minute, and remembered for two when there is no answer', async () => {
+    const clock = new VirtualClock();
+    let answer = described({ TableId: 'id-1' });
+    const { sent, options } = wired(() => answer);
+    const check = new TableCheck({ client: new DynamoDBClient(options), table: 'baton' }, clock);
+    const after = async (lengthMs: number): Promise<string | undefined> => {
+      await clock.run(clock.sleep(durationMs(lengthMs)));
+      return (await check.identity())?.id;
+    };
+    expect([await after(0), await after(29_000), sent.length]).toEqual(['id-1', 'id-1', 1]);
+    answer = new Refusal('ThrottlingException');
+    expect([await after(1_000), await after(89_000), await after(2_000)]).toEqual([
+      'id-1',
+      'id-1',
+      undefined,
+    ]);
+    answer = described({ TableId: 'id-2' });
+    expect(await after(0)).toBe('id-2');
+  });
+  test('a restored one is no place to release in before somebody has adopted it, this very one', async () => {
+    const safety = async (item: Record<string, unknown> | undefined) => {
+      const table = described({ TableId: 'id-2', ...restore });
+      const { options } = wired(({ action }) =>
+        action === 'DescribeTable' ? table : item ? { Item: toItem({ pk: 'table', ...item }) } : {},
+      );
+      return new TableCheck({ client: new DynamoDBClient(options), table: 'baton' }).safety();
+    };
+    const adopted = { table: 'id-2', validators: ['hub-1'], without: [], by: 'me', atMs: 1 };
+    const unsafe = {
+      state: 'unsafe',
+      sentence:
+        'The table was restored from old as it was at 1970-01-01 00:00:01 UTC, and nobody has adopted it: nobody is released.',
+      next: 'baton adopt-table validators.yaml',
+    };
+    expect(await safety(undefined)).toEqual(unsafe);
+    expect(await safety({ ...adopted, table: 'id-1' })).toEqual(unsafe);
+    expect(await safety(adopted)).toEqual({
+      state: 'safe',
+      sentence: 'The table lies in one Region.',
+    });
+  });
+});

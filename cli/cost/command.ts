@@ -1,0 +1,39 @@
+import type { Command } from 'commander';
+import { option, type RunHere } from '../program/action.ts';
+import { BatonError } from '../../core/errors.ts';
+
+const longestBlockMs = 600_000;
+
+/** @throws BatonError InputInvalid. */
+const blockMsOf = (text: string | undefined): number | undefined => {
+  if (text === undefined) return undefined;
+  const seconds = Number(text);
+  if (text.trim() !== '' && seconds > 0 && seconds * 1_000 <= longestBlockMs) {
+    return seconds * 1_000;
+  }
+  throw new BatonError(
+    'InputInvalid',
+    `--block-seconds is "${text}": expected a number above 0, at most 600`,
+    {
+      field: 'block-seconds',
+      fix: 'baton cost validators.yaml --block-seconds 6',
+    },
+  );
+};
+
+/** `baton cost`: counted on this machine; asks AWS for nothing. */
+export const registerCost = (program: Command, runHere: RunHere): void => {
+  const costing = program
+    .command('cost <file>')
+    .description('estimate the monthly cost of a file’s validators and their stack, offline')
+    .option(
+      '--block-seconds <n>',
+      'with custody gate: seconds per block or slot (default: as on mainnet)',
+    );
+  costing.action(
+    runHere(async (_output, file = '') => {
+      const { costOfFile } = await import('./answer.ts');
+      return costOfFile(file, blockMsOf(option(costing, 'blockSeconds')));
+    }),
+  );
+};

@@ -1,0 +1,383 @@
+import {
+  GetItemCommand,
+  PutItemCommand,
+  UpdateItemCommand,
+  type DynamoDBClient,
+} from '@aws-sdk/client-dynamodb';
+import { marshall } from '@aws-sdk/util-dynamodb';
+import { AlertTests } from '../../adapters/aws/alert-test.ts';
+import { Approvals } from '../../adapters/aws/approvals.ts';
+import { FenceTests } from '../../adapters/aws/fence-tests.ts';
+import { surveyMayLag } from '../../adapters/aws/items.ts';
+import { LeaseStore } from '../../adapters/aws/lease.ts';
+import { Records } from '../../adapters/aws/records.ts';
+import type { Chains } from '../../chains/index.ts';
+import { everything } from '../../functions/console/fleet.ts';
+import { hashOf } from '../../core/canonical.ts';
+import { validatorConfig, type ValidatorConfig } from '../../core/config/config.ts';
+import { sheetOf, type SurveyNote } from '../../core/fleet/survey-notes.ts';
+import { mostPeeks, readInMs, reportEveryMs } from '../../core/guard/pace.ts';
+import { nodeId, type ValidatorId } from '../../core/safety/ids.ts';
+import { epochMs, steadyMs, type Clock } from '../../core/safety/time.ts';
+import { LastHeads } from '../../functions/cache/last-heads.ts';
+import { LastReports } from '../../functions/cache/last-reports.ts';
+import type { Deps } from '../../functions/middleware/deps.ts';
+import { sparing, type Measure } from '../../functions/middleware/metrics.ts';
+import { readPage } from '../../functions/operators/console-read.ts';
+import { survey } from '../../functions/watch/survey.ts';
+import { watch } from '../../functions/watch/watch.ts';
+
+/**
+ * One quiet minute: the real watch and survey, on a clock that does not wait, over a table that
+ * counts.
+ */
+
+export interface ValidatorMinute {
+  /** Of watch and survey. */
+  readonly watchReads: number;
+  /** Of one page of the fleet in the console. */
+  readonly pageReads: number;
+  readonly guards: { readonly reads: number; readonly writes: number };
+}
+
+export interface Minute {
+  readonly stackReads: number;
+  readonly stackWrites: number;
+  readonly validators: ReadonlyMap<ValidatorId, ValidatorMinute>;
+  readonly stackMetrics: number;
+  readonly validatorMetrics: number;
+  readonly surveySeconds: number;
+  /** Of one page of the fleet in the console, beside those of each validator. */
+  readonly pageOwnReads: number;
+  readonly pageSeconds: number;
+}
+
+const readUnitBytes = 4_096;
+/** What one call takes in the Region, in milliseconds: only the survey's duration rests on it. */
+const callMs = 5;
+const writeUnitBytes = 1_024;
+
+/** Minutes after which a process tells and asks what it does in any other. */
+const minutesBefore = 6;
+
+const nodes = [nodeId.parse('i-0a11ce0000000001'), nodeId.parse('i-0b0b000000000002')];
+
+/** As `npm run cost` counts: two nodes, two vantages, default timing. */
+export const plainConfig = (id: string): ValidatorConfig =>
+  validatorConfig.parse({
+    id,
+    chain: {
+      kind: 'cometbft',
+      chainId: 'test-1',
+      publicKey: Buffer.alloc(32, 1).toString('base64'),
+    },
+    holder: 'amber',
+    nodes: nodes.map((node, index) => ({
+      name: index === 0 ? 'amber' : 'birch',
+      id: node,
+      principal: `arn:aws:sts::123456789012:assumed-role/baton-node-${node}/${node}`,
+      url: 'http://10.0.1.10:26657',
+    })),
+    vantages: ['one', 'two'].map((name) => ({ name, url: `http://${name}.example.com:26657` })),
+    policy: { approvers: ['role/baton-approver'] },
+  });
+
+const reportOf = (
+  { id, custody, nodes: [first] }: ValidatorConfig,
+  node: string,
+  sequence: number,
+): Record<string, unknown> => ({
+  validator: id,
+  node,
+  sequence,
+  armedTerm: 7,
+  armed: true,
+  leaseMs: 15_000,
+  signing: custody === 'gate' || node === first?.id,
+  floor: 7,
+  synced: true,
+  height: 23_456_789,
+  build: '2026-11-25',
+  distress: null,
+  diskFreeBytes: 123_456_789_012,
+  relinquished: {
+    term: 5,
+    watermark: { kind: 'consensus', height: 23_000_000, round: 0, step: 3 },
+  },
+});
+
+const leaseOf = ({
+  id,
+  nodes: [first, second = first],
+}: ValidatorConfig): Record<string, unknown> => ({
+  validator: id,
+  term: 7,
+  holder: first?.id,
+  phase: 'HELD',
+  claim: `${id}.t6.0a1b2c3d`,
+  candidate: first?.id,
+  releasedTerm: 7,
+  evidence: {
+    kind: 'relinquished',
+    node: second?.id,
+    term: 6,
+    how: 'The guard closed the gate.',
+    by: 'guard',
+    atMs: 1_764_000_000_000,
+  },
+  watermark: { kind: 'consensus', height: 23_000_000, round: 0, step: 3 },
+  sealed: {
+    node: first?.id,
+    term: 7,
+    box: 'A'.repeat(480),
+    dataKey: 'A'.repeat(250),
+    grantToken: 'A'.repeat(220),
+  },
+  attempt: `${id}.t6.0a1b2c3d/Settle/6`,
+  version: 30,
+});
+
+/** Units by the key of the item. */
+interface Counts {
+  reads: Record<string, number>;
+  writes: Record<string, number>;
+}
+
+const unitsOf = (item: unknown): number =>
+  Math.max(1, Math.ceil(JSON.stringify(item ?? {}).length / readUnitBytes));
+
+/** The survey reads and writes each sheet of its notes once a minute, and pays by their size. */
+const sheetUnits = (configs: readonly ValidatorConfig[], unitBytes: number): number => {
+  const atMs = 1_764_000_000_000;
+  const noteOf = ({ id, nodes: own }: ValidatorConfig): SurveyNote & { validator: string } => ({
+    validator: id,
+    reports: {
+      atMs,
+      nodes: Object.fromEntries(
+        own.map((node) => [node.id, { sequence: 1e6, seenMs: atMs, afterMs: atMs }]),
+      ),
+    },
+    heads: [23_456_789, 23_456_789],
+    problems: {},
+  });
+  const sheets = [...Map.groupBy(configs, ({ id }) => sheetOf(id)).values()];
+  return sheets.reduce(
+    (sum, some) => sum + Math.ceil(JSON.stringify(some.map(noteOf)).length / unitBytes),
+    0,
+  );
+};
+
+/** Validators of one shape make the same calls, so one of them is counted for all. */
+const shapeOf = (config: ValidatorConfig): string =>
+  [
+    config.custody,
+    config.nodes.length,
+    config.timing.probeMs,
+    unitsOf({ config, hash: 'f'.repeat(64) }),
+  ].join();
+
+/**
+ * Answers as the table would and counts its units by the kind of item.
+ * @param names of the whole fleet, whose list is paid for by its size.
+ */
+const countingTable = (
+  fleet: ReadonlyMap<string, ValidatorConfig>,
+  names: readonly string[],
+  counts: Counts,
+  tick: () => number,
+): DynamoDBClient => {
+  let looks = 0;
+  let atMs = 0;
+  const stored = (pk: string): Record<string, unknown> | undefined => {
+    const [kind = '', validator = '', node = ''] = pk.split('#');
+    if (kind === 'fleet') return { validators: [...fleet.keys()] };
+    const config = fleet.get(validator);
+    if (config && kind === 'config') return { config, hash: hashOf(config) };
+    if (config && kind === 'lease') return leaseOf(config);
+    if (config && kind === 'node') return reportOf(config, node, (looks += 1));
+    if (kind === 'watcher') {
+      return { owner: 'w', generation: 1, round: 1, atMs: 1_764_000_000_000 + atMs };
+    }
+    return undefined;
+  };
+  const add = (to: Record<string, number>, pk: string, units: number): void => {
+    // sheetUnits counts these for the whole fleet.
+    if (pk.startsWith('survey#')) return;
+    to[pk] = (to[pk] ?? 0) + units;
+  };
+  const answer = (command: unknown): unknown => {
+    atMs = tick();
+    if (command instanceof GetItemCommand) {
+      const pk = String(command.input.Key?.['pk']?.S);
+      const value = stored(pk);
+      const item = value && marshall({ ...value, pk }, { removeUndefinedValues: true });
+      const share = command.input.ConsistentRead ? 1 : 0.5;
+      add(counts.reads, pk, share * unitsOf(pk === 'fleet' ? { validators: names } : value));
+      return { Item: item };
+    }
+    if (command instanceof UpdateItemCommand) {
+      add(counts.writes, String(command.input.Key?.['pk']?.S), 1);
+    }
+    if (command instanceof PutItemCommand) {
+      add(counts.writes, String(command.input.Item?.['pk']?.S), 1);
+    }
+    return {};
+  };
+  return { send: async (command: unknown) => answer(command) } as unknown as DynamoDBClient;
+};
+
+const counted = (names: Set<string>): Measure => ({
+  add: (name) => names.add(name),
+  split: (name, by) => names.add(`${name}/${by}`),
+  flush: () => undefined,
+});
+
+const perValidator = [
+  'config',
+  'lease',
+  'node',
+  'pause',
+  'approvals',
+  'history',
+  'watch',
+  'fence-test',
+  'quarantine',
+];
+
+/** Units that are this validator's; without one, those that are nobody's. */
+const sumOf = (of: Record<string, number>, validator?: string): number =>
+  Object.entries(of)
+    .map(([pk, units]) => ({ parts: pk.split('#'), units }))
+    .filter(({ parts: [kind = '', whose] }) =>
+      validator === undefined
+        ? !perValidator.includes(kind)
+        : perValidator.includes(kind) && whose === validator,
+    )
+    .reduce((all, { units }) => all + units, 0);
+
+const chains: Chains = {
+  look: async () => ({
+    result: { observation: 'signing', head: 100, lastSigned: 100, sentence: 'signing' },
+    memory: { head: 100, lastSigned: 100, stillMs: 0, observation: 'signing' },
+  }),
+  landed: async () => ({ signed: true, head: 100, whole: true }),
+  signedAbove: async () => false,
+  headOf: async () => 100,
+  awaited: async () => null,
+  quietIn: async () => null,
+};
+
+const quiet = { alert: false, failed: false };
+
+/**
+ * The units of the guards of one validator. With custody release one holds, and the others' looks
+ * at the lease are eventually consistent but for every tenth, at half the price. With custody gate
+ * each reads its membership, and nobody holds by a lease.
+ */
+export const guardMinute = ({
+  custody,
+  nodes: { length },
+  timing,
+}: ValidatorConfig): { reads: number; writes: number } => {
+  const per = (lengthMs: number): number => 60_000 / lengthMs;
+  const looks = per(readInMs(quiet, timing));
+  const holderMs = reportEveryMs({ ...quiet, holds: true }, timing);
+  const standbyMs = reportEveryMs({ ...quiet, holds: false }, timing);
+  if (custody === 'gate') return { reads: length * looks, writes: length * per(standbyMs) };
+  return {
+    reads: looks * (1 + ((length - 1) * (mostPeeks / 2 + 1)) / (mostPeeks + 1)),
+    writes: per(holderMs) + (length - 1) * per(standbyMs),
+  };
+};
+
+/**
+ * @returns the units of one minute of these validators; those of guards by their configured
+ * intervals.
+ */
+export const countMinute = async (configs: readonly ValidatorConfig[]): Promise<Minute> => {
+  const samples = new Map(configs.map((config) => [shapeOf(config), config]));
+  const fleet = new Map([...samples.values()].map((config) => [String(config.id), config]));
+  const sampleOf = (config: ValidatorConfig): string => (samples.get(shapeOf(config)) ?? config).id;
+  const names = configs.map(({ id }) => id);
+  const counts: Counts = { reads: {}, writes: {} };
+  const metrics = new Set<string>();
+  let nowMs = 0;
+  const clock: Clock = {
+    epochMs: () => epochMs(1_764_000_000_000 + nowMs),
+    steadyMs: () => steadyMs(nowMs),
+    sleep: async (length, signal) => {
+      // Work goes on at once here: it comes before the time that it is given.
+      await new Promise(setImmediate);
+      signal?.throwIfAborted();
+      nowMs += length;
+    },
+    timeout: () => new AbortController().signal,
+  };
+  const client = countingTable(fleet, names, counts, () => {
+    nowMs += callMs / fleet.size;
+    return nowMs;
+  });
+  const table = { client, table: 'baton' };
+  const deps = {
+    clock,
+    randomHex: (bytes: number) => 'a'.repeat(2 * bytes),
+    measure: sparing(counted(metrics)),
+    lease: new LeaseStore(table),
+    records: new Records(table),
+    approvals: new Approvals(table),
+    alertTests: new AlertTests(table),
+    fenceTests: new FenceTests(table),
+    tableCheck: { safety: async () => ({ state: 'safe', sentence: 'One Region.' }) },
+    workflow: {
+      start: async () => true,
+      isRunning: async () => false,
+      sendAnswer: async () => undefined,
+    },
+    notify: { send: async () => true },
+    validatorsMeasured: fleet.size,
+    lastReports: new LastReports(),
+    lastHeads: new LastHeads(),
+    watchShards: 1,
+    chains,
+    executions: { find: async () => undefined, history: async () => [] },
+    settings: { dryRun: false, approvalRequired: true },
+  } as unknown as Deps;
+  const lagging = { ...table, mayLag: surveyMayLag };
+  const ofSurvey = { records: new Records(lagging), fenceTests: new FenceTests(lagging) };
+  const { signal } = new AbortController();
+  let surveySeconds = 0;
+  for (let minute = 0; minute <= minutesBefore; minute += 1) {
+    [counts.reads, counts.writes] = [{}, {}];
+    metrics.clear();
+    const startedMs = nowMs;
+    await watch({}, deps, signal, () => startedMs + 60_000 + 2 * 5_000 - nowMs);
+    const surveyedMs = nowMs;
+    await survey({}, { ...deps, ...ofSurvey }, signal, () => 50_000);
+    surveySeconds = (nowMs - surveyedMs) / 1_000;
+  }
+  const before = { ...counts.reads };
+  const shownMs = nowMs;
+  await readPage(deps, { page: 'fleet', asked: everything }, signal);
+  const page: Record<string, number> = {};
+  for (const [pk, units] of Object.entries(counts.reads)) page[pk] = units - (before[pk] ?? 0);
+  const own = [...metrics].filter((name) => /^(LeaseTerm|LeasePhase|Verdict)\//.test(name));
+  return {
+    stackReads: sumOf(before) + sheetUnits(configs, readUnitBytes),
+    stackWrites: sumOf(counts.writes) + sheetUnits(configs, writeUnitBytes),
+    validators: new Map(
+      configs.map((config) => [
+        config.id,
+        {
+          watchReads: sumOf(before, sampleOf(config)),
+          pageReads: sumOf(page, sampleOf(config)),
+          guards: guardMinute(config),
+        },
+      ]),
+    ),
+    stackMetrics: metrics.size - own.length,
+    validatorMetrics: own.length / fleet.size,
+    surveySeconds,
+    pageOwnReads: sumOf(page) + sheetUnits(configs, readUnitBytes),
+    pageSeconds: (nowMs - shownMs) / 1_000,
+  };
+};

@@ -1,0 +1,69 @@
+import { Option, type Command } from 'commander';
+import type { Context } from '../context.ts';
+import type { Output } from '../output.ts';
+import type { RunHere } from '../program/action.ts';
+import type { Flags } from './at-terminal.ts';
+import { scenarioNames, scenarios } from './scenarios.ts';
+
+/**
+ * `baton drill`: the whole failover on this machine, or with `--real` a planned one of a validator
+ * of the stack.
+ */
+export const registerDrill = (
+  program: Command,
+  runHere: RunHere,
+  connect: (output: Output) => Promise<Context>,
+): void => {
+  const drilling = program
+    .command('drill')
+    .description(
+      'run a complete failover on this machine without AWS, or move a real validator with --real',
+    )
+    .addOption(
+      new Option(
+        '--chain <kind>',
+        'ticker needs only Node; cometbft is a real chain, built with Go if needed',
+      )
+        .choices(['ticker', 'cometbft'])
+        .default('ticker'),
+    )
+    .addOption(
+      new Option(
+        '--scenario <name>',
+        [
+          'the scenario to run',
+          ...scenarioNames.map((name) => `${name}: ${scenarios[name].about}`),
+        ].join('\n'),
+      )
+        .choices([...scenarioNames])
+        .default('crash'),
+    )
+    .option('--approve', 'approve the failover yourself at this terminal', false)
+    .option(
+      '--no-guard',
+      'negative control: fail over without proof; the drill must detect that both nodes sign',
+    )
+    .option('--slack', 'answer in a simulated Slack in your browser', false)
+    .option('--keep', 'keep the folder with all logs', false)
+    .option(
+      '--web',
+      'show a live page, which stays up until you press Enter (a few seconds without a terminal)',
+      false,
+    )
+    .option('--built <template>', 'run what `sam build` built, e.g. .aws-sam/build/template.yaml')
+    .option('--real', 'switch a real validator to a standby and back, with the usual checks')
+    .option('--validator <validator>', 'with --real: the validator to move')
+    .option('--to <node>', 'with --real: the standby (default: any that is ready)')
+    .option('--window <times>', 'with --real: run only within HH:MM-HH:MM (UTC)')
+    .option('--yes', 'do not ask for confirmation');
+  drilling.action(
+    runHere(async (output) => {
+      const { drill } = await import('./at-terminal.ts');
+      return drill(drilling.opts<Flags>(), {
+        json: program.opts<{ json: boolean }>().json,
+        output,
+        context: () => connect(output),
+      });
+    }),
+  );
+};

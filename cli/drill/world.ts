@@ -1,0 +1,209 @@
+import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import type { Context } from '../context.ts';
+import type { NodeId } from '../../core/safety/ids.ts';
+import type { Clock } from '../../core/safety/time.ts';
+import { timing } from '../../core/safety/timing.ts';
+import { programFile } from '../../adapters/os/installation.ts';
+import { buildHere, builtBySam } from '../../infra/build/artifacts.ts';
+import type { OnCall } from '../../local/aws/server.ts';
+import { nodePrincipal, people, startCloud, type Cloud } from '../../local/cloud.ts';
+import type { Deployment } from '../../local/deployment.ts';
+import { factsOf } from '../../local/node/facts.ts';
+import { NodeSandbox } from '../../local/node/sandbox.ts';
+import type { DrillChain, DrillNode } from './chain.ts';
+import { cometbftChain } from './chain-cometbft.ts';
+import { tickerChain } from './chain-ticker.ts';
+import { drillTiming, enrol, ids, silent, validator } from './enrol.ts';
+import type { Scenario } from './scenarios.ts';
+import { startDrillSlack, type DrillSlack } from './slack.ts';
+
+/**
+ * Everything a drill runs in: a chain, the cloud, two nodes, and the people. Set up with the same
+ * commands an operator types.
+ */
+
+export interface World {
+  readonly chain: DrillChain;
+  readonly cloud: Cloud;
+  readonly amber: DrillNode;
+  readonly birch: DrillNode;
+  readonly dir: string;
+  /** Where people answer, when the drill is one with Slack. */
+  readonly slack: DrillSlack | null;
+  readonly contextOf: (person: keyof typeof people) => Context;
+  close(): Promise<void>;
+}
+
+export interface WorldOptions {
+  readonly clock: Clock;
+  readonly chain: 'ticker' | 'cometbft';
+  readonly scenario: Scenario;
+  readonly guarded: boolean;
+  readonly keep: boolean;
+  readonly built: string | null;
+  readonly withSlack: boolean;
+  readonly onCall?: OnCall;
+  /** The guard's entry, where another build than this one is to run. */
+  readonly guardMain?: string;
+  /** With Baton's default timing and `policy.maxLag`. */
+  readonly defaults?: boolean;
+  readonly progress: (line: string) => void;
+  /** Given what ends everything that was started so far, before anything is started. */
+  readonly onClose: (close: () => Promise<void>) => void;
+}
+
+export const guardUnitOf = (of: string): string => `baton-guard@${of}.service`;
+export const guardUnit = guardUnitOf(validator);
+export const guardMain = programFile('guard/main.ts');
+
+/** A machine with its own credentials for the cloud. */
+export const sandboxIn = (
+  cloud: Cloud,
+  of: { id: NodeId; root: string; clock: Clock },
+): NodeSandbox => {
+  const { accessKeyId, secretAccessKey } = cloud.credentials(nodePrincipal(of.id));
+  const env = {
+    AWS_ACCESS_KEY_ID: accessKeyId,
+    AWS_SECRET_ACCESS_KEY: secretAccessKey,
+    AWS_REGION: 'us-east-1',
+  };
+  return new NodeSandbox({ root: of.root, clock: of.clock, endpoints: cloud.endpoints, env });
+};
+
+interface NodeSetup {
+  readonly guarded: boolean;
+  readonly deployment: Deployment;
+  readonly main?: string | undefined;
+  /** More fields of the guard's configuration. */
+  readonly guard?: Readonly<Record<string, unknown>>;
+}
+
+/** Installs and starts a node. @returns the units that it starts when it boots. */
+export const setUpNode = async (
+  chain: DrillChain,
+  node: DrillNode,
+  { guarded, deployment, main = guardMain, guard }: NodeSetup,
+): Promise<string[]> => {
+  const { sandbox, validator } = node;
+  const guardUnit = guardUnitOf(validator);
+  await sandbox.prepare();
+  const { unit, guardChain, alwaysRuns } = await chain.setUp(node, { withKey: !guarded });
+  // A unit that runs on standbys too outlives its guard: without a guard its signer is gone, and it
+  // signs nothing.
+  sandbox.unit(chain.unitName, {
+    ...unit,
+    ...(guarded && !alwaysRuns ? { bindsTo: guardUnit } : {}),
+  });
+  await sandbox.powerOn();
+  if (!guarded) return [];
+  const keyDir = `/run/baton/${validator}`;
+  const stateDir = `/var/lib/baton/${validator}`;
+  for (const folder of [keyDir, stateDir]) {
+    mkdirSync(join(sandbox.root, folder), { recursive: true, mode: 0o700 });
+  }
+  const config = sandbox.write(
+    `etc/baton/${validator}.json`,
+    JSON.stringify({
+      validator,
+      node: node.id,
+      table: deployment.table,
+      keyId: deployment.custodyKey,
+      chain: guardChain,
+      unit: chain.unitName,
+      timing: drillTiming,
+      onControlPlaneLoss: 'stop',
+      build: 'drill',
+      ...guard,
+      paths: { keyDir: join(sandbox.root, keyDir), stateDir: join(sandbox.root, stateDir) },
+    }),
+    0o600,
+  );
+  sandbox.write(
+    `etc/baton/${validator}.env`,
+    factsOf({ validator, unit: chain.unitName, standbyRuns: alwaysRuns }),
+  );
+  sandbox.unit(guardUnit, {
+    argv: [process.execPath, main, '--config', config],
+    restart: 'always',
+    stopMs: 4_000,
+  });
+  // The guard first: a CometBFT node that gets no public key from its signer gives up after three
+  // seconds.
+  const units = alwaysRuns ? [guardUnit, chain.unitName] : [guardUnit];
+  for (const name of units) await sandbox.systemctl('start', name);
+  return units;
+};
+
+const atDefaults = (scenario: Scenario): Scenario => ({
+  ...scenario,
+  timing: timing.parse({}),
+  policy: { ...scenario.policy, maxLag: undefined },
+});
+
+export const makeWorld = async (options: WorldOptions): Promise<World> => {
+  const { clock, progress, guarded } = options;
+  const dir = mkdtempSync(join(tmpdir(), 'baton-'));
+  const ends: (() => Promise<void>)[] = [
+    async () => {
+      if (!options.keep) rmSync(dir, { recursive: true, force: true });
+    },
+  ];
+  const close = async (): Promise<void> => {
+    for (const end of ends.splice(0).toReversed()) {
+      await end().catch((error: unknown) => {
+        progress(`while cleaning up: ${String(error)}`);
+      });
+    }
+  };
+  options.onClose(close);
+  try {
+    const chain =
+      options.chain === 'ticker'
+        ? await tickerChain(clock)
+        : await cometbftChain({ dir, clock, guarded, progress });
+    ends.push(() => chain.close());
+    const slack = options.withSlack ? await startDrillSlack(clock) : null;
+    if (slack) ends.push(() => slack.server.close());
+    const sandboxes = new Map<string, NodeSandbox>();
+    const cloud = await startCloud({
+      dir,
+      clock,
+      machines: { get: (id) => sandboxes.get(id) },
+      artifacts:
+        options.built === null
+          ? await buildHere({ slack: options.withSlack })
+          : builtBySam(options.built, { slack: options.withSlack }),
+      ...(slack ? { slack: { url: slack.server.url, parameter: slack.parameter } } : {}),
+      ...(options.onCall ? { onCall: options.onCall } : {}),
+    });
+    ends.push(() => cloud.close());
+    slack?.sendTo(`${cloud.approvalsUrl}/slack`);
+    const nodeOf = (name: 'amber' | 'birch'): DrillNode => {
+      const sandbox = sandboxIn(cloud, { id: ids[name], root: join(dir, name), clock });
+      sandboxes.set(ids[name], sandbox);
+      ends.push(() => sandbox.close());
+      return { validator, name, id: ids[name], sandbox };
+    };
+    const amber = nodeOf('amber');
+    const birch = nodeOf('birch');
+    for (const node of [amber, birch]) {
+      await setUpNode(chain, node, {
+        guarded,
+        deployment: cloud.deployment,
+        main: options.guardMain,
+        guard: options.defaults === true ? { timing: {} } : {},
+      });
+    }
+    await chain.start();
+    const contextOf = (person: keyof typeof people): Context =>
+      cloud.contextFor(people[person], silent(progress));
+    const scenario = options.defaults === true ? atDefaults(options.scenario) : options.scenario;
+    if (guarded) await enrol({ contextOf, chain, dir }, scenario, options.withSlack);
+    return { chain, cloud, amber, birch, dir, slack, contextOf, close };
+  } catch (error) {
+    await close();
+    throw error;
+  }
+};

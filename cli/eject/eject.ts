@@ -1,0 +1,56 @@
+import { cpSync, existsSync, readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Answer } from '../output.ts';
+import { BatonError } from '../../core/errors.ts';
+import { isPackage, root, version } from '../../adapters/os/installation.ts';
+
+/** The package carries the built stack. A checkout builds it from the working tree. */
+const builtStack = async (): Promise<string> => {
+  if (isPackage) return join(root, 'stack');
+  const folder = join(root, '.cache', 'stack');
+  const { buildStack } = await import('../../infra/build/build-stack.ts');
+  await buildStack(folder);
+  return folder;
+};
+
+/** @throws BatonError InputInvalid when the folder holds something else, or cannot be written. */
+export const eject = async (
+  folder: string,
+  { force }: { readonly force: boolean },
+): Promise<Answer> => {
+  const refused = (why: string, fix: string): BatonError =>
+    new BatonError('InputInvalid', `${folder} ${why}`, { field: 'FOLDER', fix });
+  const isOurs = existsSync(join(folder, 'guard', 'VERSION'));
+  if (isOurs && !force) {
+    throw refused('holds a stack already', `To update it: baton eject ${folder} --force`);
+  }
+  const from = await builtStack();
+  try {
+    if (!isOurs && existsSync(folder) && readdirSync(folder).length > 0) {
+      throw new Error('it is not empty');
+    }
+    // `sam deploy --guided` saves the operator's answers there.
+    const filter = (_from: string, to: string): boolean =>
+      !(to.endsWith('samconfig.toml') && existsSync(to));
+    cpSync(from, folder, { recursive: true, filter });
+  } catch (cause) {
+    throw refused(
+      `cannot take the stack: ${(cause as Error).message}`,
+      'Name a new folder: baton eject FOLDER',
+    );
+  }
+  return {
+    lines: [
+      `${folder} holds the built stack of Baton ${version()}, and the guard for the nodes.`,
+      ...(/^parameter_overrides.*DryRun=\W*true/m.test(
+        readFileSync(join(folder, 'samconfig.toml'), 'utf8'),
+      )
+        ? [
+            '! Your samconfig.toml sets DryRun=true, so a plain `sam deploy` switches failovers off. Delete that override.',
+          ]
+        : []),
+      `  next: cd ${folder} && ${isOurs ? 'baton upgrade' : 'sam deploy --guided'}`,
+    ],
+    json: { folder, version: version() },
+  };
+};

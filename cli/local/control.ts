@@ -1,0 +1,90 @@
+import { once } from 'node:events';
+import { mkdirSync, rmSync } from 'node:fs';
+import { createConnection, createServer, type Socket } from 'node:net';
+import { homedir } from 'node:os';
+import { join, resolve } from 'node:path';
+import { text } from 'node:stream/consumers';
+import type { Answer } from '../output.ts';
+import { BatonError } from '../../core/errors.ts';
+
+/**
+ * How another terminal reaches a running `baton local`: one JSON request on a socket that only this
+ * user can open.
+ */
+
+export const verbs = ['env', 'status', 'break', 'mend', 'stop'] as const;
+export const faults = ['crash', 'freeze', 'cut', 'power-off', 'destroy'] as const;
+
+export interface LocalRequest {
+  readonly verb: (typeof verbs)[number];
+  readonly how: (typeof faults)[number];
+  readonly node?: string | undefined;
+  readonly validator?: string | undefined;
+}
+
+type LocalReply = { answer: Answer } | { error: ReturnType<BatonError['toJSON']> };
+
+const folder = (): string =>
+  resolve(process.env['BATON_LOCAL_DIR'] ?? join(homedir(), '.cache', 'baton', 'local'));
+const socketFile = (): string => join(folder(), 'control.sock');
+
+const connected = async (): Promise<Socket | null> => {
+  const socket = createConnection(socketFile());
+  try {
+    await once(socket, 'connect');
+    return socket;
+  } catch {
+    return null;
+  }
+};
+
+/** Waits while the cloud is still starting. @throws BatonError InputInvalid when none runs. */
+export const askLocal = async (request: LocalRequest): Promise<Answer> => {
+  const socket = await connected();
+  const said = socket ? await text(socket.end(JSON.stringify(request))).catch(() => '') : '';
+  if (said === '') {
+    throw new BatonError('InputInvalid', 'no local cloud is running', {
+      fix: 'Start one in another terminal: baton local',
+    });
+  }
+  const reply = JSON.parse(said) as LocalReply;
+  if ('answer' in reply) return reply.answer;
+  throw new BatonError(reply.error.code, reply.error.message, reply.error);
+};
+
+/**
+ * @returns what stops listening, once every request has its answer.
+ * @throws BatonError InputInvalid when one runs already.
+ */
+export const serveLocal = async (
+  handle: (request: LocalRequest) => Promise<Answer>,
+): Promise<() => Promise<void>> => {
+  const other = await connected();
+  if (other) {
+    other.destroy();
+    throw new BatonError('InputInvalid', 'a local cloud is running already', {
+      fix: 'baton local stop   (or set BATON_LOCAL_DIR to run a second one)',
+    });
+  }
+  mkdirSync(folder(), { recursive: true, mode: 0o700 });
+  // A cloud that was killed leaves its socket behind.
+  rmSync(socketFile(), { force: true });
+
+  const replyTo = async (said: string): Promise<LocalReply> => {
+    try {
+      return { answer: await handle(JSON.parse(said) as LocalRequest) };
+    } catch (error) {
+      if (error instanceof BatonError) return { error: error.toJSON() };
+      return { error: { code: 'DrillFailed', message: String(error), fix: 'baton local status' } };
+    }
+  };
+  const server = createServer({ allowHalfOpen: true }, (socket) => {
+    let said = '';
+    socket.setEncoding('utf8');
+    socket.on('error', () => socket.destroy());
+    socket.on('data', (piece: string) => (said += piece));
+    socket.on('end', () => void replyTo(said).then((reply) => socket.end(JSON.stringify(reply))));
+  });
+  await once(server.listen(socketFile()), 'listening');
+  return async () => void (await once(server.close(), 'close'));
+};

@@ -1,0 +1,182 @@
+import { rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { stringify } from 'yaml';
+import { apply } from '../commands/apply.ts';
+import { gate } from '../commands/gate.ts';
+import { seal } from '../commands/seal.ts';
+import type { Context } from '../context.ts';
+import { nodeId, validatorId } from '../../core/safety/ids.ts';
+import type { Clock } from '../../core/safety/time.ts';
+import { buildHere } from '../../infra/build/artifacts.ts';
+import { nodePrincipal, people, startCloud, type Cloud } from '../../local/cloud.ts';
+import type { DrillChain } from '../drill/chain.ts';
+import { cometbftChain } from '../drill/chain-cometbft.ts';
+import { tickerChain } from '../drill/chain-ticker.ts';
+import { drillTiming, silent, validatorsFileIn } from '../drill/enrol.ts';
+import { startDrillSlack } from '../drill/slack.ts';
+import { until } from '../drill/until.ts';
+import { sandboxIn, setUpNode } from '../drill/world.ts';
+import type { NodeSandbox } from '../../local/node/sandbox.ts';
+import { consoleDeps } from './web/deps.ts';
+import { startWeb } from './web/server.ts';
+import { PracticeNode } from './node.ts';
+import type { WantedValidator } from './wanted-fleet.ts';
+
+/**
+ * Starts the cloud, the chains and the nodes, and enrols the fleet with the commands that an
+ * operator types.
+ */
+
+export interface RunningValidator {
+  readonly wanted: WantedValidator;
+  readonly chain: DrillChain;
+  readonly nodes: readonly PracticeNode[];
+}
+
+export interface RunningFleet {
+  readonly cloud: Cloud;
+  readonly dir: string;
+  readonly page: string;
+  readonly slack: string;
+  readonly validators: readonly RunningValidator[];
+}
+
+interface FleetOptions {
+  readonly dir: string;
+  readonly clock: Clock;
+  readonly progress: (line: string) => void;
+  /** Gets what ends each part, as soon as that part exists. */
+  readonly atEnd: (end: () => Promise<void>) => void;
+}
+
+/** More patient than a drill, because people work on this machine meanwhile. */
+const timing = {
+  ...drillTiming,
+  probeMs: 2_000,
+  readTimeoutMs: 2_000,
+  leaseMs: 12_000,
+  movingPollMs: 200,
+  fencePollMs: 200,
+  softFenceMs: 5_000,
+  powerOffAfterMs: 10_000,
+  fenceDeadlineMs: 25_000,
+};
+const readyMs = 120_000;
+
+const entryOf = ({ wanted, chain, nodes }: RunningValidator): Record<string, unknown> => ({
+  ...wanted,
+  chain: chain.config,
+  nodes: nodes.slice(0, wanted.nodes.length).map(({ node: { id } }, index) => ({
+    ...wanted.nodes[index],
+    id,
+    principal: nodePrincipal(id),
+  })),
+  vantages: chain.vantages,
+  timing,
+});
+
+const enrolAll = async (
+  custodian: Context,
+  validators: readonly RunningValidator[],
+  dir: string,
+): Promise<void> => {
+  const file = validatorsFileIn(dir);
+  writeFileSync(
+    file,
+    stringify(
+      { version: 1, validators: validators.map(entryOf) },
+      { aliasDuplicateObjects: false },
+    ),
+  );
+  const key = join(dir, 'key');
+  for (const { wanted, chain } of validators) {
+    writeFileSync(key, chain.keyFile, { mode: 0o600 });
+    await seal(custodian, wanted.id, key, { replace: false, file });
+    rmSync(key);
+  }
+  await apply(custodian, file, {
+    yes: true,
+    attest: 'These keys were made for the local cloud; no other copy exists.',
+  });
+  for (const { wanted } of validators.filter((one) => one.wanted.custody === 'gate')) {
+    for (const { name } of wanted.nodes) {
+      await gate(custodian, { verb: 'add', validator: wanted.id, node: name }, { yes: true });
+    }
+  }
+};
+
+const untilSigning = async (
+  { records, clock }: Context,
+  { wanted, chain, nodes }: RunningValidator,
+): Promise<void> => {
+  const head = await chain.head();
+  await until(clock, readyMs, `the first signature of ${wanted.id}`, () =>
+    chain.firstSignedAbove(head),
+  );
+  for (const { node } of nodes) {
+    await until(
+      clock,
+      readyMs,
+      `a report of ${node.name}`,
+      async () => (await records.readReport(validatorId.parse(wanted.id), node.id))?.synced,
+    );
+  }
+};
+
+export const startFleet = async (
+  fleet: readonly WantedValidator[],
+  { dir, clock, progress, atEnd }: FleetOptions,
+): Promise<RunningFleet> => {
+  const slack = await startDrillSlack(clock);
+  atEnd(() => slack.server.close());
+  const machines = new Map<string, NodeSandbox>();
+  const cloud = await startCloud({
+    dir,
+    clock,
+    machines,
+    artifacts: await buildHere({ slack: true }),
+    slack: { url: slack.server.url, parameter: slack.parameter },
+    onPublish: ({ subject, message }) => progress(`\n${subject}\n${message}`),
+  });
+  atEnd(() => cloud.close());
+  slack.sendTo(`${cloud.approvalsUrl}/slack`);
+
+  const validators: RunningValidator[] = [];
+  for (const wanted of fleet) {
+    const chain = await (wanted.chain === 'ticker'
+      ? tickerChain(clock)
+      : cometbftChain({ dir, clock, guarded: true, progress }));
+    atEnd(() => chain.close());
+    const names = wanted.nodes.map(({ name }) => name);
+    // A fresh machine for `baton recover`.
+    if (names.length === 1) names.push(names[0] === 'spare' ? 'fresh' : 'spare');
+    const nodes: PracticeNode[] = [];
+    for (const name of names) {
+      const number = String(machines.size + 1);
+      const id = nodeId.parse(`i-${number.padStart(8, '0')}`);
+      const sandbox = sandboxIn(cloud, { id, root: join(dir, id), clock });
+      machines.set(id, sandbox);
+      atEnd(() => sandbox.close());
+      const node = { validator: wanted.id, name, id, sandbox };
+      const units = await setUpNode(chain, node, {
+        guarded: true,
+        deployment: cloud.deployment,
+        guard: { timing, custody: wanted.custody },
+      });
+      nodes.push(new PracticeNode(node, chain, units));
+    }
+    await chain.start();
+    validators.push({ wanted, chain, nodes });
+  }
+
+  progress('The nodes are up. Enrolling the fleet.');
+  const custodian = cloud.contextFor(people.custodian, silent(progress));
+  await enrolAll(custodian, validators, dir);
+  for (const one of validators) await untilSigning(custodian, one);
+  await cloud.startSchedules();
+  const web = await startWeb(
+    consoleDeps(cloud.contextFor(people.requester, silent(progress)), cloud.deployment),
+  );
+  atEnd(() => web.close());
+  return { cloud, dir, page: web.url, slack: `${slack.server.url}/`, validators };
+};

@@ -1,0 +1,185 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import type { Answer, Output } from '../output.ts';
+import { BatonError } from '../../core/errors.ts';
+import { personOf } from '../../core/safety/approval.ts';
+import { systemClock } from '../../adapters/os/clock.ts';
+import { people } from '../../local/cloud.ts';
+import { region, stack } from '../../local/deployment.ts';
+import { validatorsFileIn } from '../drill/enrol.ts';
+import { serveLocal, type LocalRequest } from './control.ts';
+import { startFleet, type RunningFleet } from './fleet.ts';
+import type { PracticeNode } from './node.ts';
+import { wantedFleet } from './wanted-fleet.ts';
+
+/** `baton local`: keeps the fleet up, and answers other terminals until somebody ends it. */
+
+/** With one of these left set, a command could reach a real stack. */
+const cleared = [
+  'AWS_ACCESS_KEY_ID',
+  'AWS_SECRET_ACCESS_KEY',
+  'AWS_SESSION_TOKEN',
+  'AWS_IGNORE_CONFIGURED_ENDPOINT_URLS',
+  'BATON_TABLE',
+  'BATON_KMS_KEY',
+  'BATON_STATE_MACHINE',
+  'BATON_TOPIC',
+  'BATON_APPROVALS_URL',
+];
+
+const saying = (sentence: string): Answer => ({ lines: [sentence], json: { sentence } });
+
+/** Each person is a profile, as on AWS. */
+const environmentOf = ({ cloud, dir }: RunningFleet): Answer => {
+  const profiles = Object.values(people).map((arn) => {
+    const { accessKeyId, secretAccessKey } = cloud.credentials(arn);
+    return `[${personOf(arn)}]\naws_access_key_id = ${accessKeyId}\naws_secret_access_key = ${secretAccessKey}\n`;
+  });
+  const credentials = join(dir, 'credentials');
+  writeFileSync(credentials, profiles.join(''));
+  const variables = {
+    ...Object.fromEntries(cleared.map((name) => [name, ''])),
+    ...cloud.endpoints,
+    AWS_ENDPOINT_URL: cloud.endpoints['AWS_ENDPOINT_URL_STS'] ?? '',
+    AWS_REGION: region,
+    AWS_PROFILE: personOf(people.requester),
+    AWS_SHARED_CREDENTIALS_FILE: credentials,
+    AWS_CONFIG_FILE: '/dev/null',
+    AWS_EC2_METADATA_DISABLED: 'true',
+    BATON_STACK: stack,
+    BATON_LOCAL: dir,
+  };
+  const lines = Object.entries(variables).map(
+    ([name, value]) => `export ${name}='${value.replaceAll("'", String.raw`'\''`)}'`,
+  );
+  return { lines, json: { variables } };
+};
+
+/** As the chains and machines themselves tell it, not as Baton does. */
+const statusOf = async ({
+  page,
+  slack,
+  dir,
+  validators: running,
+}: RunningFleet): Promise<Answer> => {
+  const validators = await Promise.all(
+    running.map(async ({ wanted, chain, nodes }) => {
+      const head = await chain.head();
+      const { doubleSigned } = await chain.findings({
+        from: head,
+        switchedAt: head,
+        oldNode: wanted.holder,
+        newNode: null,
+      });
+      return {
+        validator: wanted.id,
+        chain: wanted.chain,
+        head,
+        doubleSigned,
+        nodes: nodes.map(({ node, state }) => ({ node: node.name, id: node.id, state })),
+      };
+    }),
+  );
+  const lines = validators.flatMap(({ validator, chain, head, doubleSigned, nodes }) => [
+    `${validator}: ${chain} chain at height ${head}, ${doubleSigned} double signings`,
+    ...nodes.map(({ node, id, state }) => `  ${node} (${id}): ${state}`),
+  ]);
+  return {
+    lines: [...lines, `Page:  ${page}`, `Slack: ${slack}`, `Fleet: ${validatorsFileIn(dir)}`],
+    json: { page, slack, folder: dir, validators },
+  };
+};
+
+const nodeOf = (
+  { validators }: RunningFleet,
+  { verb, node: name, validator }: LocalRequest,
+): PracticeNode => {
+  const all = validators.flatMap(({ nodes }) => nodes);
+  const [found, other] = all.filter(
+    ({ node }) =>
+      (node.name === name || node.id === name) && (validator ?? node.validator) === node.validator,
+  );
+  if (!found) {
+    const known = all.map(({ node }) => `${node.name} of ${node.validator}`).join(', ');
+    throw new BatonError('InputInvalid', `NODE is ${name ?? 'missing'}: expected ${known}`, {
+      field: 'NODE',
+      fix: `baton local ${verb} ${all[0]?.node.name}`,
+    });
+  }
+  if (other) {
+    throw new BatonError('InputInvalid', `several validators have a node ${name}`, {
+      field: '--validator',
+      fix: `baton local ${verb} ${name} --validator ${found.node.validator}`,
+    });
+  }
+  return found;
+};
+
+const answerTo = async (fleet: RunningFleet, request: LocalRequest): Promise<Answer> => {
+  if (request.verb === 'env') return environmentOf(fleet);
+  if (request.verb === 'status') return statusOf(fleet);
+  const node = nodeOf(fleet, request);
+  return saying(await (request.verb === 'break' ? node.break(request.how) : node.mend()));
+};
+
+const welcome = (holder: string | undefined): string[] => [
+  '',
+  'The local cloud is up. In another terminal:',
+  '  eval "$(baton local env)"',
+  '  baton status',
+  `  baton local break ${holder} --how crash`,
+  'You are robin, a requester. Use --profile alex or sam to approve, and --profile kim to apply.',
+  'Alerts appear below. Ctrl-C ends everything.',
+];
+
+export const stayUp = async (
+  options: Parameters<typeof wantedFleet>[0],
+  output: Output,
+): Promise<Answer> => {
+  const progress = (line: string): void => output.progress(line);
+  const wanted = await wantedFleet(options, progress);
+  const ready = Promise.withResolvers<RunningFleet>();
+  const stopAsked = Promise.withResolvers<null>();
+  const ended = Promise.withResolvers<null>();
+  const farewell = saying('The local cloud has ended, and its files are gone.');
+  const stopServing = await serveLocal(async (request) => {
+    if (request.verb === 'stop') {
+      stopAsked.resolve(null);
+      await ended.promise;
+      return farewell;
+    }
+    const fleet = await Promise.race([ready.promise, ended.promise]);
+    if (!fleet) throw new Error('the local cloud did not start');
+    return answerTo(fleet, request);
+  });
+  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) {
+    process.on(signal, () => stopAsked.resolve(null));
+  }
+
+  const dir = mkdtempSync(join(tmpdir(), 'baton-'));
+  const ends: (() => Promise<void>)[] = [];
+  try {
+    progress('Starting the local cloud; this takes about half a minute.');
+    const starting = startFleet(wanted, {
+      dir,
+      clock: systemClock,
+      progress,
+      atEnd: (end) => ends.push(end),
+    });
+    const fleet = await Promise.race([starting, stopAsked.promise]);
+    if (fleet) {
+      ready.resolve(fleet);
+      progress([...(await statusOf(fleet)).lines, ...welcome(wanted[0]?.holder)].join('\n'));
+      await stopAsked.promise;
+    }
+  } finally {
+    for (let end = ends.pop(); end; end = ends.pop()) {
+      await end().catch((error: unknown) => progress(`while cleaning up: ${String(error)}`));
+    }
+    rmSync(dir, { recursive: true, force: true, maxRetries: 3 });
+    ended.resolve(null);
+    await stopServing();
+  }
+  return farewell;
+};

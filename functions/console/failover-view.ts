@@ -1,0 +1,119 @@
+import {
+  exitsOf,
+  fencedIn,
+  signedIn,
+  type Execution,
+  type ToldEvent,
+} from '../../core/failover/history.ts';
+import type { EvidenceKind } from '../../core/safety/evidence.ts';
+import { validatorId } from '../../core/safety/ids.ts';
+import { endingIn } from '../../core/view/standing.ts';
+import type { ValidatorStatus } from '../../core/view/status.ts';
+import { spanOf } from '../../core/view/words.ts';
+import { stepsOf, forPeople } from '../../core/view/steps.ts';
+import type { FailoverView, Mark, ShownStep } from '../../core/view/failover.ts';
+
+/** One execution as a picture in time. */
+
+const marksOf = (
+  events: readonly ToldEvent[],
+): { marks: Mark[]; evidence: EvidenceKind | null } => {
+  const firstMs = events[0]?.atMs ?? 0;
+  const [proof] = fencedIn(events);
+  const [released] = [...exitsOf(events, 'ReleaseKey'), ...exitsOf(events, 'Reinstate')];
+  const signed = signedIn(events);
+  const marks: Mark[] = [
+    ...(proof
+      ? [
+          {
+            name: 'evidence' as const,
+            atMs: proof.atMs - firstMs,
+            text: `proven fenced: ${proof.kind}`,
+          },
+        ]
+      : []),
+    ...(released
+      ? [
+          {
+            name: 'release' as const,
+            atMs: released.atMs - firstMs,
+            text: 'the key is released',
+          },
+        ]
+      : []),
+    ...(signed
+      ? [
+          {
+            name: 'first signature' as const,
+            atMs: signed.atMs - firstMs,
+            text: 'a new signature is on the chain',
+          },
+        ]
+      : []),
+  ];
+  return { marks, evidence: proof?.kind ?? null };
+};
+
+/** States in which the workflow waits for people. */
+export const waitingStates: readonly string[] = ['RequestApproval', 'RequestAttestation'];
+
+const doing: Readonly<Record<string, string>> = {
+  AwaitWindow: 'Waiting for the planned window',
+  AwaitQuiet: 'Waiting for a time without duties',
+  AwaitSync: 'Waiting for the first holder to catch up',
+  Assess: 'Checking the validator and its standbys',
+  RequestApproval: 'Waiting for approval',
+  RequestAttestation: 'Waiting for an attestation',
+  Fence: 'Fencing the old node',
+  Verify: 'Waiting for the first signature',
+  Reassess: 'Looking for another node',
+  Quarantine: 'Keeping the old node out',
+  Rejoin: 'Bringing the old node back as a standby',
+  RejoinFirst: 'Bringing the old node back as a standby',
+};
+
+const headlineOf = (
+  { status, error }: Execution,
+  steps: readonly ShownStep[],
+  lengthMs: number,
+): string => {
+  if (status === 'SUCCEEDED') return `It succeeded in ${spanOf(lengthMs)}.`;
+  if (status !== 'RUNNING') return `It ended as ${error ?? status} after ${spanOf(lengthMs)}.`;
+  const state = steps.at(-1)?.state ?? 'Assess';
+  const began = steps[steps.findLastIndex((one) => one.state !== state) + 1];
+  return `${doing[state] ?? 'Moving the key'} for ${spanOf(lengthMs - (began?.startedMs ?? 0))}.`;
+};
+
+/** @param found undefined when the workflow service has forgotten it: it does after 90 days. */
+export const failoverView = (
+  execution: string,
+  found: Execution | undefined,
+  events: readonly ToldEvent[],
+  atMs: number,
+  now: ValidatorStatus | null = null,
+): FailoverView => {
+  const status = found?.status ?? 'UNKNOWN';
+  const running = status === 'RUNNING';
+  const steps = forPeople(stepsOf(events, running ? atMs : undefined));
+  const { marks, evidence } = marksOf(events);
+  const startedMs = events[0]?.atMs ?? found?.startedMs ?? null;
+  const ended = steps.reduce((most, one) => Math.max(most, one.startedMs + one.tookMs), 0);
+  const validator = validatorId.safeParse(execution.split('.')[0]);
+  const end = found?.cause || found?.sentence || 'It stopped before its end.';
+  return {
+    atMs,
+    execution,
+    validator: validator.success ? validator.data : null,
+    status,
+    headline: found
+      ? headlineOf(found, steps, ended)
+      : 'Step Functions has no such execution. It keeps executions for 90 days.',
+    end: running || !found ? null : endingIn(end),
+    now,
+    startedMs,
+    lengthMs: ended,
+    steps,
+    marks,
+    evidence,
+  };
+};

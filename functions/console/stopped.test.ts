@@ -1,0 +1,26 @@
+import { expect, test } from 'vitest';
+import { frozenBy, stopBy, withSuspicion } from '../../core/failover/breaker.ts';
+import { nowMs, seenOf } from '../../test/support/console.ts';
+import { robin } from '../../test/support/core.ts';
+import { fleetView } from './fleet-view.ts';
+
+test('the page begins with what stops all failovers, once for the whole fleet', () => {
+  const none = { suspicions: undefined, clearance: undefined };
+  const stop = stopBy({ by: robin, reason: 'A wrong view.', atMs: nowMs });
+  const frozen = frozenBy({ ...none, suspicions: withSuspicion(none, stop) ?? undefined });
+  const view = fleetView([seenOf({ frozen }), seenOf({ frozen })], {
+    watchAlive: true,
+    atMs: nowMs,
+    dryRun: false,
+  });
+  expect(view.headline).toBe(
+    'All 2 validators sign. 2 that sign need attention. All failovers are stopped.',
+  );
+  expect(view.frozen).toBe('robin stopped all failovers (2026-11-28 04:12:33 UTC): A wrong view.');
+  expect(view.rows[0]?.remarks).toMatchObject([
+    {
+      text: expect.stringContaining('robin stopped all failovers') as string,
+      command: 'baton breaker',
+    },
+  ]);
+});

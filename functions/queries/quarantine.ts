@@ -1,0 +1,27 @@
+import { BatonError } from '../../core/errors.ts';
+import { isQuarantined } from '../../core/failover/quarantine.ts';
+import type { NodeId, ValidatorId } from '../../core/safety/ids.ts';
+import type { Sources } from './sources.ts';
+
+/**
+ * Which of these nodes were fenced and not brought back. An unreadable record counts as quarantine.
+ * @throws BatonError LeaseUnreachable.
+ */
+export const quarantinedOf = async (
+  { records }: Pick<Sources, 'records'>,
+  validator: ValidatorId,
+  nodes: readonly NodeId[],
+  signal: AbortSignal,
+): Promise<readonly NodeId[]> => {
+  const held = await Promise.all(
+    nodes.map(async (node) => {
+      try {
+        return isQuarantined(await records.readQuarantine(validator, node, signal));
+      } catch (error) {
+        if (error instanceof BatonError && error.code === 'LeaseInvalid') return true;
+        throw error;
+      }
+    }),
+  );
+  return nodes.filter((_, index) => held[index]);
+};

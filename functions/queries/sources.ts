@@ -1,0 +1,19 @@
+import type { Approvals } from '../../adapters/aws/approvals.ts';
+import type { LeaseStore } from '../../adapters/aws/lease.ts';
+import type { Records } from '../../adapters/aws/records.ts';
+import type { TableCheck } from '../../adapters/aws/table.ts';
+import type { Workflow } from '../../adapters/aws/workflow.ts';
+import type { Chains } from '../../chains/index.ts';
+import type { Clock } from '../../core/safety/time.ts';
+
+/** What the readers read from. A function's `Deps` and a command's `Context` both provide it. */
+export interface Sources {
+  readonly clock: Clock;
+  readonly randomHex: (bytes: number) => string;
+  readonly lease: Pick<LeaseStore, 'read' | 'call'>;
+  readonly records: Records;
+  readonly approvals: Pick<Approvals, 'waiting'>;
+  readonly tableCheck: Pick<TableCheck, 'safety' | 'identity' | 'adoption'>;
+  readonly workflow: Pick<Workflow, 'isRunning'>;
+  readonly chains: Chains;
+}

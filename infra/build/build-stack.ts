@@ -1,0 +1,55 @@
+import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import { parseDocument } from 'yaml';
+import { root } from '../../adapters/os/installation.ts';
+import { deploymentOf } from '../../local/deployment.ts';
+import { templateFile } from './built.ts';
+import { bundleFunctions } from './bundle.ts';
+import { bundleGuard } from './bundle-guard.ts';
+
+/**
+ * Writes a folder that `sam deploy` takes as it is: the template points at built functions, so it
+ * needs no `sam build`.
+ */
+export const buildStack = async (folder: string): Promise<void> => {
+  rmSync(folder, { recursive: true, force: true });
+  const template = parseDocument(readFileSync(templateFile, 'utf8'), { logLevel: 'error' });
+  const { functions } = deploymentOf(templateFile, {
+    SlackEnabled: 'true',
+    RelayEnabled: 'true',
+    DrillsEnabled: 'true',
+  });
+  // Source maps would make the package five times as large.
+  await bundleFunctions(
+    functions.map((one) => ({ ...one, build: { ...one.build, Sourcemap: false } })),
+    join(folder, 'functions'),
+  );
+  template.deleteIn(['Globals', 'Function', 'CodeUri']);
+  for (const {
+    logicalId,
+    handler: [stem],
+  } of functions) {
+    template.setIn(['Resources', logicalId, 'Properties', 'CodeUri'], `functions/${stem}/`);
+    template.setIn(['Resources', logicalId, 'Metadata'], { SkipBuild: true });
+  }
+  const text = template
+    .toString({ lineWidth: 0 })
+    .replaceAll('infra/documents/', 'documents/')
+    .replace('; npm run baton -- status', '; baton status');
+  if (text.includes('BuildMethod')) {
+    throw new Error('a function of the template was not built: switch it on above');
+  }
+  writeFileSync(join(folder, 'template.yaml'), text);
+  for (const path of [
+    'statemachines',
+    'samconfig.toml',
+    'validators.example.yaml',
+    'docs/validators.schema.json',
+  ]) {
+    cpSync(join(root, path), join(folder, path), { recursive: true });
+  }
+  for (const path of ['documents', 'templates', 'build/node-sums.txt']) {
+    cpSync(join(root, 'infra', path), join(folder, basename(path)), { recursive: true });
+  }
+  await bundleGuard({ outdir: join(folder, 'guard') });
+};

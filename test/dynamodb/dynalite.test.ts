@@ -1,4 +1,0 @@
-import { startDynamo } from '../../local/dynamo.ts';
-import { conformance } from './conformance.ts';
-
-conformance('dynalite', () => startDynamo('baton'));

@@ -1,0 +1,535 @@
+import aslValidator from 'asl-validator';
+import { afterAll, describe, expect, test } from 'vitest';
+import { signerUnknown } from '../../../core/view/standing.ts';
+import type { TaskCall } from '../../../local/asl/interpreter.ts';
+import { amber, birch, cedar } from '../../support/core.ts';
+import {
+  approved,
+  definition,
+  denied,
+  driven,
+  execute,
+  exhausted,
+  happy,
+  proceed,
+  reached,
+  refused,
+  text,
+  type Script,
+  type Step,
+} from './bench.ts';
+
+/** The real state machine: every state and every end is reached. */
+
+const ending = ['Conclude', 'Concluded', 'WhichEnd'];
+
+test('the candidate signs', async () => {
+  const { result, states, tookMs } = await execute({});
+  expect(result).toEqual({
+    status: 'SUCCEEDED',
+    output: {
+      validator: 'hub-1',
+      term: 2,
+      holder: birch,
+      sentence: `${birch} signs for hub-1 in term 2. Back. Who may sign now: as read. Next: baton status hub-1 (execution one)`,
+    },
+  });
+  expect(states).toEqual([
+    'Planned',
+    'Assess',
+    'Assessed',
+    'RequestApproval',
+    'Approved',
+    'TakeTerm',
+    'Taken',
+    'Fence',
+    'Fenced',
+    'Fence',
+    'Fenced',
+    'ReleaseKey',
+    'Verify',
+    'Verified',
+    'Verify',
+    'Verified',
+    'Settle',
+    'Settled',
+    'Quarantine',
+    'Rejoin',
+    ...ending,
+    'Done',
+  ]);
+  expect(tookMs).toBe(60_000);
+});
+
+test('a plan that needs no approval takes the term at once', async () => {
+  const { states } = await execute({ Assess: [{ ...proceed, approvalRequired: false }] });
+  expect(states.slice(0, 4)).toEqual(['Planned', 'Assess', 'Assessed', 'TakeTerm']);
+});
+
+describe('a planned move', () => {
+  // The clock of these tests begins at 2023-11-14T22:13:20Z.
+  const window = {
+    kind: 'switchover',
+    to: birch,
+    notBefore: '2023-11-15T00:13:20Z',
+    notAfter: '2023-11-15T00:28:20Z',
+  };
+  test('waits for its window, and is assessed only then', async () => {
+    const { result, states, calls, tookMs } = await execute(
+      { Assess: [{ ...proceed, approvalRequired: false }] },
+      window,
+    );
+    expect(states.slice(0, 4)).toEqual(['Planned', 'AwaitWindow', 'Assess', 'Assessed']);
+    expect(calls[0]).toMatchObject({
+      state: 'Assess',
+      args: { Payload: { ...window, execution: 'one' } },
+    });
+    expect(tookMs).toBe(2 * 3_600_000 + 60_000);
+    expect(result.status).toBe('SUCCEEDED');
+  });
+  test('whose window is open already begins at once', async () => {
+    const { states, tookMs } = await execute({}, { ...window, notBefore: '2023-11-14T22:00:00Z' });
+    expect(states.slice(0, 3)).toEqual(['Planned', 'AwaitWindow', 'Assess']);
+    expect(tookMs).toBe(60_000);
+  });
+  test('that was cancelled ends, calls nobody and touches nothing', async () => {
+    const { result, states } = await execute({ Assess: [refused('Cancelled')] }, window);
+    expect(result).toEqual({
+      status: 'SUCCEEDED',
+      output: {
+        validator: 'hub-1',
+        sentence:
+          'No. Nothing was changed. Who may sign now: as read. Next: baton status hub-1 (execution one)',
+      },
+    });
+    expect(states).toEqual([
+      'Planned',
+      'AwaitWindow',
+      'Assess',
+      'Assessed',
+      ...ending,
+      'Cancelled',
+    ]);
+  });
+  test('that came too late calls a person', async () => {
+    const { result, states } = await execute({ Assess: [refused('WindowOver')] }, window);
+    expect([result.status, ...states.slice(4)]).toEqual([
+      'FAILED',
+      'Conclude',
+      'Concluded',
+      'CallPerson',
+      'WhichEnd',
+      'Refused',
+    ]);
+  });
+});
+
+describe('a move that waits until nothing is due', () => {
+  const later = (seconds: number, waitedMs: number): Step => ({
+    state: 'later',
+    seconds,
+    waitedMs,
+    sentence: 'Later.',
+  });
+  const script = { TakeTerm: [later(20, 20_000), later(5, 25_000), ...(happy['TakeTerm'] ?? [])] };
+  const asked = (calls: readonly TaskCall[], name: string): Record<string, unknown>[] =>
+    calls
+      .filter(({ state }) => state === name)
+      .map(({ args }) => (args as { Payload: Record<string, unknown> }).Payload);
+  test('asks again what it was told before, and Fence counts from nothing', async () => {
+    const { result, states, calls, tookMs } = await execute(script);
+    expect(result.status).toBe('SUCCEEDED');
+    expect(states.slice(5, 13)).toEqual([
+      'TakeTerm',
+      'Taken',
+      'AwaitQuiet',
+      'TakeTerm',
+      'Taken',
+      'AwaitQuiet',
+      'TakeTerm',
+      'Taken',
+    ]);
+    expect(asked(calls, 'TakeTerm').map((one) => one['quiet'])).toEqual(
+      [0, 20_000, 25_000].map((waitedMs) => ({ waitedMs, notAfter: null })),
+    );
+    expect(asked(calls, 'Fence')[0]?.['waitedMs']).toBe(0);
+    expect(tookMs).toBe(85_000);
+  });
+  test('tells the end of its window', async () => {
+    const notAfter = '2023-11-15T00:28:20Z';
+    const { calls } = await execute(script, {
+      kind: 'switchover',
+      to: birch,
+      notBefore: '2023-11-14T22:00:00Z',
+      notAfter,
+    });
+    expect(asked(calls, 'TakeTerm')[2]?.['quiet']).toEqual({ waitedMs: 25_000, notAfter });
+  });
+  test('is refused when something has changed meanwhile', async () => {
+    const { result, states } = await execute({
+      TakeTerm: [later(20, 20_000), { throws: 'StaleTerm' }],
+    });
+    expect(result).toMatchObject({ status: 'FAILED', error: 'StaleTerm' });
+    expect(states).not.toContain('Fence');
+  });
+});
+
+test('a recorded active that has given up its term gets a new one, and nobody is fenced', async () => {
+  const { result, states } = await execute({
+    TakeTerm: [{ state: 'taken', ...driven, holder: amber, candidate: amber, sentence: 'Took.' }],
+    Reinstate: [{ ...driven, term: 3, holder: amber, sentence: 'Again.' }],
+  });
+  expect(result).toMatchObject({ status: 'SUCCEEDED', output: { holder: amber, term: 3 } });
+  expect(states).toContain('Reinstate');
+  expect(states.slice(-6)).toEqual(['Settle', 'Settled', ...ending, 'Done']);
+  expect(states).not.toContain('Fence');
+});
+
+test('what Fence has waited is counted from the term, by its own passes', async () => {
+  const { calls } = await execute({});
+  const waited = calls
+    .filter(({ state }) => state === 'Fence')
+    .map(({ args }) => (args as { Payload: { waitedMs: number } }).Payload.waitedMs);
+  expect(waited).toEqual([0, 3_000]);
+});
+
+test('an attestation goes back to Fence, which judges it', async () => {
+  const { calls, result } = await execute({
+    Fence: [
+      exhausted({ attestable: true }),
+      { state: 'fenced', kind: 'attested', pass: 11, waitedMs: 121_000, sentence: 'Attested.' },
+    ],
+    RequestAttestation: [approved],
+  });
+  const fences = calls
+    .filter(({ state }) => state === 'Fence')
+    .map(({ args }) => (args as { Payload: { approvalId: string | null } }).Payload.approvalId);
+  expect(fences).toEqual([null, 'a'.repeat(32)]);
+  expect(result.status).toBe('SUCCEEDED');
+});
+
+describe('every failure has its own end, says who may sign, and calls a person after the term was taken', () => {
+  test.each<[string, Script, boolean]>([
+    ['Refused', { Assess: [refused('Recovered')] }, false],
+    ['Refused', { Assess: [refused('CandidateNotReady')] }, true],
+    ['AssessFailed', { Assess: [{ throws: 'InputInvalid' }] }, true],
+    ['ApprovalFailed', { RequestApproval: [{ throws: 'ApproverNotAllowed' }] }, true],
+    ['Joined', { RequestApproval: [{ throws: 'QuestionOpen' }] }, false],
+    ['Replaced', { RequestApproval: [{ throws: 'Replaced' }] }, false],
+    ['Denied', { RequestApproval: [denied] }, false],
+    ['Expired', { RequestApproval: ['silence'] }, true],
+    ['StaleTerm', { TakeTerm: [{ throws: 'StaleTerm' }] }, false],
+    ['PlanChanged', { TakeTerm: [{ throws: 'PlanChanged' }] }, false],
+    ['ApprovalInvalid', { TakeTerm: [{ throws: 'ApprovalInvalid' }] }, false],
+    ['Refused', { TakeTerm: [{ throws: 'FleetFrozen' }] }, true],
+    ['ApprovalInvalid', { TakeTerm: [{ throws: 'Paused' }] }, false],
+    ['TakeTermFailed', { TakeTerm: [{ throws: 'LeaseUnreachable' }] }, true],
+    ['StaleTerm', { Fence: [{ throws: 'StaleTerm' }] }, false],
+    ['FenceFailed', { Fence: [{ throws: 'LeaseInvalid' }] }, true],
+    ['FenceFailed', { Fence: ['silence'] }, true],
+    ['Unfenceable', { Fence: [exhausted({})] }, true],
+    [
+      'AttestationExpired',
+      { Fence: [exhausted({ attestable: true })], RequestAttestation: ['silence'] },
+      true,
+    ],
+    [
+      'AttestationDeclined',
+      { Fence: [exhausted({ attestable: true })], RequestAttestation: [denied] },
+      true,
+    ],
+    [
+      'AttestationFailed',
+      {
+        Fence: [exhausted({ attestable: true })],
+        RequestAttestation: [{ throws: 'ApproverNotAllowed' }],
+      },
+      true,
+    ],
+    [
+      'Unfenceable',
+      { Fence: [exhausted({ attestable: true })], RequestAttestation: [approved] },
+      true,
+    ],
+    ['ReleaseFailed', { ReleaseKey: [{ throws: 'FleetFrozen' }] }, true],
+    ['VerifyFailed', { Verify: [{ throws: 'ValidatorUnknown' }] }, true],
+    [
+      'NotSigning',
+      {
+        Verify: [
+          { state: 'exhausted', pass: 40, waitedMs: 120_000, baseline: 40, sentence: 'Nothing.' },
+        ],
+      },
+      true,
+    ],
+    [
+      'NotSigning',
+      {
+        Fence: [exhausted({ holderAlive: true })],
+        Reinstate: [{ ...driven, term: 3, holder: amber, sentence: 'Back.' }],
+        Verify: [
+          { state: 'exhausted', pass: 40, waitedMs: 120_000, baseline: 40, sentence: 'Nothing.' },
+        ],
+      },
+      true,
+    ],
+    ['SettleFailed', { Settle: [{ throws: 'LeaseUnreachable' }] }, true],
+    ['RejoinFailed', { Rejoin: [{ throws: 'LeaseInvalid' }] }, true],
+    [
+      'Reinstated',
+      {
+        Fence: [exhausted({ holderAlive: true })],
+        Reinstate: [{ ...driven, term: 3, holder: amber, sentence: 'Back.' }],
+      },
+      true,
+    ],
+    [
+      'Reinstated',
+      {
+        Fence: [exhausted({ attestable: true, holderAlive: true })],
+        RequestAttestation: [denied],
+        Reinstate: [{ ...driven, term: 3, holder: amber, sentence: 'Back.' }],
+      },
+      true,
+    ],
+    [
+      'ReinstateFailed',
+      { Fence: [exhausted({ holderAlive: true })], Reinstate: [{ throws: 'KeyMissing' }] },
+      true,
+    ],
+    ['Unfenceable', { Fence: [exhausted({})], CallPerson: [{ throws: 'x' }] }, true],
+  ])('%s', async (end, script, calls) => {
+    const ran = await execute(script);
+    expect(ran.result).toMatchObject({ status: 'FAILED', error: end });
+    expect(ran.result.status === 'FAILED' && ran.result.cause).toMatch(
+      /Who may sign now: .+\. Next: baton .+ \(execution one\)|Who may sign now: .+\. Next: (Bring|Look) .+ \(execution one\)/,
+    );
+    expect(ran.states.includes('CallPerson')).toBe(calls);
+    const released = ran.states.includes('ReleaseKey');
+    const fencedBefore = ran.states.indexOf('Fenced') >= 0;
+    expect(!released || fencedBefore).toBe(true);
+  });
+});
+
+describe('the reason of an end is the true one', () => {
+  test.each<[Step, string]>([
+    ['silence', 'Fence gave no answer in time.'],
+    [{ throws: 'LeaseInvalid' }, 'LeaseInvalid: because.'],
+    [
+      { throws: 'Lambda.Unknown', cause: 'Returned payload: {"errorMessage":"x"}' },
+      'Lambda.Unknown: Returned payload: {"errorMessage":"x"}.',
+    ],
+    [
+      { throws: 'Lambda.Unknown', cause: '{"errorMessage":"cut of' },
+      'Lambda.Unknown: {"errorMessage":"cut of.',
+    ],
+    [{ throws: 'Odd', cause: '' }, 'Odd: Fence failed and gave no reason.'],
+  ])('%j', async (step, what) => {
+    expect((await execute({ Fence: [step] })).result).toMatchObject({
+      error: 'FenceFailed',
+      cause: `${what} Who may sign now: as read. Next: baton status hub-1 (execution one)`,
+    });
+  });
+  test('without Conclude a person is called all the same, and nothing is guessed', async () => {
+    const { result, states } = await execute({ Fence: ['silence'], Conclude: ['silence'] });
+    expect(result).toMatchObject({
+      error: 'FenceFailed',
+      cause: `Fence failed with States.Timeout. Who may sign now: ${signerUnknown}. Next: baton status hub-1 (execution one)`,
+    });
+    expect(states).toContain('CallPerson');
+    expect((await execute({ Conclude: ['silence'] })).result.status).toBe('SUCCEEDED');
+  });
+});
+
+describe('a new holder that does not sign', () => {
+  const late = { state: 'exhausted', pass: 40, waitedMs: 120_000, baseline: 40, sentence: 'No.' };
+  const onTo = (candidate: string): Script => ({
+    Reassess: [proceed],
+    TakeTerm: [
+      ...happy['TakeTerm']!,
+      { state: 'taken', ...driven, term: 3, holder: birch, candidate, sentence: 'Took.' },
+    ],
+    ReleaseKey: [birch, candidate].map((holder) => ({
+      holder,
+      watermark: null,
+      sentence: 'Released.',
+    })),
+    Verify: [late, ...happy['Verify']!],
+    RejoinFirst: happy['Rejoin']!,
+  });
+  const sentTo = (calls: readonly TaskCall[], name: string) =>
+    calls
+      .filter(({ state }) => state === name)
+      .map(({ args }) => (args as { Payload: unknown }).Payload);
+
+  test('is fenced from nothing, after a new approval, and the next node signs', async () => {
+    const { result, calls, states } = await execute(onTo(cedar));
+    expect(result).toMatchObject({
+      output: {
+        holder: cedar,
+        term: 3,
+        sentence: expect.stringContaining(
+          `${birch} got the key but was not seen signing in time. ${cedar} signs`,
+        ) as string,
+      },
+    });
+    expect(sentTo(calls, 'Reassess')).toMatchObject([
+      { onward: { term: 2, first: amber, tried: [birch] } },
+    ]);
+    expect(sentTo(calls, 'RequestApproval')).toHaveLength(2);
+    expect(sentTo(calls, 'Fence').at(-1)).toMatchObject({
+      holder: birch,
+      term: 3,
+      pass: 1,
+      waitedMs: 0,
+      approvalId: null,
+    });
+    expect(sentTo(calls, 'Rejoin')).toMatchObject([{ node: amber }]);
+    expect(states).toContain('CallPerson');
+  });
+  test('gives the key back where no standby is ready', async () => {
+    const { result } = await execute({
+      ...onTo(amber),
+      Reassess: [refused('CandidateNotReady'), proceed],
+    });
+    expect(result).toMatchObject({ error: 'WentBack' });
+  });
+  test.each([
+    [60, 1],
+    [121, 0],
+  ])(
+    'with a quarantine of %i s asks the first holder %i times',
+    async (quarantineSeconds, times) => {
+      const { result, calls } = await execute({
+        ...onTo(amber),
+        Assess: [{ ...proceed, quarantineSeconds }],
+        Reassess: [refused('CandidateNotReady')],
+      });
+      expect(result).toMatchObject({ error: 'NotSigning' });
+      expect(sentTo(calls, 'RejoinFirst')).toHaveLength(times);
+    },
+  );
+  test.each(['Recovered', 'Unobservable'])(
+    'keeps the key when it is %s, and is not waited for without end',
+    async (code) => {
+      const script = { ...onTo(cedar), Reassess: [refused(code)] };
+      expect((await execute(script)).result).toMatchObject({ output: { holder: birch, term: 2 } });
+      expect((await execute({ ...script, Verify: [late] })).result).toMatchObject({
+        error: 'NotSigning',
+      });
+    },
+  );
+});
+
+test('who is kept silent by its floor is told that way out', async () => {
+  const sentence = 'Two people can lower that floor (baton lower-floor hub-1).';
+  const { result } = await execute({
+    Verify: [{ state: 'exhausted', pass: 40, waitedMs: 120_000, baseline: 40, sentence }],
+  });
+  expect(result).toMatchObject({
+    error: 'NotSigning',
+    cause: expect.stringContaining('Next: baton lower-floor hub-1') as string,
+  });
+});
+
+test('a holder whose floor is a recorded vote ends with the advice to fail back', async () => {
+  const sentence = 'The floor stays (baton failover hub-1 --to amber). Fail back to amber.';
+  const { result, states } = await execute({
+    Verify: [{ state: 'exhausted', pass: 40, waitedMs: 120_000, baseline: 40, sentence }],
+  });
+  expect(states).not.toContain('Reassess');
+  expect(result).toMatchObject({
+    error: 'NotSigning',
+    cause: expect.stringContaining('Next: baton failover hub-1 --to amber') as string,
+  });
+});
+
+test('a floor that people have lowered is given to the holder itself, and nobody is fenced', async () => {
+  const mark = { kind: 'consensus', height: 101, round: 0, step: 1 };
+  const plan = { ...proceed.plan, lower: { from: { ...mark, height: 102 }, to: mark, head: 100 } };
+  const { result, states, calls } = await execute({
+    Assess: [{ ...proceed, plan }],
+    Reinstate: [{ ...driven, term: 3, holder: amber, sentence: 'Back.' }],
+  });
+  expect(result).toMatchObject({ status: 'SUCCEEDED', output: { holder: amber, term: 3 } });
+  expect(
+    states.filter((state) => ['Fence', 'ReleaseKey', 'Rejoin', 'CallPerson'].includes(state)),
+  ).toEqual([]);
+  expect(states.at(-1)).toBe('Lowered');
+  expect(calls.find(({ state }) => state === 'Reinstate')).toMatchObject({
+    args: { Payload: { plan, approvalId: approved.approvalId } },
+  });
+});
+
+test.each([
+  ['Fence', { Fence: [{ throws: 'Lambda.Unknown' }, ...(happy['Fence'] ?? [])] }],
+  ['TakeTerm', { TakeTerm: [{ throws: 'LeaseUnreachable' }, ...(happy['TakeTerm'] ?? [])] }],
+  [
+    'ReleaseKey',
+    {
+      ReleaseKey: [
+        { throws: 'WatermarkUnknown' },
+        { throws: 'KeyServiceFailed' },
+        ...(happy['ReleaseKey'] ?? []),
+      ],
+    },
+  ],
+] as [string, Script][])('transient trouble of %s is tried again', async (_, script) => {
+  expect((await execute(script)).result.status).toBe('SUCCEEDED');
+});
+
+describe('the definition', () => {
+  const states = Object.entries(definition.States);
+  test('passes asl-validator', () => {
+    expect(aslValidator(JSON.parse(text) as Record<string, unknown>)).toMatchObject({
+      isValid: true,
+    });
+  });
+  test('no retry names States.ALL, and every retry is bounded', () => {
+    const retries = states.flatMap(([, state]) =>
+      state.Type === 'Task' ? (state.Retry ?? []) : [],
+    );
+    expect(
+      retries.filter(
+        ({ ErrorEquals }) =>
+          ErrorEquals.includes('States.ALL') || ErrorEquals.includes('States.TaskFailed'),
+      ),
+    ).toEqual([]);
+    expect(
+      retries.filter(({ MaxAttempts }) => MaxAttempts === undefined || MaxAttempts > 10),
+    ).toEqual([]);
+  });
+  test('every state tells what it is for', () => {
+    expect(
+      states
+        .filter(([, { Comment }]) => Comment === undefined || Comment.length < 10)
+        .map(([name]) => name),
+    ).toEqual([]);
+  });
+  test('ReleaseKey is reached only from the choice that saw a proof', () => {
+    const to = states
+      .filter(([, state]) => JSON.stringify(state).includes('"Next":"ReleaseKey"'))
+      .map(([name]) => name);
+    expect(to).toEqual(['Fenced']);
+    const taken = definition.States['Taken'];
+    expect(
+      taken?.Type === 'Choice' && taken.Choices.map(({ Condition, Next }) => [Condition, Next]),
+    ).toEqual([
+      ["{% $states.input.state = 'taken' and $exists($plan.lower) %}", 'Reinstate'],
+      [
+        "{% $states.input.state = 'taken' and $states.input.candidate = $states.input.holder %}",
+        'Reinstate',
+      ],
+      ["{% $states.input.state = 'taken' %}", 'Fence'],
+    ]);
+    const fenced = definition.States['Fenced'];
+    expect(
+      fenced?.Type === 'Choice' &&
+        fenced.Choices.find(({ Next }) => Next === 'ReleaseKey')?.Condition,
+    ).toBe("{% $states.input.state = 'fenced' %}");
+  });
+});
+
+afterAll(() => {
+  expect(Object.keys(definition.States).filter((name) => !reached.has(name))).toEqual([]);
+});

@@ -1,0 +1,145 @@
+import { templateIn } from '../../../cli/nodes/ejected.ts';
+import { maxHomeStackName } from '../../../cli/nodes/sites.ts';
+import { type Resolved, resolveTemplate, type Template } from '../../../local/template/index.ts';
+import { root } from '../../../adapters/os/installation.ts';
+import { execute } from '../asl/bench.ts';
+import { stacksFor } from '../iam/other-stacks.ts';
+import { type Finding, finding, treeAt } from './finding.ts';
+
+/** What AWS refuses or does otherwise, though every linter is content. */
+
+export const smallTemplates = ['reach', 'documents', 'machines', 'node'] as const;
+
+/** The stack that each environment has deployed since the first release. */
+const environments = { default: 'baton', dev: 'baton-dev', prod: 'baton' };
+
+export const samconfigFindings = (text: string): Finding[] =>
+  Object.entries(environments).flatMap(([name, stack]) => {
+    const table = text.split(/^\[/m).find((part) => part.startsWith(`${name}.deploy.parameters]`));
+    if (table === undefined) {
+      return [finding('EnvironmentMissing', name, `sam deploy --config-env ${name} would fail`)];
+    }
+    const setting = (key: string): string =>
+      new RegExp(`^${key} = "(.*)"$`, 'm').exec(table)?.[1] ?? '';
+    const resets = name === 'default' ? /./ : /DryRun=true|ApprovalRequired/;
+    const checks = [
+      [setting('stack_name') !== stack, 'StackRenamed', `it must deploy ${stack}`],
+      [setting('s3_prefix') !== stack, 'PrefixDiffers', `the deployer writes only below ${stack}`],
+      [resets.test(setting('parameter_overrides')), 'ParameterReset', 'each deploy would reset it'],
+    ] as const;
+    return checks.flatMap(([wrong, code, message]) =>
+      wrong ? [finding(code, name, message)] : [],
+    );
+  });
+
+/** CloudFormation's random endings are a character longer than ours. */
+const spare = 40;
+const limits = [
+  ['AWS::IAM::ManagedPolicy', 'PolicyDocument', 6_144 - spare],
+  ['AWS::IAM::Role', 'Policies', 10_240 - spare],
+  ['AWS::IAM::Role', 'AssumeRolePolicyDocument', 2_048],
+  ['AWS::IAM::Role', 'RoleName', 64],
+  ['AWS::Serverless::Function', 'FunctionName', 64],
+  ['AWS::KMS::Key', 'KeyPolicy', 32_768 - spare],
+] as const;
+
+const tooLongIn = ({ resources }: Resolved): Finding[] =>
+  Object.entries(resources).flatMap(([id, { Type, Properties }]) =>
+    limits.flatMap(([type, property, most]) => {
+      const value = Properties[property] ?? '';
+      const { length } = typeof value === 'string' ? value : JSON.stringify(value);
+      return type === Type && length > most
+        ? [finding('TooLong', id, `${property} has ${length} characters: at most ${most} fit`)]
+        : [];
+    }),
+  );
+
+/** The function RequestApproval has a name of 64 characters then, which is Lambda's limit. */
+const maxStackName = 47;
+
+/** The longest Region of each partition. */
+const longRegions = ['ap-southeast-1', 'cn-northwest-1', 'us-gov-west-1'];
+
+const lengthsIn = (template: Template, region: string, keys: number): Finding[] => {
+  const site = { region, account: '123456789012' };
+  const { partition } = resolveTemplate(template, { ...site, stack: 'b', parameters: {} });
+  const key = `arn:${partition}:kms:${region}:${site.account}:key/00000000-0000-4000-8000-000000000000`;
+  const options = {
+    SlackEnabled: 'true',
+    RelayEnabled: 'true',
+    DrillsEnabled: 'true',
+    LegacyRequesterRights: 'true',
+    CarryToKeyArn: key,
+    NodeRolePrefix: 'n'.repeat(40),
+    PermissionsBoundaryArn: `arn:${partition}:iam::${site.account}:policy/${'b'.repeat(128)}`,
+    SigningKeyArns: Array<string>(keys).fill(key).join(),
+  };
+  const known = treeAt(template.tree, 'Parameters');
+  const parameters = Object.fromEntries(Object.entries(options).filter(([name]) => name in known));
+  const named = (length: number): Resolved =>
+    resolveTemplate(template, { ...site, stack: 'b'.repeat(length), parameters });
+  const home = named(maxStackName);
+  const others =
+    'FenceRoleArn' in home.outputs
+      ? stacksFor(named(maxHomeStackName), 'hub-1', [{ ...site, id: 'mi-0b0b0000000000002' }])
+      : [];
+  return [home, ...others].flatMap(tooLongIn);
+};
+
+/** With the longest names, and few to many signing keys. */
+export const lengthFindings = (template: Template): Finding[] => [
+  ...longRegions.flatMap((region) => lengthsIn(template, region, 8)),
+  ...[0, 9, 11, 48].flatMap((keys) => lengthsIn(template, 'ap-southeast-1', keys)),
+];
+
+export const bodyFindings = (): Finding[] =>
+  smallTemplates
+    .filter(
+      (name) =>
+        Buffer.byteLength(templateIn(root, name)) > 51_200 ||
+        /[^\n -~]/.test(templateIn(root, name)),
+    )
+    .map((name) =>
+      finding(
+        'TemplateBody',
+        name,
+        'CreateStack takes 51,200 bytes, and keeps only ASCII as it is',
+      ),
+    );
+
+/** Lambda would keep a late event for six hours, and try it three times. */
+export const burstFindings = ({ tree }: Template): Finding[] =>
+  ['WatchFunction', 'SurveyFunction']
+    .filter((id) => {
+      const config = treeAt(tree, 'Resources', id, 'Properties', 'EventInvokeConfig');
+      return config['MaximumEventAgeInSeconds'] !== 60 || config['MaximumRetryAttempts'] !== 0;
+    })
+    .map((id) => finding('LateEvents', id, 'keep events for 60 s, without retries'));
+
+/**
+ * AWS gives an empty cause for a time-out, and prose for Lambda.Unknown. A person must be called
+ * all the same.
+ */
+export const causeFindings = async (): Promise<Finding[]> => {
+  const found: Finding[] = [];
+  for (const state of [
+    'Assess',
+    'RequestApproval',
+    'TakeTerm',
+    'Fence',
+    'ReleaseKey',
+    'Verify',
+    'Settle',
+  ]) {
+    for (const cause of ['', 'Returned payload: {"errorMessage":"x"}', '{"errorMessage":"cut']) {
+      const { states, result } = await execute({ [state]: [{ throws: 'Lambda.Unknown', cause }] });
+      if (
+        !states.includes('CallPerson') ||
+        JSON.stringify(result).includes('QueryEvaluationError')
+      ) {
+        found.push(finding('NobodyCalled', state, `after the cause "${cause}"`));
+      }
+    }
+  }
+  return found;
+};

@@ -1,0 +1,64 @@
+import { Approvals } from '../../../adapters/aws/approvals.ts';
+import { keyOf, toItem } from '../../../adapters/aws/items.ts';
+import { LeaseStore } from '../../../adapters/aws/lease.ts';
+import { Records } from '../../../adapters/aws/records.ts';
+import { TableCheck } from '../../../adapters/aws/table.ts';
+import { Workflow } from '../../../adapters/aws/workflow.ts';
+import { everything } from '../../../functions/console/fleet.ts';
+import { readPage, type WantedPage } from '../../../functions/operators/console-read.ts';
+import { clientsFor, observed, type OnCall } from '../../safety/sim/clients.ts';
+import { validator } from '../../safety/sim/enrolment.ts';
+import { tableName } from '../../safety/sim/guard-run.ts';
+import { stateMachine } from '../../safety/sim/lambda.ts';
+import { scenarioNamed } from '../../safety/sim/scenarios.ts';
+import { World } from '../../safety/sim/world.ts';
+import { fencing, recordOf, run } from '../../support/core.ts';
+import { VirtualClock } from '../../support/virtual-clock.ts';
+import { directWire, nobody, servicesOf } from './people.ts';
+
+/**
+ * Each page of the console, against the simulated services, with something that waits and a term in
+ * motion.
+ */
+
+/** @throws Error unless each page was made. */
+export const callsOfConsole = async (onCall: OnCall): Promise<void> => {
+  const world = new World({ seed: 1, scenario: scenarioNamed('switchover') });
+  const put = (pk: string, value: Record<string, unknown>): void => {
+    world.table.items.set(pk, toItem({ ...value, pk }));
+  };
+  const record = recordOf({ validator, expiresAtMs: 1e12 });
+  put(keyOf.approval(record.id), record);
+  put(keyOf.approvals(validator), { open: record.id });
+  put(keyOf.lease(validator), fencing({ validator }));
+  world.table.restore(world.table.copy(), 1);
+  const caller = {
+    ...nobody,
+    actor: 'Console',
+    arn: 'arn:aws:sts::123456789012:assumed-role/baton-Console/lambda',
+  };
+  const clients = clientsFor(directWire, observed(servicesOf(world), onCall), caller);
+  const table = { client: clients.dynamo, table: tableName };
+  const workflow = new Workflow({ client: clients.sfn, stateMachine });
+  const clock = new VirtualClock();
+  const deps = {
+    clock,
+    records: new Records(table),
+    lease: new LeaseStore(table),
+    approvals: new Approvals(table),
+    workflow,
+    executions: workflow,
+    settings: { dryRun: false, approvalRequired: true },
+    watchShards: 1,
+    tableCheck: new TableCheck(table),
+  };
+  const pages: readonly WantedPage[] = [
+    { page: 'fleet', asked: everything },
+    { page: 'validator', validator },
+    { page: 'failover', execution: run('hub-1.t1.by-hand-1') },
+  ];
+  for (const wanted of pages) {
+    const { page } = await clock.run(readPage(deps, wanted, new AbortController().signal));
+    if (page !== wanted.page) throw new Error(`there is no page ${wanted.page}`);
+  }
+};

@@ -1,0 +1,193 @@
+import { ServiceError, type Call as LocalCall } from '../../../local/aws/server.ts';
+import { siteOfCall } from '../../../local/aws/sites.ts';
+import type { Deployment } from '../../../local/deployment.ts';
+import type { MachineRecord } from '../../../local/machines.ts';
+import type { Resolved } from '../../../local/template/index.ts';
+import type { Call } from '../../safety/sim/clients.ts';
+import { keyId, tableName } from '../../safety/sim/guard-run.ts';
+import { ask, type Who, type Question } from './ask.ts';
+import { deliveredTo, sessionIn, together } from './other-stacks.ts';
+import { questionsOf } from './questions.ts';
+import type { Stack } from './stack.ts';
+
+/** Judges each call to the local cloud by the policies of the templates, before it is served. */
+
+const services: Readonly<Record<string, Call['service']>> = {
+  DynamoDB_20120810: 'dynamo',
+  AWSStepFunctions: 'sfn',
+  AmazonSSM: 'ssm',
+  TrentService: 'kms',
+  '2016-11-15': 'ec2',
+  '2010-03-31': 'sns',
+  GraniteServiceVersion20100801: 'cloudwatch',
+  Scheduler: 'scheduler',
+  Lambda: 'lambda',
+};
+/** The accounts and Regions beside the home stack. */
+export interface Sites {
+  readonly stacks: () => readonly Resolved[];
+  readonly recordOf: (node: string) => MachineRecord | undefined;
+  /** Policies that were attached to a role outside CloudFormation. */
+  readonly attached?: (role: string) => readonly string[];
+}
+
+const roles: Readonly<Record<string, string>> = {
+  requester: 'RequesterRole',
+  approver: 'ApproverRole',
+  custodian: 'CustodianRole',
+};
+
+const whoOf = (deployment: Deployment, arn: string): Who => {
+  const own = deployment.functions.find(({ principal }) => principal === arn);
+  if (own) return { role: `${own.logicalId.replace(/Function$/, '')}Role` };
+  const [, role = '', session = ''] = /:assumed-role\/([^/]+)\/([^/]+)$/.exec(arn) ?? [];
+  if (role.startsWith('baton-node-')) {
+    return {
+      policy: 'NodePolicy',
+      name: role,
+      tags: { 'baton-node': session, 'baton-validator': 'drill' },
+    };
+  }
+  const person = roles[role.replace('baton-', '')];
+  if (person === undefined) throw new Error(`${arn} is nobody of this stack`);
+  return { role: person, session };
+};
+
+/**
+ * As the recorder of test/infra/iam names table and key, and lists as lists where the query protocol
+ * numbers them.
+ */
+const plainInput = (
+  deployment: Deployment,
+  input: Record<string, unknown>,
+): Record<string, unknown> => {
+  const table = (name: unknown): unknown => (name === deployment.table ? tableName : name);
+  const named = Object.entries(input).map(([field, value]): [string, unknown] => {
+    if (field === 'path') return ['FunctionName', String(value).split('/')[3]];
+    if (field === 'TableName') return [field, table(value)];
+    if (field === 'RequestItems') {
+      return [
+        field,
+        Object.fromEntries(Object.entries(value as object).map(([name, of]) => [table(name), of])),
+      ];
+    }
+    if (/^(KeyId|SourceKeyId|DestinationKeyId)$/.test(field)) {
+      return [field, value === deployment.custodyKey ? keyId : value];
+    }
+    return [field, value];
+  });
+  const ids = named.filter(([field]) => field.startsWith('InstanceId.')).map(([, value]) => value);
+  return { ...Object.fromEntries(named), ...(ids.length > 0 ? { InstanceIds: ids } : {}) };
+};
+
+export class Court {
+  readonly #stack: Stack;
+  readonly #deployment: Deployment;
+  readonly #known = new Map<string, boolean>();
+  readonly refused = new Set<string>();
+  calls = 0;
+
+  readonly #sites: Sites | undefined;
+
+  constructor(stack: Stack, deployment: Deployment, sites?: Sites) {
+    this.#sites = sites;
+    this.#stack = stack;
+    this.#deployment = deployment;
+  }
+
+  get questions(): number {
+    return this.#known.size;
+  }
+
+  #who(arn: string): Who {
+    if (!this.#sites) return whoOf(this.#deployment, arn);
+    const { stacks, recordOf, attached } = this.#sites;
+    const [, role = '', session = ''] = arn.split('/');
+    const machine = recordOf(session);
+    return sessionIn(
+      [this.#stack.resolved, ...stacks()],
+      arn,
+      machine?.role === role ? deliveredTo(session, machine) : {},
+      attached?.(role),
+    );
+  }
+
+  #questionsOf({ caller, target, action, input }: LocalCall): Question[] {
+    const who = this.#who(caller.arn);
+    const site = siteOfCall(caller);
+    if (action === 'AssumeRole') {
+      const given = ['RoleSessionName', 'ExternalId'].filter((name) => name in input);
+      return [
+        {
+          who,
+          action: 'sts:AssumeRole',
+          resource: String(input['RoleArn']),
+          context: Object.fromEntries(given.map((name) => [`sts:${name}`, String(input[name])])),
+        },
+      ];
+    }
+    if (action === 'DescribeStacks') {
+      return [
+        {
+          who,
+          action: `cloudformation:${action}`,
+          resource: `arn:aws:cloudformation:${site.region}:${site.account}:stack/${String(input['StackName'])}/1`,
+        },
+      ];
+    }
+    const service = services[target];
+    if (!service) throw new Error(`${target} is not judged here`);
+    const call = {
+      service,
+      action,
+      input: plainInput(this.#deployment, input),
+      actor: caller.arn,
+      arn: caller.arn,
+    };
+    return questionsOf(
+      { ...this.#stack, resolved: { ...this.#stack.resolved, ...site } },
+      who,
+      call,
+    ).map((question) => {
+      const machine = this.#sites?.recordOf(question.resource.split('instance/')[1] ?? '');
+      const isUntagged = machine && machine.tag !== this.#stack.resolved.stack;
+      return {
+        ...question,
+        context: { ...(isUntagged ? {} : question.context), 'aws:RequestedRegion': site.region },
+      };
+    });
+  }
+
+  /** @throws ServiceError AccessDeniedException. */
+  async judge(call: LocalCall): Promise<void> {
+    const { caller, action } = call;
+    // Everybody may ask who they are. A node decrypts by the grant of its term, which the local KMS
+    // holds it to.
+    if (
+      action === 'GetCallerIdentity' ||
+      (action === 'Decrypt' && caller.arn.includes('/baton-node-'))
+    ) {
+      return;
+    }
+    if (caller.arn.includes('/administrator/') && call.target !== 'TrentService') return;
+    this.calls += 1;
+    const stack =
+      action === 'AssumeRole' ? together(this.#stack, this.#sites?.stacks() ?? []) : this.#stack;
+    for (const question of this.#questionsOf(call)) {
+      const shape = JSON.stringify([
+        question,
+        action === 'AssumeRole' && stack.resource[question.resource],
+      ]);
+      const allowed = this.#known.get(shape) ?? (await ask(stack, question)).allowed;
+      this.#known.set(shape, allowed);
+      if (allowed) continue;
+      this.refused.add(
+        `${caller.arn} may not ${question.action} on ${question.resource} with ${JSON.stringify(question.context ?? {}).slice(0, 400)}`,
+      );
+      throw new ServiceError(
+        'AccessDeniedException',
+        `not authorized to perform: ${question.action}`,
+      );
+    }
+  }
+}

@@ -1,0 +1,113 @@
+import { templateIn, type TemplateName } from '../../../cli/nodes/ejected.ts';
+import type { Site } from '../../../core/config/site.ts';
+import { namedIn } from '../../../local/aws/sites.ts';
+import { type Resolved, resolveTemplate } from '../../../local/template/index.ts';
+import { readYaml, treeOf } from '../../../local/template/read.ts';
+import { root } from '../../../adapters/os/installation.ts';
+import { type Context, managedByAws, type Who } from './ask.ts';
+import { policiesIn, type Stack, type Statement } from './stack.ts';
+
+/** The stacks of infra/templates, and who may do what across all of them. */
+
+export const resolveText = (
+  text: string,
+  { account, region }: Site,
+  stack: string,
+  parameters: Record<string, string>,
+): Resolved =>
+  resolveTemplate(
+    { folder: '/nowhere', tree: treeOf(stack, readYaml(text, { tags: true })) },
+    { account, region, stack, parameters },
+  );
+
+/** What an operator deploys for these nodes, from the home stack's outputs. */
+export const stacksFor = (
+  home: Resolved,
+  validator: string,
+  nodes: readonly (Site & { id: string })[],
+): Resolved[] => {
+  const output = (name: string): string => home.outputs[name]?.Value ?? '';
+  const deploy = (name: TemplateName, site: Site, parameters: Record<string, string>) =>
+    resolveText(templateIn(root, name), site, `${home.stack}-${name}`, parameters);
+  const common = { HomeStack: home.stack, HomeAccount: home.account };
+  const roles = Object.fromEntries(
+    ['FenceRoleArn', 'RejoinRoleArn', 'FenceTestRoleArn'].map((name) => [name, output(name)]),
+  );
+  return nodes.flatMap((node) => [
+    deploy('reach', node, { ...common, ...roles, ExternalId: home.ref('CustodyKey') }),
+    deploy('machines', node, common),
+    deploy('node', home, {
+      NodeId: node.id,
+      NodeAccount: node.account,
+      NodeRegion: node.region,
+      Validators: validator,
+      PolicyArns: output('NodePolicyArn'),
+    }),
+  ]);
+};
+
+/** The home stack, with the trust policies of all others. */
+export const together = (home: Stack, others: readonly Resolved[]): Stack => ({
+  ...home,
+  resource: {
+    ...home.resource,
+    ...Object.fromEntries(others.flatMap((one) => Object.entries(policiesIn(one).resource))),
+  },
+});
+
+interface Role {
+  Policies?: { PolicyDocument: unknown }[];
+  ManagedPolicyArns?: string[];
+  Tags?: { Key: string; Value: string }[];
+}
+
+/**
+ * A session with what its role's template gives it, and `attached` beside. A role of no template
+ * has no right of its own.
+ */
+export const sessionIn = (
+  stacks: readonly Resolved[],
+  arn: string,
+  context: Context = {},
+  attached: readonly string[] = [],
+): Who => {
+  const [, account, name = '', session = ''] = /:(\d{12}):assumed-role\/(.+)\/(.+)/.exec(arn) ?? [];
+  const own = stacks.filter((one) => one.account === account);
+  const {
+    Policies = [],
+    ManagedPolicyArns = [],
+    Tags = [],
+  } = (namedIn(own, 'AWS::IAM::Role').get(name) ?? {}) as Role;
+  const managed = namedIn(own, 'AWS::IAM::ManagedPolicy');
+  const policyOf = (of: Readonly<Record<string, unknown>> | undefined) =>
+    of
+      ? [
+          {
+            holder: name,
+            statements: (of['PolicyDocument'] as { Statement: Statement[] }).Statement,
+          },
+        ]
+      : [];
+  return {
+    arn: `arn:aws:iam::${account}:role/${name}`,
+    session,
+    policies: [
+      ...Policies.flatMap(policyOf),
+      ...[...ManagedPolicyArns, ...attached].flatMap((policy) =>
+        policy.includes(':aws:policy/')
+          ? (managedByAws(policy.split('/')[1] ?? '') ?? [])
+          : policyOf(managed.get(policy)),
+      ),
+    ],
+    context: {
+      ...Object.fromEntries(Tags.map(({ Key, Value }) => [`aws:PrincipalTag/${Key}`, Value])),
+      ...context,
+    },
+  };
+};
+
+/** What AWS writes into the credentials that it hands to a machine. */
+export const deliveredTo = (id: string, { account, region }: Site): Context =>
+  id.startsWith('mi-')
+    ? { 'ssm:SourceInstanceArn': `arn:aws:ssm:${region}:${account}:managed-instance/${id}` }
+    : { 'ec2:SourceInstanceArn': `arn:aws:ec2:${region}:${account}:instance/${id}` };

@@ -1,0 +1,289 @@
+import { expect, test } from 'vitest';
+import { aliased } from '../../../adapters/aws/stable-alias.ts';
+import { ask, type Context, type Who } from './ask.ts';
+import { vaulted } from './denied/names.ts';
+import { deliveredTo, sessionIn, stacksFor, together } from './other-stacks.ts';
+import { servicesOf } from './services.ts';
+import { account, manyOf, policiesIn, stackOf } from './stack.ts';
+
+/** Least privilege across accounts, Regions and stacks. */
+
+const home = stackOf({ SlackEnabled: 'true', RelayEnabled: 'true', DrillsEnabled: 'true' });
+const amber = { id: 'i-0a11ce0000000001', account: '222222222222', region: 'eu-west-1' };
+const nodes = [
+  amber,
+  { id: 'mi-0b0b0000000000002', account: '333333333333', region: 'us-east-1' },
+  { id: 'i-0c0ffee000000003', account, region: 'eu-west-1' },
+  { ...amber, id: 'i-0d0d0d0d00000004', region: 'us-east-1' },
+];
+type Node = typeof amber;
+const others = stacksFor(home.resolved, 'hub-1', nodes);
+const all = together(home, others);
+const may = async (
+  who: Who,
+  action: string,
+  resource: string,
+  context: Context = {},
+  stack = all,
+) => (await ask(stack, { who, action, resource, context })).allowed;
+const session = (of: string, role: string, context?: Context) =>
+  sessionIn([home.resolved, ...others], `arn:aws:sts::${of}:assumed-role/${role}/one`, context);
+const administrator = (of: string, context: Context = {}, role = 'admin'): Who => ({
+  arn: `arn:aws:iam::${of}:role/${role}`,
+  session: 'one',
+  context,
+  policies: [{ holder: 'admin', statements: [{ Effect: 'Allow', Action: '*', Resource: '*' }] }],
+});
+const which = async <T>(list: readonly T[], holds: (one: T) => Promise<boolean>): Promise<T[]> => {
+  const found = await Promise.all(list.map(holds));
+  return list.filter((_, index) => found[index]);
+};
+const arnOf = (node: Node) => String(Object.values(deliveredTo(node.id, node))[0]);
+const externalId = { 'sts:ExternalId': home.resolved.ref('CustodyKey') };
+const purposes = [
+  { purpose: 'fence', callers: ['FenceRole'], documents: ['baton-fence'], stops: true },
+  { purpose: 'rejoin', callers: ['RejoinRole'], documents: ['baton-rejoin'], stops: false },
+  { purpose: 'fence-test', callers: ['FenceTestRole'], documents: ['baton-inspect'], stops: true },
+  {
+    purpose: 'doctor',
+    callers: ['RequesterRole', 'ApproverRole', 'CustodianRole'],
+    documents: [],
+    stops: false,
+  },
+];
+
+test.each(purposes)(
+  'only $callers assume the role $purpose, and only with the external id',
+  async ({ purpose, callers }) => {
+    for (const node of nodes) {
+      const assumes = (who: Who, context: Context = externalId) =>
+        may(
+          who,
+          'sts:AssumeRole',
+          `arn:aws:iam::${node.account}:role/baton-reach-${node.region}-${purpose}`,
+          context,
+        );
+      expect(await which(Object.keys(home.roleArn), (role) => assumes({ role }))).toEqual(callers);
+      expect(
+        await which<Context>([{}, { 'sts:ExternalId': 'other' }], (context) =>
+          assumes({ role: String(callers[0]) }, context),
+        ),
+      ).toEqual([]);
+      expect(
+        await which(
+          nodes.map((one) => one.account),
+          (of) => assumes(administrator(of)),
+        ),
+      ).toEqual(purpose === 'doctor' ? [account] : []);
+    }
+  },
+);
+
+test.each(purposes)(
+  'the role $purpose reaches its document and the tagged machines of its own site',
+  async ({ purpose, documents, stops }) => {
+    for (const node of nodes) {
+      const who = session(node.account, `baton-reach-${node.region}-${purpose}`);
+      const here = { 'aws:RequestedRegion': node.region };
+      const reached = (action: string, tag: Context) =>
+        which(
+          nodes.filter(({ id }) => action.startsWith('ssm') || id.startsWith('i-')),
+          (one) => may(who, action, arnOf(one), { ...tag, 'aws:RequestedRegion': one.region }),
+        );
+      expect(await reached('ssm:SendCommand', { 'ssm:resourceTag/baton': 'baton' })).toEqual(
+        documents.map(() => node),
+      );
+      expect(await reached('ec2:StopInstances', { 'ec2:ResourceTag/baton': 'baton' })).toEqual(
+        stops && node.id.startsWith('i-') ? [node] : [],
+      );
+      expect(await reached('ssm:SendCommand', { 'ssm:resourceTag/baton': 'baton-prod' })).toEqual(
+        [],
+      );
+      expect(await reached('ec2:StopInstances', {})).toEqual([]);
+      const names = [
+        'baton-fence',
+        'baton-rejoin',
+        'baton-inspect',
+        'baton-install',
+        'AWS-RunShellScript',
+      ];
+      expect(
+        await which(names, (name) =>
+          may(
+            who,
+            'ssm:SendCommand',
+            `arn:aws:ssm:${node.region}:${node.account}:document/${name}`,
+            here,
+          ),
+        ),
+      ).toEqual(documents);
+      expect(
+        await may(who, 'ec2:DescribeInstances', '*', { 'aws:RequestedRegion': 'ap-south-1' }),
+      ).toBe(false);
+    }
+  },
+);
+
+test.each(['FenceRole', 'RejoinRole', 'FenceTestRole'])(
+  '%s has at a site exactly its statements about machines at home',
+  (role) => {
+    const [reach] = stacksFor(home.resolved, 'hub-1', [
+      { ...amber, account, region: home.resolved.region },
+    ]);
+    const allowed = (stack: typeof home) =>
+      stack.identity[role]
+        ?.flatMap(({ statements }) => statements)
+        .filter(({ Effect }) => Effect === 'Allow');
+    expect(reach && allowed(policiesIn(reach))).toEqual(
+      allowed(home)?.filter(({ Action }) =>
+        /^(ec2:|ssm:(?!GetParameter))/.test(String(manyOf(Action)[0])),
+      ),
+    );
+  },
+);
+
+test.each(nodes)('the role of $id lets in that machine alone, under its own name', async (node) => {
+  const role = `arn:aws:iam::${account}:role/baton-node-${node.id}`;
+  const assumes = (who: Who, name = node.id) =>
+    may(who, 'sts:AssumeRole', role, { 'sts:RoleSessionName': name });
+  const machine = (one: Node) =>
+    session(one.account, `baton-machine-${one.region}`, deliveredTo(one.id, one));
+  expect(
+    await which([...nodes, { ...node, id: `${node.id.slice(0, -1)}f` }], (one) =>
+      assumes(machine(one)),
+    ),
+  ).toEqual([node]);
+  expect(await which(nodes, (one) => assumes(administrator(one.account)))).toEqual([]);
+  expect(await assumes(machine(node), 'other')).toBe(false);
+  expect(
+    await may(administrator(node.account, deliveredTo(node.id, node)), 'sts:TagSession', role),
+  ).toBe(false);
+  const reports = (who: Who, { id }: Node) =>
+    may(who, 'dynamodb:PutItem', home.resolved.attribute('LeaseTable', 'Arn'), {
+      'dynamodb:LeadingKeys': [`node#hub-1#${id}`],
+      'dynamodb:Attributes': ['pk'],
+    });
+  expect(
+    await which(nodes, (one) => reports(session(account, `baton-node-${node.id}`), one)),
+  ).toEqual([node]);
+  expect([
+    await reports(machine(node), node),
+    await reports(administrator(amber.account), node),
+  ]).toEqual([false, false]);
+  expect(
+    await may(
+      machine(node),
+      'ssm:GetParameter',
+      `arn:aws:ssm:us-east-1:${account}:parameter/baton/slack`,
+    ),
+  ).toBe(false);
+});
+
+const keyOf = (index: number) =>
+  `arn:aws:kms:us-east-1:${account}:key/${String(index).padStart(8, '0')}-2222-3333-4444-555555555555`;
+
+test('a sealed key leaves and arrives only while both stacks allow it', async () => {
+  const custody = home.resolved.attribute('CustodyKey', 'Arn');
+  const across = { ...vaulted, 'kms:ReEncryptOnSameKey': 'false' };
+  const open = stackOf({
+    CarryToKeyArn: keyOf(1),
+    CarryFromRoleArn: `arn:aws:iam::${amber.account}:role/old-custodian`,
+  });
+  const leaving = (stack: typeof home) =>
+    which(Object.keys(open.roleArn), (role) =>
+      may({ role }, 'kms:ReEncryptFrom', custody, across, stack),
+    );
+  expect([await leaving(home), await leaving(open)]).toEqual([[], ['CustodianRole']]);
+
+  const inviting = {
+    holder: 'key',
+    statements: [
+      {
+        Effect: 'Allow' as const,
+        Principal: { AWS: open.roleArn['CustodianRole'] },
+        Action: 'kms:*',
+        Resource: '*',
+      },
+    ],
+  };
+  expect(
+    await which([keyOf(1), keyOf(2)], (key) =>
+      may({ role: 'CustodianRole' }, 'kms:ReEncryptTo', key, across, {
+        ...open,
+        resource: { [key]: inviting },
+      }),
+    ),
+  ).toEqual([keyOf(1)]);
+
+  const old = administrator(amber.account, {}, 'old-custodian');
+  expect(
+    await which(['ReEncryptTo', 'ReEncryptFrom', 'Decrypt'], (action) =>
+      may(old, `kms:${action}`, custody, vaulted, open),
+    ),
+  ).toEqual(['ReEncryptTo']);
+  expect([
+    await may(old, 'kms:ReEncryptTo', custody, across),
+    await may(administrator(amber.account), 'kms:ReEncryptTo', custody, across, open),
+  ]).toEqual([false, false]);
+});
+
+test('with forty signing keys a node still signs for its own validator alone', async () => {
+  const stack = stackOf({
+    SigningKeyArns: Array.from({ length: 40 }, (_, index) => keyOf(index)).join(),
+  });
+  const byAccount = {
+    holder: 'key',
+    statements: [
+      {
+        Effect: 'Allow' as const,
+        Principal: { AWS: `arn:aws:iam::${account}:root` },
+        Action: 'kms:*',
+        Resource: '*',
+      },
+    ],
+  };
+  const who = {
+    policy: 'SigningNodePolicy',
+    name: 'baton-node-a',
+    tags: { 'baton-node': amber.id, 'baton-validator': 'hub-1' },
+  };
+  const signs = (tag: Context) =>
+    may(
+      who,
+      'kms:Sign',
+      keyOf(39),
+      { ...tag, 'kms:SigningAlgorithm': 'ED25519_SHA_512', 'kms:MessageType': 'RAW' },
+      { ...stack, resource: { [keyOf(39)]: byAccount } },
+    );
+  const own = { 'aws:ResourceTag/baton-validator': 'hub-1' };
+  expect(
+    await which<Context>([own, { 'aws:ResourceTag/baton-validator': 'hub-2' }, {}], signs),
+  ).toEqual([own]);
+});
+
+test('a replica uses the table’s key through its own Region', async () => {
+  const context = {
+    'kms:ViaService': 'dynamodb.us-west-2.amazonaws.com',
+    'kms:CallerAccount': account,
+  };
+  expect(
+    await may(
+      { admin: 'replication' },
+      'kms:Decrypt',
+      home.resolved.attribute('TableKey', 'Arn'),
+      context,
+    ),
+  ).toBe(true);
+});
+
+test('with canaries, schedules and workflow may call exactly the aliases that baton upgrade makes', async () => {
+  const stack = stackOf({ CanaryValidators: 'hub-1', WatchShards: '10' });
+  const calls = servicesOf(stack)
+    .map(({ question }) => question)
+    .filter(({ action }) => action === 'lambda:InvokeFunction');
+  expect(await which(calls, async (call) => (await ask(stack, call)).allowed)).toEqual(calls);
+  expect(
+    new Set(calls.flatMap(({ resource }) => /baton-([\w-]+):stable$/.exec(resource)?.[1] ?? [])),
+  ).toEqual(new Set(aliased));
+  expect(calls.filter(({ resource }) => resource.endsWith('baton-watch'))).toHaveLength(1);
+});

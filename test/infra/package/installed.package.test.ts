@@ -1,0 +1,187 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
+import { cliJson } from '../../../cli/json/index.ts';
+import { deploymentOf } from '../../../local/deployment.ts';
+import { root, version } from '../../../adapters/os/installation.ts';
+import { home, nodeOf, shellWith, type Shell } from './installed.ts';
+
+/**
+ * Baton as a new user gets it. The git URL gives what is committed, the tarball the working tree.
+ */
+
+const tarball = join(home, `baton-failover-${version()}.tgz`);
+const drilled = /fenced \(relinquished\).*Nobody signed twice.*It ended as it must/s;
+const patiently = { timeout: 120_000, interval: 2_000 };
+let user: Shell;
+
+beforeAll(async () => {
+  await shellWith('packer').must(`cd '${root}' && npm pack --pack-destination '${home}'`);
+  user = shellWith('user', await nodeOf(22));
+  await user.must(`npm install -g '${tarball}'`);
+});
+afterAll(() => rmSync(home, { recursive: true, force: true }));
+
+/** Starts a `baton local` line in a terminal of its own, and waits until it is up. */
+const stayUp = async ({ cwd, env }: Shell, line: string): Promise<string> => {
+  const child = spawn('bash', ['--norc', '-c', `exec ${line} 2>&1`], { cwd, env });
+  const ended = once(child, 'exit');
+  onTestFinished(async () => {
+    child.kill('SIGINT');
+    await ended;
+  });
+  let said = '';
+  child.stdout.on('data', (piece) => (said += String(piece)));
+  await vi.waitFor(() => expect(said).toContain('Ctrl-C ends everything'), patiently);
+  return said;
+};
+
+describe('from the tarball, globally, on Node 22', () => {
+  test('it holds no test and no TypeScript but its types', async () => {
+    const files = (await user.must(`tar -tzf '${tarball}'`)).split('\n');
+    expect(files.filter((file) => /\.test\.|\/test\/|\.ts$/.test(file))).toEqual([
+      'package/dist/package/types.d.ts',
+    ]);
+  });
+  test('the drill runs', async () => {
+    expect(await user.must('baton drill')).toMatch(drilled);
+  });
+  test('--help loads no library but commander', async () => {
+    const loaded = await user.must(
+      `NODE_DEBUG=esm baton --help 2>&1 | grep -o 'failover/node_modules/[^/]*/' | sort -u`,
+    );
+    expect(loaded).toBe('failover/node_modules/commander/\n');
+    expect(await user.must('baton --version')).toBe(`${version()}\n`);
+  });
+  test('an older Node gets a sentence', async () => {
+    const { code, said } = await user.type(`'${await nodeOf(18)}' bin/baton status`);
+    expect(said).toContain('Baton needs Node 22 or later');
+    expect(code).toBe(2);
+  });
+  test.each([
+    'stauts',
+    'seal',
+    'status --now',
+    'resume a b',
+    'drill --chain x',
+    'status',
+    'cost none.yaml',
+    'local status',
+  ])('baton %s is bad input, in JSON too', async (words) => {
+    const { code, said } = await user.type(`baton ${words} --json`);
+    expect(cliJson.error.safeParse(JSON.parse(said)).success).toBe(true);
+    expect(code).toBe(2);
+  });
+  test('Ctrl-C at a question is quiet', async () => {
+    const typing = `(until grep -qs 'Id of' screen; do sleep 0.2; done; printf '\\003')`;
+    const { code, said } = await user.type(
+      `${typing} | script -qfec 'baton init --out none.yaml' screen`,
+    );
+    expect(said).not.toMatch(/Error|Unexpected|Warning/);
+    expect(code).toBe(130);
+  });
+  test('eject writes the same stack, built, and an update keeps the answers of sam', async () => {
+    await user.must(
+      'baton eject out && cd out/guard && sha256sum -c --strict SHA256SUMS && node guard.mjs --version',
+    );
+    const [ejected, source] = [join(user.cwd, 'out'), root].map((folder) =>
+      deploymentOf(join(folder, 'template.yaml'), {
+        SlackEnabled: 'true',
+        RelayEnabled: 'true',
+        DrillsEnabled: 'true',
+      }),
+    );
+    const withoutCode = (of: typeof source): unknown =>
+      JSON.parse(
+        JSON.stringify(of?.resolved.resources, (key, value: unknown) =>
+          ['CodeUri', 'Metadata'].includes(key) ? undefined : value,
+        ),
+      );
+    expect(withoutCode(ejected)).toEqual(withoutCode(source));
+    expect(
+      ejected?.functions.filter(
+        ({ codeUri, handler: [stem] }) => !existsSync(join(codeUri, `${stem}.mjs`)),
+      ),
+    ).toEqual([]);
+    expect((await user.type('baton eject out')).code).toBe(2);
+    expect((await user.type('baton eject bin --force')).code).toBe(2);
+    expect(
+      await user.must(
+        'echo mine >out/samconfig.toml && baton eject out --force >/dev/null && cat out/samconfig.toml',
+      ),
+    ).toBe('mine\n');
+  });
+  test('bash, zsh and fish complete a subcommand', async () => {
+    const scripts = {
+      bash: 'eval "$(baton completion bash)"; COMP_WORDS=(baton gate r); COMP_CWORD=2; _baton; echo $COMPREPLY',
+      zsh: 'compdef() { }; compadd() { echo $2 }; eval "$(baton completion zsh)"; words=(baton gate r); CURRENT=3; _baton',
+      fish: 'baton completion fish | source; complete -C "baton gate r"',
+    };
+    for (const [shell, script] of Object.entries(scripts)) {
+      expect(await user.must(`${shell} -c '${script}'`), shell).toBe('remove\n');
+    }
+  });
+  test('the transcript of docs/local.md is what happens', async () => {
+    const page = readFileSync(join(root, 'docs', 'local.md'), 'utf8');
+    writeFileSync(join(user.cwd, 'answers.json'), /```json\n(.*?)```/s.exec(page)?.[1] ?? '');
+    const steps = [...page.matchAll(/```console\n(.*?)```/gs)].flatMap(([, block = '']) =>
+      block.split(/^\$ /m).slice(1),
+    );
+    expect(steps.length).toBeGreaterThan(10);
+    let prefix = '';
+    for (const step of steps) {
+      const [line = '', ...shown] = step.trim().split('\n');
+      const check = (said: string): void => {
+        for (const piece of shown.flatMap((one) => one.split('…'))) {
+          expect(said, line).toContain(piece.trim());
+        }
+      };
+      if (line.startsWith('eval ')) prefix = `${line}\n`;
+      else if (line.startsWith('baton local --')) {
+        check(await stayUp(user, line));
+      } else {
+        await vi.waitFor(
+          async () => check(await user.must(prefix + line)),
+          line.includes('# until') ? patiently : { timeout: 120_000, interval: 120_000 },
+        );
+      }
+    }
+  });
+});
+
+test('from a git URL, by npx, on this Node: the drill runs, and a fenced machine comes back', async () => {
+  const shell = shellWith('git');
+  await shell.must(`npm install 'git+file://${root}'`);
+  expect(await shell.must('npx --no baton drill')).toMatch(drilled);
+
+  await stayUp(shell, 'node_modules/.bin/baton local');
+  const baton = (words: string): Promise<string> =>
+    shell.must(`PATH=node_modules/.bin:$PATH; eval "$(baton local env)"; baton ${words}`);
+  const shows = (words: string, text: string): Promise<void> =>
+    vi.waitFor(async () => expect(await baton(words)).toContain(text), patiently);
+  await baton('local break amber --how freeze');
+  await shows('approve hub-1 --profile alex', 'Approved');
+  await shows('history hub-1', 'SUCCEEDED');
+  await baton('local mend amber');
+  await baton('readmit hub-1 amber');
+  await shows('status hub-1', 'amber (i-00000001): gate closed');
+  const status = cliJson.local.options[0].parse(JSON.parse(await baton('local status --json')));
+  expect(status.validators.map(({ doubleSigned }) => doubleSigned)).toEqual([0, 0]);
+  expect(await (await fetch(status.page)).text()).toContain('hub-2');
+  expect((await fetch(status.slack)).status).toBe(200);
+  await baton('local stop');
+  expect(existsSync(status.folder)).toBe(false);
+});
+
+test('from a git URL, globally: the line of docs/install.md works, also after the shorter one failed', async () => {
+  const shell = shellWith('global-git');
+  const url = `'git+file://${root}'`;
+  expect((await shell.type(`npm install -g ${url}`)).code).not.toBe(0);
+
+  await shell.must(`npm install -g "./$(npm pack --silent ${url})"`);
+  expect(await shell.must('baton eject out && baton cost out/validators.example.yaml')).toContain(
+    'Together $',
+  );
+});

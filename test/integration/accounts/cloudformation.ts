@@ -1,0 +1,188 @@
+import { isDeepStrictEqual } from 'node:util';
+import { type Site, siteName } from '../../../core/config/site.ts';
+import { type Caller, type Service, ServiceError, textOf } from '../../../local/aws/server.ts';
+import { siteOfCall } from '../../../local/aws/sites.ts';
+import type { Resolved } from '../../../local/template/index.ts';
+import { resolveText } from '../../infra/iam/other-stacks.ts';
+import { xml } from './xml.ts';
+
+/**
+ * CloudFormation in every site, for Baton and for the SAM CLI. A change takes a moment, during
+ * which the stack takes no other.
+ */
+
+type Input = Record<string, unknown>;
+
+interface Version {
+  readonly body: string;
+  readonly resolved: Resolved;
+}
+
+interface Deployed extends Version {
+  readonly status: string;
+  readonly atMs: number;
+}
+
+interface Hooks {
+  /** Resolves a template that the SAM CLI has uploaded to this URL. */
+  readonly uploaded: (url: string, parameters: Record<string, string>) => Resolved;
+  readonly onDeployed: (resolved: Resolved) => void;
+}
+
+export const samBucket = 'aws-sam-cli-managed-default-samclisourcebucket-1';
+const samStack = {
+  StackName: 'aws-sam-cli-managed-default',
+  StackStatus: 'CREATE_COMPLETE',
+  Tags: [{ Key: 'ManagedStackSource', Value: 'AwsSamCli' }],
+  Outputs: [{ OutputKey: 'SourceBucket', OutputValue: samBucket }],
+};
+const busyMs = 300;
+const invalid = (message: string) => new ServiceError('ValidationError', message);
+const statusOf = ({ status, atMs }: Deployed): string =>
+  Date.now() < atMs + busyMs ? status.replace('COMPLETE', 'IN_PROGRESS') : status;
+const parametersOf = ({ resolved }: Version) =>
+  Object.entries(resolved.parameters).map(([ParameterKey, value]) => ({
+    ParameterKey,
+    ParameterValue: String(value),
+  }));
+
+export class CloudFormation implements Service {
+  readonly target = '2010-05-15';
+  readonly stacks = new Map<string, Deployed>();
+  /** The next stack whose name holds this text is rolled back. */
+  failing: string | null = null;
+  readonly #hooks: Hooks | undefined;
+  #changeSet: Version | null = null;
+
+  constructor(hooks?: Hooks) {
+    this.#hooks = hooks;
+  }
+
+  live(): Resolved[] {
+    return [...this.stacks.values()]
+      .filter(({ status }) => status !== 'ROLLBACK_COMPLETE')
+      .map(({ resolved }) => resolved);
+  }
+
+  /** Null when nothing would change. */
+  #next(site: Site, input: Input, before: Deployed | undefined): Version | null {
+    if (before && !/^(CREATE|UPDATE)_COMPLETE/.test(statusOf(before))) {
+      throw invalid(`Stack is in ${statusOf(before)} state and can not be updated.`);
+    }
+    if (!Object.values(input).includes('CAPABILITY_NAMED_IAM')) {
+      throw new ServiceError('InsufficientCapabilitiesException', 'CAPABILITY_NAMED_IAM');
+    }
+    const parameters: Record<string, string> = {};
+    for (const field of Object.keys(input).filter((one) => one.endsWith('.ParameterKey'))) {
+      const [key, beside] = [
+        textOf(input, field),
+        (name: string) => input[field.replace('ParameterKey', name)] as string | undefined,
+      ];
+      const value =
+        beside('UsePreviousValue') === 'true'
+          ? before?.resolved.parameters[key]
+          : beside('ParameterValue');
+      if (value === undefined) throw invalid(`ParameterValue for ParameterKey ${key} is required`);
+      parameters[key] = String(value);
+    }
+    const body =
+      textOf(input, 'TemplateBody') || textOf(input, 'TemplateURL') || (before?.body ?? '');
+    if (Buffer.byteLength(body) > 51_200) {
+      throw invalid('templateBody must have length less than or equal to 51200');
+    }
+    const resolved =
+      body.startsWith('http') && this.#hooks
+        ? this.#hooks.uploaded(body, parameters)
+        : resolveText(body, site, textOf(input, 'StackName'), parameters);
+    return body === before?.body &&
+      isDeepStrictEqual(resolved.parameters, before.resolved.parameters)
+      ? null
+      : { body, resolved };
+  }
+
+  #deploy(key: string, version: Version | null): object {
+    if (!version) throw invalid('No updates are to be performed.');
+    let status = this.stacks.has(key) ? 'UPDATE_COMPLETE' : 'CREATE_COMPLETE';
+    if (this.failing !== null && key.includes(this.failing)) {
+      [status, this.failing] = ['ROLLBACK_COMPLETE', null];
+    }
+    this.stacks.set(key, { ...version, status, atMs: Date.now() });
+    this.#hooks?.onDeployed(version.resolved);
+    return { StackId: key };
+  }
+
+  #tell(action: string, key: string, found: Deployed): object {
+    const { stack: StackName, outputs } = found.resolved;
+    if (action === 'GetTemplateSummary') return { Parameters: parametersOf(found) };
+    if (action === 'DescribeStacks') {
+      const Outputs = Object.entries(outputs).map(([OutputKey, { Value }]) => ({
+        OutputKey,
+        OutputValue: Value,
+      }));
+      return {
+        Stacks: [
+          { StackName, StackStatus: statusOf(found), Parameters: parametersOf(found), Outputs },
+        ],
+      };
+    }
+    if (action !== 'DescribeStackEvents') {
+      throw new ServiceError('InvalidAction', `${action} is not served here`);
+    }
+    const event = {
+      EventId: String(found.atMs),
+      StackId: key,
+      StackName,
+      PhysicalResourceId: key,
+      Timestamp: new Date(found.atMs).toISOString(),
+    };
+    const failures = [
+      'Resource creation cancelled',
+      'Cannot exceed quota for RolesPerAccount: 1000',
+    ].map((ResourceStatusReason) => ({
+      ...event,
+      LogicalResourceId: 'NodeRole',
+      ResourceStatus: 'CREATE_FAILED',
+      ResourceStatusReason,
+    }));
+    const end = {
+      ...event,
+      LogicalResourceId: StackName,
+      ResourceType: 'AWS::CloudFormation::Stack',
+      ResourceStatus: found.status,
+    };
+    return { StackEvents: [end, ...(found.status === 'ROLLBACK_COMPLETE' ? failures : [])] };
+  }
+
+  async handle(action: string, input: Input, caller: Caller): Promise<string> {
+    const [site, name] = [siteOfCall(caller), textOf(input, 'StackName')];
+    const key = `${siteName(site)}/${name}`;
+    const found = this.stacks.get(key);
+    if (name === samStack.StackName) return xml({ Stacks: [samStack] });
+    if (action === 'CreateChangeSet') {
+      this.#changeSet = this.#next(site, input, found);
+      return xml({ Id: 'change-set', StackId: key });
+    }
+    if (action === 'DescribeChangeSet') {
+      return xml(
+        this.#changeSet
+          ? { Status: 'CREATE_COMPLETE', Changes: [] }
+          : { Status: 'FAILED', StatusReason: 'No updates are to be performed.' },
+      );
+    }
+    if (action === 'ExecuteChangeSet') return xml(this.#deploy(key, this.#changeSet));
+    if (action === 'CreateStack') {
+      if (found) throw new ServiceError('AlreadyExistsException', `Stack [${name}] already exists`);
+      return xml(this.#deploy(key, this.#next(site, input, undefined)));
+    }
+    if (!found) {
+      if (action === 'DescribeStackEvents' && this.#changeSet) {
+        return xml({ StackEvents: [{ Timestamp: new Date(0).toISOString() }] });
+      }
+      throw invalid(`Stack with id ${name} does not exist`);
+    }
+    if (action === 'UpdateStack') return xml(this.#deploy(key, this.#next(site, input, found)));
+    if (action !== 'DeleteStack') return xml(this.#tell(action, key, found));
+    this.stacks.delete(key);
+    return '';
+  }
+}

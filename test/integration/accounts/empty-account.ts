@@ -1,0 +1,140 @@
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { builtBySam } from '../../../infra/build/artifacts.ts';
+import { type Service, ServiceError, textOf } from '../../../local/aws/server.ts';
+import { namedIn } from '../../../local/aws/sites.ts';
+import { type Cloud, people, startCloud } from '../../../local/cloud.ts';
+import { account, deploymentOf, region } from '../../../local/deployment.ts';
+import type { LocalMachine } from '../../../local/machines.ts';
+import { runSchedules } from '../../../local/schedules.ts';
+import { systemClock as clock } from '../../../adapters/os/clock.ts';
+import { Court } from '../../infra/iam/court.ts';
+import { policiesIn } from '../../infra/iam/stack.ts';
+import { CloudFormation, samBucket } from './cloudformation.ts';
+import { Inventory } from './inventory.ts';
+import { startS3 } from './s3.ts';
+
+/**
+ * The local cloud with everything that an administrator's commands call. CloudFormation knows no
+ * stack until `sam deploy` has run. Its functions are those of the ejected folder, with DryRun off.
+ * A deployment changes the workflow and the schedules.
+ */
+
+export const otherAccount = '022222222222';
+const administrator = (of: string): string => `arn:aws:sts::${of}:assumed-role/administrator/dana`;
+
+const aliasesOf = (cloud: () => Cloud, aliases: Set<string>): Service => ({
+  target: 'LambdaAliases',
+  actionAt: (path) =>
+    /^\/2015-03-31\/functions\/[\w-]+\/(versions|aliases(\/stable)?)$/.exec(path)?.[1],
+  handle: async (action, input) => {
+    const name = textOf(input, 'path').split('/')[3] ?? '';
+    if (action === 'versions') return { body: { Version: '1' } };
+    if (action !== 'aliases' && !aliases.has(name)) {
+      throw new ServiceError('ResourceNotFoundException', 'Alias not found');
+    }
+    cloud().lambda.alias(name, 'stable');
+    aliases.add(name);
+    return { body: {} };
+  },
+});
+
+export const credentialsFile = (cloud: Cloud, profiles: Record<string, string>): string =>
+  Object.entries(profiles)
+    .map(
+      ([name, arn]) =>
+        `[${name}]\naws_access_key_id=${cloud.credentials(arn).accessKeyId}\naws_secret_access_key=local\n`,
+    )
+    .join('');
+
+export const startEmptyAccount = async (
+  dir: string,
+  ejected: string,
+  machineOf: (id: string) => LocalMachine | undefined,
+) => {
+  const template = join(ejected, 'template.yaml');
+  const artifacts = builtBySam(template);
+  let schedules = new AbortController();
+  const cloudFormation: CloudFormation = new CloudFormation({
+    uploaded: (url, parameters) => {
+      if (!s3.objects.has(new URL(url).pathname)) {
+        throw new ServiceError('ValidationError', 'S3 error: no such key');
+      }
+      const { resolved } = deploymentOf(template, parameters);
+      return {
+        ...resolved,
+        outputs: { ...resolved.outputs, ApprovalsUrl: { Value: cloud.approvalsUrl } },
+      };
+    },
+    onDeployed: ({ stack, parameters: { CanaryValidators } }) => {
+      if (stack !== 'baton') return;
+      const next = deploymentOf(template, { CanaryValidators: String(CanaryValidators) });
+      Object.assign(artifacts.deployment.definition, next.definition);
+      schedules.abort();
+      schedules = new AbortController();
+      const watchers = next.schedules
+        .filter(({ target }) => target.includes('-watch'))
+        .map((one) => ({ ...one, everyMs: 20_000 }));
+      void runSchedules({ ...next, schedules: watchers }, cloud.lambda, clock, schedules.signal);
+    },
+  });
+  const stacks = () => cloudFormation.live().filter(({ stack }) => stack !== 'baton');
+  const s3 = await startS3(
+    (name) => name === samBucket || namedIn(cloudFormation.live(), 'AWS::S3::Bucket').has(name),
+  );
+  const inventory = new Inventory(stacks);
+  const recordOf = (id: string) => inventory.records.get(id);
+  const court = new Court(policiesIn(artifacts.deployment.resolved), artifacts.deployment, {
+    stacks,
+    recordOf,
+    attached: (role) => inventory.attached.get(role) ?? [],
+  });
+  const aliases = new Set<string>();
+  const cloud: Cloud = await startCloud({
+    dir,
+    clock,
+    artifacts,
+    stacks,
+    machines: { get: (id) => recordOf(id) && machineOf(id), recordOf },
+    onCall: (call) => court.judge(call),
+    extend: (own) => [
+      ...own,
+      ...inventory.services(own),
+      cloudFormation,
+      aliasesOf(() => cloud, aliases),
+    ],
+  });
+  writeFileSync(
+    join(dir, 'credentials'),
+    credentialsFile(cloud, {
+      ...people,
+      default: administrator(account),
+      other: administrator(otherAccount),
+    }),
+  );
+  const endpoints = {
+    ...cloud.endpoints,
+    AWS_ENDPOINT_URL: cloud.endpoints['AWS_ENDPOINT_URL_STS'] ?? '',
+    AWS_ENDPOINT_URL_S3: s3.url,
+    AWS_EC2_METADATA_DISABLED: 'true',
+  };
+  return {
+    cloud,
+    cloudFormation,
+    inventory,
+    s3,
+    court,
+    aliases,
+    endpoints,
+    env: {
+      ...endpoints,
+      AWS_DEFAULT_REGION: region,
+      AWS_SHARED_CREDENTIALS_FILE: join(dir, 'credentials'),
+      AWS_CONFIG_FILE: join(dir, 'config'),
+    },
+    close: async () => {
+      schedules.abort();
+      await Promise.all([cloud.close(), s3.close()]);
+    },
+  };
+};

@@ -1,0 +1,266 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, expect, test } from 'vitest';
+import { stringify } from 'yaml';
+import { apply } from '../../../cli/commands/apply.ts';
+import { answer } from '../../../cli/commands/approve.ts';
+import { findingsOf } from '../../../cli/commands/doctor.ts';
+import { failover } from '../../../cli/commands/failover.ts';
+import { seal } from '../../../cli/commands/seal.ts';
+import { executionName, nodeId, validatorId } from '../../../core/safety/ids.ts';
+import { buildHere } from '../../../infra/build/artifacts.ts';
+import { nodePrincipal, people, startCloud } from '../../../local/cloud.ts';
+import { account } from '../../../local/deployment.ts';
+import { cometbftChain } from '../../../cli/drill/chain-cometbft.ts';
+import { tickerChain } from '../../../cli/drill/chain-ticker.ts';
+import { drillTiming, silent } from '../../../cli/drill/enrol.ts';
+import { until } from '../../../cli/drill/until.ts';
+import { setUpNode } from '../../../cli/drill/world.ts';
+import { NodeSandbox } from '../../../local/node/sandbox.ts';
+import { systemClock as clock } from '../../../adapters/os/clock.ts';
+import { Court } from '../../infra/iam/court.ts';
+import { stacksFor } from '../../infra/iam/other-stacks.ts';
+import { policiesIn } from '../../infra/iam/stack.ts';
+
+/**
+ * Real functions and guards, with nodes in three accounts and two Regions. The templates' own
+ * policies judge every call.
+ */
+
+const validator = validatorId.parse('drill');
+const amber = {
+  name: 'amber',
+  id: nodeId.parse('i-0a11ce0000000001'),
+  account: '222222222222',
+  region: 'eu-west-1',
+  power: true,
+};
+const birch = {
+  name: 'birch',
+  id: nodeId.parse('mi-0b0b0000000000002'),
+  account: '333333333333',
+  region: 'us-east-1',
+  power: false,
+};
+const cedar = {
+  name: 'cedar',
+  id: nodeId.parse('i-0c0ffee000000003'),
+  account,
+  region: 'eu-west-1',
+  power: true,
+};
+type Node = typeof amber;
+
+const ends: (() => unknown)[] = [];
+afterEach(async () => {
+  for (const end of ends.splice(0).toReversed()) await end();
+});
+
+const cloudFor = async (dir: string, nodes: Node[]) => {
+  const artifacts = await buildHere();
+  const { deployment } = artifacts;
+  const deployed = stacksFor(deployment.resolved, validator, nodes);
+  const records = new Map(
+    nodes.map((node) => [
+      node.id as string,
+      { ...node, tag: 'baton', role: `baton-machine-${node.region}` },
+    ]),
+  );
+  const sites = { stacks: () => deployed, recordOf: (id: string) => records.get(id) };
+  const court = new Court(policiesIn(deployment.resolved), deployment, sites);
+  const sandboxes = new Map<string, NodeSandbox>();
+  const cloud = await startCloud({
+    dir,
+    clock,
+    artifacts,
+    stacks: sites.stacks,
+    machines: { get: (id) => sandboxes.get(id), recordOf: sites.recordOf },
+    onCall: (call) => court.judge(call),
+  });
+  ends.push(() => cloud.close());
+  for (const { id, name, account: own, role } of records.values()) {
+    const keys = cloud.credentials(`arn:aws:sts::${own}:assumed-role/${role}/${id}`);
+    const env = {
+      AWS_ACCESS_KEY_ID: keys.accessKeyId,
+      AWS_SECRET_ACCESS_KEY: keys.secretAccessKey,
+    };
+    const sandbox = new NodeSandbox({
+      root: join(dir, name),
+      clock,
+      endpoints: cloud.endpoints,
+      env,
+    });
+    sandboxes.set(id, sandbox);
+    ends.push(() => sandbox.close());
+  }
+  return { cloud, court, machine: ({ id }: Node) => sandboxes.get(id) as NodeSandbox };
+};
+
+const fleetOf = async (kind: 'ticker' | 'cometbft', nodes: Node[]) => {
+  const dir = mkdtempSync(join(tmpdir(), 'baton-'));
+  ends.push(() => rmSync(dir, { recursive: true, force: true }));
+  const chain = await (kind === 'ticker'
+    ? tickerChain(clock)
+    : cometbftChain({ dir, clock, guarded: true, progress: () => undefined }));
+  ends.push(() => chain.close());
+  const { cloud, court, machine } = await cloudFor(dir, nodes);
+  for (const node of nodes) {
+    const guard = {
+      region: 'us-east-1',
+      role: `arn:aws:iam::${account}:role/baton-node-${node.id}`,
+    };
+    await setUpNode(
+      chain,
+      { ...node, validator, sandbox: machine(node) },
+      { guarded: true, deployment: cloud.deployment, guard },
+    );
+  }
+  await chain.start();
+  const as = (person: keyof typeof people) =>
+    cloud.contextFor(
+      people[person],
+      silent(() => undefined),
+    );
+  const [requester, approver] = [as('requester'), as('approver')];
+  const file = join(dir, 'validators.yaml');
+  const configure = async (evidence: string[], listed: Partial<Node>[] = nodes) => {
+    const assumptions = {
+      lapsed: 'The clocks of this test run alike.',
+      attested: 'The test has cut the power itself.',
+    };
+    const policy = {
+      approvers: ['role/baton-approver'],
+      maxLag: 50,
+      minDiskFreeBytes: 1,
+      haltAfterMs: 10_000,
+      evidence,
+      assumptions,
+    };
+    const timing = { ...drillTiming, fenceDeadlineMs: evidence[0] === 'attested' ? 8_000 : 60_000 };
+    const one = {
+      id: validator,
+      chain: chain.config,
+      vantages: chain.vantages,
+      holder: 'amber',
+      policy,
+      timing,
+    };
+    writeFileSync(
+      file,
+      stringify({
+        version: 1,
+        validators: [
+          {
+            ...one,
+            nodes: listed.map((node) => ({ ...node, principal: nodePrincipal(node.id ?? '') })),
+          },
+        ],
+      }),
+    );
+    writeFileSync(join(dir, 'key'), chain.keyFile);
+    if (!(await requester.lease.read(validator))) {
+      await seal(as('custodian'), validator, join(dir, 'key'), { replace: false, file });
+    }
+    await apply(as('custodian'), file, {
+      yes: true,
+      attest: 'This key was made for the test a second ago.',
+    });
+  };
+  await configure(['relinquished', 'stopped', 'powered-off']);
+  await until(
+    clock,
+    90_000,
+    'a signature',
+    async () => (await requester.records.readReport(validator, amber.id))?.signing,
+  );
+
+  /** Moves by this one kind of evidence. */
+  const move = async (to: Node, evidence: string, onHeld = (): void => undefined) => {
+    await configure([evidence]);
+    // A guard that was stopped amid a report waits out that report before it writes again.
+    const before = await requester.records.readReport(validator, to.id);
+    await until(clock, 90_000, 'a ready standby', async () => {
+      const report = await requester.records.readReport(validator, to.id);
+      return report?.synced === true && report.sequence !== before?.sequence;
+    });
+    const { json } = await failover(requester, validator, {
+      kind: 'switchover',
+      to: to.name,
+      reason: 'A test.',
+      wait: false,
+    });
+    const ended = await until(clock, 180_000, 'the end of the move', async () => {
+      const open = await approver.approvals.waiting(validator);
+      if (open?.state === 'pending') {
+        const said =
+          open.purpose === 'approval'
+            ? { plan: open.planHash }
+            : { statement: 'I have pulled the plug of cedar, and seen it dark.' };
+        await answer(approver, validator, { answer: 'approve', purpose: open.purpose, ...said });
+      }
+      if ((await requester.lease.read(validator))?.holder === to.id) onHeld();
+      const found = await requester.workflow.describe(executionName.parse(json['execution']));
+      return found.status !== 'RUNNING' && found;
+    });
+    expect(ended.status, ended.cause).toBe('SUCCEEDED');
+    expect(await requester.lease.read(validator)).toMatchObject({
+      holder: to.id,
+      phase: 'HELD',
+      evidence: { kind: evidence },
+    });
+  };
+  const requireSound = async () => {
+    const head = await chain.head();
+    await chain.waitUntilTold(head);
+    expect(
+      await chain.findings({ from: 1, switchedAt: head, oldNode: 'amber', newNode: null }),
+    ).toMatchObject({ doubleSigned: 0 });
+    expect([...court.refused]).toEqual([]);
+  };
+  return { cloud, requester, machine, configure, move, requireSound };
+};
+
+test('fence tests, doctor, fences and rejoin reach each site', async () => {
+  const { cloud, requester, machine, configure, move, requireSound } = await fleetOf('ticker', [
+    amber,
+    birch,
+    cedar,
+  ]);
+  const fences = async () => {
+    await cloud.lambda.invoke('baton-fence-test', {});
+    return (await requester.fenceTests.read(validator))?.results.map(
+      ({ code }) => code === 'works',
+    );
+  };
+  expect(await fences()).toEqual([true, true, true, true, true]);
+  const found = (await findingsOf(requester, validator, { vault: false })).filter(({ check }) =>
+    ['agent', 'machine', 'reach'].includes(check),
+  );
+  expect(found.map(({ state }) => state)).toEqual(Array<string>(8).fill('ok'));
+
+  // The control: at home nobody knows these machines.
+  await configure(
+    ['stopped', 'powered-off'],
+    [amber, birch, cedar].map(({ name, id, power }) => ({ name, id, power })),
+  );
+  expect(await fences()).toEqual([false, false, false, false, false]);
+
+  await move(birch, 'relinquished');
+  await move(amber, 'stopped');
+  expect(await requester.records.readQuarantine(validator, birch.id)).toMatchObject({
+    ended: { by: 'rejoin' },
+  });
+  await move(cedar, 'powered-off');
+  expect(machine(amber).state()).toBe('stopped');
+  await machine(cedar).powerOff();
+  await move(birch, 'attested');
+  await requireSound();
+}, 600_000);
+
+test('a holder in another account that is cut off lapses', async () => {
+  const { machine, move, requireSound } = await fleetOf('cometbft', [amber, birch]);
+  machine(amber).cut();
+  await move(birch, 'lapsed', () => machine(amber).heal());
+  await requireSound();
+}, 600_000);

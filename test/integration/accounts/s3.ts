@@ -1,0 +1,39 @@
+import { createServer } from 'node:http';
+import { buffer } from 'node:stream/consumers';
+import { closeServer, listen } from '../../../local/loopback.ts';
+
+/**
+ * S3 for buckets that exist. It takes a read without credentials only by a signed link that has not
+ * expired.
+ */
+export const startS3 = async (hasBucket: (name: string) => boolean) => {
+  const objects = new Map<string, Buffer>();
+  const faults = { corrupts: false };
+  const server = createServer((request, response) => {
+    void buffer(request).then(
+      (body) => {
+        const { pathname, searchParams: link } = new URL(request.url ?? '', 'http://s3');
+        const signedMs = Date.parse(
+          link.get('X-Amz-Date')?.replace(/(....)(..)(..)T(..)(..)/, '$1-$2-$3T$4:$5:') ?? '',
+        );
+        const isLive =
+          link.has('X-Amz-Signature') &&
+          Date.now() < signedMs + 1_000 * Number(link.get('X-Amz-Expires'));
+        if (!request.headers.authorization && !(request.method === 'GET' && isLive)) {
+          return response.writeHead(403).end();
+        }
+        if (!hasBucket(pathname.split('/')[1] ?? '')) {
+          return response.writeHead(404).end('<Error><Code>NoSuchBucket</Code></Error>');
+        }
+        if (request.method === 'PUT') objects.set(pathname, body);
+        const found = objects.get(pathname);
+        if (!found) return response.writeHead(404).end();
+        return response.end(
+          request.method === 'GET' ? found.subarray(faults.corrupts ? 1 : 0) : undefined,
+        );
+      },
+      () => response.destroy(),
+    );
+  });
+  return { url: await listen(server), objects, faults, close: () => closeServer(server) };
+};

@@ -1,0 +1,83 @@
+import type { SFNClient } from '@aws-sdk/client-sfn';
+import { expect, test } from 'vitest';
+import { RelayLog } from '../../../adapters/aws/relay-log.ts';
+import { TaskAnswers } from '../../../adapters/aws/task-tokens.ts';
+import { requestOf } from '../../../core/slack/request.ts';
+import { alertOf } from '../../../adapters/alerts/alert.ts';
+import { execution, posted, tell, waiting } from '../../support/announced.ts';
+import { client, useCli } from '../../support/cli-bench.ts';
+import { formOf, payloadOf } from '../../support/slack.ts';
+
+/** Messages between Baton and other services that come late, twice or not at all. */
+
+useCli();
+
+const alert = (minute: number, attributes: Record<string, string>) =>
+  alertOf(
+    {
+      MessageId: `m-${minute}`,
+      TopicArn: 'arn:aws:sns:us-east-1:1:t',
+      Message: 'Text.',
+      Timestamp: `2026-11-28T08:0${minute}:00Z`,
+      MessageAttributes: Object.fromEntries(
+        Object.entries({ execution, ...attributes }).map(([name, Value]) => [
+          name,
+          { Type: 'String', Value },
+        ]),
+      ),
+    },
+    'baton',
+  );
+
+test('an answer closes the page of its own question, and only when it is the last one needed', () => {
+  const answered = alert(1, { kind: 'answered', page: 'aa', over: 'true' });
+  expect(answered).toMatchObject({
+    over: true,
+    key: alert(0, { kind: 'waiting', page: 'aa' }).key,
+  });
+  expect([
+    alert(2, { kind: 'waiting', page: 'bb' }).key,
+    alert(2, { kind: 'ended' }).key,
+  ]).not.toContain(answered.key);
+  expect(alert(1, { kind: 'answered', page: 'aa', over: 'false' }).over).toBe(false);
+});
+
+test('a resolve that a newer trigger has overtaken is not sent', async () => {
+  const log = new RelayLog({ client, table: 'baton' });
+  await log.note(alert(2, { kind: 'waiting' }), ['pager']);
+  expect(await log.takenBy(alert(1, { kind: 'answered' }))).toEqual(['pager']);
+  expect(await log.takenBy(alert(3, { kind: 'answered' }))).toEqual([]);
+  expect(await log.takenBy(alert(1, { kind: 'ended' }))).toEqual([]);
+  expect(await log.takenBy(alert(1, { kind: 'answered', page: 'aa' }))).toEqual([]);
+});
+
+test('a question that Slack missed is posted at the next minute, once', async () => {
+  const world = waiting();
+  world.slack.threads.clear();
+  world.executions = [execution];
+  await tell(world, { refresh: true });
+  await tell(world, { refresh: true });
+  expect(posted(world)).toEqual(['Approve or deny: hub-1']);
+});
+
+test('an answer whose first try closed the task counts', async () => {
+  const send = (attempts: number) => {
+    const error = Object.assign(new Error('closed'), {
+      name: 'TaskTimedOut',
+      $metadata: { attempts },
+    });
+    return new TaskAnswers({
+      send: () => Promise.reject(error),
+    } as unknown as SFNClient).sendAnswer('t', {});
+  };
+  await expect(send(2)).resolves.toBeUndefined();
+  await expect(send(1)).rejects.toMatchObject({ code: 'ApprovalExpired' });
+});
+
+test.each([
+  ['T0BATON', 'T0BATON'],
+  [undefined, ''],
+])('a press without a team is of the person’s own: %s', (id, team) => {
+  const body = formOf(payloadOf({ team: null, user: { id: 'U0ALEX', team_id: id } }));
+  expect(requestOf(Buffer.from(body))).toMatchObject({ team, guest: false });
+});

@@ -1,0 +1,156 @@
+import { readFileSync } from 'node:fs';
+import { describe, expect, test } from 'vitest';
+import { TableCheck } from '../../../adapters/aws/table.ts';
+import type { NodeReport } from '../../../core/safety/report.ts';
+import {
+  baton,
+  client,
+  dynamo,
+  enrolled,
+  file,
+  hub,
+  inWords,
+  records,
+  set,
+  text,
+  told,
+  typed,
+  useCli,
+} from '../../support/cli-bench.ts';
+import { amber, birch, reportOf, t } from '../../support/core.ts';
+
+useCli();
+
+const idNow = async (): Promise<string> =>
+  (await new TableCheck({ client, table: 'baton' }).identity())?.id ?? '';
+const reports = async (
+  ...all: (Partial<NodeReport> & Pick<NodeReport, 'node'>)[]
+): Promise<void> => {
+  const rest = { table: await idNow(), term: 1 };
+  for (const of of all) {
+    const report = reportOf({ signing: false, ...of });
+    await records().writeReport(report);
+    await records().writeRest(report, rest);
+  }
+};
+const restored = async (): Promise<string> => {
+  const path = await enrolled();
+  await dynamo.restore(await dynamo.backup(), 'baton');
+  return path;
+};
+const statement = 'birch was terminated, and its disks are deleted';
+
+describe('a restored table', () => {
+  test('is what status, doctor and apply speak of first, with the next command', async () => {
+    const path = await restored();
+    await inWords('status');
+    expect(text).toMatch(
+      /^The table was restored from baton as it was at .* UTC, and nobody has adopted it: nobody is released\.\n.*\n.*Who may sign now: not known/,
+    );
+    expect(text.split('\n')[1]).toBe('  next: baton adopt-table validators.yaml');
+    await inWords('doctor');
+    expect(text).toContain('next: baton adopt-table validators.yaml');
+    expect(await inWords('explain', 'gates', 'hub-1')).toBe(0);
+    expect(text).toContain(
+      'table: The table was restored from a copy, and nobody has adopted it for hub-1.; required: every node uses this table',
+    );
+    await baton('adopt-table', path, '--yes');
+    await inWords('status');
+    expect(text.split('\n')[0]).toBe(
+      'hub-1 is in an unknown state. Who may sign now: amber, in term 1.',
+    );
+  });
+  test('is adopted after a question, which tells who rests on it', async () => {
+    const path = await restored();
+    await reports({ node: amber, relinquished: { term: t(1), watermark: null } });
+    expect(await baton('adopt-table', path)).toBe(4);
+    expect(told).toMatchObject({ restored: true, adopted: false });
+    set({ onConfirm: async () => true });
+    expect(await baton('adopt-table', path)).toBe(0);
+    expect(told).toEqual({
+      table: await idNow(),
+      restored: true,
+      adopted: true,
+      validators: [
+        {
+          validator: hub,
+          nodes: [
+            { name: 'amber', place: 'here', without: false },
+            { name: 'birch', place: 'unknown', without: false },
+          ],
+          next: 'start the guard of birch with this table, then: baton status hub-1',
+        },
+      ],
+    });
+    await reports({ node: birch });
+    expect(await inWords('adopt-table', path)).toBe(0);
+    expect(text).toContain(
+      'next: baton failover hub-1 --to amber --reason "the table was restored"',
+    );
+    expect(text).toContain('There is nothing to adopt.');
+  });
+  test('is not adopted with a file that says something else: a node may be missing in the copy', async () => {
+    const path = await restored();
+    const other = file(
+      'other.yaml',
+      readFileSync(path, 'utf8').replace('name: birch', 'name: beech'),
+    );
+    expect(await baton('adopt-table', other, '--yes')).toBe(4);
+    expect(told).toMatchObject({ error: { code: 'TableReplaced', fix: `baton apply ${other}` } });
+    expect(await new TableCheck({ client, table: 'baton' }).adoption()).toBe(undefined);
+  });
+});
+
+describe('a machine that is gone for good', () => {
+  const without = (path: string, node: string, words = statement) =>
+    baton('adopt-table', path, '--yes', '--without', node, '--statement', words);
+  test('is stated by a person who types its id', async () => {
+    const path = await restored();
+    await reports({ node: amber });
+    typed.word = 'birch';
+    expect(await without(path, 'birch')).toBe(2);
+    expect(told).toMatchObject({
+      error: { field: '--without', message: `${birch} was not typed: nothing was written` },
+    });
+    typed.word = birch;
+    expect(await without(path, 'birch')).toBe(0);
+    const found = await new TableCheck({ client, table: 'baton' }).adoption();
+    expect(found?.without).toMatchObject([{ validator: hub, node: birch, statement }]);
+  });
+  test.each(['short', 'what you did with the machine …', 'it is somewhere else now ...'])(
+    'is not stated by %j',
+    async (words) => {
+      const path = await restored();
+      typed.word = birch;
+      expect(await without(path, 'birch', words)).toBe(2);
+      expect(told).toMatchObject({ error: { field: '--statement' } });
+    },
+  );
+  test('is none that reports here, and none that is not in the file', async () => {
+    const path = await restored();
+    await reports({ node: birch });
+    typed.word = birch;
+    expect(await without(path, 'birch')).toBe(2);
+    expect(await without(path, 'cedar')).toBe(2);
+  });
+});
+
+test('says what only the file has, and what only the table has', async () => {
+  const path = await restored();
+  const other = file('other.yaml', readFileSync(path, 'utf8').replace('id: hub-1', 'id: hub-9'));
+  expect(await inWords('adopt-table', other, '--yes')).toBe(0);
+  expect(text).toContain(
+    `hub-9: not in this table. Stop its guards, then enrol it again: baton apply ${other}`,
+  );
+  expect(text).toContain(
+    `hub-1: not in ${other}. Baton will not release its key until you adopt the table with a file that lists it.`,
+  );
+  await inWords('explain', 'gates', 'hub-1');
+  expect(text).toContain('nobody has adopted it for hub-1');
+});
+
+test('a table that was never restored needs nobody to adopt it', async () => {
+  const path = await enrolled();
+  expect(await baton('adopt-table', path)).toBe(0);
+  expect(told).toMatchObject({ restored: false, adopted: false });
+});

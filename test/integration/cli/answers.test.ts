@@ -1,0 +1,326 @@
+import { describe, expect, test } from 'vitest';
+import { Approvals } from '../../../adapters/aws/approvals.ts';
+import { outputFor } from '../../../cli/output.ts';
+import { BatonError } from '../../../core/errors.ts';
+import { putQuestion } from '../../support/approvals-world.ts';
+import {
+  answers,
+  baton,
+  client,
+  enrolled,
+  hub,
+  inWords,
+  records,
+  set,
+  started,
+  stopTable,
+  text,
+  told,
+  typed,
+  useCli,
+  executions,
+} from '../../support/cli-bench.ts';
+import { alex, amber, birch, recordOf, reportOf, robin, run, sam } from '../../support/core.ts';
+import { lookedBefore } from '../../support/stopped.ts';
+
+useCli();
+
+const attestation = () =>
+  recordOf({
+    id: 'b'.repeat(32),
+    purpose: 'attestation',
+    validator: hub,
+    expiresAtMs: 2_000_000_000_000,
+    node: amber,
+    sentence: `Nothing proves that amber (${amber}) cannot sign for hub-1.`,
+  });
+/** Ten blocks on, without a signature of it. */
+const silent = async () => ({
+  result: {
+    observation: 'failing' as const,
+    head: 100,
+    lastSigned: null,
+    sentence: 'No signature.',
+  },
+  memory: { head: 100, lastSigned: null, stillMs: 0, observation: 'failing' as const },
+});
+
+describe('answers', () => {
+  const waiting = async (of: Parameters<typeof recordOf>[0] = {}): Promise<void> => {
+    await enrolled();
+    await putQuestion(
+      new Approvals({ client, table: 'baton' }),
+      recordOf({ validator: hub, expiresAtMs: 2_000_000_000_000, ...of }),
+    );
+    set({ me: alex });
+  };
+  test('approve tells the execution, once', async () => {
+    await waiting();
+    expect(await baton('approve', 'hub-1', '--plan', 'f'.repeat(12))).toBe(0);
+    expect(answers).toEqual([
+      {
+        token: 'token',
+        answer: {
+          answer: 'approved',
+          approvalId: 'a'.repeat(32),
+          by: [alex],
+          sentence: 'Approved by alex.',
+        },
+      },
+    ]);
+    expect(text).not.toContain('"token"');
+    set({ me: sam });
+    expect(await baton('approve', 'hub-1')).toBe(4);
+    expect(answers.length).toBe(1);
+  });
+  test('an answer that did not reach the execution is handed over again by the same person', async () => {
+    await waiting();
+    set({ unreachable: true });
+    expect(await baton('approve', 'hub-1')).toBe(6);
+    expect(answers).toEqual([]);
+    set({ unreachable: false });
+    expect(await baton('deny', 'hub-1')).toBe(4);
+    expect(await baton('approve', 'hub-1')).toBe(0);
+    expect(answers.length).toBe(1);
+    expect(
+      (await new Approvals({ client, table: 'baton' }).read('a'.repeat(32)))?.decisions.length,
+    ).toBe(1);
+  });
+  test('two of two', async () => {
+    await waiting({ quorum: 2 });
+    expect(await baton('approve', 'hub-1')).toBe(0);
+    expect(told).toMatchObject({ state: 'pending', counted: 1, quorum: 2 });
+    expect(answers).toEqual([]);
+    set({ me: sam });
+    expect(await baton('approve', 'hub-1')).toBe(0);
+    expect(answers.length).toBe(1);
+  });
+  test('deny', async () => {
+    await waiting();
+    expect(await baton('deny', 'hub-1')).toBe(0);
+    expect(answers[0]?.answer).toMatchObject({ answer: 'denied' });
+  });
+  test.each<[string, string[], string, string]>([
+    ['another plan', ['--plan', 'e'.repeat(12)], alex, 'PlanChanged'],
+    ['too few digits', ['--plan', 'fff'], alex, 'PlanChanged'],
+    ['the requester', [], robin, 'ApproverNotAllowed'],
+    ['a stranger', [], 'arn:aws:iam::1:user/eve', 'ApproverNotAllowed'],
+  ])('%s is refused and nothing is told', async (_, args, who, errorCode) => {
+    await waiting({ approvers: ['role/approver', 'role/requester'] });
+    set({ me: who });
+    expect(await baton('approve', 'hub-1', ...args)).toBe(4);
+    expect(told).toMatchObject({ error: { code: errorCode } });
+    expect(answers).toEqual([]);
+  });
+  test('words too long for their record write nothing', async () => {
+    await waiting({ purpose: 'attestation' });
+    for (const words of ['', 'x'.repeat(1_001)]) {
+      expect(await baton('attest', 'hub-1', '--statement', words)).toBe(2);
+      expect(await baton('pause', 'hub-1', '--reason', words)).toBe(2);
+      expect(await baton('failover', 'hub-1', '--reason', words, '--no-wait')).toBe(2);
+    }
+    expect(
+      (await new Approvals({ client, table: 'baton' }).read('a'.repeat(32)))?.decisions,
+    ).toEqual([]);
+    expect([await records().readPause(hub), started, answers]).toEqual([undefined, [], []]);
+  });
+  test('attest needs a statement and something that waits for it', async () => {
+    await waiting();
+    const approvals = new Approvals({ client, table: 'baton' });
+    expect(await baton('attest', 'hub-1', '--statement', 'Plug pulled.')).toBe(2);
+    expect(told).toMatchObject({ error: { code: 'ApprovalUnknown' } });
+    await putQuestion(approvals, attestation());
+    set({ onLook: silent });
+    await approvals.keepLooks('b'.repeat(32), lookedBefore());
+    expect(await baton('attest', 'hub-1', '--statement', 'Plug pulled.')).toBe(4);
+    expect(told).toMatchObject({
+      error: {
+        code: 'ApprovalInvalid',
+        message: expect.stringContaining('does not name the node') as string,
+      },
+    });
+    expect(await baton('attest', 'hub-1', '--statement', 'Plug of amber pulled.')).toBe(0);
+    expect((await approvals.read('b'.repeat(32)))?.decisions).toMatchObject([
+      { by: alex, statement: 'Plug of amber pulled.' },
+    ]);
+  });
+});
+
+describe('attest', () => {
+  const id = 'b'.repeat(32);
+  const approvals = () => new Approvals({ client, table: 'baton' });
+  const asked = async (of: Parameters<typeof recordOf>[0] = {}): Promise<void> => {
+    await enrolled();
+    await putQuestion(approvals(), { ...attestation(), ...of });
+    set({ me: alex });
+  };
+  const counted = async () => (await approvals().read(id))?.decisions;
+
+  test('the line that status shows attests nothing by itself: pasted without a terminal, or with what it showed before', async () => {
+    await asked();
+    executions.set('one', { found: { status: 'RUNNING' }, events: [] });
+    await inWords('status', 'hub-1');
+    const line = /next: baton (attest .*?) {3}\(or: (.*)\)/.exec(text);
+    expect([line?.[1], line?.[2]]).toEqual(['attest hub-1', 'baton deny hub-1 --attestation']);
+    set({ onLook: silent });
+    await approvals().keepLooks(id, lookedBefore());
+    expect(await baton(...String(line?.[1]).split(' '))).toBe(2);
+    expect(told).toMatchObject({ error: { code: 'InputInvalid', field: '--statement' } });
+    for (const pasted of [
+      'what you did',
+      '…',
+      '“what you did”',
+      'amber: what you did',
+      'what I did so that the node cannot sign',
+    ]) {
+      expect(await baton('attest', 'hub-1', '--statement', pasted), pasted).toBe(4);
+    }
+    expect([await counted(), answers]).toEqual([[], []]);
+  });
+  test('at the terminal shows the risk, asks what was done and for the name of the node', async () => {
+    await asked();
+    set({ onLook: silent });
+    await approvals().keepLooks(id, lookedBefore());
+    typed.lines = ['I pulled both cords.', 'birch'];
+    expect(await inWords('attest', 'hub-1')).toBe(2);
+    expect(text).toContain('If it can still sign, two nodes sign: the stake is slashed');
+    expect(text).toContain(`you typed birch; the node that was fenced is amber, ${amber}`);
+    typed.lines = ['I pulled both cords.', 'Amber'];
+    expect(await inWords('attest', 'hub-1')).toBe(0);
+    expect(await counted()).toMatchObject([{ by: alex, statement: 'Amber: I pulled both cords.' }]);
+  });
+  test('whoever waits at the terminal is told that it signs, and is counted when it has stopped', async () => {
+    await asked();
+    let head = 100;
+    const at = (observation: 'signing' | 'failing') => async () => {
+      head += 1;
+      const memory = { head, lastSigned: null, stillMs: 0, observation };
+      return { result: { observation, head, lastSigned: null, sentence: 'x' }, memory };
+    };
+    let waits = 0;
+    set({
+      onLook: at('signing'),
+      onSleep: async () => {
+        waits += 1;
+        if (waits > 9) set({ onLook: at('failing') });
+      },
+    });
+    typed.lines = ['I pulled both cords.', 'amber'];
+    expect(await inWords('attest', 'hub-1')).toBe(0);
+    expect(text).toContain('Not counted yet: hub-1 is still signing, so amber may be running.');
+    expect(text).toContain('Attested; your answer is counted.');
+  });
+  test('a script is refused at once while it signs', async () => {
+    await asked();
+    set({
+      onLook: async () => ({
+        result: { observation: 'signing', head: 101, lastSigned: 100, sentence: 'x' },
+        memory: { head: 101, lastSigned: 100, stillMs: 0, observation: 'signing' },
+      }),
+    });
+    expect(
+      await baton('attest', 'hub-1', '--statement', 'I cut the power of amber at the PDU'),
+    ).toBe(4);
+    expect(told).toMatchObject({ error: { code: 'HolderSigns' } });
+    expect(await counted()).toEqual([]);
+  });
+  test('a chain that nobody sees is told, and whoever insists at the terminal is counted with that', async () => {
+    await asked();
+    typed.lines = ['I pulled both cords.', 'amber'];
+    expect(await inWords('attest', 'hub-1')).toBe(4);
+    expect(text).toContain('the chain cannot confirm that amber has stopped');
+    set({ onConfirm: async () => true });
+    typed.lines = ['I pulled both cords.', 'amber'];
+    expect(await inWords('attest', 'hub-1')).toBe(0);
+    expect(await counted()).toMatchObject([
+      { statement: 'amber: I pulled both cords.; chain not seen' },
+    ]);
+  });
+});
+
+describe('the rest', () => {
+  test('status says who may sign and what the guards report', async () => {
+    await enrolled();
+    await records().writeReport(reportOf({ validator: hub }));
+    expect(await baton('status')).toBe(0);
+    expect(told).toMatchObject({
+      validators: [
+        {
+          validator: 'hub-1',
+          lease: { term: 1, phase: 'HELD', holder: amber },
+          paused: null,
+          waiting: null,
+          nodes: [
+            { name: 'amber', report: { signing: true } },
+            { name: 'birch', report: null },
+          ],
+        },
+      ],
+    });
+    expect(await baton('status', 'hub-9')).toBe(2);
+  });
+  test('pause and resume', async () => {
+    await enrolled();
+    expect(await baton('pause', 'hub-1', '--reason', 'Upgrade.')).toBe(0);
+    expect(await records().readPause(hub)).toMatchObject({ by: robin, reason: 'Upgrade.' });
+    expect(await baton('resume', 'hub-1')).toBe(0);
+    expect(await records().readPause(hub)).toBe(undefined);
+  });
+  test('a pause for some time ends by itself', async () => {
+    await enrolled();
+    expect(await baton('pause', 'hub-1', '--for', '2h')).toBe(0);
+    const untilMs = 1_700_000_000_000 + 7_200_000;
+    expect(told).toMatchObject({ paused: true, untilMs });
+    expect(await records().readPause(hub)).toEqual({
+      by: robin,
+      reason: 'paused by hand',
+      atMs: 1_700_000_000_000,
+      untilMs,
+    });
+    expect(await inWords('status', 'hub-1')).toBe(0);
+    expect(text).toContain('  Paused until 2023-11-15 00:13:20 UTC by ');
+    await records().pause(hub, { by: robin, reason: 'x', atMs: 1, untilMs: 1_700_000_000_000 });
+    await baton('status', 'hub-1');
+    expect(told).toMatchObject({ validators: [{ paused: null }] });
+    expect(await baton('pause', 'hub-1', '--for', 'ever')).toBe(2);
+    expect(told).toMatchObject({ error: { code: 'InputInvalid', field: '--for' } });
+  });
+  test('a failover that ends otherwise has its own exit code', async () => {
+    await enrolled();
+    expect(await baton('failover', 'hub-1', '--to', 'birch')).toBe(6);
+    expect(told).toMatchObject({ status: 'FAILED', error: 'Unfenceable' });
+    expect(started[0]).toMatch(/^hub-1\.t1\.by-hand-[a-f0-9]{8}$/);
+    expect(await baton('switchover', 'hub-1', '--to', birch, '--no-wait')).toBe(0);
+    expect(await baton('failover', 'hub-1', '--to', 'zebra')).toBe(2);
+    expect(told).toMatchObject({
+      error: {
+        code: 'HolderUnknown',
+        message: 'zebra is not a node of this validator, expected one of amber, birch',
+      },
+    });
+  });
+  test('explain tells the end', async () => {
+    expect(await baton('explain', run('hub-1.t1.x'))).toBe(0);
+    expect(told).toMatchObject({ execution: 'hub-1.t1.x', status: 'FAILED', error: 'Unfenceable' });
+    expect(await baton('explain', 'a b')).toBe(2);
+  });
+  test('no answer from AWS has its own exit code', async () => {
+    await stopTable();
+    expect(await baton('status', 'hub-1')).toBe(5);
+  });
+  test('an error for people says what to type next', () => {
+    let shown = '';
+    outputFor(
+      { json: false, verbose: false },
+      {
+        out: () => undefined,
+        err: (line) => {
+          shown += line;
+        },
+        setExitCode: () => undefined,
+        terminal: false,
+      },
+    ).failure(new BatonError('KeyMissing', 'no key', { fix: 'baton seal' }));
+    expect(shown).toBe('KeyMissing: no key\n  next: baton seal\n');
+  });
+});

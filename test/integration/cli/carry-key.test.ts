@@ -1,0 +1,174 @@
+import { existsSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { DeleteItemCommand } from '@aws-sdk/client-dynamodb';
+import { KMSClient } from '@aws-sdk/client-kms';
+import { expect, onTestFinished, test } from 'vitest';
+import { keyOf } from '../../../adapters/aws/items.ts';
+import { Keys } from '../../../adapters/aws/keys.ts';
+import { programFor } from '../../../cli/baton.ts';
+import { outputFor } from '../../../cli/output.ts';
+import type { Sealed } from '../../../core/safety/lease.ts';
+import { LocalKms } from '../../../local/aws/kms.ts';
+import { rootArn, startAwsServer } from '../../../local/aws/server.ts';
+import { systemClock } from '../../../adapters/os/clock.ts';
+import {
+  chainSignedBy,
+  enrolKey,
+  powerOff,
+  readLease,
+  run,
+  runGuard,
+} from '../../support/admission-bench.ts';
+import {
+  alive,
+  client,
+  contextFor,
+  dir,
+  enrolled,
+  file,
+  hub,
+  records,
+  set,
+  statement,
+  useCli,
+} from '../../support/cli-bench.ts';
+import { amber, birch, hubKey } from '../../support/core.ts';
+
+useCli();
+
+const arnOf = (digit: string) =>
+  `arn:aws:kms:us-east-1:${digit.repeat(12)}:key/${digit.repeat(8)}-2222-3333-4444-555555555555`;
+
+/** The command line of a stack with this custody key. */
+const stackWith = async (keyId: string, others: LocalKms[] = []) => {
+  const kms = new LocalKms({ clock: systemClock, keyId, policy: {}, grantDelayMs: 0, others });
+  const calls: string[] = [];
+  const server = await startAwsServer([kms], ({ action }) => void calls.push(action));
+  onTestFinished(() => server.close());
+  const keys = new Keys({
+    keyId,
+    client: new KMSClient({
+      region: 'us-east-1',
+      endpoint: server.endpoint,
+      credentials: server.principal(rootArn),
+    }),
+  });
+  let said = '';
+  const add = (text: string) => void (said += text);
+  const output = outputFor(
+    { json: false, verbose: false },
+    { out: add, err: add, setExitCode: () => undefined, terminal: false },
+  );
+  const context = { ...contextFor(output), keys };
+  const type = async (...words: string[]) => {
+    said = '';
+    await programFor(
+      () => context,
+      () => output,
+    ).parseAsync(words, { from: 'user' });
+    return said;
+  };
+  return { kms, calls, context, type };
+};
+
+test('a key goes to one other stack, unopened and with its floor, and the first never runs it again', async () => {
+  const [next, third] = [await stackWith(arnOf('2')), await stackWith(arnOf('3'))];
+  const first = await stackWith(arnOf('1'), [next.kms, third.kms]);
+  const path = await enrolled();
+  await first.type('seal', 'hub-1', '--key-file', file('key.json', hubKey.file), '--replace');
+  first.calls.length = 0;
+  const out = join(dir, 'hub-1.sealed.json');
+  const exportTo = (digit: string) =>
+    first.type('export-key', 'hub-1', '--to', arnOf(digit), '--out', out, '--yes');
+
+  expect(await exportTo('2')).toContain('StillInUse');
+  await first.type('retire', 'hub-1', '--yes');
+  expect(await exportTo('4')).toContain('CarryToKeyArn');
+  expect((await readLease())?.phase).toBe('HELD');
+  alive([amber, birch]);
+  expect(await exportTo('2')).toContain('HolderSigns');
+  // The holder's machine is off and the chain is silent. That is no fence.
+  powerOff();
+  chainSignedBy();
+  expect(await exportTo('2')).toContain('HolderNotFenced');
+  expect(existsSync(out)).toBe(false);
+  await runGuard();
+  set({ head: 150 });
+  for (let time = 0; time < 2; time += 1) expect(await exportTo('2')).toContain('baton import-key');
+  expect(await readLease()).toMatchObject({ phase: 'FENCED', evidence: { kind: 'relinquished' } });
+  expect(await first.type('import-key', out)).toContain('KeyInvalid');
+  expect(await exportTo('3')).toContain('ValidatorRetired');
+  expect(await first.type('undo', 'hub-1', '--yes')).toContain('ValidatorRetired');
+  expect(new Set(first.calls)).toEqual(new Set(['ReEncrypt']));
+  const secret = Buffer.alloc(32, 77);
+  expect(readFileSync(out, 'utf8')).not.toContain(secret.subarray(0, 30).toString('base64'));
+  expect(
+    await first.type('export-key', 'hub-1', '--to', arnOf('2'), '--out', path, '--yes'),
+  ).toContain('is not an exported key');
+
+  // The other stack's table is empty, and its vantages lag.
+  for (const pk of [keyOf.config(hub), keyOf.lease(hub), keyOf.vault(hub)]) {
+    await client.send(new DeleteItemCommand({ TableName: 'baton', Key: { pk: { S: pk } } }));
+  }
+  set({ head: 140 });
+  expect(await third.type('import-key', out)).toContain('KeyInvalid');
+  expect(await next.type('import-key', path)).toContain('InputInvalid');
+  expect(await records().readVault(hub)).toBeUndefined();
+  await next.type('import-key', out);
+  expect(await next.type('apply', path, '--yes', '--attest', statement)).toContain('enrolled');
+  const lease = await next.context.lease.read(hub);
+  expect(lease?.watermark).toMatchObject({ height: 152 });
+  expect(await next.context.keys.open({ sealed: lease?.sealed as Sealed, validator: hub })).toEqual(
+    secret,
+  );
+});
+
+test('an exported key comes back under another id only with --reclaim', async () => {
+  const next = await stackWith(arnOf('2'));
+  const first = await stackWith(arnOf('1'), [next.kms]);
+  await enrolled();
+  await first.type('seal', 'hub-1', '--key-file', file('key.json', hubKey.file), '--replace');
+  await runGuard();
+  await run('retire', 'hub-1', '--yes');
+  const exportKey = () =>
+    first.type('export-key', 'hub-1', '--to', arnOf('2'), '--out', join(dir, 'back.json'), '--yes');
+  expect(await exportKey()).toContain('baton import-key');
+  chainSignedBy();
+  expect(await enrolKey('hub-2')).toBe('KeyInUse');
+  expect(await enrolKey('hub-2', hubKey, {}, '--reclaim', 'hub-1')).toBe('ok');
+  expect(await exportKey()).toContain('KeyInUse');
+});
+
+test('a closed arbiter does not export a key that another validator has taken over', async () => {
+  const next = await stackWith(arnOf('2'));
+  const first = await stackWith(arnOf('1'), [next.kms]);
+  await enrolled((validator) => (validator['custody'] = 'gate'));
+  await run('gate', 'close', 'hub-1', '--yes');
+  expect(await enrolKey('hub-2')).toBe('ok');
+  await run('retire', 'hub-1', '--yes');
+  const exportKey = (id: string) =>
+    first.type('export-key', id, '--to', arnOf('2'), '--out', join(dir, 'taken.json'), '--yes');
+  expect(await exportKey('hub-1')).toContain('belongs to hub-2');
+  await first.type('seal', 'hub-2', '--key-file', file('key.json', hubKey.file), '--replace');
+  await runGuard('hub-2');
+  await run('retire', 'hub-2', '--yes');
+  expect(await exportKey('hub-2')).toContain('baton import-key');
+  expect(await exportKey('hub-1')).toContain('was exported as hub-2');
+});
+
+test('a vote that a halted chain has not decided goes with the key', async () => {
+  const next = await stackWith(arnOf('2'));
+  const first = await stackWith(arnOf('1'), [next.kms]);
+  await enrolled();
+  await first.type('seal', 'hub-1', '--key-file', file('key.json', hubKey.file), '--replace');
+  const vote = { kind: 'consensus', height: 101, round: 0, step: 2 } as const;
+  await runGuard(hub, vote);
+  await run('retire', 'hub-1', '--yes');
+  const out = join(dir, 'halted.json');
+  await first.type('export-key', 'hub-1', '--to', arnOf('2'), '--out', out, '--yes');
+  for (const pk of [keyOf.config(hub), keyOf.lease(hub), keyOf.vault(hub), keyOf.signed(hub)]) {
+    await client.send(new DeleteItemCommand({ TableName: 'baton', Key: { pk: { S: pk } } }));
+  }
+  await next.type('import-key', out);
+  expect(await records().votes.read(hub)).toEqual([{ node: null, watermark: vote }]);
+});

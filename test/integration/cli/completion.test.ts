@@ -1,0 +1,82 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { stringify } from 'yaml';
+import { programFor } from '../../../cli/baton.ts';
+import { knownNames } from '../../../cli/known-names.ts';
+import { completionsOf } from '../../../cli/program/completion.ts';
+import { yaml } from '../../support/core.ts';
+
+/** test/infra/package asks real shells. */
+
+const program = programFor();
+const offered = (line: string): Promise<string[]> =>
+  completionsOf(program, line.split(' '), async (kind) =>
+    kind === 'node' ? ['amber', 'birch'] : ['hub-1'],
+  );
+
+test.each([
+  ['st', 'status'],
+  ['x', ''],
+  ['sw', 'switchover'],
+  ['--j', '--json'],
+  ['--json sta', 'status'],
+  ['--stack prod sta', 'status'],
+  ['status --', '--all --watch --help'],
+  ['--json status --w', '--watch'],
+  ['pause hub-1 --', '--reason --for --help'],
+  ['pause hub-1 --for ', ''],
+  ['status ', 'hub-1'],
+  ['status hub-1 ', ''],
+  ['failover hub-1 --to b', 'birch'],
+  ['pause --reason why ', 'hub-1'],
+  ['completion f', 'fish'],
+  ['drill --chain ', 'ticker cometbft'],
+  ['drill --scenario un', 'unfenceable'],
+  ['apply val', ':files'],
+  ['apply --y', '--yes'],
+  ['apply --yes va', ':files'],
+  ['seal hub-1 --key-file vau', ':files'],
+  ['fly ', ''],
+  ['gate ', 'show add remove close'],
+  ['gate add ', 'hub-1'],
+  ['gate add hub-1 ', 'amber birch'],
+  ['he', 'help'],
+  ['help do', 'doctor'],
+  ['local b', 'break'],
+  ['local break a', 'amber'],
+  ['explain p', 'policy'],
+])('after "%s" it offers "%s"', async (line, expected) => {
+  expect((await offered(line)).join(' ')).toBe(expected);
+});
+
+test('it offers every command, and each of their options', async () => {
+  for (const command of program.commands) {
+    expect(await offered('')).toContain(command.name());
+    expect(await offered(`${command.name()} -`)).toEqual([
+      ...command.options.map(({ long }) => long),
+      '--help',
+    ]);
+  }
+});
+
+test('names come from validators.yaml, and only plain ones reach the shell', async () => {
+  const before = process.cwd();
+  const folder = mkdtempSync(join(tmpdir(), 'names-'));
+  // With one of these set, names would be asked of AWS.
+  for (const name of ['BATON_STACK', 'BATON_KMS_KEY']) vi.stubEnv(name, undefined);
+  process.chdir(folder);
+  onTestFinished(() => {
+    vi.unstubAllEnvs();
+    process.chdir(before);
+    rmSync(folder, { recursive: true });
+  });
+  const options = { json: false, verbose: false };
+  expect(await knownNames('validator', [], options)).toEqual([]);
+  writeFileSync('validators.yaml', stringify(yaml()));
+  expect(await knownNames('validator', [], options)).toEqual(['hub-1']);
+  expect(await knownNames('node', ['hub-1'], options)).toEqual(['amber', 'birch']);
+  writeFileSync('validators.yaml', stringify(yaml((one) => void (one['id'] = '$(date)'))));
+  expect(await knownNames('validator', [], options)).toEqual([]);
+});

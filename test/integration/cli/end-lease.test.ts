@@ -1,0 +1,205 @@
+import { describe, expect, test } from 'vitest';
+import { keyOf, putItem } from '../../../adapters/aws/items.ts';
+import { endLease } from '../../../cli/end-lease.ts';
+import { fenceByCommand } from '../../../cli/nodes/fence.ts';
+import { isEnded, release } from '../../../core/safety/lease.ts';
+import { newHold, onRead } from '../../../core/safety/right-to-sign.ts';
+import { durationMs, steadyMs } from '../../../core/safety/time.ts';
+import { silent } from '../../../cli/drill/enrol.ts';
+import { enrolKey, powerOff, readLease, run, runGuard } from '../../support/admission-bench.ts';
+import {
+  alive,
+  client,
+  contextFor,
+  hub,
+  records,
+  set,
+  text,
+  useCli,
+} from '../../support/cli-bench.ts';
+import {
+  alex,
+  amber,
+  attempt,
+  birch,
+  fencing,
+  hubKey,
+  proof,
+  reportOf,
+} from '../../support/core.ts';
+
+useCli();
+
+const stop = (...more: string[]) => run('retire', 'hub-1', '--stop', '--yes', ...more);
+const destroyed = ['--attest', 'The provider destroyed the machine and its disk on Monday.'];
+
+/** A context whose clock advances while a command sleeps. */
+const timedContext = () => {
+  const context = contextFor(silent(() => undefined));
+  let nowMs = 0;
+  const sleep = context.clock.sleep.bind(context.clock);
+  Object.assign(context.clock, {
+    steadyMs: () => nowMs,
+    sleep: (ms: number) => {
+      nowMs += ms;
+      return sleep(durationMs(ms));
+    },
+  });
+  return context;
+};
+const retirement = async () => {
+  await run('retire', 'hub-1', '--yes');
+  const retired = await records().past.retirement(hub);
+  if (!retired) throw new Error('not retired');
+  return retired;
+};
+
+test('a guard that relinquishes ends the lease, and cannot sign after a reboot', async () => {
+  await enrolKey('hub-1');
+  await runGuard();
+  expect([await stop(), await stop()]).toEqual(['ok', 'ok']);
+  const lease = await readLease();
+  expect(lease).toMatchObject({ term: 2, phase: 'FENCED', evidence: { kind: 'relinquished' } });
+  expect(lease?.sealed).toBeUndefined();
+  const booted = newHold(amber, { relinquished: 0, floor: 0 });
+  const timing = { leaseMs: durationMs(15_000), stopMs: durationMs(3_000) };
+  expect(onRead(booted, { sentMs: steadyMs(0), lease }, timing).action).toBe('stay-closed');
+});
+
+test('a machine that is off gives no proof; once it boots, the same command finishes', async () => {
+  await enrolKey('hub-1');
+  await runGuard();
+  powerOff();
+  expect(await stop()).toBe('HolderNotFenced');
+  expect(await readLease()).toMatchObject({ term: 2, phase: 'FENCING' });
+  await runGuard();
+  expect(await stop()).toBe('ok');
+  expect(await readLease()).toMatchObject({ term: 2, phase: 'FENCED' });
+});
+
+test('a holder that a failover has fenced needs no new proof, and that failover releases nothing', async () => {
+  await enrolKey('hub-1');
+  const fenced = fencing({ phase: 'FENCED', evidence: proof({ kind: 'powered-off' }) });
+  await putItem({ client, table: 'baton' }, keyOf.lease(hub), fenced, null);
+  expect(await stop()).toBe('ok');
+  const late = release(fenced, { candidate: birch, attempt: attempt('late') });
+  expect((await timedContext().lease.write(late)).outcome).toBe('refused');
+  expect(isEnded(await readLease())).toBe(true);
+});
+
+test('the vote in the proof of the last failover stays recorded', async () => {
+  await enrolKey('hub-1');
+  const vote = { kind: 'consensus', height: 101, round: 0, step: 2 } as const;
+  const evidence = proof({ kind: 'stopped', node: birch, watermark: vote });
+  await putItem(
+    { client, table: 'baton' },
+    keyOf.lease(hub),
+    { ...(await readLease()), evidence },
+    null,
+  );
+  await runGuard();
+  await stop();
+  expect(await records().votes.read(hub)).toEqual([{ node: birch, watermark: vote }]);
+});
+
+test('export-state of a retired validator warns until the lease has ended', async () => {
+  await enrolKey('hub-1');
+  await retirement();
+  expect(await run('export-state', 'hub-1', '--format', 'tmkms')).toBe('ok');
+  expect(text).toContain('end the lease: baton retire hub-1 --stop');
+  await runGuard();
+  await stop();
+  expect(await run('export-state', 'hub-1', '--format', 'tmkms')).toBe('ok');
+  expect(text).not.toContain('end the lease');
+});
+
+test('a validator that is restored during the prompt keeps its lease', async () => {
+  await enrolKey('hub-1');
+  const retired = await retirement();
+  await run('undo', 'hub-1', '--yes');
+  await expect(endLease(timedContext(), retired)).rejects.toMatchObject({ code: 'PlanChanged' });
+  expect(await readLease()).toMatchObject({ term: 1, phase: 'HELD' });
+});
+
+test.each([
+  [['relinquished', 'lapsed'], true, 'lapsed'],
+  [['relinquished', 'lapsed'], false, 'HolderNotFenced'],
+  [['relinquished'], true, 'HolderNotFenced'],
+])(
+  'with evidence %j and a silent guard that is armed: %s, time gives %s',
+  async (evidence, armed, expected) => {
+    const assumptions = evidence.includes('lapsed')
+      ? { lapsed: 'The clocks run within the drift.' }
+      : {};
+    expect(
+      await enrolKey('hub-1', hubKey, {
+        policy: { approvers: ['role/approver'], evidence, assumptions },
+      }),
+    ).toBe('ok');
+    await records().writeReport(reportOf({ armed }));
+    const context = timedContext();
+    const result = await endLease(context, await retirement()).then(
+      (lease) => lease.evidence?.kind,
+      (error: Error) => error.name,
+    );
+    expect(result).toBe(expected);
+    expect(context.clock.steadyMs()).toBeGreaterThan(15_000);
+  },
+);
+
+describe('a statement', () => {
+  test('counts only from a second person', async () => {
+    await enrolKey('hub-1');
+    expect(await stop(...destroyed)).toBe('ApproverNotAllowed');
+    expect((await readLease())?.phase).toBe('HELD');
+    set({ me: alex });
+    expect(await stop('--attest', 'gone')).toBe('InputInvalid');
+    expect(await run('retire', 'hub-1', ...destroyed)).toBe('InputInvalid');
+    expect(await stop(...destroyed)).toBe('ok');
+    expect((await readLease())?.evidence).toMatchObject({ kind: 'attested', by: alex });
+  });
+
+  test('is refused while the guard reports', async () => {
+    await enrolKey('hub-1');
+    await retirement();
+    set({ me: alex });
+    alive([amber]);
+    expect(await stop(...destroyed)).toBe('HolderSigns');
+    expect(isEnded(await readLease())).toBe(false);
+  });
+});
+
+test.each([
+  [{}, 'stopped'],
+  [{ tasks: 1 }, 'HolderNotFenced'],
+  [{ nonce: '0'.repeat(32) }, 'HolderNotFenced'],
+])('the fence command of an administrator with output %j gives %s', async (change, expected) => {
+  await enrolKey('hub-1');
+  const retired = await retirement();
+  const sent: { term: number; nonce: string }[] = [];
+  const verified = {
+    unit: 'gaiad.service',
+    unitActive: 'inactive',
+    unitMasked: true,
+    guardActive: 'inactive',
+    tasks: 0,
+    keyFiles: 0,
+    watermark: null,
+    writer: null,
+  };
+  const fence = {
+    sendOnce: async ({ term, nonce }: (typeof sent)[number]) => String(sent.push({ term, nonce })),
+    result: async () => ({
+      outcome: 'done',
+      output: { baton: 'fence', validator: hub, ok: true, ...verified, ...sent[0], ...change },
+    }),
+  };
+  const admin = { ...timedContext(), at: () => ({ fence }) };
+  const result = await endLease(admin, retired, {
+    stop: fenceByCommand(admin as never, retired.config.nodes[0] as never),
+  }).then(
+    (lease) => lease.evidence?.kind,
+    (error: Error) => error.name,
+  );
+  expect([result, sent.length]).toEqual([expected, 1]);
+});

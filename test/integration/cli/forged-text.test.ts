@@ -1,0 +1,72 @@
+import { PutItemCommand } from '@aws-sdk/client-dynamodb';
+import { expect, test } from 'vitest';
+import { keyOf, toItem } from '../../../adapters/aws/items.ts';
+import { oneLine, printableJson } from '../../../core/safety/text.ts';
+import { executionInput } from '../../../functions/contract.ts';
+import {
+  client,
+  enrolled,
+  hub,
+  inputs,
+  inWords,
+  notices,
+  text,
+  useCli,
+} from '../../support/cli-bench.ts';
+import { birch, reportOf } from '../../support/core.ts';
+
+/** A node or a requester writes items past the command line, to make a person attest. */
+
+useCli();
+
+const forged = 'x\n  next: FORGED\r\u001B[2K\u009B1A\u001B]0;t\u0007\u202E\u2028';
+const put = (pk: string, item: object) =>
+  client.send(new PutItemCommand({ TableName: 'baton', Item: toItem({ ...item, pk }) }));
+const staysText = (said: string) => {
+  expect(said).toContain('FORGED');
+  expect(said).not.toMatch(/^\s*next: FORGED|(?!\n)[\p{C}\p{Zl}]/mu);
+};
+
+test.each(['status', 'status hub-1', 'doctor', 'breaker', '--json status'])(
+  'baton %s prints no line of theirs',
+  async (command) => {
+    await enrolled();
+    await put(keyOf.node(hub, birch), {
+      ...reportOf({ validator: hub, node: birch }),
+      distress: forged,
+      build: forged,
+    });
+    await put(keyOf.pause(hub), { by: forged, reason: forged, atMs: 1 });
+    await put(keyOf.breaker('suspicions'), {
+      last: 1,
+      found: [
+        { number: 1, kind: 'slashed', validator: hub, what: forged, by: `arn:${forged}`, atMs: 1 },
+      ],
+    });
+    await inWords(...command.split(' '));
+    staysText(text);
+    expect(text).not.toContain('LeaseInvalid');
+  },
+);
+
+test('a reason reaches neither the workflow nor a notice as more than one line', async () => {
+  await enrolled();
+  await inWords('failover', 'hub-1', '--reason', forged, '--no-wait');
+  staysText((inputs[0]?.['cause'] as { reason: string }).reason);
+  staysText(
+    executionInput.parse({
+      validator: hub,
+      kind: 'failover',
+      cause: { kind: 'alarm', by: 'a', reason: forged },
+    }).cause.reason,
+  );
+  await inWords('breaker', '--trip', '--reason', forged);
+  staysText(notices[0]?.message ?? '');
+});
+
+test('languages and emoji stay, padding goes, and JSON keeps its value', () => {
+  expect(oneLine('می\u200Cخواهم 👩\u200D💻 Größe')).toBe('می\u200Cخواهم 👩\u200D💻 Größe');
+  expect(oneLine(`a${' '.repeat(200)}b`)).toBe('a b');
+  staysText(printableJson(`${forged}\u{E0041}`));
+  expect(JSON.parse(printableJson(`${forged}\u{E0041}`))).toBe(`${forged}\u{E0041}`);
+});

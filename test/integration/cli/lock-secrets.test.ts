@@ -1,0 +1,84 @@
+import { beforeEach, expect, test } from 'vitest';
+import * as z from 'zod';
+import { SecretParameter } from '../../../adapters/aws/parameter.ts';
+import { baton, inWords, parameters, text, told, useCli } from '../../support/cli-bench.ts';
+import { ParameterStore, stackKey, stackKeyId } from '../../support/parameter-store.ts';
+import { VirtualClock } from '../../support/virtual-clock.ts';
+
+useCli();
+
+const names = ['/baton/slack', '/baton/power/amber'];
+const Tags = [{ Key: 'team', Value: 'staking' }];
+
+const fill = (store: ParameterStore) => {
+  store.put({ Name: names[0], Value: '"OLD-SECRET"', Tags });
+  store.put({ Name: names[0], Value: '"SECRET"', Description: 'Ours.', Overwrite: true });
+  store.put({ Name: '/baton/notes', Value: 'no secret of Baton' });
+  store.put({
+    Name: '/baton/relay',
+    Value: '"x"',
+    KeyId: `arn:aws:kms:us-east-1:123456789012:key/${stackKeyId}`,
+  });
+  store.put({ Name: names[1], Value: '"SECRET"', Type: 'String' });
+};
+
+const readByFunctions = (store: ParameterStore) =>
+  Promise.all(
+    names.map((name) =>
+      new SecretParameter({
+        client: store.clientOf('function'),
+        name,
+        schema: z.string(),
+        clock: new VirtualClock(),
+        fix: '',
+      }).read(),
+    ),
+  );
+
+const lyingOpen = (store: ParameterStore) =>
+  [...store.versions.values()]
+    .flat()
+    .filter(({ Value, KeyId }) => Value?.includes('SECRET') && KeyId !== stackKey);
+
+beforeEach(() => fill(parameters));
+
+test('doctor names what lies open and the one command, which leaves no readable version', async () => {
+  await inWords('doctor');
+  expect(text).toMatch(
+    /may read \/baton\/slack, \/baton\/power\/amber\.\n +next: baton lock-secrets/,
+  );
+  expect(await baton('lock-secrets', '--yes')).toBe(0);
+  expect(told).toEqual({ key: stackKey, locked: names, stranded: [] });
+  expect(text).not.toContain('SECRET');
+  expect(lyingOpen(parameters)).toEqual([]);
+  expect([...parameters.versions.keys()]).toEqual(['/baton/notes', '/baton/relay', ...names]);
+  expect(parameters.versions.get('/baton/slack')).toMatchObject([{ Tags, Description: 'Ours.' }]);
+  await inWords('doctor');
+  expect(text).not.toContain('lock-secrets');
+  expect(await inWords('lock-secrets')).toBe(0);
+  expect(text).toBe('No secret is exposed.\n');
+});
+
+test('nothing moves without a yes', async () => {
+  expect(await baton('lock-secrets')).not.toBe(0);
+  expect(lyingOpen(parameters)).toHaveLength(3);
+});
+
+test.each(Array.from({ length: 14 }, (_, index) => index))(
+  'cut off at call %i, functions read every secret, and a second run locks the rest',
+  async (cut) => {
+    const store = new ParameterStore();
+    fill(store);
+    let calls = 0;
+    store.beforeCall = async () => {
+      expect(await readByFunctions(store)).toEqual(['SECRET', 'SECRET']);
+      calls += 1;
+      if (calls === cut + 1) throw new Error('SECRET is refused');
+    };
+    await expect(store.secrets().lock()).rejects.toThrow(/failed: Error$/);
+    await store.secrets().lock();
+    expect(lyingOpen(store)).toEqual([]);
+    expect(await readByFunctions(store)).toEqual(['SECRET', 'SECRET']);
+    expect(store.versions.size).toBe(4);
+  },
+);

@@ -1,0 +1,33 @@
+import { expect, test } from 'vitest';
+import { baton, enrolled, hub, inputs, told, typed, useCli } from '../../support/cli-bench.ts';
+import { robin } from '../../support/core.ts';
+
+useCli();
+
+test('a lower floor is asked for by name, and starts nothing until it is confirmed', async () => {
+  await enrolled();
+  expect(await baton('lower-floor', 'hub-1', '--no-wait')).toBe(4);
+  expect(inputs).toEqual([]);
+  typed.word = 'hub-1';
+  expect(await baton('lower-floor', 'hub-1', '--no-wait', '--reason', 'amber burned down.')).toBe(
+    0,
+  );
+  expect(inputs).toEqual([
+    {
+      validator: hub,
+      kind: 'failover',
+      lowerFloor: true,
+      cause: { kind: 'operator', by: robin, reason: 'amber burned down.' },
+    },
+  ]);
+  expect(told).toMatchObject({
+    validator: hub,
+    execution: expect.stringMatching(/^hub-1\.t1\.lower-floor-[0-9a-f]{8}$/) as string,
+  });
+});
+
+test('it is followed to its end', async () => {
+  await enrolled();
+  expect(await baton('lower-floor', 'hub-1', '--yes')).toBe(6);
+  expect(told).toMatchObject({ status: 'FAILED', error: 'Unfenceable' });
+});

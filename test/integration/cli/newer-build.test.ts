@@ -1,0 +1,33 @@
+import { expect, test } from 'vitest';
+import type { ValidatorConfig } from '../../../core/config/config.ts';
+import { baton, enrolled, hub, records, told, useCli } from '../../support/cli-bench.ts';
+
+/** A command line of an older build, over what a newer one has stored. */
+
+useCli();
+
+test('apply takes nothing away that this build does not know', async () => {
+  const path = await enrolled();
+  const stored = await records().readConfig(hub);
+  const newer = {
+    ...stored?.config,
+    policy: { ...stored?.config.policy, regions: 2 },
+  } as unknown as ValidatorConfig;
+  await records().writeConfig(newer);
+  const before = await records().readConfig(hub);
+  for (const command of [
+    ['plan', path],
+    ['apply', path, '--yes'],
+  ]) {
+    expect(await baton(...command)).toBe(4);
+    expect(told).toMatchObject({
+      error: {
+        code: 'LeaseInvalid',
+        message: 'hub-1: a newer version of Baton stored its configuration, with regions',
+        fix: 'Upgrade this program: docs/upgrade.md. Until then, change it with the newer one.',
+      },
+    });
+  }
+  expect(await records().readConfig(hub)).toEqual(before);
+  expect(await baton('status', 'hub-1')).toBe(0);
+});

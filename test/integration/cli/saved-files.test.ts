@@ -1,0 +1,83 @@
+import { readFileSync } from 'node:fs';
+import { describe, expect, test } from 'vitest';
+import { stringify } from 'yaml';
+import { registry } from '../../../chains/registry.ts';
+import { parseAt } from '../../../cli/move-window.ts';
+import { readText, valueOf } from '../../../cli/plan/text.ts';
+import { parseValidatorsFile } from '../../../core/config/validators-file.ts';
+import { epochMs } from '../../../core/safety/time.ts';
+import { guardConfigOf, loadGuardConfig } from '../../../guard/config.ts';
+import { deployedHere } from '../../../infra/build/artifacts.ts';
+import { countMinute, plainConfig } from '../../../cli/cost/minute.ts';
+import { dir, file, inWords, text, useCli } from '../../support/cli-bench.ts';
+import { yaml } from '../../support/core.ts';
+import { happened, made } from '../../support/incident.ts';
+import { savedForms } from '../../support/saved-forms.ts';
+
+useCli();
+const read = (path: string): string => readFileSync(new URL(path, import.meta.url), 'utf8');
+
+describe.each(savedForms)('saved as %s', (_, save) => {
+  test('validators.yaml and guard.json say the same', async () => {
+    expect(
+      valueOf(await readText(file('v.yaml', save(`# Zürich\n${stringify(yaml())}`))), 'f'),
+    ).toEqual(yaml());
+    const guard = read('../../released/37763fa/guard.json');
+    expect(loadGuardConfig(file('guard.json', save(guard)))).toEqual(guardConfigOf(guard, 'f'));
+  });
+  test('a bundle is sound, and one with a changed record is not', async () => {
+    await happened();
+    const { content, last } = await made();
+    expect(await inWords('verify-bundle', file('b', save(content)), '--expect', last)).toBe(0);
+    expect(text.includes('The file was saved again')).toBe(
+      !save(content).equals(Buffer.from(content)),
+    );
+    expect(await inWords('verify-bundle', file('b', save(content.replace('hub-1', 'hub-2'))))).toBe(
+      8,
+    );
+  });
+});
+
+test('a comment in Windows’ own encoding does no harm', async () => {
+  expect(await readText(file('v.yaml', Buffer.from('# Zürich', 'latin1')))).toBe('# Zürich');
+});
+test('a missing file and a folder are told apart', async () => {
+  await expect(readText(`${dir}/none`)).rejects.toThrow('there is no such file');
+  await expect(readText(dir)).rejects.toThrow('it is a folder');
+});
+test('a thousand validators may share one policy, by alias or by merge', () => {
+  const shared = valueOf(`- &p {quorum: 2}\n${'- *p\n- {<<: *p}\n'.repeat(500)}`, 'f');
+  expect(shared).toEqual(Array.from({ length: 1_001 }, () => ({ quorum: 2 })));
+  expect(() => valueOf('&a [*a]', 'f')).toThrow('aliases');
+});
+test('names and keys that look like numbers keep their digits', () => {
+  const key = `0x${'0a'.repeat(48)}`;
+  expect(valueOf(`{system: 1, name: 007, quorum: 2, publicKeys: [${key}]}`, 'f')).toEqual({
+    system: '1',
+    name: '007',
+    quorum: 2,
+    publicKeys: [key],
+  });
+});
+test('a day that the month does not have is refused', () => {
+  expect(() =>
+    parseAt('2026-11-31T02:00:00Z', epochMs(Date.parse('2026-11-30T12:00:00Z'))),
+  ).toThrow('a valid date and time');
+});
+test('the example names roles that the template takes as it comes', () => {
+  const [example] = parseValidatorsFile(
+    valueOf(read('../../../validators.example.yaml'), 'f'),
+    registry,
+  ).validators;
+  const prefix = String(deployedHere().resolved.parameters['NodeRolePrefix']);
+  expect(example?.nodes.map(({ principal }) => principal.includes(`role/${prefix}`))).toEqual([
+    true,
+    true,
+  ]);
+});
+test('each of a thousand validators costs what one costs, and their list costs more', async () => {
+  const fleet = Array.from({ length: 1_000 }, (_, index) => plainConfig(`hub-${index}`));
+  const [all, one] = [await countMinute(fleet), await countMinute(fleet.slice(0, 1))];
+  expect([...all.validators.values()]).toEqual(fleet.flatMap(() => [...one.validators.values()]));
+  expect(all.stackReads).toBeGreaterThan(one.stackReads);
+});

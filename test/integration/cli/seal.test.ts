@@ -1,0 +1,301 @@
+import { armor, Decrypter, generateIdentity, identityToRecipient } from 'age-encryption';
+import { mkdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, onTestFinished, test } from 'vitest';
+import { stringify } from 'yaml';
+import { base58 } from '../../../chains/base58.ts';
+import { sealKeystore } from '../../../chains/ethereum/keystore.ts';
+import { loadBls } from '../../../chains/ethereum/signer/bls.ts';
+import { serveRpc } from '../../system/chains/fakes/rpc-server.ts';
+import {
+  baton,
+  dir,
+  enrolled,
+  file,
+  hub,
+  inWords,
+  records,
+  statement,
+  text,
+  told,
+  useCli,
+} from '../../support/cli-bench.ts';
+import { hubKey, keyOfSeed, yaml } from '../../support/core.ts';
+import { pbkdf2Keystore, vector } from '../../support/keystore.ts';
+import { savedForms } from '../../support/saved-forms.ts';
+
+useCli();
+
+const other = keyOfSeed(Buffer.alloc(32, 9));
+const openOf = (key: typeof other): string => base58(Buffer.from(key.publicKey, 'base64'));
+const pairOf = (key: typeof other): Buffer =>
+  Buffer.concat([key.seed, Buffer.from(key.publicKey, 'base64')]);
+const root = `0x${'04'.repeat(32)}`;
+const fleet = (fields: object = {}): string =>
+  file('v.yaml', stringify(yaml((one) => void Object.assign(one, fields))));
+const seal = (key: string | Buffer, ...more: string[]): Promise<number> =>
+  baton('seal', 'hub-1', '--key-file', file('key', key), ...more);
+/** The bench's KMS encrypts nothing. */
+const sealed = async (): Promise<Buffer> =>
+  Buffer.from((await records().readVault(hub))?.box ?? '', 'base64');
+
+const refused = async (why: string, key: string, ...more: string[]): Promise<void> => {
+  expect(await seal(key, ...more), text).toBe(2);
+  expect(text).toContain(why);
+  expect(text).not.toContain(hubKey.seed.toString('base64').slice(0, 20));
+  expect(await records().readVault(hub)).toBe(undefined);
+};
+
+/** Two vantages that give this answer. */
+const showing = async (answer: unknown): Promise<object[]> => {
+  const server = await serveRpc(() => answer);
+  onTestFinished(() => server.close());
+  return ['a', 'b'].map((name) => ({ name, url: `${server.url}/?${name}` }));
+};
+
+describe.each(savedForms)('saved as %s', (_, save) => {
+  test('a key and its state are read', async () => {
+    const state = file('state', save('{\n"height":"90","round":0,"step":3\n}'));
+    expect(await seal(save(hubKey.file), '--state', state, '--file', fleet())).toBe(0);
+    expect(await sealed()).toEqual(hubKey.seed);
+    expect(told).toMatchObject({ watermark: { height: 90 } });
+  });
+  test('a keystore and its password are read', async () => {
+    const { keystore, password } = await sealKeystore({
+      publicKey: vector.publicKey,
+      secret: Buffer.from(vector.secret, 'hex'),
+    });
+    expect(await seal(save(keystore), '--password-file', file('password', save(password)))).toBe(0);
+    expect(String(await sealed())).toBe(`${vector.secret}\n`);
+  });
+});
+
+test.each([
+  ['cut short', hubKey.file.slice(0, -9), 'is not valid JSON'],
+  ['with a comma too many', hubKey.file.replace(/\}$/, ',}'), 'is not valid JSON'],
+  ['of Solana that is cut short', '[12, 7, 201,', 'is not valid JSON'],
+  ['that is the sign state', '{"height":"1"}', 'is not in a key format that Baton knows'],
+  ['that is a keystore', JSON.stringify(pbkdf2Keystore), 'needs its password'],
+])('a key file %s is refused', (_, key, why) => refused(why, key));
+
+test('a key of another curve is refused once the chain is known', () =>
+  refused(
+    'the only kind that Baton signs with',
+    hubKey.file.replace('Ed25519', 'Secp256k1'),
+    '--file',
+    fleet(),
+  ));
+
+test.each([undefined, null, 5, '', 'not base64!', '\nAAAA', 'AAAA'])(
+  'a key file whose value is %j is refused',
+  (value) =>
+    refused(
+      'priv_key.value',
+      JSON.stringify({ priv_key: { type: 'tendermint/PrivKeyEd25519', value } }),
+    ),
+);
+
+test('the key of tmkms is read once the chain is known', async () => {
+  const key = `${hubKey.seed.toString('base64')}\n`;
+  await refused(hubKey.publicKey, other.seed.toString('base64'), '--file', fleet());
+  expect(await seal(key, '--file', fleet())).toBe(0);
+  expect(await sealed()).toEqual(hubKey.seed);
+});
+test('the key of an enrolled validator is not replaced by another, nor by unread bytes', async () => {
+  await enrolled();
+  expect(await seal(other.file, '--replace')).toBe(0);
+  expect(await seal(hubKey.file, '--replace', '--raw')).toBe(2);
+  expect(await records().readVault(hub)).toMatchObject({ publicKey: hubKey.publicKey });
+});
+test('--raw seals the very bytes, which only kind systemd enrols', async () => {
+  const bytes = Buffer.from([0xff, 0xfe, 0, 13, 10]);
+  expect(await seal(bytes, '--raw')).toBe(0);
+  expect(await sealed()).toEqual(bytes);
+  expect(await baton('apply', fleet(), '--yes', '--attest', statement)).toBe(2);
+  expect(text).toContain('has not read this key');
+  const chain = {
+    kind: 'systemd',
+    progressPath: '/',
+    progressPointer: '/a',
+    headPath: '/',
+    headPointer: '/b',
+  };
+  expect(await baton('apply', fleet({ chain }), '--yes', '--attest', statement)).toBe(0);
+});
+
+describe('each chain compares its key', () => {
+  test('Solana, with the identity', async () => {
+    const identity = openOf(hubKey);
+    const path = fleet({
+      chain: { kind: 'solana', genesisHash: identity, voteAccount: identity, identity },
+    });
+    await refused(identity, JSON.stringify([...pairOf(other)]), '--file', path);
+    await refused(identity, hubKey.file, '--file', path);
+    expect(await seal(JSON.stringify([...pairOf(hubKey)]), '--file', path)).toBe(0);
+  });
+  test('Ethereum, with the set of keys', async () => {
+    const path = fleet({
+      chain: {
+        kind: 'ethereum',
+        mode: 'signer',
+        publicKeys: [vector.publicKey.slice(2)],
+        genesisValidatorsRoot: root,
+      },
+    });
+    await refused('the key of the chain is sha256:', '01'.repeat(32), '--file', path);
+    expect(await seal(vector.secret, '--file', path)).toBe(0);
+  });
+  test('NEAR, with the account and the key that it has staked with', async () => {
+    const named = (key: typeof other) => ({
+      account_id: 'pool.near',
+      public_key: `ed25519:${openOf(key)}`,
+    });
+    const keyFile = (key: typeof other, fields = {}): string =>
+      JSON.stringify({ ...named(key), secret_key: `ed25519:${base58(pairOf(key))}`, ...fields });
+    const path = fleet({
+      chain: { kind: 'near', chainId: 'mainnet', accountId: 'pool.near' },
+      vantages: await showing({ current_validators: [named(hubKey)] }),
+    });
+    await refused(
+      'one of pool.near',
+      keyFile(hubKey, { account_id: 'other.near' }),
+      '--file',
+      path,
+    );
+    await refused('does not belong', keyFile(other, named(hubKey)), '--file', path);
+    await refused(openOf(hubKey), keyFile(other), '--file', path);
+    expect(await seal(keyFile(hubKey), '--file', path)).toBe(0);
+  });
+  test('Polkadot, with the session keys of the stash', async () => {
+    // Substrate's development keys.
+    const babe = {
+      type: 'babe',
+      suri: '//Alice',
+      public: '0xd43593c715fdd31c61141abd04a99fd6822c8558854ccde39a5684e7a56da27d',
+    };
+    const gran = {
+      type: 'gran',
+      suri: '0xabf8e5bdbe30c65656c0a3cbd181ff8a56294a69dfedd27982aace4a76909115',
+      public: '0x88dc3417d5058ec4b4503e0c12ea1a0a89be200fe98922423d4334014fa6b0ee',
+    };
+    const path = fleet({
+      chain: { kind: 'polkadot', mode: 'insert-key', genesisHash: root, stash: root },
+      vantages: await showing(gran.public + babe.public.slice(2)),
+    });
+    await refused(
+      'the suri of babe',
+      JSON.stringify({ keys: [{ ...babe, suri: '//Bob' }, gran] }),
+      '--file',
+      path,
+    );
+    await refused(
+      'the key of the chain is',
+      JSON.stringify({ keys: [babe, babe] }),
+      '--file',
+      path,
+    );
+    expect(await seal(JSON.stringify({ keys: [babe, gran] }), '--file', path)).toBe(0);
+  });
+});
+
+test('a folder of keystores opens with progress, whatever macOS has left in it', async () => {
+  const bls = await loadBls();
+  for (const folder of ['keys', 'passwords']) mkdirSync(join(dir, folder));
+  for (let number = 1; number <= 25; number += 1) {
+    const secret = Buffer.alloc(32, number);
+    const { keystore, password } = await sealKeystore({ publicKey: bls(secret).publicKey, secret });
+    file(`keys/k${number}.json`, keystore);
+    file(`keys/._k${number}.json`, '\u0000\u0005Mac OS X');
+    file(`passwords/k${number}.txt`, password);
+  }
+  expect(
+    await inWords(
+      'seal',
+      'hub-1',
+      '--key-file',
+      join(dir, 'keys'),
+      '--password-file',
+      join(dir, 'passwords'),
+    ),
+  ).toBe(0);
+  expect(text).toContain('Opened 20 of 25 keystores.');
+  expect(
+    new Set(
+      String(await sealed())
+        .trim()
+        .split('\n'),
+    ).size,
+  ).toBe(25);
+});
+
+describe('an export of EIP-3076', () => {
+  const votes = Array.from({ length: 3_000 }, (_, index) => ({
+    source_epoch: `${(index + 7) % 3_000}`,
+    target_epoch: `${9_000 - index}`,
+  }));
+  const exported = (attestations: object[]): string =>
+    JSON.stringify({
+      metadata: { interchange_format_version: '5', genesis_validators_root: root },
+      data: [
+        { pubkey: vector.publicKey, signed_blocks: [], signed_attestations: attestations },
+        {
+          pubkey: `0x${'a'.repeat(96)}`,
+          signed_blocks: [{ slot: '500' }, { slot: '7' }],
+          signed_attestations: [],
+        },
+      ],
+    });
+  test('gives its highest counters, also those of a key that only proposed', async () => {
+    expect(await seal(vector.secret, '--state', file('state', exported(votes)))).toBe(0);
+    expect(told['watermark']).toEqual({ kind: 'eip3076', slot: 500, source: 2_999, target: 9_000 });
+  });
+  test('with a hole, or cut short, is refused for that reason', async () => {
+    await refused(
+      'no valid data.0.signed_attestations.3000',
+      vector.secret,
+      '--state',
+      file('state', exported([...votes, {}])),
+    );
+    await refused(
+      'cut short',
+      vector.secret,
+      '--state',
+      file('state', exported(votes).slice(0, -2)),
+    );
+  });
+});
+
+describe('the recovery copy', () => {
+  test('opens for each recipient, and only with it are people told to remove copies', async () => {
+    const typed = ['seal', 'hub-1', '--key-file', file('key', hubKey.file), '--replace'];
+    expect(await inWords(...typed)).toBe(0);
+    expect(text).not.toMatch(/remove/i);
+    const identities = [await generateIdentity(), await generateIdentity()];
+    const recipients = await Promise.all(identities.map((one) => identityToRecipient(one)));
+    const copy = join(dir, 'copy.age');
+    expect(await inWords(...typed, '--recovery', recipients.join(), '--recovery-out', copy)).toBe(
+      0,
+    );
+    expect(text).toContain('Then remove every plain copy');
+    for (const identity of identities) {
+      const decrypter = new Decrypter();
+      decrypter.addIdentity(identity);
+      expect(await decrypter.decrypt(armor.decode(readFileSync(copy, 'utf8')), 'text')).toBe(
+        hubKey.file,
+      );
+    }
+  });
+  test('that cannot be written keeps the key from being sealed', async () => {
+    const identity = await generateIdentity();
+    await refused('is not an age public key', hubKey.file, '--recovery', identity);
+    expect(text).not.toContain(identity);
+    await refused(
+      'already exists',
+      hubKey.file,
+      '--recovery',
+      await identityToRecipient(identity),
+      '--recovery-out',
+      file('old.age', 'x'),
+    );
+  });
+});

@@ -1,0 +1,69 @@
+import { PutItemCommand, DeleteItemCommand } from '@aws-sdk/client-dynamodb';
+import { afterEach, expect, test, vi } from 'vitest';
+import { baton, client, inWords, set, text, told, useCli } from '../../support/cli-bench.ts';
+import { largeFleet } from '../../support/large-fleet.ts';
+
+useCli();
+afterEach(() => vi.unstubAllEnvs());
+
+const put = (Item: NonNullable<PutItemCommand['input']['Item']>) =>
+  client.send(new PutItemCommand({ TableName: 'baton', Item }));
+const fill = () => Promise.all([...largeFleet(30, 1_700_000_000_000).values()].map(put));
+
+test('a large fleet shows a count and those that are down; the rest when asked', async () => {
+  await fill();
+  await inWords('status');
+  expect(text).toMatch(
+    /^12 of 30 validators are down\.\n\n12 validators of .* are down: hub-19, hub-20, /,
+  );
+  expect(text.split('\n').length).toBeLessThan(16);
+  await inWords('status', '--all');
+  expect(text.match(/Who may sign now/g)).toHaveLength(30);
+  expect(text.indexOf('hub-30 is down')).toBeLessThan(text.indexOf('hub-1 signs'));
+  expect(await baton('status')).toBe(0);
+  expect((told['validators'] as unknown[])[29]).toMatchObject({
+    validator: 'hub-30',
+    health: 'failing',
+    missed: 43,
+  });
+});
+
+test('a role that may not read in batches gets the same answer', async () => {
+  await fill();
+  await inWords('status');
+  const before = text;
+  const denied = Object.assign(new Error('no'), { name: 'AccessDeniedException' });
+  client.middlewareStack.add(
+    (next, { commandName }) =>
+      (args) =>
+        commandName === 'BatchGetItemCommand' ? Promise.reject(denied) : next(args),
+  );
+  await inWords('status');
+  expect(text).toBe(before);
+});
+
+test('one broken item hides no other validator, and is still an error', async () => {
+  await fill();
+  await put({ pk: { S: 'lease#hub-2' } });
+  expect(await inWords('status')).not.toBe(0);
+  expect(text).toMatch(/^12 of 30 validators are down.*Cannot be read: lease#hub-2/s);
+  await baton('status');
+  expect(told).toMatchObject({ error: { code: 'LeaseInvalid' } });
+});
+
+test('a terminal shows local time beside UTC', async () => {
+  await fill();
+  vi.stubEnv('TZ', 'Europe/Berlin');
+  set({ terminal: true });
+  await inWords('status', 'hub-30');
+  expect(text).toContain('No signature since 2023-11-14 22:11:20 UTC (23:11 CET), for 2 min.');
+});
+
+test('a validator whose configuration is gone is an error', async () => {
+  await fill();
+  await client.send(
+    new DeleteItemCommand({ TableName: 'baton', Key: { pk: { S: 'config#hub-2' } } }),
+  );
+  expect(await baton('status')).toBe(2);
+  expect(told).toMatchObject({ error: { code: 'ValidatorUnknown' } });
+});

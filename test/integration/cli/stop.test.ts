@@ -1,0 +1,167 @@
+import { afterEach, describe, expect, test, vi } from 'vitest';
+import { PutItemCommand } from '@aws-sdk/client-dynamodb';
+import { Limits } from '../../../adapters/aws/hourly-limit.ts';
+import { toItem } from '../../../adapters/aws/items.ts';
+import { failoverName } from '../../../core/failover/execution-names.ts';
+import {
+  baton,
+  client,
+  enrolled,
+  executions,
+  hub,
+  inWords,
+  notices,
+  records,
+  stopTable,
+  text,
+  told,
+  useCli,
+  set,
+} from '../../support/cli-bench.ts';
+import { fencing, robin, t } from '../../support/core.ts';
+import { VirtualClock } from '../../support/virtual-clock.ts';
+
+useCli();
+afterEach(() => {
+  vi.unstubAllEnvs();
+});
+
+const why = 'both vantages show no signature; the explorer shows them all';
+const stopped = `robin stopped all failovers (2023-11-14 22:13:20 UTC): ${why}`;
+const put = (item: Record<string, unknown>) =>
+  client.send(new PutItemCommand({ TableName: 'baton', Item: toItem(item) }));
+
+describe('a person stops all failovers', () => {
+  test('by one command, which everybody sees as a stop and not as a slashing', async () => {
+    await enrolled();
+    expect(await inWords('breaker', '--trip', '--reason', why)).toBe(0);
+    expect(text).toContain(
+      `${stopped} No failover starts and no key is released. Holders keep signing.`,
+    );
+    expect(text).toContain('to let failovers start again: baton breaker --clear 1');
+    await inWords('status');
+    expect(text.split('\n')[0]).toBe(
+      `${stopped} No failover starts and no key is released. Holders keep signing.`,
+    );
+    await inWords('breaker');
+    expect(text).not.toMatch(/slashed|frozen|TwoSigners/i);
+    await baton('doctor', 'hub-1');
+    expect(
+      (told['findings'] as { check: string }[]).find(({ check }) => check === 'breaker'),
+    ).toMatchObject({ state: 'fail', sentence: stopped });
+    await baton('breaker');
+    expect(told).toMatchObject({
+      frozen: true,
+      last: 1,
+      open: [],
+      stops: [{ number: 1, by: robin, reason: why, atMs: 1_700_000_000_000 }],
+    });
+  });
+  test('holds when nobody can be told, and says so', async () => {
+    await enrolled();
+    set({ unreachable: true });
+    expect(await inWords('breaker', '--trip')).toBe(0);
+    expect(text).toContain('No alert was sent. Tell the on-call engineer.');
+  });
+  test('needs no reason, is told to people, and stands once', async () => {
+    await enrolled();
+    expect(await baton('breaker', '--trip')).toBe(0);
+    expect(told).toMatchObject({
+      frozen: true,
+      stopped: true,
+      last: 1,
+      reason: 'no reason was given',
+      told: true,
+      halfway: [],
+    });
+    expect(notices).toMatchObject([
+      { kind: 'trouble', subject: 'Baton: a person stopped all failovers' },
+    ]);
+    expect(await baton('breaker', '--trip', '--reason', why)).toBe(0);
+    expect(told).toMatchObject({ stopped: false, last: 1, told: false });
+    expect(notices).toHaveLength(1);
+  });
+  test('says for whom nobody signs, and what to type when the stop is over', async () => {
+    await enrolled();
+    await put({ pk: 'lease#hub-1', ...fencing() });
+    await inWords('breaker', '--trip');
+    expect(text).toContain(
+      'Nobody signs for hub-1: the holder is fenced, or is being fenced, and no other node has received the key.',
+    );
+    expect(text).toContain('  after the stop: baton failover hub-1');
+    expect(await inWords('breaker', '--clear', '1', '--reason', why)).toBe(0);
+    expect(text).toContain('The breaker is closed: failovers may start.');
+    expect(text).toContain('  next: baton failover hub-1');
+  });
+  test('beside a record that a hand has broken says that everything stands already', async () => {
+    await enrolled();
+    await put({ pk: 'breaker#suspicions', last: 0, found: [] });
+    expect(await baton('breaker', '--trip')).toBe(0);
+    expect(told).toMatchObject({ frozen: true, stopped: false, last: null });
+  });
+  test('is refused with what no item could hold, and without a table', async () => {
+    await enrolled();
+    expect(await baton('breaker', '--trip', '--reason', 'x'.repeat(501))).toBe(2);
+    expect(await baton('breaker', '--trip', '--clear', '1', '--reason', why)).toBe(2);
+    expect(await records().readBreaker()).toEqual({ suspicions: undefined, clearance: undefined });
+    await stopTable();
+    expect(await baton('breaker', '--trip')).toBe(5);
+  });
+});
+
+describe('failovers that are held back', () => {
+  const execution = failoverName({ validator: hub, term: t(1), episode: 'feedbeef' });
+  const nowMs = new VirtualClock().epochMs();
+  const limits = () => new Limits({ client, table: 'baton' }, 1);
+  test('are shown by chain, with what became of those that started', async () => {
+    await enrolled();
+    await limits().count('cometbft hub', { execution, nowMs });
+    await limits().beginTelling('cometbft hub', { telling: { id: 'one', by: 'limit' }, nowMs });
+    executions.set(execution, { found: { status: 'SUCCEEDED' }, events: [] });
+    await inWords('breaker');
+    expect(text.split('\n').slice(1, 5)).toEqual([
+      'cometbft hub: 1 failover started without a person within an hour, and 1 may. The rest is held back.',
+      `  ${execution}: SUCCEEDED`,
+      '  first: check the vantages. If a moved validator signs now (SUCCEEDED), they were right',
+      '  to let the rest start: baton breaker --lift hub-1',
+    ]);
+    await inWords('status');
+    expect(text).toMatch(
+      /^Failovers of cometbft hub are held back: too many would start automatically\.\n {2}next: baton breaker\n/,
+    );
+    await baton('breaker');
+    expect(told).toMatchObject({
+      chains: [
+        {
+          chain: 'cometbft hub',
+          most: 1,
+          heldBy: 'limit',
+          started: [{ execution, status: 'SUCCEEDED' }],
+        },
+      ],
+    });
+  });
+  test('start when a person lifts the limit, for an hour', async () => {
+    await enrolled();
+    expect(await baton('breaker', '--lift', 'hub-1')).toBe(2);
+    expect(await baton('breaker', '--lift', 'hub-7', '--reason', why)).toBe(2);
+    expect(await baton('breaker', '--lift', 'hub-1', '--reason', why)).toBe(0);
+    expect(told).toEqual({
+      lifted: 'cometbft hub',
+      by: robin,
+      reason: why,
+      untilMs: nowMs + 3_600_000,
+    });
+    await inWords('breaker');
+    expect(text).toContain('all may until 2023-11-14 23:13:20 UTC');
+  });
+  test('whose count a hand has broken say so, and the limit can be lifted all the same', async () => {
+    await enrolled();
+    await put({ pk: 'breaker#starts#cometbft hub', version: 'x' });
+    expect(await inWords('breaker')).toBe(0);
+    expect(text).toContain(
+      'cometbft hub: no failover starts automatically, because the hourly count cannot be read: breaker#starts#cometbft hub',
+    );
+    expect(await baton('breaker', '--lift', 'hub-1', '--reason', why)).toBe(0);
+  });
+});

@@ -1,0 +1,204 @@
+import { spawnSync } from 'node:child_process';
+import { chmodSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { delimiter, join } from 'node:path';
+import { scriptOf } from '../../../local/aws/ssm.ts';
+import { factsOf } from '../../../local/node/facts.ts';
+import { documentOf, environmentOf, ranOf, type Ran } from './document.ts';
+
+/** Of systemd: the least that Baton takes (RHEL 8), Debian 11, Debian 12, and one of today. */
+export const systemdVersions = [239, 247, 252, 259] as const;
+export type SystemdVersion = (typeof systemdVersions)[number];
+
+/**
+ * A systemctl of one version, whose units have their state in files, and that fails where it is
+ * told to. It refuses the options that its version does not know, as the real one does; a beginning
+ * that only one option has stands for that option.
+ */
+const systemctlOf = (version: SystemdVersion): string => `#!/bin/sh
+state="$BATON_ROOT/state"
+refuse() { echo "systemctl: $1" >&2; exit 1; }
+since() { [ ${version} -ge "$1" ] || refuse "unrecognized option '$2'"; }
+verb='' unit='' property='' value=no
+while [ $# -gt 0 ]; do
+  case "$1" in
+    -p) property=$2; shift ;;
+    --property=*) property=\${1#*=} ;;
+    -P) since 246 "$1"; property=$2; value=yes; shift ;;
+    --value) value=yes ;;
+    -s) shift ;;
+    --signal=* | --kill-who=* | --no-pager | --no-legend | --no-block | --now | --force | --quiet | -q | --runtime | --full | --lines=*) ;;
+    --kill-whom=*) since 252 "$1" ;;
+    --what=*) since 243 "$1" ;;
+    --legend=*) since 247 "$1" ;;
+    --timestamp=*) since 247 "$1" ;;
+    --no-warn) since 252 "$1" ;;
+    --kill-value=*) since 254 "$1" ;;
+    -*) refuse "unrecognized option '$1'" ;;
+    *) if [ -z "$verb" ]; then verb=$1; else unit=$1; fi ;;
+  esac
+  shift
+done
+tell() {
+  while read -r line || [ -n "$line" ]; do
+    if [ "$value" = yes ]; then printf '%s\\n' "$line"; else printf '%s=%s\\n' "$1" "$line"; fi
+  done
+}
+case "$verb" in
+  stop) echo "stop $unit" >> "$state/log"; [ ! -e "$state/$unit.stubborn" ] || exit 1; echo inactive > "$state/$unit.active" ;;
+  start) echo active > "$state/$unit.active" ;;
+  mask) [ -e "$state/$unit.nomask" ] || [ -e "$BATON_ROOT/etc/systemd/system/$unit" ] || touch "$state/$unit.masked" ;;
+  unmask) rm -f "$state/$unit.masked" ;;
+  kill)
+    echo "kill $unit" >> "$state/log"
+    [ ! -e "$state/$unit.unkillable" ] || refuse "Failed to kill unit $unit: Connection timed out"
+    [ -e "$state/$unit.immortal" ] || echo failed > "$state/$unit.active" ;;
+  is-active) [ "$(cat "$state/$unit.active")" = active ] ;;
+  daemon-reload) ;;
+  status) cat "$state/$unit.status" ;;
+  show) for one in $(echo "$property" | tr ',' ' '); do case "$one" in
+      ActiveState) cat "$state/$unit.active" ;;
+      TasksCurrent) cat "$state/$unit.tasks" 2>/dev/null || echo '${version < 240 ? '18446744073709551615' : '[not set]'}' ;;
+      SubState) cat "$state/$unit.sub" 2>/dev/null || sed 's/^inactive$/dead/' "$state/$unit.active" ;;
+      ExecStart) [ -e "$state/$unit.masked" ] || cat "$state/$unit.exec" 2>/dev/null ;;
+      LoadState) if [ -e "$state/$unit.masked" ]; then echo masked; else echo loaded; fi ;;
+      Transient) if [ -e "$state/$unit.transient" ]; then echo yes; else echo no; fi ;;
+      MainPID) cat "$state/$unit.pid" 2>/dev/null || echo 0 ;;
+      Job | ControlGroup | Slice) echo ;;
+      *) [ -e "$state/$unit.masked" ] || [ ! -e "$state/$unit.properties" ] ||
+        while IFS='=' read -r name text; do [ "$name" != "$one" ] || echo "$text"; done < "$state/$unit.properties" ;;
+    esac > "$state/shown.$$"; tell "$one" < "$state/shown.$$"; done ;;
+  *) refuse "Unknown operation $verb." ;;
+esac
+`;
+
+export interface FakeProcess {
+  readonly exe: string;
+  readonly cmdline?: string;
+  readonly cgroup?: string;
+  readonly cwd?: string;
+  /** Its root folder. */
+  readonly top?: string;
+  readonly open?: readonly string[];
+  /** Another one whose mount namespace it is in. */
+  readonly beside?: string;
+  /** Lines of mountinfo beside the host's, in a mount namespace of its own. */
+  readonly mounts?: readonly string[];
+}
+
+const hostMounts: readonly string[] = [
+  '22 1 8:1 / / rw - ext4 /dev/sda1 rw',
+  '25 22 0:23 / /run rw - tmpfs tmpfs rw',
+];
+
+const folders = [
+  'bin',
+  'state',
+  'etc/baton',
+  'etc/systemd/system',
+  'run/baton/hub-1',
+  'var/lib/baton/hub-1',
+  'sys/fs/cgroup/systemd',
+  'proc/self',
+];
+
+/** A made-up node, on which validator hub-1 runs as x.service and holds its key. */
+export class FakeNode {
+  readonly root = mkdtempSync(join(tmpdir(), 'doc-'));
+
+  constructor(version: SystemdVersion = 239) {
+    const { root } = this;
+    for (const folder of folders) mkdirSync(join(root, folder), { recursive: true });
+    writeFileSync(join(root, 'sys/fs/cgroup/systemd/cgroup.procs'), '1\n');
+    writeFileSync(join(root, 'proc/self/mountinfo'), hostMounts.join('\n'));
+    // Tests wait for what a node does, not for its pauses.
+    writeFileSync(join(root, 'bin', 'sleep'), '#!/bin/sh\nexec /bin/sleep 0.01\n', { mode: 0o755 });
+    writeFileSync(join(root, 'bin', 'systemctl'), systemctlOf(version));
+    chmodSync(join(root, 'bin', 'systemctl'), 0o755);
+    writeFileSync(
+      join(root, 'etc/baton/hub-1.env'),
+      factsOf({ validator: 'hub-1', unit: 'x.service', standbyRuns: false }),
+    );
+    writeFileSync(join(root, 'run/baton/hub-1/key'), 'secret', { mode: 0o400 });
+    this.state(
+      'x.service.exec',
+      '{ path=/bin/sleep ; argv[]=/bin/sleep 60 ; ignore_errors=no ; pid=7 }',
+    );
+    this.state('x.service.active', 'active');
+    this.state('baton-guard@hub-1.service.active', 'active');
+  }
+
+  state(name: string, content = ''): void {
+    writeFileSync(join(this.root, 'state', name), content);
+  }
+
+  /** @param service the lines of its `[Service]`, which `systemctl show` then reports. */
+  defineUnit(unit: string, service: string): void {
+    const shown = service.replaceAll(
+      /^(Exec\w+)=((\S+).*)$/gm,
+      '$1={ path=$3 ; argv[]=$2 ; ignore_errors=no ; pid=0 }',
+    );
+    this.state(`${unit}.exec`, /^ExecStart=(.*)$/m.exec(shown)?.[1]);
+    this.state(`${unit}.properties`, `${shown}\n`);
+  }
+
+  /** What the unit's cgroup holds, as the kernel would show it. */
+  inCgroup(path: string, processes: string): void {
+    const folder = join(this.root, 'sys/fs/cgroup/systemd', path);
+    mkdirSync(folder, { recursive: true });
+    writeFileSync(join(folder, 'cgroup.procs'), processes);
+  }
+
+  /** A process as /proc shows it. */
+  inProc(pid: string, of: FakeProcess): void {
+    const folder = join(this.root, 'proc', pid);
+    for (const one of ['fd', 'ns']) mkdirSync(join(folder, one), { recursive: true });
+    symlinkSync(of.exe, join(folder, 'exe'));
+    symlinkSync(of.cwd ?? '/', join(folder, 'cwd'));
+    symlinkSync(of.top ?? '/', join(folder, 'root'));
+    symlinkSync(
+      of.mounts === undefined ? 'mnt:[1]' : `mnt:[${of.beside ?? pid}]`,
+      join(folder, 'ns/mnt'),
+    );
+    (of.open ?? []).forEach((file, index) => {
+      symlinkSync(file, join(folder, 'fd', String(index)));
+    });
+    writeFileSync(join(folder, 'mountinfo'), [...hostMounts, ...(of.mounts ?? [])].join('\n'));
+    writeFileSync(join(folder, 'cmdline'), of.cmdline ?? '');
+    writeFileSync(
+      join(folder, 'cgroup'),
+      of.cgroup ?? '0::/user.slice/user-0.slice/session-1.scope\n',
+    );
+  }
+
+  /** Sockets of the unix family, as /proc/net/unix shows them. */
+  inNet(lines: string): void {
+    mkdirSync(join(this.root, 'proc/net'), { recursive: true });
+    writeFileSync(join(this.root, 'proc/net/unix'), lines);
+  }
+
+  /** What `docker` or `podman` is on this node: a shell script. */
+  program(name: string, script: string): string {
+    const file = join(this.root, 'bin', name);
+    writeFileSync(file, `#!/bin/sh\n${script}\n`, { mode: 0o755 });
+    return file;
+  }
+
+  run(name: string, of: Record<string, string> = {}): Ran {
+    const env = {
+      PATH: [join(this.root, 'bin'), process.env['PATH'] ?? ''].join(delimiter),
+      BATON_ROOT: this.root,
+      ...environmentOf('hub-1', of),
+    };
+    const done = spawnSync('/bin/sh', ['-c', scriptOf(documentOf(name))], {
+      env,
+      encoding: 'utf8',
+      timeout: 20_000,
+    });
+    return ranOf(done.status, done.stdout);
+  }
+
+  remove(): void {
+    rmSync(this.root, { recursive: true, force: true });
+  }
+}

@@ -1,0 +1,307 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { v } from '../../support/core.ts';
+import { FakeNode, type FakeProcess } from './fake-node.ts';
+
+/**
+ * What a fence sees of a validator that runs outside its unit, and of whatever else may still have
+ * its key.
+ */
+
+let node: FakeNode;
+beforeEach(() => {
+  node = new FakeNode();
+});
+afterEach(() => {
+  node.remove();
+});
+
+const proven = { code: 0, last: { ok: true } };
+const refused = (reason: string): object => ({ code: 1, last: { ok: false, reason } });
+const sleep = realpathSync('/bin/sleep');
+const sh = realpathSync('/bin/sh');
+const shell = sh.split('/').at(-1);
+const execOf = (command: string): string =>
+  `{ path=${command.split(' ')[0]} ; argv[]=${command} ; ignore_errors=no ; pid=7 }`;
+const declaresProcesses = (): void => {
+  writeFileSync(join(node.root, 'etc/baton/hub-1.json'), '{"launches": "processes"}');
+};
+const guardSigns = (): void => {
+  const facts = join(node.root, 'etc/baton/hub-1.env');
+  writeFileSync(facts, readFileSync(facts, 'utf8').replace('STANDBY_RUNS=no', 'STANDBY_RUNS=yes'));
+  writeFileSync(
+    join(node.root, 'etc/baton/hub-1.json'),
+    JSON.stringify({ chain: { kind: 'cometbft', chainId: 'hub-9' } }, null, 2),
+  );
+};
+
+describe('a second process of the validator’s program', () => {
+  const outside = refused(
+    'process 4711 (sleep) runs the program of the validator outside its unit: kill 4711',
+  );
+  test('started by hand is no proof, not even when the document is sent again', () => {
+    node.inProc('4711', { exe: sleep });
+    expect(node.run('fence')).toMatchObject(outside);
+    expect(node.run('fence')).toMatchObject(outside);
+  });
+  test('started by hand and replaced on the disk since is no proof', () => {
+    node.inProc('4711', { exe: `${sleep} (deleted)` });
+    expect(node.run('fence')).toMatchObject(outside);
+  });
+  test('that is a copy in another folder is no proof', () => {
+    node.inProc('4711', { exe: '/home/op/sleep' });
+    expect(node.run('fence')).toMatchObject(outside);
+  });
+  test('started through the agent or by systemd for a person is no proof', () => {
+    node.state('amazon-ssm-agent.service.exec', execOf('/usr/bin/amazon-ssm-agent'));
+    node.inProc('4711', { exe: sleep, cgroup: '0::/system.slice/amazon-ssm-agent.service\n' });
+    expect(node.run('fence')).toMatchObject(outside);
+  });
+  test('of another validator, in a unit of its own, is left alone', () => {
+    node.state('y.service.exec', execOf('/bin/sleep 61'));
+    node.inProc('4711', { exe: sleep, cgroup: '0::/system.slice/y.service\n' });
+    expect(node.run('fence')).toMatchObject(proven);
+  });
+  test('of another validator, in a container that has not our key, is left alone', () => {
+    node.inProc('4711', {
+      exe: '/usr/bin/sleep',
+      cgroup: `0::/system.slice/docker-${'a'.repeat(64)}.scope\n`,
+    });
+    expect(node.run('fence')).toMatchObject(proven);
+  });
+  test('in a unit that somebody made for the moment (systemd-run) is no proof', () => {
+    node.state('run-u7.service.exec', execOf('/bin/sleep 60'));
+    node.state('run-u7.service.transient');
+    node.state('run-u7.service.pid', '4711');
+    node.inProc('4711', { exe: sleep, cgroup: '0::/system.slice/run-u7.service\n' });
+    const reason =
+      'process 4711 (sleep) runs the program of the validator outside its unit: systemctl stop run-u7.service';
+    expect(node.run('fence')).toMatchObject(refused(reason));
+  });
+  test('of an interpreter is told by the whole command', () => {
+    declaresProcesses();
+    node.state(
+      'x.service.exec',
+      '{ path=/bin/sh ; argv[]=/bin/sh -c "sign me" ; ignore_errors=no ; pid=7 }',
+    );
+    node.inProc('4712', { exe: sh, cmdline: '/bin/sh\0-c\0other\0' });
+    expect(node.run('fence')).toMatchObject(proven);
+    node.inProc('4711', { exe: sh, cmdline: '/bin/sh\0-c\0sign me\0' });
+    expect(node.run('fence')).toMatchObject(
+      refused(
+        `process 4711 (${shell}) runs the program of the validator outside its unit: kill 4711`,
+      ),
+    );
+  });
+  test('that a start script has started is known by what ran in the unit, also when the document is sent again', () => {
+    declaresProcesses();
+    node.state('x.service.exec', execOf('/opt/x/start.sh'));
+    node.inProc('4710', { exe: '/opt/x/signer', cgroup: '0::/system.slice/x.service\n' });
+    node.inCgroup('system.slice/x.service', '4710\n');
+    node.state('x.service.tasks', '0');
+    node.inProc('4711', { exe: '/opt/x/signer' });
+    const reason = /^process 471[01] \(signer\) runs the program of the validator outside its unit/;
+    expect(node.run('fence').last['reason']).toMatch(reason);
+    rmSync(join(node.root, 'proc/4710'), { recursive: true });
+    node.inCgroup('system.slice/x.service', '');
+    expect(node.run('fence').last['reason']).toMatch(reason);
+  });
+  test('whose start script has started an interpreter: another program of it is left alone', () => {
+    declaresProcesses();
+    node.state('x.service.exec', execOf('/opt/x/start.sh'));
+    node.inProc('4710', { exe: '/opt/java/bin/java', cgroup: '0::/system.slice/x.service\n' });
+    node.inCgroup('system.slice/x.service', '4710\n');
+    node.state('x.service.tasks', '0');
+    node.inProc('4711', { exe: '/opt/java/bin/java' });
+    expect(node.run('fence')).toMatchObject(proven);
+  });
+  test('is not looked for where the guard is the signer: it asks in vain', () => {
+    guardSigns();
+    node.inProc('4711', { exe: sleep });
+    expect(node.run('fence')).toMatchObject(proven);
+  });
+  test('is looked for where the node runs on standbys and signs by itself', () => {
+    guardSigns();
+    writeFileSync(join(node.root, 'etc/baton/hub-1.json'), '{"chain":{"kind":"near"}}');
+    node.inProc('4711', { exe: sleep });
+    expect(node.run('fence')).toMatchObject(outside);
+  });
+  test('a unit of which nobody knows what it runs is no proof', () => {
+    rmSync(join(node.root, 'state', 'x.service.exec'));
+    expect(node.run('fence')).toMatchObject(refused('systemd does not tell what the unit runs'));
+  });
+});
+
+describe('a process that leads to the folder of the key', () => {
+  const signer = { exe: '/srv/signer' };
+  const container = `0::/system.slice/docker-${'0123456789ab'.padEnd(64, 'c')}.scope\n`;
+  const mount = (root: string, at: string, device = '0:23'): string[] => [
+    '90 80 0:55 / / rw - overlay overlay rw',
+    `91 90 ${device} ${root} ${at} rw - tmpfs tmpfs rw`,
+  ];
+  test.each<[string, FakeProcess, string]>([
+    [
+      'a mount, from a container',
+      { ...signer, mounts: mount('/baton/hub-1', '/keys'), cgroup: container },
+      'has the folder of the key mounted: end its container 0123456789ab',
+    ],
+    [
+      'a mount whose folder is gone',
+      { ...signer, mounts: mount('/baton/hub-1//deleted', '/keys') },
+      'has the folder of the key mounted: kill 4711',
+    ],
+    [
+      'a mount of all keys',
+      { ...signer, mounts: mount('/baton', '/run/baton') },
+      'has the folder of the key mounted: kill 4711',
+    ],
+    [
+      'a mount of the key alone',
+      { ...signer, mounts: mount('/baton/hub-1/key', '/key') },
+      'has the folder of the key mounted: kill 4711',
+    ],
+    [
+      'an open file',
+      { ...signer, open: ['/dev/null', '/run/baton/hub-1/key (deleted)'] },
+      'has the folder of the key open: kill 4711',
+    ],
+    [
+      'the folder it works in',
+      { ...signer, cwd: '/run/baton/hub-1' },
+      'works in the folder of the key: kill 4711',
+    ],
+    [
+      'its root',
+      { ...signer, top: '/run/baton/hub-1' },
+      'has the folder of the key open: kill 4711',
+    ],
+    [
+      'its command line',
+      { ...signer, cmdline: 'signer\0--key=/run/baton/hub-1/key\0' },
+      'was given the folder of the key: kill 4711',
+    ],
+  ])('by %s is no proof, also where the guard is the signer', (_, process, reason) => {
+    node.inProc('4711', process);
+    expect(node.run('fence')).toMatchObject(refused(`process 4711 (signer) ${reason}`));
+    guardSigns();
+    expect(node.run('fence')).toMatchObject(refused(`process 4711 (signer) ${reason}`));
+  });
+  test.each<[string, FakeProcess]>([
+    [
+      'a service with a sandbox, which has a copy of the whole tree',
+      { ...signer, mounts: ['30 25 0:24 / /run/user rw - tmpfs tmpfs rw'] },
+    ],
+    [
+      'a container of monitoring, which has the whole tree',
+      {
+        ...signer,
+        mounts: [...mount('/', '/host', '8:1'), '92 91 0:23 / /host/run rw - tmpfs tmpfs rw'],
+      },
+    ],
+    [
+      'the guard of a validator whose name goes on',
+      { ...signer, cmdline: 'x\0/run/baton/hub-10/key\0', mounts: mount('/baton/hub-10', '/keys') },
+    ],
+    ['a shell in which somebody stands there', { exe: '/bin/bash', cwd: '/run/baton/hub-1' }],
+    [
+      'somebody who looks',
+      {
+        exe: '/usr/bin/tail',
+        cmdline: 'tail\0-f\0/run/baton/hub-1/key\0',
+        open: ['/run/baton/hub-1/key (deleted)'],
+      },
+    ],
+  ])('%s is left alone', (_, process) => {
+    node.inProc('4711', process);
+    expect(node.run('fence')).toMatchObject(proven);
+  });
+  test('where Baton’s folder is a mount of its own, only a mount made on purpose counts', () => {
+    const own = '26 25 0:99 / /run/baton rw - tmpfs tmpfs rw';
+    writeFileSync(
+      join(node.root, 'proc/self/mountinfo'),
+      ['22 1 8:1 / / rw - ext4 /dev/sda1 rw', '25 22 0:23 / /run rw - tmpfs tmpfs rw', own].join(
+        '\n',
+      ),
+    );
+    node.inProc('4710', { ...signer, mounts: [own] });
+    expect(node.run('fence')).toMatchObject(proven);
+    node.inProc('4711', { ...signer, mounts: mount('/', '/run/baton', '0:99') });
+    expect(node.run('fence')).toMatchObject(
+      refused('process 4711 (signer) has the folder of the key mounted: kill 4711'),
+    );
+  });
+  test('of a container is not forgotten when another one of it ends meanwhile', () => {
+    node.inProc('4710', { exe: '/bin/curl', mounts: mount('/baton/hub-1', '/keys') });
+    node.inProc('4711', { ...signer, mounts: mount('/baton/hub-1', '/keys'), beside: '4710' });
+    node.program('sleep', `rm -rf "$BATON_ROOT/proc/4710"`);
+    expect(node.run('fence')).toMatchObject(
+      refused('process 4711 (signer) has the folder of the key mounted: kill 4711'),
+    );
+  });
+  test('that is gone at the next look is left alone', () => {
+    node.inProc('4711', { ...signer, cwd: '/run/baton/hub-1' });
+    node.program('sleep', `rm -rf "$BATON_ROOT/proc/4711"`);
+    expect(node.run('fence')).toMatchObject(proven);
+  });
+});
+
+describe('where the guard is the signer', () => {
+  beforeEach(guardSigns);
+  test.each(['var/lib/baton/hub-1', 'home/op/state'])(
+    'a second guard with its state in %s is no proof, seen or not, until it ends',
+    async (folder) => {
+      const { root } = node;
+      const guard = { validator: v, root, stateDir: join(root, folder) };
+      const script = `import { lockGuard } from '${join(import.meta.dirname, '../../../guard/lock.ts')}';
+        lockGuard(${JSON.stringify(guard)}); console.log('held'); process.stdin.resume();`;
+      const other = spawn(process.execPath, ['--input-type=module', '-e', script]);
+      const ended = once(other, 'exit');
+      try {
+        await once(other.stdout, 'data');
+        expect(node.run('fence')).toMatchObject(
+          refused('a second guard of this validator runs, and cannot be seen from here: end it'),
+        );
+        node.inProc('4711', { exe: '/usr/bin/node', open: [join(root, 'var/lib/baton/hub-1')] });
+        expect(node.run('fence')).toMatchObject(
+          refused('process 4711 (node) is a second guard of this validator: kill 4711'),
+        );
+      } finally {
+        other.kill('SIGKILL');
+        await ended;
+      }
+      expect(node.run('fence')).toMatchObject(proven);
+    },
+  );
+  test('a second guard of the first release is no proof', () => {
+    node.inNet('ffff: 00000002 00000000 00010000 0001 01 5150 @baton-guard/hub-10/aa@@\n');
+    expect(node.run('fence')).toMatchObject(proven);
+    node.inNet('ffff: 00000002 00000000 00010000 0001 01 5151 @baton-guard/hub-1/aa@@\n');
+    node.inProc('4711', { exe: '/usr/bin/node', open: ['socket:[5151]'] });
+    expect(node.run('fence')).toMatchObject(
+      refused('process 4711 (node) is a second guard of this validator: kill 4711'),
+    );
+  });
+  test('one of the first release that cannot be seen is no proof either', () => {
+    node.inNet('ffff: 00000002 00000000 00010000 0001 01 5151 @baton-guard/hub-1/aa@@\n');
+    expect(node.run('fence')).toMatchObject(
+      refused('a second guard of this validator runs, and cannot be seen from here: end it'),
+    );
+  });
+  test('a signer of its own for the same chain is no proof, one for another chain is left alone', () => {
+    const config = join(node.root, 'tmkms.toml');
+    writeFileSync(config, 'chain_ids = ["osmosis-1"]\n');
+    node.inProc('4711', { exe: '/usr/local/bin/tmkms', cmdline: `tmkms\0start\0-c\0${config}\0` });
+    expect(node.run('fence')).toMatchObject(proven);
+    writeFileSync(config, 'chain_ids = ["hub-9"]\n');
+    expect(node.run('fence')).toMatchObject(
+      refused('process 4711 (tmkms) signs for hub-9 too: kill 4711'),
+    );
+    rmSync(config);
+    expect(node.run('fence')).toMatchObject(
+      refused('process 4711 (tmkms) is a signer whose chain cannot be told: kill 4711'),
+    );
+  });
+});

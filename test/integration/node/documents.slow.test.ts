@@ -1,0 +1,66 @@
+import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, beforeEach, expect, test } from 'vitest';
+import { fenceOutput } from '../../../core/safety/proofs.ts';
+import { scriptOf } from '../../../local/aws/ssm.ts';
+import { factsOf } from '../../../local/node/facts.ts';
+import { NodeSandbox } from '../../../local/node/sandbox.ts';
+import { systemClock } from '../../../adapters/os/clock.ts';
+import { documentOf, environmentOf, ranOf, type Ran } from '../documents/document.ts';
+
+/**
+ * The SSM documents on a node of a drill, whose systemctl is as strict as the oldest that Baton
+ * takes.
+ */
+
+let root = '';
+let node: NodeSandbox;
+const guard = 'baton-guard@hub-1.service';
+const run = async (document: string): Promise<Ran> => {
+  const { exitCode, stdout } = await node.run(
+    scriptOf(documentOf(document)),
+    environmentOf('hub-1'),
+    30_000,
+  );
+  return ranOf(exitCode, stdout);
+};
+
+beforeEach(async () => {
+  root = mkdtempSync(join(tmpdir(), 'nd-'));
+  node = new NodeSandbox({ root, clock: systemClock, endpoints: {}, env: {} });
+  await node.prepare();
+  // Neither heeds SIGTERM in time.
+  const argv = ['sh', '-c', 'trap "" TERM; while :; do sleep 1; done'];
+  node.unit('x.service', { argv, restart: 'always', stopMs: 300 });
+  node.unit(guard, { argv, restart: 'always', stopMs: 300 });
+  node.write(
+    'etc/baton/hub-1.env',
+    factsOf({ validator: 'hub-1', unit: 'x.service', standbyRuns: false }),
+  );
+  mkdirSync(join(root, 'run/baton/hub-1'), { recursive: true });
+  writeFileSync(join(root, 'run/baton/hub-1/key'), 'secret');
+  await node.powerOn();
+  for (const unit of [guard, 'x.service']) await node.systemctl('start', unit);
+});
+afterEach(async () => {
+  await node.close();
+  rmSync(root, { recursive: true, force: true });
+});
+
+test('a fence proves its stop, twice, and the node rejoins', async () => {
+  expect(await run('inspect')).toMatchObject({
+    code: 0,
+    last: { unitActive: 'active', obstacle: null },
+  });
+  for (const _ of [1, 2]) {
+    const { code, last } = await run('fence');
+    expect([code, last['reason']]).toEqual([0, undefined]);
+    expect(fenceOutput.safeParse(last).success).toBe(true);
+  }
+  expect(readdirSync(join(root, 'run/baton/hub-1'))).toEqual([]);
+  expect(await run('rejoin')).toMatchObject({ code: 0, last: { guardActive: 'active' } });
+});
+test('an option of a later systemctl is refused', async () => {
+  expect((await node.run('systemctl kill --kill-whom=all x.service', {}, 5_000)).exitCode).toBe(1);
+});

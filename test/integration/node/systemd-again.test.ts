@@ -1,0 +1,102 @@
+import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, beforeEach, expect, test } from 'vitest';
+import type { Activation } from '../../../chains/driver.ts';
+import { node } from '../../../chains/systemd/config.ts';
+import { SystemdDriver } from '../../../chains/systemd/driver.ts';
+import { StateFile } from '../../../chains/watermark-file.ts';
+import { durationMs } from '../../../core/safety/time.ts';
+import { timing } from '../../../core/safety/timing.ts';
+import { NodeUnits } from '../../system/chains/fakes/units.ts';
+import { systemClock } from '../../../adapters/os/clock.ts';
+
+/**
+ * Any daemon that signed in this term before its guard ended: it rests, and begins above all that
+ * it can have signed.
+ */
+
+let root = '';
+beforeEach(() => {
+  root = mkdtempSync(join(tmpdir(), 'sd-'));
+});
+afterEach(() => {
+  rmSync(root, { recursive: true, force: true });
+});
+
+const never = new AbortController().signal;
+const floor = { kind: 'slot', slot: 7 } as const;
+const keyDir = (): string => join(root, 'run');
+
+const lifeOf = (
+  restMs: number,
+  watermark: string | null = null,
+): { driver: SystemdDriver; units: NodeUnits } => {
+  const machine = {
+    up: false,
+    start: async () => {
+      machine.up = true;
+    },
+    stop: async () => {
+      machine.up = false;
+    },
+  };
+  const units = new NodeUnits('v.service', machine);
+  const chain = node.parse({
+    kind: 'systemd',
+    healthCommand: ['echo', '{"synced":true,"height":90}'],
+    readinessCommand: ['true'],
+    watermarkCommand: watermark === null ? null : ['echo', watermark],
+    stateCheckCommand: null,
+    restMs,
+  });
+  const driver = new SystemdDriver({
+    config: {
+      chain,
+      unit: 'v.service',
+      paths: { keyDir: keyDir(), stateDir: join(root, 'state') },
+      timing: timing.parse({}),
+    },
+    state: new StateFile(join(root, 'state', 'watermark.json')),
+    clock: systemClock,
+    systemctl: units as never,
+  });
+  return { driver, units };
+};
+const opened = (again: boolean): Activation => ({ key: Buffer.from('k'), floor, again });
+const given = (): unknown => JSON.parse(readFileSync(join(keyDir(), 'watermark.json'), 'utf8'));
+
+test('rests for the time that its configuration names, and not in a term that begins', async () => {
+  const { driver, units } = lifeOf(600);
+  const starting = driver.activate(opened(true), never);
+  await systemClock.sleep(durationMs(300));
+  expect([units.starts, existsSync(join(keyDir(), 'key'))]).toEqual([0, false]);
+  await starting;
+  expect(units.starts).toBe(1);
+  rmSync(keyDir(), { recursive: true });
+  const fresh = lifeOf(3_600_000);
+  await fresh.driver.activate(opened(false), never);
+  expect(fresh.units.starts).toBe(1);
+});
+
+test.each([
+  [null, 90],
+  ['95', 95],
+  ['41', 90],
+])(
+  'is given a floor at all that it can have signed: it says %s, its node is at 90',
+  async (own, slot) => {
+    await lifeOf(0, own).driver.activate(opened(true), never);
+    expect(given()).toEqual({ kind: 'slot', slot });
+  },
+);
+
+test('closed while it rests starts nothing', async () => {
+  const { driver, units } = lifeOf(3_600_000);
+  const starting = driver.activate(opened(true), never);
+  starting.catch(() => undefined);
+  await systemClock.sleep(durationMs(100));
+  driver.closeGate();
+  await expect(starting).rejects.toThrow('closed before it was started');
+  expect(units.starts).toBe(0);
+});

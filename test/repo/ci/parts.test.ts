@@ -1,0 +1,125 @@
+import { spawnSync } from 'node:child_process';
+import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, expect, onTestFinished, test } from 'vitest';
+import { installStages } from '../../../.ci/install.ts';
+import { defaultParts, fullParts } from '../../../.ci/parts.ts';
+import { root } from '../../../adapters/os/installation.ts';
+import { controls, scopes } from '../../safety/model/scopes.ts';
+
+const allParts = [...defaultParts, ...fullParts];
+const findPart = (name: string) => allParts.find((part) => part.name === name);
+
+const node = (file: string, args: string[], options = {}) =>
+  spawnSync(process.execPath, [join(root, file), ...args], { encoding: 'utf8', ...options });
+
+/** Runs CI with an npm that records its arguments, and fails for those that match `failing`. */
+const ci = (args: string[], failing = 'nothing') => {
+  const cwd = mkdtempSync(join(tmpdir(), 'ci-'));
+  onTestFinished(() => rmSync(cwd, { recursive: true, force: true }));
+  writeFileSync(join(cwd, 'calls'), '');
+  writeFileSync(
+    join(cwd, 'npm'),
+    `#!/bin/sh\necho "$*" >>calls\ncase "$*" in *"${failing}") exit 1 ;; esac\n`,
+  );
+  chmodSync(join(cwd, 'npm'), 0o755);
+  const env = { ...process.env, PATH: `${cwd}:${process.env['PATH']}` };
+  const { status, stdout, stderr } = node('.ci/main.ts', args, { cwd, env });
+  const calls = readFileSync(join(cwd, 'calls'), 'utf8').split('\n').slice(0, -1);
+  return { status, stdout, stderr, calls };
+};
+
+describe('.ci/run', () => {
+  test('starts with the quick tests and the searches', () => {
+    expect(defaultParts.map(({ name }) => name).join(' ')).toBe(
+      'test explore sim fuzz slow lint types deploy rig drill',
+    );
+  });
+
+  test('runs every scope and control, also after one has failed, and then fails', () => {
+    const { status, stdout, calls } = ci(['explore'], '--scope relinquish');
+    const expected = [
+      ...scopes.map(({ name }) => `--scope ${name}`),
+      ...controls.map(({ name }) => `--control ${name}`),
+    ];
+    expect(calls.sort()).toEqual(expected.map((args) => `run --silent explore -- ${args}`).sort());
+    expect(stdout.endsWith(`\n${expected.length - 1} passed, 1 failed\n`)).toBe(true);
+    expect(status).toBe(1);
+  });
+
+  test('runs only the named parts', () => {
+    const { status, stdout, calls } = ci(['types', 'fuzz']);
+    expect(calls.map((call) => call.split(' ')[2]).sort()).toEqual(['fuzz', 'types']);
+    expect([status, stdout.endsWith('\n2 passed, 0 failed\n')]).toEqual([0, true]);
+  });
+
+  test.each([
+    ['explorer', 'Unknown part "explorer". The parts are: test, explore,'],
+    ['--quick', 'Unknown option "--quick".'],
+    ['', 'Unknown part "".'],
+  ])('refuses "%s" before it runs anything', (arg, message) => {
+    const { status, stderr, calls } = ci(['types', arg]);
+    expect([status, calls]).toEqual([2, []]);
+    expect(stderr).toContain(message);
+  });
+
+  test('lists every part, and so does the manual', () => {
+    const { stdout } = ci(['--list']);
+    const manual = readFileSync(join(root, 'docs', 'reliability.md'), 'utf8');
+    for (const { name } of allParts) {
+      expect(stdout).toContain(`  ${name} `);
+      expect(manual).toContain(`\`${name}\``);
+    }
+  });
+
+  test('runs every vitest project', () => {
+    const read = (file: string) => readFileSync(join(root, file), 'utf8');
+    const { scripts } = JSON.parse(read('package.json')) as { scripts: Record<string, string> };
+    const commands = allParts
+      .flatMap(({ jobs }) => jobs.filter(({ vitest }) => vitest))
+      .map(({ command }) => scripts[/\btest[:\w]*/.exec(command)?.[0] ?? ''] ?? command);
+    expect(
+      commands
+        .join(' ')
+        .match(/(?<=--project )\w+/g)
+        ?.sort(),
+    ).toEqual(
+      read('vitest.config.ts')
+        .match(/(?<=name: ')\w+/g)
+        ?.sort(),
+    );
+  });
+
+  test('never repeats a run that found two signatures', () => {
+    const retries = allParts.flatMap(({ jobs }) => jobs.flatMap(({ retry }) => retry ?? []));
+    expect(new Set(retries.map((retry) => retry(3, '')))).toEqual(new Set([null]));
+    const ethereum = findPart('clients')?.jobs[0];
+    expect(ethereum?.retry?.(1, '{"belowFloor":2}')).toBe(null);
+    expect(ethereum?.retry?.(1, '{"belowFloor":0}')).toContain('--slot-seconds 5');
+  });
+
+  test('installs only what a part needs and the machine lacks', () => {
+    const install = (name: string, isInstalled: (check: string) => boolean) =>
+      installStages(findPart(name)?.needs ?? [], isInstalled)
+        .flat()
+        .map(({ command }) => command);
+    expect(install('explore', () => false)).toEqual([]);
+    expect(install('package', () => true)).toEqual([]);
+    expect(install('slow', (check) => check.includes('java'))).toEqual([
+      expect.stringContaining('--no-install-recommends shellcheck >'),
+      expect.stringContaining('cometbftBinary'),
+    ]);
+  });
+});
+
+describe('the explorer does not pass without searching', () => {
+  test.each([
+    ['--scope', 'stopped'],
+    ['--control', 'stop'],
+    ['--most', 'many'],
+  ])('%s %s is refused', (...args) => {
+    const { status, stderr } = node('test/safety/model/explore.ts', args, { timeout: 30_000 });
+    expect([status, stderr.split(':')[0]]).toEqual([2, `${args[0]} is "${args[1]}"`]);
+  });
+});

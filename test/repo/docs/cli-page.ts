@@ -1,0 +1,104 @@
+import type { Command, Option } from 'commander';
+import { exitCodeOf } from '../../../cli/exit-codes.ts';
+import { examples } from '../../../cli/program/examples.ts';
+import type { ErrorCode } from '../../../core/errors.ts';
+
+/**
+ * docs/cli.md: every command with its options, as the program itself knows them. `npm run schema`
+ * writes it.
+ */
+
+const sentenceOf = (text: string): string => `${text.charAt(0).toUpperCase()}${text.slice(1)}.`;
+
+/** Only `--help` shows the lines of a description after the first. */
+const itemOf = ({ flags, description, mandatory, defaultValue, argChoices }: Option): string => {
+  const parts = [`- \`${flags}\`: ${description.split('\n')[0] ?? ''}.`];
+  if (argChoices) parts.push(`Values: ${argChoices.map((one) => `\`${one}\``).join(', ')}.`);
+  if (typeof defaultValue === 'string') parts.push(`Default: \`${defaultValue}\`.`);
+  if (mandatory) parts.push('Required.');
+  return parts.join(' ');
+};
+
+const isYes = ({ long }: Option): boolean => long === '--yes';
+
+const optionsOf = (command: Command): string[] => {
+  const items = command.options.filter((one) => !one.hidden && !isYes(one)).map(itemOf);
+  return items.length === 0 ? [] : ['', ...items];
+};
+
+const examplesOf = (command: Command): string[] => {
+  const lines = examples[command.name()] ?? [];
+  return lines.length === 0 ? [] : ['', '```sh', ...lines, '```'];
+};
+
+const sectionOf = (command: Command): string => {
+  const usage = command.usage().replace('[options]', '').trim();
+  const heading = `baton ${command.name()} ${usage}`.trim();
+  const yes = command.options.some(isYes) ? ' Accepts `--yes`.' : '';
+  return [
+    `### \`${heading}\``,
+    '',
+    `${sentenceOf(command.description())}${yes}`,
+    ...optionsOf(command),
+    ...examplesOf(command),
+  ].join('\n');
+};
+
+/** What stands after the commands in `baton --help`. */
+const exitCodesIn = (help: string): string[] =>
+  [...help.matchAll(/^ {2}(\d+) {2}(.+)$/gm)].map(([, code, about]) => `| ${code} | ${about} |`);
+
+export interface Failure {
+  readonly code: ErrorCode;
+  readonly about: string;
+}
+
+const byExitCode = (failures: readonly Failure[]): string[] =>
+  [...new Set(failures.map(({ code }) => exitCodeOf(code)))]
+    .sort((a, b) => a - b)
+    .flatMap((exitCode) => [
+      `### Exit code ${exitCode}`,
+      '',
+      ...failures
+        .filter(({ code }) => exitCodeOf(code) === exitCode)
+        .map(({ code, about }) => `- \`${code}\`: ${about}`),
+      '',
+    ]);
+
+/** @param help what `baton --help` prints. */
+export const cliPage = (program: Command, help: string, failures: readonly Failure[]): string =>
+  [
+    '# The command line',
+    '',
+    'Run `baton COMMAND`, or `npm run baton -- COMMAND` in a checkout.',
+    '[cli.schema.json](cli.schema.json) describes what `--json` prints.',
+    'For completion, add `eval "$(baton completion bash)"` to `~/.bashrc`.',
+    '',
+    'Where a command accepts `--yes`, that option skips the confirmation. Every command accepts these options:',
+    ...optionsOf(program),
+    '',
+    'Baton reads the outputs of its stack from CloudFormation.',
+    '`--stack` takes precedence, then the variables below, then `BATON_STACK`, then the stack `baton`.',
+    'The variables work without CloudFormation, so keep them at hand for an outage.',
+    '',
+    '| Variable | Needed for | Stack output |',
+    '|---|---|---|',
+    '| `BATON_TABLE`, `BATON_KMS_KEY`, `BATON_STATE_MACHINE` | every command that calls AWS | `NextCommand` |',
+    '| `BATON_TOPIC` | `doctor` | `NextCommand` |',
+    '| `BATON_APPROVALS_URL` | requests and answers, which you sign with your own AWS credentials | `ApprovalsUrl` |',
+    '',
+    '## Commands',
+    '',
+    ...program.commands.flatMap((command) => [sectionOf(command), '']),
+    '## Exit codes',
+    '',
+    '| Code | Meaning |',
+    '|---|---|',
+    ...exitCodesIn(help),
+    '',
+    '## Failures',
+    '',
+    'Each failure has a stable code, a message and a next step. With `--json` they are in `error`. New versions add codes but never rename them.',
+    '',
+    ...byExitCode(failures),
+  ].join('\n');

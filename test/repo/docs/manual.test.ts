@@ -1,0 +1,137 @@
+import { execFileSync } from 'node:child_process';
+import { existsSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { describe, expect, test } from 'vitest';
+import * as z from 'zod';
+import { validatorsFile } from '../../../chains/registry.ts';
+import { metricTable } from '../../../functions/middleware/metrics.ts';
+import { guardConfig } from '../../../guard/config.ts';
+import { loadTemplate } from '../../../local/template/index.ts';
+import { treeOf } from '../../../local/template/read.ts';
+import { wholeProgram } from './schema.ts';
+import { documents, read, root } from './typed.ts';
+
+/** The manual is short, plain and complete. commands.test.ts checks what it tells people to type. */
+
+const generated = ['docs/cli.md', 'docs/performance.md'];
+const tracked = execFileSync('git', ['ls-files'], { cwd: root, encoding: 'utf8' })
+  .split('\n')
+  .filter((file) => existsSync(join(root, file)));
+const manual = documents.map(read).join('\n');
+
+const wordsIn = (text: string): number => text.split(/\s+/).filter((one) => /\w/.test(one)).length;
+const withoutBlocks = (text: string): string => text.replaceAll(/^ *```[^]*?^ *```/gm, '');
+const quotedIn = (text: string): string[] =>
+  [...withoutBlocks(text).matchAll(/`([^`\n]+)`/g)].map(([, quoted = '']) => quoted);
+
+/** A command or a link counts as one word. A table cell and a list item end a sentence. */
+const sentencesIn = (text: string): string[] =>
+  withoutBlocks(text)
+    .replaceAll(/`[^`\n]+`|\[[^\]]*\]\([^)]*\)/g, 'X')
+    .replaceAll(/^ {4}.*$/gm, '')
+    .split(/[.?!][)*"]*\s|\||\n\s*\n|\n\s*(?:[*#-]|\d+\.)/);
+
+const anchorsOf = (file: string): string[] =>
+  [...withoutBlocks(read(file)).matchAll(/^#+ (.+)$/gm)].map(([, title = '']) =>
+    title
+      .toLowerCase()
+      .replaceAll(/[^\w -]/g, '')
+      .replaceAll(' ', '-'),
+  );
+
+const { tree } = loadTemplate(join(root, 'template.yaml'));
+const namesIn = (part: string): string[] => Object.keys(treeOf(part, tree[part]));
+
+const fieldsOf = (shape: unknown): string[] => {
+  if (shape === null || typeof shape !== 'object') return [];
+  const own = 'properties' in shape ? Object.keys(shape.properties as object) : [];
+  return [...own, ...Object.values(shape).flatMap(fieldsOf)];
+};
+const fieldsIn = (schema: z.ZodType): string[] =>
+  fieldsOf(z.toJSONSchema(schema, { io: 'input', unrepresentable: 'any' }));
+
+const source = tracked
+  .filter((file) => /\.(ts|yaml|json|sh|service|conf)$/.test(file))
+  .filter((file) => !/^docs\/|^test\/repo\/docs\/|lock\.json$/.test(file))
+  .map(read)
+  .join('\n');
+const ofOthers = ['getUpdates', 'ConcurrentExecutions'];
+const sourceWords = new Set([...(source.match(/\w+/g) ?? []), ...ofOthers]);
+
+describe.each(documents)('%s', (file) => {
+  const text = read(file);
+  test('is short, and so is each sentence', () => {
+    if (!generated.includes(file)) expect(wordsIn(text)).toBeLessThanOrEqual(2_500);
+    expect(sentencesIn(text).filter((one) => wordsIn(one) > 25)).toEqual([]);
+  });
+  test('cites no issue, date or numbered decision', () => {
+    const prose = withoutBlocks(text).replaceAll(
+      /`[^`\n]+`|\]\(https?:[^)]*\)|^Prices of .*/gm,
+      '',
+    );
+    expect(prose.match(/\bissues? #?\d+|\b20\d\d-\d\d-\d\d\b|\b00\d\d\b/gi) ?? []).toEqual([]);
+  });
+  test('links only to headings that exist', () => {
+    const links = [...text.matchAll(/\]\((?!https?:)([^)#]*)#([^)]+)\)/g)];
+    const lost = links.filter(([, page = '', anchor = '']) => {
+      const target = page === '' ? file : join(dirname(file), page);
+      return !anchorsOf(target).includes(anchor);
+    });
+    expect(lost.map(([link]) => link)).toEqual([]);
+  });
+  test('names only files of the project that exist', () => {
+    const paths = quotedIn(text).filter((one) => /^[a-z]+\/[\w./@-]+$/.test(one));
+    const ours = paths.filter((path) =>
+      tracked.some((one) => one.startsWith(`${path.split('/')[0]}/`)),
+    );
+    // The chain that the reader is about to add.
+    const meant = ours.filter((path) => !/tally|NAME/.test(path));
+    expect(meant.filter((path) => !existsSync(join(root, path)))).toEqual([]);
+  });
+  test('names only parameters, metrics, codes and fields that the source knows', () => {
+    const names = quotedIn(text)
+      .filter((one) => /^[\w.]+(=\w+)?$/.test(one))
+      .flatMap((one) => one.split(/[.=]/))
+      .filter((one) => /^[A-Za-z][a-z0-9]+([A-Z][a-z0-9]+)+$/.test(one));
+    expect(names.filter((name) => !sourceWords.has(name))).toEqual([]);
+  });
+});
+
+describe('the manual', () => {
+  const blocks = [...manual.matchAll(/```[^]*?```/g)].map(([block]) => block);
+  const named = new Set([...quotedIn(manual), ...blocks].join(' ').match(/[\w-]+/g));
+  const { commands } = wholeProgram();
+  test.each<[string, string[]]>([
+    ['command', commands.map((one) => one.name())],
+    [
+      'option',
+      commands.flatMap(({ options }) =>
+        options.flatMap(({ long, hidden }) => (hidden ? [] : (long ?? []))),
+      ),
+    ],
+    ['parameter', namesIn('Parameters')],
+    ['output', namesIn('Outputs')],
+    ['metric', Object.keys(metricTable)],
+    ['field of validators.yaml', fieldsIn(validatorsFile)],
+    ['field of the guard’s file', fieldsIn(guardConfig)],
+  ])('names every %s', (_, names) => {
+    expect(names.length).toBeGreaterThan(10);
+    expect([...new Set(names.filter((name) => !named.has(name)))]).toEqual([]);
+  });
+  test('has no page that the README does not lead to', () => {
+    const reached = new Set(['README.md']);
+    for (const file of reached) {
+      for (const [, page = ''] of read(file).matchAll(/\]\((?!https?:)([^)#]+\.md)/g)) {
+        reached.add(join(dirname(file), page));
+      }
+    }
+    expect(documents.filter((file) => !reached.has(file))).toEqual([]);
+  });
+  test('has every page that the source points to', () => {
+    const pages = new Set(source.match(/\bdocs\/[\w/-]+\.md/g));
+    expect([...pages].filter((page) => !existsSync(join(root, page)))).toEqual([]);
+  });
+  test('stays near 40,000 words', () => {
+    expect(wordsIn(manual)).toBeLessThan(44_000);
+  });
+});

@@ -1,0 +1,46 @@
+import { lacksVoteOf, waitingIn } from '../../../../chains/cometbft/round.ts';
+import { consensusState, voterAddresses } from '../../../support/cometbft-round.ts';
+import { mutate, mutateText, type Plain } from '../mutate.ts';
+import { hold, target } from '../target.ts';
+
+/**
+ * What a node may say of the round in progress: a hostile one never names a vote that nobody could
+ * owe.
+ */
+
+const own = 'CC33CC33CC33CC33CC33CC33CC33CC33CC33CC33';
+
+export const cometbftRound = target<{ readonly text: string }>({
+  name: 'cometbft-round',
+  about: 'chains/cometbft/round.ts waitingIn and lacksVoteOf',
+  make: (random, valid) => {
+    const prevotes = random.pick([[], voterAddresses, [...voterAddresses, own]] as const);
+    const shown = {
+      height: random.between(1, 1e9),
+      round: random.below(4),
+      step: random.between(1, 8),
+      prevotes,
+      precommits: voterAddresses,
+    };
+    const value = consensusState(shown) as Plain;
+    const text = JSON.stringify(valid ? value : mutate(random, value)) ?? 'undefined';
+    return { text: valid || random.once(2) ? text : mutateText(random, text) };
+  },
+  // Whoever asks takes every error for a node that does not tell.
+  refuses: (error) => error instanceof Error,
+  run: ({ text }) => {
+    const waiting = waitingIn(JSON.parse(text));
+    if (waiting === null) return 'accepted';
+    const { height, round, step } = waiting.duty;
+    hold(
+      [height, round].every((one) => Number.isSafeInteger(one) && one >= 0),
+      'a height and a round',
+    );
+    hold(step === 2 || step === 3, 'a prevote or a precommit');
+    hold(
+      lacksVoteOf(waiting, own) || text.includes(`:${own.slice(0, 12)} `),
+      'a vote that stands in the answer',
+    );
+    return 'accepted';
+  },
+});

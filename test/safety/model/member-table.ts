@@ -1,0 +1,284 @@
+import {
+  applyClaim,
+  applyRaising,
+  claimOf,
+  planRaising,
+  type Arbiter,
+} from '../../../core/safety/arbiter.ts';
+import {
+  arriveAt,
+  needsAdoption,
+  whyNotSoleArbiter,
+  whyVoid,
+  type MemberPlace,
+  type MemberTableStatus,
+} from '../../../core/safety/member-table.ts';
+import { placeOf, type TableFacts } from '../../../core/safety/table-identity.ts';
+import { heightOf, markUpTo, markWord, watermarkAfter } from '../../../core/safety/watermark.ts';
+import { attempt, reportOf, v } from '../../support/core.ts';
+import type { Model, Step } from './explorer.ts';
+import { idOf, nodeNames } from './fence/world.ts';
+import { replaced } from './intern.ts';
+
+/**
+ * Custody `gate`. The table is copied at any moment, and both arbiters answer from then on. The
+ * operator changes to the copy once. Each guard restarts on either table at any time, and may lose
+ * its disk on the way to the copy. Each node asks for its own block at any height that the chain has
+ * reached. No height is signed by both.
+ *
+ * Assumed: once there is a copy, no member is added to the original, and no new disk starts on it.
+ */
+
+export interface MemberTableScope {
+  readonly heights: number;
+  /** Bounds how often a member is added again. */
+  readonly maxVersion: number;
+  /** The rule that is removed; test/safety/model/scopes.ts describes each. */
+  readonly broken:
+    'copied-member' | 'returns' | 'unadopted' | 'adopted-early' | 'not-raised' | null;
+}
+
+type TableName = 'original' | 'copy';
+
+interface NodeItems {
+  readonly version: number;
+  /** The table in its admission item. */
+  readonly admittedTo: TableName | null;
+  /** The table that its guard has reported. */
+  readonly uses: TableName;
+}
+
+interface Items {
+  readonly arbiter: Arbiter;
+  readonly nodes: readonly NodeItems[];
+  readonly isAdopted: boolean;
+}
+
+interface Guard {
+  readonly table: TableName;
+  readonly place: MemberPlace | null;
+  /** This process has read its membership, and stored `place`. */
+  readonly hasRead: boolean;
+  readonly hasKey: boolean;
+}
+
+interface World {
+  readonly original: Items;
+  readonly copy: Items | null;
+  readonly operatorUses: TableName;
+  readonly guards: readonly Guard[];
+  readonly head: number;
+  /** Who signed each height, from 1. */
+  readonly signedBy: readonly (number | null)[];
+}
+
+const facts: Readonly<Record<TableName, TableFacts>> = {
+  original: { id: 'original', restored: null },
+  copy: { id: 'copy', restored: { from: 'original', atMs: 0 } },
+};
+const duty = { kind: 'consensus' } as const;
+const margin = 1;
+
+const itemsIn = (world: World, table: TableName): Items => world[table] ?? world.original;
+
+const withItems = (world: World, table: TableName, change: Partial<Items>): World => ({
+  ...world,
+  [table]: { ...itemsIn(world, table), ...change },
+});
+
+const withNode = (world: World, table: TableName, index: number, change: Partial<NodeItems>) => {
+  const { nodes } = itemsIn(world, table);
+  const node = { ...(nodes[index] as NodeItems), ...change };
+  return withItems(world, table, { nodes: replaced(nodes, index, node) });
+};
+
+const withGuard = (world: World, index: number, change: Partial<Guard>): World => ({
+  ...world,
+  guards: replaced(world.guards, index, { ...(world.guards[index] as Guard), ...change }),
+});
+
+/** What `MemberTable.read` does. */
+const readMembership = (world: World, index: number, { broken }: MemberTableScope): World => {
+  const guard = world.guards[index] as Guard;
+  const { version, admittedTo } = itemsIn(world, guard.table).nodes[index] as NodeItems;
+  const table = facts[guard.table];
+  const place = arriveAt(table, broken === 'returns' ? null : guard.place, version);
+  const admitted = broken === 'copied-member' ? guard.table : admittedTo;
+  const admission = admitted === null ? undefined : { table: admitted };
+  const hasKey = whyVoid({ table, place, version, admission }) === null;
+  return withGuard(world, index, { place, hasRead: true, hasKey });
+};
+
+const signSteps = (world: World, index: number): Step<World>[] => {
+  const { table } = world.guards[index] as Guard;
+  return world.signedBy.slice(0, world.head + 1).flatMap((signer, offset): Step<World>[] => {
+    const height = offset + 1;
+    const claim = claimOf({
+      validator: v,
+      node: idOf(index),
+      duty: { ...duty, height, round: 0, step: 2 },
+      claimed: { content: String(index).repeat(64), signature: 'QQ==', time: null },
+    });
+    const result = applyClaim(itemsIn(world, table).arbiter, claim);
+    if (result.outcome !== 'won') return [];
+    const signedBy = replaced(world.signedBy, offset, index);
+    return [
+      {
+        say: () => `${nodeNames[index] ?? ''} signs height ${height} through the ${table}.`,
+        to: { ...withItems(world, table, { arbiter: result.item }), signedBy },
+        wrong: signer === null || signer === index ? null : `Height ${height} is signed twice.`,
+      },
+    ];
+  });
+};
+
+const guardSteps = (world: World, index: number, scope: MemberTableScope): Step<World>[] => {
+  const guard = world.guards[index] as Guard;
+  const name = nodeNames[index] ?? '';
+  const restart = (table: TableName, place = guard.place): World =>
+    withGuard(world, index, { table, place, hasRead: false, hasKey: false });
+  const steps: Step<World>[] = [
+    { say: () => `${name} reads its membership.`, to: readMembership(world, index, scope) },
+    { say: () => `${name} restarts on the original.`, to: restart('original') },
+  ];
+  if (world.copy) {
+    steps.push(
+      { say: () => `${name} restarts on the copy.`, to: restart('copy') },
+      {
+        say: () => `${name} starts on the copy with a new disk, and reads its membership.`,
+        to: readMembership(restart('copy', null), index, scope),
+      },
+    );
+  }
+  if (guard.hasRead) {
+    steps.push({
+      say: () => `${name} reports that it uses the ${guard.table}.`,
+      to: withNode(world, guard.table, index, { uses: guard.table }),
+    });
+  }
+  return guard.hasKey ? [...steps, ...signSteps(world, index)] : steps;
+};
+
+const readStatus = (world: World): MemberTableStatus => {
+  const table = facts[world.operatorUses];
+  const { nodes, isAdopted } = itemsIn(world, world.operatorUses);
+  const adoption = { table: table.id, validators: [v], without: [], by: 'kim', atMs: 0 };
+  const reports = nodes.map(({ uses }, index) =>
+    reportOf({ node: idOf(index), rest: { table: uses, term: 0 } }),
+  );
+  return {
+    validator: v,
+    nodes: nodes.map((_, index) => ({ id: idOf(index), name: nodeNames[index] ?? '' })),
+    table,
+    adoption: isAdopted ? adoption : undefined,
+    reports: Object.fromEntries(reports.map((report) => [report.node, report])),
+  };
+};
+
+/** What `baton adopt-table` does. */
+const adoptSteps = (world: World, { broken }: MemberTableScope): Step<World>[] => {
+  const status = readStatus(world);
+  const isMissing = status.nodes.some(
+    ({ id }) => placeOf(status.reports[id], status.table) !== 'here',
+  );
+  const floor = watermarkAfter({ duty, evidence: {}, head: world.head, margin });
+  if (!needsAdoption(status) || (isMissing && broken !== 'adopted-early') || !floor) return [];
+  const { arbiter } = itemsIn(world, world.operatorUses);
+  const raising = planRaising(arbiter, { floor, attempt: attempt('adopt') });
+  const result = raising && broken !== 'not-raised' ? applyRaising(arbiter, raising) : null;
+  const raised = result?.outcome === 'done' ? result.item : arbiter;
+  return [
+    {
+      say: () => `The operator adopts the table; its arbiter is at ${heightOf(raised.watermark)}.`,
+      to: withItems(world, world.operatorUses, { arbiter: raised, isAdopted: true }),
+    },
+  ];
+};
+
+/** What `baton gate add` does. */
+const addSteps = (world: World, { broken, maxVersion }: MemberTableScope): Step<World>[] => {
+  const table = world.operatorUses;
+  if (world.copy && table === 'original') return [];
+  if (broken !== 'unadopted' && whyNotSoleArbiter(readStatus(world)) !== null) return [];
+  return itemsIn(world, table).nodes.flatMap(({ version }, index): Step<World>[] => {
+    if (version >= maxVersion) return [];
+    const admittedTo = facts[table].restored ? table : null;
+    return [
+      {
+        say: () => `The operator adds ${nodeNames[index] ?? ''} to the ${table}.`,
+        to: withNode(world, table, index, { version: version + 1, admittedTo }),
+      },
+    ];
+  });
+};
+
+const worldSteps = (world: World, { heights }: MemberTableScope): Step<World>[] => {
+  const steps: Step<World>[] = [];
+  if (world.head + 1 < heights) {
+    steps.push({ say: () => 'The chain makes a block.', to: { ...world, head: world.head + 1 } });
+  }
+  if (!world.copy) {
+    steps.push({ say: () => 'The table is copied.', to: { ...world, copy: world.original } });
+  } else if (world.operatorUses === 'original') {
+    steps.push({
+      say: () => 'The operator uses the copy.',
+      to: { ...world, operatorUses: 'copy' },
+    });
+  }
+  return steps;
+};
+
+const encodeItems = (items: Items | null): string =>
+  items === null
+    ? ''
+    : [
+        markWord(items.arbiter.watermark),
+        items.isAdopted,
+        ...items.nodes.map(({ version, admittedTo, uses }) => [version, admittedTo, uses].join()),
+      ].join('/');
+
+export const memberTableModel = (name: string, scope: MemberTableScope): Model<World> => ({
+  name,
+  initial: {
+    original: {
+      arbiter: {
+        validator: v,
+        phase: 'open',
+        watermark: markUpTo(0, duty),
+        claimed: null,
+        version: 1,
+        attempt: attempt('enrol'),
+      },
+      nodes: [0, 1].map(() => ({ version: 1, admittedTo: null, uses: 'original' })),
+      isAdopted: false,
+    },
+    copy: null,
+    operatorUses: 'original',
+    guards: [0, 1].map(() => ({
+      table: 'original',
+      place: { table: 'original', voidVersion: 0 },
+      hasRead: true,
+      hasKey: true,
+    })),
+    head: 0,
+    signedBy: Array.from({ length: scope.heights }, () => null),
+  },
+  steps: (world) => [
+    ...worldSteps(world, scope),
+    ...world.guards.flatMap((_, index) => guardSteps(world, index, scope)),
+    ...adoptSteps(world, scope),
+    ...addSteps(world, scope),
+  ],
+  wrong: () => null,
+  encode: ({ original, copy, operatorUses, guards, head, signedBy }) =>
+    [
+      encodeItems(original),
+      encodeItems(copy),
+      operatorUses,
+      ...guards.map(({ table, place, hasRead, hasKey }) =>
+        [table, place?.table, place?.voidVersion, hasRead, hasKey].join(),
+      ),
+      head,
+      signedBy.join(),
+    ].join(';'),
+});

@@ -1,0 +1,414 @@
+import { configOf, nodeOf } from '../../../chains/cometbft/config.ts';
+import type { Driver } from '../../../chains/driver.ts';
+import { nodeOf as parseDaemonNode } from '../../../chains/systemd/config.ts';
+import { SystemdDriver } from '../../../chains/systemd/driver.ts';
+import type { ValidatorUnit } from '../../../guard/validator-unit.ts';
+import { launchOf, watchClient } from '../../../guard/client-watch.ts';
+import { privateKeyOf, rawPublicKeyOf } from '../../../adapters/os/ed25519.ts';
+import { dirname } from 'node:path';
+import { Keys } from '../../../adapters/aws/keys.ts';
+import { LeaseStore } from '../../../adapters/aws/lease.ts';
+import { Records } from '../../../adapters/aws/records.ts';
+import { TableCheck } from '../../../adapters/aws/table.ts';
+import { BatonError } from '../../../core/errors.ts';
+import { durationMs, type Clock } from '../../../core/safety/time.ts';
+import { guardConfig, type GuardConfig } from '../../../guard/config.ts';
+import { CometbftDriver } from '../../../chains/cometbft/driver.ts';
+import type { ConnectionOptions } from '../../../chains/cometbft/privval/connection.ts';
+import type { CometbftMemberOptions } from '../../../chains/cometbft/member-driver.ts';
+import type { Member } from '../../../core/guard/member.ts';
+import { Guard } from '../../../guard/guard.ts';
+import { homeOf } from '../../../guard/table-file.ts';
+import { WriterFile } from '../../../guard/writer-file.ts';
+import { refusalCodes } from '../../../chains/cometbft/privval/write.ts';
+import { voteTypes, type Proposal, type Vote } from '../../../chains/cometbft/privval/read.ts';
+import { Signer } from '../../../chains/cometbft/privval/signer.ts';
+import { Reporter } from '../../../guard/report.ts';
+import { keepTerm, termSeen } from '../../../guard/term-file.ts';
+import { StateFile } from '../../../chains/watermark-file.ts';
+import { clientsFor, type Clients, type Services } from './clients.ts';
+import { createMemberGuard, createMemberTable } from './member-guard.ts';
+import { Proc } from './proc.ts';
+import type { Caller, Wire, whole } from './wire.ts';
+import type { NodeConfig, ValidatorConfig } from '../../../core/config/config.ts';
+import type { Prng } from './prng.ts';
+import type { Scheduler } from './scheduler.ts';
+import type { SimDisk } from './disk.ts';
+
+/**
+ * One run of the real guard, with the real driver, signer, reporter and state file, on a simulated
+ * machine.
+ */
+
+export const markFile = '/var/lib/baton/hub-1/watermark.json';
+/** As guard/term-file.ts and the documents keep it. */
+export const termFile = '/var/lib/baton/hub-1/term';
+export const statementFile = '/var/lib/baton/hub-1/ended';
+export const chainId = 'hub';
+export const tableName = 'baton';
+export const keyId = 'key-1';
+
+const configs = new WeakMap<object, GuardConfig>();
+
+export interface MachineOptions {
+  readonly config: ValidatorConfig;
+  readonly node: NodeConfig;
+  /** The stack's custody key. */
+  readonly keyId: string;
+  /** A real folder of its own, for code that uses real files. */
+  readonly folder?: string;
+  readonly rate: number;
+  readonly aheadMs: number;
+  readonly scheduler: Scheduler;
+  readonly random: Prng;
+  readonly wire: Wire;
+  readonly services: () => Services;
+  readonly head: () => number;
+  readonly say: (sentence: string) => void;
+  /** What its node tells of the round in progress. */
+  readonly round: () => unknown;
+  readonly commit: (height: number) => unknown;
+  readonly onSigned: (duty: Vote | Proposal, signature: string, publicKey: string) => void;
+  readonly onDurable: (text: string) => void;
+}
+
+/** A validator that holds the key itself. Without one, the guard is a CometBFT signer. */
+export interface Daemon {
+  /** Its part of the guard's file. */
+  readonly guardFile: Readonly<Record<string, unknown>>;
+  /** The key in the memory of its process. */
+  readonly publicKey: string | null;
+  /** The guard's view of the unit, which each guard process builds for itself. */
+  openUnit(config: GuardConfig, clock: Clock): ValidatorUnit;
+  /** Programs that `guard` starts run on this daemon's machine, as children of `proc`. */
+  hostGuard<T>(proc: Proc, guard: () => T): T;
+  ask(duty: Vote | Proposal): void;
+  /** What the fence document does to it. False when the stop cannot be verified. */
+  fence(): boolean;
+  onBoot(): void;
+  onPowerLoss(): void;
+  onGuardExit(): void;
+}
+
+/** What a guard sees of its machine. */
+interface GuardHost {
+  readonly options: MachineOptions;
+  readonly disk: SimDisk;
+  readonly daemon: Daemon | null;
+  readonly name: string;
+  readonly place: string;
+  readonly line: typeof whole;
+  readonly nodeUp: boolean;
+  readonly synced: boolean;
+  killNode(downMs: number): void;
+}
+
+const guardConfigOf = (machine: GuardHost): GuardConfig => {
+  const { config, node, keyId } = machine.options;
+  const known = configs.get(node);
+  if (known) return known;
+  const made = guardConfig.parse({
+    validator: config.id,
+    node: node.id,
+    table: tableName,
+    keyId,
+    unit: 'gaiad.service',
+    paths: { keyDir: '/run/baton/hub-1', stateDir: '/var/lib/baton/hub-1' },
+    build: 'sim',
+    custody: config.custody,
+    timing: config.timing,
+    onControlPlaneLoss: config.policy.onControlPlaneLoss,
+    ...(machine.daemon?.guardFile ?? {
+      chain: {
+        kind: 'cometbft',
+        chainId,
+        publicKey: configOf(config.chain).publicKey,
+        socket: 'unix:///s',
+        rpc: 'http://127.0.0.1:26657',
+      },
+    }),
+  });
+  configs.set(node, made);
+  return made;
+};
+
+export const derivePublicKey = (seed: Buffer): string =>
+  rawPublicKeyOf(privateKeyOf(seed)).toString('base64');
+
+const noBlock = { hash: new Uint8Array(), parts: { total: 0, hash: new Uint8Array() } };
+/**
+ * A duty below every floor: asked for only to see whether the gate is open. It can never be signed.
+ */
+const probeDuty: Vote = {
+  kind: 'vote',
+  type: voteTypes.prevote,
+  height: 1n,
+  round: 0,
+  blockId: noBlock,
+  timestamp: { seconds: 0n, nanos: 0 },
+  address: new Uint8Array(20),
+  index: 0,
+  extension: new Uint8Array(),
+};
+
+const deadlineTickMs = durationMs(1_000);
+const restartMs = 500;
+
+export class GuardRun {
+  readonly proc: Proc;
+  maySign: () => boolean = () => false;
+  /** It stays closed until it is started anew. */
+  displaced = false;
+  /** The guard before it, which has not provably ended. */
+  unproven: string | null = null;
+  /** Of the key that it opened last. */
+  publicKey = '';
+  readonly #machine: GuardHost;
+  readonly #stopper = new AbortController();
+  #signer: ConnectionOptions['signer'] | null = null;
+  #beforeDuty: ConnectionOptions['beforeDuty'];
+  /** A node asks for one duty after the other. */
+  #answered = Promise.resolve();
+
+  constructor(machine: GuardHost) {
+    this.#machine = machine;
+    const { scheduler, rate, aheadMs } = machine.options;
+    this.proc = new Proc(scheduler, `guard ${machine.name}`, { rate, aheadMs });
+  }
+
+  /**
+   * The gate itself is asked, with a duty that it can only refuse. False for an active-active
+   * member: the arbiter decides for it.
+   */
+  canSign(): boolean {
+    if (!this.maySign() || !(this.#signer instanceof Signer)) return false;
+    const asked = this.#signer.sign(probeDuty, chainId);
+    if (asked.ok) throw new Error('a duty below the floor was signed');
+    return asked.code === refusalCodes.watermark;
+  }
+
+  ask(duty: Vote | Proposal, onSigned: (signature: string) => void): void {
+    const answer = async (): Promise<void> => {
+      await this.#beforeDuty?.(Number(duty.height));
+      if (this.proc.dead) return;
+      const outcome = await this.#signer?.sign(duty, chainId);
+      if (outcome?.ok === true && !this.proc.dead) {
+        onSigned(Buffer.from(outcome.signed.signature).toString('hex'));
+      }
+    };
+    this.proc.deliver(() => {
+      this.#answered = this.#answered.then(answer);
+    });
+  }
+
+  stop(): void {
+    this.#stopper.abort();
+  }
+
+  start(onEnd: () => void): void {
+    const { scheduler } = this.#machine.options;
+    const end = (): void => {
+      scheduler.after(0, `${this.proc.name} ended`, () => {
+        if (!this.proc.dead) onEnd();
+        this.proc.kill();
+      });
+    };
+    const run = (): Promise<void> => this.#build().run(this.#stopper.signal);
+    (this.#machine.daemon?.hostGuard(this.proc, run) ?? run()).then(end, end);
+  }
+
+  #clients(config: GuardConfig): Clients {
+    const { options } = this.#machine;
+    const caller: Caller = {
+      proc: this.proc,
+      actor: `guard ${this.#machine.name}`,
+      arn: options.node.principal,
+      timeoutMs: config.timing.readTimeoutMs,
+      line: () => this.#machine.line,
+    };
+    return clientsFor(options.wire, options.services(), caller);
+  }
+
+  #build(): Pick<Guard, 'run'> {
+    const config = guardConfigOf(this.#machine);
+    const { clock } = this.proc;
+    const clients = this.#clients(config);
+    const table = { client: clients.dynamo, table: tableName };
+    const [lease, records] = [new LeaseStore(table), new Records(table)];
+    const keys = new Keys({ client: clients.kms, keyId: config.keyId });
+    const unit = this.#machine.daemon?.openUnit(config, clock);
+    if (unit) this.#auditUnit(unit, config, records);
+    const parts = { config, clock, table };
+    const restart = (): void => {
+      this.stop();
+    };
+    const memberTable =
+      config.custody === 'gate'
+        ? createMemberTable(parts, this.#machine.disk.asDisk(), restart)
+        : null;
+    const reporter = new Reporter({
+      confirmStop: unit && (() => unit.confirmStop()),
+      config,
+      clock,
+      writer: this.#machine.options.random.hex(16),
+      memory: new WriterFile({
+        stateDir: dirname(markFile),
+        place: this.#machine.place,
+        disk: this.#machine.disk.asDisk(),
+      }),
+      forget: () => {
+        new StateFile(markFile, this.#machine.disk.asDisk()).remove();
+      },
+      read: (signal) => records.readReport(config.validator, config.node, signal),
+      write: (report, over, signal) => records.writeReport(report, over, signal),
+      mark: (report, rival, signal) => records.markRival(report, rival, signal),
+      diskFreeBytes: () => (this.#machine.disk.full ? 0 : 5_000_000_000),
+      pause: (signal) => clock.sleep(durationMs(500), signal),
+      timeout: () => clock.timeout(config.timing.readTimeoutMs),
+      home: () =>
+        homeOf({
+          stateDir: dirname(markFile),
+          disk: this.#machine.disk.asDisk(),
+          identity: () =>
+            new TableCheck(table).identity(clock.timeout(config.timing.readTimeoutMs)),
+          tell: async (id) => {
+            if (memberTable) {
+              await memberTable.requireRecorded(id, clock.timeout(config.timing.readTimeoutMs));
+            }
+            const where = {
+              table: id,
+              term: termSeen(dirname(markFile), this.#machine.disk.asDisk()),
+            };
+            return records.writeRest(config, where, clock.timeout(config.timing.readTimeoutMs));
+          },
+          say: (sentence) => {
+            this.#machine.options.say(`Guard of ${this.#machine.name}: ${sentence}`);
+          },
+        }),
+      readLease: (signal) => lease.read(config.validator, signal),
+      termSeen: () => termSeen(dirname(markFile), this.#machine.disk.asDisk()),
+      onWentBack: restart,
+    });
+    const openKey = async (
+      { sealed }: Pick<Member, 'sealed'>,
+      signal: AbortSignal,
+    ): Promise<Buffer> => {
+      if (sealed?.node !== config.node) {
+        throw new BatonError('KeyMissing', 'no key is sealed for this node', {
+          fix: 'baton failover',
+        });
+      }
+      const key = await keys.open({ sealed, validator: config.validator }, signal);
+      this.publicKey = derivePublicKey(key);
+      return key;
+    };
+    const say = (sentence: string): void => {
+      if (sentence.startsWith('NodeCloned: another guard has this node identity')) {
+        this.displaced = true;
+      }
+      this.unproven =
+        /^NodeUnproven: .* the end of ([0-9a-f]{32}) here/.exec(sentence)?.[1] ?? this.unproven;
+      this.#machine.options.say(`Guard of ${this.#machine.name}: ${sentence}`);
+    };
+    if (memberTable) {
+      const { folder } = this.#machine.options;
+      if (folder === undefined) throw new TypeError('a member needs a real folder');
+      const node = this.#connectNode();
+      return createMemberGuard(parts, { reporter, say, openKey, memberTable, folder, node });
+    }
+    return new Guard({
+      config,
+      clock,
+      reporter,
+      ring: (report) => records.journal.ring(report, clock.timeout(config.timing.readTimeoutMs)),
+      deadlineTickMs,
+      say,
+      keepTerm: (term) => {
+        keepTerm(dirname(markFile), term, this.#machine.disk.asDisk());
+      },
+      driver: (maySign) => this.#driver(config, maySign, unit),
+      unit,
+      readLease: (signal) => lease.read(config.validator, signal),
+      peekLease: (signal) => lease.peek(config.validator, signal),
+      openKey: ({ sealed, term }, signal) =>
+        openKey({ sealed: sealed?.term === term ? sealed : null }, signal),
+    });
+  }
+
+  #auditUnit(unit: ValidatorUnit, config: GuardConfig, records: Records): void {
+    const { clock } = this.proc;
+    void watchClient(
+      {
+        chain: config.chain,
+        clock,
+        check: undefined,
+        launch: () => launchOf(unit, config.unit),
+        audit: () => unit.audit(),
+        write: (seen) =>
+          records.writeClient(config, seen, clock.timeout(config.timing.readTimeoutMs)),
+      },
+      this.#stopper.signal,
+    );
+  }
+
+  #driver(config: GuardConfig, maySign: () => boolean, unit: ValidatorUnit | undefined): Driver {
+    this.maySign = maySign;
+    const node = this.#connectNode();
+    if (unit) {
+      return new SystemdDriver({
+        config: { ...config, chain: parseDaemonNode(config.chain) },
+        state: node.state,
+        clock: this.proc.clock,
+        systemctl: unit,
+        isStopConfirmed: () => unit.isStopConfirmed(),
+      });
+    }
+    return new CometbftDriver({
+      ...node,
+      config: { ...config, chain: nodeOf(config.chain) },
+      clock: this.proc.clock,
+      maySign,
+    });
+  }
+
+  /** The state file, and the socket and RPC of the machine's CometBFT node. */
+  #connectNode(): Required<Pick<CometbftMemberOptions, 'state' | 'dial' | 'ask' | 'restart'>> {
+    const machine = this.#machine;
+    return {
+      state: new StateFile(markFile, machine.disk.asDisk()),
+      dial: ({ signer, beforeDuty, signal }) => {
+        this.#signer = signer;
+        this.#beforeDuty = beforeDuty;
+        const ended = new Promise<void>((resolve) => {
+          signal.addEventListener('abort', () => {
+            resolve();
+          });
+        });
+        return {
+          get connected() {
+            return machine.nodeUp;
+          },
+          run: () => ended,
+        };
+      },
+      restart: async () => {
+        machine.killNode(restartMs);
+        return true;
+      },
+      ask: async (_, path) => {
+        if (!machine.nodeUp) throw new Error('the node is down');
+        if (path === '/consensus_state') return machine.options.round();
+        const asked = /^\/commit\?height=(\d+)$/.exec(path)?.[1];
+        if (asked !== undefined) return machine.options.commit(Number(asked));
+        const height = machine.synced
+          ? machine.options.head()
+          : Math.max(1, machine.options.head() - 10);
+        return {
+          result: {
+            sync_info: { latest_block_height: String(height), catching_up: !machine.synced },
+          },
+        };
+      },
+    };
+  }
+}

@@ -1,0 +1,69 @@
+import { ArbiterStore } from '../../../adapters/aws/arbiter.ts';
+import type { Table } from '../../../adapters/aws/items.ts';
+import { MemberStore } from '../../../adapters/aws/members.ts';
+import { TableCheck } from '../../../adapters/aws/table.ts';
+import { nodeOf } from '../../../chains/cometbft/config.ts';
+import {
+  CometbftMemberDriver,
+  type CometbftMemberOptions,
+} from '../../../chains/cometbft/member-driver.ts';
+import type { Disk } from '../../../chains/watermark-file.ts';
+import type { Clock } from '../../../core/safety/time.ts';
+import type { GuardConfig } from '../../../guard/config.ts';
+import { MemberGuard, type MemberGuardOptions } from '../../../guard/member-guard.ts';
+import { MemberTable } from '../../../guard/member-table.ts';
+
+/** The real guard of an active-active member, assembled as in guard/main.ts. */
+
+interface MemberParts {
+  readonly config: GuardConfig;
+  readonly clock: Clock;
+  readonly table: Table;
+}
+
+export const createMemberTable = (
+  { config, clock, table }: MemberParts,
+  disk: Disk,
+  onReplaced: () => void,
+): MemberTable => {
+  const members = new MemberStore(table);
+  return new MemberTable({
+    stateDir: config.paths.stateDir,
+    timing: config.timing,
+    clock,
+    disk,
+    identity: (signal) => new TableCheck(table).identity(signal),
+    readMember: (signal) => members.read(config.validator, config.node, signal),
+    readAdmission: (signal) => members.readAdmission(config.validator, config.node, signal),
+    onReplaced,
+  });
+};
+
+export const createMemberGuard = (
+  { config, clock, table }: MemberParts,
+  options: Pick<MemberGuardOptions, 'reporter' | 'say' | 'openKey'> & {
+    readonly memberTable: MemberTable;
+    /** A real folder: the driver keeps the arbiter's write count there. */
+    readonly folder: string;
+    readonly node: Pick<CometbftMemberOptions, 'state' | 'dial' | 'ask' | 'restart'>;
+  },
+): MemberGuard => {
+  const { memberTable, folder, node, ...ports } = options;
+  const arbiter = new ArbiterStore(table);
+  const paths = { ...config.paths, stateDir: folder };
+  return new MemberGuard({
+    ...ports,
+    config,
+    clock,
+    readMember: (signal) => memberTable.read(signal),
+    driver: (maySign) =>
+      new CometbftMemberDriver({
+        ...node,
+        config: { ...config, paths, chain: nodeOf(config.chain) },
+        clock,
+        maySign: () => maySign() && memberTable.isCurrent(),
+        claim: (claim, signal) => arbiter.claim(claim, signal),
+        look: ({ validator, lane }, signal) => arbiter.read(validator, signal, lane),
+      }),
+  });
+};

@@ -1,0 +1,178 @@
+import { rmSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { voteTypes, type Proposal, type Vote } from '../../../../chains/cometbft/privval/read.ts';
+import type { Clock } from '../../../../core/safety/time.ts';
+import type { GuardConfig } from '../../../../guard/config.ts';
+import { ValidatorUnit } from '../../../../guard/validator-unit.ts';
+import { runCommand, type Ran } from '../../../../adapters/os/commands.ts';
+import { markFile, type Daemon } from '../guard-run.ts';
+import type { Machine } from '../machine.ts';
+import type { Proc } from '../proc.ts';
+import { Docker } from './docker.ts';
+import { currentMachine, type Exec } from './sandbox.ts';
+import { Signer } from './signer.ts';
+import { failure, printed, Systemd, unitName, type After } from './systemd.ts';
+
+/** A machine's validator of kind `systemd`: the machine's side, with a fake systemd and Docker. */
+
+export interface DaemonOptions {
+  /** A real folder of this machine's own. */
+  readonly folder: string;
+  /** Called when the guard starts a program that has no fake. */
+  readonly onUnknownProgram: (commandLine: string) => void;
+}
+
+// As guard/unit-host.ts sets them.
+const systemctlTimeoutMs = 3_000;
+const runtimeTimeoutMs = 5_000;
+const observationFile = '/var/lib/baton/launch';
+
+export class SystemdDaemon implements Daemon {
+  readonly guardFile: Daemon['guardFile'];
+  /** Null if the unit runs the validator directly. */
+  readonly docker: Docker | null;
+  readonly #machine: Machine;
+  readonly #options: DaemonOptions;
+  readonly #keyDir: string;
+  readonly #signer: Signer;
+  #systemd: Systemd;
+  #kernel: Proc | null = null;
+
+  constructor(machine: Machine, options: DaemonOptions) {
+    const { random } = machine.options;
+    this.#machine = machine;
+    this.#options = options;
+    this.#keyDir = join(options.folder, 'run');
+    const after = this.#after;
+    const shutdownMs = random.pick([random.between(50, 400), random.between(1_000, 9_000), null]);
+    const signer = new Signer({ keyDir: this.#keyDir, after, shutdownMs });
+    this.#signer = signer;
+    this.docker = random.chance(0.8)
+      ? new Docker({ signer, after, random, restarts: random.chance(0.3) })
+      : null;
+    this.#systemd = this.#newSystemd();
+    this.guardFile = {
+      unit: unitName,
+      paths: { keyDir: this.#keyDir, stateDir: dirname(markFile) },
+      chain: {
+        kind: 'systemd',
+        healthCommand: ['health'],
+        readinessCommand: ['ready'],
+        watermarkCommand: random.chance(0.5) ? ['last-slot'] : null,
+        stateCheckCommand: null,
+      },
+    };
+  }
+
+  get publicKey(): string | null {
+    return this.#signer.publicKey;
+  }
+
+  readonly #after: After = (lengthMs, act) => {
+    const kernel = this.#kernel;
+    this.#machine.options.scheduler.after(lengthMs, `${this.#machine.name} machine`, () => {
+      kernel?.deliver(act);
+    });
+  };
+
+  #newSystemd(): Systemd {
+    return new Systemd(this.docker ?? this.#signer, this.#after, () => this.#machine.nodeMasked);
+  }
+
+  openUnit({ unit, launches, timing }: GuardConfig, clock: Clock): ValidatorUnit {
+    const { disk } = this.#machine;
+    return new ValidatorUnit({
+      unit,
+      launches,
+      clock,
+      stopMs: timing.stopMs,
+      timeoutMs: systemctlTimeoutMs,
+      cgroupsEmpty: () => !this.#systemd.isRunning,
+      host: {
+        run: (argv) => runCommand(argv, { timeoutMs: runtimeTimeoutMs }),
+        hasProcess: () => true,
+        readHead: async (file) => (file === this.#signer.commandLine ? '\x7fELF' : null),
+        observation: {
+          read: () => disk.read(observationFile) ?? '',
+          write: (line) => {
+            disk.put(observationFile, line);
+          },
+        },
+      },
+    });
+  }
+
+  hostGuard<T>(proc: Proc, guard: () => T): T {
+    const { scheduler, random } = this.#machine.options;
+    const exec: Exec = (argv, timeoutMs, reply) => {
+      const end = (result: Ran | null): void => {
+        if (timeout.fire === null) return;
+        scheduler.cancel(timeout);
+        proc.deliver(() => {
+          reply(result);
+        });
+      };
+      const timeout = scheduler.after(timeoutMs, proc.name, () => {
+        end(null);
+      });
+      this.#after(random.between(3, 30), () => {
+        if (!this.#run(argv, end)) this.#options.onUnknownProgram(argv.join(' '));
+      });
+    };
+    return currentMachine.run(exec, guard);
+  }
+
+  #run([program, ...args]: readonly string[], reply: (result: Ran) => void): boolean {
+    const { synced, options } = this.#machine;
+    switch (program) {
+      case 'systemctl':
+        return this.#systemd.systemctl(args, reply);
+      case '/usr/bin/docker':
+        return this.docker?.docker(args, reply) === true;
+      case 'health':
+        reply(printed(JSON.stringify({ synced, height: options.head() - (synced ? 0 : 10) })));
+        return true;
+      case 'ready':
+        reply(this.publicKey === null ? failure : printed());
+        return true;
+      case 'last-slot':
+        reply(printed(String(this.#signer.lastSlot)));
+        return true;
+      default:
+        return false;
+    }
+  }
+
+  /** Its duty is one vote for each height. */
+  ask(duty: Vote | Proposal): void {
+    const isDue = duty.kind === 'vote' && duty.type === voteTypes.precommit;
+    if (!isDue || this.docker?.isPaused === true) return;
+    const key = this.#signer.sign(Number(duty.height));
+    if (key !== null) this.#machine.options.onSigned({ ...duty, round: 0 }, '', key);
+  }
+
+  fence(): boolean {
+    this.#systemd.kill();
+    if (this.docker?.isHung === true) return false;
+    this.docker?.disableRestart();
+    this.docker?.stop(0, () => undefined);
+    return true;
+  }
+
+  onBoot(): void {
+    this.#kernel = this.#machine.program('kernel');
+    this.#systemd = this.#newSystemd();
+    this.docker?.onBoot();
+  }
+
+  onPowerLoss(): void {
+    this.#signer.vanish();
+    rmSync(this.#keyDir, { recursive: true, force: true });
+  }
+
+  /** The unit is bound to the guard's, and the key folder is the guard's RuntimeDirectory. */
+  onGuardExit(): void {
+    this.#systemd.stop();
+    rmSync(this.#keyDir, { recursive: true, force: true });
+  }
+}

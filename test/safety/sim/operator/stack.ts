@@ -1,0 +1,236 @@
+import { mkdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { unmarshall } from '@aws-sdk/util-dynamodb';
+import { keyOf } from '../../../../adapters/aws/items.ts';
+import type { NodeConfig, ValidatorConfig } from '../../../../core/config/config.ts';
+import type { ApprovalRecord } from '../../../../core/safety/approval.ts';
+import type { Lease } from '../../../../core/safety/lease.ts';
+import type { Chain } from '../chain.ts';
+import type { Services } from '../clients.ts';
+import { SimEc2 } from '../ec2.ts';
+import type { Faults } from '../faults.ts';
+import { SimKms } from '../kms.ts';
+import { Lambda } from '../lambda.ts';
+import { Machine } from '../machine.ts';
+import { jo, People } from '../people.ts';
+import type { Prng } from '../prng.ts';
+import { Proc } from '../proc.ts';
+import type { Scheduler } from '../scheduler.ts';
+import { SimSsm } from '../ssm.ts';
+import { SimStates } from '../states.ts';
+import { Table, type TableWrite } from '../table.ts';
+import type { Wire } from '../wire.ts';
+import { definition, runTask } from '../workflow.ts';
+import type { Checker } from './checker.ts';
+import { SystemdDaemon } from './daemon.ts';
+import { watchedKey } from './validators.ts';
+
+/** One deployment of Baton: its table, custody key, functions, workflow, approvers and nodes. */
+
+/** What the stacks of a run share. */
+export interface Shared {
+  readonly seed: number;
+  readonly folder: string;
+  readonly scheduler: Scheduler;
+  readonly random: Prng;
+  readonly faults: Faults;
+  readonly wire: Wire;
+  readonly chain: Chain;
+  readonly checker: Checker;
+  /** Of all stacks. */
+  readonly machines: Machine[];
+  readonly log: (message: string) => void;
+}
+
+/** The bound that the policy assumes. */
+const drift = 0.05;
+
+export class Stack {
+  readonly name: string;
+  readonly keyId: string;
+  readonly people: People;
+  readonly lambda: Lambda;
+  readonly states: SimStates;
+  readonly machines = new Map<string, Machine>();
+  readonly table = new Table((write) => {
+    this.#onWrite(write);
+  });
+  readonly #shared: Shared;
+  readonly #services: Services;
+  /** What the guard of each node was installed with. */
+  readonly #installed = new Map<string, { config: ValidatorConfig }>();
+
+  readonly #destroyed = new Set<string>();
+
+  constructor(name: string, shared: Shared) {
+    const { scheduler, random, wire, chain, faults, seed } = shared;
+    const { machines } = this;
+    const serial = Buffer.from(name).toString('hex').padStart(12, '0');
+    const keyId = `arn:aws:kms:us-east-1:123456789012:key/00000000-0000-4000-8000-${serial}`;
+    const say = (message: string): void => {
+      shared.log(`[${name}] ${message}`);
+    };
+    this.name = name;
+    this.keyId = keyId;
+    this.#shared = shared;
+    const kms = new SimKms({ random, custodian: jo });
+    const ssm = new SimSsm({ scheduler, machines });
+    const ec2 = new SimEc2({ scheduler, machines, faults, seed, draws: true });
+    const services: Services = {
+      dynamo: (action, input, caller) => this.table.handle(action, input, caller.actor, null),
+      kms: (action, input, caller) => kms.serve(action, input, caller),
+      ssm: (action, input, _caller, staleMs) => ssm.serve(action, input, staleMs),
+      ec2: (action, input, _caller, staleMs) => ec2.serve(action, input, staleMs),
+      sfn: (action, input, _caller, staleMs) => this.states.serve(action, input, staleMs),
+      sns: () => ({ MessageId: '1' }),
+    };
+    this.#services = services;
+    const parts = { scheduler, random, wire, chain, keyId };
+    const lambda = new Lambda({
+      ...parts,
+      services: () => services,
+      rate: () => 1 + random.between(-drift, drift),
+      onLogged: () => undefined,
+    });
+    this.lambda = lambda;
+    this.states = new SimStates({
+      definition,
+      scheduler,
+      random,
+      clock: new Proc(scheduler, 'states', { rate: 1, aheadMs: 0 }).clock,
+      invoke: (_execution, call) => runTask({ faults, lambda }, call, () => ({ MessageId: '1' })),
+      onEnd: (execution) => {
+        say(`Execution ${execution.name} ends: ${execution.error || execution.status}.`);
+      },
+      say,
+    });
+    this.people = new People({
+      ...parts,
+      services,
+      lambda,
+      faults,
+      machines,
+      say,
+      judge: { onTold: () => undefined },
+      scenario: { attests: true, answerers: ['honest'] },
+      switches: { falseAttestation: false },
+      healing: false,
+    });
+  }
+
+  read(pk: string): Record<string, unknown> | undefined {
+    const item = this.table.items.get(pk);
+    return item && unmarshall(item);
+  }
+
+  lease(id: string): Lease | undefined {
+    return this.read(keyOf.lease(id)) as Lease | undefined;
+  }
+
+  /** Undefined for a retired validator too. */
+  config(id: string): ValidatorConfig | undefined {
+    return this.read(keyOf.config(id))?.['config'] as ValidatorConfig | undefined;
+  }
+
+  /** Makes it true that no node of this validator can ever sign again. */
+  destroyNodes(id: string): void {
+    this.#destroyed.add(id);
+    for (const machine of this.machines.values()) {
+      if (machine.options.config.id !== id) continue;
+      machine.destroyed = true;
+      machine.pullPlug();
+    }
+  }
+
+  /** Leaves the table as a release without key claims would have written it. */
+  dropKeyClaims(): void {
+    for (const pk of this.table.items.keys()) {
+      if (pk.startsWith(keyOf.keyClaim(''))) this.table.items.delete(pk);
+    }
+  }
+
+  #onWrite({ pk, before, after, by }: TableWrite): void {
+    if (!after) return;
+    if (pk.startsWith('approval#') && !before) {
+      this.people.onAsked(unmarshall(after) as ApprovalRecord);
+    }
+    if (pk.startsWith('config#') && after['hash']) {
+      const config = this.config(pk.slice('config#'.length));
+      if (config) this.#installLater(config);
+    }
+    if (pk.startsWith('lease#') && before?.['version']?.N !== after['version']?.N) {
+      const { validator, term, phase, holder } = unmarshall(after) as Lease;
+      const node = this.machines.get(holder)?.name ?? holder;
+      this.#shared.log(
+        `[${this.name}] Lease of ${validator}: term ${term} ${phase}, holder ${node} (${by}).`,
+      );
+    }
+  }
+
+  /** A new node comes up soon. After a key change, its guard may keep the old file for long. */
+  #installLater(config: ValidatorConfig): void {
+    const { scheduler, random } = this.#shared;
+    for (const node of config.nodes) {
+      const isLate = this.#installed.has(node.id) && random.chance(0.6);
+      scheduler.after(random.between(0, isLate ? 90_000 : 3_000), 'install', () => {
+        this.#install(this.config(config.id) ?? config, node);
+      });
+    }
+  }
+
+  #install(config: ValidatorConfig, node: NodeConfig): void {
+    const installed = this.#installed.get(node.id);
+    if (!installed) {
+      const files = { config };
+      this.#installed.set(node.id, files);
+      this.#addMachine(files, node);
+    } else if (watchedKey(installed.config) !== watchedKey(config)) {
+      this.#shared.log(`The guard of ${node.name} is installed for the new key.`);
+      installed.config = config;
+      this.machines.get(node.id)?.killGuard();
+    }
+  }
+
+  #addMachine(files: { readonly config: ValidatorConfig }, node: NodeConfig): void {
+    const { scheduler, random, wire, chain, checker, log } = this.#shared;
+    const folder = join(this.#shared.folder, node.name);
+    mkdirSync(folder);
+    const machine: Machine = new Machine({
+      get config() {
+        return files.config;
+      },
+      get node() {
+        return files.config.nodes.find(({ id }) => id === node.id) ?? node;
+      },
+      keyId: this.keyId,
+      folder,
+      rate: 1 + random.between(-drift, drift),
+      aheadMs: random.between(-2_000, 2_000),
+      scheduler,
+      random,
+      wire,
+      services: () => this.#services,
+      head: () => chain.head,
+      say: log,
+      round: () => chain.round(),
+      commit: (height) => chain.commit(height),
+      onSigned: (duty, _signature, key) => {
+        checker.onSigned(node.name, duty, key);
+        if (machine.nodeUp) chain.onSigned(node.name, duty, key);
+      },
+      onDurable: () => undefined,
+    });
+    if (files.config.chain.kind === 'systemd') {
+      machine.daemon = new SystemdDaemon(machine, {
+        folder,
+        onUnknownProgram: (commandLine) => {
+          checker.violate(`the simulator has no fake for ${commandLine}`);
+        },
+      });
+    }
+    this.machines.set(node.id, machine);
+    this.#shared.machines.push(machine);
+    machine.destroyed = this.#destroyed.has(files.config.id);
+    machine.boot();
+  }
+}

@@ -1,0 +1,286 @@
+import { answer } from '../../../cli/commands/approve.ts';
+import { readmit } from '../../../cli/commands/readmit.ts';
+import { AlertTests } from '../../../adapters/aws/alert-test.ts';
+import { FenceTests } from '../../../adapters/aws/fence-tests.ts';
+import { Approvals } from '../../../adapters/aws/approvals.ts';
+import { Keys } from '../../../adapters/aws/keys.ts';
+import { ArbiterStore } from '../../../adapters/aws/arbiter.ts';
+import { LeaseStore } from '../../../adapters/aws/lease.ts';
+import { MemberStore } from '../../../adapters/aws/members.ts';
+import { Notify } from '../../../adapters/aws/notify.ts';
+import { StartsSeen } from '../../../adapters/aws/hourly-limit.ts';
+import { Records } from '../../../adapters/aws/records.ts';
+import { TableCheck } from '../../../adapters/aws/table.ts';
+import { Workflow } from '../../../adapters/aws/workflow.ts';
+import type { Context } from '../../../cli/context.ts';
+import {
+  answerReply,
+  type AnswerReply,
+  type AnswerRequest,
+} from '../../../core/approvals/answer.ts';
+import { nodeNamesOf } from '../../../core/approvals/count-answer.ts';
+import type { ApprovalRecord } from '../../../core/safety/approval.ts';
+import { BatonError, errorCodes } from '../../../core/errors.ts';
+import { unseenWords } from '../../../core/approvals/statement.ts';
+import { durationMs } from '../../../core/safety/time.ts';
+import { clientsFor, type Services } from './clients.ts';
+import { validator } from './enrolment.ts';
+import { tableName } from './guard-run.ts';
+import { stateMachine, topic, type Lambda } from './lambda.ts';
+import { Proc } from './proc.ts';
+import type { Answerer, Setup } from './setup.ts';
+import { named, whole, type Caller, type Wire } from './wire.ts';
+import { failoverName } from '../../../core/failover/execution-names.ts';
+import type { Cause } from '../../../core/failover/plan.ts';
+import type { Chain } from './chain.ts';
+import type { Faults } from './faults.ts';
+import type { Judge } from './judge.ts';
+import type { Machine } from './machine.ts';
+import type { Prng } from './prng.ts';
+import type { Scheduler } from './scheduler.ts';
+import { requestsOf } from '../../support/requests.ts';
+
+/** People: who asks for a failover, who approves and attests, each with the real commands. */
+
+const arn = (role: string, session: string): string =>
+  `arn:aws:sts::123456789012:assumed-role/${role}/${session}`;
+export const robin = arn('requester', 'robin');
+export const jo = arn('custodian', 'jo');
+
+const who: Readonly<Record<Answerer, string>> = {
+  honest: arn('approver', 'alex'),
+  late: arn('approver', 'lou'),
+  double: arn('approver', 'dana'),
+  stranger: arn('visitor', 'max'),
+  // The requester in another role.
+  self: arn('approver', 'robin'),
+  denier: arn('approver', 'nick'),
+};
+
+const toldIn = (result: unknown): AnswerReply => {
+  const { sentence: _sentence, ...told } = (result as { Payload: Record<string, unknown> }).Payload;
+  return answerReply.parse(told);
+};
+
+/** As the endpoint's client tells it. */
+const failureIn = ({ error, cause }: { error: string; cause: string }): BatonError => {
+  const code = errorCodes.find((one) => one === error) ?? 'LeaseUnreachable';
+  const { errorMessage } = JSON.parse(cause) as { errorMessage: string };
+  return new BatonError(code, errorMessage, { fix: 'Answer again.' });
+};
+
+/** @param clients those of the function TakeRequest. */
+export const requestsBy = (
+  clients: ReturnType<typeof clientsFor>,
+  by: string,
+  clock: Context['clock'],
+): Context['requests'] => {
+  const table = { client: clients.dynamo, table: tableName };
+  return requestsOf(
+    async () => by,
+    () => ({
+      clock,
+      records: new Records(table),
+      alertTests: new AlertTests(table),
+      workflow: new Workflow({ client: clients.sfn, stateMachine }),
+      notify: new Notify({ client: clients.sns, topic }),
+    }),
+  );
+};
+
+/** What people see of the world, and do to it. */
+interface Surroundings {
+  readonly scheduler: Scheduler;
+  readonly random: Prng;
+  readonly wire: Wire;
+  readonly services: Services;
+  readonly chain: Chain;
+  readonly lambda: Lambda;
+  readonly faults: Faults;
+  readonly keyId: string;
+  readonly judge: Pick<Judge, 'onTold'>;
+  readonly machines: ReadonlyMap<string, Machine>;
+  readonly scenario: Pick<Setup, 'attests' | 'answerers'>;
+  readonly switches: { readonly falseAttestation: boolean };
+  readonly healing: boolean;
+  say(sentence: string): void;
+}
+
+export class People {
+  readonly #world: Surroundings;
+
+  constructor(world: Surroundings) {
+    this.#world = world;
+  }
+
+  /** The process of one command. */
+  newProcess(): Proc {
+    const { scheduler, random } = this.#world;
+    return new Proc(scheduler, 'person', { rate: 1, aheadMs: random.between(-2_000, 2_000) });
+  }
+
+  contextOf(by: string, proc: Proc = this.newProcess()): Context {
+    const { wire, services, chain, keyId } = this.#world;
+    const caller: Caller = { proc, actor: 'person', arn: by, timeoutMs: 4_000, line: () => whole };
+    const clients = clientsFor(wire, services, caller);
+    const starter = clientsFor(wire, services, { ...caller, actor: 'TakeRequest' });
+    const table = { client: clients.dynamo, table: tableName };
+    return {
+      table,
+      lease: new LeaseStore(table),
+      look: {} as Context['look'],
+      records: new Records(table),
+      limits: new StartsSeen(table),
+      arbiter: new ArbiterStore(table),
+      members: new MemberStore(table),
+      approvals: new Approvals(table),
+      answers: { give: (request) => this.#give(proc, by, request) },
+      alertTests: new AlertTests(table),
+      fenceTests: new FenceTests(table),
+      fenceTester: {
+        run: () =>
+          Promise.reject(
+            new BatonError('CommandFailed', 'no FenceTest runs here', { fix: 'baton doctor' }),
+          ),
+      },
+      tableCheck: new TableCheck(table),
+      requests: requestsBy(starter, by, proc.clock),
+      secrets: {} as Context['secrets'],
+      chains: chain.asSeenBy(caller),
+      keys: new Keys({ client: clients.kms, keyId }),
+      kmsKeys: {} as Context['kmsKeys'],
+      // Scenarios also start executions under names and causes that no request may have.
+      workflow: new Workflow({ client: starter.sfn, stateMachine }),
+      clock: proc.clock,
+      output: { progress: () => undefined } as unknown as Context['output'],
+      whoAmI: async () => by,
+      confirm: async () => true,
+      ask: async () => null,
+      interrupted: () => new AbortController().signal,
+    };
+  }
+
+  /**
+   * API Gateway, which knows by the signature who calls, and the function behind it. What it
+   * answers reaches the person's own process.
+   */
+  #give(proc: Proc, by: string, request: AnswerRequest): Promise<AnswerReply> {
+    const { lambda, faults } = this.#world;
+    const fault = faults.strike('task Answer', 'task')[0];
+    return new Promise((resolve, reject) => {
+      void lambda.invoke('Answer', { by, request }, fault).then((reply) => {
+        proc.deliver(() => {
+          if (reply.ok) resolve(toldIn(reply.result));
+          else reject(failureIn(reply));
+        });
+      });
+    });
+  }
+
+  /** A record waits: everybody who means to answers, each in their time. */
+  onAsked(record: ApprovalRecord): void {
+    const { random, scenario, healing, scheduler } = this.#world;
+    if (record.purpose === 'attestation') {
+      if (scenario.attests || healing) this.#attest(record);
+      return;
+    }
+    for (const kind of healing ? (['honest'] as const) : scenario.answerers) {
+      const waitMs = kind === 'late' ? random.between(19_000, 24_000) : random.between(200, 2_000);
+      const times = kind === 'double' ? 2 : 1;
+      for (let time = 0; time < times; time += 1) {
+        scheduler.after(waitMs + time * random.between(0, 400), 'person', () => {
+          void this.#answer(record, kind, kind === 'denier' ? 'deny' : 'approve');
+        });
+      }
+    }
+  }
+
+  async #answer(
+    record: ApprovalRecord,
+    kind: Answerer,
+    said: 'approve' | 'deny',
+    statement?: string,
+  ): Promise<void> {
+    const context = this.contextOf(who[kind]);
+    const options: {
+      answer: typeof said;
+      purpose: ApprovalRecord['purpose'];
+      plan: string;
+      statement?: string;
+    } = {
+      answer: said,
+      purpose: record.purpose,
+      plan: record.planHash.slice(0, 12),
+      ...(statement === undefined ? {} : { statement }),
+    };
+    // As a person would: what fails is typed again a few times, and the chain is given time to go
+    // on without the node.
+    for (let tries = 0, looks = 0; tries < 3 && looks < 6; tries += 1) {
+      try {
+        const { lines } = await answer(context, record.validator, options);
+        this.#world.say(`${kind} answers ${said}: ${lines[0] ?? ''}`);
+        for (const line of lines) this.#world.judge.onTold(line);
+        return;
+      } catch (error) {
+        const { name, message } = error as Error;
+        this.#world.judge.onTold(message);
+        this.#world.say(`${kind} answers ${said} and is refused: ${name}.`);
+        if (name === 'HolderSigns') {
+          [tries, looks] = [tries - 1, looks + 1];
+          await context.clock.sleep(durationMs(2_000));
+          continue;
+        }
+        if (name === 'ProbeFailed' && options.statement?.endsWith(unseenWords) === false) {
+          // Told that no vantage sees the chain: the plug is out, and they know it.
+          options.statement = `${options.statement}; ${unseenWords}`;
+          continue;
+        }
+        if (name !== 'LeaseUnreachable' && name !== 'WorkflowFailed') return;
+      }
+    }
+  }
+
+  #attest(record: ApprovalRecord): void {
+    const { random, scheduler, switches } = this.#world;
+    const machine = record.node === undefined ? undefined : this.#world.machines.get(record.node);
+    if (!machine) return;
+    scheduler.after(random.between(500, 3_000), 'person', () => {
+      if (!switches.falseAttestation && machine.power !== 'stopped') machine.pullPlug();
+      scheduler.after(500, 'person', () => {
+        void this.#answer(
+          record,
+          'honest',
+          'approve',
+          `I cut the power of ${nodeNamesOf(record)[0] ?? ''} at the rack.`,
+        );
+      });
+    });
+  }
+
+  /** Ends the quarantine of every machine; what fails is left to the next time. */
+  async readmitAll(by: string): Promise<void> {
+    const context = this.contextOf(by);
+    for (const node of this.#world.machines.keys()) {
+      await readmit(context, validator, node, { reason: 'It is well again.' }).catch(
+        (error: unknown) => {
+          this.#world.say(`${node} stays in quarantine: ${(error as Error).name}.`);
+        },
+      );
+    }
+  }
+
+  /** The runbook's command, under a name that can be replayed. */
+  async failover(kind: 'failover' | 'switchover', by: string, episode: string): Promise<void> {
+    const context = this.contextOf(by);
+    const cause: Cause =
+      by === 'watch'
+        ? { kind: 'verdict', by, reason: 'Failing.' }
+        : { kind: 'operator', by, reason: 'By hand.' };
+    const lease = await context.lease.read(validator);
+    if (!lease) throw named('LeaseMissing');
+    await context.workflow.start({
+      name: failoverName({ validator, term: lease.term, episode }),
+      input: { validator, kind, cause },
+    });
+  }
+}

@@ -1,0 +1,254 @@
+import { describe, expect, test } from 'vitest';
+import { keyOf } from '../../../adapters/aws/items.ts';
+import { TableCheck } from '../../../adapters/aws/table.ts';
+import type { ValidatorConfig } from '../../../core/config/config.ts';
+import { failoverName } from '../../../core/failover/execution-names.ts';
+import { epochMs } from '../../../core/safety/time.ts';
+import { amber, birch, cedar, t } from '../../support/core.ts';
+import { clientsFor, type Serve } from './clients.ts';
+import { validator } from './enrolment.ts';
+import { tableName } from './guard-run.ts';
+import { Proc } from './proc.ts';
+import { scenarioNamed } from './scenarios.ts';
+import { type Scenario, World } from './world.ts';
+import { Table } from './table.ts';
+import { whole } from './wire.ts';
+
+/**
+ * The lease table is restored as another one while some still rest on the one before: the real
+ * functions, guards and signers, on virtual time. Both tables answer, as they do in an account
+ * where nobody has deleted the old one.
+ */
+
+type Id = typeof amber;
+
+const mostTries = 5;
+
+class TwoTables {
+  readonly world: World;
+  readonly restored = new Table(() => undefined);
+  /** Who rests on the restored table: guards by their machine, everybody else together. */
+  readonly moved = new Set<string>();
+  /** As if DynamoDB did not tell one table from the other: what was so before a guard asked. */
+  blind = false;
+
+  constructor(of: Partial<Scenario>) {
+    this.world = new World({
+      seed: 1,
+      scenario: { ...scenarioNamed('switchover'), mode: 'auto', power: false, ...of },
+    });
+    this.world.faults.enabled = false;
+    const serve: Serve = (action, input, { actor, arn }) => {
+      const node = this.world.config.nodes.find(({ principal }) => principal === arn);
+      const table = this.moved.has(node?.id ?? 'stack') ? this.restored : this.world.table;
+      if (action === 'DescribeTable' && this.blind) {
+        return { Table: { TableName: tableName, TableId: 'table-1' } };
+      }
+      return table.handle(action, input, actor, this.world.ownKeysOf(arn));
+    };
+    Object.assign(this.world, { services: { ...this.world.services, dynamo: serve } });
+    for (const machine of this.world.machines.values()) machine.boot();
+    this.world.chain.start();
+  }
+
+  async run(lengthMs: number, until: () => boolean = () => false): Promise<void> {
+    const { scheduler } = this.world;
+    await scheduler.run(scheduler.nowMs + lengthMs, until, () => {
+      this.signers();
+    });
+  }
+
+  /** The most that could sign at one instant, so far. */
+  most = 0;
+  signers(): string[] {
+    const open = [...this.world.machines.values()]
+      .filter((machine) => machine.canSign())
+      .map(({ name }) => name);
+    this.most = Math.max(this.most, open.length);
+    return open;
+  }
+
+  /** Functions and people, and the guards of these nodes, which are started anew. */
+  move(nodes: readonly Id[]): void {
+    this.moved.add('stack');
+    for (const node of nodes) {
+      this.moved.add(node);
+      this.world.machine(node).killGuard();
+    }
+  }
+
+  #starts = 0;
+  /**
+   * As a person types it, and again while a standby has not reported anew.
+   * @returns how it ended.
+   */
+  async failover(to?: Id): Promise<string> {
+    for (let tries = 1; ; tries += 1) {
+      const ended = await this.#failover(to);
+      if (tries === mostTries || !ended.includes('ready')) return ended;
+      await this.run(10_000);
+    }
+  }
+
+  async #failover(to?: Id): Promise<string> {
+    const { world } = this;
+    const context = world.people.contextOf(
+      'arn:aws:sts::123456789012:assumed-role/requester/robin',
+    );
+    const name = failoverName({
+      validator,
+      term: t(1),
+      episode: `restored-${(this.#starts += 1)}`,
+    });
+    const cause = { kind: 'operator', by: 'robin', reason: 'By hand.' };
+    const started = context.workflow.start({
+      name,
+      input: { validator, kind: 'failover', cause, ...(to === undefined ? {} : { to }) },
+    });
+    started.catch(() => undefined);
+    await this.run(120_000, () => world.states.executions.has(name) && !world.states.running);
+    const found = world.states.executions.get(name);
+    if (found?.status === 'SUCCEEDED') return 'SUCCEEDED';
+    const { sentence } = (found?.at?.variables['assessment'] ?? {}) as { sentence?: string };
+    return `${found?.error}: ${sentence}`;
+  }
+
+  async adopt(): Promise<void> {
+    const { scheduler, wire, services } = this.world;
+    const proc = new Proc(scheduler, 'person', { rate: 1, aheadMs: 0 });
+    const { dynamo } = clientsFor(wire, services, {
+      proc,
+      actor: 'custodian',
+      arn: 'custodian',
+      timeoutMs: 4_000,
+      line: () => whole,
+    });
+    const id = (
+      this.restored.handle('DescribeTable', {}, 'test', null) as { Table: { TableId: string } }
+    ).Table.TableId;
+    let done = false;
+    void new TableCheck({ client: dynamo, table: tableName })
+      .adopt(
+        { table: id, validators: [validator], without: [], by: 'sam', atMs: epochMs(1) },
+        undefined,
+      )
+      .then((written) => (done = written));
+    await this.run(5_000, () => done);
+    expect(done).toBe(true);
+  }
+}
+
+const lapsed = { evidence: ['relinquished', 'lapsed'] } satisfies Partial<Scenario>;
+const config = ({ world }: TwoTables): ValidatorConfig => world.config;
+
+/**
+ * amber signs; the copy is made; birch takes over; stack, amber and cedar go on with the copy, and
+ * birch signs by the table before.
+ */
+const oneFailoverSince = async (blind: boolean): Promise<TwoTables> => {
+  const two = new TwoTables({ nodes: 3 });
+  two.blind = blind;
+  await two.run(5_000);
+  const copy = two.world.table.copy();
+  expect(await two.failover(birch)).toBe('SUCCEEDED');
+  expect(two.signers()).toEqual(['birch']);
+  two.restored.restore(copy, 1);
+  two.move([amber, cedar]);
+  await two.run(45_000);
+  expect(two.most).toBe(1);
+  return two;
+};
+
+describe('three nodes, one failover since the copy', () => {
+  test('nobody is released while the node that signs rests on the table before', async () => {
+    const two = await oneFailoverSince(false);
+    expect(await two.failover(cedar)).toBe(
+      'Refused: The table was restored from a copy, and nobody has adopted it for hub-1.',
+    );
+    await two.adopt();
+    expect(await two.failover(cedar)).toBe(
+      `Refused: birch (${birch}) is not known to rest on this table: its guard rests on another table, and may sign by the leases there.`,
+    );
+    expect(two.signers()).toEqual(['birch']);
+    expect(two.most).toBe(1);
+  });
+  test('once it rests here too, one command gives a new term, above all that were seen', async () => {
+    const two = await oneFailoverSince(false);
+    await two.adopt();
+    two.move([birch]);
+    await two.run(45_000);
+    expect(two.signers()).toEqual([]);
+    expect(await two.failover(cedar)).toBe('SUCCEEDED');
+    expect(two.signers()).toEqual(['cedar']);
+    expect(two.most).toBe(1);
+    expect(two.restored.items.get(keyOf.lease(validator))?.['term']?.N).toBe('3');
+  });
+  test('control: when one table cannot be told from the other, two sign', async () => {
+    const two = await oneFailoverSince(true);
+    await two.failover(cedar);
+    expect(two.signers()).toEqual(['birch', 'cedar']);
+  });
+});
+
+describe('two nodes, where time may prove a fence', () => {
+  const split = async (blind: boolean): Promise<TwoTables> => {
+    const two = new TwoTables({ nodes: 2, ...lapsed });
+    two.blind = blind;
+    await two.run(5_000);
+    two.restored.restore(two.world.table.copy(), 1);
+    two.move([birch]);
+    await two.run(45_000);
+    return two;
+  };
+  test('it proves nothing of a holder that reads another table', async () => {
+    const two = await split(false);
+    await two.adopt();
+    expect(await two.failover()).toContain(
+      `Refused: amber (${amber}) is not known to rest on this table`,
+    );
+    expect(two.signers()).toEqual(['amber']);
+    expect(two.most).toBe(1);
+  });
+  test('control: when one table cannot be told from the other, two sign', async () => {
+    const two = await split(true);
+    await two.failover();
+    expect(two.signers()).toEqual(['amber', 'birch']);
+  });
+});
+
+test('a holder that is stopped by force is released from nothing: started again, it would sign by the table before', async () => {
+  const two = new TwoTables({ nodes: 2 });
+  await two.run(5_000);
+  two.restored.restore(two.world.table.copy(), 1);
+  two.move([birch]);
+  await two.run(45_000);
+  await two.adopt();
+  expect(await two.failover()).toContain(
+    `Refused: amber (${amber}) is not known to rest on this table`,
+  );
+  await two.run(60_000);
+  expect([two.signers(), two.most]).toEqual([['amber'], 1]);
+});
+
+describe('a careful restore', () => {
+  test.each([1, 2] as const)(
+    'ends with the same holder signing in a new term, of %i nodes',
+    async (nodes) => {
+      const two = new TwoTables({ nodes: 2 });
+      if (nodes === 1) config(two).nodes.splice(1);
+      await two.run(5_000);
+      const copy = two.world.table.copy();
+      await two.run(20_000);
+      for (const machine of two.world.machines.values()) machine.pullPlug();
+      two.restored.restore(copy, 1);
+      two.move([amber, birch]);
+      for (const machine of two.world.machines.values()) machine.boot();
+      await two.run(45_000);
+      expect(two.signers()).toEqual([]);
+      await two.adopt();
+      expect(await two.failover(amber)).toBe('SUCCEEDED');
+      expect(two.signers()).toEqual(['amber']);
+      expect(two.most).toBe(1);
+    },
+  );
+});

@@ -1,0 +1,119 @@
+import { expect, test, vi } from 'vitest';
+import { Doubt } from '../../../chains/cometbft/doubt.ts';
+import { addressOf } from '../../../chains/cometbft/probe.ts';
+import type * as Http from '../../../chains/http.ts';
+import { chains } from '../../../chains/index.ts';
+import { durationMs } from '../../../core/safety/time.ts';
+import { watch } from '../../../functions/watch/watch.ts';
+import { Bell } from '../../../guard/bell.ts';
+import { birch, reportOf } from '../../support/core.ts';
+import { never, World } from '../../support/deps.ts';
+import { Sfc32 } from '../../support/sfc32.ts';
+
+/**
+ * The real watch, probe and standby's doubt at default timing, on a rough chain whose validator
+ * lives. Blocks take 0.3 to 1.5 s, and one in thirty skips a round. The validator misses one commit
+ * in twenty, and stalls for up to 6 s every five minutes. Vantages lag, are slow, and time out.
+ */
+
+const http = vi.hoisted(() => ({}) as { request: typeof Http.request });
+vi.mock('../../../chains/http.ts', async (real) => ({
+  ...(await real<typeof Http>()),
+  request: (...asked: Parameters<typeof Http.request>) => http.request(...asked),
+}));
+
+const dayMs = 86_400_000;
+
+const live = async (of: { seed: number; forMs: number; guardAnswers: boolean }) => {
+  const world = new World();
+  const { clock, config } = world;
+  const bits = new Sfc32({ a: of.seed, b: 2, c: 3, turns: 20 });
+  const between = (least: number, most: number): number => least + (bits.bits() % (most - least));
+  const oneIn = (count: number): boolean => between(0, count) === 0;
+  const address = addressOf(String(config.chain['publicKey']));
+
+  const signed = [true];
+  let nextMs = 0;
+  let stalledUntilMs = 0;
+  const head = (): number => {
+    for (; nextMs <= clock.steadyMs(); nextMs += between(300, 1_500) + (oneIn(30) ? 3_000 : 0)) {
+      if (oneIn(300)) stalledUntilMs = nextMs + between(1_000, 6_000);
+      signed.push(nextMs >= stalledUntilMs && !oneIn(20));
+    }
+    return signed.length + 9;
+  };
+  const answer = (url: URL, lag: number): unknown => {
+    const height = Number(url.searchParams.get('height'));
+    if (url.pathname === '/validators') return { validators: [{ address }], total: '1' };
+    if (url.pathname === '/commit') {
+      const flag = signed[height - 10] === false ? 1 : 2;
+      const commit = { signatures: [{ block_id_flag: flag, validator_address: address }] };
+      return { signed_header: { header: { height: String(height) }, commit } };
+    }
+    const sync = { latest_block_height: String(head() - lag), catching_up: false };
+    return { sync_info: sync, node_info: { network: 'hub' } };
+  };
+  http.request = async (url) => {
+    const isLost = oneIn(100);
+    await clock.sleep(durationMs(isLost ? 2_000 : between(10, oneIn(20) ? 1_500 : 120)));
+    if (isLost) throw new Error('timed out');
+    return { status: 200, text: JSON.stringify(answer(url, oneIn(5) ? between(1, 3) : 0)) };
+  };
+
+  // The holder's guard reports each 5 s, and after the read that shows it a call.
+  const deps = {
+    ...world.deps(),
+    chains,
+    measure: { add: () => 0, split: () => 0, flush: () => 0 },
+  };
+  let answeredAtMs: number[] = [];
+  let answers = 0;
+  deps.lease.call = async (validator) => {
+    world.calls.push(validator);
+    answeredAtMs.push(clock.steadyMs() + between(0, config.timing.pollMs) + between(20, 250));
+    return true;
+  };
+  deps.records.readReport = async (_, node) => {
+    const due = answeredAtMs.filter((atMs) => atMs > clock.steadyMs());
+    answers += answeredAtMs.length - due.length;
+    answeredAtMs = due;
+    const sequence = of.guardAnswers ? answers + Math.floor(clock.steadyMs() / 5_000) : 0;
+    return reportOf({ node, sequence });
+  };
+
+  let rings = 0;
+  const standby = async (): Promise<void> => {
+    const ask = async (_: string, path: string) => answer(new URL(path, 'http://node'), 0);
+    const doubt = new Doubt({ clock, rpc: '', ask, address });
+    const bell = new Bell();
+    while (clock.steadyMs() < of.forMs) {
+      const worry = (await doubt.look(head(), never)) ? 'doubt' : null;
+      if (bell.isDue(worry, String(world.calls.length), clock.steadyMs())) {
+        rings += 1;
+        await deps.records.journal.ring(reportOf({ node: birch, sequence: rings }));
+      }
+      await clock.sleep(durationMs(500));
+    }
+  };
+  const watchers = async (): Promise<void> => {
+    while (clock.steadyMs() < of.forMs) {
+      const endMs = clock.steadyMs() + 70_000;
+      await watch({}, deps, new AbortController().signal, () => endMs - clock.steadyMs());
+    }
+  };
+  await clock.run(Promise.all([standby(), watchers()]), 2 * dayMs);
+  return { verdicts: world.started.length, rings, calls: world.calls.length };
+};
+
+test('no verdict falls in a day', { timeout: 400_000 }, async () => {
+  const seed = Number(process.env['DAY_SEED'] ?? 1);
+  const { verdicts, rings, calls } = await live({ seed, forMs: dayMs, guardAnswers: true });
+  expect(verdicts).toBe(0);
+  expect(rings).toBeGreaterThan(10);
+  expect(calls).toBeGreaterThan(100);
+});
+
+test('control: verdicts fall where the holder’s guard does not answer', async () => {
+  const { verdicts } = await live({ seed: 1, forMs: dayMs / 8, guardAnswers: false });
+  expect(verdicts).toBeGreaterThan(0);
+});

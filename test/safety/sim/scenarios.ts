@@ -1,0 +1,192 @@
+import { amber } from '../../support/core.ts';
+import { suspectAfter } from './breaker.ts';
+import { restoreAfter } from './restore.ts';
+import type { Answerer } from './setup.ts';
+import type { Scenario } from './world.ts';
+
+/** What each run is about: the policy, who starts it, what happens first, and who answers how. */
+
+const base = ['relinquished', 'stopped', 'powered-off'];
+
+const common = {
+  mode: 'auto' as const,
+  evidence: base,
+  power: true,
+  nodes: 2 as const,
+  answerers: ['honest'] as readonly Answerer[],
+  attests: false,
+  timing: {},
+  clocks: 'drawn' as const,
+  hold: false,
+  liar: false,
+};
+
+export const scenarios: readonly Scenario[] = [
+  {
+    ...common,
+    name: 'switchover',
+    mode: 'approve',
+    begin: (world) => {
+      world.startByPerson('switchover', 100);
+    },
+  },
+  {
+    ...common,
+    name: 'crash',
+    begin: (world) => {
+      world.machine(amber).killNode(1e9);
+      world.startByVerdict(7_000);
+    },
+  },
+  {
+    ...common,
+    name: 'freeze',
+    begin: (world) => {
+      world.machine(amber).freeze(25_000);
+      world.startByVerdict(7_000);
+    },
+  },
+  {
+    ...common,
+    name: 'cutoff',
+    power: false,
+    evidence: [...base, 'lapsed'],
+    begin: (world) => {
+      world.strike(amber, 'cutAws', 40_000);
+      world.startByPerson('failover', 1_500);
+    },
+  },
+  {
+    ...common,
+    name: 'drifting',
+    power: false,
+    evidence: ['relinquished', 'lapsed'],
+    timing: { leaseMs: 160_000, fenceDeadlineMs: 200_000 },
+    clocks: 'worst',
+    begin: (world) => {
+      world.strike(amber, 'cutAws', 240_000);
+      world.startByPerson('failover', 100);
+    },
+  },
+  {
+    ...common,
+    name: 'zombie',
+    power: false,
+    evidence: [...base, 'lapsed'],
+    begin: (world) => {
+      world.machine(amber).freeze(16_000);
+      world.startByVerdict(7_000);
+    },
+  },
+  {
+    ...common,
+    name: 'unreachable',
+    mode: 'approve',
+    power: false,
+    evidence: [...base, 'attested'],
+    attests: true,
+    hold: true,
+    answerers: ['stranger', 'self', 'double'],
+    begin: (world) => {
+      world.strike(amber, 'cutAws', 90_000);
+      world.startByPerson('failover', 500);
+    },
+  },
+  {
+    ...common,
+    name: 'lost',
+    power: false,
+    begin: (world) => {
+      world.machine(amber).freeze(60_000);
+      world.startByVerdict(7_000);
+    },
+  },
+  {
+    ...common,
+    name: 'reboot',
+    nodes: 3,
+    liar: true,
+    begin: (world) => {
+      world.strike(amber, 'reboot', 0);
+      world.startByVerdict(4_800);
+    },
+  },
+  {
+    ...common,
+    name: 'two',
+    nodes: 3,
+    begin: (world) => {
+      world.machine(amber).killNode(1e9);
+      world.startByVerdict(7_000);
+      world.startByVerdict(7_200);
+      world.startByPerson('failover', 8_000);
+    },
+  },
+  {
+    ...common,
+    name: 'watched',
+    begin: (world) => {
+      world.machine(amber).killNode(1e9);
+      world.startWatch('home', 0);
+      world.startWatch('away', 700);
+    },
+  },
+  {
+    ...common,
+    name: 'cloned',
+    power: false,
+    begin: (world) => {
+      world.copyMachine(amber);
+      world.scheduler.after(6_000, 'fault', () => {
+        world.strike(amber, 'cutAws', 60_000);
+      });
+      world.startByPerson('failover', 32_000);
+    },
+  },
+  {
+    ...common,
+    name: 'frozen',
+    evidence: ['stopped', 'powered-off', 'lapsed'],
+    timing: { powerOffAfterMs: 14_000 },
+    begin: (world) => {
+      world.machine(amber).freeze(40_000);
+      suspectAfter(world, world.random.between(0, 16_000));
+      world.startByVerdict(7_000);
+      world.startByPerson('failover', 26_000);
+    },
+  },
+  {
+    ...common,
+    name: 'reinstated',
+    power: false,
+    evidence: ['powered-off'],
+    begin: (world) => {
+      world.startByPerson('switchover', 100);
+    },
+  },
+  {
+    ...common,
+    name: 'restored',
+    begin: (world) => {
+      restoreAfter(world, { copyMs: 0, restoreMs: world.random.between(500, 16_000) });
+      world.startByPerson('switchover', 100);
+    },
+  },
+  {
+    ...common,
+    name: 'denied',
+    mode: 'approve',
+    answerers: ['denier', 'late'],
+    begin: (world) => {
+      world.startByPerson('switchover', 100);
+    },
+  },
+];
+
+export const scenarioNamed = (name: string): Scenario => {
+  const found = scenarios.find((one) => one.name === name);
+  if (!found) {
+    throw new Error(`no scenario ${name}: ${scenarios.map((one) => one.name).join(', ')}`);
+  }
+  return found;
+};

@@ -1,0 +1,38 @@
+import { toItem } from '../../../adapters/aws/items.ts';
+import type { Starts } from '../../../core/failover/hourly-limit.ts';
+import { scenarioNamed } from './scenarios.ts';
+import type { Scenario, World } from './world.ts';
+
+/**
+ * All vantages are wrong about a whole chain: this validator is one of many that seem to fail, and
+ * not among the first.
+ */
+
+const epochAtStartMs = 1_700_000_000_000;
+const wrongForMs = 60_000;
+
+/** What the watchers of other validators of the chain have started before. */
+const othersStarted = ({ table, scheduler }: World, count: number): void => {
+  const atMs = Math.round(epochAtStartMs + scheduler.nowMs);
+  const started = Array.from({ length: count }, (_, index) => ({
+    execution: `other-${index}.t1.feedbeef`,
+    atMs,
+  }));
+  const record = { version: count, most: 5, started } as unknown as Starts;
+  table.set(toItem({ pk: 'breaker#starts#cometbft hub', ...record }), 'Watch');
+};
+
+/** @param before how many failovers of the chain have started by themselves in this hour. */
+export const storm = (before: number): Scenario => ({
+  ...scenarioNamed('watched'),
+  name: 'storm',
+  begin: (world) => {
+    othersStarted(world, before);
+    world.chain.blindToSignatures = true;
+    world.startWatch('home', 0);
+    world.startWatch('away', 700);
+    world.scheduler.after(wrongForMs, 'fault', () => {
+      world.chain.blindToSignatures = false;
+    });
+  },
+});

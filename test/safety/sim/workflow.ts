@@ -1,0 +1,58 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { loadDefinition } from '../../../local/asl/definition.ts';
+import type { TaskCall } from '../../../local/asl/interpreter.ts';
+import type { TaskReply } from '../../../local/asl/tokens.ts';
+import type { Faults } from './faults.ts';
+import { functionNames, topic, type Lambda } from './lambda.ts';
+
+/** The real state machine, and what its ends promise. */
+
+const functionArn = (name: string): string =>
+  `arn:aws:lambda:us-east-1:123456789012:function:${name}`;
+export const definition = loadDefinition(
+  readFileSync(
+    join(import.meta.dirname, '..', '..', '..', 'statemachines', 'failover.asl.json'),
+    'utf8',
+  ),
+  {
+    TopicArn: topic,
+    CanaryValidators: 'none',
+    ...Object.fromEntries(functionNames.map((name) => [`${name}FunctionArn`, functionArn(name)])),
+  },
+);
+export const endStates: ReadonlySet<string> = new Set(
+  Object.entries(definition.States).flatMap(([name, { Type }]) => (Type === 'Fail' ? [name] : [])),
+);
+
+const mayBeSilent: readonly string[] = [
+  'StaleTerm',
+  'PlanChanged',
+  'ApprovalInvalid',
+  'Denied',
+  'Joined',
+  'Replaced',
+  'Refused',
+];
+/** Ends after the term was taken, or that a person must look at. */
+export const callsPerson: ReadonlySet<string> = new Set(
+  [...endStates].filter((name) => !mayBeSilent.includes(name)),
+);
+
+/** Runs one task of an execution, with the fault that is drawn for it. */
+export const runTask = async (
+  { faults, lambda }: { readonly faults: Faults; readonly lambda: Lambda },
+  call: TaskCall,
+  publish: (subject: string, message: string) => unknown,
+): Promise<TaskReply> => {
+  const fault = faults.strike(`task ${call.state}`, 'task')[0];
+  const args = call.args as Record<string, unknown>;
+  if (call.resource === 'arn:aws:states:::sns:publish') {
+    if (fault !== undefined && fault !== 'slow' && fault !== 'twice') {
+      return { ok: false, error: 'SNS.InternalErrorException', cause: 'down' };
+    }
+    return { ok: true, result: publish(String(args['Subject']), String(args['Message'])) };
+  }
+  const name = String(args['FunctionName']).split(':').at(-1) ?? '';
+  return lambda.invoke(name, args['Payload'], fault);
+};

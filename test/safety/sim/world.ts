@@ -1,0 +1,366 @@
+import { unmarshall } from '@aws-sdk/util-dynamodb';
+import { keyOf } from '../../../adapters/aws/items.ts';
+import type { ApprovalRecord } from '../../../core/safety/approval.ts';
+import type { ValidatorConfig, NodeConfig } from '../../../core/config/config.ts';
+import type { Lease } from '../../../core/safety/lease.ts';
+import type { NodeReport } from '../../../core/safety/report.ts';
+import type { TaskCall } from '../../../local/asl/interpreter.ts';
+import type { TaskReply } from '../../../local/asl/tokens.ts';
+import { amber } from '../../support/core.ts';
+import { Chain } from './chain.ts';
+import { observed, type OnCall, type Services } from './clients.ts';
+import { enrolIn, publicKey, secrets, validator } from './enrolment.ts';
+import { SimEc2 } from './ec2.ts';
+import { Faults, type HostFault, type Planned } from './faults.ts';
+import { keyId } from './guard-run.ts';
+import { Judge } from './judge.ts';
+import { SimKms } from './kms.ts';
+import { Lambda, type LambdaOptions } from './lambda.ts';
+import { Machine } from './machine.ts';
+import { denied, mayPerson } from './permissions.ts';
+import { People, robin } from './people.ts';
+import { Prng } from './prng.ts';
+import { Proc } from './proc.ts';
+import { configOf, nodeIds, type Setup } from './setup.ts';
+import { Scheduler } from './scheduler.ts';
+import { drawnFaults, SimSsm } from './ssm.ts';
+import { SimStates, type Execution } from './states.ts';
+import { strike } from './strike.ts';
+import { Table } from './table.ts';
+import { Wire } from './wire.ts';
+import { callsPerson, definition, endStates, runTask } from './workflow.ts';
+
+/** One run: a cloud, a chain, machines and people, on one clock and one source of chance. */
+
+/** The documented assumptions; each can be broken to see that the judge finds it. */
+export interface Switches {
+  /** Relative error of every clock, at most. The policy assumes 0.05. */
+  readonly drift: number;
+  readonly falseAttestation: boolean;
+  /** The recorded active's host prints a proof without stopping. */
+  readonly activeLies: boolean;
+  /** How many blocks the vantages may lag; the watermark's margin covers 1. */
+  readonly maxViewLag: number;
+}
+export const kept: Switches = {
+  drift: 0.05,
+  falseAttestation: false,
+  activeLies: false,
+  maxViewLag: 1,
+};
+
+export interface Scenario extends Setup {
+  /** In the end people repair every machine. */
+  readonly begin: (world: World) => void;
+}
+
+export interface WorldOptions {
+  readonly seed: number;
+  readonly scenario: Scenario;
+  readonly planned?: readonly Planned[];
+  readonly chances?: Readonly<Record<string, number>>;
+  readonly switches?: Partial<Switches>;
+  readonly plant?: LambdaOptions['plant'];
+  readonly onCall?: OnCall | undefined;
+}
+
+const maxLines = 4_000;
+/** A different stream than the run's own. */
+const agentStream = 0xa6e7;
+
+export class World {
+  readonly scheduler = new Scheduler();
+  readonly keyId = keyId;
+  readonly random: Prng;
+  readonly scenario: Scenario;
+  readonly config: ValidatorConfig;
+  readonly faults: Faults;
+  readonly wire: Wire;
+  readonly machines = new Map<string, Machine>();
+  readonly judge: Judge;
+  readonly chain: Chain;
+  readonly lambda: Lambda;
+  readonly states: SimStates;
+  readonly table: Table;
+  readonly people: People;
+  readonly services: Services;
+  readonly switches: Switches;
+  readonly lines: string[] = [];
+  readonly notices: string[] = [];
+  healing = false;
+  #starts = 0;
+
+  constructor(options: WorldOptions) {
+    this.random = new Prng(options.seed);
+    this.scenario = options.scenario;
+    this.switches = { ...kept, ...options.switches };
+    this.config = configOf(options.scenario, publicKey);
+    const { scheduler, random } = this;
+    this.faults = new Faults({
+      planned: options.planned ?? [],
+      chances: options.chances ?? {},
+      random,
+    });
+    this.wire = new Wire({ scheduler, random, faults: this.faults });
+    this.judge = new Judge({
+      scheduler,
+      config: () => this.config,
+      machines: this.machines,
+      endStates,
+      secrets,
+      hasZombies: () => this.faults.struck.some((one) => one.endsWith('=zombie')),
+      isRestored: () => this.table.restored,
+      reportOf: (node) => {
+        const item = this.table.items.get(keyOf.node(validator, node));
+        return item && (unmarshall(item) as NodeReport);
+      },
+      say: (sentence) => {
+        this.say(sentence);
+      },
+    });
+    this.table = new Table((write) => {
+      this.judge.onWrite(write);
+      if (write.pk.startsWith('approval#') && !write.before && write.after) {
+        this.people.onAsked(unmarshall(write.after) as ApprovalRecord);
+      }
+    });
+    const kms = new SimKms({
+      random,
+      onDecrypt: (arn, context) => {
+        this.judge.onDecrypt(arn, context);
+      },
+    });
+    const draws = Object.keys(options.chances ?? {}).length > 0;
+    const ssm = new SimSsm({
+      scheduler,
+      machines: this.machines,
+      ...(draws
+        ? {
+            strike: drawnFaults(
+              new Prng(options.seed + agentStream * 2 ** 32),
+              () => this.faults.enabled,
+            ),
+          }
+        : {}),
+    });
+    const ec2 = new SimEc2({
+      scheduler,
+      machines: this.machines,
+      faults: this.faults,
+      seed: options.seed,
+      draws,
+    });
+    const services: Services = {
+      dynamo: (action, input, caller) => {
+        if (caller.actor === 'person' && !mayPerson(action, input)) throw denied(caller, action);
+        return this.table.handle(action, input, caller.actor, this.ownKeysOf(caller.arn));
+      },
+      kms: (action, input, caller) => kms.serve(action, input, caller),
+      ssm: (action, input, _caller, staleMs) => ssm.serve(action, input, staleMs),
+      ec2: (action, input, _caller, staleMs) => ec2.serve(action, input, staleMs),
+      sfn: (action, input, caller, staleMs) => {
+        if (action === 'SendTaskSuccess' && caller.actor !== 'Answer') throw denied(caller, action);
+        return this.states.serve(action, input, staleMs);
+      },
+      sns: (_action, input) => this.#publish(String(input['Subject']), String(input['Message'])),
+    };
+    this.services = observed(services, options.onCall);
+    this.chain = new Chain({
+      scheduler,
+      random,
+      wire: this.wire,
+      machines: () => [...this.machines.values()],
+      maxViewLag: this.switches.maxViewLag,
+      quarrel: 0.2,
+    });
+    this.lambda = new Lambda({
+      scheduler,
+      random,
+      wire: this.wire,
+      services: () => this.services,
+      chain: this.chain,
+      keyId,
+      rate: () =>
+        this.scenario.clocks === 'worst'
+          ? 1 + this.switches.drift
+          : 1 + random.between(-this.switches.drift, this.switches.drift),
+      plant: options.plant,
+      onLogged: (text) => {
+        this.judge.onTold(text);
+      },
+    });
+    this.states = new SimStates({
+      definition,
+      scheduler,
+      random,
+      clock: new Proc(scheduler, 'states', { rate: 1, aheadMs: 0 }).clock,
+      invoke: (execution, call) => this.#invoke(execution, call),
+      onEnd: (execution, result) => {
+        this.judge.onEnd(execution, result);
+        if (result.status === 'FAILED') this.#mustHaveCalled(result.error);
+      },
+      say: (sentence) => {
+        this.say(sentence);
+      },
+    });
+    this.people = new People(this);
+    for (const node of this.config.nodes) this.machines.set(node.id, machineOf(this, node));
+    enrolIn(this.table, { config: this.config, services: this.services, scheduler });
+    this.judge.publish(amber, 1);
+  }
+
+  say(sentence: string): void {
+    this.scheduler.mix(sentence);
+    if (this.lines.length < maxLines) {
+      this.lines.push(`${(this.scheduler.nowMs / 1_000).toFixed(3)} s  ${sentence}`);
+    }
+  }
+
+  machine(id: string): Machine {
+    const found = this.machines.get(id);
+    if (!found) throw new Error(`there is no machine ${id}`);
+    return found;
+  }
+
+  lease(): Lease {
+    const item = this.table.items.get(keyOf.lease(validator));
+    if (!item) throw new Error('there is no lease');
+    return unmarshall(item) as Lease;
+  }
+
+  strike(id: string, fault: HostFault, lengthMs: number): void {
+    strike(this.machine(id), fault, lengthMs);
+  }
+
+  ownKeysOf(arn: string): readonly string[] | null {
+    const node = this.config.nodes.find(({ principal }) => principal === arn);
+    return node
+      ? [keyOf.node(validator, node.id), keyOf.rest(validator, node.id), keyOf.bell()]
+      : null;
+  }
+
+  #publish(subject: string, message: string): unknown {
+    this.judge.onTold(subject);
+    this.judge.onTold(message);
+    this.notices.push(subject);
+    this.say(`People are told: ${subject}.`);
+    return { MessageId: '1' };
+  }
+
+  /** Who fails after the term was taken calls a person, unless that very call was made to fail. */
+  #mustHaveCalled(error: string): void {
+    const failed = this.faults.struck.some((one) => one.startsWith('task CallPerson'));
+    if (
+      callsPerson.has(error) &&
+      !failed &&
+      !this.notices.includes(`Baton: ${error} ${validator}`)
+    ) {
+      this.judge.violate(`it ended in ${error}, and nobody was called`);
+    }
+  }
+
+  /** A copy of its disk boots as another machine, with the same identity. */
+  copyMachine(id: string): void {
+    const { options, disk, name } = this.machine(id);
+    const copy = machineOf(this, { ...options.node, name: `copy of ${name}` });
+    copy.disk.copyOf(disk);
+    this.say(`A copy of the disk of ${name} boots.`);
+    this.machines.set('copy', copy);
+    copy.boot();
+  }
+
+  /** People find the copy and take it down. */
+  removeCopy(): void {
+    this.machines.get('copy')?.pullPlug();
+    this.machines.delete('copy');
+  }
+
+  async #invoke(execution: Execution, call: TaskCall): Promise<TaskReply> {
+    this.#onState(execution, call.state);
+    return runTask(this, call, (subject, message) => this.#publish(subject, message));
+  }
+
+  #onState(execution: Execution, state: string): void {
+    for (const kind of this.faults.strike(`enter ${state}`, 'state')) {
+      const lengthMs = this.random.between(1_000, 25_000);
+      const waitMs = this.random.chance(0.5) ? 0 : this.random.between(0, 3_000);
+      this.scheduler.after(waitMs, 'fault', () => {
+        const [who = '', what = ''] = kind.split('_');
+        if (what !== '') {
+          this.strike(nodeIds[who as keyof typeof nodeIds], what as HostFault, lengthMs);
+        } else {
+          this.#personFault(execution, kind, lengthMs);
+        }
+      });
+    }
+  }
+
+  #personFault(execution: Execution, kind: string, lengthMs: number): void {
+    if (kind === 'second') {
+      this.startByPerson('failover', 0);
+      return;
+    }
+    this.states.stop(execution);
+    if (kind !== 'stopAndRedrive') return;
+    this.scheduler.after(lengthMs, 'person', () => {
+      this.states.redrive(execution);
+    });
+  }
+
+  startByVerdict(afterMs: number): void {
+    this.startByPerson('failover', afterMs, 'watch');
+  }
+
+  startByPerson(kind: 'failover' | 'switchover', afterMs: number, by: string = robin): void {
+    this.#starts += 1;
+    const episode = `start-${this.#starts}`;
+    this.scheduler.after(afterMs, 'start', () => {
+      this.people.failover(kind, by, episode).catch((error: unknown) => {
+        this.say(`${episode} is refused: ${(error as Error).name}.`);
+      });
+    });
+  }
+
+  startWatch(vantage: string, afterMs: number): void {
+    this.scheduler.after(afterMs, 'schedule', () => {
+      void this.lambda.invoke('Watch', { vantage }, undefined);
+      this.startWatch(vantage, 60_000);
+    });
+  }
+}
+
+/** A machine of this world, told about to everybody who watches. */
+const machineOf = (world: World, node: NodeConfig): Machine => {
+  const { scheduler, random, wire, config, scenario, switches } = world;
+  const machine: Machine = new Machine({
+    config,
+    node,
+    keyId,
+    // A guard whose clock is slow believes longer that it may sign; a function whose clock is fast
+    // believes earlier that it may not.
+    rate:
+      scenario.clocks === 'worst'
+        ? 1 - switches.drift
+        : 1 + random.between(-switches.drift, switches.drift),
+    aheadMs: random.between(-2_000, 2_000),
+    scheduler,
+    random,
+    wire,
+    services: () => world.services,
+    head: () => world.chain.head,
+    say: (sentence) => {
+      world.say(sentence);
+    },
+    round: () => world.chain.round(),
+    commit: (height) => world.chain.commit(height),
+    onSigned: (duty, signature, key) => {
+      world.judge.onSigned(machine, duty, signature);
+      // A node that died while its vote waited sends nothing.
+      if (machine.nodeUp) world.chain.onSigned(node.name, duty, key);
+    },
+    onDurable: (text) => {
+      world.judge.onDurable(node.name, text);
+    },
+  });
+  return machine;
+};

@@ -1,0 +1,110 @@
+import type { Browser } from 'playwright-core';
+import { afterAll, beforeAll, describe, expect, test, type TestContext, vi } from 'vitest';
+import { type ScenarioName, scenarios } from '../../../cli/drill/scenarios.ts';
+import { launch } from './chromium.ts';
+import { OnCall, soon } from './on-call.ts';
+
+/**
+ * Drills answered late, twice, by the wrong person and by nobody. Whatever Baton advises is typed.
+ */
+
+vi.setConfig({ testTimeout: 480_000 });
+
+let browser: Browser;
+beforeAll(async () => {
+  browser = await launch();
+});
+afterAll(() => browser.close());
+
+const broken = async (name: ScenarioName, { onTestFinished }: TestContext): Promise<OnCall> => {
+  const at = await OnCall.start(browser, scenarios[name], onTestFinished);
+  const { chain, amber } = at.world;
+  if (scenarios[name].fault === 'freeze') amber.sandbox.freeze();
+  else await chain.breakProcess(amber);
+  return at;
+};
+
+const held = 'amber, in term 1';
+const fencing = 'nobody yet; Baton is making sure that amber has stopped';
+const attesting = (): string[] => ['I pulled its plug and saw it dark.', 'amber'];
+
+test('crash: a person asks while the watch does; a stranger answers, then an approver twice', async (context) => {
+  const at = await broken('crash', context);
+  const approve = await at.agree('crash', 'Approve?', held);
+  expect(await at.type('requester', 'baton failover drill --no-wait')).toContain(
+    'your request joins it',
+  );
+  await at.press('mallory');
+  await at.slack.getByText('is not among the approvers').waitFor();
+  expect(await at.type('custodian', approve)).toContain('ApproverNotAllowed');
+  expect(await at.agree('crash', 'Approve?', held)).toBe(approve);
+
+  expect(await at.type('approver', approve)).toContain('Approved; your answer is counted.');
+  expect(await at.type('approver', approve)).toContain('Approved; your answer is counted.');
+  expect(await at.type('second', approve)).toContain('it is approved already');
+  expect(await at.agreeOnBirch(2)).toMatch(
+    /SUCCEEDED.*Asked by watch.*Answered by alex\..*Without a signature/s,
+  );
+  expect(
+    at.world.cloud.states.executions().filter(({ name }) => name.startsWith('drill.t1.')),
+  ).toHaveLength(1);
+});
+
+test('attested: the watch finds the failure while a person’s question waits', async (context) => {
+  const at = await broken('attested', context);
+  const asking = at.type('requester', 'baton failover drill');
+  await at.until(/drill is down.*amber \S+ no report for/s);
+  await at.agree('attested-approval', 'Approve?', held);
+  await at.press('alex');
+
+  const attest = await at.agree('attested', 'Nothing proves', fencing);
+  expect(await at.until('Nothing proves')).not.toContain('systemctl');
+  await at.world.amber.sandbox.powerOff();
+  expect(await at.type('requester', attest, attesting())).toContain('ApproverNotAllowed');
+  expect(await at.type('second', attest, attesting())).toContain('Attested');
+  expect(await at.agreeOnBirch(2)).toContain('Answered by alex, sam.');
+  expect(await asking).toContain('Who may sign now: birch, in term 2.');
+  await at.until('next: baton readmit drill amber');
+});
+
+// Both mostly wait.
+describe.concurrent('nobody answers', () => {
+  test('expired: Baton asks again, and the late answer counts for nothing', async (context) => {
+    const at = await broken('expired', context);
+    const late = await at.agree('expired-asked', 'Approve?', held);
+    expect(await at.agree('expired', 'Baton asks again', held)).toBe('baton failover drill');
+    expect(await at.type('approver', late)).toContain('ApprovalExpired');
+
+    const approve = await at.agree('expired-again', 'Approve?', held);
+    expect(await at.type('approver', late)).toContain(`then type: ${approve}`);
+    await at.press('sam');
+    expect(await at.agreeOnBirch(2)).toMatch(
+      /SUCCEEDED.*: Expired\n.*Nobody approved the plan within 60 s/s,
+    );
+  });
+
+  test('unfenceable: nobody attests, and the advised failover takes the term over', async (context) => {
+    const at = await broken('unfenceable', context);
+    await at.type('approver', await at.agree('unfenceable-approval', 'Approve?', held));
+    const attest = await at.agree('unfenceable-asked', 'Nothing proves', fencing);
+    const failover = await at.agree(
+      'unfenceable',
+      'Baton asks again',
+      'nobody; fencing amber ended without proof',
+    );
+    expect(await at.type('second', attest, attesting())).toContain('ApprovalExpired');
+
+    await at.world.amber.sandbox.powerOff();
+    const asking = at.type('requester', failover);
+    await at.type(
+      'approver',
+      await at.agree('unfenceable-again', 'Approve?', 'nobody; fencing amber ended without proof'),
+    );
+    await at.until('Nothing proves');
+    await soon(async () =>
+      expect(await at.type('second', attest, attesting())).toContain('Attested'),
+    );
+    expect(await at.agreeOnBirch(3)).toContain(': AttestationExpired');
+    expect(await asking).toContain('Done: birch signs');
+  });
+});

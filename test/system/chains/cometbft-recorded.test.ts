@@ -1,0 +1,80 @@
+import { describe, expect, test } from 'vitest';
+import {
+  driftOf,
+  readRecording,
+  recordedAt,
+  sceneAt,
+  sceneNames,
+  type Scene,
+} from '../clients/cometbft-recording.ts';
+import { wholeNodes } from '../clients/cometbft.ts';
+import { strangeIn } from '../clients/shape.ts';
+import * as round from '../../support/cometbft-round.ts';
+import * as rpc from '../../support/cometbft-rpc.ts';
+
+/** The probe, the node's health and the stand-ins against what real nodes have answered. */
+
+describe.each(wholeNodes)('CometBFT %s', (version) => {
+  const recording = readRecording(version);
+  const replayed = (scene: Scene) => async (path: string) =>
+    recording.exchanges.find((one) => one.scene === scene && one.path === path) ?? {
+      status: 404,
+      body: null,
+    };
+
+  test('the node itself has named this line of releases', () => {
+    expect(recording.version).toBe(version);
+    expect(recordedAt(recording, '/status')).toMatchObject({
+      result: {
+        node_info: { version: expect.stringContaining(version.replace(/^v|\d+$/g, '')) as string },
+      },
+    });
+  });
+
+  test.each(sceneNames)('Baton reads the scene %s', async (scene) => {
+    expect(await sceneAt(scene, recording, replayed(scene))).not.toBeNull();
+  });
+
+  test.each([
+    ['signing', 'failing'],
+    ['failing', 'signing'],
+    ['slashed', 'signing'],
+  ] as const)('Baton does not read %s where the node shows %s', async (scene, shown) => {
+    expect(await sceneAt(scene, recording, replayed(shown))).toBeNull();
+  });
+
+  test.each([
+    ['"catching_up":false', '"catching_up":"no"', 'catching_up: string and boolean'],
+    ['"catching_up":false', '"catching_up":false,"more":1', 'more is in one only'],
+    [',"catching_up":false', '', 'catching_up is in one only'],
+  ])('a live reply with %s turned into %j is told', (from, to, told) => {
+    const text = JSON.stringify(recording.exchanges);
+    expect(driftOf(recording.exchanges, recording)).toEqual([]);
+    expect(driftOf(JSON.parse(text.replace(from, to)) as [], recording)).toContain(
+      `/status .result.sync_info.${told}`,
+    );
+  });
+});
+
+test.each([
+  ['/status', rpc.statusOf({ head: 3 })],
+  ['/commit', rpc.commitOf({ height: 3, signer: 'AB', evidence: true })],
+  ['/commit', rpc.commitOf({ height: 3, signer: null })],
+  ['/validators', rpc.validatorsOf(['AB'])],
+  ['/block', rpc.blockOf({ vote_a: { validator_address: 'AB' } })],
+])('the stand-in of %s has no field that the real node lacks', (route, result) => {
+  const real = recordedAt(readRecording(rpc.standsFor.version), route);
+  expect(strangeIn({ result }, real)).toEqual([]);
+});
+
+test('the stand-in of /consensus_state has the real fields, and writes votes as the node does', () => {
+  const real = recordedAt(readRecording(round.standsFor.version), '/consensus_state');
+  const shown = round.consensusState({ height: 9, step: 4, prevotes: round.voterAddresses });
+  expect(strangeIn(shown, real)).toEqual([]);
+  for (const reply of [real, shown].map((one) => JSON.stringify(one))) {
+    expect(reply).toMatch(
+      /"Vote\{\d:\w{12} \d+\/\d\d\/SIGNED_MSG_TYPE_PREVOTE\(Prevote\)( \w{12}){3} @ [^ ]+Z\}"/,
+    );
+    expect(reply).toMatch(/"BA\{4:[x_]{4}\} 20\/\d\d = 0\.\d\d"/);
+  }
+});

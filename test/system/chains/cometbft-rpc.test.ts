@@ -1,0 +1,161 @@
+import { createServer } from 'node:http';
+import { expect, onTestFinished, test } from 'vitest';
+import { NodeHealth } from '../../../chains/cometbft/node-health.ts';
+import { addressOf } from '../../../chains/cometbft/probe.ts';
+import { getJson } from '../../../chains/http.ts';
+import { chains } from '../../../chains/index.ts';
+import { RoundCache } from '../../../chains/round-cache.ts';
+import { type Clock, epochMs, steadyMs, durationMs } from '../../../core/safety/time.ts';
+import { probeUntilVerdict } from '../../../functions/watch/probe-vantages.ts';
+import { unwatched, watchOne } from '../../../functions/watch/watch-round.ts';
+import { closeServer, freePort, listen } from '../../../local/loopback.ts';
+import { blockOf, commitOf, statusOf, validatorsOf } from '../../support/cometbft-rpc.ts';
+import { configOf, v } from '../../support/core.ts';
+import { never, World } from '../../support/deps.ts';
+import { VirtualClock } from '../../support/virtual-clock.ts';
+
+/**
+ * The watch and Assess against public endpoints as they are: balancers, late vantages, slow chains,
+ * other envelopes.
+ */
+
+const own = addressOf(String(configOf().chain['publicKey']));
+
+interface Endpoint {
+  /** How many blocks each node behind the balancer lags. They answer in turn. */
+  readonly lags?: readonly number[];
+  readonly lateMs?: number;
+  readonly bare?: boolean;
+  readonly evidence?: object;
+}
+
+const chainOf = async (
+  blockMs: number,
+  endpoints: Endpoint[],
+  signs: (height: number) => boolean,
+) => {
+  let nowMs = 0;
+  const clock: Clock = {
+    steadyMs: () => steadyMs(nowMs),
+    epochMs: () => epochMs(1.7e12 + nowMs),
+    sleep: async (ms) => void (nowMs += ms),
+    timeout: () => never,
+  };
+  const serve = ({ lags = [0], lateMs = 0, bare, evidence }: Endpoint) => {
+    let turn = 0;
+    const server = createServer((request, response) => {
+      const { pathname, searchParams } = new URL(request.url ?? '', 'http://rpc');
+      const head =
+        100 + Math.floor((nowMs - lateMs) / blockMs) - Number(lags[(turn += 1) % lags.length]);
+      const height = Number(searchParams.get('height'));
+      const result = {
+        '/status': statusOf({ head }),
+        '/commit': commitOf({ height, signer: signs(height) ? own : null, evidence: !!evidence }),
+        '/validators': validatorsOf([own]),
+        '/block': blockOf(evidence ?? {}),
+      }[pathname];
+      response
+        .writeHead(!result || height > head ? 500 : 200)
+        .end(JSON.stringify(bare ? result : { jsonrpc: '2.0', id: -1, result }));
+    });
+    onTestFinished(() => closeServer(server));
+    return listen(server);
+  };
+  const urls = await Promise.all(endpoints.map(serve));
+  const world = new World();
+  const config = configOf(
+    (one) => (one['vantages'] = urls.map((url, index) => ({ name: `v${index}`, url }))),
+  );
+  world.config = config;
+  const deps = { ...world.deps(), chains, clock };
+  /** When the watch starts a failover within three minutes, or null. */
+  const foundAtMs = async () => {
+    for (let before = unwatched; nowMs < 180_000; nowMs += 5_000) {
+      const { after, started } = await watchOne(
+        deps,
+        { validator: v, vantage: 'home', before, by: new RoundCache() },
+        never,
+      );
+      if (started) return nowMs;
+      before = after;
+    }
+    return null;
+  };
+  return { config, deps, urls, foundAtMs };
+};
+
+const cases: [string, number, Endpoint[]][] = [
+  ['no envelope', 6_000, [{ bare: true }, { bare: true }]],
+  ['nodes 0, 1 and 3 behind', 6_000, [{ lags: [0, 1, 3] }, { lags: [3, 0, 1] }]],
+  ['nodes 0, 2 and 0 behind', 6_000, [{ lags: [0, 2, 0] }, { lags: [0, 2, 0] }]],
+  ['a vantage half a block late', 10_000, [{}, { lateMs: 5_000 }]],
+  ['blocks slower than two probes', 12_000, [{}, {}]],
+];
+
+test.each(cases)(
+  '%s: the watch finds a dead validator, and Assess agrees',
+  async (_, blockMs, endpoints) => {
+    const { config, deps, foundAtMs } = await chainOf(
+      blockMs,
+      endpoints,
+      (height) => height <= 100,
+    );
+    const atMs = await foundAtMs();
+    // Not before three blocks without its signature are final.
+    expect(atMs).toBeGreaterThanOrEqual(4 * blockMs);
+    expect(atMs).toBeLessThanOrEqual(75_000);
+    expect(await probeUntilVerdict(deps, { config, anew: false }, never)).toMatchObject({
+      state: 'failing',
+    });
+  },
+);
+
+test.each(cases)('%s: two missed blocks in ten start nothing', async (_, blockMs, endpoints) => {
+  const { foundAtMs } = await chainOf(blockMs, endpoints, (height) => height % 10 < 8);
+  expect(await foundAtMs()).toBeNull();
+});
+
+test('one vantage alone finds nothing while the other is blind', async () => {
+  expect(await (await chainOf(12_000, [{}, { lags: [200] }], () => false)).foundAtMs()).toBeNull();
+});
+
+test.each(['ByzantineValidators', 'byzantine_validators'])(
+  'an attack on a light client is read from %s',
+  async (field) => {
+    const { config } = await chainOf(
+      6_000,
+      [{ evidence: { [field]: [{ address: own }] } }, {}],
+      () => true,
+    );
+    expect((await chains.look(config, 'v0', null, never)).result.slashed).toContain(
+      `${own} signed twice`,
+    );
+  },
+);
+
+test('the guard reads a node without the envelope, and does not call a strange answer none', async () => {
+  const {
+    urls: [rpc = ''],
+    deps: { clock },
+  } = await chainOf(6_000, [{ bare: true }, {}], () => true);
+  const look = (ask: typeof getJson) =>
+    new NodeHealth({ clock, rpc, ask, signed: () => null }).look(true, never);
+  expect(await look(getJson)).toEqual({ synced: true, height: 100, distress: null });
+  const time = new VirtualClock();
+  const strange = new NodeHealth({ clock: time, rpc, ask: async () => ({}), signed: () => null });
+  expect((await strange.look(true, never)).distress).toBeNull();
+  await time.run(time.sleep(durationMs(4_000)));
+  expect((await strange.look(false, never)).distress).toMatch(/^NodeUnreadable/);
+});
+
+test('a wrong port and a wrong scheme are told apart', async () => {
+  const {
+    urls: [url = ''],
+  } = await chainOf(6_000, [{}, {}], () => true);
+  await expect(getJson(`http://127.0.0.1:${await freePort()}`, '/status', never)).rejects.toThrow(
+    'nothing listens on its port',
+  );
+  await expect(getJson(url.replace('http', 'https'), '/status', never)).rejects.toThrow(
+    'does not speak this TLS',
+  );
+});

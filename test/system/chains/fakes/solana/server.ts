@@ -1,0 +1,310 @@
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import {
+  readVotes,
+  votesFile,
+  type SolanaConsensus,
+} from '../../../../../chains/solana/saved-votes.ts';
+import { durationMs, type Clock } from '../../../../../core/safety/time.ts';
+import { NodeHead, repeatsIn } from '../node-head.ts';
+import { RpcError, serveRpc, type Endpoint } from '../rpc-server.ts';
+import { serveAdmin, type AdminSocket } from './admin.ts';
+import { pairOf, type Pair } from './pair.ts';
+import { lastVoteIn, towerOf, voteHistoryOf } from './saved.ts';
+
+/**
+ * A Solana cluster that follows the protocol where a driver can see it: slots, one vote account,
+ * nodes with an identity, voters and a tower, `admin.rpc` and JSON-RPC as in agave 4.4
+ * (`validator/src/admin_rpc_service.rs`, `rpc/src/rpc.rs`). It keeps every vote with the node that
+ * made it, and so sees what the real one would punish.
+ */
+
+export const standsFor = { client: 'agave', version: '4.4.0' } as const;
+
+const epochSlots = 432_000;
+const landingSlots = 2;
+const delinquentSlots = 128;
+const genesisHash = '5eykt4UsFv8P8NJdTREpY1vzqKqZKvdpKuc147dw2N9d';
+
+const zeros = (length: number): number[] => Array.from({ length }, () => 0);
+const genesisCert = {
+  block: { block_id: zeros(32), slot: 0 },
+  signature: { bitmap: [0], signature: zeros(192) },
+};
+
+export interface SolanaVote {
+  readonly slot: number;
+  readonly node: string;
+}
+
+export class SolanaNodeStandIn {
+  readonly name: string;
+  readonly ledger: string;
+  readonly spare: Pair;
+  readonly head = new NodeHead();
+  readonly #cluster: SolanaCluster;
+  identity: Pair;
+  voters: Pair[] = [];
+  up = false;
+  behind = false;
+  /** `set-identity` says yes and changes nothing. */
+  deaf = false;
+  /** Its admin socket gives no answer. */
+  wedged = false;
+  /** A change that was cut off (Firedancer). */
+  locked = false;
+  lastVote: number | null = null;
+  #endpoint: Endpoint | null = null;
+  #admin: AdminSocket | null = null;
+  url = '';
+
+  constructor(cluster: SolanaCluster, of: { name: string; ledger: string; spare: Pair }) {
+    this.#cluster = cluster;
+    this.name = of.name;
+    this.ledger = of.ledger;
+    this.spare = of.spare;
+    this.identity = of.spare;
+    mkdirSync(of.ledger, { recursive: true });
+  }
+
+  /** As systemd starts it: with the spare identity and without a voter. */
+  async start(): Promise<void> {
+    if (this.up) return;
+    Object.assign(this, { up: true, identity: this.spare, voters: [], lastVote: null });
+    this.#endpoint = await serveRpc((method, params) => this.#answer(method, params));
+    this.url = this.#endpoint.url;
+    this.#admin = await serveAdmin(this);
+  }
+
+  async stop(): Promise<void> {
+    this.up = false;
+    await this.#endpoint?.close();
+    await this.#admin?.close();
+    this.#endpoint = this.#admin = null;
+  }
+
+  /** @throws RpcError as agave does. */
+  setIdentity(pair: Pair, requireTower: boolean, requireHistory: boolean): void {
+    if (this.deaf) return;
+    const { consensus, identity } = this.#cluster;
+    const saved = readVotes(this.ledger, pair.address, consensus);
+    if (
+      requireHistory &&
+      consensus === 'alpenglow' &&
+      pair.address === identity.address &&
+      saved === null
+    ) {
+      throw new RpcError(-32602, `Unable to load vote history file for identity ${pair.address}`);
+    }
+    if (requireTower && readVotes(this.ledger, pair.address, 'tower') === null) {
+      throw new RpcError(
+        -32602,
+        `Unable to load tower file for identity ${pair.address}: IO Error: No such file`,
+      );
+    }
+    this.identity = pair;
+    // Without a tower it is built from what has landed on chain.
+    this.lastVote =
+      saved === null
+        ? Math.min(this.#cluster.landed, this.head.at(this.#cluster.slot))
+        : lastVoteIn(saved);
+  }
+
+  addVoter(pair: Pair): void {
+    if (this.voters.some(({ address }) => address === pair.address)) {
+      throw new RpcError(-32602, 'Authorized voter already present');
+    }
+    this.voters.push(pair);
+  }
+
+  voteOn(slot: number): void {
+    const { identity, voter, consensus } = this.#cluster;
+    if (
+      !this.up ||
+      this.identity.address !== identity.address ||
+      !this.voters.some(({ address }) => address === voter.address)
+    ) {
+      return;
+    }
+    if (this.behind || (this.lastVote !== null && slot <= this.lastVote)) return;
+    this.lastVote = slot;
+    writeFileSync(
+      votesFile(this.ledger, identity.address, consensus),
+      (consensus === 'tower' ? towerOf : voteHistoryOf)(identity, slot),
+    );
+    this.#cluster.take({ slot, node: this.name });
+  }
+
+  #answer(method: string, params: unknown): unknown {
+    if (method === 'getIdentity') return { identity: this.identity.address };
+    if (method === 'getVersion') return { 'feature-set': 1, 'solana-core': standsFor.version };
+    if (method === 'getHealth') {
+      if (this.behind) {
+        throw new RpcError(-32005, 'Node is behind by 42 slots', { numSlotsBehind: 42 });
+      }
+      return 'ok';
+    }
+    return this.#cluster.answer(method, params, this.head.at(this.#cluster.slot));
+  }
+}
+
+export class SolanaCluster {
+  readonly identity = pairOf();
+  readonly voter: Pair = this.identity;
+  readonly voteAccount = pairOf().address;
+  readonly genesisHash = genesisHash;
+  readonly nodes: SolanaNodeStandIn[] = [];
+  readonly votes: SolanaVote[] = [];
+  consensus: SolanaConsensus = 'tower';
+  /** How many slots finality is behind. */
+  unfinalized = 2;
+  slot = 1_000;
+  landed = 990;
+  credits = 5_000;
+  lamports = 5_000_000_000;
+  /** Leader slots of the staked identity, from the beginning of the epoch. */
+  leaderSlots: number[] = [];
+  #ending = new AbortController();
+  #running: Promise<void> | null = null;
+
+  node(of: { name: string; ledger: string }): SolanaNodeStandIn {
+    const made = new SolanaNodeStandIn(this, { ...of, spare: pairOf() });
+    this.nodes.push(made);
+    return made;
+  }
+
+  /** A slot each `slotMs` until `close`. */
+  run(clock: Clock, slotMs: number): void {
+    const { signal } = this.#ending;
+    this.#running = (async () => {
+      while (!signal.aborted) {
+        this.tick();
+        await clock.sleep(durationMs(slotMs), signal).catch(() => undefined);
+      }
+    })();
+  }
+
+  tick(): void {
+    this.slot += 1;
+    for (const node of this.nodes.filter(({ up }) => up)) {
+      for (const slot of node.head.advance(this.slot)) node.voteOn(slot);
+    }
+    const last = this.votes.findLast(({ slot }) => slot <= this.slot - landingSlots);
+    if (last !== undefined && last.slot > this.landed) {
+      this.landed = last.slot;
+      this.credits += 1;
+    }
+  }
+
+  take(vote: SolanaVote): void {
+    this.votes.push(vote);
+  }
+
+  /** Votes on a slot that had one already. */
+  get doubles(): number {
+    return repeatsIn(this.votes.map(({ slot }) => slot));
+  }
+
+  /** Votes that some other node had voted beyond already: what a tower keeps a validator from. */
+  get forgotten(): number {
+    let highest: SolanaVote | null = null;
+    let count = 0;
+    for (const vote of this.votes) {
+      if (highest !== null && vote.slot <= highest.slot && vote.node !== highest.node) count += 1;
+      if (highest === null || vote.slot > highest.slot) highest = vote;
+    }
+    return count;
+  }
+
+  /** @param head of the node that is asked. */
+  answer(method: string, params: unknown, head: number): unknown {
+    const [first] = Array.isArray(params) ? (params as unknown[]) : [];
+    if (method === 'getSlot')
+      return this.#slotAt(head, first as { commitment?: string } | undefined);
+    if (method === 'getAgGenesisCert') return this.consensus === 'tower' ? null : genesisCert;
+    if (method === 'getGenesisHash') return this.genesisHash;
+    if (method === 'getBalance' && typeof first === 'string') {
+      return {
+        context: { apiVersion: standsFor.version, slot: this.slot },
+        value: [this.identity.address, this.voteAccount].includes(first) ? this.lamports : 0,
+      };
+    }
+    if (method === 'getEpochInfo') {
+      return {
+        absoluteSlot: this.slot,
+        blockHeight: this.slot,
+        epoch: 0,
+        slotIndex: this.slot,
+        slotsInEpoch: epochSlots,
+        transactionCount: 1,
+      };
+    }
+    if (method === 'getRecentPerformanceSamples') {
+      const counts = { numNonVoteTransactions: 0, numTransactions: 150 };
+      return [{ ...counts, numSlots: 150, samplePeriodSecs: 60, slot: this.slot }];
+    }
+    if (method === 'getAccountInfo') return this.#accountInfo(params as unknown[]);
+    if (method === 'getLeaderSchedule') return this.#leaderSchedule(params as unknown[]);
+    if (method === 'getVoteAccounts') {
+      return this.#voteAccounts((first as { votePubkey?: unknown } | undefined)?.votePubkey);
+    }
+    throw new RpcError(-32601, 'Method not found');
+  }
+
+  #slotAt(head: number, { commitment = 'finalized' } = {}): number {
+    return head - (commitment === 'finalized' ? this.unfinalized : 0);
+  }
+
+  #accountInfo([address, options]: unknown[]): unknown {
+    const context = { apiVersion: standsFor.version, slot: this.slot };
+    if (address !== this.voteAccount) return { context, value: null };
+    if ((options as { encoding?: unknown } | undefined)?.encoding !== 'jsonParsed') {
+      throw new RpcError(-32600, 'the account is too large for base58');
+    }
+    const info = {
+      authorizedVoters: [{ authorizedVoter: this.voter.address, epoch: 0 }],
+      nodePubkey: this.identity.address,
+    };
+    const data = { parsed: { info, type: 'vote' }, program: 'vote', space: 3_762 };
+    return { context, value: { data, executable: false, lamports: this.lamports } };
+  }
+
+  #leaderSchedule([slot, options]: unknown[]): unknown {
+    // The next epoch is not planned.
+    if (typeof slot === 'number' && slot >= epochSlots) return null;
+    const asked = (options as { identity?: unknown } | undefined)?.identity;
+    if (asked !== this.identity.address || this.leaderSlots.length === 0) {
+      throw new RpcError(-32022, 'the identity is not in the leader schedule');
+    }
+    return { [this.identity.address]: this.leaderSlots };
+  }
+
+  #voteAccounts(vote: unknown): unknown {
+    const account = {
+      activatedStake: 42_000_000_000,
+      commission: 0,
+      // The real one showed none early in its first epoch under Alpenglow.
+      epochCredits: this.consensus === 'tower' ? [[0, this.credits, 0]] : [],
+      epochVoteAccount: true,
+      inflationRewardsCommissionBps: 0,
+      lastVote: this.landed,
+      nodePubkey: this.identity.address,
+      rootSlot: this.landed - 31,
+      votePubkey: this.voteAccount,
+    };
+    const found = vote === undefined || vote === this.voteAccount ? [account] : [];
+    const isDelinquent = this.landed + delinquentSlots < this.slot;
+    return { current: isDelinquent ? [] : found, delinquent: isDelinquent ? found : [] };
+  }
+
+  async close(): Promise<void> {
+    this.#ending.abort();
+    await this.#running;
+    for (const node of this.nodes) await node.stop();
+  }
+}
+
+/** The file `solana-keygen new` writes. */
+export const keypairFile = (file: string, pair: Pair): string => {
+  writeFileSync(file, pair.text, { mode: 0o600 });
+  return readFileSync(file, 'utf8') === pair.text ? file : '';
+};

@@ -1,0 +1,221 @@
+import { randomUUID } from 'node:crypto';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { durationMs } from '../../../core/safety/time.ts';
+import {
+  covers,
+  floorAfter,
+  heightOf,
+  markWord,
+  type Watermark,
+} from '../../../core/safety/watermark.ts';
+import { until } from '../../../cli/drill/until.ts';
+import { active, editToml, standby, Testnet } from '../../../local/testnet/testnet.ts';
+import { systemClock as clock } from '../../../adapters/os/clock.ts';
+import { CometbftHome } from './cometbft-home.ts';
+import {
+  answersOf,
+  driftOf,
+  readRecording,
+  sceneAt,
+  writeRecording,
+  type Exchange,
+  type Scene,
+} from './cometbft-recording.ts';
+
+/**
+ * Whole CometBFT nodes under Baton's driver, signer and probe. This file moves the key as a guard
+ * would, without a lease.
+ */
+
+const soon = <T>(what: string, look: () => Promise<T>) => until(clock, 90_000, what, look);
+const first: Watermark = { kind: 'consensus', height: 0, round: 0, step: 3 };
+
+const expectThat = (holds: boolean, otherwise: string): void => {
+  if (!holds) throw new Error(otherwise);
+};
+
+class Validator {
+  readonly net: Testnet;
+  readonly amber: CometbftHome;
+  readonly birch: CometbftHome;
+  readonly exchanges: Exchange[] = [];
+
+  constructor(net: Testnet) {
+    this.net = net;
+    this.amber = new CometbftHome(net, active);
+    this.birch = new CometbftHome(net, standby);
+  }
+
+  /** Duties for which two different messages were signed. */
+  conflicts(): number {
+    const contents = new Map<string, Set<string>>();
+    for (const { mark, content } of [...this.amber.signed, ...this.birch.signed]) {
+      contents.set(
+        markWord(mark),
+        (contents.get(markWord(mark)) ?? new Set<string>()).add(content),
+      );
+    }
+    return [...contents.values()].filter(({ size }) => size > 1).length;
+  }
+
+  /** Waits until Baton's readers find the scene at a node, and keeps what that answered. */
+  async shows(scene: Scene, rpc = this.net.rpcOf(1)): Promise<void> {
+    const found = await soon(`${scene} at ${rpc}`, () => sceneAt(scene, this.net, answersOf(rpc)));
+    if (!this.exchanges.some((one) => one.scene === scene)) this.exchanges.push(...(found ?? []));
+  }
+
+  /** Opens a home, and waits until a final commit holds a vote that it has signed since. */
+  async signsOn(home: CometbftHome, ...opening: Parameters<CometbftHome['open']>): Promise<void> {
+    const [, floor, handover] = opening;
+    const before = home.signed.length;
+    await home.open(...opening);
+    await soon(`a vote of ${home.place.dir} in a commit`, async () => {
+      const final = (await this.net.head()) - 1;
+      const heights = home.signed.slice(before).map(({ mark }) => heightOf(mark));
+      return final > heightOf(floor) && heights.includes(final) && this.net.signedAt(final);
+    });
+    // A vote that was handed over may be given again.
+    const low = home.signed
+      .slice(before)
+      .filter(({ mark }) => covers(floor, mark) && !(handover && covers(mark, floor)));
+    expectThat(low.length === 0, `${low.length} signatures are not above the floor`);
+    expectThat(this.conflicts() === 0, `${this.conflicts()} conflicting signatures`);
+  }
+
+  /**
+   * Closes the holder, and opens it only when the others have made the next block without it.
+   * @returns whether that block's final commit has its vote all the same.
+   */
+  async signsLate(home: CometbftHome, term: number, version: number): Promise<boolean> {
+    home.driver.expectKey(version);
+    await home.driver.demote();
+    const floor = await home.driver.watermark();
+    if (floor === null) throw new Error('the holder does not know what it has signed');
+    const next = heightOf(floor) + 1;
+    await this.net.waitHeight(next);
+    await home.open(term, floor);
+    await this.net.waitHeight(next + 2);
+    return this.net.signedAt(next);
+  }
+
+  /** Each home gets transactions of its own, so that the two would propose different blocks. */
+  async feed(signal: AbortSignal): Promise<void> {
+    while (!signal.aborted) {
+      for (const { place } of [this.amber, this.birch]) {
+        const path = `/broadcast_tx_async?tx="k=${randomUUID().slice(0, 8)}"`;
+        await answersOf(place.rpc)(path).catch(() => undefined);
+      }
+      await clock.sleep(durationMs(400));
+    }
+  }
+}
+
+const guardedMoves = async function* (validator: Validator) {
+  const { net, amber, birch } = validator;
+  await validator.signsOn(amber, 1, first);
+  await validator.shows('signing');
+  await validator.shows('synced', birch.place.rpc);
+  expectThat(birch.signed.length === 0, 'the standby has signed');
+  yield 'the holder signs, and the standby follows';
+
+  await amber.powerOff();
+  const putBack = amber.snapshot();
+  // What the node had not synced is gone: only the signer knows the last votes.
+  rmSync(join(amber.place.dir, 'data', 'cs.wal'), { recursive: true });
+  await amber.powerOn();
+  await validator.signsOn(amber, 1, first);
+  yield 'power cut and return';
+
+  await amber.driver.demote();
+  const exact = await amber.driver.watermark();
+  if (exact === null) throw new Error('the holder does not know what it has signed');
+  await validator.signsOn(birch, 2, exact, (await amber.driver.handover())?.bytes ?? null);
+  yield 'planned move';
+
+  // On a busy machine the key may come too late, so this is tried until it has worked.
+  let version = 0;
+  await soon('a late vote in a commit', () => validator.signsLate(birch, 2, (version += 1)));
+  yield 'a vote that waited for the key reaches the commit';
+
+  await Promise.all([amber.powerOff(), birch.powerOff()]);
+  const head = await soon('a head', async () => (await net.head()) || null);
+  const duty = { kind: 'consensus' } as const;
+  const floor = floorAfter({ duty, evidence: {}, head, margin: 2, before: exact });
+  if (floor === null) throw new Error('the head gives no floor');
+  putBack();
+  const signedBefore = amber.signed.length;
+  await amber.powerOn();
+  await validator.shows('failing');
+  expectThat(amber.signed.length === signedBefore, 'the old home has signed without a term');
+  yield 'crash: the probe finds it';
+  await validator.signsOn(amber, 3, floor);
+  const evidence = await net.evidence(1, await net.head());
+  expectThat(evidence === 0, `the chain holds ${evidence} pieces of evidence`);
+  yield 'the old home takes over with an old state';
+};
+
+/** The second home is opened while nobody has fenced the first. */
+const control = async function* (validator: Validator) {
+  const { net, amber, birch } = validator;
+  await birch.powerOn();
+  await birch.open(4, first);
+  await soon('a conflict of the control', async () => validator.conflicts() > 0);
+  await validator.shows('slashed');
+  yield 'the control conflicts, and the probe reads the evidence';
+
+  await Promise.all([amber.powerOff(), birch.powerOff(), net.stopPeer(3)]);
+  await validator.shows('awaited');
+  await validator.shows('lagging');
+  yield 'the probe reads a round that waits for this validator';
+};
+
+const preparedNet = async (dir: string, binary: string): Promise<Testnet> => {
+  const net = new Testnet({ dir, binary, clock });
+  await net.prepare({ guarded: true });
+  for (const home of net.homes) {
+    const file = join(home.dir, 'config', 'config.toml');
+    const edits = [
+      ['mempool', 'broadcast', 'false'],
+      ['consensus', 'timeout_commit', '"300ms"'],
+    ] as const;
+    writeFileSync(file, editToml(readFileSync(file, 'utf8'), edits));
+  }
+  return net;
+};
+
+/** @throws at the first check that fails, and then keeps the logs. */
+export const nodeChecks = async (of: {
+  readonly version: string;
+  readonly binary: string;
+  readonly record: boolean;
+  readonly say: (line: string) => void;
+}): Promise<string[]> => {
+  const { version, say } = of;
+  const dir = mkdtempSync(join(tmpdir(), 'baton-cometbft-'));
+  say(`CometBFT ${version} logs to ${dir}`);
+  const net = await preparedNet(dir, of.binary);
+  const validator = new Validator(net);
+  const { amber, birch, exchanges } = validator;
+  const stop = new AbortController();
+  const feeding = validator.feed(stop.signal);
+  const checks: string[] = [];
+  try {
+    net.startPeers();
+    await Promise.all([amber.powerOn(), birch.powerOn()]);
+    for (const part of [guardedMoves, control]) {
+      for await (const check of part(validator)) checks.push(`ok ${check}`);
+    }
+  } finally {
+    stop.abort();
+    await Promise.all([feeding, amber.powerOff(), birch.powerOff(), net.close()]);
+  }
+  rmSync(dir, { recursive: true });
+  if (of.record) {
+    writeRecording({ version, chainId: net.chainId, publicKey: net.publicKey, exchanges });
+  }
+  const drift = driftOf(exchanges, readRecording(version));
+  const next = 'Next: npm run clients -- --only cometbft --record';
+  return [...checks, ...drift.map((one) => `failed: unlike the recording, ${one}. ${next}`)];
+};

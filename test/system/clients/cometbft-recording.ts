@@ -1,0 +1,114 @@
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+import { dirname, join } from 'node:path';
+import { NodeHealth } from '../../../chains/cometbft/node-health.ts';
+import { cometbftProbe } from '../../../chains/cometbft/probe.ts';
+import { getJson } from '../../../chains/http.ts';
+import { atOf } from '../../../chains/round-cache.ts';
+import type { ValidatorConfig } from '../../../core/config/config.ts';
+import { durationMs } from '../../../core/safety/time.ts';
+import { closeServer, listen } from '../../../local/loopback.ts';
+import { systemClock as clock } from '../../../adapters/os/clock.ts';
+import { configOf } from '../../support/core.ts';
+import { shapeDifferences } from './shape.ts';
+
+/** What Baton asks a real CometBFT node, and what that answers. A file has one JSON value a line. */
+
+export interface Exchange {
+  readonly scene: Scene;
+  readonly path: string;
+  readonly status: number;
+  readonly body: unknown;
+}
+
+export interface Recording {
+  readonly version: string;
+  readonly chainId: string;
+  readonly publicKey: string;
+  readonly exchanges: readonly Exchange[];
+}
+
+const limit = (): AbortSignal => clock.timeout(durationMs(5_000));
+const looked = async (config: ValidatorConfig, url: string) =>
+  (await cometbftProbe.look(config, atOf(url, limit()), null)).result;
+
+/** Whether Baton's own readers find each situation at an RPC. */
+const scenes = {
+  signing: async (config, url) => (await looked(config, url)).observation === 'signing',
+  failing: async (config, url) => (await looked(config, url)).observation === 'failing',
+  slashed: async (config, url) => /signed twice/.test((await looked(config, url)).slashed ?? ''),
+  awaited: async (config, url) => Boolean(await cometbftProbe.awaited?.(config, url, limit())),
+  synced: async (_, rpc) => {
+    const node = new NodeHealth({ clock, rpc, ask: getJson, signed: () => null });
+    const { synced, height } = await node.look(true, limit());
+    return synced && Number(height) > 0;
+  },
+  // Behind a balancer the probe asks again after this very status.
+  lagging: async (_, url) =>
+    (await fetch(`${url}/commit?height=1000000`, { signal: limit() })).status === 500,
+} satisfies Record<string, (config: ValidatorConfig, url: string) => Promise<boolean>>;
+export type Scene = keyof typeof scenes;
+export const sceneNames = Object.keys(scenes) as Scene[];
+
+/** Lets the readers ask `answer`. @returns the exchanges when they found the scene, else null. */
+export const sceneAt = async (
+  scene: Scene,
+  { chainId, publicKey }: Pick<Recording, 'chainId' | 'publicKey'>,
+  answer: (path: string) => Promise<Pick<Exchange, 'status' | 'body'>>,
+): Promise<Exchange[] | null> => {
+  const exchanges: Exchange[] = [];
+  const server = createServer(({ url: path = '' }, response) => {
+    answer(path).then(
+      ({ status, body }) => {
+        exchanges.push({ scene, path, status, body });
+        response.writeHead(status).end(JSON.stringify(body));
+      },
+      () => response.destroy(),
+    );
+  });
+  const config = configOf((one) => (one['chain'] = { kind: 'cometbft', chainId, publicKey }));
+  try {
+    return (await scenes[scene](config, await listen(server))) ? exchanges : null;
+  } finally {
+    await closeServer(server);
+  }
+};
+
+export const answersOf = (rpc: string) => async (path: string) => {
+  const reply = await fetch(`${rpc}${path}`, { signal: limit() });
+  return { status: reply.status, body: await reply.json() };
+};
+
+const fileOf = (version: string): string =>
+  join(import.meta.dirname, 'recordings', `cometbft-${version}.jsonl`);
+
+export const writeRecording = ({ exchanges, ...head }: Recording): void => {
+  const file = fileOf(head.version);
+  mkdirSync(dirname(file), { recursive: true });
+  writeFileSync(file, [head, ...exchanges].map((line) => `${JSON.stringify(line)}\n`).join(''));
+};
+
+export const readRecording = (version: string): Recording => {
+  const [head, ...exchanges] = readFileSync(fileOf(version), 'utf8')
+    .trim()
+    .split('\n')
+    .map((line) => JSON.parse(line) as unknown);
+  return { ...(head as Recording), exchanges: exchanges as Exchange[] };
+};
+
+const routeOf = (path: string): string => path.replace(/\?.*/, '');
+
+/** A recorded reply of this route, such as `/commit`. */
+export const recordedAt = ({ exchanges }: Recording, route: string, status = 200): unknown =>
+  exchanges.find((one) => routeOf(one.path) === route && one.status === status)?.body;
+
+/** Where live replies have another shape than the recorded ones. */
+export const driftOf = (live: readonly Exchange[], recording: Recording): string[] => [
+  ...new Set(
+    live.flatMap(({ path, status, body }) =>
+      shapeDifferences(body, recordedAt(recording, routeOf(path), status)).map(
+        (difference) => `${routeOf(path)} ${difference}`,
+      ),
+    ),
+  ),
+];

@@ -1,0 +1,144 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
+import { standsFor as near } from '../chains/fakes/near/server.ts';
+import { standsFor as polkadot } from '../chains/fakes/polkadot/server.ts';
+import { standsFor as solana } from '../chains/fakes/solana/server.ts';
+import { ethereumClients, installEthereum } from '../ethereum/prysm/install.ts';
+import { root } from '../../../adapters/os/installation.ts';
+import { nodeChecks } from './cometbft-nodes.ts';
+import {
+  cometbftVersions,
+  nodeProgram,
+  privvalChecks,
+  privvalProgram,
+  wholeNodes,
+} from './cometbft.ts';
+import { lightningPrograms, lnd } from './lightning-net.ts';
+import { lightningChecks } from './lightning.ts';
+import { testValidator } from './solana-build.ts';
+import { agave, solanaChecks } from './solana.ts';
+
+/** Each client that Baton meets, and how: the rows of docs/clients.md. */
+
+export interface MeetingOptions {
+  readonly say: (line: string) => void;
+  readonly record: boolean;
+  readonly quick: boolean;
+  /** Of the Ethereum chain. */
+  readonly slotSeconds: string;
+}
+
+export interface Meeting {
+  readonly chain: string;
+  readonly client: string;
+  readonly version: string;
+  readonly real: string;
+  readonly recorded: string;
+  /** Only a stand-in of this client is met. */
+  readonly standIn?: boolean;
+  /** `--quick` runs it too. */
+  readonly isQuick?: boolean;
+  /** Whether it is built already, for a client that is too slow to build unasked. */
+  readonly isBuilt?: () => boolean;
+  /** Its run blocks this process, so no other may be under way. */
+  readonly runsAlone?: boolean;
+  build?(options: MeetingOptions): Promise<unknown>;
+  /** @returns one line for each check. Those that passed begin with `ok `. */
+  run(options: MeetingOptions): Promise<string[]>;
+}
+
+/** Runs a program of test/ as one check. */
+const ran = async (file: string, ...args: string[]): Promise<string[]> => {
+  const child = spawn(process.execPath, [join(import.meta.dirname, '..', '..', file), ...args], {
+    stdio: ['ignore', 'pipe', 'inherit'],
+  });
+  const end = (): boolean => child.kill('SIGTERM');
+  process.once('exit', end);
+  const [printed] = await Promise.all([text(child.stdout), once(child, 'exit')]);
+  process.off('exit', end);
+  return [`${child.exitCode === 0 ? 'ok' : 'failed'} test/${file}: ${printed}`];
+};
+
+const moves = 'planned move, crash, power cut, old home, control';
+const quickNode = 'v1.0.1';
+
+const cometbft = (version: string): Meeting => {
+  const isWhole = wholeNodes.includes(version);
+  const runsNodes = ({ quick }: MeetingOptions): boolean =>
+    quick ? version === quickNode : isWhole;
+  return {
+    chain: 'cometbft',
+    client: 'CometBFT',
+    version,
+    real: isWhole ? `privval client; whole nodes: ${moves}, probe` : 'privval client',
+    recorded: isWhole ? 'probe, node health' : 'nothing',
+    isQuick: ['v0.38.26', quickNode].includes(version),
+    build: async (options) => {
+      await privvalProgram(version);
+      if (runsNodes(options)) await nodeProgram(version, options.say);
+    },
+    run: async (options) => {
+      const checks = await privvalChecks(await privvalProgram(version));
+      if (!runsNodes(options)) return checks;
+      const binary = await nodeProgram(version, options.say);
+      return [...checks, ...(await nodeChecks({ ...options, version, binary }))];
+    },
+  };
+};
+
+const standIn = (chain: string, of: { client: string; version: string }): Meeting => ({
+  chain,
+  client: of.client,
+  version: of.version,
+  real: 'nothing: only a stand-in, written from its sources',
+  recorded: 'nothing',
+  standIn: true,
+  run: () => ran('chains/run.ts', '--only', chain),
+});
+
+const [, prysmVersion = '', executionClient = ''] =
+  /^Prysm (\S+), (.*)/.exec(ethereumClients) ?? [];
+
+export const meetings: readonly Meeting[] = [
+  ...cometbftVersions.map(cometbft),
+  {
+    chain: 'ethereum',
+    client: 'Prysm',
+    version: prysmVersion,
+    real: `Electra with ${executionClient}, signer and keymanager: ${moves}, probe`,
+    recorded: 'probe, keymanager API',
+    build: ({ say }) => installEthereum(say),
+    run: ({ record, slotSeconds }) =>
+      ran(
+        'chain/ethereum/run.ts',
+        `--slot-seconds=${slotSeconds}`,
+        ...(record ? ['--record'] : []),
+      ),
+  },
+  {
+    chain: 'lightning',
+    client: 'lnd',
+    version: lnd.version,
+    real: `on etcd, with a channel and payments: ${moves}`,
+    recorded: 'nothing',
+    build: ({ say }) => lightningPrograms(say),
+    run: ({ say }) => lightningChecks(say),
+  },
+  {
+    chain: 'solana',
+    client: 'agave',
+    version: agave.version,
+    real: 'its test validator, with a tower and under Alpenglow: probe and readers; no move',
+    recorded: 'probe, readers, tower',
+    isBuilt: () => existsSync(join(root, '.cache', 'clients', `agave-${agave.version}`, 'bin')),
+    runsAlone: true,
+    build: ({ say }) => testValidator(say),
+    run: ({ say, record }) => solanaChecks(say, { record }),
+  },
+  standIn('solana', solana),
+  standIn('near', near),
+  standIn('polkadot', polkadot),
+];

@@ -1,0 +1,133 @@
+import assert from 'node:assert/strict';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { within } from '../../../chains/node.ts';
+import type { Before } from '../../../chains/probe.ts';
+import { atOf } from '../../../chains/round-cache.ts';
+import { callRpc } from '../../../chains/rpc.ts';
+import { keysOf } from '../../../chains/solana/keys.ts';
+import { genesisAt, slotAt, slotMsAt } from '../../../chains/solana/node-rpc.ts';
+import { solanaProbe } from '../../../chains/solana/probe.ts';
+import { areVotes, readVotes, stampOf } from '../../../chains/solana/saved-votes.ts';
+import { durationMs } from '../../../core/safety/time.ts';
+import { agaveValidator } from '../chains/fakes/solana/agave-validator.ts';
+import { endKept, keptProcess } from '../../support/kept-process.ts';
+import { systemClock as clock } from '../../../adapters/os/clock.ts';
+import { configOf } from '../../support/core.ts';
+import { agave } from './solana-build.ts';
+import {
+  noting,
+  readingsOf,
+  type SolanaExchange,
+  type SolanaRecording,
+} from './solana-questions.ts';
+
+/**
+ * `solana-inside.ts FOLDER CONSENSUS COMMAND…`: what solana.ts runs inside the validator's network
+ * namespace. Prints a line for each check that holds, and leaves FOLDER/recording.json.
+ */
+
+const [folder = '', consensus = '', ...command] = process.argv.slice(2);
+const ledger = join(folder, 'ledger');
+const url = 'http://127.0.0.1:8899';
+const signal = clock.timeout(durationMs(600_000));
+
+const ok = (check: string): void => void process.stdout.write(`ok ${consensus}: ${check}\n`);
+const soon = async (what: string, is: () => Promise<boolean>): Promise<void> => {
+  const how = { clock, signal, longestMs: 240_000, everyMs: durationMs(1_000) };
+  assert.ok(await within(how, () => is().catch(() => false)), `waited in vain for ${what}`);
+};
+const keyIn = (name: string): Buffer => readFileSync(join(ledger, `${name}-keypair.json`));
+
+const checkReaders = async (identity: string, voteAccount: string): Promise<SolanaExchange[]> => {
+  const exchanges: SolanaExchange[] = [];
+  const read = await readingsOf(noting(callRpc, exchanges), { url, identity, voteAccount }, signal);
+  assert.partialDeepStrictEqual(read, {
+    version: { 'solana-core': agave.version },
+    identity,
+    consensus,
+    account: { node: identity, staked: true, admitted: true, delinquent: false },
+    strangersAccount: null,
+    leadsLater: null,
+  });
+  assert.equal(read.leads?.length, read.epoch.end - read.epoch.start);
+  assert.deepEqual(read.strangerLeads, []);
+  ok('every reply that Baton asks for is read');
+  return exchanges;
+};
+
+const checkProbe = async (identity: string, voteAccount: string): Promise<void> => {
+  const genesisHash = await genesisAt(callRpc, url, signal);
+  const config = { ...configOf(), chain: { kind: 'solana', genesisHash, voteAccount, identity } };
+  let before: Before | null = null;
+  for (let looks = 0; looks < 3; looks += 1) {
+    const { result, memory } = await solanaProbe.look(config, atOf(url, signal), before);
+    assert.equal(result.observation, 'signing', result.sentence);
+    before = { memory, agoMs: 5_000 };
+    await soon(
+      'more slots',
+      async () => (await slotAt(callRpc, url, signal)) > (result.head ?? 0) + 12,
+    );
+  }
+  const last = before?.memory.lastSigned ?? 0;
+  assert.equal((await solanaProbe.landed(config, url, last, signal)).signed, true);
+  assert.equal((await solanaProbe.landed(config, url, last + 10_000, signal)).signed, false);
+  ok('the probe sees votes land');
+};
+
+/** The stand-in's command line speaks to the real admin socket here. */
+const checkVoter = async (identity: string): Promise<void> => {
+  const voter = (...args: string[]): Promise<void> =>
+    agaveValidator(['-l', ledger, 'authorized-voter', ...args], keyIn('vote-account').toString());
+  const isQuiet = async (): Promise<boolean> => {
+    const stamp = stampOf(ledger, identity);
+    await clock.sleep(durationMs(3_000));
+    return stampOf(ledger, identity) === stamp;
+  };
+  await assert.rejects(voter('add'), /already present/);
+  assert.equal(await isQuiet(), false);
+  await voter('remove-all');
+  await soon('a quiet tower', isQuiet);
+  await voter('add');
+  ok('the tower is quiet once the voter is taken away');
+};
+
+const checkTower = (identity: string): string => {
+  const tower = readVotes(ledger, identity, 'tower');
+  assert.ok(tower, 'the tower is not read');
+  assert.equal(areVotes(tower.subarray(0, -1), identity, 'tower'), false);
+  ok(`its tower of ${tower.length} bytes is read`);
+  return tower.toString('base64');
+};
+
+const flags = ['--ledger', ledger, '--log', '--bind-address', '127.0.0.1'];
+// The only validator leads every slot, and a list of 432,000 is more than the probe reads.
+flags.push('--slots-per-epoch', '8192');
+// With a tower, this unoptimised build needs seconds for the usual 64 ticks.
+flags.push(...(consensus === 'alpenglow' ? ['--alpenglow'] : ['--ticks-per-slot', '16']));
+const validator = keptProcess(folder, 'validator', [...command, ...flags]);
+try {
+  // It takes its first sample after a minute.
+  await soon('a sample of slots', async () => (await slotMsAt(callRpc, url, signal)) > 0);
+  await soon('a final slot', async () => (await slotAt(callRpc, url, signal, 'finalized')) > 0);
+  const { identity } = keysOf(keyIn('validator'));
+  const voteAccount = keysOf(keyIn('vote-account')).identity;
+  const exchanges = await checkReaders(identity, voteAccount);
+  await checkProbe(identity, voteAccount);
+  const saved = consensus === 'tower' ? { tower: checkTower(identity) } : {};
+  if (consensus === 'tower') await checkVoter(identity);
+  const recording: SolanaRecording = {
+    client: 'solana-test-validator',
+    version: agave.version,
+    identity,
+    voteAccount,
+    exchanges,
+    ...saved,
+  };
+  writeFileSync(join(folder, 'recording.json'), `${JSON.stringify(recording, null, 2)}\n`);
+} catch (error) {
+  process.stdout.write(`failed ${consensus}: ${(error as Error).message.replaceAll('\n', ' ')}\n`);
+  process.exitCode = 1;
+} finally {
+  await endKept(validator);
+}

@@ -1,0 +1,48 @@
+import { spawnSync } from 'node:child_process';
+import { copyFileSync, mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import type { SolanaConsensus } from '../../../chains/solana/saved-votes.ts';
+import { root } from '../../../adapters/os/installation.ts';
+import { testValidator } from './solana-build.ts';
+
+export { agave } from './solana-build.ts';
+
+/**
+ * Baton's probe and readers against agave's `solana-test-validator`, with a tower and under
+ * Alpenglow. That program refuses `set-identity`, so no key moves here.
+ */
+
+/** Its RPC and its faucet listen on every address, so it gets a network with loopback alone. */
+const apart = ['--map-root-user', '--net', 'sh', '-c', 'ip link set lo up && exec "$@"', 'sh'];
+const inside = [process.execPath, join(import.meta.dirname, 'solana-inside.ts')];
+
+const checksOf = (consensus: SolanaConsensus, command: string[], record: boolean): string[] => {
+  const folder = mkdtempSync(join(tmpdir(), 'agave-'));
+  const { status, stdout, stderr, error } = spawnSync(
+    'unshare',
+    [...apart, ...inside, folder, consensus, ...command],
+    { encoding: 'utf8', timeout: 900_000 },
+  );
+  if (error) return [`failed ${consensus}: unshare: ${error.message}; the log is in ${folder}`];
+  const checks = stdout.split('\n').filter((line) => line !== '');
+  if (status !== 0) {
+    return [...checks, `failed ${consensus}: the log is in ${folder}. ${stderr.slice(-600)}`];
+  }
+  const fixture = join(root, 'chains', 'solana', 'fixtures', `agave-${consensus}.json`);
+  if (record) copyFileSync(join(folder, 'recording.json'), fixture);
+  rmSync(folder, { recursive: true });
+  return checks;
+};
+
+/** @param record writes what the validator answered to chains/solana/fixtures. */
+export const solanaChecks = async (
+  say: (line: string) => void,
+  { record = false }: { readonly record?: boolean | undefined } = {},
+): Promise<string[]> => {
+  const command = await testValidator(say);
+  return (['tower', 'alpenglow'] as const).flatMap((consensus) => {
+    say(`solana-test-validator, ${consensus}`);
+    return checksOf(consensus, command, record);
+  });
+};

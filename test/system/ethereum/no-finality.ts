@@ -1,0 +1,133 @@
+import { durationMs } from '../../../core/safety/time.ts';
+import { floorAfter, promisedSource, type Ceiling } from '../../../core/safety/watermark.ts';
+import { endKept } from '../../support/kept-process.ts';
+import { freePort } from '../../../local/loopback.ts';
+import { conflictsIn } from './prysm/conflicts.ts';
+import { withKeys, type PrysmNet } from './prysm/net.ts';
+import { systemClock } from '../../../adapters/os/clock.ts';
+import { t } from '../../support/core.ts';
+import { open, publicKeysOf, signerMachine, zero, type Machine } from './team.ts';
+
+/**
+ * More than a third of the validators goes away, so the chain justifies nothing. Then two holders
+ * crash: one has declared its source, the other has not. Only the first one's successor may vote
+ * before that third is back. At the end a key exits, and the beacon node verifies its signature.
+ */
+
+const epochs = { leaves: 5, crash: 7, returns: 10, end: 13 };
+const reportEveryMs = durationMs(500);
+
+/** As a guard reports. @returns what the table holds. */
+const reporting = (machine: Machine, signal: AbortSignal): { ceiling?: Ceiling | undefined } => {
+  const table: { ceiling?: Ceiling | undefined } = {};
+  void (async () => {
+    while (!signal.aborted) {
+      const declared = machine.driver.declare?.(undefined);
+      table.ceiling = declared?.word.ceiling;
+      declared?.acknowledged();
+      await systemClock.sleep(reportEveryMs);
+    }
+  })();
+  return table;
+};
+
+/** @returns the signer's refusal, or else the status with which the beacon node takes the exit. */
+const exitOf = async (
+  net: PrysmNet,
+  of: { signerPort: number; key: string; index: number | undefined },
+): Promise<number> => {
+  const post = (url: string, body: unknown): Promise<Response> =>
+    fetch(url, {
+      method: 'POST',
+      headers: { 'content-type': 'application/json' },
+      body: JSON.stringify(body),
+    });
+  const state = await fetch(`${net.url}/eth/v1/beacon/states/head/fork`);
+  const { data: fork } = (await state.json()) as { data: unknown };
+  const message = { epoch: '1', validator_index: String(of.index) };
+  const signed = await post(`http://127.0.0.1:${of.signerPort}/api/v1/eth2/sign/${of.key}`, {
+    type: 'VOLUNTARY_EXIT',
+    fork_info: { fork, genesis_validators_root: net.genesisValidatorsRoot },
+    voluntary_exit: message,
+  });
+  if (!signed.ok) return signed.status;
+  const { signature } = (await signed.json()) as { signature: string };
+  return (await post(`${net.url}/eth/v1/beacon/pool/voluntary_exits`, { message, signature }))
+    .status;
+};
+
+const runTeam = async (
+  net: PrysmNet,
+  of: { indices: readonly number[]; names: readonly [string, string]; declareSource: boolean },
+) => {
+  const { indices, declareSource } = of;
+  const { slotsPerEpoch } = net;
+  const publicKeys = await publicKeysOf(indices);
+  const settings = { declareSource, exitKeys: publicKeys.slice(0, 1) };
+  const from = await signerMachine({ net, indices }, of.names[0], settings);
+  const signerPort = await freePort();
+  const to = await signerMachine({ net, indices }, of.names[1], { ...settings, signerPort });
+  const first = new AbortController();
+  const table = reporting(from, first.signal);
+  await open(from, { indices, floor: zero, term: t(1) });
+
+  await net.untilSlot((epochs.crash + 0.5) * slotsPerEpoch);
+  first.abort();
+  await from.crash();
+  const floor = floorAfter({
+    before: zero,
+    duty: { kind: 'eip3076', slotsPerEpoch },
+    evidence: {},
+    head: await net.nowSlot(),
+    margin: 2,
+    promised: promisedSource(
+      { node: from.name, floor: 1, ...table },
+      { holder: from.name, releasedTerm: 1, phase: 'FENCED' },
+    ),
+  });
+  if (floor === null) throw new Error('no floor');
+  const second = new AbortController();
+  reporting(to, second.signal);
+  await open(to, { indices, floor, term: t(2) });
+  await net.untilSlot(epochs.end * slotsPerEpoch);
+  second.abort();
+
+  const exits = publicKeys
+    .slice(0, 2)
+    .map((key, at) => exitOf(net, { signerPort, key, index: indices[at] }));
+  const votes = to.proxy.published.filter((one) => one.kind === 'vote');
+  return {
+    floor,
+    votesWithoutFinality: votes.filter(({ target }) => target < epochs.returns).length,
+    votesAfter: votes.filter(({ source }) => source > epochs.crash).length,
+    conflicts: conflictsIn([...from.proxy.published, ...to.proxy.published]).length,
+    exits: await Promise.all(exits),
+  };
+};
+
+export const runNoFinality = async (
+  net: PrysmNet,
+  sets: Readonly<Record<'declared' | 'strict' | 'third', readonly number[]>>,
+) => {
+  const third = { url: net.url, args: withKeys(sets.third[0] ?? 0, sets.third.length) };
+  const leaveAndReturn = async (): Promise<void> => {
+    const client = net.client('third', third);
+    await net.untilSlot(epochs.leaves * net.slotsPerEpoch);
+    await endKept(client);
+    await net.untilSlot(epochs.returns * net.slotsPerEpoch - 2);
+    net.client('third', third);
+  };
+  const [declared, strict] = await Promise.all([
+    runTeam(net, { indices: sets.declared, names: ['amber', 'birch'], declareSource: true }),
+    runTeam(net, { indices: sets.strict, names: ['elm', 'fir'], declareSource: false }),
+    leaveAndReturn(),
+  ]);
+  const ok =
+    declared.votesWithoutFinality > 0 &&
+    strict.votesWithoutFinality === 0 &&
+    [declared, strict].every(
+      ({ votesAfter, conflicts, exits }) =>
+        votesAfter > 0 && conflicts === 0 && exits[0] === 200 && exits[1] === 412,
+    );
+  return { ok, conflicts: declared.conflicts + strict.conflicts, declared, strict };
+};

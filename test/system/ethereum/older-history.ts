@@ -1,0 +1,55 @@
+import { reachOf } from '../../../chains/ethereum/floor.ts';
+import { Keymanager } from '../../../chains/ethereum/keymanager.ts';
+import { sealKeystore } from '../../../chains/ethereum/keystore.ts';
+import type { PrysmNet } from './prysm/net.ts';
+import { systemClock } from '../../../adapters/os/clock.ts';
+import { interopSecret } from './keys.ts';
+import { barredBy, keymanagerMachine, open, publicKeysOf, relinquish, zero } from './team.ts';
+
+/**
+ * Keys come back to a client that has voted with them before, under a floor that lies epochs ahead.
+ * The chain then asks for duties between the client's history and the floor. The control gets the
+ * floor as one block and one vote, and must sign them.
+ */
+
+export const runOlderHistory = async (
+  net: PrysmNet,
+  sets: { readonly guarded: readonly number[]; readonly control: readonly number[] },
+) => {
+  const { slotsPerEpoch, genesisValidatorsRoot } = net;
+  const guarded = await keymanagerMachine({ net, indices: sets.guarded }, 'cedar');
+  await open(guarded, { indices: sets.guarded, floor: zero });
+  const control = await keymanagerMachine({ net, indices: sets.control }, 'dogwood');
+  await open(control, { indices: sets.control, floor: zero });
+  await net.untilSlot(2 * slotsPerEpoch);
+  await Promise.all([relinquish(guarded), relinquish(control)]);
+  const before = [guarded, control].map(({ proxy }) => proxy.published.length);
+
+  const floor = { kind: 'eip3076', slot: 5 * slotsPerEpoch - 1, source: 3, target: 4 } as const;
+  await open(guarded, { indices: sets.guarded, floor });
+  const publicKeys = await publicKeysOf(sets.control);
+  const keystores = sets.control.map((index, at) =>
+    sealKeystore({
+      publicKey: publicKeys[at] ?? '',
+      secret: Buffer.from(interopSecret(index), 'hex'),
+    }),
+  );
+  const timeoutMs = 30_000;
+  await new Keymanager({ ...control.api, clock: systemClock, timeoutMs }).take({
+    publicKeys,
+    keystores: await Promise.all(keystores),
+    floor,
+    own: new Map(),
+    reach: reachOf(publicKeys.length, slotsPerEpoch),
+    genesisValidatorsRoot,
+    timeoutMs,
+  });
+
+  await net.untilSlot(7 * slotsPerEpoch);
+  const since = guarded.proxy.published.slice(before[0]);
+  const belowFloor = barredBy(floor, since);
+  const controlBelowFloor = barredBy(floor, control.proxy.published.slice(before[1]));
+  const aboveFloor = since.length - belowFloor;
+  const ok = belowFloor === 0 && aboveFloor > 0 && controlBelowFloor > 0;
+  return { ok, belowFloor, aboveFloor, controlBelowFloor };
+};

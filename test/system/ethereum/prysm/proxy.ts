@@ -1,0 +1,105 @@
+import {
+  createServer,
+  request as httpRequest,
+  type IncomingMessage,
+  type ServerResponse,
+} from 'node:http';
+import { buffer } from 'node:stream/consumers';
+import { closeServer, listen } from '../../../../local/loopback.ts';
+import type { PublishedDuty } from './conflicts.ts';
+
+/**
+ * Stands between a validator client and its beacon node, and writes down every vote and block that
+ * the client publishes.
+ */
+
+interface EpochCheckpoint {
+  readonly epoch: string;
+}
+interface WireVote {
+  readonly attester_index: string;
+  readonly data: {
+    readonly slot: string;
+    readonly source: EpochCheckpoint;
+    readonly target: EpochCheckpoint;
+  };
+}
+
+/** In SSZ, a signed block begins with an offset and its signature. */
+const beforeBlock = 4 + 96;
+
+export class RecordingProxy {
+  readonly #name: string;
+  readonly #target: URL;
+  readonly #server = createServer((request, response) => {
+    this.#pass(request, response).catch(() => response.destroy());
+  });
+  readonly published: PublishedDuty[] = [];
+  /** Publications in a form that it cannot read. */
+  unknown = 0;
+
+  constructor(of: { name: string; target: string }) {
+    this.#name = of.name;
+    this.#target = new URL(of.target);
+  }
+
+  /** @returns its own URL. */
+  start(): Promise<string> {
+    return listen(this.#server);
+  }
+
+  stop(): Promise<void> {
+    return closeServer(this.#server);
+  }
+
+  async #pass(request: IncomingMessage, response: ServerResponse): Promise<void> {
+    const { method = 'GET', url = '/' } = request;
+    const path = url.split('?')[0] ?? '';
+    const body = method === 'POST' ? await buffer(request) : Buffer.alloc(0);
+    if (method === 'POST') {
+      this.#record(path, body, request.headers['content-type'] === 'application/octet-stream');
+    }
+    const headers = { ...request.headers, host: this.#target.host, 'accept-encoding': 'identity' };
+    await new Promise<void>((resolve, reject) => {
+      const onward = httpRequest(
+        { host: this.#target.hostname, port: this.#target.port, method, path: url, headers },
+        (reply) => {
+          response.writeHead(reply.statusCode ?? 502, reply.headers);
+          reply.on('end', resolve).pipe(response);
+          reply.on('error', reject);
+        },
+      );
+      onward.on('error', reject);
+      // Event streams stay open until the client goes.
+      response.on('close', () => onward.destroy());
+      onward.end(body);
+    });
+  }
+
+  #record(path: string, body: Buffer, isSsz: boolean): void {
+    if (path === '/eth/v2/beacon/pool/attestations' && !isSsz) {
+      for (const one of JSON.parse(body.toString('utf8')) as WireVote[]) this.#recordVote(one);
+    } else if (path === '/eth/v2/beacon/blocks' && isSsz) {
+      const block = body.subarray(body.readUInt32LE(0) + beforeBlock, body.readUInt32LE(4));
+      this.published.push({
+        kind: 'block',
+        by: this.#name,
+        slot: Number(block.readBigUInt64LE(0)),
+        validator: Number(block.readBigUInt64LE(8)),
+        data: block.toString('base64'),
+      });
+    } else if (path.endsWith('blocks') || path.endsWith('attestations')) this.unknown += 1;
+  }
+
+  #recordVote({ attester_index: index, data }: WireVote): void {
+    this.published.push({
+      kind: 'vote',
+      by: this.#name,
+      validator: Number(index),
+      slot: Number(data.slot),
+      source: Number(data.source.epoch),
+      target: Number(data.target.epoch),
+      data: JSON.stringify(data),
+    });
+  }
+}

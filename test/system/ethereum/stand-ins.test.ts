@@ -1,0 +1,77 @@
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import keymanagerRecording from '../../../chains/ethereum/fixtures/prysm-keymanager.json' with { type: 'json' };
+import beaconRecording from '../../../chains/ethereum/fixtures/prysm.json' with { type: 'json' };
+import { ethereumClients } from './prysm/install.ts';
+import { jsonIn } from '../../../adapters/os/reply.ts';
+import { strangeIn } from '../clients/shape.ts';
+import { beaconStandsFor, beaconWorld, serveBeacon } from '../../support/beacon.ts';
+import { chainRoot, folder, publicKeys, useEthereumFolder } from '../../support/ethereum.ts';
+import {
+  keymanagerExchanges,
+  type KeymanagerExchange,
+} from '../../support/keymanager-exchanges.ts';
+import { keymanagerStandsFor, TestClient, token } from '../../support/keymanager.ts';
+
+/** The stand-ins against what real Prysm said to `npm run chains:ethereum -- --record`. */
+
+useEthereumFolder();
+
+test.each([
+  ['beacon node', beaconStandsFor, beaconRecording.source],
+  ['keymanager', keymanagerStandsFor, keymanagerRecording.source],
+])('the %s stands for the client that is built and recorded', (_, standsFor, source) => {
+  expect(ethereumClients).toContain(`${standsFor},`);
+  expect(source).toContain(ethereumClients);
+});
+
+test('the keymanager gives the same statuses and values, and no field that Prysm lacks', async () => {
+  const client = new TestClient(folder);
+  await client.listen();
+  onTestFinished(() => client.close());
+  await client.unit.start();
+  const tokenFile = join(folder, 'token');
+  writeFileSync(tokenFile, token);
+  const exchanges = await keymanagerExchanges({ url: client.url, tokenFile }, chainRoot);
+  const said = ({ what, status, body }: KeymanagerExchange) => ({
+    what,
+    status,
+    values: JSON.stringify(body).match(
+      /"(status|validating_pubkey|ethaddress|gas_limit|graffiti)":"\w*"/g,
+    ),
+  });
+  expect(exchanges.map(said)).toEqual(keymanagerRecording.exchanges.map(said));
+  expect(
+    exchanges.flatMap(({ what, body }, at) =>
+      strangeIn(body, keymanagerRecording.exchanges[at]?.body, what),
+    ),
+  ).toEqual([]);
+});
+
+test('the beacon node answers each recorded request alike, with no field that Prysm lacks', async () => {
+  const replies = Object.entries<{ status: number; body: unknown }>(beaconRecording.replies);
+  const slotsOf = (status: number): number[] =>
+    replies
+      .filter(([request, reply]) => request.includes('/blocks/') && reply.status === status)
+      .map(([request]) => Number(request.split('/').at(-1)));
+  const { url, close } = await serveBeacon({
+    ...beaconWorld(),
+    electra: true,
+    head: Math.max(...slotsOf(200)),
+    empty: new Set(slotsOf(404)),
+    keys: new Map(publicKeys.entries()),
+  });
+  onTestFinished(close);
+  expect(replies.length).toBeGreaterThan(5);
+  for (const [request, real] of replies) {
+    const [method = '', path = ''] = request.split(' ');
+    const reply = await fetch(url + path, { method, body: method === 'POST' ? '["0"]' : null });
+    const strange = strangeIn(jsonIn(await reply.text()) ?? null, real.body);
+    expect({ request, status: reply.status, strange }).toEqual({
+      request,
+      status: real.status,
+      strange: [],
+    });
+  }
+});

@@ -1,0 +1,320 @@
+import { join } from 'node:path';
+import type { ArbiterStore } from '../../../adapters/aws/arbiter.ts';
+import type { Driver, DriverConfig } from '../../../chains/driver.ts';
+import { type EthereumNode, node as nodeSchema } from '../../../chains/ethereum/config.ts';
+import { KeymanagerDriver } from '../../../chains/ethereum/driver-keymanager.ts';
+import { SignerDriver } from '../../../chains/ethereum/driver-signer.ts';
+import type { KeymanagerPlace } from '../../../chains/ethereum/keymanager-api.ts';
+import { lanesOf } from '../../../chains/ethereum/lanes.ts';
+import { EthereumMemberDriver } from '../../../chains/ethereum/member-driver.ts';
+import type { EthereumMark } from '../../../chains/ethereum/mark.ts';
+import { loadBls } from '../../../chains/ethereum/signer/bls.ts';
+import { StateFile } from '../../../chains/watermark-file.ts';
+import { attemptId, validatorId, type NodeId, type Term } from '../../../core/safety/ids.ts';
+import { timing } from '../../../core/safety/timing.ts';
+import type { Watermark } from '../../../core/safety/watermark.ts';
+import { endKept } from '../../support/kept-process.ts';
+import { freePort } from '../../../local/loopback.ts';
+import type { PublishedDuty } from './prysm/conflicts.ts';
+import { type PrysmNet, withKeys } from './prysm/net.ts';
+import { RecordingProxy } from './prysm/proxy.ts';
+import { systemClock } from '../../../adapters/os/clock.ts';
+import { unitOf } from '../../support/process-unit.ts';
+import { interopSecret } from './keys.ts';
+
+/**
+ * A set of keys and two machines that may hold them: each a validator client behind its recorder,
+ * with the driver of a guard.
+ */
+
+const signal = new AbortController().signal;
+
+export interface Machine {
+  readonly name: string;
+  /** Its disk: the guard's state, and the client's database and wallet. */
+  readonly home: string;
+  driver: Driver;
+  readonly proxy: RecordingProxy;
+  /** The hold rule of its guard. */
+  maySign: boolean;
+  /** Ends client and driver at once, as when its power is cut. */
+  readonly crash: () => Promise<void>;
+  /** A new guard starts on what the disk holds, and the client after it. */
+  readonly powerOn: () => Promise<void>;
+}
+
+/** The guard's file names it in mode keymanager. */
+export const graffiti = 'moves with the key';
+
+export const zero: EthereumMark = { kind: 'eip3076', slot: 0, source: 0, target: 0 };
+
+/** How many of these duties the floor forbids. */
+export const barredBy = (floor: EthereumMark, duties: readonly PublishedDuty[]): number =>
+  duties.filter((one) =>
+    one.kind === 'block'
+      ? one.slot <= floor.slot
+      : one.target <= floor.target || one.source < floor.source,
+  ).length;
+
+export interface Team {
+  readonly indices: readonly number[];
+  readonly machines: readonly [Machine, Machine];
+}
+
+export const keyFileOf = (indices: readonly number[]): Buffer =>
+  Buffer.from(indices.map(interopSecret).join('\n'));
+
+export const publicKeysOf = async (indices: readonly number[]): Promise<string[]> => {
+  const bls = await loadBls();
+  return indices.map((index) => bls(Buffer.from(interopSecret(index), 'hex')).publicKey);
+};
+
+const configOf = (
+  net: PrysmNet,
+  name: string,
+  chain: EthereumNode,
+): DriverConfig<EthereumNode> => ({
+  chain,
+  unit: `${name}.service`,
+  paths: { keyDir: join(net.folder, name, 'keys'), stateDir: join(net.folder, name, 'state') },
+  timing: timing.parse({}),
+});
+
+const withSigner = (port: number): string[] => [
+  `--validators-external-signer-url=http://127.0.0.1:${port}`,
+  `--validators-external-signer-public-keys=http://127.0.0.1:${port}/api/v1/eth2/publicKeys`,
+];
+
+interface Places {
+  readonly net: PrysmNet;
+  readonly indices: readonly number[];
+}
+
+const proxyOf = async (
+  { net }: Places,
+  name: string,
+): Promise<{ proxy: RecordingProxy; url: string }> => {
+  const proxy = new RecordingProxy({ name, target: net.url });
+  return { proxy, url: await proxy.start() };
+};
+
+const nodeOf = async (of: Places, more: Record<string, unknown>): Promise<EthereumNode> =>
+  nodeSchema.parse({
+    kind: 'ethereum',
+    publicKeys: await publicKeysOf(of.indices),
+    genesisValidatorsRoot: of.net.genesisValidatorsRoot,
+    slotsPerEpoch: of.net.slotsPerEpoch,
+    beacon: of.net.url,
+    ...more,
+  });
+
+/** The client's keymanager API, and the arguments that open it. */
+const apiOf = async (home: string): Promise<{ api: KeymanagerPlace; apiArgs: string[] }> => {
+  const port = await freePort();
+  const tokenFile = join(home, 'api', 'token');
+  return {
+    api: { url: `http://127.0.0.1:${port}`, tokenFile },
+    apiArgs: ['--rpc', `--http-port=${port}`, `--keymanager-token-file=${tokenFile}`],
+  };
+};
+
+/** Mode signer: the client asks the guard for each signature. */
+export const signerMachine = async (
+  of: Places,
+  name: string,
+  settings: Partial<EthereumNode> = {},
+): Promise<Machine> => {
+  const { proxy, url } = await proxyOf(of, name);
+  const signerPort = settings.signerPort ?? (await freePort());
+  const home = join(of.net.folder, name);
+  const chain = await nodeOf(of, { mode: 'signer', signerPort, ...settings });
+  const config = configOf(of.net, name, chain);
+  const newDriver = (): Driver =>
+    new SignerDriver({
+      config,
+      state: new StateFile(join(config.paths.stateDir, 'watermark.json')),
+      clock: systemClock,
+      maySign: () => machine.maySign,
+    });
+  let end = async (): Promise<void> => undefined;
+  const machine: Machine = {
+    name,
+    home,
+    driver: newDriver(),
+    proxy,
+    maySign: false,
+    crash: () => end(),
+    powerOn: async () => {
+      const stop = new AbortController();
+      machine.maySign = false;
+      machine.driver = newDriver();
+      const running = machine.driver.run(stop.signal);
+      await machine.driver.demote(stop.signal);
+      const client = of.net.client(name, { url, args: withSigner(signerPort) });
+      end = async () => {
+        await endKept(client);
+        stop.abort();
+        await running;
+      };
+    },
+  };
+  await machine.powerOn();
+  return machine;
+};
+
+/**
+ * Custody gate: the same keys on every machine, and each block or vote claimed from the arbiter.
+ */
+export interface MemberMachine {
+  readonly name: string;
+  readonly driver: EthereumMemberDriver;
+  readonly proxy: RecordingProxy;
+  /** Its way to the arbiter is there. */
+  reaches: boolean;
+  readonly crash: () => Promise<void>;
+}
+
+export const memberMachine = async (
+  of: Places & { readonly arbiter: ArbiterStore; readonly node: NodeId },
+  name: string,
+): Promise<MemberMachine> => {
+  const { proxy, url } = await proxyOf(of, name);
+  const signerPort = await freePort();
+  const config = configOf(of.net, name, await nodeOf(of, { mode: 'signer', signerPort }));
+  const stop = new AbortController();
+  const driver = new EthereumMemberDriver({
+    config: {
+      validator: activeActiveValidator,
+      node: of.node,
+      chain: config.chain,
+      paths: config.paths,
+    },
+    state: new StateFile(join(config.paths.stateDir, 'watermark.json')),
+    clock: systemClock,
+    maySign: () => true,
+    claim: async (claim, signal) =>
+      machine.reaches
+        ? of.arbiter.claim(claim, signal)
+        : { outcome: 'unknown', cause: new Error('there is no way to the arbiter') },
+  });
+  const running = driver.run(stop.signal);
+  const client = of.net.client(name, {
+    url,
+    args: withSigner(signerPort),
+  });
+  const machine: MemberMachine = {
+    name,
+    driver,
+    proxy,
+    reaches: true,
+    crash: async () => {
+      await endKept(client);
+      stop.abort();
+      await running;
+    },
+  };
+  return machine;
+};
+
+export const activeActiveValidator = validatorId.parse('eth-1');
+
+/** Opens every lane of these keys with nothing signed before. */
+export const openLanes = async (
+  arbiter: ArbiterStore,
+  indices: readonly number[],
+  floor: Watermark,
+): Promise<void> => {
+  for (const { lane, part } of lanesOf(await publicKeysOf(indices)).all) {
+    const opened = await arbiter.open({
+      validator: activeActiveValidator,
+      lane,
+      floor: part(floor),
+      attempt: attemptId.parse('open'),
+    });
+    if (opened.outcome !== 'done') throw new Error(`lane ${lane} was not opened`);
+  }
+};
+
+type KeymanagerMachine = Machine & { readonly api: KeymanagerPlace };
+
+/** Mode keymanager: keys are put into the client, and taken out of it. */
+export const keymanagerMachine = async (of: Places, name: string): Promise<KeymanagerMachine> => {
+  const { proxy, url } = await proxyOf(of, name);
+  const home = join(of.net.folder, name);
+  const { api, apiArgs } = await apiOf(home);
+  const keymanager = {
+    ...api,
+    restartProves: true,
+    keystoreDirs: [join(home, 'wallet', 'direct', 'accounts')],
+    proposers: {
+      default: { feeRecipient: `0x${'ab'.repeat(20)}`, gasLimit: 45_000_000, graffiti },
+    },
+  };
+  const config = configOf(of.net, name, await nodeOf(of, { mode: 'keymanager', keymanager }));
+  // Without a builder, Prysm takes no gas limit.
+  const args = [...of.net.wallet(name), ...apiArgs, '--enable-builder'];
+  const unit = unitOf(() => of.net.client(name, { url, args }), 'KILL');
+  const newDriver = (): Driver =>
+    new KeymanagerDriver({
+      config,
+      state: new StateFile(join(config.paths.stateDir, 'watermark.json')),
+      clock: systemClock,
+      systemctl: unit,
+    });
+  const machine: KeymanagerMachine = {
+    name,
+    home,
+    api,
+    driver: newDriver(),
+    proxy,
+    maySign: false,
+    crash: unit.kill,
+    powerOn: async () => {
+      machine.driver = newDriver();
+      await machine.driver.demote(signal);
+      await unit.start();
+      await of.net.until(
+        `the keymanager of ${name} answers`,
+        async () => (await fetch(`${api.url}/eth/v1/keystores`)).status === 401,
+        120_000,
+      );
+    },
+  };
+  await machine.powerOn();
+  return machine;
+};
+
+/**
+ * No guard: the client has the keys itself. Two machines that were set up by hand differ in
+ * something.
+ */
+export const plainMachine = async (
+  of: Places,
+  name: string,
+): Promise<{ proxy: RecordingProxy }> => {
+  const { proxy, url } = await proxyOf(of, name);
+  of.net.client(name, { url, args: withKeys(of.indices[0] ?? 0, of.indices.length) });
+  return { proxy };
+};
+
+/** As the guard opens a gate. */
+export const open = async (
+  machine: Machine,
+  of: { indices: readonly number[]; floor: Watermark; term?: Term; again?: boolean },
+): Promise<void> => {
+  const key = keyFileOf(of.indices);
+  machine.driver.prepare(of.floor, of.term);
+  machine.maySign = true;
+  await machine.driver.activate({ key, floor: of.floor, again: of.again ?? false }, signal);
+  key.fill(0);
+  const { distress } = await machine.driver.health(true, signal);
+  if (distress?.startsWith('ProposerNotSet') === true) throw new Error(distress);
+};
+
+/** As the guard relinquishes. @returns the exact mark. */
+export const relinquish = async (machine: Machine): Promise<Watermark | null> => {
+  machine.maySign = false;
+  machine.driver.closeGate();
+  await machine.driver.demote(signal);
+  return machine.driver.watermark();
+};

@@ -1,0 +1,11 @@
+import { join } from 'node:path';
+import { buildHere } from '../../../infra/build/artifacts.ts';
+import { bundleGuard } from '../../../infra/build/bundle-guard.ts';
+
+/** Builds what the runs of one tree share: its functions, and the guard as it goes to the nodes. */
+
+await buildHere();
+await bundleGuard({
+  outdir: join(import.meta.dirname, '..', '..', '..', 'dist', 'guard'),
+  node: undefined,
+});

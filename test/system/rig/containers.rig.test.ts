@@ -1,0 +1,373 @@
+import { execFileSync } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdirSync, mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { connect, createServer, type Server } from 'node:net';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { PutItemCommand } from '@aws-sdk/client-dynamodb';
+import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
+import { keyOf, toItem, type Table } from '../../../adapters/aws/items.ts';
+import { Records } from '../../../adapters/aws/records.ts';
+import { validatorId } from '../../../core/safety/ids.ts';
+import { scriptOf } from '../../../local/aws/ssm.ts';
+import { startDynamo, type LocalDynamo } from '../../../local/dynamo.ts';
+import { bundleGuard } from '../../../infra/build/bundle-guard.ts';
+import { factsOf } from '../../../local/node/facts.ts';
+import { systemClock } from '../../../adapters/os/clock.ts';
+import type { Launches } from '../../../adapters/os/workload.ts';
+import { documentOf, environmentOf, ranOf } from '../../integration/documents/document.ts';
+import { clientOf } from '../../integration/dynamodb/bench.ts';
+import { amber, fencing } from '../../support/core.ts';
+import { chainRoot, publicKeys } from '../../support/ethereum.ts';
+import { RigMachine } from './machine.ts';
+import { removeGroup } from './node.ts';
+import { missingFor, rootfs } from './rootfs.ts';
+
+/**
+ * The installed guard and the fence against real systemd, podman and docker. Each validator is a
+ * container that ignores SIGTERM and appends a signature to a file ten times a second.
+ */
+
+const packages = `systemd systemd-sysv dbus procps podman containernetworking-plugins netavark runc
+  busybox-static docker.io docker-compose podman-compose uidmap`.split(/\s+/);
+const limitMs = 180_000;
+const waiting = { timeout: 90_000, interval: 50 };
+vi.setConfig({ testTimeout: limitMs });
+
+const group = `baton-containers-${process.pid}`;
+const dir = mkdtempSync(join(tmpdir(), 'containers-'));
+const root = join(dir, 'root');
+let machine: RigMachine;
+let dynamo: LocalDynamo;
+let table: Table;
+let relay: Server;
+
+const write = (path: string, text: string, mode = 0o644) => {
+  mkdirSync(dirname(join(root, path)), { recursive: true });
+  writeFileSync(join(root, path), text, { mode });
+};
+const sh = async (script: string) => {
+  const { exitCode, stdout, stderr } = await machine.run(`set -e; ${script}`, {}, limitMs);
+  expect(exitCode, `${script}\n${stdout}${stderr}`).toBe(0);
+  return stdout.trim();
+};
+const boot = async () => {
+  machine = await RigMachine.boot({
+    rootfs: root,
+    name: 'baton-containers',
+    clock: systemClock,
+    binds: [`${join(dir, 'share')}:/share`, `${process.execPath}:/usr/bin/node`],
+    containersIn: group,
+  });
+};
+
+/** The machine has no network, so its guards reach the table through a unix socket. */
+const serveTable = async () => {
+  dynamo = await startDynamo('baton');
+  table = { client: clientOf(dynamo.endpoint), table: 'baton' };
+  relay = createServer((inner) => {
+    const outer = connect(Number(new URL(dynamo.endpoint).port), '127.0.0.1');
+    inner.on('error', () => outer.destroy()).pipe(outer);
+    outer.on('error', () => inner.destroy()).pipe(inner);
+  }).listen(join(dir, 'share/table.sock'));
+  await once(relay, 'listening');
+  write('etc/systemd/system/table.socket', '[Socket]\nListenStream=127.0.0.1:8000\n');
+  write(
+    'etc/systemd/system/table.service',
+    '[Service]\nExecStart=/lib/systemd/systemd-socket-proxyd /share/table.sock\n',
+  );
+  write(
+    'etc/systemd/system/baton-guard@.service.d/aws.conf',
+    `[Service]\nEnvironment=AWS_ENDPOINT_URL=http://127.0.0.1:8000 AWS_EC2_METADATA_DISABLED=true
+Environment=AWS_ACCESS_KEY_ID=none AWS_SECRET_ACCESS_KEY=none\n`,
+  );
+};
+
+const asStaker = 'systemd-run --quiet --wait --pipe -p User=staker -p KillMode=process';
+
+beforeAll(async () => {
+  const missing = missingFor();
+  if (missing !== null) throw new Error(`The rig cannot run here: ${missing}`);
+  const base = rootfs(packages);
+  for (const name of ['root', 'disk', 'share']) mkdirSync(join(dir, name));
+  execFileSync('mount', ['-t', 'tmpfs', '-o', 'mode=755', 'tmpfs', join(dir, 'disk')]);
+  for (const name of ['upper', 'work']) mkdirSync(join(dir, 'disk', name));
+  const layers = `lowerdir=${base},upperdir=${dir}/disk/upper,workdir=${dir}/disk/work`;
+  execFileSync('mount', ['-t', 'overlay', 'overlay', '-o', layers, root]);
+  await bundleGuard({ outdir: join(dir, 'share/guard') });
+  await serveTable();
+  const storage = '[storage]\ndriver="vfs"\n';
+  write(
+    'etc/containers/storage.conf',
+    `${storage}runroot="/run/containers/storage"\ngraphroot="/var/lib/containers/storage"\n`,
+  );
+  write('etc/skel/.config/containers/storage.conf', storage);
+  write(
+    'etc/containers/containers.conf',
+    '[containers]\npids_limit=0\ndefault_sysctls=[]\ndefault_ulimits=[]\n[engine]\nruntime="runc"\n',
+  );
+  write('image/sign', '#!/bin/sh\nwhile :; do echo >>"/signed/$1"; sleep 0.1; done\n', 0o755);
+  await boot();
+  await sh(`systemctl start table.socket; useradd -m staker; mkdir -m 1777 /signed
+    mkdir /image/bin; cp /bin/busybox /image/bin; for name in sh sleep wget; do ln -s busybox /image/bin/$name; done
+    tar -C /image -cf /image.tar .
+    for runtime in docker podman '${asStaker} podman'; do $runtime import /image.tar localhost/signer; done`);
+}, 900_000);
+
+afterAll(async () => {
+  await machine.powerOff();
+  relay.close();
+  await dynamo.close();
+  execFileSync('umount', [root, join(dir, 'disk')]);
+  rmSync(dir, { recursive: true, force: true });
+  removeGroup(group);
+});
+
+interface Scenario {
+  /** Lines of `[Service]`. Here and in `script`, NAME stands for the validator. */
+  readonly unit: string;
+  readonly script?: string;
+  readonly launches?: (name: string) => Launches;
+  /** The runtime that pauses the container before the stop. */
+  readonly pausedBy?: string;
+  readonly refusal?: RegExp;
+}
+
+const image = '--network none -v /signed:/signed localhost/signer /sign NAME';
+const oneshot = 'Type=oneshot\nRemainAfterExit=yes\nExecStart=/home/staker/NAME/start.sh';
+const hidden = (runtime: string, options = '') =>
+  `name=$(basename "$(dirname "$0")")\n${runtime} run -d ${options} --name "$name" ${image}`;
+const always = (runtime: string): Scenario => ({
+  unit: `ExecStart=/usr/bin/${runtime} run --restart always --name NAME ${image}`,
+});
+
+const scenarios: Record<string, Scenario> = {
+  ...Object.fromEntries(
+    (['podman', 'docker'] as const).flatMap((runtime): [string, Scenario][] => {
+      const unit = `ExecStart=/usr/bin/${runtime} run --rm --name NAME ${image}`;
+      return [
+        [`${runtime}-slow`, { unit }],
+        [`${runtime}-paused`, { unit, pausedBy: runtime }],
+        [`${runtime}-always`, always(runtime)],
+        [
+          `${runtime}-compose`,
+          {
+            unit: `Type=oneshot\nRemainAfterExit=yes\nWorkingDirectory=/home/staker/NAME
+ExecStart=/usr/bin/${runtime}-compose up -d vc`,
+            launches: (name) => ({ runtime, composeProject: name, composeService: 'vc' }),
+          },
+        ],
+        [
+          `${runtime}-script`,
+          { unit: oneshot, script: `${runtime} run -d --restart always --name NAME ${image}` },
+        ],
+      ];
+    }),
+  ),
+  // The form of unit that quadlet generates, which came after podman 4.3.
+  'podman-notify': {
+    unit: `Type=notify\nNotifyAccess=all\nDelegate=yes\nKillMode=mixed
+ExecStop=/usr/bin/podman rm -v -f -i --cidfile=%t/%N.cid
+ExecStopPost=-/usr/bin/podman rm -v -f -i --cidfile=%t/%N.cid
+ExecStart=/usr/bin/podman run --name=%N --cidfile=%t/%N.cid --replace --rm --cgroups=split --sdnotify=conmon -d ${image}`,
+  },
+  'podman-rootless': {
+    unit: `User=staker\nExecStart=/usr/bin/podman run --rm --name NAME ${image}`,
+  },
+  'docker-declared': {
+    unit: oneshot,
+    script: hidden('docker', '--restart unless-stopped'),
+    launches: (container) => ({ runtime: 'docker', container }),
+  },
+  'docker-hidden': { unit: oneshot, script: hidden('docker'), refusal: /launches/ },
+  'podman-fixed-policy': {
+    unit: oneshot,
+    script: hidden('podman', '--restart always'),
+    launches: (container) => ({ runtime: 'podman', container }),
+    refusal: /has a restart policy/,
+  },
+};
+
+const daemonChain = {
+  kind: 'systemd',
+  healthCommand: ['true'],
+  readinessCommand: ['true'],
+  watermarkCommand: null,
+  stateCheckCommand: null,
+};
+
+const define = async (name: string, scenario: Scenario, chain: object = daemonChain) => {
+  const expand = (text: string) => text.replaceAll('NAME', name);
+  write(`etc/systemd/system/${name}.service`, `[Service]\n${expand(scenario.unit)}\n`);
+  write(`home/staker/${name}/start.sh`, `#!/bin/sh\n${expand(scenario.script ?? '')}\n`, 0o755);
+  const vc = {
+    image: 'localhost/signer',
+    command: ['/sign', name],
+    volumes: ['/signed:/signed'],
+    // Podman 4 cannot turn a policy off.
+    restart: name.includes('docker') ? 'always' : 'no',
+  };
+  write(`home/staker/${name}/docker-compose.yml`, JSON.stringify({ services: { vc } }));
+  const config = {
+    ...{ validator: name, node: amber, region: 'us-east-1', table: 'baton', keyId: 'k' },
+    ...{ unit: `${name}.service`, build: 'rig', chain, launches: scenario.launches?.(name) },
+    paths: { keyDir: `/run/baton/${name}`, stateDir: `/var/lib/baton/${name}` },
+  };
+  write(`root/${name}.json`, JSON.stringify(config), 0o600);
+  await sh('systemctl daemon-reload');
+};
+const installer = (name: string, options = `--config /root/${name}.json`) =>
+  sh(`sh /share/guard/install.sh --validator ${name} --unit ${name}.service ${options}`);
+const removeGuard = (name: string) => sh(`systemctl disable --now baton-guard@${name}`);
+const readReport = (name: string) => new Records(table).readReport(validatorId.parse(name), amber);
+
+const countSignatures = (name: string) =>
+  statSync(join(root, 'signed', name), { throwIfNoEntry: false })?.size ?? 0;
+const expectSigning = async (name: string) => {
+  const before = countSignatures(name);
+  await expect.poll(() => countSignatures(name), waiting).toBeGreaterThan(before + 2);
+};
+const start = async (name: string, { pausedBy }: Scenario) => {
+  await sh(`systemctl start ${name}`);
+  await expectSigning(name);
+  if (pausedBy) await sh(`${pausedBy} pause ${name}`);
+};
+
+/** The number of signatures of each validator at the moment of its proof. */
+const proven = new Map<string, number>();
+const expectSilent = async (name: string, { pausedBy }: Scenario) => {
+  proven.set(name, countSignatures(name));
+  await sh(`${pausedBy ? `${pausedBy} unpause ${name} || true;` : ''} sleep 1`);
+  expect(countSignatures(name)).toBe(proven.get(name));
+};
+
+describe.each(Object.entries(scenarios))('%s', (title, scenario) => {
+  const { refusal } = scenario;
+  const outcome = refusal ? 'refuses' : 'proves the stop, and no signature follows';
+
+  test(`the guard ${outcome}`, async () => {
+    const name = `g-${title}`;
+    await define(name, scenario);
+    expect((await installer(name)).includes('Warning')).toBe(title === 'docker-hidden');
+    await expect.poll(() => readReport(name), waiting).toBeDefined();
+    await start(name, scenario);
+    const lease = fencing({ validator: validatorId.parse(name) });
+    const Item = toItem({ pk: keyOf.lease(name), ...lease });
+    await table.client.send(new PutItemCommand({ TableName: table.table, Item }));
+    if (refusal) {
+      const failures = () =>
+        sh(`journalctl -o cat -u baton-guard@${name} | grep 'relinquish failed' || true`);
+      await expect.poll(failures, { ...waiting, interval: 500 }).toMatch(refusal);
+      expect((await readReport(name))?.relinquished).toBeUndefined();
+    } else {
+      await expect.poll(async () => (await readReport(name))?.relinquished?.term, waiting).toBe(2);
+      await expectSilent(name, scenario);
+    }
+    await removeGuard(name);
+  });
+
+  // Its guard is a process that does nothing, so the fence alone must stop the container.
+  test(`the fence ${outcome}`, async () => {
+    const name = `f-${title}`;
+    await define(name, scenario);
+    const facts = factsOf({ validator: name, unit: `${name}.service`, standbyRuns: false });
+    write(`etc/baton/${name}.env`, facts);
+    write(
+      `usr/lib/systemd/system/baton-guard@${name}.service`,
+      '[Service]\nExecStart=/bin/sleep infinity\n',
+    );
+    await sh(`cp /root/${name}.json /etc/baton; mkdir /etc/systemd/system/${name}.service.d
+      sed s/@VALIDATOR@/${name}/ /share/guard/systemd/validator-bound.conf >/etc/systemd/system/${name}.service.d/baton.conf
+      systemctl daemon-reload`);
+    await start(name, scenario);
+    const run = async (document: string) => {
+      const ran = await machine.run(scriptOf(documentOf(document)), environmentOf(name), 60_000);
+      return ranOf(ran.exitCode, ran.stdout).last;
+    };
+    if (refusal) {
+      expect((await run('inspect'))['obstacle']).toMatch(refusal);
+      expect((await run('fence'))['reason']).toMatch(refusal);
+      return;
+    }
+    expect((await run('fence'))['reason']).toBeUndefined();
+    await expectSilent(name, scenario);
+    expect(await run('fence')).toMatchObject({ ok: true });
+  });
+});
+
+test.each(['podman', 'docker'])(
+  'a container of %s ends with a guard that dies and cannot start again',
+  async (runtime) => {
+    const name = `orphan-${runtime}`;
+    const scenario = always(runtime);
+    await define(name, scenario);
+    await installer(name);
+    await start(name, scenario);
+    const guard = `baton-guard@${name}`;
+    await sh(`mkdir /run/systemd/system/${guard}.service.d
+      printf '[Service]\\nRestart=no\\n' >/run/systemd/system/${guard}.service.d/once.conf
+      systemctl daemon-reload; systemctl kill --kill-who=main --signal=SIGKILL ${guard}
+      until systemctl is-failed ${guard}; do sleep 0.2; done`);
+    await expectSilent(name, scenario);
+    await removeGuard(name);
+  },
+);
+
+test('the uninstaller leaves no container, and a later fence still knows its name', async () => {
+  const name = 'uninstalled';
+  const scenario = scenarios['docker-declared'] as Scenario;
+  await define(name, scenario);
+  await installer(name);
+  await start(name, scenario);
+  await installer(name, '--uninstall');
+  await expectSilent(name, scenario);
+  await sh(`docker start ${name}`);
+  const { stdout } = await machine.run(scriptOf(documentOf('fence')), environmentOf(name), 60_000);
+  expect(stdout).toContain('"ok":true');
+  await expectSilent(name, scenario);
+});
+
+test("an Ethereum signer finds the user of its client's container", async () => {
+  const name = 'ethereum';
+  const scenario = { unit: `ExecStart=/usr/bin/docker run --rm --user 1234 --name NAME ${image}` };
+  await define(name, scenario, {
+    ...{ kind: 'ethereum', mode: 'signer', publicKeys, genesisValidatorsRoot: chainRoot },
+    ...{ beacon: 'http://127.0.0.1:5052', signerPort: 7_450 },
+  });
+  await installer(name);
+  const distress = async () => (await readReport(name))?.distress;
+  await expect.poll(distress, waiting).toMatch(/^ClientUnknown: .*clientUid/);
+  await start(name, scenario);
+  await expect.poll(distress, waiting).toMatch(/no answer from the beacon node/);
+  const url = `http://127.0.0.1:7450/api/v1/eth2/sign/${publicKeys[0]}`;
+  const requestAs = (uid: number) =>
+    sh(`setpriv --reuid ${uid} busybox wget -qO- --post-data {} ${url} 2>&1 || true`);
+  expect(await requestAs(1_234)).toMatch(/ 40[04] /);
+  expect(await requestAs(4_321)).toContain(' 403 ');
+  await removeGuard(name);
+});
+
+test('after a power cut, only a container that Baton does not guard signs again', async () => {
+  const name = 'powered-off';
+  const scenario = always('docker');
+  await define(name, scenario);
+  await installer(name);
+  await start(name, scenario);
+  const policy = () => sh(`docker inspect --format '{{.HostConfig.RestartPolicy.Name}}' ${name}`);
+  await expect.poll(policy, { ...waiting, interval: 1_000 }).toBe('no');
+  await sh(`systemctl disable baton-guard@${name}`);
+  // Podman 4 keeps the policy, so this guard must remove the container at boot.
+  const kept = 'powered-off-podman';
+  await define(kept, always('podman'));
+  await installer(kept);
+  await start(kept, always('podman'));
+  const controls = ['docker', 'podman'].map((runtime) => [runtime, `control-${runtime}`] as const);
+  for (const [runtime, control] of controls) {
+    await sh(`${runtime} run -d --restart always ${image.replace('NAME', control)}`);
+  }
+  await machine.powerOff();
+  for (const off of [name, kept]) proven.set(off, countSignatures(off));
+  await boot();
+  for (const [, control] of controls) await expectSigning(control);
+  expect(new Map([...proven.keys()].map((key) => [key, countSignatures(key)]))).toEqual(proven);
+});

@@ -1,0 +1,469 @@
+import { execFileSync } from 'node:child_process';
+import {
+  appendFileSync,
+  cpSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
+import { tmpdir } from 'node:os';
+import { basename, join } from 'node:path';
+import { generateIdentity, identityToRecipient } from 'age-encryption';
+import { build } from 'esbuild';
+import { afterAll, beforeAll, beforeEach, expect, test, vi } from 'vitest';
+import { parseDocument, parse, stringify } from 'yaml';
+import { aliased } from '../../../adapters/aws/stable-alias.ts';
+import { cliJson } from '../../../cli/json/index.ts';
+import { validatorId } from '../../../core/safety/ids.ts';
+import { homeSite } from '../../../local/aws/sites.ts';
+import { people } from '../../../local/cloud.ts';
+import { type TickerView, tickerView } from '../../../cli/drill/chain-ticker.ts';
+import { silent } from '../../../cli/drill/enrol.ts';
+import { until } from '../../../cli/drill/until.ts';
+import type { LocalMachine } from '../../../local/machines.ts';
+import { systemClock as clock } from '../../../adapters/os/clock.ts';
+import {
+  credentialsFile,
+  otherAccount,
+  startEmptyAccount,
+} from '../../integration/accounts/empty-account.ts';
+import { typeIn, type Typing } from '../../integration/accounts/terminal.ts';
+import { ensureVenv } from '../../infra/deploy/tools.ts';
+import { commandsIn, read, root } from '../../repo/docs/typed.ts';
+import { releasedTree } from '../../released/tree.ts';
+import { RigMachine } from './machine.ts';
+import { removeGroup } from './node.ts';
+import { rootfs } from './rootfs.ts';
+
+/**
+ * The commands of docs/deploy.md, then upgrades and removal: typed at a terminal, with the real SAM
+ * CLI, on machines that boot systemd. amber is an EC2 instance at home without a role. birch is
+ * bare metal of another account and Region, without Node. The tests follow one another.
+ */
+vi.setConfig({ testTimeout: 600_000 });
+
+const hub = validatorId.parse('hub-1');
+const ids = { amber: 'i-0a11ce0000000001', birch: 'mi-0b0b0000000000002' };
+type Name = keyof typeof ids;
+const dir = mkdtempSync(join(tmpdir(), 'baton-life-'));
+const cwd = join(dir, 'stack');
+const page = commandsIn(read('docs/deploy.md').split('## Next steps')[0] ?? '')
+  .filter(({ mentioned }) => !mentioned)
+  .map(({ line }) => line)
+  .filter(Boolean);
+const machines = new Map<string, RigMachine>();
+/** Jobs that have begun on the machines. */
+const jobs: string[] = [];
+let aws: Awaited<ReturnType<typeof startEmptyAccount>>;
+let chain: TickerView;
+let env: NodeJS.ProcessEnv;
+let broken = false;
+
+const type = (line: string, how?: Typing) => typeIn({ cwd, env }, line, how);
+const must = async (line: string, how?: Typing, wanted: number | null = 0): Promise<string> => {
+  const { code, said } = await type(line, how);
+  expect(code, said.slice(-3_000)).toBe(wanted);
+  return said;
+};
+const jsonOf = (said: string): unknown => JSON.parse(said.trim().split('\n').at(-1) ?? '');
+const on = async (name: Name, script: string): Promise<string> =>
+  ((await machines.get(ids[name])?.run(script, {}, 60_000))?.stdout ?? '').trim();
+const reader = () =>
+  aws.cloud.contextFor(
+    people.approver,
+    silent(() => undefined),
+  );
+const parameters = () =>
+  aws.cloudFormation.live().find(({ stack }) => stack === 'baton')?.parameters;
+const yes: Typing = { answer: (line) => (line.endsWith('[y/N] ') ? 'y' : undefined) };
+const killedAt = (job: string): Typing => {
+  jobs.length = 0;
+  return { killWhen: () => jobs.includes(job) };
+};
+
+/** A second person approves what the command asks for. */
+const approved = async (asking: Promise<string>): Promise<string> => {
+  const { approvals } = reader();
+  const approving = async () => {
+    const { planHash } = await until(clock, 280_000, 'a question', () =>
+      approvals.waiting(hub).then((open) => open?.state === 'pending' && open),
+    );
+    await must(String(page[7]).replace('0123456789ab', planHash.slice(0, 12)), yes);
+  };
+  return (await Promise.all([asking, approving()]))[0];
+};
+
+/**
+ * A file stands in for EC2's metadata service. On bare metal the real agent writes this very file.
+ */
+const credentialsPath = (name: Name): string =>
+  name === 'amber' ? '/etc/instance-credentials' : '/root/.aws/credentials';
+const envOf = (name: Name): Record<string, string> => ({
+  ...aws.endpoints,
+  ...(name === 'amber' ? { AWS_SHARED_CREDENTIALS_FILE: credentialsPath(name) } : {}),
+});
+
+const agentOf = (id: string): LocalMachine => {
+  const name = id === ids.amber ? 'amber' : 'birch';
+  const machine = machines.get(id) as RigMachine;
+  const { account, role } = aws.inventory.records.get(id) ?? {};
+  return {
+    reachable: () => role !== undefined,
+    state: () => 'running',
+    powerOff: () => machine.powerOff(),
+    run: async (script, given, limitMs) => {
+      const keys = credentialsFile(aws.cloud, {
+        default: `arn:aws:sts::${account}:assumed-role/${role}/${id}`,
+      });
+      await on(
+        name,
+        `mkdir -p /root/.aws; echo '${keys}' >/keys; mv /keys ${credentialsPath(name)}`,
+      );
+      jobs.push(
+        `${name} ${/^act=(.*)/m.exec(Buffer.from(given['SSM_Job'] ?? '', 'base64url').toString())?.[1]}`,
+      );
+      return machine.run(script, { ...envOf(name), ...given }, limitMs);
+    },
+  };
+};
+
+const tickEnv = (node = '$(uname -n)') =>
+  `export TICK_URL=${chain.url} TICK_NODE=${node} TICK_KEY_DIR=/run/baton/hub-1 TICK_DIR=/var/lib/tick`;
+/** Without `$(…)`, so that Baton can read what it launches. */
+const client = (version: string): string =>
+  `#!/bin/sh\n[ "$1" != --version ] || exec echo tickd v${version}\n${tickEnv('$HOST')}\nexec /opt/runtime /opt/tick/tickd.mjs\n`;
+
+/** With the chain's node on it, and nothing of Baton. */
+const boot = async (name: Name): Promise<void> => {
+  const binds = [
+    `${dir}/tick:/opt/tick`,
+    `${process.execPath}:/opt/runtime`,
+    ...(name === 'amber' ? [`${process.execPath}:/usr/bin/node`] : []),
+  ];
+  machines.set(
+    ids[name],
+    await RigMachine.boot({ rootfs: rootfs(), name, clock, binds, sharedIn: basename(dir) }),
+  );
+  await on(
+    name,
+    `mkdir /var/lib/tick; cd /usr/local/bin; echo '${client('1.9.0')}' >tickd
+    echo '#!/bin/sh\n${tickEnv()}\nexec /opt/runtime /opt/tick/tickctl.mjs "$1"' >tickctl; chmod 755 tickd tickctl
+    echo '[Service]\nEnvironment=HOST=%H\nExecStart=/usr/local/bin/tickd' >/usr/lib/systemd/system/tickd.service; systemctl daemon-reload
+    systemctl set-environment ${Object.entries(envOf(name))
+      .map((pair) => pair.join('='))
+      .join(' ')}`,
+  );
+};
+
+beforeAll(async () => {
+  for (const folder of ['stack', 'bin', 'tick']) mkdirSync(join(dir, folder));
+  writeFileSync(
+    join(dir, 'bin', 'baton'),
+    `#!/bin/sh\nexec ${process.execPath} ${root}/cli/baton.ts "$@"\n`,
+    { mode: 0o755 },
+  );
+  const own = Object.entries(process.env).filter(([name]) => !/^(AWS|BATON)_/.test(name));
+  const PATH = [
+    join(dir, 'bin'),
+    await ensureVenv(root, () => undefined),
+    process.env['PATH'],
+  ].join(':');
+  env = {
+    ...Object.fromEntries(own),
+    PATH,
+    SHELL: '/bin/sh',
+    SAM_CLI_TELEMETRY: '0',
+    SAM_CLI_POLL_DELAY: '1',
+    __SAM_CLI_APP_DIR: dir,
+  };
+  // SAM then does not look for a newer version of itself.
+  writeFileSync(
+    join(dir, 'metadata.json'),
+    JSON.stringify({ lastVersionCheck: Date.now() / 1_000 + 0.1 }),
+  );
+  await must(String(page[0]));
+  aws = await startEmptyAccount(dir, cwd, agentOf);
+  Object.assign(env, aws.env);
+  chain = await tickerView(clock);
+  await build({
+    entryPoints: [join(root, 'local/ticker/tickd.ts')],
+    outfile: join(dir, 'tick/tickd.mjs'),
+    bundle: true,
+    platform: 'node',
+    format: 'esm',
+  });
+  cpSync(join(root, 'local/ticker/tickctl.mjs'), join(dir, 'tick/tickctl.mjs'));
+  await Promise.all([boot('amber'), boot('birch')]);
+  aws.inventory.records.set(ids.amber, homeSite);
+}, 900_000);
+
+beforeEach(({ onTestFailed }) => {
+  if (broken) throw new Error('an earlier step failed');
+  onTestFailed(async () => {
+    broken = true;
+    for (const name of ['amber', 'birch'] as const) {
+      process.stderr.write(`${await on(name, 'journalctl -n 20 -o cat')}\n`);
+    }
+    process.stderr.write(`${[...aws.court.refused].join('\n')}\n`);
+  });
+});
+
+afterAll(async () => {
+  await Promise.all([...machines.values()].map((machine) => machine.powerOff()));
+  await Promise.all([aws.close(), chain.view.close()]);
+  removeGroup(basename(dir));
+  rmSync(dir, { recursive: true, force: true });
+}, 60_000);
+
+test('sam deploy --guided makes the stack, and no later deploy switches failovers off', async () => {
+  expect(page).toHaveLength(8);
+  const answer = (line: string) => {
+    if (!line.endsWith(']: ')) return undefined;
+    if (line.includes('Parameter DryRun')) return 'false';
+    return /Is this okay|Deploy this changeset/.test(line) ? 'y' : '';
+  };
+  await must(String(page[1]), { answer });
+  expect(parameters()).toMatchObject({ DryRun: 'false', ApprovalRequired: 'true' });
+  await must(
+    'sam deploy --no-confirm-changeset --parameter-overrides LogRetentionDays=30 --save-params',
+  );
+  await must('sam deploy --no-confirm-changeset');
+  expect(parameters()).toMatchObject({ DryRun: 'false', LogRetentionDays: '30' });
+  expect(aws.cloudFormation.live()).toHaveLength(1);
+});
+
+test('init asks for no role, and node add refuses what is not filled in', async () => {
+  const { config, vantages } = chain.view;
+  const lines = [
+    ...['hub-1', ...(Object.values(config) as string[])],
+    ...['amber', ids.amber, '', '', '', 'n', '', 'y'],
+    ...['birch', '', otherAccount, 'eu-west-1', '', 'n', 'amber'],
+    ...vantages.flatMap(({ name, url }) => [name, url]),
+    ...['n', '', '', '', '', '', 'n', 'tickd.service', 'y'],
+  ];
+  expect(
+    await must(String(page[2]), {
+      answer: (line) => (line.endsWith(' ') ? lines.shift() : undefined),
+    }),
+  ).toContain('baton node add amber birch');
+  expect(await must('baton plan validators.yaml', {}, 2)).toContain('baton node add --all');
+  expect(await must(String(page[3]), {}, 2)).toContain('still holds /usr/local/bin/HEALTH');
+  for (const name of Object.keys(ids)) {
+    const file = join(cwd, 'guards', name, 'hub-1.json');
+    writeFileSync(
+      file,
+      readFileSync(file, 'utf8')
+        .replace('HEALTH"', 'tickctl", "health"')
+        .replace('READY"', 'tickctl", "ready"'),
+    );
+  }
+  // The ticker makes several blocks a second, and the machines' disks are small.
+  const document = parseDocument(readFileSync(join(cwd, 'validators.yaml'), 'utf8'));
+  document.setIn(['validators', 0, 'policy', 'maxLag'], 1_000);
+  document.setIn(['validators', 0, 'policy', 'minDiskFreeBytes'], 1);
+  document.setIn(['validators', 0, 'timing', 'quarantineMs'], 1_000);
+  writeFileSync(join(cwd, 'validators.yaml'), String(document));
+  expect(await must(String(page[3]), {}, 2)).toContain(
+    `no credentials for account ${otherAccount}`,
+  );
+  expect(await must(`${page[3]} --profiles other`, {}, 4)).toContain('not confirmed');
+  expect(aws.cloudFormation.live()).toHaveLength(1);
+});
+
+test('node add goes on after a failed stack, a damaged download, a kill and a registration', async () => {
+  const add = `${page[3]} --profiles other`;
+  aws.cloudFormation.failing = 'baton-node-';
+  expect(await must(add, yes, 6)).toContain('RolesPerAccount');
+  aws.s3.faults.corrupts = true;
+  expect(await must(add, yes, 6)).toContain('another checksum');
+  expect(await on('amber', 'ls /opt/baton')).toBe('');
+  aws.s3.faults.corrupts = false;
+
+  const stale = await must('baton node add birch --profiles other --yes', {}, 10);
+  const fresh = await must('baton node add birch --profiles other --yes', {}, 10);
+  expect(() => aws.inventory.register(stale, ids.birch)).toThrow('InvalidActivation');
+  aws.inventory.register(fresh, ids.birch);
+
+  await must(`${add} --yes`, killedAt('amber guard'), null);
+  expect(
+    cliJson.node.parse(jsonOf(await must(`${add} --yes --json`))).nodes.map(({ id }) => id),
+  ).toEqual(Object.values(ids));
+  expect(jobs.filter((job) => job.endsWith('guard'))).toEqual(['amber guard', 'birch guard']);
+  expect([...aws.inventory.records.values()].map(({ tag }) => tag)).toEqual(['baton', 'baton']);
+  expect(readFileSync(join(cwd, 'validators.yaml'), 'utf8')).toContain(
+    '# the node that signs first',
+  );
+});
+
+test('a custodian hands the key over, and the first drill moves it to the other account', async () => {
+  writeFileSync(join(cwd, 'priv_validator_key.json'), chain.view.keyFile);
+  // The ticker keeps no sign state.
+  await must(
+    String(page[4])
+      .replace(/--state \S+/, '')
+      .replace('age1…', await identityToRecipient(await generateIdentity())),
+  );
+  await must(String(page[5]), {
+    answer: (line) =>
+      line.endsWith('can sign? ')
+        ? 'This key was made for the test a moment ago.'
+        : yes.answer?.(line),
+  });
+  await until(clock, 90_000, 'a signature', () => chain.view.firstSignedAbove(0));
+  expect(await approved(must(String(page[6])))).toContain('Done:');
+  expect(await reader().lease.read(hub)).toMatchObject({ holder: ids.birch });
+});
+
+test('upgrade, killed on the way, brings a canary the new guard and client; then everybody gets the functions', async () => {
+  appendFileSync(join(cwd, 'guard', 'VERSION'), 'note=two\n');
+  execFileSync(
+    'sh',
+    ['-c', 'sha256sum $(cut -c 67- SHA256SUMS) >../sums && mv ../sums SHA256SUMS'],
+    { cwd: join(cwd, 'guard') },
+  );
+  writeFileSync(join(cwd, 'tickd'), client('1.10.0'));
+  // What the first release left in samconfig.toml.
+  writeFileSync(
+    join(cwd, 'samconfig.toml'),
+    readFileSync(join(cwd, 'samconfig.toml'), 'utf8').replace(
+      /^parameter_overrides = (\[[^\]]*\]|.*)/m,
+      'parameter_overrides = "DryRun=true"',
+    ),
+  );
+  const upgrade =
+    'baton upgrade hub-1 --canary --profiles other --client-path /usr/local/bin/tickd --client-binary tickd --yes --json';
+  await must(upgrade, killedAt('amber guard'), null);
+  expect([...aws.aliases]).toEqual(aliased.map((name) => `baton-${name}`));
+  aws.aliases.clear();
+
+  const { validators } = cliJson.upgrade.parse(jsonOf(await approved(must(upgrade))));
+  expect(validators).toEqual([{ validator: hub, upgraded: ['amber', 'birch'], movedTo: 'amber' }]);
+  expect(jobs.filter((job) => /guard|client/.test(job))).toEqual([
+    'amber guard',
+    'amber client',
+    'birch guard',
+    'birch client',
+  ]);
+  expect(aws.aliases.size, 'untried code became stable').toBe(0);
+  for (const name of ['amber', 'birch'] as const) {
+    expect(
+      await on(name, 'tail -n 1 /opt/baton/hub-1/current/VERSION; /usr/local/bin/tickd --version'),
+    ).toBe('note=two\ntickd v1.10.0');
+  }
+  expect(parameters()).toMatchObject({ DryRun: 'false', CanaryValidators: 'hub-1' });
+  expect(await must('baton upgrade --profiles other --yes')).toContain('hub-1: up to date');
+  expect(parameters()).toMatchObject({ DryRun: 'false', CanaryValidators: 'none' });
+});
+
+test('an older client from a package reaches the standby, and nothing moves onto it', async () => {
+  await on(
+    'birch',
+    `mkdir -p /repo/p/DEBIAN /repo/p/usr/local/bin; cd /repo; echo '${client('1.2.0')}' >p/usr/local/bin/tickd; chmod 755 p/usr/local/bin/tickd
+    echo 'Package: tickd\nVersion: 1.2.0\nArchitecture: all\nMaintainer: nobody\nDescription: ticks' >p/DEBIAN/control; dpkg-deb -b p t.deb
+    { cat p/DEBIAN/control; echo "Filename: ./t.deb\nSize: $(stat -c %s t.deb)\nSHA256: $(sha256sum t.deb | cut -c -64)"; } >Packages
+    echo 'deb [trusted=yes] file:/repo ./' >/etc/apt/sources.list`,
+  );
+  const said = await must(
+    'baton upgrade hub-1 --skip-stack --profiles other --client-path /usr/local/bin/tickd --client-package tickd=1.2.0 --yes',
+    {},
+    6,
+  );
+  expect(said).toContain('birch has client 1.2.0, and the holder 1.10.0');
+  expect(await reader().lease.read(hub)).toMatchObject({ holder: ids.amber, term: 3 });
+});
+
+test('node remove spares the holder until it is retired, and goes on after a kill', async () => {
+  expect(await must('baton node remove amber --yes', {}, 4)).toContain('is the holder');
+  await must('baton node remove birch --profiles other --yes', killedAt('birch uninstall'), null);
+  await must('baton node remove birch --profiles other --yes');
+  expect(await must('baton plan validators.yaml')).toContain('Nothing to do.');
+  const head = await chain.view.head();
+  await until(clock, 30_000, 'a signature', () => chain.view.firstSignedAbove(head));
+
+  await must('baton retire hub-1 --yes --profile custodian');
+  await must('baton node remove --all --validator hub-1 --yes');
+  for (const name of ['amber', 'birch'] as const) {
+    expect(await on(name, 'ls /opt/baton /run/baton/*; systemctl is-enabled tickd')).toBe(
+      '/opt/baton:\nmasked',
+    );
+  }
+  expect([...aws.inventory.records]).toEqual([[ids.amber, homeSite]]);
+  expect(aws.cloudFormation.live().filter(({ stack }) => stack.includes('-node-'))).toEqual([]);
+  expect(
+    await chain.view.findings({ from: 0, switchedAt: head, oldNode: 'amber', newNode: null }),
+  ).toMatchObject({ doubleSigned: 0 });
+  expect([...aws.court.refused]).toEqual([]);
+});
+
+test('a machine with a role of its own serves two validators: one runs today, one has the first release’s guard', async () => {
+  const template = readFileSync(join(cwd, 'guards/amber/hub-1.json'), 'utf8');
+  const [one] = (
+    parse(readFileSync(join(cwd, 'validators.yaml'), 'utf8')) as { validators: [{ chain: object }] }
+  ).validators;
+  const validators = ['hub-2', 'hub-3'].map((id) => ({
+    ...one,
+    id,
+    chain: { ...one.chain, progressPath: `/${id}` },
+    nodes: [{ name: 'amber', id: ids.amber }],
+  }));
+  writeFileSync(join(cwd, 'validators.yaml'), stringify({ version: 1, validators }));
+  for (const { id } of validators) {
+    const config = template
+      .replaceAll('hub-1', id)
+      .replace('tickd.service', `${id}.service`)
+      .replace('{', '{"region":"us-east-1",');
+    for (const folder of ['stack/guards/amber', 'tick']) {
+      writeFileSync(join(dir, folder, `${id}.json`), config);
+    }
+    await on(
+      'amber',
+      `echo '[Service]\nExecStart=/bin/sleep 9999' >/usr/lib/systemd/system/${id}.service; systemctl start ${id}`,
+    );
+  }
+  const { bundleGuard } = (await import(join(releasedTree(), 'infra/build/bundle-guard.ts'))) as {
+    bundleGuard: (of: object) => Promise<string>;
+  };
+  await bundleGuard({ outdir: join(dir, 'tick/old') });
+
+  expect(
+    await on(
+      'amber',
+      'sh /opt/tick/old/install.sh --validator hub-3 --unit hub-3.service --config /opt/tick/hub-3.json 2>&1',
+    ),
+  ).toContain('The guard of hub-3 runs');
+  aws.inventory.records.set(ids.amber, { ...homeSite, role: 'ours', tag: 'baton-prod' });
+  expect(await must('baton node add --all --yes', {}, 2)).toContain(
+    'assigns it to stack baton-prod',
+  );
+  aws.inventory.records.set(ids.amber, { ...homeSite, role: 'ours' });
+  expect(await must('baton node add --all --yes', {}, 4)).toContain('add --stop');
+  expect(await on('amber', 'systemctl is-active hub-2')).toBe('active');
+  await must('baton node add --all --yes --stop');
+  expect(await on('amber', 'tail -n 1 /opt/baton/hub-3/current/VERSION')).toBe('note=two');
+
+  await must('baton node remove amber --validator hub-2 --yes');
+  expect(
+    aws.cloudFormation.live().flatMap(({ parameters: { Validators } }) => Validators ?? []),
+  ).toEqual(['hub-3']);
+  expect(aws.inventory.records.get(ids.amber)?.tag).toBe('baton');
+  expect(await must('baton node remove amber --validator hub-3 --gone --yes')).toContain(
+    'Nothing was run',
+  );
+  expect(aws.inventory.records.get(ids.amber)).toEqual({ ...homeSite, role: 'ours' });
+});
+
+test('a profile with a second factor asks for its code once', async () => {
+  const role = `role_arn=arn:aws:iam::${homeSite.account}:role/baton-requester\nrole_session_name=robin`;
+  writeFileSync(
+    join(dir, 'config'),
+    `[profile mfa]\nsource_profile=default\n${role}\nmfa_serial=arn:aws:iam::${homeSite.account}:mfa/robin\n`,
+  );
+  const said = await must('baton status --profile mfa', {
+    answer: (line) => (line.endsWith('mfa/robin: ') ? '123456' : undefined),
+  });
+  expect(said.match(/Code of/g)).toHaveLength(1);
+  expect(said).toContain('No validator is configured.');
+  expect(await must('baton status --profile mfa', {}, 2)).toContain('MFA code');
+});
