@@ -1,39 +1,7 @@
-import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
-import { CloudWatchClient } from '@aws-sdk/client-cloudwatch';
-import { EC2Client } from '@aws-sdk/client-ec2';
-import { KMSClient } from '@aws-sdk/client-kms';
-import { SchedulerClient } from '@aws-sdk/client-scheduler';
-import { SFNClient } from '@aws-sdk/client-sfn';
-import { SNSClient } from '@aws-sdk/client-sns';
-import { SSMClient } from '@aws-sdk/client-ssm';
-import { STSClient } from '@aws-sdk/client-sts';
 import { join } from 'node:path';
-import { LambdaClient } from '@aws-sdk/client-lambda';
-import { AlertTests } from '../adapters/aws/alert-test.ts';
-import { Approvals } from '../adapters/aws/approvals.ts';
-import { ApprovalsEndpoint } from '../adapters/aws/approvals-endpoint.ts';
-import { ArbiterStore } from '../adapters/aws/arbiter.ts';
-import { FenceTests } from '../adapters/aws/fence-tests.ts';
-import { StartsSeen } from '../adapters/aws/hourly-limit.ts';
-import { whoAmI } from '../adapters/aws/identity.ts';
-import { Keys } from '../adapters/aws/keys.ts';
-import { KmsKeys } from '../adapters/aws/kms-key.ts';
-import { LeaseStore } from '../adapters/aws/lease.ts';
-import { MemberStore } from '../adapters/aws/members.ts';
-import { elsewhere, homeBy } from '../adapters/aws/reach.ts';
-import { Records } from '../adapters/aws/records.ts';
-import { StackSecrets } from '../adapters/aws/secrets.ts';
-import { TableCheck } from '../adapters/aws/table.ts';
-import { Workflow } from '../adapters/aws/workflow.ts';
-import { chains } from '../chains/index.ts';
-import type { Context } from '../cli/context.ts';
-import { lookBySdk } from '../cli/doctor/stack-reader-aws.ts';
-import type { Output } from '../cli/output.ts';
 import { isSameSite } from '../core/config/site.ts';
-import { BatonError } from '../core/errors.ts';
 import { durationMs, type Clock } from '../core/safety/time.ts';
 import { randomHex } from '../adapters/os/clock.ts';
-import type { Artifacts } from '../infra/build/artifacts.ts';
 import type { TaskCall } from './asl/interpreter.ts';
 import { type TaskReply, TaskTokens } from './asl/tokens.ts';
 import { startApprovalsApi } from './aws/approvals-api.ts';
@@ -43,13 +11,13 @@ import { alarmEvent, endEvent, targetsOf } from './aws/events.ts';
 import { LocalKms } from './aws/kms.ts';
 import { secureParameterOf } from './aws/parameters.ts';
 import { startAwsServer, type AwsServer, type OnCall, type Service } from './aws/server.ts';
-import { atEachSite, homeOnly, homeSite, namedIn } from './aws/sites.ts';
+import { atEachSite, homeOnly, homeSite } from './aws/sites.ts';
 import { localSns, localSts, type Published } from './aws/small.ts';
 import { documentOf, LocalSsm } from './aws/ssm.ts';
 import { localCloudFormation, localCloudWatch, localLambda, localScheduler } from './aws/stack.ts';
 import { LocalStates } from './aws/states.ts';
 import { Deliveries, publishedBy, subscriptionsOf } from './aws/subscriptions.ts';
-import { account, region, stack, type Deployment } from './deployment.ts';
+import { account, region, stack, type Artifacts, type Deployment } from './deployment.ts';
 import { startDynamo } from './dynamo.ts';
 import { LambdaPool } from './lambda/pool.ts';
 import type { Machines } from './machines.ts';
@@ -87,6 +55,7 @@ const keyPolicyOf = ({ functions }: Deployment): Record<string, readonly string[
 });
 
 export interface Cloud {
+  readonly clock: Clock;
   readonly deployment: Deployment;
   readonly endpoints: Readonly<Record<string, string>>;
   /** Where people answer, as `BATON_APPROVALS_URL`. */
@@ -96,8 +65,6 @@ export interface Cloud {
   readonly kms: LocalKms;
   readonly lambda: LambdaPool;
   credentials(arn: string): { accessKeyId: string; secretAccessKey: string };
-  /** What a person with this ARN works with at the command line. */
-  contextFor(arn: string, output: Output): Context;
   /**
    * A CloudWatch alarm of this name goes to ALARM: its event goes where the template's rules send
    * it.
@@ -176,90 +143,6 @@ const replyOf = async (
     ok: false,
     error: result.errorType,
     cause: JSON.stringify({ errorMessage: result.errorMessage, errorType: result.errorType }),
-  };
-};
-
-/** What a person works with at the command line, against these endpoints. */
-export const contextFor = (
-  endpoints: Record<string, string>,
-  credentials: { accessKeyId: string; secretAccessKey: string },
-  of: { deployment: Deployment; approvalsUrl: string; clock: Clock; output: Output },
-): Context => {
-  const { deployment, approvalsUrl, clock, output } = of;
-  const common = { region, credentials, maxAttempts: 3 };
-  const at = (service: string): { endpoint: string } => ({
-    endpoint: endpoints[`AWS_ENDPOINT_URL_${service}`] ?? '',
-  });
-  const table = {
-    client: new DynamoDBClient({ ...common, ...at('DYNAMODB') }),
-    table: deployment.table,
-  };
-  const sts = new STSClient({ ...common, ...at('STS') });
-  const home = homeBy(deployment.stateMachineArn, deployment.custodyKey);
-  const ssm = new SSMClient({ ...common, ...at('SSM') });
-  const kms = new KMSClient({ ...common, ...at('KMS') });
-  const endpoint = new ApprovalsEndpoint({
-    url: approvalsUrl,
-    region,
-    clock,
-    credentials: async () => credentials,
-  });
-  return {
-    table,
-    lease: new LeaseStore(table),
-    records: new Records(table),
-    limits: new StartsSeen(table),
-    arbiter: new ArbiterStore(table),
-    members: new MemberStore(table),
-    approvals: new Approvals(table),
-    answers: endpoint,
-    requests: endpoint,
-    alertTests: new AlertTests(table),
-    fenceTests: new FenceTests(table),
-    fenceTester: {
-      run: () =>
-        Promise.reject(
-          new BatonError('CommandFailed', 'no FenceTest runs here', { fix: 'baton doctor' }),
-        ),
-    },
-    tableCheck: new TableCheck(table),
-    secrets: new StackSecrets({ ssm, kms, stack, clock }),
-    chains,
-    look: lookBySdk({
-      elsewhere: elsewhere({ home, sts, purpose: 'doctor' }, (place) => ({
-        ssm: new SSMClient({ ...place, ...at('SSM') }),
-        ec2: new EC2Client({ ...place, ...at('EC2') }),
-      })),
-      clients: {
-        lambda: new LambdaClient({ ...common, ...at('STS') }),
-        ssm,
-        kms,
-        cloudwatch: new CloudWatchClient({ ...common, ...at('STS') }),
-        sns: new SNSClient({ ...common, ...at('SNS') }),
-        scheduler: new SchedulerClient({ ...common, ...at('STS') }),
-        sts,
-        ec2: new EC2Client({ ...common, ...at('EC2') }),
-      },
-      stack,
-      keyId: deployment.custodyKey,
-      topic: deployment.topicArn,
-      clock,
-    }),
-    clock,
-    output,
-    keys: new Keys({
-      client: kms,
-      keyId: deployment.custodyKey,
-    }),
-    kmsKeys: new KmsKeys({ clientFor: (of) => new KMSClient({ ...common, ...of, ...at('KMS') }) }),
-    workflow: new Workflow({
-      client: new SFNClient({ ...common, ...at('SFN') }),
-      stateMachine: deployment.stateMachineArn,
-    }),
-    whoAmI: () => whoAmI(sts),
-    confirm: async () => true,
-    ask: async () => null,
-    interrupted: () => new AbortController().signal,
   };
 };
 
@@ -446,6 +329,7 @@ export const startCloud = async (options: CloudOptions): Promise<Cloud> => {
   });
   late.approvalsUrl = api.url;
   return {
+    clock,
     deployment,
     endpoints,
     approvalsUrl: api.url,
@@ -454,13 +338,6 @@ export const startCloud = async (options: CloudOptions): Promise<Cloud> => {
     kms,
     lambda: pool,
     credentials: (arn) => aws.principal(arn),
-    contextFor: (arn, output) =>
-      contextFor(endpoints, aws.principal(arn), {
-        deployment,
-        approvalsUrl: api.url,
-        clock,
-        output,
-      }),
     ring: async (alarm) => {
       const at = new Date(clock.epochMs()).toISOString();
       const event = alarmEvent({

@@ -144,3 +144,15 @@ export const deploymentOf = (
     schedules: ofType(resolved, 'AWS::Scheduler::Schedule').map(scheduleOf),
   };
 };
+
+export interface Bundle {
+  readonly name: string;
+  readonly file: string;
+  readonly bytes: number;
+}
+
+/** A deployment together with the modules that its functions are. */
+export interface Artifacts {
+  readonly deployment: Deployment;
+  readonly bundles: readonly Bundle[];
+}

@@ -1,6 +1,7 @@
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { cloudContext } from '../local/context.ts';
 import type { Context } from '../context.ts';
 import type { NodeId } from '../../core/safety/ids.ts';
 import type { Clock } from '../../core/safety/time.ts';
@@ -198,7 +199,7 @@ export const makeWorld = async (options: WorldOptions): Promise<World> => {
     }
     await chain.start();
     const contextOf = (person: keyof typeof people): Context =>
-      cloud.contextFor(people[person], silent(progress));
+      cloudContext(cloud, people[person], silent(progress));
     const scenario = options.defaults === true ? atDefaults(options.scenario) : options.scenario;
     if (guarded) await enrol({ contextOf, chain, dir }, scenario, options.withSlack);
     return { chain, cloud, amber, birch, dir, slack, contextOf, close };

@@ -1,6 +1,7 @@
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { stringify } from 'yaml';
+import { cloudContext } from './context.ts';
 import { apply } from '../commands/apply.ts';
 import { gate } from '../commands/gate.ts';
 import { seal } from '../commands/seal.ts';
@@ -170,12 +171,12 @@ export const startFleet = async (
   }
 
   progress('The nodes are up. Enrolling the fleet.');
-  const custodian = cloud.contextFor(people.custodian, silent(progress));
+  const custodian = cloudContext(cloud, people.custodian, silent(progress));
   await enrolAll(custodian, validators, dir);
   for (const one of validators) await untilSigning(custodian, one);
   await cloud.startSchedules();
   const web = await startWeb(
-    consoleDeps(cloud.contextFor(people.requester, silent(progress)), cloud.deployment),
+    consoleDeps(cloudContext(cloud, people.requester, silent(progress)), cloud.deployment),
   );
   atEnd(() => web.close());
   return { cloud, dir, page: web.url, slack: `${slack.server.url}/`, validators };

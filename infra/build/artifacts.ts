@@ -1,14 +1,8 @@
 import { statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { isPackage, root } from '../../adapters/os/installation.ts';
-import { deploymentOf, type Deployment } from '../../local/deployment.ts';
-import { bundlesIn, templateFile, type Bundle } from './built.ts';
-
-/** A deployment together with the modules that its functions are. */
-export interface Artifacts {
-  readonly deployment: Deployment;
-  readonly bundles: readonly Bundle[];
-}
+import { deploymentOf, type Artifacts, type Deployment } from '../../local/deployment.ts';
+import { bundlesIn, templateFile } from './built.ts';
 
 /**
  * A drill moves the right to sign, and no test of alerts stands among what it tells; everything

@@ -3,17 +3,11 @@ import { statSync } from 'node:fs';
 import { join } from 'node:path';
 import { canonicalJson } from '../../core/canonical.ts';
 import { root } from '../../adapters/os/installation.ts';
-import type { DeployedFunction } from '../../local/deployment.ts';
+import type { Bundle, DeployedFunction } from '../../local/deployment.ts';
 
 /** How the template has its functions built, and where the built modules lie. */
 
 export const templateFile = join(root, 'template.yaml');
-
-export interface Bundle {
-  readonly name: string;
-  readonly file: string;
-  readonly bytes: number;
-}
 
 export interface BuildProperties {
   readonly EntryPoints: readonly [string];

@@ -1,15 +1,8 @@
 import { build } from 'esbuild';
 import { join } from 'node:path';
 import { root } from '../../adapters/os/installation.ts';
-import { deploymentOf, type DeployedFunction } from '../../local/deployment.ts';
-import {
-  templateFile,
-  type Bundle,
-  type BuildProperties,
-  commonOf,
-  extensionOf,
-  bundlesIn,
-} from './built.ts';
+import { deploymentOf, type Bundle, type DeployedFunction } from '../../local/deployment.ts';
+import { templateFile, type BuildProperties, commonOf, extensionOf, bundlesIn } from './built.ts';
 
 /** Builds each function as the template says: one ESM bundle for Node 24 with its source map. */
 

@@ -1,6 +1,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { generateKeyPairSync } from 'node:crypto';
 import { join } from 'node:path';
+import { cloudContext } from '../../../cli/local/context.ts';
 import { stepsOf } from '../../../cli/commands/explain.ts';
 import { failover } from '../../../cli/commands/failover.ts';
 import type { Context } from '../../../cli/context.ts';
@@ -166,7 +167,7 @@ const tool = (variant: Variant): Tool => ({
       writeFileSync(join(dir, 'notes'), `${line}\n`, { flag: 'a' });
     };
     const contextOf = (person: keyof typeof people): Context =>
-      cloud.contextFor(people[person], silent(note));
+      cloudContext(cloud, people[person], silent(note));
     const chain = {
       config: { kind: 'cometbft', chainId, publicKey: key.publicKey },
       vantages: urls.map((url, at) => ({ name: `vantage-${at + 1}`, url })),

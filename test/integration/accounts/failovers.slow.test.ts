@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, expect, test } from 'vitest';
 import { stringify } from 'yaml';
+import { cloudContext } from '../../../cli/local/context.ts';
 import { apply } from '../../../cli/commands/apply.ts';
 import { answer } from '../../../cli/commands/approve.ts';
 import { findingsOf } from '../../../cli/commands/doctor.ts';
@@ -118,7 +119,8 @@ const fleetOf = async (kind: 'ticker' | 'cometbft', nodes: Node[]) => {
   }
   await chain.start();
   const as = (person: keyof typeof people) =>
-    cloud.contextFor(
+    cloudContext(
+      cloud,
       people[person],
       silent(() => undefined),
     );

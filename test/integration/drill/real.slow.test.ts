@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
+import { cloudContext } from '../../../cli/local/context.ts';
 import { Approvals } from '../../../adapters/aws/approvals.ts';
 import { keyOf, readItem } from '../../../adapters/aws/items.ts';
 import { approvalIdsIn } from '../../../cli/bundle/records.ts';
@@ -125,7 +126,7 @@ const secretsOf = async (context: Context, executions: readonly string[]): Promi
 };
 
 test('there and back, with its times; each way leaves a bundle that is sound and holds no secret', async () => {
-  const requester: Context = { ...world.cloud.contextFor(people.requester, output) };
+  const requester: Context = cloudContext(world.cloud, people.requester, output);
   const stop = new AbortController();
   const approving = approveAll(stop.signal);
   const from = await world.chain.head();

@@ -2,6 +2,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { cloudContext } from '../../../cli/local/context.ts';
 import { alertTest } from '../../../cli/commands/alert-test.ts';
 import { outputFor } from '../../../cli/output.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
@@ -67,7 +68,7 @@ const streams = {
   terminal: false,
 };
 const context = () =>
-  cloud.contextFor(people.requester, outputFor({ json: true, verbose: false }, streams));
+  cloudContext(cloud, people.requester, outputFor({ json: true, verbose: false }, streams));
 
 test('baton alert-test --wait tells what each destination made of it', async () => {
   const answer = await alertTest(context(), { wait: true });

@@ -14,6 +14,7 @@ import { generateIdentity, identityToRecipient } from 'age-encryption';
 import { build } from 'esbuild';
 import { afterAll, beforeAll, beforeEach, expect, test, vi } from 'vitest';
 import { parseDocument, parse, stringify } from 'yaml';
+import { cloudContext } from '../../../cli/local/context.ts';
 import { aliased } from '../../../adapters/aws/stable-alias.ts';
 import { cliJson } from '../../../cli/json/index.ts';
 import { validatorId } from '../../../core/safety/ids.ts';
@@ -71,7 +72,8 @@ const jsonOf = (said: string): unknown => JSON.parse(said.trim().split('\n').at(
 const on = async (name: Name, script: string): Promise<string> =>
   ((await machines.get(ids[name])?.run(script, {}, 60_000))?.stdout ?? '').trim();
 const reader = () =>
-  aws.cloud.contextFor(
+  cloudContext(
+    aws.cloud,
     people.approver,
     silent(() => undefined),
   );

@@ -2,9 +2,11 @@ import { createHash } from 'node:crypto';
 import { cpSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { build } from 'esbuild';
+import { cloudContext } from '../../../cli/local/context.ts';
 import type { Context } from '../../../cli/context.ts';
 import type { Clock } from '../../../core/safety/time.ts';
-import { builtHere, type Artifacts } from '../../../infra/build/artifacts.ts';
+import type { Artifacts } from '../../../local/deployment.ts';
+import { builtHere } from '../../../infra/build/artifacts.ts';
 import { nodePrincipal, people, startCloud, type Cloud } from '../../../local/cloud.ts';
 import type { ChainView } from '../../../cli/drill/chain.ts';
 import { cometbftView, lastSignedIn } from '../../../cli/drill/chain-cometbft.ts';
@@ -325,7 +327,7 @@ export const makeWorld = async (options: RigWorldOptions): Promise<RigWorld> => 
     writeFileSync(join(dir, 'notes'), `${line}\n`, { flag: 'a' });
   };
   const contextOf = (person: keyof typeof people): Context =>
-    cloud.contextFor(people[person], silent(note));
+    cloudContext(cloud, people[person], silent(note));
   if (guarded) await enrol({ contextOf, chain: view, dir }, scenario, false);
   return {
     clock,

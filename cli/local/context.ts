@@ -1,0 +1,129 @@
+import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
+import { CloudWatchClient } from '@aws-sdk/client-cloudwatch';
+import { EC2Client } from '@aws-sdk/client-ec2';
+import { KMSClient } from '@aws-sdk/client-kms';
+import { SchedulerClient } from '@aws-sdk/client-scheduler';
+import { SFNClient } from '@aws-sdk/client-sfn';
+import { SNSClient } from '@aws-sdk/client-sns';
+import { SSMClient } from '@aws-sdk/client-ssm';
+import { STSClient } from '@aws-sdk/client-sts';
+import { LambdaClient } from '@aws-sdk/client-lambda';
+import { AlertTests } from '../../adapters/aws/alert-test.ts';
+import { Approvals } from '../../adapters/aws/approvals.ts';
+import { ApprovalsEndpoint } from '../../adapters/aws/approvals-endpoint.ts';
+import { ArbiterStore } from '../../adapters/aws/arbiter.ts';
+import { FenceTests } from '../../adapters/aws/fence-tests.ts';
+import { StartsSeen } from '../../adapters/aws/hourly-limit.ts';
+import { whoAmI } from '../../adapters/aws/identity.ts';
+import { Keys } from '../../adapters/aws/keys.ts';
+import { KmsKeys } from '../../adapters/aws/kms-key.ts';
+import { LeaseStore } from '../../adapters/aws/lease.ts';
+import { MemberStore } from '../../adapters/aws/members.ts';
+import { elsewhere, homeBy } from '../../adapters/aws/reach.ts';
+import { Records } from '../../adapters/aws/records.ts';
+import { StackSecrets } from '../../adapters/aws/secrets.ts';
+import { TableCheck } from '../../adapters/aws/table.ts';
+import { Workflow } from '../../adapters/aws/workflow.ts';
+import { chains } from '../../chains/index.ts';
+import type { Context } from '../context.ts';
+import { lookBySdk } from '../doctor/stack-reader-aws.ts';
+import type { Output } from '../output.ts';
+import { BatonError } from '../../core/errors.ts';
+import { type Clock } from '../../core/safety/time.ts';
+import { region, stack, type Deployment } from '../../local/deployment.ts';
+import type { Cloud } from '../../local/cloud.ts';
+
+/** Builds the context of a command that runs against the given local endpoints. */
+export const contextFor = (
+  endpoints: Record<string, string>,
+  credentials: { accessKeyId: string; secretAccessKey: string },
+  of: { deployment: Deployment; approvalsUrl: string; clock: Clock; output: Output },
+): Context => {
+  const { deployment, approvalsUrl, clock, output } = of;
+  const common = { region, credentials, maxAttempts: 3 };
+  const at = (service: string): { endpoint: string } => ({
+    endpoint: endpoints[`AWS_ENDPOINT_URL_${service}`] ?? '',
+  });
+  const table = {
+    client: new DynamoDBClient({ ...common, ...at('DYNAMODB') }),
+    table: deployment.table,
+  };
+  const sts = new STSClient({ ...common, ...at('STS') });
+  const home = homeBy(deployment.stateMachineArn, deployment.custodyKey);
+  const ssm = new SSMClient({ ...common, ...at('SSM') });
+  const kms = new KMSClient({ ...common, ...at('KMS') });
+  const endpoint = new ApprovalsEndpoint({
+    url: approvalsUrl,
+    region,
+    clock,
+    credentials: async () => credentials,
+  });
+  return {
+    table,
+    lease: new LeaseStore(table),
+    records: new Records(table),
+    limits: new StartsSeen(table),
+    arbiter: new ArbiterStore(table),
+    members: new MemberStore(table),
+    approvals: new Approvals(table),
+    answers: endpoint,
+    requests: endpoint,
+    alertTests: new AlertTests(table),
+    fenceTests: new FenceTests(table),
+    fenceTester: {
+      run: () =>
+        Promise.reject(
+          new BatonError('CommandFailed', 'no FenceTest runs here', { fix: 'baton doctor' }),
+        ),
+    },
+    tableCheck: new TableCheck(table),
+    secrets: new StackSecrets({ ssm, kms, stack, clock }),
+    chains,
+    look: lookBySdk({
+      elsewhere: elsewhere({ home, sts, purpose: 'doctor' }, (place) => ({
+        ssm: new SSMClient({ ...place, ...at('SSM') }),
+        ec2: new EC2Client({ ...place, ...at('EC2') }),
+      })),
+      clients: {
+        lambda: new LambdaClient({ ...common, ...at('STS') }),
+        ssm,
+        kms,
+        cloudwatch: new CloudWatchClient({ ...common, ...at('STS') }),
+        sns: new SNSClient({ ...common, ...at('SNS') }),
+        scheduler: new SchedulerClient({ ...common, ...at('STS') }),
+        sts,
+        ec2: new EC2Client({ ...common, ...at('EC2') }),
+      },
+      stack,
+      keyId: deployment.custodyKey,
+      topic: deployment.topicArn,
+      clock,
+    }),
+    clock,
+    output,
+    keys: new Keys({
+      client: kms,
+      keyId: deployment.custodyKey,
+    }),
+    kmsKeys: new KmsKeys({ clientFor: (of) => new KMSClient({ ...common, ...of, ...at('KMS') }) }),
+    workflow: new Workflow({
+      client: new SFNClient({ ...common, ...at('SFN') }),
+      stateMachine: deployment.stateMachineArn,
+    }),
+    whoAmI: () => whoAmI(sts),
+    confirm: async () => true,
+    ask: async () => null,
+    interrupted: () => new AbortController().signal,
+  };
+};
+
+/** Builds the context of a command that the operator with this ARN runs against a local cloud. */
+export const cloudContext = (cloud: Cloud, arn: string, output: Output): Context => {
+  const { deployment, approvalsUrl, clock } = cloud;
+  return contextFor(cloud.endpoints, cloud.credentials(arn), {
+    deployment,
+    approvalsUrl,
+    clock,
+    output,
+  });
+};
