@@ -11,7 +11,7 @@ import { alarmEvent, endEvent, targetsOf } from './aws/events.ts';
 import { LocalKms } from './aws/kms.ts';
 import { secureParameterOf } from './aws/parameters.ts';
 import { startAwsServer, type AwsServer, type OnCall, type Service } from './aws/server.ts';
-import { atEachSite, homeOnly, homeSite } from './aws/sites.ts';
+import { atEachSite, homeOnly, homeSite, namedIn } from './aws/sites.ts';
 import { localSns, localSts, type Published } from './aws/small.ts';
 import { documentOf, LocalSsm } from './aws/ssm.ts';
 import { localCloudFormation, localCloudWatch, localLambda, localScheduler } from './aws/stack.ts';

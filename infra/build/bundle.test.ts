@@ -2,8 +2,8 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { deploymentOf } from '../../local/deployment.ts';
-import { templateFile, type Bundle } from './built.ts';
+import { deploymentOf, type Bundle } from '../../local/deployment.ts';
+import { templateFile } from './built.ts';
 import { bundleFunctions } from './bundle.ts';
 
 /** What is not in a function's bundle it cannot do, whatever its role may. */
