@@ -3,8 +3,8 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { controls, quickScopes, scopes } from '../model/scopes.ts';
 import { areas, aslTests, edited, patchesOf } from './bug.ts';
-import { museum } from './museum.ts';
-import { notParsed } from './parses.ts';
+import { museum } from './catalog.ts';
+import { notParsed } from './syntax.ts';
 
 /**
  * The museum itself: each bug can still be planted in the code of today. `npm run planted` hunts

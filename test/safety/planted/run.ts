@@ -3,8 +3,8 @@ import { systemClock } from '../../../adapters/os/clock.ts';
 import { commandOf, patchesOf, plant, type Bug, type Catcher } from './bug.ts';
 import { endChildren, runCatcher, type Found } from './catch.ts';
 import { newCopy, removeCopies } from './copy.ts';
-import { museum } from './museum.ts';
-import { notParsed } from './parses.ts';
+import { museum } from './catalog.ts';
+import { notParsed } from './syntax.ts';
 
 /**
  * npm run planted -- [--bug NAME]… [--part 1/3] [--list] [--workers N]
