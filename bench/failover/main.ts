@@ -152,10 +152,7 @@ type Filled = Omit<Cell, 'outcomes' | 'failed'> & { outcomes: Outcome[]; failed:
 /** The copy of the tree whose gate does not close. */
 const withoutGate = (): string => {
   const copy = newCopy();
-  plant(
-    { name: 'gate', area: 'guard', story: '', edits: codeRemoved.gate ?? [], catchers: [] },
-    copy,
-  );
+  plant(codeRemoved.gate ?? [], copy);
   buildBaton(copy);
   return copy;
 };

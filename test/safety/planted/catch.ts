@@ -1,79 +1,78 @@
 import { spawn, type ChildProcess } from 'node:child_process';
-import { readFileSync, rmSync } from 'node:fs';
+import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { z } from 'zod';
-import { aslTests, escaped, exploreArgs, type Catcher } from './bug.ts';
+import { exploreArgs, type Catcher } from './bug.ts';
 
-/** Runs one catcher in a copy, and says whether it found something, and how. */
+/** Runs one catcher in a copy of the tree. */
 
-export type Found =
+export type CatcherResult =
   | { readonly outcome: 'passed' }
-  /** It found a violation or an assertion that fails. */
-  | { readonly outcome: 'caught'; readonly how: string }
-  /** It failed in another way, which proves nothing. */
-  | { readonly outcome: 'other'; readonly why: string };
+  /** `caught` is a violation or a failed assertion. Any other failure is `inconclusive`. */
+  | { readonly outcome: 'caught' | 'inconclusive'; readonly detail: string };
 
-const limitMs = 90_000;
+const timeoutMs = 600_000;
 const children = new Set<ChildProcess>();
 
-export const endChildren = (): void => {
-  for (const child of children) if (child.pid !== undefined) process.kill(-child.pid, 'SIGKILL');
+const killGroup = ({ pid }: ChildProcess): void => {
+  if (pid !== undefined) process.kill(-pid, 'SIGKILL');
 };
 
-interface Ran {
+export const killChildren = (): void => children.forEach(killGroup);
+
+interface ProcessResult {
   readonly code: number | null;
-  readonly text: string;
-  readonly late: boolean;
+  readonly output: string;
 }
 
-const run = (copy: string, args: readonly string[]): Promise<Ran> =>
+const runNode = (copy: string, args: readonly string[]): Promise<ProcessResult> =>
   new Promise((resolve) => {
-    // A group of its own, so that the workers of a test run end with it.
+    // A process group of its own, so that killing it also kills the test workers.
     const child = spawn(process.execPath, args, {
       cwd: copy,
       detached: true,
       stdio: ['ignore', 'pipe', 'pipe'],
     });
     children.add(child);
-    let [text, late] = ['', false];
-    const take = (chunk: Buffer): void => {
-      text += chunk.toString();
-    };
-    child.stdout.on('data', take);
-    child.stderr.on('data', take);
+    let output = '';
+    for (const stream of [child.stdout, child.stderr]) {
+      stream.setEncoding('utf8').on('data', (chunk: string) => (output += chunk));
+    }
     const timer = setTimeout(() => {
-      late = true;
-      if (child.pid !== undefined) process.kill(-child.pid, 'SIGKILL');
-    }, limitMs);
+      output += `\ntimed out after ${timeoutMs / 1_000} s`;
+      killGroup(child);
+    }, timeoutMs);
     child.on('close', (code) => {
       clearTimeout(timer);
       children.delete(child);
-      resolve({ code, text, late });
+      resolve({ code, output });
     });
   });
 
-const tail = (text: string): string => text.trim().split('\n').slice(-3).join(' | ').slice(-400);
+const inconclusive = (output: string): CatcherResult => ({
+  outcome: 'inconclusive',
+  detail: output.trim().split('\n').slice(-3).join(' | ').slice(-400),
+});
 
-const explored = ({ text, code }: Ran): Found => {
+const parseExplorerOutput = ({ output, code }: ProcessResult): CatcherResult => {
   if (code === 0) return { outcome: 'passed' };
-  const [, told = ''] = text.split(/^VIOLATION in .*$/m);
-  const steps = told.split('\n').filter((line) => /^\s*\d+\. /.test(line)).length;
-  const wrong = /^\s*⇒\s+(.+)$/m.exec(told)?.[1];
-  if (wrong === undefined) return { outcome: 'other', why: tail(text) };
-  const states = /\s(\d+) states/.exec(text)?.[1] ?? '?';
-  return { outcome: 'caught', how: `${steps} steps, ${states} states: ${wrong}` };
+  const [, trace = ''] = output.split(/^VIOLATION in .*$/m);
+  const steps = trace.split('\n').filter((line) => /^\s*\d+\. /.test(line)).length;
+  const violation = /^\s*⇒\s+(.+)$/m.exec(trace)?.[1];
+  if (violation === undefined) return inconclusive(output);
+  const states = /\s(\d+) states/.exec(output)?.[1] ?? '?';
+  return { outcome: 'caught', detail: `${steps} steps, ${states} states: ${violation}` };
 };
 
-const simulated = ({ text, code }: Ran): Found => {
+const parseSimulatorOutput = ({ output, code }: ProcessResult): CatcherResult => {
   if (code === 0) return { outcome: 'passed' };
-  const wrong = /^Violated: (.+)$/m.exec(text)?.[1];
-  const seed = /SEED=(\d+)/.exec(text)?.[1] ?? /"seed":(\d+)/.exec(text)?.[1];
-  return wrong === undefined
-    ? { outcome: 'other', why: tail(text) }
-    : { outcome: 'caught', how: `seed ${seed ?? '?'}: ${wrong}` };
+  const violation = /^Violated: (.+)$/m.exec(output)?.[1];
+  if (violation === undefined) return inconclusive(output);
+  const seed = /SEED=(\d+)/.exec(output)?.[1] ?? /"seed":(\d+)/.exec(output)?.[1];
+  return { outcome: 'caught', detail: `seed ${seed ?? '?'}: ${violation}` };
 };
 
-const report = z.object({
+const vitestReport = z.object({
   testResults: z.array(
     z.object({
       message: z.string(),
@@ -88,69 +87,47 @@ const report = z.object({
   ),
 });
 
-const reportFile = '.planted-report.json';
+/** A failed expectation, a failed property, or a promise that should have been rejected. */
+const assertionFailure =
+  /^(AssertionError: |Error: Property failed after |Error: promise resolved ".*" instead of rejecting)/;
 
-/** An expectation that fails, one of a property, or a promise that should have been rejected. */
-const asserted = (message: string | undefined): boolean =>
-  message !== undefined &&
-  /^(AssertionError: |Error: Property failed after |Error: promise resolved ".*" instead of rejecting)/.test(
-    message,
-  );
-
-const tested = (copy: string, name: string, { text, late }: Ran): Found => {
-  if (late) return { outcome: 'other', why: 'it took too long' };
-  let suites: z.infer<typeof report>['testResults'];
-  try {
-    suites = report.parse(JSON.parse(readFileSync(join(copy, reportFile), 'utf8'))).testResults;
-  } catch {
-    return { outcome: 'other', why: tail(text) };
-  }
-  const all = suites.flatMap((suite) => suite.assertionResults);
-  const ran = all.filter(
-    ({ fullName, status }) =>
-      fullName.includes(name) && (status === 'passed' || status === 'failed'),
-  );
-  const failed = ran.filter(({ status }) => status === 'failed');
-  if (failed.length === 0) {
-    const broken = suites.find(({ message }) => message !== '');
-    return ran.length > 0 && !broken
-      ? { outcome: 'passed' }
-      : { outcome: 'other', why: broken?.message.slice(0, 300) ?? 'no test has this name' };
-  }
-  const proof = failed.find(({ failureMessages }) => asserted(failureMessages?.[0]));
-  if (!proof) {
-    return {
-      outcome: 'other',
-      why: failed[0]?.failureMessages?.[0]?.slice(0, 300) ?? 'it failed without a word',
-    };
-  }
-  return { outcome: 'caught', how: proof.fullName };
+const parseTestReport = (json: string): CatcherResult => {
+  const suites = vitestReport.parse(JSON.parse(json)).testResults;
+  const tests = suites.flatMap((suite) => suite.assertionResults);
+  const failures = tests
+    .filter(({ status }) => status === 'failed')
+    .map(({ fullName, failureMessages }) => ({ fullName, message: failureMessages?.[0] ?? '' }));
+  const assertion = failures.find(({ message }) => assertionFailure.test(message));
+  if (assertion) return { outcome: 'caught', detail: assertion.fullName };
+  const error = failures[0] ?? suites.find(({ message }) => message !== '');
+  if (error) return { outcome: 'inconclusive', detail: error.message.slice(0, 300) };
+  return tests.some(({ status }) => status === 'passed')
+    ? { outcome: 'passed' }
+    : inconclusive('no test ran');
 };
 
-export const runCatcher = async (catcher: Catcher, copy: string): Promise<Found> => {
-  if (catcher.kind === 'explore') {
-    return explored(await run(copy, ['test/safety/model/explore.ts', ...exploreArgs(catcher)]));
-  }
-  if (catcher.kind === 'sim') {
-    return simulated(await run(copy, ['test/safety/sim/run.ts', ...catcher.args]));
-  }
-  rmSync(join(copy, reportFile), { force: true });
-  // The tests of the state machine count together which states they reach, so none of them is left
-  // out.
-  const which = catcher.kind === 'asl' ? [aslTests] : [catcher.file, '-t', escaped(catcher.name)];
-  const args = [
+const runTestFile = async (copy: string, file: string): Promise<CatcherResult> => {
+  const report = join(copy, '.planted-report.json');
+  rmSync(report, { force: true });
+  const { output } = await runNode(copy, [
+    'node_modules/vitest/vitest.mjs',
     'run',
-    '--project',
-    'quick',
-    '--project',
-    'apart',
-    '--project',
-    'slow',
-    '--project',
-    'long',
-    ...which,
+    file,
     '--reporter=json',
-    `--outputFile=${reportFile}`,
-  ];
-  return tested(copy, catcher.name, await run(copy, ['node_modules/vitest/vitest.mjs', ...args]));
+    `--outputFile=${report}`,
+  ]);
+  return existsSync(report) ? parseTestReport(readFileSync(report, 'utf8')) : inconclusive(output);
+};
+
+export const runCatcher = async (catcher: Catcher, copy: string): Promise<CatcherResult> => {
+  switch (catcher.kind) {
+    case 'explore':
+      return parseExplorerOutput(
+        await runNode(copy, ['test/safety/model/explore.ts', ...exploreArgs(catcher)]),
+      );
+    case 'sim':
+      return parseSimulatorOutput(await runNode(copy, ['test/safety/sim/run.ts', ...catcher.args]));
+    case 'test':
+      return runTestFile(copy, catcher.file);
+  }
 };

@@ -3,14 +3,14 @@ import { cpSync, existsSync, mkdirSync, mkdtempSync, rmSync, symlinkSync } from 
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 
-/** Scratch copies of the tree: bugs are planted in them and never in the tree itself. */
+/** Scratch copies of the tree. Bugs are never planted in the tree itself. */
 
 const root = join(import.meta.dirname, '..', '..', '..');
-const made = new Set<string>();
+const copies = new Set<string>();
 
 export const newCopy = (): string => {
   const copy = mkdtempSync(join(tmpdir(), 'planted-'));
-  made.add(copy);
+  copies.add(copy);
   const files = execFileSync('git', ['ls-files', '--cached', '--others', '--exclude-standard'], {
     cwd: root,
     encoding: 'utf8',
@@ -25,6 +25,6 @@ export const newCopy = (): string => {
 };
 
 export const removeCopies = (): void => {
-  for (const copy of made) rmSync(copy, { recursive: true, force: true });
-  made.clear();
+  for (const copy of copies) rmSync(copy, { recursive: true, force: true });
+  copies.clear();
 };

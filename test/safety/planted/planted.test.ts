@@ -1,69 +1,59 @@
-import { existsSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { controls, quickScopes, scopes } from '../model/scopes.ts';
-import { areas, aslTests, edited, patchesOf } from './bug.ts';
-import { museum } from './catalog.ts';
-import { notParsed } from './syntax.ts';
+import { quickScopes, scopes } from '../model/scopes.ts';
+import { applyEdit, applyEdits } from './bug.ts';
+import { bugs } from './catalog.ts';
+import { findSyntaxError } from './syntax.ts';
 
-/**
- * The museum itself: each bug can still be planted in the code of today. `npm run planted` hunts
- * them.
- */
+/** Checks that the planted bugs still fit the code. `npm run planted` runs their catchers. */
 
 const root = join(import.meta.dirname, '..', '..', '..');
+const catchers = bugs.flatMap((bug) => bug.catchers);
 
-describe.each(museum)('$name', (bug) => {
-  test('can be planted, and what it becomes still parses', () => {
-    const patches = patchesOf(bug, root);
-    expect(patches.length).toBeGreaterThan(0);
-    for (const { file, before, after } of patches) {
-      expect(after).not.toBe(before);
-      expect(file).not.toMatch(/\.test\.ts$|^test\//);
-      expect(notParsed(file, after)).toBe(null);
-    }
-  });
+test.each(bugs)('$name changes product code, which still parses', ({ edits }) => {
+  const patches = applyEdits(edits, root);
+  expect(patches.length).toBeGreaterThan(0);
+  for (const { file, before, after } of patches) {
+    expect(after).not.toBe(before);
+    expect(file).not.toMatch(/\.test\.ts$|^test\//);
+    expect(findSyntaxError(file, after)).toBe(null);
+  }
 });
 
-test('there are at least 25, each with a name, a story and catchers of its own', () => {
-  expect(museum.length).toBeGreaterThanOrEqual(25);
-  expect(new Set(museum.map(({ name }) => name)).size).toBe(museum.length);
-  expect(museum.filter(({ name }) => !/^[a-z0-9]+(-[a-z0-9]+)*$/.test(name))).toEqual([]);
-  expect(museum.filter(({ story }) => story.length < 20 || story.length > 300)).toEqual([]);
-  expect(museum.filter(({ catchers }) => catchers.length === 0)).toEqual([]);
-  expect(areas.filter((area) => !museum.some((bug) => bug.area === area))).toEqual([]);
+test('every bug has a unique kebab-case name and a catcher', () => {
+  expect(new Set(bugs.map(({ name }) => name)).size).toBe(bugs.length);
+  expect(bugs.filter(({ name }) => !/^[a-z0-9]+(-[a-z0-9]+)*$/.test(name))).toEqual([]);
+  expect(bugs.filter((bug) => bug.catchers.length === 0)).toEqual([]);
 });
 
-test('every catcher that is named exists', () => {
-  expect(controls.length).toBeGreaterThan(0);
-  for (const catcher of museum.flatMap((bug) => bug.catchers)) {
-    if (catcher.kind === 'sim') continue;
-    if (catcher.kind === 'explore') {
-      expect((catcher.quick ? quickScopes : scopes).map(({ name }) => name)).toContain(
-        catcher.scope,
-      );
-      continue;
-    }
-    const file = catcher.kind === 'asl' ? aslTests : catcher.file;
-    expect(existsSync(join(root, file)), file).toBe(true);
-    expect(readFileSync(join(root, file), 'utf8').length).toBeGreaterThan(0);
+test('every explorer scope that a bug names exists', () => {
+  for (const { quick, scope } of catchers.filter((catcher) => catcher.kind === 'explore')) {
+    expect((quick ? quickScopes : scopes).map(({ name }) => name)).toContain(scope);
+  }
+});
+
+test('every test file that a bug names exists and declares tests', () => {
+  for (const { file } of catchers.filter((catcher) => catcher.kind === 'test')) {
+    expect(file).toMatch(/\.test\.ts$/);
+    expect(readFileSync(join(root, file), 'utf8'), file).toMatch(/^\s*(test|it)(\.each)?[(<]/m);
   }
 });
 
 describe('an edit', () => {
   const edit = { file: 'x.ts', find: 'b', replace: 'c' };
-  test('changes the one place, or the one that is meant', () => {
-    expect(edited('abd', edit)).toBe('acd');
-    expect(edited('abab', { ...edit, nth: [2, 2] })).toBe('abac');
+  test('replaces the only occurrence, or the one that nth selects', () => {
+    expect(applyEdit('abd', edit)).toBe('acd');
+    expect(applyEdit('abab', { ...edit, nth: [2, 2] })).toBe('abac');
   });
   test('finds code that the formatter has broken into lines, but no other code and no YAML', () => {
     const call = { ...edit, find: 'f(a, b)' };
-    expect(edited('x = f(\n  a,\n  b,\n);', call)).toBe('x = c;');
-    expect(() => edited('f(a, b, d)', call)).toThrow('occurs 0 times');
-    expect(() => edited('f(a,\n b)', { ...call, file: 'x.yaml' })).toThrow('occurs 0 times');
+    expect(applyEdit('x = f(\n  a,\n  b,\n);', call)).toBe('x = c;');
+    expect(() => applyEdit('f(a, b, d)', call)).toThrow('occurs 0 times');
+    expect(() => applyEdit('f(a,\n b)', { ...call, file: 'x.yaml' })).toThrow('occurs 0 times');
   });
-  test('of a text that is there more or less often than said is refused', () => {
-    expect(() => edited('ad', edit)).toThrow('x.ts: "b" occurs 0 times, not 1');
-    expect(() => edited('abab', edit)).toThrow('occurs 2 times, not 1');
+  test('is refused if its text occurs more or less often than expected', () => {
+    expect(() => applyEdit('ad', edit)).toThrow('x.ts: "b" occurs 0 times, not 1');
+    expect(() => applyEdit('abab', edit)).toThrow('occurs 2 times, not 1');
   });
 });

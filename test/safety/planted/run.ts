@@ -1,47 +1,36 @@
 import { parseArgs } from 'node:util';
 import { systemClock } from '../../../adapters/os/clock.ts';
-import { commandOf, patchesOf, plant, type Bug, type Catcher } from './bug.ts';
-import { endChildren, runCatcher, type Found } from './catch.ts';
+import { applyEdits, formatCommand, plant, type Bug, type Catcher } from './bug.ts';
+import { killChildren, runCatcher, type CatcherResult } from './catch.ts';
 import { newCopy, removeCopies } from './copy.ts';
-import { museum } from './catalog.ts';
-import { notParsed } from './syntax.ts';
+import { bugs } from './catalog.ts';
+import { findSyntaxError } from './syntax.ts';
 
 /**
  * npm run planted -- [--bug NAME]… [--part 1/3] [--list] [--workers N]
- * Plants each bug in a scratch copy and requires a catcher to find it there, and to find nothing
- * without it. The last line is one JSON object.
+ * Plants each bug in a scratch copy. One of its catchers must fail there, and pass without the bug.
+ * The last line is one JSON object.
  */
 
 const { values } = parseArgs({
   options: {
     bug: { type: 'string', multiple: true },
-    /** Every third, say, beginning with the first. */
+    /** 1/3 selects every third bug, starting with the first. */
     part: { type: 'string', default: '1/1' },
     list: { type: 'boolean', default: false },
     workers: { type: 'string', default: '2' },
   },
 });
 
-/** What became of one bug. */
-interface Verdict {
-  readonly name: string;
-  readonly caught: boolean;
-  readonly kind: Catcher['kind'] | null;
-  readonly how: string;
-  readonly command: string;
-  /** Catchers that were asked before and did not find it, and why. */
-  readonly tried: readonly string[];
-}
-
 const [part = 0, parts = 0] = values.part.split('/').map(Number);
 const named =
-  values.bug === undefined ? museum : museum.filter(({ name }) => values.bug?.includes(name));
+  values.bug === undefined ? bugs : bugs.filter(({ name }) => values.bug?.includes(name));
 const chosen = named.filter((_, index) => index % parts === part - 1);
-const unknown = values.bug?.find((name) => !museum.some((bug) => bug.name === name));
+const unknown = values.bug?.find((name) => !bugs.some((bug) => bug.name === name));
 const workers = Number(values.workers);
 
-const refuse = (why: string): never => {
-  console.error(`${why} Next: npm run planted -- --list`);
+const refuse = (message: string): never => {
+  console.error(`${message} Next: npm run planted -- --list`);
   process.exit(2);
 };
 if (unknown !== undefined) refuse(`--bug is "${unknown}": there is no bug of this name.`);
@@ -53,69 +42,69 @@ if (!Number.isInteger(workers) || workers < 1 || workers > 16) {
 }
 
 if (values.list) {
-  for (const { name, area, story } of museum) {
+  for (const { name, area, story } of bugs) {
     console.log(`${area.padEnd(10)} ${name.padEnd(36)} ${story}`);
   }
   process.exit(0);
 }
 
-/** Every catcher is to find nothing where nothing is planted. Each is asked once. */
-const healthy = new Map<string, Promise<Found>>();
+/** Each catcher's result without any bug. It runs only once. */
+const baselines = new Map<string, Promise<CatcherResult>>();
 
-const onHealthy = (catcher: Catcher, copy: string): Promise<Found> => {
+const getBaseline = (catcher: Catcher, cleanCopy: string): Promise<CatcherResult> => {
   const key = JSON.stringify(catcher);
-  const asked = healthy.get(key) ?? runCatcher(catcher, copy);
-  healthy.set(key, asked);
-  return asked;
+  const baseline = baselines.get(key) ?? runCatcher(catcher, cleanCopy);
+  baselines.set(key, baseline);
+  return baseline;
 };
 
-const hunt = async (bug: Bug, clean: string, copy: string): Promise<Verdict> => {
-  const tried: string[] = [];
-  const broken = patchesOf(bug, copy).flatMap(({ file, after }) => notParsed(file, after) ?? []);
-  for (const catcher of broken.length > 0 ? [] : bug.catchers) {
-    const command = commandOf(catcher);
-    const before = await onHealthy(catcher, clean);
-    if (before.outcome !== 'passed') {
-      tried.push(
-        `${command} does not pass without the bug: ${before.outcome === 'caught' ? before.how : before.why}`,
-      );
+/** Returns the first catcher that catches the bug, and prints message each earlier one did not. */
+const findCatcher = async (
+  bug: Bug,
+  cleanCopy: string,
+  copy: string,
+): Promise<{ catcher: Catcher; detail: string } | null> => {
+  const note = (line: string): void => console.log(`        ${bug.name}: ${line}`);
+  const syntaxErrors = applyEdits(bug.edits, copy).flatMap(
+    ({ file, after }) => findSyntaxError(file, after) ?? [],
+  );
+  syntaxErrors.forEach(note);
+  if (syntaxErrors.length > 0) return null;
+  for (const catcher of bug.catchers) {
+    const command = formatCommand(catcher);
+    const baseline = await getBaseline(catcher, cleanCopy);
+    if (baseline.outcome !== 'passed') {
+      note(`${command} does not pass without the bug: ${baseline.detail}`);
       continue;
     }
-    const takeOut = plant(bug, copy);
-    const found = await runCatcher(catcher, copy).finally(takeOut);
-    if (found.outcome === 'caught') {
-      return { name: bug.name, caught: true, kind: catcher.kind, how: found.how, command, tried };
-    }
-    tried.push(`${command}: ${found.outcome === 'passed' ? 'passes' : found.why}`);
+    const revert = plant(bug.edits, copy);
+    const result = await runCatcher(catcher, copy).finally(revert);
+    if (result.outcome === 'caught') return { catcher, detail: result.detail };
+    note(`${command}: ${result.outcome === 'passed' ? 'passes' : result.detail}`);
   }
-  return {
-    name: bug.name,
-    caught: false,
-    kind: null,
-    how: '',
-    command: '',
-    tried: [...broken, ...tried],
-  };
+  return null;
 };
 
 const startedMs = systemClock.steadyMs();
-const left = [...chosen];
-const verdicts: Verdict[] = [];
+const queue = [...chosen];
+const caught: Catcher['kind'][] = [];
 
 const work = async (): Promise<void> => {
-  const [clean, copy] = [newCopy(), newCopy()];
-  for (let bug = left.shift(); bug; bug = left.shift()) {
-    const verdict = await hunt(bug, clean, copy);
-    verdicts.push(verdict);
-    for (const line of verdict.tried) console.log(`        ${bug.name}: ${line}`);
+  const cleanCopy = newCopy();
+  const copy = newCopy();
+  for (let bug = queue.shift(); bug; bug = queue.shift()) {
+    const found = await findCatcher(bug, cleanCopy, copy);
+    if (found) caught.push(found.catcher.kind);
     console.log(
-      `${verdict.caught ? 'caught' : 'MISSED'}  ${bug.name.padEnd(36)} ${verdict.command} → ${verdict.how}`,
+      found
+        ? `caught  ${bug.name.padEnd(36)} ${formatCommand(found.catcher)} → ${found.detail}`
+        : `MISSED  ${bug.name}`,
     );
   }
 };
 
-const leave = (): void => {
-  endChildren();
+const cleanUp = (): void => {
+  killChildren();
   removeCopies();
 };
 for (const [signal, code] of [
@@ -123,7 +112,7 @@ for (const [signal, code] of [
   ['SIGTERM', 143],
 ] as const) {
   process.once(signal, () => {
-    leave();
+    cleanUp();
     process.exit(code);
   });
 }
@@ -131,18 +120,17 @@ for (const [signal, code] of [
 try {
   await Promise.all(Array.from({ length: Math.min(workers, chosen.length) }, work));
 } finally {
-  leave();
+  cleanUp();
 }
-const caught = verdicts.filter((verdict) => verdict.caught);
-const by = (kind: Catcher['kind']): number =>
-  caught.filter((verdict) => verdict.kind === kind).length;
+const countCaughtBy = (kind: Catcher['kind']): number =>
+  caught.filter((other) => other === kind).length;
 console.log(
   JSON.stringify({
     planted: chosen.length,
     caught: caught.length,
-    explorer: by('explore'),
-    simulator: by('sim'),
-    tests: by('test') + by('asl'),
+    explorer: countCaughtBy('explore'),
+    simulator: countCaughtBy('sim'),
+    tests: countCaughtBy('test'),
     seconds: Math.round((systemClock.steadyMs() - startedMs) / 1_000),
   }),
 );

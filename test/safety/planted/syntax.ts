@@ -1,8 +1,8 @@
 import { transformSync } from 'esbuild';
 import { parse } from 'yaml';
 
-/** Why the text of a file is not one of its language, or null: a bug must be wrong, not broken. */
-export const notParsed = (file: string, text: string): string | null => {
+/** A patched file must still parse, or every test would fail for the wrong reason. */
+export const findSyntaxError = (file: string, text: string): string | null => {
   try {
     if (file.endsWith('.ts')) transformSync(text, { loader: 'ts', logLevel: 'silent' });
     else if (file.endsWith('.json')) JSON.parse(text);

@@ -1,5 +1,5 @@
 import { until } from '../../../cli/drill/until.ts';
-import { type Edit, edited } from '../../safety/planted/bug.ts';
+import { type Edit, applyEdit } from '../../safety/planted/bug.ts';
 import type { Removal, RigScenario, Row } from './scenario.ts';
 import type { RigWorld } from './world.ts';
 
@@ -34,7 +34,7 @@ export const codeRemoved: Readonly<Partial<Record<Removal, readonly Edit[]>>> = 
 };
 
 const stop = (script: string): string =>
-  edited(script, {
+  applyEdit(script, {
     file: 'infra/documents/fence.yaml',
     find: '# What the unit runs, asked while',
     replace: `printf '{"baton":"fence","validator":"%s","term":%s,"nonce":"%s","unit":"%s"' "$SSM_Validator" "$SSM_Term" "$SSM_Nonce" "$unit"
@@ -46,7 +46,7 @@ exit 0
   });
 
 const search = (script: string): string =>
-  edited(script, {
+  applyEdit(script, {
     file: 'infra/documents/fence.yaml',
     find: 'stays=$(others)',
     replace: "stays=''",

@@ -52,7 +52,7 @@ const treesOf = (chosen: readonly RigScenario[]): Map<Removal, string> => {
     const edits = codeRemoved[removal];
     if (!edits) continue;
     const copy = newCopy();
-    plant({ name: removal, area: 'guard', story: '', edits, catchers: [] }, copy);
+    plant(edits, copy);
     trees.set(removal, copy);
   }
   return trees;

@@ -1,86 +1,331 @@
-import { full, quick, type Bug } from '../bug.ts';
+import { edit, full, quick, test, type Bug } from '../bug.ts';
 
-/** Who may say yes, to what, and until when. */
-
-const judging = 'core/safety/approval.ts';
-const counting = 'core/approvals/count-answer.ts';
-
-const of = (
-  name: string,
-  story: string,
-  edits: readonly (readonly [find: string, replace: string, file?: string])[],
-  catchers: Bug['catchers'],
-): Bug => ({
-  name,
-  area: 'approval',
-  story,
-  edits: edits.map(([find, replace, file = judging]) => ({ file, find, replace })),
-  catchers,
-});
-
-const planCheck =
-  "  if (record.planHash !== planHash) return no('it was given to another plan');\n";
-const executionCheck =
-  "if (record.validator !== plan.validator || record.execution !== plan.execution) { return no('it was given to another execution'); }";
-
+/** Approvals and attestations, at the endpoint, in Slack and on the command line. */
 export const approvalBugs: readonly Bug[] = [
-  of(
-    'approval-of-another-plan',
-    'An execution is approved, not a plan: when Assess runs twice, the plan that is carried out is not the one that was shown.',
-    [[planCheck, '']],
-    [full('approval', 200_000)],
-  ),
-  of(
-    'approval-reusable',
-    'An approved record of the validator is good for the next failover too (samples for human approval: a link that stays valid).',
-    [
-      [planCheck, ''],
-      [executionCheck, ''],
+  {
+    name: 'approval-of-another-plan',
+    story:
+      'An approval is not bound to the plan, so a second Assess can run a plan that was never shown.',
+    edits: [
+      edit(
+        'core/safety/approval.ts',
+        "  if (record.planHash !== planHash) return no('it was given to another plan');\n",
+        '',
+      ),
     ],
-    [full('approval', 200_000)],
-  ),
-  of(
-    'expired-approval-counts',
-    'The state machine has the time-out, so the record does not look at the clock again.',
-    [
-      [
+    catchers: [full('approval', 200_000)],
+  },
+  {
+    name: 'approval-reusable',
+    story: "An approval also counts for the validator's next failover.",
+    edits: [
+      edit(
+        'core/safety/approval.ts',
+        "  if (record.planHash !== planHash) return no('it was given to another plan');\n",
+        '',
+      ),
+      edit(
+        'core/safety/approval.ts',
+        "if (record.validator !== plan.validator || record.execution !== plan.execution) { return no('it was given to another execution'); }",
+        '',
+      ),
+    ],
+    catchers: [full('approval', 200_000)],
+  },
+  {
+    name: 'expired-approval-counts',
+    story: "The record relies on the state machine's timeout, and accepts a late approval.",
+    edits: [
+      edit(
+        'core/approvals/count-answer.ts',
         "if (given.atMs >= record.expiresAtMs) { return refused('ApprovalExpired', 'the time to answer has passed'); }",
         '',
-        counting,
-      ],
+      ),
     ],
-    [quick('approval')],
-  ),
-  of(
-    'requester-approves-in-another-role',
-    'The requester is told by their ARN, and the approver role gives them another one.',
-    [
-      [
+    catchers: [quick('approval')],
+  },
+  {
+    name: 'requester-approves-in-another-role',
+    story:
+      'Approver and requester are compared by ARN, and the approver role gives the requester another one.',
+    edits: [
+      edit(
+        'core/approvals/count-answer.ts',
         'personOf(given.by) === personOf(record.requester)',
         'given.by === record.requester',
-        counting,
-      ],
-      ['personOf(by) !== personOf(plan.cause.by)', 'by !== plan.cause.by'],
+      ),
+      edit(
+        'core/safety/approval.ts',
+        'personOf(by) !== personOf(plan.cause.by)',
+        'by !== plan.cause.by',
+      ),
     ],
-    [quick('approval')],
-  ),
-  of(
-    'one-person-approves-as-two',
-    'The quorum counts ARNs: one person with two roles is two people.',
-    [
-      [
+    catchers: [quick('approval')],
+  },
+  {
+    name: 'one-person-approves-as-two',
+    story: 'The quorum counts ARNs, so one operator with two roles counts twice.',
+    edits: [
+      edit(
+        'core/approvals/count-answer.ts',
         'record.decisions.some(({ by }) => personOf(by) === personOf(given.by))',
         'record.decisions.some(({ by }) => by === given.by)',
-        counting,
-      ],
-      ['.map(({ by }) => personOf(by)),', '.map(({ by }) => by),'],
+      ),
+      edit('core/safety/approval.ts', '.map(({ by }) => personOf(by)),', '.map(({ by }) => by),'),
     ],
-    [full('approval-of-two', 30_000)],
-  ),
-  of(
-    'denial-is-outvoted',
-    'Only approvals are counted, so a denial just waits for somebody else to say yes.',
-    [["given.answer === 'deny' ? 'denied' : byQuorum", 'byQuorum', counting]],
-    [quick('approval')],
-  ),
+    catchers: [full('approval-of-two', 30_000)],
+  },
+  {
+    name: 'denial-is-outvoted',
+    story: 'A denial does not end the request, so other approvers can outvote it.',
+    edits: [
+      edit(
+        'core/approvals/count-answer.ts',
+        "given.answer === 'deny' ? 'denied' : byQuorum",
+        'byQuorum',
+      ),
+    ],
+    catchers: [quick('approval')],
+  },
+  {
+    name: 'body-names-the-approver',
+    story: "The approver's name is taken from the request body.",
+    edits: [
+      edit(
+        'functions/operators/answer.ts',
+        '({ by: callerOf(event), request: bodyOf(event, answerRequest) });',
+        '{\n  const { by = callerOf(event), ...request } = bodyOf(event, answerRequest.extend({ by: answerRequest.shape.statement }));\n  return { by, request };\n};',
+      ),
+    ],
+    catchers: [test('functions/operators/answer.test.ts')],
+  },
+  {
+    name: 'header-names-the-approver',
+    story: "The approver's name is taken from a header that any caller can set.",
+    edits: [
+      edit(
+        'functions/operators/answer.ts',
+        'by: callerOf(event)',
+        "by: (event as any)?.headers?.['x-user-arn'] ?? callerOf(event)",
+      ),
+    ],
+    catchers: [test('functions/operators/answer.test.ts')],
+  },
+  {
+    name: 'decision-for-any-plan',
+    story:
+      "The plan hash in a decision is not compared, so a decision on yesterday's plan approves today's.",
+    edits: [
+      edit(
+        'functions/operators/give-answer.ts',
+        'if (!record.planHash.startsWith(asked.plan)) {',
+        'if (asked.plan.length < 8) {',
+      ),
+    ],
+    catchers: [test('functions/operators/give-answer.test.ts')],
+  },
+  {
+    name: 'execution-resumed-before-the-write',
+    story:
+      'The execution is resumed before the decision is stored, and continues even if the write is refused.',
+    edits: [
+      edit(
+        'functions/operators/give-answer.ts',
+        '  const before = alreadyGiven',
+        "  const eager = { ...record, state: given.answer === 'deny' ? 'denied' : 'approved', decisions: [...record.decisions, given] } as const;\n  await tellExecution(deps, eager, signal);\n  const before = alreadyGiven",
+      ),
+    ],
+    catchers: [test('functions/operators/give-answer.test.ts')],
+  },
+  {
+    name: 'token-in-the-response',
+    story: 'The response contains the whole record, including the task token.',
+    edits: [
+      edit(
+        'core/approvals/answer.ts',
+        'answerReply = z.strictObject({',
+        'answerReply = z.looseObject({',
+      ),
+      edit(
+        'functions/operators/give-answer.ts',
+        '    state: stored.state,\n    counted,',
+        '    ...stored,\n    counted,',
+      ),
+    ],
+    catchers: [test('functions/operators/answer.test.ts')],
+  },
+  {
+    name: 'repeated-decision-is-refused',
+    story:
+      'A repeated decision is refused, so an execution that missed the first one waits until it expires.',
+    edits: [
+      edit(
+        'functions/operators/give-answer.ts',
+        'alreadyGiven(record, given) ?? stillCounted(record, given)',
+        'stillCounted(record, given)',
+      ),
+    ],
+    catchers: [test('functions/operators/give-answer.test.ts')],
+  },
+  {
+    name: 'slack-parsed-before-its-signature',
+    story: 'A Slack request is parsed before its signature is verified.',
+    edits: [
+      edit(
+        'functions/operators/slack.ts',
+        '  const settings = await deps.slackSettings.read(signal);',
+        '  const asked = requestOf(input.body);\n  const settings = await deps.slackSettings.read(signal);',
+      ),
+      edit('functions/operators/slack.ts', '  const asked = requestOf(input.body);\n', '', [2, 2]),
+    ],
+    catchers: [test('functions/operators/slack.test.ts')],
+  },
+  {
+    name: 'slack-old-button-approves-a-new-plan',
+    story:
+      'A button press applies to whichever plan is waiting, so an old button approves a new plan.',
+    edits: [edit('functions/operators/slack-press.ts', ', id: click.approvalId }', ' }')],
+    catchers: [test('functions/operators/slack.test.ts')],
+  },
+  {
+    name: 'slack-approve-attests',
+    story: 'The Approve button also answers an attestation request, without a statement.',
+    edits: [
+      edit(
+        'functions/operators/slack-press.ts',
+        "answer === 'deny' ? record.purpose : 'approval'",
+        'record.purpose',
+      ),
+      edit(
+        'functions/operators/slack-press.ts',
+        'purpose, answer, plan: click.plan }',
+        "purpose, answer, plan: click.plan, statement: 'Pressed in Slack.' }",
+      ),
+    ],
+    catchers: [test('functions/operators/slack-form.test.ts')],
+  },
+  {
+    name: 'slack-dialog-without-its-plan',
+    story: 'A Slack dialog is bound to the approval but not to its plan, which may have changed.',
+    edits: [edit('functions/operators/slack-form.ts', 'plan: form.plan', 'plan: record.planHash')],
+    catchers: [test('functions/operators/slack-form.test.ts')],
+  },
+  {
+    name: 'slack-guest-attests',
+    story: 'A submitted dialog is not checked for guest accounts.',
+    edits: [
+      edit(
+        'functions/operators/slack-person.ts',
+        'asked.guest || asked.team !== settings.team ?',
+        'asked.team !== settings.team ?',
+      ),
+    ],
+    catchers: [test('functions/operators/slack-form.test.ts')],
+  },
+  {
+    name: 'slack-posts-without-a-claim',
+    story:
+      'A message is posted without claiming it first, so two concurrent deliveries both post it.',
+    edits: [
+      edit(
+        'functions/operators/announce-thread.ts',
+        "  if (!(await slackThreads.claim(of.execution, of.mark, signal))) return 'before';\n",
+        '',
+      ),
+    ],
+    catchers: [test('functions/operators/announce.test.ts')],
+  },
+  {
+    name: 'slack-older-edit-stays',
+    story:
+      'The message is edited only once, so after two concurrent presses it may show the older state.',
+    edits: [
+      edit('functions/operators/slack-show.ts', 'const maxRounds = 4;', 'const maxRounds = 1;'),
+    ],
+    catchers: [test('functions/operators/slack-form.test.ts')],
+  },
+  {
+    name: 'attested-while-signing',
+    story: 'An attestation is accepted without checking that the validator is silent on the chain.',
+    edits: [
+      edit(
+        'functions/operators/give-answer.ts',
+        '  if (before === null) { await requireSound(',
+        '  if (before !== null) { await requireSound(',
+      ),
+    ],
+    catchers: [test('functions/operators/give-answer.test.ts')],
+  },
+  {
+    name: 'attested-without-a-vantage',
+    story:
+      'An attestation is accepted while no vantage can see the chain, without warning the attester.',
+    edits: [
+      edit(
+        'functions/operators/require-stopped.ts',
+        'if (saysUnseen(of.statement) && !isHurried)',
+        'if (!isHurried)',
+      ),
+    ],
+    catchers: [test('functions/operators/give-answer.test.ts')],
+  },
+  {
+    name: 'enrolled-beside-the-old-signer',
+    story:
+      "Enrolment trusts the custodian's statement, and does not check that the key is silent on the chain.",
+    edits: [
+      edit(
+        'cli/commands/apply.ts',
+        '(await requireSilentKeys(context, admissions))',
+        '(admissions.length >= 0)',
+      ),
+    ],
+    catchers: [test('test/integration/cli/stated.test.ts')],
+  },
+  {
+    name: 'enrolled-at-a-stale-head',
+    story:
+      'The starting watermark is read before the old signer has stopped, so its last blocks are signed again.',
+    edits: [
+      edit('cli/commands/apply.ts', '  const floors = await readFloors(context, newKeys);\n', ''),
+      edit(
+        'cli/commands/apply.ts',
+        '  const silence = await confirmSilence(',
+        '  const floors = await readFloors(context, newKeys);\n  const silence = await confirmSilence(',
+      ),
+    ],
+    catchers: [test('test/integration/cli/stated.test.ts')],
+  },
+  {
+    name: 'recovered-while-signing',
+    story: 'recover does not check that the validator is silent, and takes a healthy one down.',
+    edits: [
+      edit(
+        'cli/commands/recover.ts',
+        "  if (next.step === 'start') { await requireLost(",
+        "  if (next.step === 'done') { await requireLost(",
+      ),
+    ],
+    catchers: [test('test/integration/cli/stated.test.ts')],
+  },
+  {
+    name: 'watermark-of-another-chain',
+    story:
+      'An imported sign state is accepted at any height, so one from another chain keeps the validator silent for years.',
+    edits: [
+      edit(
+        'cli/plan/floors.ts',
+        '  if (height <= head + farAhead) return null;',
+        '  if (height >= 0) return null;',
+      ),
+    ],
+    catchers: [test('test/integration/cli/stated.test.ts')],
+  },
+  {
+    name: 'relaunch-keeps-the-old-watermark',
+    story:
+      "A changed chain id is applied like any other change, and keeps the old chain's watermark.",
+    edits: [edit('cli/plan/floors.ts', '(await ofAnotherChain(context, change)) ?? ', '')],
+    catchers: [test('test/integration/cli/stated.test.ts')],
+  },
 ];

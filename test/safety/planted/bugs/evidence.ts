@@ -1,138 +1,179 @@
-import { full, quick, type Bug, type Edit } from '../bug.ts';
+import { edit, full, quick, test, type Bug } from '../bug.ts';
 
-/** What counts as proof that a node cannot sign. */
-
-const file = 'core/safety/proofs.ts';
-
-const of = (
-  name: string,
-  story: string,
-  edits: readonly (readonly [string, string, Edit['nth']?])[],
-  catchers: Bug['catchers'],
-): Bug => ({
-  name,
-  area: 'evidence',
-  story,
-  edits: edits.map(([find, replace, nth]) => ({ file, find, replace, ...(nth ? { nth } : {}) })),
-  catchers,
-});
-
-const aboutAnother = 'if (report.validator !== lease.validator || report.node !== lease.holder)';
-
+/** What counts as proof of a fence. */
 export const evidenceBugs: readonly Bug[] = [
-  of(
-    'relinquish-of-any-term',
-    'A node that gave up a term has given up; which term it was is not looked at.',
-    [
-      [
+  {
+    name: 'relinquish-of-any-term',
+    story: 'A report that relinquishes an earlier term counts as proof.',
+    edits: [
+      edit(
+        'core/safety/proofs.ts',
         'if (report.relinquished.term !== lease.term)',
         'if (report.relinquished.term > lease.term)',
-      ],
+      ),
     ],
-    [full('relinquish-again', 60_000)],
-  ),
-  of(
-    'relinquish-of-another-node',
-    'The report was read by its key, so what it says about its node is not compared: a standby that lies fences the active.',
-    [[aboutAnother, 'if (report.validator !== lease.validator)', [1, 2]]],
-    [quick('relinquish')],
-  ),
-  of(
-    'command-of-another-term',
-    'The command ran on the right node and says ok: that it was sent in an earlier term is not looked at.',
-    [
-      [
+    catchers: [full('relinquish-again', 60_000)],
+  },
+  {
+    name: 'relinquish-of-another-node',
+    story: "The node in a report is not compared, so a standby's report can fence the holder.",
+    edits: [
+      edit(
+        'core/safety/proofs.ts',
+        'if (report.validator !== lease.validator || report.node !== lease.holder)',
+        'if (report.validator !== lease.validator)',
+        [1, 2],
+      ),
+    ],
+    catchers: [quick('relinquish')],
+  },
+  {
+    name: 'command-of-another-term',
+    story: 'A successful fence command of an earlier term counts as proof.',
+    edits: [
+      edit(
+        'core/safety/proofs.ts',
         "if (of.nonce !== nonceOf(lease, of.attempt)) { return none('the command was not sent for this term of this execution'); }",
         '',
-      ],
-      [
+      ),
+      edit(
+        'core/safety/proofs.ts',
         'data.validator !== lease.validator || data.term !== lease.term || data.nonce !== of.nonce',
         'data.validator !== lease.validator',
-      ],
+      ),
     ],
-    [quick('stop')],
-  ),
-  of(
-    'command-of-another-instance',
-    'Any node that was stopped for this term counts, also when the command went to the wrong one.',
-    [['if (of.instance !== lease.holder)', 'if (!/^m?i-/.test(of.instance))']],
-    [quick('stop')],
-  ),
-  of(
-    'stopped-with-tasks-left',
-    'The unit is inactive, so a task or two that are left in its cgroup are taken for leftovers of systemd.',
-    [['tasks: z.literal(0)', 'tasks: z.number().int().min(0)']],
-    [quick('stop')],
-  ),
-  of(
-    'lapse-in-seconds',
-    'The lease length is given in seconds where milliseconds are meant (Powertools, in three languages).',
-    [['durationMs(report.leaseMs)', 'durationMs(report.leaseMs / 1_000)']],
-    [quick('lapse')],
-  ),
+    catchers: [quick('stop')],
+  },
+  {
+    name: 'command-of-another-instance',
+    story: 'A fence command counts as proof even if it ran on the wrong node.',
+    edits: [
+      edit(
+        'core/safety/proofs.ts',
+        'if (of.instance !== lease.holder)',
+        'if (!/^m?i-/.test(of.instance))',
+      ),
+    ],
+    catchers: [quick('stop')],
+  },
+  {
+    name: 'stopped-with-tasks-left',
+    story: 'An inactive unit counts as stopped while tasks remain in its cgroup.',
+    edits: [edit('core/safety/proofs.ts', 'tasks: z.literal(0)', 'tasks: z.number().int().min(0)')],
+    catchers: [quick('stop')],
+  },
+  {
+    name: 'lapse-in-seconds',
+    story: 'The lease length is read as seconds instead of milliseconds.',
+    edits: [
+      edit(
+        'core/safety/proofs.ts',
+        'durationMs(report.leaseMs)',
+        'durationMs(report.leaseMs / 1_000)',
+      ),
+    ],
+    catchers: [quick('lapse')],
+  },
   {
     name: 'lapse-without-drift',
-    area: 'evidence',
-    story: 'Both machines count the same seconds: that a clock may run slow is left out.',
-    edits: [
-      { file: 'core/safety/timing.ts', find: 'leaseMs * (1 + of.drift)', replace: 'leaseMs' },
-    ],
+    story: 'The wait for a lapse does not allow for clock drift.',
+    edits: [edit('core/safety/timing.ts', 'leaseMs * (1 + of.drift)', 'leaseMs')],
     catchers: [quick('lapse')],
   },
   {
     name: 'lapse-for-one-wrong-clock',
-    area: 'evidence',
     story:
-      'The guard’s clock may run slow, so the wait is longer; that the clock which measures the wait may run fast is left out (found by the simulator).',
+      'The wait for a lapse allows for a slow clock on the guard, but not for a fast one in the workflow.',
     edits: [
-      {
-        file: 'core/safety/timing.ts',
-        find: '(leaseMs * (1 + of.drift)) / (1 - of.drift)',
-        replace: 'leaseMs * (1 + of.drift)',
-      },
+      edit(
+        'core/safety/timing.ts',
+        '(leaseMs * (1 + of.drift)) / (1 - of.drift)',
+        'leaseMs * (1 + of.drift)',
+      ),
     ],
     catchers: [quick('lapse')],
   },
-  of(
-    'lapse-armed-in-any-term',
-    'A guard that once declared itself armed is armed; the term for which it said so is not compared.',
-    [[' || report.armedTerm !== lease.releasedTerm', '']],
-    [quick('lapse')],
-  ),
-  of(
-    'hold-counts-as-armed',
-    'The lease length is all that matters; that this guard signs on through an outage is not looked at.',
-    [['if (!report.armed || report', 'if (report']],
-    [quick('lapse')],
-  ),
-  of(
-    'attestation-by-the-requester',
-    'The answer was counted by `decide`, which refuses the requester, so the proof does not look again.',
-    [[' && personOf(by) !== personOf(record.requester) &&', ' &&']],
-    [quick('attest')],
-  ),
-  of(
-    'attestation-by-the-requesters-other-role',
-    'People are told apart by their ARN, and one person has as many ARNs as roles.',
-    [['personOf(by) !== personOf(record.requester)', 'by !== record.requester']],
-    [quick('attest')],
-  ),
-  of(
-    'attestation-of-another-term',
-    'The newest attestation about this node is taken, whoever asked for it and in whatever term.',
-    [
-      ['record.term !== lease.term || ', ''],
-      [
+  {
+    name: 'lapse-armed-in-any-term',
+    story: 'A guard that was armed in an earlier term counts as armed.',
+    edits: [edit('core/safety/proofs.ts', ' || report.armedTerm !== lease.releasedTerm', '')],
+    catchers: [quick('lapse')],
+  },
+  {
+    name: 'hold-counts-as-armed',
+    story: 'A lapse counts for a guard with policy hold, which signs through an outage.',
+    edits: [edit('core/safety/proofs.ts', 'if (!report.armed || report', 'if (report')],
+    catchers: [quick('lapse')],
+  },
+  {
+    name: 'attestation-by-the-requester',
+    story: 'The proof does not check that the attester differs from the requester.',
+    edits: [
+      edit('core/safety/proofs.ts', ' && personOf(by) !== personOf(record.requester) &&', ' &&'),
+    ],
+    catchers: [quick('attest')],
+  },
+  {
+    name: 'attestation-by-the-requesters-other-role',
+    story: 'Attester and requester are compared by ARN, but one operator has an ARN for each role.',
+    edits: [
+      edit(
+        'core/safety/proofs.ts',
+        'personOf(by) !== personOf(record.requester)',
+        'by !== record.requester',
+      ),
+    ],
+    catchers: [quick('attest')],
+  },
+  {
+    name: 'attestation-of-another-term',
+    story: 'The newest attestation about the node counts, whichever execution requested it.',
+    edits: [
+      edit('core/safety/proofs.ts', 'record.term !== lease.term || ', ''),
+      edit(
+        'core/safety/proofs.ts',
         "if (record.execution !== lease.claim) { return none('the attestation was given to another execution'); }",
         '',
-      ],
+      ),
     ],
-    [quick('attest')],
-  ),
-  of(
-    'one-person-attests-as-two',
-    'The quorum counts ARNs: one person with two roles is two people.',
-    [['new Set(stated.map(({ by }) => personOf(by)))', 'new Set(stated.map(({ by }) => by))']],
-    [quick('attest')],
-  ),
+    catchers: [quick('attest')],
+  },
+  {
+    name: 'one-person-attests-as-two',
+    story: 'The attestation quorum counts ARNs, so one operator with two roles counts twice.',
+    edits: [
+      edit(
+        'core/safety/proofs.ts',
+        'new Set(stated.map(({ by }) => personOf(by)))',
+        'new Set(stated.map(({ by }) => by))',
+      ),
+    ],
+    catchers: [quick('attest')],
+  },
+  {
+    name: 'slow-power-delays-the-proof',
+    story:
+      'Fence waits for every kind of evidence, so a hanging power controller delays a proof that already exists.',
+    edits: [
+      edit(
+        'functions/failover/seek-proof.ts',
+        "found.outcome === 'proof' ? found : whole",
+        'found && whole',
+      ),
+    ],
+    catchers: [test('functions/failover/fence.test.ts')],
+  },
+  {
+    name: 'unreadable-fence-test-is-ignored',
+    story: 'An unreadable record is left out of the fence test metrics, so no alarm fires.',
+    edits: [
+      edit('functions/watch/survey-tests.ts', '  if (unseen) return;\n', ''),
+      edit(
+        'functions/watch/survey-tests.ts',
+        'ageHours } = fenceTotals(seen',
+        'ageHours } = fenceTotals(unseen ? [] : seen',
+      ),
+    ],
+    catchers: [test('functions/watch/survey.test.ts')],
+  },
 ];

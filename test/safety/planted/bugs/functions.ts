@@ -1,267 +1,482 @@
-import { bugsOf, sim, type Bug } from '../bug.ts';
+import { edit, sim, test, type Bug } from '../bug.ts';
 
-/**
- * The handlers, and the rules that they ask. The explorer does not run handlers: these are seen by
- * the simulator, or by tests only.
- */
-
-const fencePass = 'functions/failover/seek-proof.ts';
-const fenceCommand = 'functions/failover/fence-command.ts';
-const release = 'functions/failover/release-key.ts';
-const takeTerm = 'functions/failover/take-term.ts';
-const fenceTests = 'functions/failover/fence.test.ts';
-const releaseTests = 'functions/failover/release-key.test.ts';
-const takeTests = 'functions/failover/take-term.test.ts';
-
-const of = bugsOf('functions');
-
+/** The Lambda functions, and the commands that rely on them. */
 export const functionBugs: readonly Bug[] = [
-  of(
-    'fence-the-configured-active',
-    'The active is looked up in validators.yaml; after the first failover that is no longer the one that signs.',
-    [
-      {
-        file: fenceCommand,
-        find: 'const none = (reason: string)',
-        replace: [
-          'const activeOf = ({ config, lease }) => config.nodes.find(({ name }) => name === config.holder)?.id ?? lease.holder;',
-          'const none = (reason: string)',
-        ].join('\n'),
-      },
-      {
-        file: fenceCommand,
-        find: 'sendOnce({ node: lease.holder, site',
-        replace: 'sendOnce({ node: activeOf(look), site',
-      },
-      {
-        file: fenceCommand,
-        find: 'result({ commandId, node: lease.holder, site',
-        replace: 'result({ commandId, node: activeOf(look), site',
-      },
+  {
+    name: 'fence-the-configured-holder',
+    story: 'Fence targets the holder in validators.yaml, which is wrong after the first failover.',
+    edits: [
+      edit(
+        'functions/failover/fence-command.ts',
+        'const none = (reason: string)',
+        'const activeOf = ({ config, lease }) => config.nodes.find(({ name }) => name === config.holder)?.id ?? lease.holder;\nconst none = (reason: string)',
+      ),
+      edit(
+        'functions/failover/fence-command.ts',
+        'sendOnce({ node: lease.holder, site',
+        'sendOnce({ node: activeOf(look), site',
+      ),
+      edit(
+        'functions/failover/fence-command.ts',
+        'result({ commandId, node: lease.holder, site',
+        'result({ commandId, node: activeOf(look), site',
+      ),
     ],
-    fenceTests,
-    'the recorded active is fenced, not the first of the configuration',
-    [sim('--seeds', '80')],
-  ),
-  of(
-    'timed-out-command-is-proof',
-    'SSM gave the command up, so the node cannot be reached and must be down: silence is taken for proof.',
-    [
-      {
-        file: fenceCommand,
-        find: '  const proof =\n',
-        replace: [
-          "  if (result.outcome === 'unknown') {",
-          "    const how = 'SSM cannot reach the node any more: it is down.';",
-          '    const at = { term: lease.term, atMs: deps.clock.epochMs(), how };',
-          "    return { outcome: 'proof', evidence: { kind: 'stopped', node: lease.holder, by: `SSM command ${commandId}`, ...at } };",
-          '  }',
-          '  const proof =\n',
-        ].join('\n'),
-      },
+    catchers: [sim('--seeds', '80'), test('functions/failover/fence.test.ts')],
+  },
+  {
+    name: 'timed-out-command-is-proof',
+    story: 'A fence command that SSM gave up on counts as proof.',
+    edits: [
+      edit(
+        'functions/failover/fence-command.ts',
+        '  const proof =\n',
+        "  if (result.outcome === 'unknown') {\n    const how = 'SSM cannot reach the node any more: it is down.';\n    const at = { term: lease.term, atMs: deps.clock.epochMs(), how };\n    return { outcome: 'proof', evidence: { kind: 'stopped', node: lease.holder, by: `SSM command ${commandId}`, ...at } };\n  }\n  const proof =\n",
+      ),
     ],
-    fenceTests,
-    'a verified stop is proof; each of these is not',
-    [sim('--seeds', '20')],
-  ),
-  of(
-    'any-kind-of-evidence-is-sought',
-    'More kinds of evidence make a faster failover; that the policy of the validator lists those it trusts is forgotten.',
-    [
-      {
-        file: fencePass,
-        find: 'kinds.filter((kind) => accepts(search.config.policy, kind))',
-        replace: '(Object.keys(seekers) as EvidenceKind[])',
-      },
+    catchers: [sim('--seeds', '20'), test('functions/failover/fence.test.ts')],
+  },
+  {
+    name: 'any-kind-of-evidence-is-sought',
+    story: 'Fence seeks every kind of evidence, including those that the policy does not accept.',
+    edits: [
+      edit(
+        'functions/failover/seek-proof.ts',
+        'kinds.filter((kind) => accepts(search.config.policy, kind))',
+        '(Object.keys(seekers) as EvidenceKind[])',
+      ),
     ],
-    fenceTests,
-    'only accepted kinds are tried',
-    [sim('--seeds', '20')],
-  ),
-  of(
-    'release-without-looking-at-the-proof',
-    'The lease is FENCED, so there was a proof; of which node and in which term is not looked at.',
-    [
-      {
-        file: release,
-        find: "if (lease.phase !== 'FENCED' || !evidence || evidence.term !== lease.term || evidence.node !== lease.holder) {",
-        replace: 'if (!evidence) {',
-      },
+    catchers: [sim('--seeds', '20'), test('functions/failover/fence.test.ts')],
+  },
+  {
+    name: 'release-without-checking-the-proof',
+    story: 'ReleaseKey does not check the node and term of the evidence.',
+    edits: [
+      edit(
+        'functions/failover/release-key.ts',
+        "if (lease.phase !== 'FENCED' || !evidence || evidence.term !== lease.term || evidence.node !== lease.holder) {",
+        'if (!evidence) {',
+      ),
     ],
-    releaseTests,
-    'a proof about another node releases nothing',
-  ),
-  of(
-    'release-to-whoever-is-asked-for',
-    'The candidate is in the input of the task, so the lease is not asked who it is; people approved another one.',
-    [
-      {
-        file: release,
-        find: 'lease.candidate !== input.candidate || !candidate',
-        replace: '!candidate',
-      },
+    catchers: [test('functions/failover/release-key.test.ts')],
+  },
+  {
+    name: 'release-to-any-candidate',
+    story: 'ReleaseKey takes the candidate from its input, without comparing it with the lease.',
+    edits: [
+      edit(
+        'functions/failover/release-key.ts',
+        'lease.candidate !== input.candidate || !candidate',
+        '!candidate',
+      ),
     ],
-    releaseTests,
-    'another candidate releases nothing',
-  ),
-  of(
-    'head-from-the-candidate',
-    'The candidate is synced, so its own height is the head; it may lag further than the margin (OpenShards 2023: a standby that was behind).',
-    [
-      {
-        file: release,
-        find: 'const head = await deps.chains.headOf(config, signal);',
-        replace: 'const head = report?.height ?? null;',
-      },
+    catchers: [test('functions/failover/release-key.test.ts')],
+  },
+  {
+    name: 'head-from-the-candidate',
+    story:
+      "The candidate's own height is used as the head, although it may lag by more than the margin.",
+    edits: [
+      edit(
+        'functions/failover/release-key.ts',
+        'const head = await deps.chains.headOf(config, signal);',
+        'const head = report?.height ?? null;',
+      ),
     ],
-    releaseTests,
-    'an unknown head releases nothing',
-  ),
-  of(
-    'head-kept-from-before-the-proof',
-    'A warm container remembers the head for speed; the old holder signed on since it was read.',
-    [
-      {
-        file: release,
-        find: 'export const releaseKey',
-        replace: 'const heads = new Map<string, number | null>();\n\nexport const releaseKey',
-      },
-      {
-        file: release,
-        find: '  const head = await deps.chains.headOf(config, signal);\n',
-        replace:
-          '  const head = heads.get(config.id) ?? (await deps.chains.headOf(config, signal));\n  heads.set(config.id, head);\n',
-      },
+    catchers: [test('functions/failover/release-key.test.ts')],
+  },
+  {
+    name: 'head-cached-from-before-the-proof',
+    story: 'A warm container caches the head, although the old holder has signed since.',
+    edits: [
+      edit(
+        'functions/failover/release-key.ts',
+        'export const releaseKey',
+        'const heads = new Map<string, number | null>();\n\nexport const releaseKey',
+      ),
+      edit(
+        'functions/failover/release-key.ts',
+        '  const head = await deps.chains.headOf(config, signal);\n',
+        '  const head = heads.get(config.id) ?? (await deps.chains.headOf(config, signal));\n  heads.set(config.id, head);\n',
+      ),
     ],
-    releaseTests,
-    'the head is read anew for each release',
-  ),
-  of(
-    'grant-to-the-wrong-principal',
-    'The grant goes to the role of the active, as the configuration names it: both nodes had the same one in the test account.',
-    [
-      {
-        file: release,
-        find: 'principal: candidate.principal',
-        replace:
-          'principal: (config.nodes.find(({ name }) => name === config.holder) ?? candidate).principal',
-      },
+    catchers: [test('functions/failover/release-key.test.ts')],
+  },
+  {
+    name: 'grant-to-the-wrong-principal',
+    story: "The grant goes to the configured holder's role instead of the candidate's.",
+    edits: [
+      edit(
+        'functions/failover/release-key.ts',
+        'principal: candidate.principal',
+        'principal: (config.nodes.find(({ name }) => name === config.holder) ?? candidate).principal',
+      ),
     ],
-    releaseTests,
-    'the grant goes to the principal of the candidate',
-  ),
-  of(
-    'take-what-stands-there',
-    'The lease was read just now, so the condition is what it says: a term that nobody assessed or approved is taken.',
-    [{ file: takeTerm, find: '{ ...seen, term: plan.term, phase: plan.phase }', replace: 'seen' }],
-    takeTests,
-    'a phase that moved on is refused and nothing is written',
-    [sim('--seeds', '150')],
-  ),
-  of(
-    'approved-is-approved',
-    'The record is in state approved, so the term is taken; that it approves another plan is not looked at.',
-    [
-      {
-        file: takeTerm,
-        find: 'const verdict = approves({ record, plan, planHash });',
-        replace:
-          "const verdict = record?.state === 'approved' ? ({ ok: true } as const) : approves({ record, plan, planHash });",
-      },
+    catchers: [test('functions/failover/release-key.test.ts')],
+  },
+  {
+    name: 'take-term-from-the-current-lease',
+    story:
+      'TakeTerm expects the lease that it has just read, instead of the one that was approved.',
+    edits: [
+      edit(
+        'functions/failover/take-term.ts',
+        '{ ...seen, term: plan.term, phase: plan.phase }',
+        'seen',
+      ),
     ],
-    takeTests,
-    'an approval of another plan is refused and nothing is written',
-  ),
-  of(
-    'the-plan-says-whether-to-ask',
-    'The plan carries `required`, so the policy is not asked again: whoever makes the plan decides whether people are asked.',
-    [
-      {
-        file: takeTerm,
-        find: "if (plan.approval.required || deps.settings.approvalRequired || config.policy.mode !== 'auto') {",
-        replace: 'if (plan.approval.required || deps.settings.approvalRequired) {',
-      },
+    catchers: [sim('--seeds', '150'), test('functions/failover/take-term.test.ts')],
+  },
+  {
+    name: 'approval-is-not-matched-to-the-plan',
+    story: 'TakeTerm accepts any approved record, even one for another plan.',
+    edits: [
+      edit(
+        'functions/failover/take-term.ts',
+        'const verdict = approves({ record, plan, planHash });',
+        "const verdict = record?.state === 'approved' ? ({ ok: true } as const) : approves({ record, plan, planHash });",
+      ),
     ],
-    takeTests,
-    'a plan that says it needs no approval does not help',
-  ),
-  of(
-    'the-stack-asks-nobody',
-    'The parameter ApprovalRequired is heeded when the plan is made, and forgotten when the term is taken.',
-    [{ file: takeTerm, find: '|| deps.settings.approvalRequired ', replace: '' }],
-    takeTests,
-    'a policy that asks nobody does not help in a stack',
-  ),
-  of(
-    'dry-run-only-at-the-start',
-    'Only Assess knows of the dry run: an execution that was approved before the stack became one still moves the right to sign.',
-    [{ file: takeTerm, find: 'if (deps.settings.dryRun)', replace: 'if (false as boolean)' }],
-    takeTests,
-    'a stack that moves nothing is refused and nothing is written',
-  ),
-  of(
-    'plan-of-an-older-configuration',
-    'The plan has its hash, so the configuration is not compared: a node that was taken out may still become the holder.',
-    [{ file: takeTerm, find: 'if (hash !== plan.config)', replace: "if (plan.config === '')" }],
-    takeTests,
-    'a configuration that was changed is refused and nothing is written',
-  ),
-  of(
-    'reinstate-whoever-is-named',
-    'Reinstate gives the term to the node in its input, which the state machine got from TakeTerm; the lease is not asked.',
-    [
-      {
-        file: 'functions/failover/reinstate.ts',
-        find: 'if (lease.holder !== input.holder || !node)',
-        replace: 'if (!node)',
-      },
-      {
-        file: 'functions/failover/reinstate.ts',
-        find: '{ holder: lease.holder, sealed',
-        replace: '{ holder: input.holder, sealed',
-      },
+    catchers: [test('functions/failover/take-term.test.ts')],
+  },
+  {
+    name: 'plan-decides-on-approval',
+    story: 'TakeTerm trusts the plan on whether approval is required, and ignores the policy.',
+    edits: [
+      edit(
+        'functions/failover/take-term.ts',
+        "if (plan.approval.required || deps.settings.approvalRequired || config.policy.mode !== 'auto') {",
+        'if (plan.approval.required || deps.settings.approvalRequired) {',
+      ),
     ],
-    'functions/failover/release-key.test.ts',
-    'reinstate is for the recorded active alone',
-  ),
-  of(
-    'standby-that-is-behind',
-    'The standby says that it is synced, so its lag is not compared with the head (OpenShards 2023).',
-    [
-      {
-        file: 'core/failover/standby.ts',
-        find: '(behind ?? 0) > maxLag ?',
-        replace: '(behind ?? 0) > Number.MAX_SAFE_INTEGER ?',
-      },
+    catchers: [test('functions/failover/take-term.test.ts')],
+  },
+  {
+    name: 'stack-approval-setting-is-ignored',
+    story: 'TakeTerm ignores the parameter ApprovalRequired.',
+    edits: [edit('functions/failover/take-term.ts', '|| deps.settings.approvalRequired ', '')],
+    catchers: [test('functions/failover/take-term.test.ts')],
+  },
+  {
+    name: 'dry-run-only-at-the-start',
+    story:
+      'Only Assess checks for a dry run, so an execution that was approved earlier still takes a term.',
+    edits: [
+      edit('functions/failover/take-term.ts', 'if (deps.settings.dryRun)', 'if (false as boolean)'),
     ],
-    'core/failover/assess.test.ts',
-    'for a reason',
-  ),
-  of(
-    'one-vantage-is-enough',
-    'A vantage that sees no signature is right; that the others cannot tell is taken for agreement.',
-    [
-      {
-        file: 'core/watch/verdict.ts',
-        find: "count('failing') >= rule.vantages",
-        replace: "count('failing') > 0",
-      },
+    catchers: [test('functions/failover/take-term.test.ts')],
+  },
+  {
+    name: 'plan-of-an-older-configuration',
+    story: 'The configuration hash is not compared, so a removed node can become the holder.',
+    edits: [
+      edit(
+        'functions/failover/take-term.ts',
+        'if (hash !== plan.config)',
+        "if (plan.config === '')",
+      ),
     ],
-    'core/watch/verdict.test.ts',
-    'fu is unobservable',
-  ),
-  of(
-    'late-signature-of-the-old-holder',
-    'A signature that lands after the release is the new holder’s; one of the old holder’s may still have been on its way (found by the simulator).',
-    [
-      {
-        file: 'functions/failover/verify.ts',
-        find: 'seen === null ? null : Math.max(seen, floor)',
-        replace: 'seen',
-      },
+    catchers: [test('functions/failover/take-term.test.ts')],
+  },
+  {
+    name: 'reinstate-any-node',
+    story: 'Reinstate takes the holder from its input instead of the lease.',
+    edits: [
+      edit(
+        'functions/failover/reinstate.ts',
+        'if (lease.holder !== input.holder || !node)',
+        'if (!node)',
+      ),
+      edit(
+        'functions/failover/reinstate.ts',
+        '{ holder: lease.holder, sealed',
+        '{ holder: input.holder, sealed',
+      ),
     ],
-    'functions/failover/verify.test.ts',
-    'a signature of the holder before, which landed after the release, does not count',
-    [sim('--seeds', '20')],
-  ),
+    catchers: [test('functions/failover/release-key.test.ts')],
+  },
+  {
+    name: 'late-signature-of-the-old-holder',
+    story:
+      "A signature that lands after the release counts as the new holder's, although the old holder's may have been in flight.",
+    edits: [
+      edit('functions/failover/verify.ts', 'seen === null ? null : Math.max(seen, floor)', 'seen'),
+    ],
+    catchers: [sim('--seeds', '20'), test('functions/failover/verify.test.ts')],
+  },
+  {
+    name: 'settled-while-it-was-read',
+    story: 'A lease that was settled between two reads is reported as stuck.',
+    edits: [
+      edit(
+        'functions/queries/validator.ts',
+        '(await deps.lease.read(lease.validator, signal))?.version !== lease.version',
+        '(false as boolean)',
+      ),
+    ],
+    catchers: [test('functions/watch/survey.test.ts')],
+  },
+  {
+    name: 'alarm-start-not-idempotent',
+    story:
+      'An execution started by an alarm gets a random name, although EventBridge may deliver the event twice.',
+    edits: [
+      edit('functions/watch/start-on-alarm.ts', 'import { createHash }', 'import { randomUUID }'),
+      edit(
+        'functions/watch/start-on-alarm.ts',
+        "createHash('sha256').update(input.id).digest('hex').slice(0, 12)",
+        'randomUUID().slice(24)',
+      ),
+    ],
+    catchers: [test('functions/watch/start-on-alarm.test.ts')],
+  },
+  {
+    name: 'alarm-starts-again-in-its-own-term',
+    story:
+      'A second delivery of an alarm starts another execution once the first has taken a term.',
+    edits: [
+      edit(
+        'functions/watch/start-on-alarm.ts',
+        'if (lease.claim.endsWith(`.${episode}`))',
+        "if (lease.claim === '')",
+      ),
+    ],
+    catchers: [test('functions/watch/start-on-alarm.test.ts')],
+  },
+  {
+    name: 'enrol-into-an-unverified-table',
+    story: "Enrolment continues when the table's settings cannot be read.",
+    edits: [
+      edit(
+        'cli/admission/table.ts',
+        "if (state === 'unknown')",
+        "if (state === ('never' as string))",
+      ),
+    ],
+    catchers: [test('test/integration/cli/apply.test.ts')],
+  },
+  {
+    name: 'breaker-not-read-before-the-release',
+    story: 'ReleaseKey does not read the breaker, because Assess and TakeTerm did.',
+    edits: [
+      edit(
+        'functions/failover/release-key.ts',
+        '  // As late as can be: a grant alone is worth nothing.\n  await needClosedBreaker(deps, {}, signal);\n',
+        '',
+      ),
+    ],
+    catchers: [test('functions/failover/breaker.test.ts')],
+  },
+  {
+    name: 'breaker-not-read-before-a-reinstatement',
+    story: 'Reinstate does not read the breaker, although it also releases a key.',
+    edits: [
+      edit('functions/failover/reinstate.ts', '  await needClosedBreaker(deps, {}, signal);\n', ''),
+    ],
+    catchers: [test('functions/failover/breaker.test.ts')],
+  },
+  {
+    name: 'breaker-not-read-before-a-term',
+    story:
+      'TakeTerm ignores the breaker, although it may have tripped while the plan waited for approval.',
+    edits: [
+      edit(
+        'functions/failover/take-term.ts',
+        'may: (frozen) => fenceOnly(frozen, {',
+        'may: (frozen) => frozen.last !== 0 || fenceOnly(frozen, {',
+      ),
+    ],
+    catchers: [test('functions/failover/breaker.test.ts')],
+  },
+  {
+    name: 'unreachable-breaker-is-closed',
+    story: 'A failed read of the breaker counts as closed.',
+    edits: [edit('functions/queries/breaker.ts', '    throw error;\n', '    return null;\n')],
+    catchers: [test('functions/failover/breaker.test.ts')],
+  },
+  {
+    name: 'corrupt-breaker-is-closed',
+    story: 'A corrupt breaker item counts as closed.',
+    edits: [
+      edit('functions/queries/breaker.ts', 'return unreadable(error.message);', 'return null;'),
+    ],
+    catchers: [test('functions/failover/breaker.test.ts')],
+  },
+  {
+    name: 'breaker-is-cleared-by-time',
+    story: 'A tripped breaker clears itself after a day.',
+    edits: [
+      edit(
+        'functions/failover/assess.ts',
+        'frozenNow(deps, signal),',
+        'frozenNow(deps, signal).then((one) => (one?.open.every(({ atMs }) => deps.clock.epochMs() - atMs > 86_400_000) ? null : one)),',
+      ),
+    ],
+    catchers: [test('functions/failover/breaker.test.ts')],
+  },
+  {
+    name: 'failed-quarantine-is-ignored',
+    story: "The key is released even if the old holder's quarantine could not be written.",
+    edits: [
+      edit(
+        'functions/failover/release-key.ts',
+        'atMs: deps.clock.epochMs() }, signal),\n  ]);\n  // As late',
+        'atMs: deps.clock.epochMs() }, signal).catch(() => false),\n  ]);\n  // As late',
+      ),
+    ],
+    catchers: [test('functions/failover/quarantine.test.ts')],
+  },
+  {
+    name: 'key-sealed-without-the-term',
+    story: 'The encryption context omits the term, so a grant of an earlier term opens the key.',
+    edits: [
+      edit(
+        'adapters/aws/keys.ts',
+        '({ validator, node, term: String(term) })',
+        '({ validator, node, ...(term > 0 ? {} : { term: String(term) }) })',
+      ),
+    ],
+    catchers: [sim('--seeds', '20'), test('adapters/aws/keys.test.ts')],
+  },
+  {
+    name: 'one-command-in-a-term',
+    story: 'A fence command is never sent again, even after SSM gave up on it.',
+    edits: [
+      edit(
+        'functions/failover/fence-command.ts',
+        'sent.length < mostTries && waitedMs >= dueMs',
+        'sent.length === 0 && waitedMs >= dueMs',
+      ),
+    ],
+    catchers: [test('functions/failover/fence-command.test.ts')],
+  },
+  {
+    name: 'command-on-every-poll',
+    story: 'A failed fence command is sent again on every poll, without back-off.',
+    edits: [edit('functions/failover/fence-command.ts', 'againMs * 2 ** last', '0')],
+    catchers: [test('functions/failover/fence-command.test.ts')],
+  },
+  {
+    name: 'late-success-is-ignored',
+    story:
+      'Only the last fence command counts, although an earlier one has since stopped the node.',
+    edits: [
+      edit(
+        'functions/failover/fence-command.ts',
+        "proofs.find(({ outcome }) => outcome === 'proof')",
+        "proofs.slice(-1).find(({ outcome }) => outcome === 'proof')",
+      ),
+    ],
+    catchers: [test('functions/failover/fence-command.test.ts')],
+  },
+  {
+    name: 'limit-is-not-enforced',
+    story: 'Watch starts a failover although the hourly limit is reached.',
+    edits: [
+      edit(
+        'functions/watch/hourly-limit.ts',
+        "  if (place === null) return { by: 'limit', sentence: '' };\n",
+        '  if (place === null) return start();\n',
+      ),
+    ],
+    catchers: [test('functions/watch/hourly-limit.test.ts')],
+  },
+  {
+    name: 'unreadable-limit-is-not-reached',
+    story: 'An hourly limit that cannot be read counts as not reached.',
+    edits: [
+      edit(
+        'functions/watch/hourly-limit.ts',
+        'await limits.count(chain, { execution: name, nowMs }, signal);\n  if (place',
+        'await limits.count(chain, { execution: name, nowMs }, signal).catch(() => ({ isNew: true, atMs: 0 }));\n  if (place',
+      ),
+    ],
+    catchers: [test('functions/watch/hourly-limit.test.ts')],
+  },
+  {
+    name: 'limit-binds-only-new-watchers',
+    story: 'Assess does not check the hourly limit, so watchers of an older release bypass it.',
+    edits: [
+      edit(
+        'functions/failover/assess.ts',
+        'const held = await overLimit(deps, asked, signal);',
+        'const held = null as string | null;',
+      ),
+    ],
+    catchers: [test('functions/watch/hourly-limit.test.ts')],
+  },
+  {
+    name: 'limit-blocks-an-operator',
+    story: 'The hourly limit also blocks failovers that an operator requests.',
+    edits: [
+      edit(
+        'functions/watch/hourly-limit.ts',
+        "cause.kind !== 'operator' && cause.kind !== 'drill'",
+        "cause.kind !== 'drill'",
+      ),
+    ],
+    catchers: [test('functions/watch/hourly-limit.test.ts')],
+  },
+  {
+    name: 'refused-failovers-count-to-the-limit',
+    story: 'A refused failover keeps its slot, so a few false alarms block a real failover.',
+    edits: [
+      edit(
+        'functions/failover/assess.ts',
+        '    await giveBack(deps, asked, assessment.code, signal);\n',
+        '',
+      ),
+    ],
+    catchers: [test('functions/watch/hourly-limit.test.ts')],
+  },
+  {
+    name: 'watch-starts-while-frozen',
+    story: 'Watch starts failovers while the fleet is frozen, and every refusal pages an operator.',
+    edits: [
+      edit(
+        'functions/watch/hourly-limit.ts',
+        "  if (frozen) return { by: 'freeze', sentence: frozen.sentence };\n",
+        '',
+      ),
+    ],
+    catchers: [test('functions/watch/hourly-limit.test.ts')],
+  },
+  {
+    name: 'cut-off-vantage-blames-the-validator',
+    story:
+      'A missing vote counts against the validator, even if the vantage sees no other votes either.',
+    edits: [edit('chains/cometbft/probe.ts', '!waiting.othersVote || ', '')],
+    catchers: [test('chains/cometbft/standing.test.ts')],
+  },
+  {
+    name: 'halt-forgotten-with-its-watcher',
+    story:
+      'A new watcher forgets the previous heads, so it never sees a halt that takes over a minute to show.',
+    edits: [
+      edit(
+        'functions/watch/watch-round.ts',
+        'before.lookedMs === null ? deps.lastHeads.carriedOn(heads, seen.memories, lookedMs) : seen.memories',
+        'seen.memories',
+      ),
+    ],
+    catchers: [test('functions/watch/standstill.test.ts')],
+  },
+  {
+    name: 'watermark-lowered-after-the-chain-resumed',
+    story: 'An approved lower watermark is applied, even if the chain has moved on since.',
+    edits: [
+      edit(
+        'functions/failover/lower-floor.ts',
+        "'lower' in now && hashOf(now.lower) === hashOf(plan.lower) ? now.lower : null",
+        'now && plan.lower',
+      ),
+    ],
+    catchers: [test('functions/failover/lower-floor.test.ts')],
+  },
+  {
+    name: 'recover-takes-an-old-report',
+    story: 'recover accepts a synced report from a guard that has since gone silent.',
+    edits: [edit('cli/recover/read.ts', 'silent: silent.includes(to.id),', 'silent: false,')],
+    catchers: [test('test/integration/cli/recover-steps.slow.test.ts')],
+  },
 ];

@@ -1,344 +1,507 @@
-import { bugsOf, type Bug } from '../bug.ts';
+import { edit, sim, test, type Bug } from '../bug.ts';
 
-/**
- * The guard on the node and its signer. The explorer has a guard of its own, so these are seen by
- * tests only.
- */
-
-const tests = 'guard/guard.test.ts';
-const signerTests = 'chains/cometbft/privval/signer.test.ts';
-const diskTests = 'chains/watermark-file-disk.test.ts';
-const driverTests = 'test/integration/node/systemd-driver.slow.test.ts';
-
-const of = bugsOf('guard');
-
-const guard = 'guard/guard.ts';
-const signer = 'chains/cometbft/privval/signer.ts';
-
+/** The guard, its signers and its drivers. */
 export const guardBugs: readonly Bug[] = [
-  of(
-    'deadline-from-the-reply',
-    'The lease is known to be good when the answer is there, so the deadline counts from then; the answer may be as old as the question.',
-    [
-      { file: guard, find: '    const sentMs = clock.steadyMs();\n', replace: '' },
-      {
-        file: guard,
-        find: 'const step = onRead(this.#hold, { sentMs, lease }',
-        replace: 'const step = onRead(this.#hold, { sentMs: clock.steadyMs(), lease }',
-      },
+  {
+    name: 'deadline-from-the-reply',
+    story: 'The deadline counts from the response to a read instead of its request.',
+    edits: [
+      edit('guard/guard.ts', '    const sentMs = clock.steadyMs();\n', ''),
+      edit(
+        'guard/guard.ts',
+        'const step = onRead(this.#hold, { sentMs, lease }',
+        'const step = onRead(this.#hold, { sentMs: clock.steadyMs(), lease }',
+      ),
     ],
-    tests,
-    'the deadline counts from when the read was sent',
-  ),
-  of(
-    'start-without-a-stop',
-    'A guard that has just started holds nothing, so there is nothing to stop; the daemon of its last life still signs.',
-    [{ file: guard, find: '    await this.#driver.demote(signal);\n', replace: '' }],
-    tests,
-    'demotes first, then opens for the recorded active',
-  ),
-  of(
-    'restart-forgets-what-it-gave-up',
-    'The lease says who may sign, so what the guard said in its last life is not read back.',
-    [
-      {
-        file: guard,
-        find: '{ relinquished: known?.relinquished?.term ?? 0, floor: known?.floor ?? 0 }',
-        replace: '{ relinquished: 0, floor: known?.floor ?? 0 }',
-      },
-      {
-        file: guard,
-        find: 'this.#hold = onRelinquished(this.#hold, relinquished.term);',
-        replace: '',
-      },
+    catchers: [test('guard/guard.test.ts')],
+  },
+  {
+    name: 'start-without-a-stop',
+    story:
+      'A starting guard does not stop the validator, which may still be signing from before the restart.',
+    edits: [edit('guard/guard.ts', '    await this.#driver.demote(signal);\n', '')],
+    catchers: [test('guard/guard.test.ts')],
+  },
+  {
+    name: 'restart-forgets-the-relinquished-term',
+    story: 'A restarted guard does not read back which term it relinquished.',
+    edits: [
+      edit(
+        'guard/guard.ts',
+        '{ relinquished: known?.relinquished?.term ?? 0, floor: known?.floor ?? 0 }',
+        '{ relinquished: 0, floor: known?.floor ?? 0 }',
+      ),
+      edit('guard/guard.ts', 'this.#hold = onRelinquished(this.#hold, relinquished.term);', ''),
     ],
-    tests,
-    'a relinquished term is never opened again, also after a restart',
-  ),
-  of(
-    'armed-is-said-after-the-gate-opened',
-    'Opening comes first because every second counts; what the guard promises for the term is written when there is time.',
-    [
-      {
-        file: guard,
-        find: '        await this.#report({ ...word, signing: false });\n',
-        replace: '',
-      },
-      {
-        file: guard,
-        find: '      this.#say(`The gate is open in term ${term}.`);\n      await this.#report({})',
-        replace:
-          '      this.#say(`The gate is open in term ${term}.`);\n      await this.#report({ ...word })',
-      },
+    catchers: [test('guard/guard.test.ts')],
+  },
+  {
+    name: 'armed-is-reported-after-opening',
+    story: 'The guard reports that it is armed only after opening the gate.',
+    edits: [
+      edit('guard/guard.ts', '        await this.#report({ ...word, signing: false });\n', ''),
+      edit(
+        'guard/guard.ts',
+        '      this.#say(`The gate is open in term ${term}.`);\n      await this.#report({})',
+        '      this.#say(`The gate is open in term ${term}.`);\n      await this.#report({ ...word })',
+      ),
     ],
-    tests,
-    'declares the term before it lets anything sign',
-  ),
-  of(
-    'hold-says-that-it-is-armed',
-    'Armed means that the guard is there; that policy hold signs on through an outage, and so never lapses, is overlooked.',
-    [
-      {
-        file: 'guard/options.ts',
-        find: "armed: onControlPlaneLoss !== 'hold',",
-        replace: 'armed: true,',
-      },
+    catchers: [test('guard/guard.test.ts')],
+  },
+  {
+    name: 'hold-reports-armed',
+    story:
+      'A guard with policy hold reports that it is armed, although it signs through an outage.',
+    edits: [edit('guard/options.ts', "armed: onControlPlaneLoss !== 'hold',", 'armed: true,')],
+    catchers: [test('guard/guard.test.ts')],
+  },
+  {
+    name: 'opens-without-its-watermark',
+    story:
+      'A guard that lost its watermark file continues in the same term from the starting watermark.',
+    edits: [
+      edit(
+        'guard/guard.ts',
+        'if (this.#driver.lostWatermark())',
+        'if (this.#driver.lostWatermark() && this.#active)',
+      ),
     ],
-    tests,
-    'with policy hold an outage does not close, and it is not armed',
-  ),
-  of(
-    'opens-without-the-record-of-its-term',
-    'A lost watermark file is written anew from the floor, so the guard goes on in the same term (Persistence 2022: a snapshot without the state).',
-    [
-      {
-        file: guard,
-        find: 'if (this.#driver.lostWatermark())',
-        replace: 'if (this.#driver.lostWatermark() && this.#active)',
-      },
+    catchers: [test('guard/guard.test.ts')],
+  },
+  {
+    name: 'relinquish-before-the-stop-is-verified',
+    story: 'The term is relinquished before the stop has been verified.',
+    edits: [
+      edit(
+        'guard/guard.ts',
+        '      await this.#driver.demote(this.#stopSignal());\n      this.#active = false;\n      if (this.#options.unit)',
+        '      if (this.#options.unit)',
+      ),
     ],
-    tests,
-    'does not open again in a term whose watermark is gone',
-  ),
-  of(
-    'relinquish-before-the-stop-is-verified',
-    'The stop was ordered when the gate closed, so the term is given up at once; it is not known whether it stopped.',
-    [
-      {
-        file: guard,
-        find: '      await this.#driver.demote(this.#stopSignal());\n      this.#active = false;\n      if (this.#options.unit)',
-        replace: '      if (this.#options.unit)',
-      },
+    catchers: [test('guard/guard.test.ts')],
+  },
+  {
+    name: 'relinquish-below-the-lease',
+    story: "A holder that never opened reports its own old watermark, which is below the lease's.",
+    edits: [
+      edit(
+        'guard/guard.ts',
+        'own === null ? null : highest(own, lease?.watermark?.kind === own.kind ? lease.watermark : null)',
+        'own',
+      ),
     ],
-    tests,
-    'a fenced term is relinquished with the watermark, only after it is verified',
-  ),
-  of(
-    'relinquish-below-the-lease',
-    "The node gives up its own last duty; a holder that never opened gives up one from its last term, below the lease's floor.",
-    [
-      {
-        file: guard,
-        find: 'own === null ? null : highest(own, lease?.watermark?.kind === own.kind ? lease.watermark : null)',
-        replace: 'own',
-      },
+    catchers: [test('guard/guard.test.ts')],
+  },
+  {
+    name: 'watermark-advances-after-signing',
+    story: 'The watermark advances only after the signature has left.',
+    edits: [
+      edit(
+        'chains/cometbft/privval/signer.ts',
+        '      this.#state.save(next);\n',
+        '      queueMicrotask(() => {\n        this.#last = next;\n        try {\n          this.#state.save(next);\n        } catch {\n          this.#key = null;\n        }\n      });\n',
+      ),
+      edit('chains/cometbft/privval/signer.ts', '    this.#last = next;\n    return', '    return'),
     ],
-    tests,
-    'the watermark it gives up is never below the lease’s',
-  ),
-  of(
-    'watermark-written-behind',
-    'The check is fast and the write is slow, so the advance follows after the signature (Horcrux and 01node 2025: two signatures 1.5 ms apart).',
-    [
-      {
-        file: signer,
-        find: '      this.#state.save(next);\n',
-        replace: [
-          '      queueMicrotask(() => {',
-          '        this.#last = next;',
-          '        try {',
-          '          this.#state.save(next);',
-          '        } catch {',
-          '          this.#key = null;',
-          '        }',
-          '      });\n',
-        ].join('\n'),
-      },
-      { file: signer, find: '    this.#last = next;\n    return', replace: '    return' },
+    catchers: [test('chains/cometbft/privval/signer.test.ts')],
+  },
+  {
+    name: 'failed-write-signs-on',
+    story: 'The signer ignores a failed watermark write and signs anyway.',
+    edits: [
+      edit(
+        'chains/cometbft/privval/signer.ts',
+        "      this.#key = null;\n      return { ok: false, code: refusalCodes.state, reason: 'the watermark could not be written' };\n",
+        '',
+      ),
     ],
-    signerTests,
-    'refuses another block for the same height, round and step',
-  ),
-  of(
-    'failed-write-signs-on',
-    'A full disk must not stop a validator, so the error is swallowed (Kusama 2020: state that could not be written, and a second vote).',
-    [
-      {
-        file: signer,
-        find: "      this.#key = null;\n      return { ok: false, code: refusalCodes.state, reason: 'the watermark could not be written' };\n",
-        replace: '',
-      },
+    catchers: [test('chains/cometbft/privval/signer.test.ts')],
+  },
+  {
+    name: 'failed-write-is-tried-again',
+    story:
+      "The signer keeps its key after a failed write, although the file's content is now unknown.",
+    edits: [
+      edit(
+        'chains/cometbft/privval/signer.ts',
+        '      this.#key = null;\n      return {',
+        '      return {',
+      ),
     ],
-    signerTests,
-    'a disk that fails stops it for good',
-  ),
-  of(
-    'failed-write-is-tried-again',
-    'The write failed once and may work the next time, so the key is kept; what the disk holds by now nobody knows.',
-    [{ file: signer, find: '      this.#key = null;\n      return {', replace: '      return {' }],
-    signerTests,
-    'a disk that fails stops it for good',
-  ),
-  of(
-    'gate-is-not-asked-before-it-leaves',
-    'The gate was asked a millisecond ago; that the machine may have been frozen in between is not thought of.',
-    [
-      {
-        file: signer,
-        find: 'return this.#isOpen() ? { ok: true',
-        replace: 'return this.#key !== null ? { ok: true',
-      },
+    catchers: [test('chains/cometbft/privval/signer.test.ts')],
+  },
+  {
+    name: 'gate-is-not-rechecked',
+    story:
+      'The gate is not checked again before the signature leaves, although the machine may have been frozen.',
+    edits: [
+      edit(
+        'chains/cometbft/privval/signer.ts',
+        'return this.#isOpen() ? { ok: true',
+        'return this.#key !== null ? { ok: true',
+      ),
     ],
-    signerTests,
-    'a signature that was made as the lease ran out does not leave',
-  ),
-  of(
-    'watermark-not-on-the-disk',
-    'An fsync for every vote is slow, so it is left to the kernel (Staked 2021: the slashing store was switched off for speed).',
-    [
-      {
-        file: 'adapters/os/durable.ts',
-        find: '    disk.fsyncSync(fd);\n',
-        replace: '',
-        nth: [1, 2],
-      },
+    catchers: [test('chains/cometbft/privval/signer.test.ts')],
+  },
+  {
+    name: 'watermark-without-a-sync',
+    story: 'The watermark is written without fsync, for speed.',
+    edits: [edit('adapters/os/durable.ts', '    disk.fsyncSync(fd);\n', '', [1, 2])],
+    catchers: [test('chains/watermark-file-disk.test.ts')],
+  },
+  {
+    name: 'unreadable-watermark-is-none',
+    story: 'An unreadable watermark file is treated as absent.',
+    edits: [
+      edit(
+        'chains/watermark-file.ts',
+        "if ((cause as NodeJS.ErrnoException).code === 'ENOENT') return null;",
+        'if (cause instanceof Error) return null;',
+      ),
     ],
-    diskTests,
-    'is on the disk, whole, before it takes the place of the old one',
-  ),
-  of(
-    'unreadable-watermark-is-none',
-    'A state file that cannot be read is taken for one that is not there yet (Blockscape 2020: a lagging node, an old height).',
-    [
-      {
-        file: 'chains/watermark-file.ts',
-        find: "if ((cause as NodeJS.ErrnoException).code === 'ENOENT') return null;",
-        replace: 'if (cause instanceof Error) return null;',
-      },
+    catchers: [test('chains/watermark-file-disk.test.ts')],
+  },
+  {
+    name: 'key-kept-on-demote',
+    story: 'The key stays on the node after its daemon has stopped.',
+    edits: [edit('chains/systemd/driver.ts', '    wipe(config.paths.keyDir);\n', '')],
+    catchers: [test('test/integration/node/systemd-driver.slow.test.ts')],
+  },
+  {
+    name: 'silent-systemd-is-a-stopped-unit',
+    story: 'A unit counts as stopped when systemd does not respond.',
+    edits: [
+      edit(
+        'adapters/os/commands.ts',
+        "if (!['loaded', 'masked'].includes(told.get('LoadState') ?? '')) return false;",
+        'if (told.size === 0) return true;',
+      ),
     ],
-    diskTests,
-    'that cannot be read is not the same as none',
-  ),
-  of(
-    'key-kept-on-demote',
-    'The daemon is stopped, so its key can stay for the next time (Ankr 2025 and RockLogic 2023: keys that lived in two places).',
-    [{ file: 'chains/systemd/driver.ts', find: '    wipe(config.paths.keyDir);\n', replace: '' }],
-    driverTests,
-    'demotion stops it, wipes and reads the last duty',
-  ),
-  of(
-    'silent-systemd-is-a-stopped-unit',
-    'A unit that is not active is down; an answer that did not come is not active either.',
-    [
-      {
-        file: 'adapters/os/commands.ts',
-        find: "if (!['loaded', 'masked'].includes(told.get('LoadState') ?? '')) return false;",
-        replace: 'if (told.size === 0) return true;',
-      },
+    catchers: [test('test/integration/node/systemd-driver.slow.test.ts')],
+  },
+  {
+    name: 'guard-takes-uncounted-tasks-for-none',
+    story:
+      'The guard reads "[not set]" as no tasks, but systemd also prints it for a running unit without task accounting.',
+    edits: [
+      edit(
+        'adapters/os/commands.ts',
+        "tasks === '0' || empty(",
+        'noTasks.includes(tasks) || empty(',
+      ),
     ],
-    driverTests,
-    'systemd that does not answer is not a stopped unit',
-  ),
-  of(
-    'tasks-not-counted-are-none-for-the-guard',
-    'systemd says "[not set]" for the tasks of a unit that is down, so there are none; it says so of a running one too where tasks are not counted.',
-    [
-      {
-        file: 'adapters/os/commands.ts',
-        find: "tasks === '0' || empty(",
-        replace: 'noTasks.includes(tasks) || empty(',
-      },
+    catchers: [test('adapters/os/commands.test.ts')],
+  },
+  {
+    name: 'unreadable-boot-clock-falls-back',
+    story:
+      'If the boot clock is unreadable, the guard uses one that stands still during a suspend.',
+    edits: [edit('adapters/os/clock.ts', 'if (!Number.isFinite(coarse))', 'if (false as boolean)')],
+    catchers: [test('adapters/os/clock.test.ts')],
+  },
+  {
+    name: 'crashed-loop-leaves-the-gate-open',
+    story: 'A loop that throws leaves the gate open until the deadline.',
+    edits: [
+      edit(
+        'guard/guard.ts',
+        '    } finally {\n      // A loop that throws',
+        '      await Promise.all([]);\n    } catch (error) {\n      throw error;\n    }\n    {\n      // A loop that throws',
+      ),
     ],
-    'adapters/os/commands.test.ts',
-    'not when tasks are not counted and a process of it is left',
-  ),
-  of(
-    'a-clock-that-is-gone-is-the-other-clock',
-    'The clock that counts a suspended machine cannot be read, so the other one does; a lease held over a suspend is longer by as much.',
-    [
-      {
-        file: 'adapters/os/clock.ts',
-        find: 'if (!Number.isFinite(coarse))',
-        replace: 'if (false as boolean)',
-      },
+    catchers: [test('guard/guard.test.ts')],
+  },
+  {
+    name: 'other-loops-outlive-a-crash',
+    story: 'The other loops continue after one has thrown, and can open the gate again.',
+    edits: [edit('guard/guard.ts', '      ending.abort();\n', '')],
+    catchers: [test('guard/guard.test.ts')],
+  },
+  {
+    name: 'one-loop-feeds-the-watchdog-for-all',
+    story:
+      'Any loop feeds the watchdog, so a guard that no longer reads the lease counts as alive.',
+    edits: [
+      edit('guard/watchdog.ts', '    if (late === undefined) this.feed();', '    this.feed();'),
     ],
-    'adapters/os/clock.test.ts',
-    'one that counted suspends and is gone',
-  ),
-  of(
-    'a-loop-that-died-leaves-the-gate-open',
-    'The other loops go on, and the deadline will close the gate some time.',
-    [
-      {
-        file: guard,
-        find: '    } finally {\n      // A loop that throws',
-        replace:
-          '      await Promise.all([]);\n    } catch (error) {\n      throw error;\n    }\n    {\n      // A loop that throws',
-      },
+    catchers: [test('guard/watchdog.test.ts')],
+  },
+  {
+    name: 'two-guards-on-one-machine',
+    story: 'The lock is shared, so two guards can sign with separate watermarks.',
+    edits: [edit('guard/lock.ts', "'--exclusive'", "'--shared'")],
+    catchers: [test('guard/lock.test.ts')],
+  },
+  {
+    name: 'key-folder-on-a-disk',
+    story: 'A key folder on ext4 counts as memory, so the key survives a power-off.',
+    edits: [
+      edit(
+        'guard/preflight.ts',
+        "const memoryTypes: readonly string[] = ['tmpfs', 'ramfs'];",
+        "const memoryTypes = ['tmpfs', 'ramfs', 'ext4'];",
+      ),
     ],
-    tests,
-    'closes at once when its loop',
-  ),
-  of(
-    'the-loops-that-live-go-on',
-    'The loop that died takes the guard with it, so the others need not be told; a read of theirs opens the gate again before it is gone.',
-    [{ file: guard, find: '      ending.abort();\n', replace: '' }],
-    tests,
-    'closes at once when its loop "gate"',
-  ),
-  of(
-    'one-loop-feeds-the-watchdog-for-all',
-    'Whatever goes round feeds the watchdog, so a guard that only looks at its deadline counts as alive, and reads no lease.',
-    [
-      {
-        file: 'guard/watchdog.ts',
-        find: '    if (late === undefined) this.feed();',
-        replace: '    this.feed();',
-      },
+    catchers: [test('guard/preflight.test.ts')],
+  },
+  {
+    name: 'swappable-tmpfs-is-accepted',
+    story: 'A tmpfs is accepted, although the kernel can write it to swap.',
+    edits: [
+      edit(
+        'guard/preflight.ts',
+        '  if (filesStay && processStays(asked)) return [];',
+        '  if (mount !== null) return [];',
+      ),
     ],
-    'guard/watchdog.test.ts',
-    'is fed no more when',
-  ),
-  of(
-    'a-guard-beside-another',
-    'Each guard asks the lease, so two of them on one machine do no harm; their signers sign by two records of what was signed.',
-    [
-      {
-        file: 'guard/lock.ts',
-        find: "'--exclusive'",
-        replace: "'--shared'",
-      },
+    catchers: [test('guard/preflight.test.ts')],
+  },
+  {
+    name: 'key-written-through-a-link',
+    story: 'The key file is opened without O_EXCL, so a symlink redirects the key.',
+    edits: [
+      edit('adapters/os/key-files.ts', "openSync(file, 'wx', 0o400)", "openSync(file, 'w', 0o400)"),
     ],
-    'guard/lock.test.ts',
-    'a second guard of the validator on this machine is refused',
-  ),
-  of(
-    'keys-in-a-folder-that-is-a-disk',
-    'The folder is /run, and that is memory everywhere; a machine whose /run lies on its disk keeps each key after the power has gone.',
-    [
-      {
-        file: 'guard/preflight.ts',
-        find: "const memoryTypes: readonly string[] = ['tmpfs', 'ramfs'];",
-        replace: "const memoryTypes = ['tmpfs', 'ramfs', 'ext4'];",
-      },
+    catchers: [test('adapters/os/key-files.test.ts')],
+  },
+  {
+    name: 'surround-vote-is-signed',
+    story: 'Only the target epoch is checked, so a surround vote is signed.',
+    edits: [edit('chains/ethereum/eip3076.ts', ' && vote.source >= before.source', '')],
+    catchers: [test('chains/ethereum/eip3076.test.ts')],
+  },
+  {
+    name: 'vote-repeated-with-another-root',
+    story: 'A vote for the same epochs is signed again, although its signing root differs.',
+    edits: [edit('chains/ethereum/eip3076.ts', ' && before.signingRoot === vote.signingRoot', '')],
+    catchers: [test('chains/ethereum/eip3076.test.ts')],
+  },
+  {
+    name: 'ceiling-ends-when-the-report-is-sent',
+    story:
+      'The old ceiling is dropped when the new report is sent, instead of when it is acknowledged.',
+    edits: [
+      edit(
+        'chains/ethereum/signer/ceiling.ts',
+        'this.#reports += 1;',
+        'this.#reports += 1;\n    this.#standing.clear();',
+      ),
     ],
-    'guard/preflight.test.ts',
-    'keys on a disk',
-  ),
-  of(
-    'memory-that-is-swapped-is-memory',
-    'A tmpfs is memory, so the key is on no disk; the kernel writes a tmpfs to its swap like anything else.',
-    [
-      {
-        file: 'guard/preflight.ts',
-        find: '  if (filesStay && processStays(asked)) return [];',
-        replace: '  if (mount !== null) return [];',
-      },
+    catchers: [test('chains/ethereum/signer/ceiling.test.ts')],
+  },
+  {
+    name: 'signer-trusts-the-root',
+    story:
+      "The signer uses the client's signing root, so a vote can pass a closed gate as a selection proof.",
+    edits: [
+      edit(
+        'chains/ethereum/signer/signer.ts',
+        'given === undefined || given.toLowerCase() === hexOf(root) ? root',
+        "true ? Buffer.from((given ?? hexOf(root)).slice(2), 'hex')",
+      ),
     ],
-    'guard/preflight.test.ts',
-    'swap on a disk, and a tmpfs',
-  ),
-  of(
-    'a-key-written-through-a-link',
-    'The file of the key is opened and written; a link that lies in its place takes the key to wherever it leads.',
-    [
-      {
-        file: 'adapters/os/key-files.ts',
-        find: "openSync(file, 'wx', 0o400)",
-        replace: "openSync(file, 'w', 0o400)",
-      },
+    catchers: [test('chains/ethereum/signer/signer.test.ts')],
+  },
+  {
+    name: 'signature-leaves-after-the-lease',
+    story: 'The gate is not checked again after signing.',
+    edits: [
+      edit(
+        'chains/ethereum/signer/signer.ts',
+        'if (!isOpen() || mark === null)',
+        'if (mark === null)',
+      ),
     ],
-    'adapters/os/key-files.test.ts',
-    'a file that is there already, or a link',
-  ),
+    catchers: [test('chains/ethereum/signer/signer.test.ts')],
+  },
+  {
+    name: 'record-without-a-sync',
+    story: 'The slashing record is written without fsync, for speed.',
+    edits: [edit('chains/ethereum/signer/store.ts', '    this.#disk.fsyncSync(fd);\n', '')],
+    catchers: [test('chains/ethereum/signer/store.test.ts')],
+  },
+  {
+    name: 'keymanager-takes-the-first-export',
+    story:
+      'The export of the first deletion is used, although the client may sign until it restarts.',
+    edits: [
+      edit(
+        'chains/ethereum/keymanager.ts',
+        '      reply = await this.#delete(publicKeys);\n',
+        '      await this.#delete(publicKeys);\n',
+      ),
+    ],
+    catchers: [test('chains/ethereum/driver-keymanager.slow.test.ts')],
+  },
+  {
+    name: 'keymanager-trusts-deleted',
+    story: 'The client\'s "deleted" status is trusted, even if it still lists the keys.',
+    edits: [
+      edit(
+        'chains/ethereum/keymanager.ts',
+        'if (still.length > 0)',
+        'if (still.length > publicKeys.length)',
+      ),
+    ],
+    catchers: [test('chains/ethereum/driver-keymanager.slow.test.ts')],
+  },
+  {
+    name: 'unsigned-peer-response-is-trusted',
+    story: "A peer's response is accepted without verifying its signature.",
+    edits: [
+      edit(
+        'guard/peers/client.ts',
+        "if (!isSigned('answer', challenge, line, peer.publicKey)) { throw new Error('the answer is not signed by the guard that was asked'); }",
+        'void isSigned;',
+      ),
+    ],
+    catchers: [test('guard/peers/peers.slow.test.ts')],
+  },
+  {
+    name: 'signature-covers-only-known-fields',
+    story:
+      "The signature is verified over the parsed fields, so a newer guard's message with an extra field fails.",
+    edits: [
+      edit(
+        'guard/peers/wire.ts',
+        'signedText(purpose, challenge, line.heard as PeerQuestion | PeerAnswer)',
+        'signedText(purpose, challenge, (line as unknown as { said: PeerQuestion }).said)',
+      ),
+    ],
+    catchers: [test('guard/peers/wire.test.ts')],
+  },
+  {
+    name: 'opens-below-a-term-that-fenced-it',
+    story: 'The guard opens a term below the one that fenced it, as a restored table may offer.',
+    edits: [edit('guard/term-file.ts', 'if (seen > term)', 'if (seen > term + 1_000_000)')],
+    catchers: [test('guard/term-file.test.ts')],
+  },
+  {
+    name: 'hibernation-is-not-checked',
+    story: 'The guard starts on a machine that can hibernate, which writes the key to disk.',
+    edits: [
+      edit('guard/preflight.ts', "  ...told('HibernationUnsafe', hibernationFaults, asked),\n", ''),
+    ],
+    catchers: [test('guard/preflight.test.ts')],
+  },
+  {
+    name: 'resume-option-counts-as-hibernation',
+    story:
+      'The guard refuses any machine with a `resume` kernel option, which most installers write.',
+    edits: [
+      edit(
+        'guard/hibernation.ts',
+        "options.get('resume_offset')",
+        "options.get('resume')?.replace(/^/, '1')",
+      ),
+    ],
+    catchers: [test('guard/preflight.test.ts')],
+  },
+  {
+    name: 'guard-kills-with-a-new-option',
+    story: 'The guard passes --kill-whom, which older systemctl versions reject.',
+    edits: [
+      edit(
+        'adapters/os/commands.ts',
+        "'kill', '--signal=SIGKILL'",
+        "'kill', '--kill-whom=all', '--signal=SIGKILL'",
+      ),
+    ],
+    catchers: [test('test/integration/documents/systemctl.test.ts')],
+  },
+  {
+    name: 'neard-never-gets-sighup',
+    story: 'SIGHUP is sent with --kill-whom, so on older systems neard never loads its key.',
+    edits: [edit('chains/near/driver.ts', "'--kill-who=main'", "'--kill-whom=main'")],
+    catchers: [test('test/integration/documents/systemctl.test.ts')],
+  },
+  {
+    name: 'starting-neard-is-restarted',
+    story: 'A neard that is still starting is restarted, so it never finishes starting.',
+    edits: [edit('chains/near/driver.ts', 'if (this.#keyless && ', 'if (false && ')],
+    catchers: [test('chains/near/driver.test.ts')],
+  },
+  {
+    name: 'paused-container-counts-as-stopped',
+    story: 'A paused container counts as stopped, although it signs again when resumed.',
+    edits: [
+      edit(
+        'adapters/os/containers.ts',
+        'stoppedStatuses.includes(status) && pid === 0',
+        "status !== 'running'",
+      ),
+    ],
+    catchers: [test('test/integration/documents/stop-cases.slow.test.ts')],
+  },
+  {
+    name: 'ready-is-sent-once',
+    story: 'READY is sent only once, but an older systemd can drop it and then kills the guard.',
+    edits: [
+      edit('guard/systemd-notify.ts', "this.#ready && message === 'WATCHDOG=1' ?", 'false ?'),
+    ],
+    catchers: [test('guard/systemd-notify.test.ts')],
+  },
+  {
+    name: 'node-is-not-restarted-for-a-vote',
+    story:
+      'The node is not restarted after the gate opens, although it requests each vote only once and the chain is waiting.',
+    edits: [edit('chains/cometbft/reminder.ts', 'void restart();', '')],
+    catchers: [test('chains/cometbft/reminder.test.ts')],
+  },
+  {
+    name: 'two-signatures-for-one-vote',
+    story:
+      'The node repeats its own signature for a duty, although the handover carries a different one.',
+    edits: [
+      edit(
+        'chains/cometbft/last-vote.ts',
+        'else if (own.detail.content !== last.detail.content) { state.save({ watermark: floor, detail: null }); }',
+        '',
+      ),
+    ],
+    catchers: [test('chains/cometbft/last-vote.test.ts')],
+  },
+  {
+    name: 'lease-alone-lowers-the-watermark',
+    story: 'The watermark follows the lease downward, even if the table was merely restored.',
+    edits: [edit('chains/cometbft/own-vote.ts', '!isSameMark(state.watermark, from) || ', '')],
+    catchers: [test('chains/cometbft/own-vote.test.ts')],
+  },
+  {
+    name: 'lowering-ignores-own-votes',
+    story: 'The watermark is lowered below votes that this node has signed.',
+    edits: [
+      edit(
+        'chains/cometbft/own-vote.ts',
+        'signed !== null && covers(signed.watermark, to) ? signed : ',
+        '',
+      ),
+    ],
+    catchers: [test('chains/cometbft/own-vote.test.ts')],
+  },
+  {
+    name: 'restored-disk-passes-for-a-new-one',
+    story: 'A missing watermark counts as "never signed", even on a restored disk.',
+    edits: [
+      edit(
+        'chains/cometbft/own-vote.ts',
+        "return kept === 'none' ? null : 'unknown';",
+        'return null;',
+      ),
+    ],
+    catchers: [test('chains/cometbft/own-vote.test.ts')],
+  },
+  {
+    name: 'container-outlives-its-unit',
+    story:
+      'An empty cgroup counts as stopped, but it held only the docker client and the container signs on.',
+    edits: [
+      edit(
+        'guard/validator-unit.ts',
+        "return workload.kind === 'container' ? new Containers(workload, this.#options.host) : null;",
+        'return null;',
+      ),
+    ],
+    catchers: [sim('--operator', '--seeds', '80')],
+  },
 ];

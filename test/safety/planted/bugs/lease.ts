@@ -1,103 +1,177 @@
-import { full, quick, test, type Bug } from '../bug.ts';
+import { edit, full, quick, sim, test, type Bug } from '../bug.ts';
 
-/** The lease: the conditions of its writes, and what is told about them. */
-
-const file = 'core/safety/lease.ts';
-const tests = 'core/safety/lease.test.ts';
-
-const of = (
-  name: string,
-  story: string,
-  edits: readonly [string, string][],
-  catchers: Bug['catchers'],
-): Bug => ({
-  name,
-  area: 'lease',
-  story,
-  edits: edits.map(([find, replace]) => ({ file, find, replace })),
-  catchers,
-});
-
+/** The conditions of lease writes, restored tables, and keys that move between validators. */
 export const leaseBugs: readonly Bug[] = [
-  of(
-    'take-term-without-the-term',
-    'Term and claim are compared together, because a claim names its term; but TakeTerm has no claim.',
-    [
-      ['found.term === expect.term &&\n', ''],
-      [
+  {
+    name: 'take-term-without-the-term',
+    story: 'The term is compared only together with the claim, but TakeTerm has no claim.',
+    edits: [
+      edit('core/safety/lease.ts', 'found.term === expect.term &&\n', ''),
+      edit(
+        'core/safety/lease.ts',
         '(expect.claim === undefined || found.claim === expect.claim)',
         '(expect.claim === undefined || (found.term === expect.term && found.claim === expect.claim))',
-      ],
+      ),
     ],
-    [quick('two-executions')],
-  ),
-  of(
-    'take-term-in-any-phase',
-    'Any phase can be taken, so the condition lists them all, and forgets that people approved the one they saw.',
-    [['phases: [seen.phase] }', 'phases }']],
-    [full('relinquish', 400_000)],
-  ),
-  of(
-    'steal-changes-the-holder',
-    'TakeTerm records the candidate as the holder at once, so that one write less is needed.',
-    [
-      [
+    catchers: [quick('two-executions')],
+  },
+  {
+    name: 'take-term-in-any-phase',
+    story: 'TakeTerm accepts every phase instead of the one that the approvers saw.',
+    edits: [edit('core/safety/lease.ts', 'phases: [seen.phase] }', 'phases }')],
+    catchers: [full('relinquish', 400_000)],
+  },
+  {
+    name: 'take-term-changes-the-holder',
+    story: 'TakeTerm records the candidate as the holder, to save a write.',
+    edits: [
+      edit(
+        'core/safety/lease.ts',
         "phase: 'FENCING', claim: by.claim, candidate",
         "holder: by.candidate, phase: 'FENCING', claim: by.claim, candidate",
-      ],
+      ),
     ],
-    [quick('relinquish')],
-  ),
-  of(
-    'record-proof-without-the-claim',
-    'The term names its execution already, so the claim looks like one condition too many.',
-    [["phases: ['FENCING'], claim: of.claim }", "phases: ['FENCING'] }"]],
-    [test(tests, 'RecordProof under another claim is refused')],
-  ),
-  of(
-    'release-by-an-old-claim',
-    'A redriven execution may have another name, so Release is to work for any claim of the term.',
-    [["phases: ['FENCED'], claim: of.claim }", "phases: ['FENCED'] }"]],
-    [test(tests, 'Release under another claim is refused')],
-  ),
-  of(
-    'release-from-fencing',
-    'ReleaseKey has looked at the phase just now, so its write need not ask for it again.',
-    [["phases: ['FENCED'], claim", "phases: ['FENCING', 'FENCED'], claim"]],
-    [quick('blind')],
-  ),
-  of(
-    'reinstate-after-the-release',
-    'A released candidate that does not sign is to be taken back as well: RELEASED is added to the phases.',
-    [["phases: ['FENCING', 'FENCED'], claim", "phases: ['FENCING', 'FENCED', 'RELEASED'], claim"]],
-    [quick('blind')],
-  ),
-  of(
-    'reinstate-in-the-same-term',
-    'The holder does not change, so Reinstate does not raise the term.',
-    [['term: nextTerm(of.term),\n    phase', 'term: of.term,\n    phase']],
-    [quick('relinquish-calm')],
-  ),
-  of(
-    'lost-reply-taken-for-refused',
-    'A failed condition is a refusal; that the write itself may stand there, with its reply lost, is not thought of.',
-    [
-      [
+    catchers: [quick('relinquish')],
+  },
+  {
+    name: 'release-from-fencing',
+    story: 'The release also accepts FENCING, because ReleaseKey has just read the phase.',
+    edits: [
+      edit(
+        'core/safety/lease.ts',
+        "phases: ['FENCED'], claim",
+        "phases: ['FENCING', 'FENCED'], claim",
+      ),
+    ],
+    catchers: [quick('blind')],
+  },
+  {
+    name: 'reinstate-after-the-release',
+    story:
+      'Reinstate also accepts RELEASED, to take the key back from a candidate that does not sign.',
+    edits: [
+      edit(
+        'core/safety/lease.ts',
+        "phases: ['FENCING', 'FENCED'], claim",
+        "phases: ['FENCING', 'FENCED', 'RELEASED'], claim",
+      ),
+    ],
+    catchers: [quick('blind')],
+  },
+  {
+    name: 'reinstate-in-the-same-term',
+    story: 'Reinstate does not raise the term, because the holder does not change.',
+    edits: [
+      edit(
+        'core/safety/lease.ts',
+        'term: nextTerm(of.term),\n    phase',
+        'term: of.term,\n    phase',
+      ),
+    ],
+    catchers: [quick('relinquish-calm')],
+  },
+  {
+    name: 'lost-reply-taken-for-refused',
+    story:
+      'A failed condition always counts as a refusal, even if our own write succeeded and its reply was lost.',
+    edits: [
+      edit(
+        'core/safety/lease.ts',
         "  if (found?.attempt === write.attempt) return { outcome: 'done', lease: found, earlier: true };\n",
         '',
-      ],
+      ),
     ],
-    [quick('two-executions')],
-  ),
-  of(
-    'any-write-of-the-claim-is-the-own',
-    'A lost reply is told by the claim instead of by the attempt: what stands there is from this execution, so it is done.',
-    [
-      [
+    catchers: [quick('two-executions')],
+  },
+  {
+    name: 'own-write-recognized-by-claim',
+    story: 'A write is recognized as our own by its claim instead of its attempt.',
+    edits: [
+      edit(
+        'core/safety/lease.ts',
         'if (found?.attempt === write.attempt)',
         'if (found && write.attempt.startsWith(`${found.claim}/`))',
-      ],
+      ),
     ],
-    [quick('blind'), full('blind', 300_000)],
-  ),
+    catchers: [quick('blind'), full('blind', 300_000)],
+  },
+  {
+    name: 'restored-table-counts-as-original',
+    story: 'A restored table counts as the original, whichever table the guards use.',
+    edits: [
+      edit(
+        'core/safety/table-identity.ts',
+        "if (report?.rest) return report.rest.table === id ? 'here' : 'elsewhere';",
+        "if (report?.rest) return 'here';",
+      ),
+    ],
+    catchers: [quick('table'), test('core/safety/table-identity.test.ts')],
+  },
+  {
+    name: 'fence-ignores-the-holders-table',
+    story:
+      'A fenced holder counts as safe even if its guard uses another table, by which it signs after a restart.',
+    edits: [
+      edit(
+        'core/safety/table-identity.ts',
+        "relinquishes && id === lease?.holder && report !== undefined && place === 'unknown'",
+        'id === lease.holder',
+      ),
+    ],
+    catchers: [quick('table'), test('core/safety/table-identity.test.ts')],
+  },
+  {
+    name: 'guard-continues-on-a-restored-table',
+    story: 'The guard opens the term that a restored table gives it.',
+    edits: [
+      edit(
+        'core/safety/table-identity.ts',
+        'if (!moved && (lease === undefined || lease.term >= seen)) return 0;',
+        'if (!moved || lease !== undefined) return 0;',
+      ),
+    ],
+    catchers: [quick('table'), test('guard/table-file.test.ts')],
+  },
+  {
+    name: 'new-table-is-never-saved',
+    story:
+      'The guard does not save which table it uses, so it relinquishes its term after every restart.',
+    edits: [edit('guard/report.ts', '    void this.#home?.settle();\n', '')],
+    catchers: [test('guard/table-file.test.ts')],
+  },
+  {
+    name: 'release-skips-the-table-check',
+    story:
+      'ReleaseKey relies on the table check of Assess, although a restore can happen in between.',
+    edits: [
+      edit('functions/failover/release-key.ts', '  await needHere(', '  void (() => needHere)('),
+    ],
+    catchers: [test('functions/failover/table-identity.test.ts')],
+  },
+  {
+    name: 'one-key-under-two-ids',
+    story:
+      'A key that is silent on the chain counts as free, although its first validator is only down.',
+    edits: [
+      edit(
+        'cli/admission/owners.ts',
+        'for (const [id, owned] of byOwner) takeovers.push(await requireFenced(context, query, id, owned));',
+        '',
+      ),
+    ],
+    catchers: [sim('--operator', '--seeds', '80')],
+  },
+  {
+    name: 'export-without-a-fence',
+    story:
+      'export-key accepts silence on the chain as a fence, although the holder can boot with its lease still held.',
+    edits: [
+      edit(
+        'cli/commands/carry-key.ts',
+        'await endLease(context, retired);',
+        'await context.lease.read(config.id);',
+      ),
+    ],
+    catchers: [sim('--operator', '--seeds', '80')],
+  },
 ];

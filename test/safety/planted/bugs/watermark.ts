@@ -1,74 +1,302 @@
-import { quick, test, type Bug } from '../bug.ts';
+import { edit, full, quick, test, type Bug } from '../bug.ts';
 
-/** What may have been signed, and what a new holder may sign. */
-
-const file = 'core/safety/watermark.ts';
-
-const of = (
-  name: string,
-  story: string,
-  find: string,
-  replace: string,
-  catcher = quick('watermark'),
-): Bug => ({
-  name,
-  area: 'watermark',
-  story,
-  edits: [{ file, find, replace }],
-  catchers: [catcher],
-});
-
+/** The watermark: how it is computed, stored, imported and lowered. */
 export const watermarkBugs: readonly Bug[] = [
-  of(
-    'floor-of-the-term-before-forgotten',
-    'The new floor is what the proof or the head says; that the lease knew a higher one is not looked at (Blockscape 2020: a log pruned).',
-    'highest(of.before, reached)',
-    'reached',
-  ),
-  of(
-    'margin-dropped',
-    'The head is what has been signed, so nothing is added to it; but vantages lag and the node was ahead of them.',
-    ' + of.margin;',
-    ';',
-  ),
-  of(
-    'lagging-vantages-are-believed',
-    'The vantages are the outside view, so what nodes say of the chain is left out; the old holder signed above a head that was minutes old.',
-    'headWith(of.head ?? Number.NaN, of.nodes)',
-    '(of.head ?? Number.NaN)',
-    test('core/safety/watermark.test.ts', 'a node that has seen more is believed'),
-  ),
-  of(
-    'node-far-ahead-is-left-out',
-    'One node reports a height that cannot be, so it is left out instead of nobody being released.',
-    'highestSeen > head + (nodes?.maxLag ?? 0) ? Number.NaN : highestSeen',
-    'highestSeen > head + (nodes?.maxLag ?? 0) ? head : highestSeen',
-    test('core/safety/watermark.test.ts', 'too far ahead of them is unknown'),
-  ),
-  of(
-    'floor-itself-is-signed',
-    'The floor is the first duty of the new holder, not the last of the old one.',
-    'compare(duty.watermark, floor) <= 0',
-    'compare(duty.watermark, floor) < 0',
-    // The explorer's signer raises its own record to the floor as well, which hides it.
-    test('core/safety/watermark.test.ts', 'the floor itself is refused'),
-  ),
-  of(
-    'floor-at-the-start-of-the-height',
-    'The floor is a height, so round and step are left at zero: the height itself can be signed again.',
-    'height: reached, round: highestRound, step: lastStep',
-    'height: reached, round: 0, step: 0',
-  ),
-  of(
-    'other-content-is-signed-again',
-    'A node that lags asks again with its newer block: the newest is taken to be right.',
-    "duty.content === last.content ? 'repeat' : 'refuse'",
-    "duty.content === last.content ? 'repeat' : 'sign'",
-  ),
-  of(
-    'floor-unknown-is-no-floor',
-    'When the head is not known, the floor of the term before must do.',
-    'reached === null ? null : highest(of.before, reached)',
-    'highest(of.before, reached)',
-  ),
+  {
+    name: 'previous-watermark-is-forgotten',
+    story: 'The new watermark ignores a higher one in the lease.',
+    edits: [edit('core/safety/watermark.ts', 'highest(of.before, reached)', 'reached')],
+    catchers: [quick('watermark')],
+  },
+  {
+    name: 'margin-dropped',
+    story: 'No margin is added to the head, although the vantages may lag behind the holder.',
+    edits: [edit('core/safety/watermark.ts', ' + of.margin;', ';')],
+    catchers: [quick('watermark')],
+  },
+  {
+    name: 'watermark-at-the-start-of-the-height',
+    story: 'Round and step of the starting watermark are zero, so that height can be signed again.',
+    edits: [
+      edit(
+        'core/safety/watermark.ts',
+        'height: reached, round: highestRound, step: lastStep',
+        'height: reached, round: 0, step: 0',
+      ),
+    ],
+    catchers: [quick('watermark')],
+  },
+  {
+    name: 'other-content-is-signed-again',
+    story: 'A second request for the same duty is signed even if its content differs.',
+    edits: [
+      edit(
+        'core/safety/watermark.ts',
+        "duty.content === last.content ? 'repeat' : 'refuse'",
+        "duty.content === last.content ? 'repeat' : 'sign'",
+      ),
+    ],
+    catchers: [quick('watermark')],
+  },
+  {
+    name: 'unknown-head-keeps-the-old-watermark',
+    story: "If the head is unknown, the previous term's watermark is used.",
+    edits: [
+      edit(
+        'core/safety/watermark.ts',
+        'reached === null ? null : highest(of.before, reached)',
+        'highest(of.before, reached)',
+      ),
+    ],
+    catchers: [quick('watermark')],
+  },
+  {
+    name: 'watermark-without-its-tag',
+    story: 'The file is trusted even if it is behind its tag, as it is after a restore.',
+    edits: [
+      edit(
+        'chains/watermark-file.ts',
+        'highest(state?.watermark ?? null, highestOf(words))',
+        'state?.watermark ?? highestOf(words)',
+      ),
+      edit(
+        'chains/watermark-file.ts',
+        'if (!covers(mark, told.watermark)) return false;',
+        'if (!covers(mark, told.watermark)) return true;',
+      ),
+    ],
+    catchers: [test('guard/put-back.test.ts')],
+  },
+  {
+    name: 'signature-of-another-message',
+    story:
+      "At the tag's watermark the stored signature is returned, whichever message it was made for.",
+    edits: [
+      edit(
+        'chains/watermark-file.ts',
+        'return !covers(told.watermark, mark) || word === tagOf(mark, detail?.content ?? null);',
+        'return true;',
+      ),
+    ],
+    catchers: [test('chains/watermark-file-disk.test.ts')],
+  },
+  {
+    name: 'copied-tag-counts',
+    story:
+      "The tag's creation time is not checked, so a copied folder passes for the current record.",
+    edits: [
+      edit(
+        'adapters/os/tag.ts',
+        'birth === unknownBirth || birth === this.#disk.birthOf(path)',
+        "birth !== ''",
+      ),
+    ],
+    catchers: [test('guard/put-back.test.ts')],
+  },
+  {
+    name: 'file-before-its-first-tag',
+    story:
+      'The first file is renamed before its tag, so a power cut leaves an untagged file and the holder stays closed.',
+    edits: [
+      edit(
+        'adapters/os/durable.ts',
+        '    tag.of.write(tag.word);\n    syncFolder(dirname(file), disk);\n',
+        '',
+      ),
+      edit(
+        'adapters/os/durable.ts',
+        '  if (!isFirst) tag?.of.write(tag.word);',
+        '  tag?.of.write(tag.word);',
+      ),
+    ],
+    catchers: [test('chains/watermark-file-disk.test.ts')],
+  },
+  {
+    name: 'restored-key-record-is-trusted',
+    story: 'A restored slashing record is trusted, although it lacks the later votes.',
+    edits: [
+      edit(
+        'chains/ethereum/signer/store.ts',
+        'const isKnown = isLast && kept.has(key);',
+        'const isKnown = (isLast || text !== null) && kept.has(key);',
+      ),
+    ],
+    catchers: [test('chains/ethereum/signer/put-back.test.ts')],
+  },
+  {
+    name: 'tmkms-at-the-watermark',
+    story: 'The state for tmkms is the last duty itself, at which tmkms signs a nil vote again.',
+    edits: [
+      edit(
+        'chains/cometbft/sign-state.ts',
+        'if (step < lastStep) return { height, round, step };',
+        'if (step <= lastStep) return { height, round, step: Math.max(0, step - 1) };',
+      ),
+    ],
+    catchers: [test('chains/cometbft/sign-state.test.ts')],
+  },
+  {
+    name: 'one-block-is-the-whole-import',
+    story:
+      'Only the highest block is imported, as EIP-3076 allows, but Prysm compares with the lowest that it knows.',
+    edits: [edit('chains/ethereum/floor.ts', 'between(own.slot, slot, slots)', '[slot]')],
+    catchers: [test('chains/ethereum/driver-keymanager.slow.test.ts')],
+  },
+  {
+    name: 'known-vote-is-imported-again',
+    story:
+      'A vote that the client already has is imported again, and Prysm bans the key for a double vote.',
+    edits: [
+      edit(
+        'chains/ethereum/floor.ts',
+        'return own.source >= floor.source ? [] : [{ source, target: own.target + 1, signingRoot }];',
+        'return [{ source, target: floor.target, signingRoot }];',
+      ),
+    ],
+    catchers: [test('chains/ethereum/driver-keymanager.slow.test.ts')],
+  },
+  {
+    name: 'client-that-lost-its-record',
+    story:
+      "A client that lost its record gets the term's starting watermark again, which omits what it has signed since.",
+    edits: [
+      edit(
+        'chains/ethereum/driver-keymanager.ts',
+        'if (this.#exported !== null) return join(floor, this.#exported);',
+        'return join(floor, this.#exported ?? floor);',
+      ),
+    ],
+    catchers: [test('chains/ethereum/driver-keymanager.slow.test.ts')],
+  },
+  {
+    name: 'kill-is-not-verified',
+    story: 'A killed client counts as stopped without a check.',
+    edits: [
+      edit(
+        'chains/ethereum/driver-keymanager.ts',
+        "const end = isDown ? 'it was stopped'",
+        "const end = isDown || !isDown ? 'it was stopped'",
+      ),
+    ],
+    catchers: [test('chains/ethereum/driver-keymanager.slow.test.ts')],
+  },
+  {
+    name: 'restart-is-not-detected',
+    story:
+      "A restart in the same term uses the term's starting watermark, although a power cut lost later duties.",
+    edits: [
+      edit(
+        'guard/guard.ts',
+        'before?.armedTerm === term && this.#declared !== term',
+        'before?.armedTerm === term && this.#declared === term',
+      ),
+    ],
+    catchers: [test('guard/again.test.ts')],
+  },
+  {
+    name: 'head-moves-with-each-try',
+    story:
+      'Each retry reads the head again and waits for a later one, so the validator never signs.',
+    edits: [edit('chains/node.ts', 'if (this.#found === null || this.#found.term !== term) ', '')],
+    catchers: [test('chains/earlier-life.test.ts')],
+  },
+  {
+    name: 'refused-message-may-win-later',
+    story:
+      'A message that the arbiter refused is not remembered, so a restored arbiter can let it win.',
+    edits: [
+      edit(
+        'chains/cometbft/privval/member-signer.ts',
+        "outcome.found?.phase === 'open') { this.#keep",
+        "outcome.found?.phase === 'closed') { this.#keep",
+      ),
+    ],
+    catchers: [test('chains/arbiter-back.test.ts')],
+  },
+  {
+    name: 'arbiter-count-only-in-memory',
+    story: "The arbiter's write count is kept only in memory, so a restart hides a restored table.",
+    edits: [
+      edit(
+        'chains/arbiter-memory.ts',
+        'this.#loaded ??= this.#load();',
+        'this.#loaded ??= new Map();',
+      ),
+    ],
+    catchers: [test('chains/arbiter-back.test.ts')],
+  },
+  {
+    name: 'node-that-is-down-is-a-standby',
+    story:
+      'A node that is down counts as demoted, and later starts as a standby with keys that the chain still names.',
+    edits: [
+      edit(
+        'chains/polkadot/driver.ts',
+        'this.#keepDown ||= !(await this.#isUnnamedWhileDown(ending));',
+        '',
+      ),
+    ],
+    catchers: [test('chains/polkadot/driver.test.ts')],
+  },
+  {
+    name: 'votes-as-soon-as-it-is-up',
+    story: 'A node restarts immediately after a power cut, before its earlier votes are final.',
+    edits: [
+      edit(
+        'chains/polkadot/driver.ts',
+        'of.again === true && this.#wasDown !== false',
+        'of.again === true && this.#wasDown === false',
+      ),
+    ],
+    catchers: [test('chains/polkadot/driver.test.ts')],
+  },
+  {
+    name: 'new-term-starts-below-its-watermark',
+    story: 'A new term starts the node before the chain has finalized the starting watermark.',
+    edits: [edit('chains/polkadot/driver.ts', ' || this.#finalized < of.floor.slot', '')],
+    catchers: [test('chains/polkadot/driver.test.ts')],
+  },
+  {
+    name: 'record-below-the-head-is-the-watermark',
+    story:
+      'The next holder starts right after the recorded vote, however far the chain has moved on.',
+    edits: [
+      edit(
+        'functions/failover/next-floor.ts',
+        'held && (highest(held, markUpTo(head, duty)) ?? undefined)',
+        'held',
+      ),
+    ],
+    catchers: [test('functions/failover/next-floor.test.ts')],
+  },
+  {
+    name: 'known-vote-is-lowered-away',
+    story: 'The watermark is lowered below a vote that was signed and handed over.',
+    edits: [
+      edit(
+        'core/failover/lower-floor.ts',
+        'if (vote === null) return',
+        'if (vote === null || head > 0) return',
+      ),
+    ],
+    catchers: [full('needed', undefined)],
+  },
+  {
+    name: 'only-a-handover-records-a-vote',
+    story: 'The watermark of a `stopped` proof does not count as a recorded vote.',
+    edits: [
+      edit(
+        'core/safety/recorded-votes.ts',
+        '...(evidence ? votesAt(evidence.node, evidence.watermark) : []),',
+        '',
+      ),
+    ],
+    catchers: [full('needed', undefined)],
+  },
+  {
+    name: 'new-term-forgets-earlier-votes',
+    story: 'Votes that were recorded in earlier terms are ignored.',
+    edits: [edit('core/failover/lower-floor.ts', '...earlierVotes,', '')],
+    catchers: [full('needed', undefined)],
+  },
 ];

@@ -1,115 +1,109 @@
-import { asl, sim, type Bug, type Catcher, type Edit } from '../bug.ts';
+import { edit, sim, test, type Bug } from '../bug.ts';
 
-/** The state machine. */
-
-const file = 'statemachines/failover.asl.json';
-
-const of = (
-  name: string,
-  story: string,
-  edits: readonly Omit<Edit, 'file'>[],
-  title: string,
-  first: readonly Catcher[] = [],
-): Bug => ({
-  name,
-  area: 'workflow',
-  story,
-  edits: edits.map((edit) => ({ file, ...edit })),
-  catchers: [...first, asl(title)],
-});
-
+/** The definition of the failover state machine. */
 export const workflowBugs: readonly Bug[] = [
-  of(
-    'second-fence-inherits-waited-time',
-    'The time that Verify waited counts for the next fence, so a lease seems to have lapsed at once.',
-    [{ find: '"notAfter": null,\n            "waitedMs": 0,', replace: '"notAfter": null,' }],
-    'is fenced from nothing',
-  ),
-  of(
-    'release-retries-everything',
-    'ReleaseKey must not fail half-way, so it is tried again whatever went wrong (power-tuning retries States.ALL).',
-    [
-      {
-        find: '            "WatermarkUnknown",\n            "CandidateNotReady",\n',
-        replace: '            "States.ALL",\n',
-      },
+  {
+    name: 'second-fence-inherits-waited-time',
+    story:
+      'The time that Verify waited counts for the next fence, so a lease appears to have lapsed immediately.',
+    edits: [
+      edit(
+        'statemachines/failover.asl.json',
+        '"notAfter": null,\n            "waitedMs": 0,',
+        '"notAfter": null,',
+      ),
     ],
-    'no retry names States.ALL, and every retry is bounded',
-  ),
-  of(
-    'unfenced-default-releases',
-    'After the deadline the failover must go on, so the default of Fenced is the next step.',
-    [
-      {
-        find: '& $validator %}"\n        }\n      },\n      "Default": "Conclude"\n    },\n    "RequestAttestation"',
-        replace:
-          '& $validator %}"\n        }\n      },\n      "Default": "ReleaseKey"\n    },\n    "RequestAttestation"',
-      },
+    catchers: [test('test/infra/asl/failover.test.ts')],
+  },
+  {
+    name: 'release-retries-everything',
+    story: 'ReleaseKey is retried on every error.',
+    edits: [
+      edit(
+        'statemachines/failover.asl.json',
+        '            "WatermarkUnknown",\n            "CandidateNotReady",\n',
+        '            "States.ALL",\n',
+      ),
     ],
-    'Unfenceable',
-  ),
-  of(
-    'exhausted-counts-as-fenced',
-    'Fence has come to an end, so the key is released: a time-out is taken for proof.',
-    [
-      {
-        find: "{% $states.input.state = 'fenced' %}",
-        replace: "{% $states.input.state != 'pending' %}",
-      },
+    catchers: [test('test/infra/asl/failover.test.ts')],
+  },
+  {
+    name: 'unfenced-default-releases',
+    story: 'The default branch of Fenced goes to ReleaseKey.',
+    edits: [
+      edit(
+        'statemachines/failover.asl.json',
+        '& $validator %}"\n        }\n      },\n      "Default": "Conclude"\n    },\n    "RequestAttestation"',
+        '& $validator %}"\n        }\n      },\n      "Default": "ReleaseKey"\n    },\n    "RequestAttestation"',
+      ),
     ],
-    'Unfenceable',
-  ),
-  of(
-    'expired-approval-takes-the-term',
-    'Nobody objected in time, so the plan goes ahead (samples for human approval: no end for the time-out).',
-    [
-      {
-        find: '"next": "{% \'baton failover \' & $validator %}"\n            }\n          },\n          "Next": "Conclude"',
-        replace:
-          '"next": "{% \'baton failover \' & $validator %}"\n            }\n          },\n          "Next": "TakeTerm"',
-        nth: [1, 1],
-      },
+    catchers: [test('test/infra/asl/failover.test.ts')],
+  },
+  {
+    name: 'exhausted-counts-as-fenced',
+    story: 'A fence that ran out of time counts as proof.',
+    edits: [
+      edit(
+        'statemachines/failover.asl.json',
+        "{% $states.input.state = 'fenced' %}",
+        "{% $states.input.state != 'pending' %}",
+      ),
     ],
-    'Expired',
-  ),
-  of(
-    'waits-from-the-start-of-the-execution',
-    'The lapse is measured from the start of the execution: the time that people took to approve counts as waited.',
-    [
-      {
-        find: '        "waitedMs": 0,\n        "baseline": null,',
-        replace:
-          '        "startedMs": "{% $millis() %}",\n        "waitedMs": 0,\n        "baseline": null,',
-      },
-      {
-        find: '          "waitedMs": "{% $waitedMs %}",\n          "approvalId"',
-        replace: '          "waitedMs": "{% $millis() - $startedMs %}",\n          "approvalId"',
-      },
+    catchers: [test('test/infra/asl/failover.test.ts')],
+  },
+  {
+    name: 'expired-approval-takes-the-term',
+    story: 'An expired approval continues to TakeTerm.',
+    edits: [
+      edit(
+        'statemachines/failover.asl.json',
+        '"next": "{% \'baton failover \' & $validator %}"\n            }\n          },\n          "Next": "Conclude"',
+        '"next": "{% \'baton failover \' & $validator %}"\n            }\n          },\n          "Next": "TakeTerm"',
+        [1, 1],
+      ),
     ],
-    'what Fence has waited is counted from the term, by its own passes',
-  ),
-  of(
-    'waits-for-quiet-count-for-the-lapse',
-    'A wait is a wait: what a switchover waited before it took the term counts for the lapse of the guard after it.',
-    [
-      {
-        find: '        "quietMs": "{% $states.input.waitedMs %}"',
-        replace: '        "waitedMs": "{% $states.input.waitedMs %}"',
-      },
+    catchers: [test('test/infra/asl/failover.test.ts')],
+  },
+  {
+    name: 'waits-from-the-start-of-the-execution',
+    story:
+      'The lapse is measured from the start of the execution, so the wait for approval counts.',
+    edits: [
+      edit(
+        'statemachines/failover.asl.json',
+        '        "waitedMs": 0,\n        "baseline": null,',
+        '        "startedMs": "{% $millis() %}",\n        "waitedMs": 0,\n        "baseline": null,',
+      ),
+      edit(
+        'statemachines/failover.asl.json',
+        '          "waitedMs": "{% $waitedMs %}",\n          "approvalId"',
+        '          "waitedMs": "{% $millis() - $startedMs %}",\n          "approvalId"',
+      ),
     ],
-    'asks again what it was told before, and Fence counts from nothing',
-  ),
-  of(
-    'unseen-is-settled',
-    'The key was released, so the candidate will sign: a failover that failed ends as done (power-tuning: a failed run ends SUCCEEDED).',
-    [
-      {
-        find: '\')\') : \'baton failover \' & $validator %}"\n        }\n      },\n      "Default": "Conclude"',
-        replace:
-          '\')\') : \'baton failover \' & $validator %}"\n        }\n      },\n      "Default": "Settle"',
-      },
+    catchers: [test('test/infra/asl/failover.test.ts')],
+  },
+  {
+    name: 'waits-for-quiet-count-for-the-lapse',
+    story: "A switchover's wait for a quiet time counts toward the lapse.",
+    edits: [
+      edit(
+        'statemachines/failover.asl.json',
+        '        "quietMs": "{% $states.input.waitedMs %}"',
+        '        "waitedMs": "{% $states.input.waitedMs %}"',
+      ),
     ],
-    'NotSigning',
-    [sim('--seeds', '20')],
-  ),
+    catchers: [test('test/infra/asl/failover.test.ts')],
+  },
+  {
+    name: 'unverified-is-settled',
+    story: 'A failover whose new holder never signs ends as a success.',
+    edits: [
+      edit(
+        'statemachines/failover.asl.json',
+        '\')\') : \'baton failover \' & $validator %}"\n        }\n      },\n      "Default": "Conclude"',
+        '\')\') : \'baton failover \' & $validator %}"\n        }\n      },\n      "Default": "Settle"',
+      ),
+    ],
+    catchers: [sim('--seeds', '20'), test('test/infra/asl/failover.test.ts')],
+  },
 ];

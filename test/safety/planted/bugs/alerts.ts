@@ -1,0 +1,118 @@
+import { edit, test, type Bug } from '../bug.ts';
+
+/** The delivery of alerts. */
+export const alertBugs: readonly Bug[] = [
+  {
+    name: 'relay-response-in-the-error',
+    story: 'The error quotes the response body, in which a service may echo the secret key.',
+    edits: [
+      edit(
+        'adapters/alerts/send.ts',
+        'how = refusedBy(answer.status);',
+        'how = `${refusedBy(answer.status)}: ${answer.body}`;',
+      ),
+    ],
+    catchers: [test('adapters/alerts/send.test.ts')],
+  },
+  {
+    name: 'relay-parser-error-unfiltered',
+    story: "The HTTP parser's error is passed on unfiltered, and may quote the request.",
+    edits: [
+      edit(
+        'adapters/alerts/post.ts',
+        "knownError.test(code) ? code : 'the connection failed'",
+        "knownError.test(code) ? `${code} ${request.url}` : 'the connection failed'",
+      ),
+      edit(
+        'adapters/alerts/post.ts',
+        'const whyOf = (error: unknown, signal: AbortSignal)',
+        'const whyOf = (error: unknown, signal: AbortSignal, request: Request)',
+      ),
+      edit(
+        'adapters/alerts/post.ts',
+        'throw whyOf(error, signal);',
+        'throw whyOf(error, signal, request);',
+      ),
+    ],
+    catchers: [test('adapters/alerts/send.test.ts')],
+  },
+  {
+    name: 'relay-redirect-is-success',
+    story: 'A redirect counts as delivered, so every alert to a receiver that has moved is lost.',
+    edits: [
+      edit(
+        'adapters/alerts/webhook.ts',
+        'status >= 200 && status < 300',
+        'status >= 200 && status < 400',
+      ),
+    ],
+    catchers: [test('adapters/alerts/send.test.ts')],
+  },
+  {
+    name: 'relay-calls-a-private-address',
+    story: 'The resolved address is not checked, so a public name can lead to a private network.',
+    edits: [
+      edit(
+        'adapters/alerts/post.ts',
+        '      else if (!found.every(({ address }) => mayCallAddress(address))) callback(inside(), []);\n',
+        '',
+      ),
+    ],
+    catchers: [test('adapters/alerts/send.test.ts')],
+  },
+  {
+    name: 'relay-dedup-key-per-message',
+    story:
+      'Each message gets its own deduplication key, so recoveries resolve nothing and one alarm opens two incidents.',
+    edits: [
+      edit(
+        'adapters/alerts/alert.ts',
+        "key: keyOf(stack, 'alarm', alarm)",
+        "key: keyOf(stack, 'alarm', `${alarm}:${sns.MessageId}`)",
+      ),
+    ],
+    catchers: [test('adapters/alerts/alert.test.ts')],
+  },
+  {
+    name: 'relay-forgets-deliveries',
+    story: 'A Lambda retry sends the alert again to destinations that already have it.',
+    edits: [
+      edit(
+        'functions/operators/relay.ts',
+        'if (before.includes(name))',
+        "if (before.includes(''))",
+      ),
+    ],
+    catchers: [test('functions/operators/relay.test.ts')],
+  },
+  {
+    name: 'relay-hides-a-failure',
+    story: 'A failed delivery is only logged, so Lambda does not retry and no alarm fires.',
+    edits: [
+      edit(
+        'functions/operators/relay.ts',
+        'if (missed.length === 0) { return',
+        'if (missed.length <= outcomes.length) { return',
+      ),
+    ],
+    catchers: [test('functions/operators/relay.test.ts')],
+  },
+  {
+    name: 'relay-signs-only-the-body',
+    story: 'The signature omits the id and timestamp, so a captured request can be replayed.',
+    edits: [edit('adapters/alerts/webhook.ts', '`${of.id}.${of.seconds}.${of.body}`', 'of.body')],
+    catchers: [test('adapters/alerts/destinations.test.ts')],
+  },
+  {
+    name: 'relay-text-as-markup',
+    story: 'Alert text is not escaped, and Telegram rejects a message with a lone <.',
+    edits: [
+      edit(
+        'adapters/alerts/telegram.ts',
+        'escaped(cut(alert.text, longestText))',
+        'cut(alert.text, longestText)',
+      ),
+    ],
+    catchers: [test('adapters/alerts/destinations.test.ts')],
+  },
+];

@@ -1,0 +1,88 @@
+import { edit, quick, sim, test, type Bug } from '../bug.ts';
+
+/** Active-active signing: the arbiter and its members. */
+export const gateBugs: readonly Bug[] = [
+  {
+    name: 'arbiter-accepts-the-same-duty',
+    story: 'The arbiter accepts a claim for a duty that is already claimed.',
+    edits: [
+      edit('core/safety/arbiter.ts', 'compare(duty, mark) > 0;', 'compare(duty, mark) >= 0;'),
+    ],
+    catchers: [quick('gate')],
+  },
+  {
+    name: 'arbiter-repeats-another-content',
+    story:
+      'The arbiter returns the stored signature for a claimed duty, even if the content differs.',
+    edits: [
+      edit('core/safety/arbiter.ts', ' && found.claimed.content === claim.claimed.content', ''),
+    ],
+    catchers: [quick('gate')],
+  },
+  {
+    name: 'arbiter-repeats-the-callers-signature',
+    story:
+      "For the same content the caller's signature is returned instead of the stored one, but its timestamp differs.",
+    edits: [
+      edit(
+        'core/safety/arbiter.ts',
+        "{ outcome: 'repeat', claimed: found.claimed }",
+        "{ outcome: 'repeat', claimed: claim.claimed }",
+      ),
+    ],
+    catchers: [quick('gate')],
+  },
+  {
+    name: 'first-claim-ignores-the-watermark',
+    story: 'The first claim always wins, even below the starting watermark.',
+    edits: [
+      edit(
+        'core/safety/arbiter.ts',
+        'isAbove(claim.duty, found.watermark);',
+        '(found.claimed === null || isAbove(claim.duty, found.watermark));',
+      ),
+    ],
+    catchers: [quick('gate')],
+  },
+  {
+    name: 'member-sends-a-refused-signature',
+    story: 'A member sends its own signature, although the arbiter holds another.',
+    edits: [
+      edit(
+        'chains/cometbft/privval/member-signer.ts',
+        "if (outcome.outcome === 'refused') return toldBy(outcome, prepared.claim.duty);",
+        "const claimed = outcome.outcome === 'refused' ? prepared.claim.claimed : outcome.claimed;",
+      ),
+      edit(
+        'chains/cometbft/privval/member-signer.ts',
+        'return this.#leave(duty, outcome.claimed, { key, extensionSignature: prepared.extensionSignature });',
+        'return this.#leave(duty, claimed, { key, extensionSignature: prepared.extensionSignature });',
+      ),
+    ],
+    catchers: [sim('--gate', '--seeds', '10')],
+  },
+  {
+    name: 'member-signs-without-the-arbiter',
+    story: 'A member sends its signature when the arbiter does not respond.',
+    edits: [
+      edit(
+        'chains/cometbft/privval/member-signer.ts',
+        "if (outcome === null) return refuse(refusalCodes.arbiter, 'the arbiter does not answer');",
+        'if (outcome === null) return this.#leave(duty, prepared.claim.claimed, { key, extensionSignature: prepared.extensionSignature });',
+      ),
+    ],
+    catchers: [sim('--gate', '--seeds', '10')],
+  },
+  {
+    name: 'member-keeps-a-late-signature',
+    story: 'A KMS signature is claimed, although the key was unloaded while KMS was signing.',
+    edits: [
+      edit(
+        'chains/cometbft/privval/member-signer.ts',
+        "if (this.#key !== key || !isOpen()) { return refuse(refusalCodes.notHolder, 'this node ceased to be a member while it signed'); }",
+        '',
+      ),
+    ],
+    catchers: [test('chains/cometbft/privval/distant-key.test.ts')],
+  },
+];
