@@ -20,7 +20,7 @@ export const requireIdentity = async (context: TableContext): Promise<TableFacts
 };
 
 /**
- * Custody `gate`: call it before adding a member, or relying on the arbiter's watermark.
+ * Active-active: call this before adding a member or relying on the arbiter's watermark.
  * @throws BatonError TableReplaced if the arbiter may have missed duties or a member may use
  * another table; LeaseUnreachable if that is unknown.
  */

@@ -8,68 +8,71 @@ import type { Watermark } from '../core/safety/watermark.ts';
 import { mapAll } from '../adapters/os/map-concurrently.ts';
 import type { Context } from './context.ts';
 
-/** A validator's arbiter as one thing, of however many items it is made. */
+/**
+ * An arbiter is stored as one table item for each lane. These functions treat all lanes of a
+ * validator as one arbiter.
+ */
 
-const mostAtOnce = 20;
+const maxConcurrency = 20;
 
-type LanePart = { readonly lane?: Lane; readonly part: (whole: Watermark) => Watermark };
+type LanePart = { readonly lane?: Lane; readonly part: (watermark: Watermark) => Watermark };
 
-const lanesOf = ({ id, chain }: ValidatorConfig): Lanes | undefined =>
+const findLanes = ({ id, chain }: ValidatorConfig): Lanes | undefined =>
   chainOf({ id, chain }).lanes?.(chain);
 
-const placesOf = (config: ValidatorConfig): readonly LanePart[] =>
-  lanesOf(config)?.all ?? [{ part: (whole) => whole }];
+const listLanes = (config: ValidatorConfig): readonly LanePart[] =>
+  findLanes(config)?.all ?? [{ part: (watermark) => watermark }];
 
-/** Does it for each of the items, some at a time. @throws what the first of them threw. */
+/** Runs the action for each lane, with limited concurrency. @throws the first error. */
 export const forEachLane = <T>(
   config: ValidatorConfig,
-  act: (place: LanePart) => Promise<T>,
-): Promise<T[]> => mapAll(placesOf(config), mostAtOnce, act);
+  action: (lane: LanePart) => Promise<T>,
+): Promise<T[]> => mapAll(listLanes(config), maxConcurrency, action);
 
-/** The last item that is opened: when it is there, all are. */
+/** Reads the lane that is opened last. If it exists, all lanes do. */
 export const readLast = (
   { arbiter }: Pick<Context, 'arbiter'>,
   config: ValidatorConfig,
 ): Promise<Arbiter | undefined> =>
-  arbiter.read(config.id, undefined, placesOf(config).at(-1)?.lane);
+  arbiter.read(config.id, undefined, listLanes(config).at(-1)?.lane);
 
 export interface WholeArbiter {
-  /** `open` while any of its items is. */
+  /** `open` while any lane is open. */
   readonly phase: Arbiter['phase'];
   readonly watermark: Watermark;
-  /** Of the item whose mark that is; null when nothing was claimed, or there are several items. */
+  /** The claim behind the watermark. Null if nothing was claimed, or there are several lanes. */
   readonly claimed: Arbiter['claimed'];
   readonly writes: number;
 }
 
-/** @returns undefined when any of its items is not there. */
-export const wholeOf = (
+/** @returns undefined if any lane is missing. */
+export const combineLanes = (
   config: ValidatorConfig,
-  found: readonly (Arbiter | undefined)[],
+  lanes: readonly (Arbiter | undefined)[],
 ): WholeArbiter | undefined => {
-  const items = found.filter((one) => one !== undefined);
+  const items = lanes.filter((item) => item !== undefined);
   const [first] = items;
-  if (first === undefined || items.length < found.length) return undefined;
+  if (first === undefined || items.length < lanes.length) return undefined;
   return {
     phase: items.some(({ phase }) => phase === 'open') ? 'open' : 'closed',
-    watermark: lanesOf(config)?.whole(items.map(({ watermark }) => watermark)) ?? first.watermark,
+    watermark: findLanes(config)?.whole(items.map(({ watermark }) => watermark)) ?? first.watermark,
     claimed: items.length === 1 ? first.claimed : null,
     writes: items.reduce((sum, { version }) => sum + version, 0),
   };
 };
 
-/** @returns undefined when any of its items is not there. */
+/** @returns undefined if any lane is missing. */
 export const readWhole = async (
   { arbiter }: Pick<Context, 'arbiter'>,
   config: ValidatorConfig,
 ): Promise<WholeArbiter | undefined> =>
-  wholeOf(
+  combineLanes(
     config,
     await forEachLane(config, ({ lane }) => arbiter.read(config.id, undefined, lane)),
   );
 
 /**
- * Closes every item for good. `earlier` is true if all were closed already.
+ * Closes every lane permanently. `earlier` is true if all were closed already.
  * @throws BatonError ArbiterMissing, or LeaseUnreachable if the table does not respond.
  */
 export const closeLanes = async (
@@ -87,10 +90,11 @@ export const closeLanes = async (
       { cause: outcome.cause, fix: 'Run the same command again to find out.' },
     );
   });
-  const whole = wholeOf(
+  const combined = combineLanes(
     config,
     closed.map((lane) => lane?.item),
   );
-  if (whole) return { watermark: whole.watermark, earlier: closed.every((lane) => lane?.earlier) };
+  if (combined)
+    return { watermark: combined.watermark, earlier: closed.every((lane) => lane?.earlier) };
   throw new BatonError('ArbiterMissing', `${id} has no arbiter`, { fix: `baton gate show ${id}` });
 };

@@ -1,5 +1,6 @@
 #!/usr/bin/env node
-// The installed command. Every Node can read this file, so an old one gets a sentence.
+// The installed command. Every Node version can parse this file, so an old one prints a clear
+// message.
 const least = 22;
 
 if (Number.parseInt(process.versions.node, 10) < least) {

@@ -46,7 +46,9 @@ export interface AdmissionRequest {
    */
   readonly purpose: 'enrol' | 'change' | 'restore' | 'export' | 'use' | 'adopt';
   readonly stored?: ValidatorConfig | undefined;
-  /** Of keys that it has already: its own nodes may be signing, so the chain cannot be silent. */
+  /**
+   * Its own nodes may be signing with the keys that it already has, so the chain cannot be silent.
+   */
   readonly signsHere?: boolean;
 }
 
@@ -55,24 +57,27 @@ export interface Admission extends SelectedKey {
   readonly purpose: AdmissionRequest['purpose'];
   readonly query: OwnerQuery;
   readonly removed: readonly ChainKey[];
-  /** The validator with only the keys that must be silent, or null if there are none. */
+  /** The validator, narrowed to the keys that must be silent, or null if there are none. */
   readonly mustBeSilent: ValidatorConfig | null;
   readonly index: KeyIndex;
 }
 
 type AdmissionPlan = Omit<Admission, 'index'>;
 
-/** The configuration that the sealed key was admitted for. It lags after an interrupted change. */
+/**
+ * The configuration that the sealed key was admitted for. After an interrupted change, that is the
+ * previous configuration.
+ */
 const findAdmittedConfig = async (
   { records }: Context,
   stored: ValidatorConfig,
   sealed: Vault | undefined,
 ): Promise<ValidatorConfig> => {
-  const fits = (config: ValidatorConfig): boolean =>
+  const matchesSealedKey = (config: ValidatorConfig): boolean =>
     chainOf(config).publicKeyOf(config.chain) === sealed?.publicKey;
-  if (fits(stored)) return stored;
+  if (matchesSealedKey(stored)) return stored;
   const before = await records.past.before(stored.id, hashOf(stored));
-  return before && fits(before) ? before : stored;
+  return before && matchesSealedKey(before) ? before : stored;
 };
 
 /**
@@ -123,19 +128,19 @@ const planChange = async (
   const removed = withoutKeys(before, keys);
   // A key that only moves to a renamed network is the one that the holder signs with, and a daemon's
   // counter shows the holder whatever its key.
-  const unknown = isDaemon(config) ? [] : withoutPublicKeys(added, before);
+  const unseenKeys = isDaemon(config) ? [] : withoutPublicKeys(added, before);
   const isRotated =
     staged !== undefined &&
     removed.length + added.length === 0 &&
     (await isKeyRotated(context, config, sealed, staged));
-  const silent = isRotated ? keys : unknown;
+  const silentKeys = isRotated ? keys : unseenKeys;
   return {
     ...selected,
     config,
     purpose: 'change',
     query: { validator: config.id, keys: isRotated ? keys : added, isInService: false, reclaim },
     removed,
-    mustBeSilent: silent.length === 0 ? null : narrowToKeys(config, silent),
+    mustBeSilent: silentKeys.length === 0 ? null : narrowToKeys(config, silentKeys),
   };
 };
 
@@ -144,7 +149,7 @@ const hasMatchingKey = async (context: Context, config: ValidatorConfig): Promis
   return sealed !== undefined && isMatch(context, config, sealed);
 };
 
-const planWhole = async (
+const planAllKeys = async (
   context: Context,
   { config, purpose, stored, signsHere }: AdmissionRequest,
   reclaim: readonly string[],
@@ -192,7 +197,7 @@ export const checkAdmission = async (
     const plan =
       purpose === 'change' && stored
         ? await planChange(context, config, stored, reclaim)
-        : await planWhole(context, request, reclaim);
+        : await planAllKeys(context, request, reclaim);
     if (plan) plans.push(plan);
   }
   if (plans.length === 0) return [];
@@ -200,12 +205,12 @@ export const checkAdmission = async (
   return plans.map((plan) => ({ ...plan, index }));
 };
 
-/** The same for the keys that one validator already has. */
+/** Runs the checks of `checkAdmission` on the keys that one validator already has. */
 export const checkOne = async (
   context: Context,
   request: AdmissionRequest & { readonly purpose: 'restore' | 'export' | 'use' },
 ): Promise<Admission> => {
-  const plan = await planWhole(context, request, []);
+  const plan = await planAllKeys(context, request, []);
   return { ...plan, index: await checkOwners(context, [plan]) };
 };
 
@@ -223,7 +228,7 @@ export const requireSilentKeys = (
   );
 
 export interface ClaimedWrite<T> {
-  /** Runs while the claims are held, with what former owners of the keys may have signed. */
+  /** Runs while the claims are held. It receives what former owners of the keys may have signed. */
   readonly prepare?: (signedBefore: readonly Watermark[]) => Promise<void>;
   /** The one conditional write that gives the validator its keys. It throws if it is refused. */
   readonly commit: () => Promise<T>;
@@ -250,10 +255,10 @@ export const withClaims = async <T>(
     await claims.take([...keys, ...dropped]);
     const signedBefore: Watermark[] = [];
     for (const takeOver of takeovers) {
-      signedBefore.push(...(await takeOver()).filter((mark) => mark !== undefined));
+      signedBefore.push(...(await takeOver()).filter((watermark) => watermark !== undefined));
     }
-    // The floor may be lowered later, but never below these.
-    const votes = signedBefore.flatMap((mark) => votesAt(null, mark));
+    // The starting watermark may be lowered later, but never below these votes.
+    const votes = signedBefore.flatMap((watermark) => votesAt(null, watermark));
     await context.records.votes.append(config.id, votes);
     await prepare?.(signedBefore);
     isCommitting = true;

@@ -20,8 +20,8 @@ export class HeldClaims {
 
   /** @throws BatonError KeyInUse if a claim has changed since it was read. */
   async take(keys: readonly ClaimedKey[]): Promise<void> {
-    const takeOne = async (key: ClaimedKey): Promise<void> => {
-      // Noted first: a write without a response may have happened.
+    const takeKey = async (key: ClaimedKey): Promise<void> => {
+      // Recorded before the write, because a write that gets no response may still have happened.
       this.#held.push(key);
       if (await this.#store.replace(key.name, this.#claim, key.claim)) return;
       throw new BatonError(
@@ -30,13 +30,16 @@ export class HeldClaims {
         { fix: 'Run the same command again to see who has it.' },
       );
     };
-    // The lowest name goes first and alone, so that one of two equal sets gets all of its keys.
+    // The lowest name is claimed first and alone, so that of two commands with the same keys, one
+    // gets all of them.
     const [first, ...rest] = keys.toSorted((a, b) => (a.name < b.name ? -1 : 1));
-    if (first) await takeOne(first);
-    await mapAll(rest, maxConcurrentRequests, takeOne);
+    if (first) await takeKey(first);
+    await mapAll(rest, maxConcurrentRequests, takeKey);
   }
 
-  /** Restores the earlier claims. Call it only if the validator has certainly not got the keys. */
+  /**
+   * Restores the earlier claims. Call it only if the validator has certainly not received the keys.
+   */
   async rollBack(): Promise<void> {
     const free = { validator: null, attempt: randomHex(16) };
     await this.#replace(this.#held, ({ claim }) => claim ?? free);
@@ -46,7 +49,7 @@ export class HeldClaims {
     await this.#replace(keys, () => ({ ...this.#claim, attempt: randomHex(16), dropped: true }));
   }
 
-  /** A claim that another command has taken since stays as it is. */
+  /** Leaves a claim unchanged if another command has taken it since. */
   async #replace(keys: readonly ClaimedKey[], next: (key: ClaimedKey) => KeyClaim): Promise<void> {
     await mapAll(keys, maxConcurrentRequests, (key) =>
       this.#store.replace(key.name, next(key), this.#claim),

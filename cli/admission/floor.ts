@@ -9,29 +9,32 @@ import { forEachLane, readLast } from '../arbiter-lanes.ts';
 import type { Context } from '../context.ts';
 import type { Admission } from './admit.ts';
 
-/** A key that joins an enrolled validator brings its own history, which the floor must cover. */
+/**
+ * A key that joins an enrolled validator has signed before. The starting watermark (`floor`) must
+ * cover those duties.
+ */
 
 /** Ignores watermarks of another kind of chain. */
 export const highestMark = (
   config: ValidatorConfig,
-  marks: readonly (Watermark | null | undefined)[],
+  watermarks: readonly (Watermark | null | undefined)[],
 ): Watermark | null => {
   const { kind } = dutyKindOf(config);
   let result: Watermark | null = null;
-  for (const mark of marks) {
-    if (mark?.kind === kind) result = highest(result, mark);
+  for (const watermark of watermarks) {
+    if (watermark?.kind === kind) result = highest(result, watermark);
   }
   return result;
 };
 
-const raiseLease = async (
+const raiseLeaseWatermark = async (
   { lease: leases }: Context,
   { id }: ValidatorConfig,
   floor: Watermark,
 ): Promise<void> => {
   const lease = await leases.read(id);
   const current = lease?.watermark;
-  // A floor of another kind of chain already blocks every release.
+  // A watermark of another kind of chain already blocks every release.
   if (!lease || (current && (current.kind !== floor.kind || covers(current, floor)))) return;
   if (lease.phase !== 'HELD') {
     throw new BatonError(
@@ -45,8 +48,8 @@ const raiseLease = async (
 };
 
 /**
- * Opens a lane for each key that has none. Only a signature moves an open lane, so one that is below
- * the key's history is refused.
+ * Opens an arbiter lane for each key that has none. Only a signature advances an open lane, so an
+ * open lane that is behind the key's history is refused.
  */
 const openLanes = async (
   { arbiter }: Context,
@@ -81,7 +84,7 @@ const openLanes = async (
 export interface PastDuties {
   /** What former owners of the keys may have signed. */
   readonly signedBefore: readonly Watermark[];
-  /** The head of the chain and a margin, if the validator gets a key that is new to it. */
+  /** The head of the chain plus a margin, if the validator gets a key that is new to it. */
   readonly floor?: Watermark | undefined;
   /** The chain has confirmed that the new keys are silent. */
   readonly isSilent: boolean;
@@ -92,14 +95,16 @@ export const raiseFloorTo = async (
   { config, vault, staged, mustBeSilent }: Admission,
   history: PastDuties,
 ): Promise<void> => {
-  // The state of a key that the validator already has is in its floor, unless people lowered that.
+  // The starting watermark already covers the imported state of a key that the validator has,
+  // unless operators lowered it on purpose.
   const imported = (staged ?? mustBeSilent) ? vault?.watermark : undefined;
   const recorded = highestMark(config, [imported, ...history.signedBefore]);
   const floor = highestMark(config, [recorded, history.floor]);
   if (config.custody === 'release') {
-    // One floor serves all keys, so the margin would cost the others duties at the next move.
+    // All keys share one watermark, so the margin would cost the other keys duties at the next
+    // move.
     const needed = history.isSilent ? recorded : floor;
-    if (needed) await raiseLease(context, config, needed);
+    if (needed) await raiseLeaseWatermark(context, config, needed);
     return;
   }
   if (!floor || !mustBeSilent) return;

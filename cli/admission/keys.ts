@@ -5,7 +5,7 @@ import type { ValidatorConfig } from '../../core/config/config.ts';
 /** The keys of a validator, as the admission check compares them. */
 
 export interface ChainKey {
-  /** Kind of chain, network and key: what a claim is for. */
+  /** Identifies the key in a claim: the kind of chain, the network and the key. */
   readonly name: string;
   /** The public key or account alone. Null for a daemon's counter. */
   readonly publicKey: string | null;
@@ -61,7 +61,7 @@ export const describeKeys = ([first, ...rest]: readonly ChainKey[]): string => {
     : `the key ${first.publicKey} (and ${rest.length} more)`;
 };
 
-/** Whether the validator has several keys that sign, and can be fenced, one by one. */
+/** Whether the validator has several keys that sign, and can be fenced, independently. */
 export const hasKeySet = ({ chain }: ValidatorConfig): boolean => 'publicKeys' in chain;
 
 /** The validator as if it had only these keys. */

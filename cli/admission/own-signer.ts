@@ -17,9 +17,9 @@ export const isSigningHere = async (
   { id, nodes: configured }: ValidatorConfig,
 ): Promise<boolean> => {
   const signal = context.clock.timeout(readMs);
-  const all = configured.map((node) => node.id);
-  const before = await readReports(context, id, all, signal);
-  const nodes = all.filter((node) => before[node]?.signing === true);
+  const nodeIds = configured.map((node) => node.id);
+  const before = await readReports(context, id, nodeIds, signal);
+  const nodes = nodeIds.filter((node) => before[node]?.signing === true);
   if (nodes.length === 0) return false;
   const { reports, silent } = await untilRisen(
     context,
@@ -30,8 +30,8 @@ export const isSigningHere = async (
 };
 
 /**
- * Custody gate: whether the arbiter accounts for the signatures on the chain. Then a replacement
- * member need not wait for those of the last one to age.
+ * Active-active: whether the arbiter accounts for the signatures on the chain. If so, a replacement
+ * member need not wait until the previous member's signatures are old enough.
  */
 export const explainsSignatures = async (
   context: Context,
@@ -42,7 +42,7 @@ export const explainsSignatures = async (
   const height = endOf(before.watermark, dutyKindOf(config));
   const signed = await context.chains.signedAbove(config, height, context.clock.timeout(requestMs));
   if (signed === false) return true;
-  // A member claims each duty before its signature leaves.
+  // A member claims each duty before it sends the signature.
   if ((await readWhole(context, config))?.writes !== before.writes) return true;
   return signed === null && isSigningHere(context, config);
 };

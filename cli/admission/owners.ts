@@ -49,13 +49,13 @@ export interface ClaimedKey extends ChainKey {
 export interface OwnerQuery {
   readonly validator: ValidatorId;
   readonly keys: readonly ChainKey[];
-  /** The validator is in service with these keys, so an export by another id came before that. */
+  /** The validator is in service with these keys, so any export by another id happened earlier. */
   readonly isInService: boolean;
   /** Exported validators whose key, the operator states, has come back. */
   readonly reclaim: readonly string[];
 }
 
-/** Shuts a former owner out for good. @returns what it may have signed. */
+/** Shuts a former owner out permanently. @returns what it may have signed. */
 export type Takeover = () => Promise<readonly (Watermark | undefined)[]>;
 
 interface Owner {
@@ -119,7 +119,7 @@ const holderHasNewKey = async (
   if (vault?.publicKey === undefined || (expected !== null && vault.publicKey !== expected)) {
     return false;
   }
-  // A guard declares a term only after it has closed the gate of the one before.
+  // A guard reports a term as armed only after it has closed the gate for the previous term.
   const report = await records.readReport(config.id, lease.holder);
   return lease.sealed?.box === vault.box && report?.armedTerm === lease.releasedTerm;
 };
@@ -147,7 +147,7 @@ const requireFenced = async (
   const isListed = withoutPublicKeys(keys, owner.keys).length < keys.length;
   const isDropped =
     !isListed && keys.every(({ claim }) => claim?.validator !== id || claim.dropped);
-  // A daemon that is watched elsewhere now keeps nothing of its old counter.
+  // A daemon that is now watched through another counter has no hold on its old one.
   if (isDropped && keys.every(({ publicKey }) => publicKey === null)) return async () => [];
 
   const isReclaimed =

@@ -6,8 +6,8 @@ import type { Context } from '../context.ts';
 const tableMs = durationMs(10_000);
 
 /**
- * Claims and leases exclude nobody in a table that is not strongly consistent, and a restored table
- * that nobody has adopted lacks the validators that were enrolled after its backup.
+ * Claims and leases give no mutual exclusion in a table that is not strongly consistent. A restored
+ * table that has not been adopted lacks the validators that were enrolled after its backup.
  * @param options.needsAdoption false for the steps that prepare an adoption: they release no key.
  * @throws BatonError TableUnsafe, or LeaseUnreachable if DynamoDB does not respond.
  */

@@ -2,21 +2,22 @@ import * as z from 'zod';
 import { canonicalJson, hashOf } from '../../core/canonical.ts';
 
 /**
- * The record of one incident as a file: JSON Lines, each line the canonical JSON of its record, so
- * that one meaning has one text.
+ * The file format for the record of one incident: JSON Lines. Each line is canonical JSON, so a
+ * record has exactly one encoding.
  *
  *     head ── counts, and the hash of the last record
- *     record 1 ── before: the hash of the format's name; hash: over number, kind, content and `before`
+ *     record 1 ── before: the hash of the format's name; hash: over number, kind, content and
+ * `before`
  *     record 2 ── before: the hash of record 1; …
  *
- * Whoever knows the last hash from elsewhere knows the whole file. Without it the chain shows that
- * the file agrees with itself, and nothing of who made it: every hash of it can be computed anew.
+ * A last hash from a trusted source verifies the whole file. Without one, the chain shows only that
+ * the file is self-consistent, because anyone can recompute every hash.
  */
 
 export const bundleFormat = 'baton-bundle/1';
 /**
- * Longest file in UTF-16 code units, and most records: more than the longest history of a workflow
- * needs.
+ * Limits on the file's length (in UTF-16 code units) and its records. Both exceed what the longest
+ * workflow history needs.
  */
 export const longestBundle = 64_000_000;
 export const mostRecords = 40_000;
@@ -25,16 +26,16 @@ const hash = z.string().regex(/^[a-f0-9]{64}$/);
 const kind = z.string().regex(/^[a-z]{1,20}$/);
 const count = z.number().int().min(1).max(mostRecords);
 
-const head = z.strictObject({
+const headSchema = z.strictObject({
   format: z.literal(bundleFormat),
   records: count,
   kinds: z.record(kind, count),
   last: hash,
 });
-/** What a file says of itself in its first line. */
-export type BundleHead = z.infer<typeof head>;
+/** The first line of the file. */
+export type BundleHead = z.infer<typeof headSchema>;
 
-const link = z.strictObject({
+const linkSchema = z.strictObject({
   record: count,
   kind,
   content: z.record(z.string(), z.unknown()),
@@ -47,93 +48,100 @@ export interface BundleRecord {
   readonly content: Readonly<Record<string, unknown>>;
 }
 
-/** `line` counts from 1, the head; null when it is about the whole file. */
+/** `line` counts from 1, which is the head. It is null if the problem concerns the whole file. */
 export type BundleCheck =
   | { readonly ok: true; readonly head: BundleHead; readonly records: readonly BundleRecord[] }
   | { readonly ok: false; readonly line: number | null; readonly why: string };
 
-const countsOf = (kinds: readonly string[]): Record<string, number> => {
+const countKinds = (kinds: readonly string[]): Record<string, number> => {
   const counts: Record<string, number> = {};
-  for (const one of kinds) counts[one] = (counts[one] ?? 0) + 1;
+  for (const recordKind of kinds) counts[recordKind] = (counts[recordKind] ?? 0) + 1;
   return counts;
 };
 
-/** @returns the whole file, and the hash of its last record. */
+/** @returns the text of the file, and the hash of its last record. */
 export const bundleOf = (
   records: readonly BundleRecord[],
 ): { readonly text: string; readonly last: string } => {
   let last = hashOf(bundleFormat);
-  const links = records.map(({ kind: named, content }, index) => {
-    const body = { record: index + 1, kind: named, content, before: last };
+  const links = records.map(({ kind: recordKind, content }, index) => {
+    const body = { record: index + 1, kind: recordKind, content, before: last };
     last = hashOf(body);
     return canonicalJson({ ...body, hash: last });
   });
   const first = canonicalJson({
     format: bundleFormat,
     records: records.length,
-    kinds: countsOf(records.map((one) => one.kind)),
+    kinds: countKinds(records.map((record) => record.kind)),
     last,
   });
   return { text: `${[first, ...links].join('\n')}\n`, last };
 };
 
 /**
- * Undefined when the line is not the one text of what it says: two meanings in one text, or another
- * text of the same.
+ * Returns undefined unless the line is canonical JSON that fits the schema. Any other encoding
+ * could be ambiguous, for example through duplicate keys.
  */
-const read = <S extends z.ZodType>(
+const parseCanonicalLine = <S extends z.ZodType>(
   schema: S,
   line: string | undefined,
 ): z.output<S> | undefined => {
-  let found: z.output<S> | undefined;
+  let parsed: z.output<S> | undefined;
   try {
     const value: unknown = JSON.parse(String(line));
-    if (canonicalJson(value) === line) found = schema.safeParse(value).data;
+    if (canonicalJson(value) === line) parsed = schema.safeParse(value).data;
   } catch {
-    // No JSON, or nested too deep to be read.
+    // Not JSON, or nested too deeply to parse.
   }
-  return found;
+  return parsed;
 };
 
-const wrong = (line: number | null, why: string): BundleCheck => ({ ok: false, line, why });
+const invalid = (line: number | null, why: string): BundleCheck => ({ ok: false, line, why });
 
-/** @returns what the file holds, or the first line that is wrong and why. */
+/** @returns the file's records, or the first invalid line and the reason. */
 export const checkBundle = (text: string): BundleCheck => {
   if (text.length > longestBundle) {
-    return wrong(null, `it is longer than ${longestBundle} characters`);
+    return invalid(null, `it is longer than ${longestBundle} characters`);
   }
   const [first, ...lines] = text.split('\n');
-  const found = read(head, first);
-  if (!found) return wrong(1, `it is not a header of format ${bundleFormat}`);
-  if (lines.pop() !== '') return wrong(null, 'its last line is cut off');
+  const head = parseCanonicalLine(headSchema, first);
+  if (!head) return invalid(1, `it is not a header of format ${bundleFormat}`);
+  if (lines.pop() !== '') return invalid(null, 'its last line is cut off');
   const records: BundleRecord[] = [];
   let last = hashOf(bundleFormat);
   for (const [index, line] of lines.entries()) {
-    const at = index + 2;
-    const one = read(link, line);
-    if (!one) return wrong(at, 'it is not a record of this format');
-    const { hash: told, ...body } = one;
-    if (hashOf(body) !== told) return wrong(at, 'its content does not match its hash');
+    const lineNumber = index + 2;
+    const link = parseCanonicalLine(linkSchema, line);
+    if (!link) return invalid(lineNumber, 'it is not a record of this format');
+    const { hash: recordedHash, ...body } = link;
+    if (hashOf(body) !== recordedHash)
+      return invalid(lineNumber, 'its content does not match its hash');
     if (body.before !== last) {
-      return wrong(at, 'it does not follow the record before it: one was removed, added or moved');
+      return invalid(
+        lineNumber,
+        'it does not follow the record before it: one was removed, added or moved',
+      );
     }
-    if (body.record !== index + 1) return wrong(at, `it says that it is record ${body.record}`);
+    if (body.record !== index + 1)
+      return invalid(lineNumber, `it says that it is record ${body.record}`);
     records.push({ kind: body.kind, content: body.content });
-    last = told;
+    last = recordedHash;
   }
-  if (found.records !== records.length) {
-    return wrong(1, `the head counts ${found.records} records, the file holds ${records.length}`);
+  if (head.records !== records.length) {
+    return invalid(1, `the head counts ${head.records} records, the file holds ${records.length}`);
   }
-  if (found.last !== last) {
-    return wrong(1, 'the last hash in the head does not match the last record');
+  if (head.last !== last) {
+    return invalid(1, 'the last hash in the head does not match the last record');
   }
-  if (canonicalJson(found.kinds) !== canonicalJson(countsOf(records.map((one) => one.kind)))) {
-    return wrong(1, 'the record kinds in the head do not match the file');
+  if (
+    canonicalJson(head.kinds) !== canonicalJson(countKinds(records.map((record) => record.kind)))
+  ) {
+    return invalid(1, 'the record kinds in the head do not match the file');
   }
-  return { ok: true, head: found, records };
+  return { ok: true, head, records };
 };
 
-/** Names of fields that hold what nobody may see: task tokens and key material. */
+/** Fields that hold task tokens or key material. */
 const secretFields: readonly string[] = [
   'token',
   'tasktoken',
@@ -146,37 +154,40 @@ const secretFields: readonly string[] = [
   'plaintext',
   'secret',
 ];
-/** So long a word is a token or key material, under whatever name. */
-const longWord = /[\w+/=-]{200,}/g;
+/**
+ * An unbroken string of this length is treated as a token or key material, whatever its field is
+ * called.
+ */
+const longToken = /[\w+/=-]{200,}/g;
 export const removed = '(removed)';
-/** Texts in texts, as a state machine keeps them; deeper ones lose their content. */
-const deepest = 40;
+/** The state machine nests JSON inside JSON strings. Content below this depth is removed. */
+const maxDepth = 40;
 
-const cleanText = (text: string, depth: number): string => {
+const redactText = (text: string, depth: number): string => {
   if (/^\s*[[{]/.test(text)) {
     try {
-      return JSON.stringify(cleanAt(JSON.parse(text), depth + 1));
+      return JSON.stringify(redactValue(JSON.parse(text), depth + 1));
     } catch {
-      // No JSON: a text like any other.
+      // Not JSON, so it is redacted as plain text.
     }
   }
-  return text.replace(longWord, removed);
+  return text.replace(longToken, removed);
 };
 
-const cleanAt = (value: unknown, depth: number): unknown => {
-  if (depth > deepest) return removed;
-  if (typeof value === 'string') return cleanText(value, depth);
-  if (Array.isArray(value)) return value.map((item) => cleanAt(item, depth + 1));
+const redactValue = (value: unknown, depth: number): unknown => {
+  if (depth > maxDepth) return removed;
+  if (typeof value === 'string') return redactText(value, depth);
+  if (Array.isArray(value)) return value.map((item) => redactValue(item, depth + 1));
   if (value === null || typeof value !== 'object') return value;
   return Object.fromEntries(
     Object.entries(value).map(([name, item]) => [
-      name.replace(longWord, removed),
+      name.replace(longToken, removed),
       secretFields.includes(name.toLowerCase()) && item !== null
         ? removed
-        : cleanAt(item, depth + 1),
+        : redactValue(item, depth + 1),
     ]),
   );
 };
 
-/** The same value without task tokens and key material, also within texts that hold JSON. */
-export const withoutSecrets = (value: unknown): unknown => cleanAt(value, 0);
+/** Removes task tokens and key material, also from strings that contain JSON. */
+export const withoutSecrets = (value: unknown): unknown => redactValue(value, 0);

@@ -9,82 +9,83 @@ import type { NodeReport } from '../../core/safety/report.ts';
 import { timingsOf } from '../report/timings.ts';
 import { withoutSecrets, type BundleRecord } from './format.ts';
 
-/**
- * What one incident leaves behind, as the records of a bundle. Nothing here reads: all of it is
- * given.
- */
+/** Turns what is known about one execution into bundle records. Does no I/O. */
 
 export interface BundleSources {
   readonly validator: string;
   readonly execution: string;
   readonly madeBy: string;
-  /** Wall clock of who makes it. */
+  /** By the wall clock of the machine that creates the bundle. */
   readonly madeAtMs: number;
-  /** Version of the command line that makes it. */
+  /** Version of the command line that creates the bundle. */
   readonly version: string;
   readonly end: Execution;
   readonly events: readonly FullEvent[];
   /** The same events, as `baton explain` reads them. */
-  readonly told: readonly WorkflowEvent[];
+  readonly workflowEvents: readonly WorkflowEvent[];
   readonly lease: Lease | undefined;
   readonly stored: { readonly config: ValidatorConfig; readonly hash: string } | undefined;
-  readonly people: readonly WaitingRecord[];
+  readonly approvals: readonly WaitingRecord[];
   readonly reports: readonly NodeReport[];
 }
 
-/** What a text holds when it is JSON of an object; undefined otherwise. */
-const objectIn = (text: unknown): Record<string, unknown> | undefined =>
+/** @returns undefined unless the text is a JSON object. */
+const parseObject = (text: unknown): Record<string, unknown> | undefined =>
   jsonBy(z.record(z.string(), z.unknown()), String(text));
 
-const detail = (event: FullEvent, name: string): Record<string, unknown> | undefined =>
-  objectIn(event.details[name]);
+const parseDetail = (event: FullEvent, name: string): Record<string, unknown> | undefined =>
+  parseObject(event.details[name]);
 
-const exitsOf = (events: readonly FullEvent[], state: string): Record<string, unknown>[] =>
+const findStateOutputs = (events: readonly FullEvent[], state: string): Record<string, unknown>[] =>
   events.flatMap((event) =>
     event.type.endsWith('StateExited') && event.details['name'] === state
-      ? [detail(event, 'output') ?? {}]
+      ? [parseDetail(event, 'output') ?? {}]
       : [],
   );
 
 /** The input that the execution was started with. */
 export const inputIn = (events: readonly FullEvent[]): Record<string, unknown> | undefined => {
   const [first] = events;
-  return first && detail(first, 'input');
+  return first && parseDetail(first, 'input');
 };
 
-/** Ids of the approval records that its steps speak of. */
+/** Ids of the approval records that the events mention. */
 export const approvalIdsIn = (events: readonly FullEvent[]): string[] => {
   const found = new Set<string>();
   const id = /"approvalId":"([a-f0-9]{32})"/g;
   for (const { details } of events) {
     for (const value of Object.values(details)) {
-      for (const [, one = ''] of String(value).matchAll(id)) found.add(one);
+      for (const [, approvalId = ''] of String(value).matchAll(id)) found.add(approvalId);
     }
   }
   return [...found];
 };
 
-const planIn = (events: readonly FullEvent[]): BundleRecord[] => {
-  const found = exitsOf(events, 'Assess').find(({ plan }) => plan !== undefined);
+const planRecords = (events: readonly FullEvent[]): BundleRecord[] => {
+  const found = findStateOutputs(events, 'Assess').find(({ plan }) => plan !== undefined);
   const plan = planSchema.safeParse(found?.['plan']);
   return plan.success
     ? [{ kind: 'plan', content: { plan: plan.data, planHash: found?.['planHash'] } }]
     : [];
 };
 
-/** Which field of its answer is the verdict of a step. */
-const verdictOf = (of: Record<string, unknown>): string => {
-  const found = [of['code'], of['decision'], of['answer'], of['state'], of['Error']].find(
-    (one) => typeof one === 'string',
-  );
+/** The verdict of a state is in a different field of its output, depending on the state. */
+const findVerdict = (output: Record<string, unknown>): string => {
+  const found = [
+    output['code'],
+    output['decision'],
+    output['answer'],
+    output['state'],
+    output['Error'],
+  ].find((value) => typeof value === 'string');
   return typeof found === 'string' ? found : 'done';
 };
 
-const preconditionsIn = (events: readonly FullEvent[]): BundleRecord[] =>
+const preconditionRecords = (events: readonly FullEvent[]): BundleRecord[] =>
   events.flatMap((event): BundleRecord[] => {
     if (event.type !== 'TaskStateExited') return [];
-    const output = detail(event, 'output') ?? {};
-    const said = output['sentence'] ?? output['Cause'] ?? null;
+    const output = parseDetail(event, 'output') ?? {};
+    const message = output['sentence'] ?? output['Cause'] ?? null;
     return [
       {
         kind: 'gate',
@@ -92,26 +93,26 @@ const preconditionsIn = (events: readonly FullEvent[]): BundleRecord[] =>
           gate: event.details['name'],
           event: event.id,
           atMs: event.atMs,
-          verdict: verdictOf(output),
-          sentence: said,
+          verdict: findVerdict(output),
+          sentence: message,
         },
       },
     ];
   });
 
 /**
- * The whole proof stands in the lease only until the next term is taken; afterwards the workflow's
- * own words are left.
+ * The lease holds the complete proof only until the next term is taken. After that, only the output
+ * of the Fence state is left.
  */
-const evidenceIn = ({ events, lease, execution }: BundleSources): BundleRecord[] => {
-  const inLease =
+const evidenceRecords = ({ events, lease, execution }: BundleSources): BundleRecord[] => {
+  const fromLease =
     lease?.evidence && lease.claim === execution
       ? [{ kind: 'evidence', content: { source: 'lease', ...lease.evidence } satisfies object }]
       : [];
-  const passes = events.flatMap((event): BundleRecord[] => {
+  const fromWorkflow = events.flatMap((event): BundleRecord[] => {
     const output =
       event.type.endsWith('StateExited') && event.details['name'] === 'Fence'
-        ? detail(event, 'output')
+        ? parseDetail(event, 'output')
         : undefined;
     return output?.['state'] === 'fenced'
       ? [
@@ -127,18 +128,15 @@ const evidenceIn = ({ events, lease, execution }: BundleSources): BundleRecord[]
         ]
       : [];
   });
-  return [...inLease, ...passes];
+  return [...fromLease, ...fromWorkflow];
 };
 
-const uuid = /request ?id:? ?"?([a-f0-9-]{32,36})/gi;
+const requestIdPattern = /request ?id:? ?"?([a-f0-9-]{32,36})/gi;
 
-/**
- * Request ids in the order of the events: of Lambda's answers, and those that AWS puts into the
- * words of an error.
- */
-const requestsIn = (events: readonly FullEvent[]): BundleRecord[] =>
+/** AWS request ids in event order, from Lambda responses and from error messages. */
+const requestRecords = (events: readonly FullEvent[]): BundleRecord[] =>
   events.flatMap(({ id, details }): BundleRecord[] => {
-    const output = objectIn(details['output']);
+    const output = parseObject(details['output']);
     const metadata = z
       .looseObject({ RequestId: z.string() })
       .safeParse(output?.['SdkResponseMetadata']).data;
@@ -147,31 +145,31 @@ const requestsIn = (events: readonly FullEvent[]): BundleRecord[] =>
         AllHttpHeaders: z.looseObject({ 'X-Amzn-Trace-Id': z.array(z.string()).optional() }),
       })
       .safeParse(output?.['SdkHttpMetadata']).data;
-    const inWords = [...JSON.stringify(details['cause'] ?? '').matchAll(uuid)].map(
-      ([, one = '']) => one,
+    const idsInCause = [...JSON.stringify(details['cause'] ?? '').matchAll(requestIdPattern)].map(
+      ([, requestId = '']) => requestId,
     );
-    const all = [...new Set([...(metadata ? [metadata.RequestId] : []), ...inWords])];
+    const requestIds = [...new Set([...(metadata ? [metadata.RequestId] : []), ...idsInCause])];
     const trace = headers?.AllHttpHeaders['X-Amzn-Trace-Id']?.[0] ?? null;
     const version =
       typeof output?.['ExecutedVersion'] === 'string' ? output['ExecutedVersion'] : null;
-    return all.map((requestId) => ({
+    return requestIds.map((requestId) => ({
       kind: 'request',
       content: { event: id, requestId, trace, version },
     }));
   });
 
-/** Details whose texts are JSON become what they hold: a reader need not parse twice. */
-const eventOf = ({ id, type, atMs, before, details }: FullEvent): BundleRecord => {
-  const opened = Object.fromEntries(
+/** Parses the details that are JSON strings, so that a reader need not parse twice. */
+const eventRecord = ({ id, type, atMs, before, details }: FullEvent): BundleRecord => {
+  const parsedDetails = Object.fromEntries(
     Object.entries(details).map(([name, value]) => [
       name,
-      ['input', 'output', 'parameters'].includes(name) ? (objectIn(value) ?? value) : value,
+      ['input', 'output', 'parameters'].includes(name) ? (parseObject(value) ?? value) : value,
     ]),
   );
-  return { kind: 'event', content: { id, type, atMs, before, ...opened } };
+  return { kind: 'event', content: { id, type, atMs, before, ...parsedDetails } };
 };
 
-const leaseOf = (lease: Lease): BundleRecord => {
+const leaseRecord = (lease: Lease): BundleRecord => {
   const { sealed, ...rest } = lease;
   return {
     kind: 'lease',
@@ -179,34 +177,43 @@ const leaseOf = (lease: Lease): BundleRecord => {
   };
 };
 
-/** These are hashed whole, and their schemas have no place for a secret. */
-const whole: readonly string[] = ['plan', 'config'];
+/** These records must still match their hashes, and their schemas have no field for a secret. */
+const unredactedKinds: readonly string[] = ['plan', 'config'];
 
-/** As it will be read again: without fields that are undefined. */
-const plain = (value: unknown): Record<string, unknown> =>
+/** The value as it will be read back, without undefined fields. */
+const roundTrip = (value: unknown): Record<string, unknown> =>
   JSON.parse(JSON.stringify(value)) as Record<string, unknown>;
 
 /** @returns the records, without task tokens and key material. */
-export const bundleRecords = (of: BundleSources): BundleRecord[] => {
-  const { events, stored, lease, end } = of;
+export const bundleRecords = (sources: BundleSources): BundleRecord[] => {
+  const { events, stored, lease, end } = sources;
   const input = inputIn(events);
   const records: BundleRecord[] = [
-    { kind: 'bundle', content: { madeBy: of.madeBy, madeAtMs: of.madeAtMs, version: of.version } },
-    { kind: 'execution', content: { validator: of.validator, execution: of.execution, ...end } },
+    {
+      kind: 'bundle',
+      content: { madeBy: sources.madeBy, madeAtMs: sources.madeAtMs, version: sources.version },
+    },
+    {
+      kind: 'execution',
+      content: { validator: sources.validator, execution: sources.execution, ...end },
+    },
     ...(input ? [{ kind: 'input', content: input }] : []),
-    ...planIn(events),
+    ...planRecords(events),
     ...(stored ? [{ kind: 'config', content: { hash: stored.hash, config: stored.config } }] : []),
-    ...preconditionsIn(events),
-    ...of.people.map((one) => ({ kind: 'people', content: { ...one } })),
-    ...evidenceIn(of),
-    ...(lease ? [leaseOf(lease)] : []),
-    ...of.reports.map((one) => ({ kind: 'node', content: { ...one } })),
-    { kind: 'timings', content: { startedMs: end.startedMs ?? null, ...timingsOf(of.told) } },
-    ...requestsIn(events),
-    ...events.map(eventOf),
+    ...preconditionRecords(events),
+    ...sources.approvals.map((approval) => ({ kind: 'people', content: { ...approval } })),
+    ...evidenceRecords(sources),
+    ...(lease ? [leaseRecord(lease)] : []),
+    ...sources.reports.map((report) => ({ kind: 'node', content: { ...report } })),
+    {
+      kind: 'timings',
+      content: { startedMs: end.startedMs ?? null, ...timingsOf(sources.workflowEvents) },
+    },
+    ...requestRecords(events),
+    ...events.map(eventRecord),
   ];
   return records.map(({ kind, content }) => ({
     kind,
-    content: plain(whole.includes(kind) ? content : withoutSecrets(content)),
+    content: roundTrip(unredactedKinds.includes(kind) ? content : withoutSecrets(content)),
   }));
 };

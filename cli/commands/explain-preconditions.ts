@@ -7,18 +7,18 @@ import {
 } from '../../core/failover/precondition.ts';
 import { jsonBy } from '../../core/parse.ts';
 
-/** What Assess looked at, for people. */
+/** Formats the preconditions that Assess checked. */
 
 const withPreconditions = z.looseObject({ gates: z.array(precondition).max(mostPreconditions) });
 
 /**
- * The preconditions of the last Assess in a history; null when none has answered, or an older
- * version did.
+ * The preconditions of the last Assess in a history. Null if none has finished, or an older version
+ * ran it.
  */
 export const preconditionsIn = (events: readonly WorkflowEvent[]): Precondition[] | null =>
   jsonBy(withPreconditions, exitsOf(events, 'Assess').at(-1)?.output)?.gates ?? null;
 
-/** One precondition: what was seen, and what was required. */
+/** Shows what was observed and what was required. */
 export const preconditionLine = (
   { gate, seen, required }: Pick<Precondition, 'gate' | 'seen' | 'required'>,
   node: string,
@@ -27,8 +27,8 @@ export const preconditionLine = (
 
 export const marks = { open: 'ok', closed: 'FAILS', waived: 'waived', asks: 'asks' } as const;
 
-/** Each precondition with its verdict, in the order in which they refuse. */
+/** Lists each precondition with its verdict, in the order in which they are checked. */
 export const preconditionLines = (preconditions: readonly Precondition[]): string[] =>
   preconditions.map(
-    (one) => `  ${marks[one.verdict].padEnd(8)}${preconditionLine(one, one.node ?? '')}`,
+    (entry) => `  ${marks[entry.verdict].padEnd(8)}${preconditionLine(entry, entry.node ?? '')}`,
   );

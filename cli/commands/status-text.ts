@@ -14,22 +14,22 @@ import { listOf } from '../../core/view/words.ts';
 import { root } from '../../adapters/os/installation.ts';
 import { plannedLines } from './planned.ts';
 
-/** The view of each validator, as lines of a terminal. */
+/** Formats the status of validators for a terminal. */
 
 export interface StatusEntry {
   readonly seen: ValidatorSnapshot;
   readonly view: ValidatorStatus;
   readonly planned: PlannedMove | undefined;
-  /** What the last test of its fences found; null when that cannot be read. */
+  /** The result of the last fence test, or null if it cannot be read. */
   readonly fences: { readonly ok: boolean; readonly sentence: string } | null;
 }
 
-const marks = { signing: '+', failing: 'x', halted: '=', unobservable: '?' } as const;
-/** A fleet of up to so many is shown whole. */
-const mostWhole = 5;
-const mostCards = 20;
+const checkSymbols = { signing: '+', failing: 'x', halted: '=', unobservable: '?' } as const;
+/** Up to this fleet size, every validator is shown in full. */
+const maxDetailed = 5;
+const maxCards = 20;
 
-const summaryLines = ({
+const formatSummary = ({
   headline,
   outage,
   checks,
@@ -41,7 +41,9 @@ const summaryLines = ({
   ...(outage === null ? [] : [`  ${outage}`]),
   ...(checks.length === 0
     ? []
-    : [`  last checks: ${checks.map((one) => marks[one]).join('')}   (+ signed, x missed)`]),
+    : [
+        `  last checks: ${checks.map((check) => checkSymbols[check]).join('')}   (+ signed, x missed)`,
+      ]),
   ...remarks.flatMap(({ text, command, concern }, index) => [
     `  ${text}`,
     ...(command === null
@@ -53,16 +55,16 @@ const summaryLines = ({
   ]),
 ];
 
-const wholeLines = ({ seen, view, planned, fences }: StatusEntry): string[] => [
-  ...summaryLines(view),
+const formatDetails = ({ seen, view, planned, fences }: StatusEntry): string[] => [
+  ...formatSummary(view),
   ...(seen.config ? plannedLines(seen.config, planned) : []),
   ...view.nodes.map(({ name, id, text }) => `  ${name} (${id}): ${text}`),
   ...(view.execution === null ? [] : [`  execution: ${view.execution}`]),
   `  ${fences?.sentence ?? 'What the last test of its fences found cannot be read.'}${fences?.ok ? '' : `   next: baton fence-test ${view.validator}`}`,
 ];
 
-const cardLines = ({ title, members }: Card): string[] => {
-  const first = summaryLines(members[0]);
+const formatCard = ({ title, members }: Card): string[] => {
+  const first = formatSummary(members[0]);
   if (title === null) return ['', ...first];
   return [
     '',
@@ -71,32 +73,34 @@ const cardLines = ({ title, members }: Card): string[] => {
   ];
 };
 
-/** Worst first. Of a large fleet only those that need attention, unless all are asked for. */
+/**
+ * Worst first. A large fleet shows only the validators that need attention, unless `all` is set.
+ */
 export const statusLines = (entries: readonly StatusEntry[], all: boolean): string[] => {
-  if (entries.length === 1) return entries.flatMap(wholeLines);
+  if (entries.length === 1) return entries.flatMap(formatDetails);
   const views = entries.map(({ view }) => view);
   const headline = fleetHeadline(views);
   if (entries.length === 0) return [headline, '  next: baton apply validators.yaml'];
-  if (all || entries.length <= mostWhole) {
+  if (all || entries.length <= maxDetailed) {
     const sorted = entries.toSorted((a, b) => worstFirst(a.view, b.view));
-    return [headline, ...sorted.flatMap((one) => ['', ...wholeLines(one)])];
+    return [headline, ...sorted.flatMap((entry) => ['', ...formatDetails(entry)])];
   }
 
   const cards = cardsOf(views);
-  const viewsOf = (is: (one: StatusEntry) => unknown): ValidatorStatus[] =>
-    entries.filter(is).map(({ view }) => view);
-  const rest = {
-    'Also in need of attention': cards.slice(mostCards).flatMap(({ members }) => members),
-    Paused: viewsOf(({ view }) => view.paused && !needsAttention(view)),
-    'With a planned move': viewsOf(({ planned }) => planned),
-    'Without a passed fence test': viewsOf(({ fences }) => !fences?.ok),
+  const selectViews = (predicate: (entry: StatusEntry) => unknown): ValidatorStatus[] =>
+    entries.filter(predicate).map(({ view }) => view);
+  const groups = {
+    'Also in need of attention': cards.slice(maxCards).flatMap(({ members }) => members),
+    Paused: selectViews(({ view }) => view.paused && !needsAttention(view)),
+    'With a planned move': selectViews(({ planned }) => planned),
+    'Without a passed fence test': selectViews(({ fences }) => !fences?.ok),
   };
   return [
     headline,
-    ...cards.slice(0, mostCards).flatMap(cardLines),
+    ...cards.slice(0, maxCards).flatMap(formatCard),
     '',
-    ...Object.entries(rest).flatMap(([title, some]) =>
-      some.length === 0 ? [] : [`${title}: ${listOf(some.map(({ validator }) => validator))}.`],
+    ...Object.entries(groups).flatMap(([title, group]) =>
+      group.length === 0 ? [] : [`${title}: ${listOf(group.map(({ validator }) => validator))}.`],
     ),
     'One of them: baton status VALIDATOR. All of them: baton status --all',
   ];

@@ -3,15 +3,13 @@ import { LambdaClient } from '@aws-sdk/client-lambda';
 import { SchedulerClient } from '@aws-sdk/client-scheduler';
 import { limits } from '../../adapters/aws/clients.ts';
 
-/** Clients that only the command line needs: no function holds them. */
+/** AWS clients that only the command line needs, kept out of the function bundles. */
 
 const requestMs = 5_000;
 
 export const cloudwatch = (): CloudWatchClient => new CloudWatchClient(limits(requestMs));
 export const scheduler = (): SchedulerClient => new SchedulerClient(limits(requestMs));
-/**
- * One try, which is waited for as long as FenceTest may take: a second would test a second time.
- */
+/** Wait as long as FenceTest may take, and never retry: a retry would run the test again. */
 const fenceTestMs = 610_000;
 export const lambda = (): LambdaClient =>
   new LambdaClient({ ...limits(fenceTestMs), maxAttempts: 1 });
