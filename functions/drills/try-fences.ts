@@ -14,8 +14,8 @@ import type { NodeId, ValidatorId } from '../../core/safety/ids.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
-import { untilDone } from '../failover/run-document.ts';
-import { switchOf } from '../failover/seek-proof.ts';
+import { runDocument } from '../failover/run-document.ts';
+import { getPowerSwitch } from '../failover/seek-proof.ts';
 import type { Deps } from '../middleware/deps.ts';
 
 /**
@@ -50,7 +50,7 @@ const stopped = async ({ deps, config, node, signal }: Trial): Promise<FenceVerd
   const { clock, inspectCommand } = deps;
   const site = siteOf(config, node);
   let nonce = '';
-  const result = await untilDone({
+  const result = await runDocument({
     clock,
     send: () => {
       nonce = deps.randomHex(nonceBytes);
@@ -81,7 +81,7 @@ const poweredOff = async ({ deps, config, lease, node, signal }: Trial): Promise
   const found = config.nodes.find(({ id }) => id === node);
   const power = found && powerOf(found);
   if (!power) return { code: 'PowerUnusable', how: 'Its power cannot be switched.' };
-  const { works, code, how } = await switchOf(deps, power, siteOf(config, node)).test(
+  const { works, code, how } = await getPowerSwitch(deps, power, siteOf(config, node)).test(
     { validator: config.id, node, term: lease.term, power },
     signal,
   );

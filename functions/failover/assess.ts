@@ -24,8 +24,8 @@ import { giveBack, overLimit } from '../watch/hourly-limit.ts';
 import { probeUntilVerdict } from '../watch/probe-vantages.ts';
 import { waitsForOf } from '../watch/standstill.ts';
 
-/** The window of a planned move; null for what begins at once. */
-const windowOf = async (
+/** The window of a planned move, or null for a move that starts immediately. */
+const readWindow = async (
   { validator, execution, notAfter }: z.output<typeof contract.input>,
   { records }: Pick<Deps, 'records'>,
   signal: AbortSignal,
@@ -38,10 +38,11 @@ const windowOf = async (
       };
 
 /**
- * The watch has just seen missed duties, so a first look that shows one more is enough. That look
- * may also show the last signature of a holder whose guard knows it dead.
+ * The states of the first probe that confirm a failure. Watch has just seen missed duties, so one
+ * more miss is enough. If the holder's guard reports that the validator is dead, `healthy` counts
+ * too, because the probe may show its last signature.
  */
-const confirming = async (
+const getConfirmingStates = async (
   { records }: Pick<Deps, 'records'>,
   { cause, onward }: z.output<typeof contract.input>,
   lease: Lease | undefined,
@@ -53,7 +54,8 @@ const confirming = async (
 };
 
 /**
- * Looks afresh, reads what is stored, and lets core decide. A refusal is an answer, not an error.
+ * Probes the chain, reads the stored state and lets core decide. A refusal is a result, not an
+ * error.
  */
 const decide: Task<
   typeof contract,
@@ -67,7 +69,7 @@ const decide: Task<
   | 'workflow'
   | 'tableCheck'
 > = async (input, deps, signal) => {
-  const [{ config, hash }, lease, seen] = await Promise.all([
+  const [{ config, hash }, lease, watchRecord] = await Promise.all([
     needConfig(deps, input.validator, signal),
     input.onward
       ? needDriven(
@@ -76,35 +78,43 @@ const decide: Task<
           signal,
         )
       : deps.lease.read(input.validator, signal),
-    // Without it a halt takes longer to show.
+    // Optional: without the watch record, a halted chain only takes longer to detect.
     deps.records.readWatch(input.validator, homeVantage, signal).catch(() => undefined),
   ]);
   const nodes = config.nodes.map(({ id }) => id);
-  const watched = nodes.filter((id) =>
+  const standbys = nodes.filter((id) =>
     input.to === undefined ? id !== lease?.holder : id === input.to,
   );
-  // What a person asks for is not held up by a chain that seems well.
-  const anew =
+  // A failover requested by an operator does not wait for a new block to show that the validator is
+  // unhealthy.
+  const requireNewBlock =
     input.lowerFloor === true || (input.kind === 'failover' && input.cause.kind !== 'operator');
-  // Nobody signs meanwhile: the chain is looked at while the standbys' reports rise.
-  const [told, risen] = await Promise.all([
-    confirming(deps, input, lease, signal).then((confirms) =>
-      probeUntilVerdict(deps, { config, anew, halted: seen?.state === 'halted', confirms }, signal),
+  // Probe the chain and wait for the standbys' reports in parallel, because the validator is down
+  // meanwhile.
+  const [verdict, guardStatus] = await Promise.all([
+    getConfirmingStates(deps, input, lease, signal).then((confirms) =>
+      probeUntilVerdict(
+        deps,
+        { config, anew: requireNewBlock, halted: watchRecord?.state === 'halted', confirms },
+        signal,
+      ),
     ),
-    callAndWait(deps, { config, nodes, watched }, signal),
+    callAndWait(deps, { config, nodes, watched: standbys }, signal),
   ]);
-  const moving = lease !== undefined && lease.phase !== 'HELD' && lease.claim !== input.execution;
+  const isClaimedByOther =
+    lease !== undefined && lease.phase !== 'HELD' && lease.claim !== input.execution;
   const relinquishes = accepts(config.policy, 'relinquished');
-  const [reports, quarantined, pause, frozen, history, window, claimRunning, here] =
+  const [reports, quarantined, pause, frozen, history, window, claimRunning, tableIdentity] =
     await Promise.all([
-      // Once more: the verdict may have taken long, and its head must not meet older heights.
+      // Read the reports again: the verdict may have taken a while, and its head must not be
+      // compared with older heights.
       readReports(deps, config.id, nodes, signal),
       quarantinedOf(deps, config.id, nodes, signal),
       deps.records.readPause(config.id, signal),
       frozenNow(deps, signal),
       deps.records.readHistory(config.id, signal),
-      windowOf(input, deps, signal),
-      moving && deps.workflow.isRunning(lease.claim, signal),
+      readWindow(input, deps, signal),
+      isClaimedByOther && deps.workflow.isRunning(lease.claim, signal),
       lease && config.custody === 'release'
         ? lookHere(deps, { config, lease, relinquishes }, signal)
         : null,
@@ -114,17 +124,21 @@ const decide: Task<
     input.lowerFloor === true && lease
       ? await readEarlierVotes(deps, { lease, reports: Object.values(reports) }, signal)
       : [];
-  const waitsFor = await waitsForOf(deps, { config, told, lease, reports: risen.reports }, signal);
+  const waitsFor = await waitsForOf(
+    deps,
+    { config, told: verdict, lease, reports: guardStatus.reports },
+    signal,
+  );
 
   const assessment = assessRequest({
     config,
     configHash: hash,
     lease,
     reports,
-    silent: risen.silent,
+    silent: guardStatus.silent,
     quarantined,
-    verdict: told.state,
-    head: told.head,
+    verdict: verdict.state,
+    head: verdict.head,
     waitsFor,
     paused: holding(pause, deps.clock.epochMs()) ?? null,
     frozen,
@@ -144,31 +158,33 @@ const decide: Task<
     approvalAlways: deps.settings.approvalRequired,
     window,
     claimRunning,
-    here,
+    here: tableIdentity,
   });
 
-  // It has moved the key, so it keeps its place in the hourly limit.
+  // This execution has already moved the key, so it keeps its slot in the hourly limit.
   if (input.onward) return assessment;
-  const asked = { config, execution: input.execution, cause: input.cause };
+  const startRequest = { config, execution: input.execution, cause: input.cause };
   if (assessment.decision === 'refused') {
-    await giveBack(deps, asked, assessment.code, signal);
+    await giveBack(deps, startRequest, assessment.code, signal);
     return assessment;
   }
-  const held = await overLimit(deps, asked, signal);
-  if (held === null) return assessment;
+  const limitReason = await overLimit(deps, startRequest, signal);
+  if (limitReason === null) return assessment;
   return {
     decision: 'refused',
     code: 'HeldBack',
-    sentence: held,
+    sentence: limitReason,
     next: 'baton breaker',
     gates: assessment.gates,
   };
 };
 
-/** A failover waits no longer for its entry in the history. */
-const noteMs = durationMs(1_500);
+/** The longest that a failover waits for its journal entry to be written. */
+const journalTimeoutMs = durationMs(1_500);
 
-/** Decides, and notes a plan as an attempt. Conclude notes a refusal. */
+/**
+ * Decides whether to proceed, and records a plan as an attempt. Refusals are recorded by Conclude.
+ */
 export const assess: typeof decide = async (input, deps, signal, remainingMs) => {
   const startedMs = deps.clock.epochMs();
   const assessment = contract.output.parse(await decide(input, deps, signal, remainingMs));
@@ -182,7 +198,11 @@ export const assess: typeof decide = async (input, deps, signal, remainingMs) =>
   };
   const attempt = { ...begun(input, startedMs), move };
   await deps.records.journal
-    .noteAttempt(plan.validator, attempt, AbortSignal.any([signal, deps.clock.timeout(noteMs)]))
+    .noteAttempt(
+      plan.validator,
+      attempt,
+      AbortSignal.any([signal, deps.clock.timeout(journalTimeoutMs)]),
+    )
     .catch(() => undefined);
   return assessment;
 };

@@ -11,13 +11,16 @@ import { handlerOf, type Task } from '../middleware/handler.ts';
 import * as make from '../middleware/make.ts';
 import { closingNotice } from './one-question.ts';
 
-/** From the first missed duty; where the watch saw none, from the proof of the fence. */
-const downMsOf = (
+/**
+ * Downtime, counted from the first missed duty, or from the fence proof if Watch saw no missed
+ * duty.
+ */
+const getDowntimeMs = (
   { outage, lease, history, attempts, atMs }: ValidatorSnapshot,
   execution: string,
 ): number | null => {
-  const startedMs = attempts.find((one) => one.execution === execution)?.startedMs ?? atMs;
-  const untilMs = history.find((one) => one.execution === execution)?.atMs ?? atMs;
+  const startedMs = attempts.find((attempt) => attempt.execution === execution)?.startedMs ?? atMs;
+  const untilMs = history.find((entry) => entry.execution === execution)?.atMs ?? atMs;
   const backMs = outage?.backMs ?? Infinity;
   if (outage?.sinceMs && outage.sinceMs <= untilMs && backMs >= startedMs) {
     return Math.min(backMs, untilMs) - outage.sinceMs;
@@ -27,58 +30,64 @@ const downMsOf = (
     : null;
 };
 
-/** Notes how an execution ended, and tells from the view who may sign and what to type next. */
+/** Records how an execution ended, and reports who may sign and which command to run next. */
 export const conclude: Task<typeof contract, keyof SnapshotSources | 'notify'> = async (
   input,
   deps,
   signal,
 ) => {
   const { validator, execution, thrown } = input;
-  const read = await readSnapshot(deps, validator, signal);
-  const why = thrown ? whyFailed(thrown.state, thrown.error, thrown.cause) : '';
-  const what = brief(withNames(read, `${input.what} ${oneLine(why)}`.trim()), 1_500);
+  const snapshot = await readSnapshot(deps, validator, signal);
+  const failureReason = thrown ? whyFailed(thrown.state, thrown.error, thrown.cause) : '';
+  const summary = brief(
+    withNames(snapshot, `${input.what} ${oneLine(failureReason)}`.trim()),
+    1_500,
+  );
   const end = {
     name: input.end,
-    atMs: read.atMs,
-    what: brief(what, 600),
-    next: withNames(read, input.next),
+    atMs: snapshot.atMs,
+    what: brief(summary, 600),
+    next: withNames(snapshot, input.next),
     answeredBy: input.answeredBy.map(personOf),
-    downMs: downMsOf(read, execution),
+    downMs: getDowntimeMs(snapshot, execution),
   };
-  const attempt = { ...begun(input, read.atMs), end };
-  // Without this note the watch would not ask again, so a table that gives no answer is tried
-  // again.
+  const attempt = { ...begun(input, snapshot.atMs), end };
+  // Watch requests approval again only if this record exists, so throw on an unreachable table and
+  // let the state machine retry.
   await deps.records.journal.noteAttempt(validator, attempt, signal).catch((error: Error) => {
     if (error.name !== 'LeaseInvalid') throw error;
   });
-  if (read.open?.execution === execution && read.open.state === 'pending') {
-    await deps.notify.send(closingNotice(read.open, what), signal);
+  if (snapshot.open?.execution === execution && snapshot.open.state === 'pending') {
+    await deps.notify.send(closingNotice(snapshot.open, summary), signal);
   }
 
-  // As everybody will see it in a moment, when this execution has ended.
-  const seen = {
-    ...read,
-    attempts: withAttempt(read.attempts, attempt),
-    running: read.running.filter((one) => one !== execution),
-    claimRunning: read.claimRunning && read.lease?.claim !== execution,
+  // The snapshot as it will be once this execution has ended.
+  const finalSnapshot = {
+    ...snapshot,
+    attempts: withAttempt(snapshot.attempts, attempt),
+    running: snapshot.running.filter((name) => name !== execution),
+    claimRunning: snapshot.claimRunning && snapshot.lease?.claim !== execution,
   };
   const {
     signer,
     outage,
-    remarks: [first],
-  } = statusOf(seen);
-  // The watch may not have seen the new signatures yet.
-  const isSettled = seen.lease?.claim === execution && seen.lease.phase === 'HELD';
-  if (isSettled) return { sentence: what, who: signer, next: end.next };
+    remarks: [topFinding],
+  } = statusOf(finalSnapshot);
+  // Watch may not have seen the new signatures yet.
+  const isSettled =
+    finalSnapshot.lease?.claim === execution && finalSnapshot.lease.phase === 'HELD';
+  if (isSettled) return { sentence: summary, who: signer, next: end.next };
 
-  const isGeneral = /^baton (status|failover) /.test(end.next);
+  const isGenericAdvice = /^baton (status|failover) /.test(end.next);
   const advice =
-    first?.level === 'act' && first.command?.startsWith('baton ') ? first.command : end.next;
-  const outlook = asksAgainMs(seen) === null ? null : outlookOf(seen);
+    topFinding?.level === 'act' && topFinding.command?.startsWith('baton ')
+      ? topFinding.command
+      : end.next;
+  const outlook = asksAgainMs(finalSnapshot) === null ? null : outlookOf(finalSnapshot);
   return {
-    sentence: [what, outage, outlook].filter(Boolean).join(' '),
+    sentence: [summary, outage, outlook].filter(Boolean).join(' '),
     who: signer,
-    next: isGeneral ? advice : end.next,
+    next: isGenericAdvice ? advice : end.next,
   };
 };
 

@@ -15,30 +15,49 @@ import { handlerOf, type Task } from '../middleware/handler.ts';
 import * as make from '../middleware/make.ts';
 import { seekProof, type Pass } from './seek-proof.ts';
 
-/** How long one pass looks before it hands back to the state machine. */
+/** How long one pass polls before it returns to the state machine. */
 const passMs = durationMs(3_000);
-const maxLooks = 60;
-/** Time between two passes does not count towards a lapse, so a pass waits for one that is near. */
-const longestPassMs = 15_000;
-/** EC2 has taken 19 minutes to stop bare metal. The default deadline becomes 24 minutes. */
+const maxPolls = 60;
+/**
+ * Time between passes does not count towards a lapse, so a pass is extended up to this limit when a
+ * lapse is near.
+ */
+const maxPassMs = 15_000;
+/**
+ * EC2 has taken 19 minutes to stop a bare-metal instance. This factor makes the default deadline 24
+ * minutes.
+ */
 const deadlinesWhileStopping = 12;
-/** After the deadline EC2 is asked less often. */
+/** After the normal deadline, EC2 is polled less often. */
 const latePollMs = durationMs(1_000);
-/** A guard that lives relinquishes at its next read, and nobody signs until Fence sees that. */
+/**
+ * A live guard relinquishes on its next lease read, and the validator is down until Fence sees
+ * that, so poll quickly at first.
+ */
 const earlyPollMs = 50;
 const earlyMs = 500;
 
-const pollMsOf = (
+const getPollMs = (
   { fencePollMs, fenceDeadlineMs }: Timing,
-  of: { readonly pass: Pass; readonly report: NodeReport | undefined; readonly waitedMs: number },
+  state: {
+    readonly pass: Pass;
+    readonly report: NodeReport | undefined;
+    readonly waitedMs: number;
+  },
 ): number => {
-  if (of.pass.stopping === true && of.waitedMs >= fenceDeadlineMs) return latePollMs;
-  const mayRelinquish = of.report !== undefined && !isSameReport(of.report, of.pass.silence);
-  return mayRelinquish && of.waitedMs < earlyMs ? Math.min(earlyPollMs, fencePollMs) : fencePollMs;
+  if (state.pass.stopping === true && state.waitedMs >= fenceDeadlineMs) return latePollMs;
+  const mayRelinquish =
+    state.report !== undefined && !isSameReport(state.report, state.pass.silence);
+  return mayRelinquish && state.waitedMs < earlyMs
+    ? Math.min(earlyPollMs, fencePollMs)
+    : fencePollMs;
 };
 
-/** When to look for a lapse; proofOfLapse alone decides whether there is one. */
-const lapseDueMs = (
+/**
+ * When a lapse is expected. This only schedules the poll: `proofOfLapse` decides whether there is
+ * one.
+ */
+const getLapseDueMs = (
   { policy, timing }: ValidatorConfig,
   report: NodeReport | undefined,
 ): number => {
@@ -47,8 +66,8 @@ const lapseDueMs = (
   return dueMs <= timing.fenceDeadlineMs ? dueMs : Infinity;
 };
 
-/** Seeks proof that the recorded active cannot sign, and records the first one in the lease. */
-const seek: Task<
+/** Seeks proof that the holder cannot sign, and records the first proof in the lease. */
+const runPass: Task<
   typeof contract,
   | 'clock'
   | 'measure'
@@ -62,7 +81,7 @@ const seek: Task<
 > = async (input, deps, signal) => {
   const { clock, records } = deps;
   const startedMs = clock.steadyMs();
-  const [driven, { config }, silence] = await Promise.all([
+  const [initialLease, { config }, silence] = await Promise.all([
     needDriven(deps, input, signal),
     needConfig(deps, input.validator, signal),
     records.journal.readSilence(input.validator, homeVantage, signal).catch(() => undefined),
@@ -74,12 +93,12 @@ const seek: Task<
 
   let firstReport: NodeReport | undefined;
   let lastReport: NodeReport | undefined;
-  let lease = driven;
+  let lease = initialLease;
   let reason = '';
   const pass: Pass = { ordered: false, silence };
-  const of = { deps, config, attestation, pass, signal };
-  for (let look = 0; look < maxLooks; look += 1) {
-    if (look > 0) lease = await needDriven(deps, input, signal);
+  const search = { deps, config, attestation, pass, signal };
+  for (let poll = 0; poll < maxPolls; poll += 1) {
+    if (poll > 0) lease = await needDriven(deps, input, signal);
     if (lease.phase !== 'FENCING') {
       const kind = lease.evidence?.kind ?? 'attested';
       return {
@@ -89,14 +108,13 @@ const seek: Task<
         sentence: `${nameOf({ config }, lease.holder)} is fenced already: ${lease.evidence?.how ?? ''}`,
       };
     }
-    // A report that cannot be read is no report: silence, not an error of the other kinds of
-    // evidence.
+    // Treat an unreadable report as missing, so that it does not block the other kinds of evidence.
     lastReport = await records
       .readReport(input.validator, lease.holder, signal)
       .catch(() => undefined);
     firstReport ??= lastReport;
     const proof = await seekProof(
-      { ...of, lease, report: lastReport, waitedMs: waitedMs() },
+      { ...search, lease, report: lastReport, waitedMs: waitedMs() },
       config.policy.evidence,
     );
     if (proof.outcome === 'proof') {
@@ -109,15 +127,19 @@ const seek: Task<
     }
     reason = proof.reason;
     const passedMs = elapsedMs(startedMs, clock.steadyMs());
-    const leftMs = lapseDueMs(config, lastReport) - waitedMs();
-    const isNear = leftMs > 0 && passedMs + leftMs < longestPassMs;
-    if (passedMs >= passMs && !isNear) break;
-    const pollMs = pollMsOf(config.timing, { pass, report: lastReport, waitedMs: waitedMs() });
-    await clock.sleep(durationMs(isNear ? Math.min(pollMs, Math.ceil(leftMs)) : pollMs), signal);
+    const leftMs = getLapseDueMs(config, lastReport) - waitedMs();
+    const isLapseNear = leftMs > 0 && passedMs + leftMs < maxPassMs;
+    if (passedMs >= passMs && !isLapseNear) break;
+    const pollMs = getPollMs(config.timing, { pass, report: lastReport, waitedMs: waitedMs() });
+    await clock.sleep(
+      durationMs(isLapseNear ? Math.min(pollMs, Math.ceil(leftMs)) : pollMs),
+      signal,
+    );
   }
 
   const attestable = config.policy.evidence.includes('attested');
-  // People who may attest are asked at the usual time.
+  // If the policy accepts attestation, request it at the normal deadline instead of waiting for
+  // EC2.
   const waitsForEc2 = pass.stopping === true && (!attestable || input.approvalId !== null);
   const deadlineMs = config.timing.fenceDeadlineMs * (waitsForEc2 ? deadlinesWhileStopping : 1);
   if (waitedMs() < deadlineMs) {
@@ -137,10 +159,10 @@ const seek: Task<
   };
 };
 
-/** One pass. It closes its sessions with management controllers, however it ends. */
-export const fence: typeof seek = async (input, deps, ...rest) => {
+/** Runs one pass, and always closes its sessions with management controllers. */
+export const fence: typeof runPass = async (input, deps, ...rest) => {
   try {
-    return await seek(input, deps, ...rest);
+    return await runPass(input, deps, ...rest);
   } finally {
     await endAll(deps.remotePower);
   }

@@ -21,11 +21,12 @@ export interface LoweringRequest {
 }
 
 /**
- * The floor that people have approved for the holder's new term. It counts for exactly this term,
- * floor and head: null when the plan lowers none, and when the chain has gone on since.
+ * The lower starting watermark that approvers accepted for the holder's new term. The approval is
+ * valid only for exactly this term, watermark and head. Returns null if the plan lowers nothing, or
+ * if the chain has advanced since.
  * @throws BatonError ApprovalInvalid.
  */
-export const approvedFloor = async (
+export const getApprovedLowering = async (
   deps: Pick<Deps, 'approvals' | 'chains' | 'records'>,
   { config, lease, plan, approvalId }: LoweringRequest,
   signal: AbortSignal,
@@ -33,22 +34,22 @@ export const approvedFloor = async (
   if (!plan?.lower) return null;
   const record = approvalId ? await deps.approvals.read(approvalId, signal) : undefined;
   const verdict = approves({ record, plan, planHash: hashOf(plan) });
-  const isOfTerm =
+  const isForThisTerm =
     plan.validator === lease.validator &&
     plan.execution === lease.claim &&
     plan.holder === lease.holder &&
     lease.term === plan.term + 1;
-  if (!verdict.ok || !isOfTerm) {
-    const why = verdict.ok ? 'it was approved for another term' : verdict.reason;
-    throw new BatonError('ApprovalInvalid', `the floor of ${config.id} stays: ${why}`, {
+  if (!verdict.ok || !isForThisTerm) {
+    const reason = verdict.ok ? 'it was approved for another term' : verdict.reason;
+    throw new BatonError('ApprovalInvalid', `the floor of ${config.id} stays: ${reason}`, {
       fix: `baton status ${config.id}`,
     });
   }
-  const now = loweringOf(await readLoweringInput(deps, { config, lease }, signal));
-  return 'lower' in now && hashOf(now.lower) === hashOf(plan.lower) ? now.lower : null;
+  const current = loweringOf(await readLoweringInput(deps, { config, lease }, signal));
+  return 'lower' in current && hashOf(current.lower) === hashOf(plan.lower) ? current.lower : null;
 };
 
-/** The sealed key with the word to the holder's guard that its floor falls. */
+/** Attaches the order that lowers the guard's watermark to the sealed key. */
 export const withLowering = (sealed: Sealed, lease: Lease, { from, to }: LoweredFloor): Sealed => {
   const order: LoweringOrder = { lowerFloor: { term: nextTerm(lease.term), from, to } };
   return { ...sealed, handover: Buffer.from(JSON.stringify(order)).toString('base64') };

@@ -20,18 +20,18 @@ import {
 import { readValidReport } from '../queries/recorded-votes.ts';
 import type { Deps } from '../middleware/deps.ts';
 
-/** Why there is no floor, for people. */
-const noFloor = (head: number | null, { heights, maxLag }: NodeHeights): string => {
+/** The error message for when no starting watermark can be determined. */
+const explainMissingWatermark = (head: number | null, { heights, maxLag }: NodeHeights): string => {
   const unknown = 'the last duty of the fenced node is not known, and';
   if (head === null) return `${unknown} too few vantages show the head of the chain`;
   return `${unknown} the vantages show head ${head} while a node has reported ${Math.max(...heights.map((height) => height ?? 0))}, more than ${maxLag} ahead`;
 };
 
 /**
- * The fenced node's promise about its sources. A restored table may show one that the node withdrew
- * later, so it counts only from a guard that rests on this very table.
+ * The fenced node's promise about its attestation sources. A restored table may contain a promise
+ * that the node later withdrew, so it counts only if the guard uses this exact table.
  */
-const promisedHere = async (
+const readPromisedSource = async (
   { records, tableCheck }: Pick<Deps, 'records' | 'tableCheck'>,
   lease: Lease,
   signal: AbortSignal,
@@ -40,59 +40,59 @@ const promisedHere = async (
     tableCheck.identity(signal),
     records.readPlaced(lease.validator, lease.holder, signal),
   ]);
-  const isHere = table !== null && placeOf(report, table) === 'here';
-  return isHere ? promisedSource(report, lease) : undefined;
+  const usesThisTable = table !== null && placeOf(report, table) === 'here';
+  return usesThisTable ? promisedSource(report, lease) : undefined;
 };
 
-/** Fewer blocks than one probe reads, which leaves room for those that arrive meanwhile. */
+/** Fewer blocks than one probe reads, which leaves room for blocks that arrive in the meantime. */
 const recentHeights = 3;
 
-interface ClaimedMark {
+interface ClaimedWatermark {
   readonly config: ValidatorConfig;
-  /** What the proof tells as the last duty. */
+  /** The last duty according to the proof. */
   readonly mark: Watermark;
   readonly before: Watermark | null;
   readonly head: number | null;
 }
 
 /**
- * The last duty that the proof names, unless the chain contradicts it. The chain may have gone
- * further than a probe reads. If its newest blocks hold no signature, the floor is then the higher
- * of head and record.
+ * Returns the last duty that the proof names, unless the chain contradicts it. The chain may have
+ * advanced further than a probe reads. In that case, if its newest blocks contain no signature, the
+ * result is the higher of the head and the recorded duty.
  */
-const soundOf = async (
+const verifyAgainstChain = async (
   { chains }: Pick<Deps, 'chains'>,
-  { config, mark, before, head }: ClaimedMark,
+  { config, mark, before, head }: ClaimedWatermark,
   signal: AbortSignal,
 ): Promise<Watermark | undefined> => {
   const duty = dutyKindOf(config);
   const end = endOf(mark, duty);
   const signedAbove = await chains.signedAbove(config, end, signal);
-  const sound = soundMark({ mark, before, signedAbove });
-  if (signedAbove !== null || head === null || duty.kind !== 'consensus') return sound;
+  const verified = soundMark({ mark, before, signedAbove });
+  if (signedAbove !== null || head === null || duty.kind !== 'consensus') return verified;
   const recent = await chains.signedAbove(config, Math.max(end, head - recentHeights), signal);
-  const held = soundMark({ mark, before, signedAbove: recent });
-  return held && (highest(held, markUpTo(head, duty)) ?? undefined);
+  const confirmed = soundMark({ mark, before, signedAbove: recent });
+  return confirmed && (highest(confirmed, markUpTo(head, duty)) ?? undefined);
 };
 
 /**
- * A person may have accepted a high floor at enrolment, so the floor of the term counts like the
- * head.
+ * An operator may have accepted a high watermark at enrolment, so the term's starting watermark
+ * counts as a known height, like the head.
  */
-const isNear = ({ config, mark, before, head }: ClaimedMark): boolean => {
+const isNearHead = ({ config, mark, before, head }: ClaimedWatermark): boolean => {
   const duty = dutyKindOf(config);
   const { maxLag, watermarkMargin } = config.policy;
-  const known = Math.max(head ?? 0, before === null ? 0 : reachOf(before, duty));
-  return reachOf(mark, duty) <= known + Math.max(farAhead, maxLag) + watermarkMargin;
+  const knownHeight = Math.max(head ?? 0, before === null ? 0 : reachOf(before, duty));
+  return reachOf(mark, duty) <= knownHeight + Math.max(farAhead, maxLag) + watermarkMargin;
 };
 
 /**
- * The floor of the last term, raised to every vote that was recorded for the fenced node. A term
- * that was taken again has dropped the first proof, and the next proof may name an older duty or
- * none. Far records are left out, as docs/far-record.md describes.
+ * The previous term's starting watermark, raised to every vote recorded for the fenced node. This
+ * is needed because retaking a term drops the first proof, and the next proof may name an older
+ * duty or none. Votes far above the head are ignored, as docs/far-record.md describes.
  */
 const raiseToVotes = (
-  { config, lease, head }: Pick<ClaimedMark, 'config' | 'head'> & { readonly lease: Lease },
+  { config, lease, head }: Pick<ClaimedWatermark, 'config' | 'head'> & { readonly lease: Lease },
   votes: readonly RecordedVote[],
 ): Watermark | null => {
   const before = lease.watermark ?? null;
@@ -100,13 +100,16 @@ const raiseToVotes = (
   return votes
     .filter(({ node, watermark: mark }) => node === lease.holder && mark.kind === kind)
     .map(({ watermark: mark }) => mark)
-    .filter((mark) => isNear({ config, mark, before, head }))
+    .filter((mark) => isNearHead({ config, mark, before, head }))
     .reduce<Watermark | null>(highest, before);
 };
 
-/** A record far above the head is neither taken nor left out: the node may really have signed it. */
-const needNear = (claimed: ClaimedMark): void => {
-  if (isNear(claimed)) return;
+/**
+ * Throws for a record far above the head. It is neither used nor ignored, because the node may
+ * really have signed it.
+ */
+const requireNearHead = (claimed: ClaimedWatermark): void => {
+  if (isNearHead(claimed)) return;
   const { mark, head } = claimed;
   throw new BatonError(
     'WatermarkUnknown',
@@ -116,14 +119,15 @@ const needNear = (claimed: ClaimedMark): void => {
 };
 
 /**
- * What the next holder may not sign at or below: all that the fenced node may have signed.
- * @param of.candidate its report, whose height counts beside the vantages', as the fenced node's
- * does.
+ * The starting watermark for the next holder, which covers everything that the fenced node may have
+ * signed.
+ * @param options.candidate the candidate's report. Its height is compared with the vantages', as is
+ * the fenced node's.
  * @throws BatonError WatermarkUnknown.
  */
-export const needFloor = async (
+export const requireStartingWatermark = async (
   deps: Pick<Deps, 'records' | 'chains' | 'tableCheck'>,
-  of: {
+  options: {
     readonly config: ValidatorConfig;
     readonly lease: Lease;
     readonly head: number | null;
@@ -131,45 +135,48 @@ export const needFloor = async (
   },
   signal: AbortSignal,
 ): Promise<Watermark> => {
-  const { config, lease, head } = of;
+  const { config, lease, head } = options;
   const { policy } = config;
   const duty = dutyKindOf(config);
   // A failed read throws, because the report may show a greater height than the vantages.
-  const [fenced, logged] = await Promise.all([
+  const [fencedReport, loggedVotes] = await Promise.all([
     readValidReport(deps, { validator: lease.validator, node: lease.holder }, signal),
     deps.records.votes.read(lease.validator, signal),
   ]);
-  const nodes = { heights: [of.candidate?.height, fenced?.height], maxLag: policy.maxLag };
-  const told = lease.evidence?.watermark;
-  const mark = told?.kind === duty.kind ? told : undefined;
-  const knownHead = head ?? of.candidate?.height ?? null;
-  if (mark) needNear({ config, mark, before: lease.watermark ?? null, head: knownHead });
-  const votes = [...logged, ...findVotes({}, [fenced])];
+  const nodes = {
+    heights: [options.candidate?.height, fencedReport?.height],
+    maxLag: policy.maxLag,
+  };
+  const proofWatermark = lease.evidence?.watermark;
+  const mark = proofWatermark?.kind === duty.kind ? proofWatermark : undefined;
+  const knownHead = head ?? options.candidate?.height ?? null;
+  if (mark) requireNearHead({ config, mark, before: lease.watermark ?? null, head: knownHead });
+  const votes = [...loggedVotes, ...findVotes({}, [fencedReport])];
   const before = raiseToVotes({ config, lease, head: knownHead }, votes);
-  const sound = mark && (await soundOf(deps, { config, mark, before, head }, signal));
-  const evidence = sound === undefined ? {} : { watermark: sound };
+  const verified = mark && (await verifyAgainstChain(deps, { config, mark, before, head }, signal));
+  const evidence = verified === undefined ? {} : { watermark: verified };
   // The node's record may be too low but never too high, so it is a lower bound.
-  const least = highest(before, mark ?? null);
-  const hasPromised = promisedSource(fenced, lease) !== undefined;
-  const floor = floorAfter({
-    promised: hasPromised ? await promisedHere(deps, lease, signal) : undefined,
-    before: least,
+  const lowerBound = highest(before, mark ?? null);
+  const hasPromised = promisedSource(fencedReport, lease) !== undefined;
+  const startingWatermark = floorAfter({
+    promised: hasPromised ? await readPromisedSource(deps, lease, signal) : undefined,
+    before: lowerBound,
     duty,
     evidence,
     head,
     margin: policy.watermarkMargin,
     nodes,
   });
-  if (floor !== null) return floor;
-  throw new BatonError('WatermarkUnknown', noFloor(head, nodes), {
+  if (startingWatermark !== null) return startingWatermark;
+  throw new BatonError('WatermarkUnknown', explainMissingWatermark(head, nodes), {
     field: 'vantages',
     fix: `Make sure that the vantages show the newest height, then: baton failover ${config.id}`,
   });
 };
 
 /**
- * The sealed key with what the fenced holder has handed over, where it has. Without it the next one
- * only begins later.
+ * Attaches the fenced holder's handover data to the sealed key, if there is any. Without it, the
+ * next holder only starts later.
  */
 export const withHandover = async (
   deps: Pick<Deps, 'records'>,

@@ -6,44 +6,44 @@ import { durationMs, elapsedMs } from '../../core/safety/time.ts';
 import type { Deps } from '../middleware/deps.ts';
 
 /**
- * How a switchover waits for a time in which nothing is due of the validator. It waits before the
- * term is taken: who may sign is as ever.
+ * Lets a switchover wait for a time when the validator has no duties. The wait comes before the
+ * term is taken, so it does not affect who may sign.
  */
 
-const askMs = durationMs(8_000);
-/** Each wait is a few events of an execution, which may have 25,000. */
-const shortestMs = 5_000;
-/** Slots and blocks come faster or slower than they are meant to. */
-const longestMs = 60_000;
+const queryTimeoutMs = durationMs(8_000);
+/** Each wait adds a few events to the execution history, which is limited to 25,000. */
+const minWaitMs = 5_000;
+/** Check again regularly, because slots and blocks can arrive faster or slower than scheduled. */
+const maxWaitMs = 60_000;
 
 export interface QuietInput {
   readonly config: ValidatorConfig;
   readonly plan: Plan;
-  readonly seen: Lease;
-  /** What it was told to wait already, and the end of the window of a planned move. */
+  readonly lease: Lease;
+  /** The total wait so far, and the end of the planned move's window. */
   readonly waiting: { readonly waitedMs: number; readonly notAfter: string | null } | undefined;
 }
 
-export interface Quiet {
+export interface QuietResult {
   readonly later: {
     readonly seconds: number;
     readonly waitedMs: number;
     readonly sentence: string;
   } | null;
-  /** What there is to say when it does not wait; empty, or begins with a space. */
+  /** Text to append to the result when there is no wait. Empty, or starts with a space. */
   readonly sentence: string;
 }
 
-const blockLookMs = durationMs(500);
-const betweenLooksMs = durationMs(25);
-const longestBlockMs = 8_000;
+const headTimeoutMs = durationMs(500);
+const headPollMs = durationMs(25);
+const maxBlockWaitMs = 8_000;
 
 /**
- * Where a validator signs for each block, and the vantages show one soon: until one has just been
- * made. The time until the next is then longest. It says nothing of who may sign, and who cannot
- * see the chain does not wait.
+ * On chains where the validator signs every block, waits until a block has just been produced,
+ * which leaves the most time until the next one. This does not affect who may sign. Returns
+ * immediately if the vantages show no head.
  */
-export const untilBlock = async (
+export const waitForNextBlock = async (
   deps: Pick<Deps, 'chains' | 'clock'>,
   config: ValidatorConfig,
   signal: AbortSignal,
@@ -51,58 +51,58 @@ export const untilBlock = async (
   const { clock } = deps;
   if (chainOf(config).signsEachBlock !== true) return;
   const startedMs = clock.steadyMs();
-  const mostMs = Math.min(longestBlockMs, config.timing.quietWaitMs);
-  let first: number | null = null;
-  while (elapsedMs(startedMs, clock.steadyMs()) < mostMs) {
+  const limitMs = Math.min(maxBlockWaitMs, config.timing.quietWaitMs);
+  let firstHead: number | null = null;
+  while (elapsedMs(startedMs, clock.steadyMs()) < limitMs) {
     const head = await deps.chains.headOf(
       config,
-      AbortSignal.any([signal, clock.timeout(blockLookMs)]),
+      AbortSignal.any([signal, clock.timeout(headTimeoutMs)]),
     );
-    first ??= head;
-    if (head === null || head !== first) return;
-    await clock.sleep(betweenLooksMs, signal);
+    firstHead ??= head;
+    if (head === null || head !== firstHead) return;
+    await clock.sleep(headPollMs, signal);
   }
 };
 
 /**
- * Only what a person planned waits, and only while it could begin: what has begun, or has come to
- * nothing, is for the write to tell.
+ * Only a switchover waits, and only while its plan still matches the lease. Otherwise the
+ * conditional write reports what happened.
  */
-const mayWait = ({ plan, seen }: QuietInput): boolean =>
+const mayWait = ({ plan, lease: seen }: QuietInput): boolean =>
   plan.kind === 'switchover' &&
   plan.phase === 'HELD' &&
   seen.term === plan.term &&
   seen.phase === plan.phase;
 
 /**
- * Whether to wait, and how long until the next look. The wait is bounded by the configuration and
- * by the window of the move.
+ * Decides whether to wait, and for how long before checking again. The total wait is bounded by the
+ * configuration and by the move's window.
  */
-export const untilQuiet = async (
+export const planQuietWait = async (
   deps: Pick<Deps, 'chains' | 'clock'>,
-  of: QuietInput,
+  input: QuietInput,
   signal: AbortSignal,
-): Promise<Quiet> => {
-  const { config, waiting } = of;
+): Promise<QuietResult> => {
+  const { config, waiting } = input;
   const { quietWaitMs } = config.timing;
-  if (!waiting || !mayWait(of) || quietWaitMs === 0) return { later: null, sentence: '' };
+  if (!waiting || !mayWait(input) || quietWaitMs === 0) return { later: null, sentence: '' };
   const { waitedMs, notAfter } = waiting;
-  const openMs = notAfter === null ? Infinity : Date.parse(notAfter) - deps.clock.epochMs();
-  const leftMs = Math.min(quietWaitMs - waitedMs, openMs);
-  const inMs = await deps.chains.quietIn(
+  const windowLeftMs = notAfter === null ? Infinity : Date.parse(notAfter) - deps.clock.epochMs();
+  const leftMs = Math.min(quietWaitMs - waitedMs, windowLeftMs);
+  const quietInMs = await deps.chains.quietIn(
     config,
     durationMs(Math.max(0, leftMs)),
-    AbortSignal.any([signal, deps.clock.timeout(askMs)]),
+    AbortSignal.any([signal, deps.clock.timeout(queryTimeoutMs)]),
   );
-  if (inMs === null) return { later: null, sentence: '' };
-  if (inMs === 0) return { later: null, sentence: ' It has no duty due now.' };
-  if (leftMs < shortestMs) {
+  if (quietInMs === null) return { later: null, sentence: '' };
+  if (quietInMs === 0) return { later: null, sentence: ' It has no duty due now.' };
+  if (leftMs < minWaitMs) {
     return {
       later: null,
       sentence: ' The wait for a time without duties has reached its limit.',
     };
   }
-  const seconds = Math.floor(Math.min(leftMs, longestMs, Math.max(shortestMs, inMs)) / 1_000);
-  const sentence = `Waiting ${seconds} s: ${config.id} has a gap between duties in about ${Math.round(inMs / 1_000)} s. Baton takes the term then.`;
+  const seconds = Math.floor(Math.min(leftMs, maxWaitMs, Math.max(minWaitMs, quietInMs)) / 1_000);
+  const sentence = `Waiting ${seconds} s: ${config.id} has a gap between duties in about ${Math.round(quietInMs / 1_000)} s. Baton takes the term then.`;
   return { later: { seconds, waitedMs: waitedMs + seconds * 1_000, sentence }, sentence: '' };
 };

@@ -9,20 +9,20 @@ import { needConfig, needDriven } from '../queries/validator.ts';
 import { reinstate as contract } from '../contract.ts';
 import { handlerOf, type Task } from '../middleware/handler.ts';
 import * as make from '../middleware/make.ts';
-import { approvedFloor, withLowering } from './lower-floor.ts';
-import { withHandover, needFloor } from './next-floor.ts';
+import { getApprovedLowering, withLowering } from './lower-floor.ts';
+import { withHandover, requireStartingWatermark } from './next-floor.ts';
 
 /**
- * Gives a new term to the recorded active itself. Safe without proof: nobody else was ever
- * released, here or in a table that this one is a copy of.
+ * Gives the current holder a new term. This is safe without proof, because the key was never
+ * released to another node, either in this table or in one that it was restored from.
  */
 export const reinstate: Task<
   typeof contract,
   'records' | 'lease' | 'chains' | 'keys' | 'approvals' | 'tableCheck'
 > = async (input, deps, signal) => {
   const attempt = attemptId.parse(`${input.claim}/Reinstate/${input.term}`);
-  const found = await deps.lease.read(input.validator, signal);
-  const answer = (term: typeof input.term): z.input<typeof contract.output> => ({
+  const current = await deps.lease.read(input.validator, signal);
+  const toOutput = (term: typeof input.term): z.input<typeof contract.output> => ({
     validator: input.validator,
     term,
     claim: input.claim,
@@ -31,7 +31,7 @@ export const reinstate: Task<
       ? `${input.holder} has term ${term}.`
       : `Reinstated ${input.holder} in term ${term}: it could not be fenced and is alive.`,
   });
-  if (found?.attempt === attempt) return answer(found.term);
+  if (current?.attempt === attempt) return toOutput(current.term);
 
   const lease = await needDriven(deps, input, signal);
   const { config } = await needConfig(deps, input.validator, signal);
@@ -53,13 +53,14 @@ export const reinstate: Task<
   await logVotes(deps, { lease, reports }, signal);
 
   const head = await deps.chains.headOf(config, signal);
-  const lower = await approvedFloor(
+  const lower = await getApprovedLowering(
     deps,
     { config, lease, plan: input.plan, approvalId: input.approvalId },
     signal,
   );
-  const floor =
-    lower?.to ?? (await needFloor(deps, { config, lease, head, candidate: undefined }, signal));
+  const startingWatermark =
+    lower?.to ??
+    (await requireStartingWatermark(deps, { config, lease, head, candidate: undefined }, signal));
 
   // A reinstatement takes a term and releases a key, so the breaker applies.
   await needClosedBreaker(deps, {}, signal);
@@ -73,14 +74,19 @@ export const reinstate: Task<
     },
     signal,
   );
-  const handed = lower
+  const sealedWithHandover = lower
     ? withLowering(sealed, lease, lower)
     : await withHandover(deps, lease, sealed, signal);
   const next = await deps.lease.mustWrite(
-    reinstateWrite(input, { holder: lease.holder, sealed: handed, watermark: floor, attempt }),
+    reinstateWrite(input, {
+      holder: lease.holder,
+      sealed: sealedWithHandover,
+      watermark: startingWatermark,
+      attempt,
+    }),
     signal,
   );
-  return answer(next.term);
+  return toOutput(next.term);
 };
 
 export const handler = handlerOf({ name: 'Reinstate', ...contract }, reinstate, {

@@ -11,7 +11,7 @@ import { rejoin as contract } from '../contract.ts';
 import type { Deps } from '../middleware/deps.ts';
 import { handlerOf, type Task } from '../middleware/handler.ts';
 import * as make from '../middleware/make.ts';
-import { untilDone } from './run-document.ts';
+import { runDocument } from './run-document.ts';
 
 const waitMs = durationMs(45_000);
 const downInstanceStates: readonly string[] = [
@@ -22,14 +22,17 @@ const downInstanceStates: readonly string[] = [
 ];
 
 /**
- * What the node's own record must lie between: what the fence command read there, and what nobody
- * may have signed above.
+ * The bounds for the node's own watermark: at least what the fence command read there, and at most
+ * the term's starting watermark.
  */
-const marksOf = ({ evidence, watermark }: Lease, node: NodeId): { Least: string; Most: string } => {
-  const proved =
+const getWatermarkBounds = (
+  { evidence, watermark }: Lease,
+  node: NodeId,
+): { Least: string; Most: string } => {
+  const provenWatermark =
     evidence?.kind === 'stopped' && evidence.node === node ? evidence.watermark : undefined;
   return {
-    Least: proved ? markWord(proved) : 'none',
+    Least: provenWatermark ? markWord(provenWatermark) : 'none',
     Most: watermark ? markWord(watermark) : 'none',
   };
 };
@@ -51,17 +54,17 @@ const endQuarantine = async (
 };
 
 /**
- * Asks the old node to become a standby. One that cannot be reached stays fenced, which is safe:
- * that is no failure of the failover.
+ * Tells the old holder to become a standby. An unreachable node stays fenced, which is safe and
+ * does not fail the failover.
  */
 export const rejoin: Task<
   typeof contract,
   'clock' | 'records' | 'lease' | 'power' | 'rejoinCommand'
 > = async (input, deps, signal, remainingMs) => {
   const lease = await needDriven(deps, input, signal);
-  const quarantined = (why: string): z.input<typeof contract.output> => ({
+  const quarantined = (reason: string): z.input<typeof contract.output> => ({
     state: 'quarantined',
-    sentence: `${input.node} stays in quarantine: ${why}. Repair it by hand, then: baton readmit ${input.validator} ${input.node}`,
+    sentence: `${input.node} stays in quarantine: ${reason}. Repair it by hand, then: baton readmit ${input.validator} ${input.node}`,
   });
   if (lease.holder === input.node) return quarantined('it is the holder itself');
   const { config } = await needConfig(deps, input.validator, signal);
@@ -75,7 +78,7 @@ export const rejoin: Task<
     return quarantined('it is powered off');
   }
 
-  const nonceOf = (attempt: number): string =>
+  const buildNonce = (attempt: number): string =>
     createHash('sha256')
       .update(
         [
@@ -95,19 +98,20 @@ export const rejoin: Task<
         site,
         validator: input.validator,
         term: input.term,
-        nonce: nonceOf(attempt),
-        more: marksOf(lease, input.node),
+        nonce: buildNonce(attempt),
+        more: getWatermarkBounds(lease, input.node),
       },
       signal,
     );
   try {
-    const result = await untilDone({
+    const result = await runDocument({
       clock: deps.clock,
       send,
       result: (commandId) =>
         deps.rejoinCommand.result({ commandId, node: input.node, site }, signal),
       // A node that refuses because of its record or the term would refuse every retry too.
-      isFinal: (ended) => ended.outcome === 'failed' && (ended.code ?? 'Refused') !== 'Refused',
+      isFinal: (outcome) =>
+        outcome.outcome === 'failed' && (outcome.code ?? 'Refused') !== 'Refused',
       limitMs: Math.min(waitMs, remainingMs()),
       signal,
     });

@@ -13,14 +13,14 @@ import { needConfig, needDriven } from '../queries/validator.ts';
 import { releaseKey as contract } from '../contract.ts';
 import { handlerOf, type Task } from '../middleware/handler.ts';
 import * as make from '../middleware/make.ts';
-import { withHandover, needFloor } from './next-floor.ts';
+import { withHandover, requireStartingWatermark } from './next-floor.ts';
 
 /**
- * The one rule: the recorded active is proven fenced in this term, by evidence that the policy
+ * The safety rule: the holder must be proven fenced in this term, by evidence that the policy
  * accepts.
  * @throws BatonError EvidenceRefused.
  */
-const needProof = (lease: Lease, config: ValidatorConfig): Evidence => {
+const requireProof = (lease: Lease, config: ValidatorConfig): Evidence => {
   const fix = `baton failover ${lease.validator}`;
   const { evidence } = lease;
   if (
@@ -29,19 +29,19 @@ const needProof = (lease: Lease, config: ValidatorConfig): Evidence => {
     evidence.term !== lease.term ||
     evidence.node !== lease.holder
   ) {
-    const why = `there is no proof in term ${lease.term} that ${lease.holder} is fenced (phase ${lease.phase})`;
-    throw new BatonError('EvidenceRefused', why, { fix });
+    const message = `there is no proof in term ${lease.term} that ${lease.holder} is fenced (phase ${lease.phase})`;
+    throw new BatonError('EvidenceRefused', message, { fix });
   }
   if (!accepts(config.policy, evidence.kind)) {
-    const why = `evidence ${evidence.kind} is not accepted by the policy of ${config.id}`;
-    throw new BatonError('EvidenceRefused', why, { field: 'policy.evidence', fix });
+    const message = `evidence ${evidence.kind} is not accepted by the policy of ${config.id}`;
+    throw new BatonError('EvidenceRefused', message, { field: 'policy.evidence', fix });
   }
   return evidence;
 };
 
 /**
- * Seals the key for the candidate and this term, then publishes it with the new holder in one
- * write. Only from FENCED.
+ * Seals the key for the candidate and this term, then publishes the key and the new holder in one
+ * write. Requires the phase FENCED.
  */
 export const releaseKey: Task<
   typeof contract,
@@ -62,14 +62,14 @@ export const releaseKey: Task<
     quarantinedOf(deps, input.validator, [input.candidate], signal),
   ]);
 
-  const again = `baton failover ${input.validator}`;
-  const evidence = needProof(lease, config);
+  const retryCommand = `baton failover ${input.validator}`;
+  const evidence = requireProof(lease, config);
   const candidate = config.nodes.find(({ id }) => id === input.candidate);
   if (lease.candidate !== input.candidate || !candidate) {
     throw new BatonError(
       'CandidateNotReady',
       `${input.candidate} is not the candidate of term ${lease.term}`,
-      { fix: again },
+      { fix: retryCommand },
     );
   }
   if (!vault) {
@@ -89,11 +89,15 @@ export const releaseKey: Task<
   });
   if (reason !== null) {
     throw new BatonError('CandidateNotReady', `${candidate.name} is not ready: ${reason}`, {
-      fix: again,
+      fix: retryCommand,
     });
   }
 
-  const watermark = await needFloor(deps, { config, lease, head, candidate: report }, signal);
+  const watermark = await requireStartingWatermark(
+    deps,
+    { config, lease, head, candidate: report },
+    signal,
+  );
   const { kind, term } = evidence;
   const [sealed] = await Promise.all([
     deps.keys.releaseTo(
@@ -107,11 +111,17 @@ export const releaseKey: Task<
       signal,
     ),
   ]);
-  // As late as can be: a grant alone is worth nothing.
+  // Check the breaker as late as possible. The grant alone is useless without the sealed key.
   await needClosedBreaker(deps, {}, signal);
-  const handed = kind === 'relinquished' ? await withHandover(deps, lease, sealed, signal) : sealed;
+  const sealedWithHandover =
+    kind === 'relinquished' ? await withHandover(deps, lease, sealed, signal) : sealed;
   const attempt = attemptId.parse(`${input.claim}/Release/${input.term}`);
-  const write = release(input, { candidate: input.candidate, sealed: handed, watermark, attempt });
+  const write = release(input, {
+    candidate: input.candidate,
+    sealed: sealedWithHandover,
+    watermark,
+    attempt,
+  });
   const next = await deps.lease.mustWrite(write, signal);
 
   return {

@@ -17,8 +17,11 @@ import { lookBefore } from '../operators/require-stopped.ts';
 import { linkOf } from '../operators/slack-show.ts';
 import { openQuestion, type QuestionNeeds } from './one-question.ts';
 
-/** What people are asked, before the command that answers it. */
-const aboutOf = (config: ValidatorConfig, input: z.output<typeof contract.input>): string => {
+/** The text that approvers read, without the command to respond with. */
+const describeRequest = (
+  config: ValidatorConfig,
+  input: z.output<typeof contract.input>,
+): string => {
   const { plan } = input;
   if (input.purpose === 'attestation') {
     const node = nodeLabel(config, input.node);
@@ -35,7 +38,7 @@ const aboutOf = (config: ValidatorConfig, input: z.output<typeof contract.input>
 };
 
 /**
- * Stores what waits for people and tells them. The id is one-way from the task token, so that a
+ * Stores the approval request and notifies the approvers. The id is a hash of the task token, so a
  * retry of the same task finds its own record.
  */
 export const requestApproval: Task<
@@ -56,7 +59,7 @@ export const requestApproval: Task<
       },
     );
   }
-  const about = aboutOf(config, input);
+  const description = describeRequest(config, input);
   const nowMs = deps.clock.epochMs();
   const record: ApprovalRecord = {
     id,
@@ -72,20 +75,20 @@ export const requestApproval: Task<
     createdAtMs: nowMs,
     expiresAtMs: nowMs + input.seconds * 1_000,
     accepts: plan.accepts,
-    sentence: about.slice(0, 2_000),
+    sentence: description.slice(0, 2_000),
     token: input.token,
     version: 1,
     ...(purpose === 'attestation' ? { term: input.term, node: input.node } : {}),
   };
-  const [waits, standing] = await Promise.all([
+  const [isOpen, status] = await Promise.all([
     openQuestion(deps, plan, record, signal),
     readStanding(deps, plan, signal),
   ]);
-  if (!waits) return { approvalId: id, sentence: `This ${purpose} is closed already.` };
+  if (!isOpen) return { approvalId: id, sentence: `This ${purpose} is closed already.` };
 
   const { sentence, deadline, command, deny } = questionOf({ config }, record, nowMs);
   const lines = [
-    standing,
+    status,
     sentence,
     purpose === 'attestation' && atStake,
     deadline,
@@ -102,7 +105,7 @@ export const requestApproval: Task<
   };
   const message = slackMessageOf(record, {
     nowMs,
-    standing,
+    standing: status,
     link: linkOf(deps.stateMachine, record.execution),
   });
   const [sent, posted] = await Promise.all([
@@ -110,8 +113,8 @@ export const requestApproval: Task<
     deps.slack.post(message, signal),
     purpose === 'attestation' ? lookBefore(deps, record, signal) : undefined,
   ]);
-  // What waits is stored and people are told: without this note the message is still found by
-  // whoever presses in it.
+  // The request is already stored and announced. If this write fails, a button click still
+  // identifies its own message.
   if (posted) {
     await deps.slackThreads
       .add(plan.execution, { ...posted, approval: id }, signal)

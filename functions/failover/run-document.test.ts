@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import type { CommandResult } from '../../adapters/aws/ssm-command.ts';
 import { never } from '../../test/support/deps.ts';
 import { VirtualClock } from '../../test/support/virtual-clock.ts';
-import { untilDone } from './run-document.ts';
+import { runDocument } from './run-document.ts';
 
 const done: CommandResult = { outcome: 'done', output: {} };
 const busy: CommandResult = {
@@ -21,7 +21,7 @@ const tryWith = async (ends: readonly CommandResult[], limitMs = 45_000) => {
   const clock = new VirtualClock();
   const sentMs: number[] = [];
   const result = await clock.run(
-    untilDone({
+    runDocument({
       clock,
       send: async (attempt) => {
         sentMs.push(clock.steadyMs());

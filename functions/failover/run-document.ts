@@ -1,42 +1,43 @@
 import type { CommandResult } from '../../adapters/aws/ssm-command.ts';
 import { durationMs, elapsedMs, type Clock } from '../../core/safety/time.ts';
 
-/** Sends a document until it has done its work, within the time of one invocation. */
+/** Runs an SSM document with retries, within the time limit of one invocation. */
 
-export interface UntilDone {
+export interface RunDocumentOptions {
   readonly clock: Clock;
   /**
-   * Sends the command of this attempt, from 0, or finds it sent; each needs a nonce of its own.
-   * @returns its id.
+   * Sends the command for this attempt (counted from 0), or finds it if it was already sent. Each
+   * attempt needs its own nonce.
+   * @returns the command id.
    */
   readonly send: (attempt: number) => Promise<string>;
   readonly result: (commandId: string) => Promise<CommandResult>;
-  /** True when another try would end in the same way. */
+  /** True if a retry would have the same result. */
   readonly isFinal?: (result: CommandResult) => boolean;
   readonly limitMs: number;
   readonly signal: AbortSignal;
 }
 
-const mostTries = 3;
+const maxAttempts = 3;
 const pollMs = durationMs(500);
-/** Before the second try; twice that before the third. */
-const againMs = 3_000;
+/** The delay before the second attempt. It is doubled before the third. */
+const retryDelayMs = 3_000;
 
-/** The result of the last try. `pending` when the time is over. */
-export const untilDone = async (of: UntilDone): Promise<CommandResult> => {
-  const { clock, signal, limitMs } = of;
+/** Returns the result of the last attempt, which is `pending` if time ran out. */
+export const runDocument = async (options: RunDocumentOptions): Promise<CommandResult> => {
+  const { clock, signal, limitMs } = options;
   const startedMs = clock.steadyMs();
   const leftMs = (): number => limitMs - elapsedMs(startedMs, clock.steadyMs());
   for (let attempt = 0; ; attempt += 1) {
-    const commandId = await of.send(attempt);
-    let result = await of.result(commandId);
+    const commandId = await options.send(attempt);
+    let result = await options.result(commandId);
     while (result.outcome === 'pending' && leftMs() > 0) {
       await clock.sleep(pollMs, signal);
-      result = await of.result(commandId);
+      result = await options.result(commandId);
     }
-    const pauseMs = againMs * (attempt + 1);
+    const pauseMs = retryDelayMs * (attempt + 1);
     if (result.outcome === 'done' || result.outcome === 'pending') return result;
-    if (attempt + 1 >= mostTries || of.isFinal?.(result) === true || leftMs() <= pauseMs) {
+    if (attempt + 1 >= maxAttempts || options.isFinal?.(result) === true || leftMs() <= pauseMs) {
       return result;
     }
     await clock.sleep(durationMs(pauseMs), signal);

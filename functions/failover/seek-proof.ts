@@ -22,47 +22,47 @@ import type { Deps } from '../middleware/deps.ts';
 import { readTries, stopByCommand, type Tries } from './fence-command.ts';
 
 /**
- * One look at every kind of evidence that the policy accepts, side by side. Trouble with one kind
- * never stops the others and never is proof.
+ * Checks every kind of evidence that the policy accepts, in parallel. An error in one kind never
+ * stops the others and is never a proof.
  */
 
-export type FenceNeeds =
+export type FenceDeps =
   'clock' | 'records' | 'fenceCommand' | 'power' | 'remotePower' | 'tableCheck';
 
-/** What one invocation has done by now. */
+/** The state of one Fence invocation. */
 export interface Pass {
   /**
-   * An order to cut the power was taken: it is given once in a pass, and then only the state is
-   * asked for.
+   * The power-off order was accepted. It is sent once per pass; after that only the power state is
+   * polled.
    */
   ordered: boolean;
-  /** The commands of this term; read by the first look that needs them. */
-  tries?: Tries;
-  /** The holder's report that the watch saw standing still after a call. */
+  /** The fence commands of this term, loaded on first use. */
+  commands?: Tries;
+  /** The holder's report that Watch saw unchanged after a wake-up signal. */
   readonly silence?: ReportName | undefined;
   /** EC2 is still stopping the machine. */
   stopping?: boolean;
 }
 
 export interface ProofSearch {
-  readonly deps: Pick<Deps, FenceNeeds>;
+  readonly deps: Pick<Deps, FenceDeps>;
   readonly config: ValidatorConfig;
   readonly lease: Lease;
   readonly report: NodeReport | undefined;
-  /** Measured time since TakeTerm was acknowledged: a lower bound. */
+  /** A lower bound on the time since TakeTerm was acknowledged. */
   readonly waitedMs: number;
   readonly attestation: ApprovalRecord | undefined;
   readonly pass: Pass;
   readonly signal: AbortSignal;
 }
 
-const none = (reason: string): Proof => ({ outcome: 'none', reason });
+const noProof = (reason: string): Proof => ({ outcome: 'none', reason });
 
 const defaults = timing.parse({});
 
 /**
- * These waits give the guard time to relinquish. A guard that is silent will not, so nobody waits
- * for it. An operator who has set a longer wait than the default gets all of it.
+ * These delays give the guard time to relinquish. They are skipped for a silent guard, which will
+ * not relinquish, unless the operator configured a longer delay than the default.
  */
 const waitsForGuard = (
   { config, waitedMs, pass, report }: ProofSearch,
@@ -72,32 +72,39 @@ const waitsForGuard = (
   return !isSkipped && waitedMs < config.timing[wait];
 };
 
-const stop = async (search: ProofSearch): Promise<Proof> => {
-  if (waitsForGuard(search, 'softFenceMs')) return none('the guard is asked first');
-  search.pass.tries ??= await readTries(search);
-  return stopByCommand(search, search.pass.tries);
+const seekStop = async (search: ProofSearch): Promise<Proof> => {
+  if (waitsForGuard(search, 'softFenceMs')) return noProof('the guard is asked first');
+  search.pass.commands ??= await readTries(search);
+  return stopByCommand(search, search.pass.commands);
 };
 
-const powerOff = async (search: ProofSearch): Promise<Proof> => {
+const seekPowerOff = async (search: ProofSearch): Promise<Proof> => {
   const { deps, config, lease, report, pass, signal } = search;
   const node = config.nodes.find(({ id }) => id === lease.holder);
   const power = node && powerOf(node);
-  if (!power) return none('its power cannot be switched');
-  if (waitsForGuard(search, 'powerOffAfterMs')) return none('gentler fences are tried first');
-  const ask = { validator: lease.validator, node: lease.holder, term: lease.term, power };
-  const by = switchOf(deps, power, siteOf(config, lease.holder));
-  pass.ordered = pass.ordered || (await by.off(ask, signal));
+  if (!power) return noProof('its power cannot be switched');
+  if (waitsForGuard(search, 'powerOffAfterMs')) return noProof('gentler fences are tried first');
+  const request = { validator: lease.validator, node: lease.holder, term: lease.term, power };
+  const powerSwitch = getPowerSwitch(deps, power, siteOf(config, lease.holder));
+  pass.ordered = pass.ordered || (await powerSwitch.off(request, signal));
   const { ordered } = pass;
-  const said = await by.state(ask, signal);
-  pass.stopping = said.kind === 'ec2' && [said.shown.state, said.answered].includes('stopping');
-  return proofOfPower(lease, { ask, ordered, said, report, atMs: deps.clock.epochMs() });
+  const powerState = await powerSwitch.state(request, signal);
+  pass.stopping =
+    powerState.kind === 'ec2' && [powerState.shown.state, powerState.answered].includes('stopping');
+  return proofOfPower(lease, {
+    ask: request,
+    ordered,
+    said: powerState,
+    report,
+    atMs: deps.clock.epochMs(),
+  });
 };
 
 /**
- * The word of the candidate is read after the term was taken, and only where it is needed. One that
- * cannot be read is none.
+ * The candidate's report is read only when needed, and only after the term was taken. An unreadable
+ * report counts as missing.
  */
-const lapse = async ({
+const seekLapse = async ({
   deps,
   config,
   lease,
@@ -105,9 +112,9 @@ const lapse = async ({
   waitedMs,
   signal,
 }: ProofSearch): Promise<Proof> => {
-  const read = () =>
+  const readCandidateReport = () =>
     deps.records.readReport(lease.validator, lease.candidate, signal).catch(() => undefined);
-  const candidate = report?.asks === undefined ? undefined : await read();
+  const candidate = report?.asks === undefined ? undefined : await readCandidateReport();
   const proof = proofOfLapse(lease, report, {
     waitedMs,
     timing: config.timing,
@@ -115,76 +122,81 @@ const lapse = async ({
     candidate,
   });
   if (proof.outcome !== 'proof') return proof;
-  const [placed, table] = await Promise.all([
+  const [holderReport, table] = await Promise.all([
     deps.records.readPlaced(lease.validator, lease.holder, signal),
     deps.tableCheck.identity(signal),
   ]);
-  const elsewhere = whyNoLapse(placed, table);
-  return elsewhere === null ? proof : none(elsewhere);
+  const wrongTableReason = whyNoLapse(holderReport, table);
+  return wrongTableReason === null ? proof : noProof(wrongTableReason);
 };
 
 const seekers: Record<EvidenceKind, (search: ProofSearch) => Promise<Proof>> = {
   relinquished: async ({ deps, lease, report }) =>
     proofOfRelinquish(lease, report, { atMs: deps.clock.epochMs() }),
-  stopped: stop,
-  'powered-off': powerOff,
-  lapsed: lapse,
+  stopped: seekStop,
+  'powered-off': seekPowerOff,
+  lapsed: seekLapse,
   attested: async ({ deps, lease, attestation }) =>
     proofOfAttestation(lease, attestation, { atMs: deps.clock.epochMs() }),
 };
 
-/** Waits for every kind: the first proof among them, or all their reasons. */
-const whenAllEnded = async (
-  sought: readonly { kind: EvidenceKind; proof: Promise<Proof> }[],
+/** Waits for every kind of evidence. Returns the first proof, or all the reasons combined. */
+const waitForAll = async (
+  searches: readonly { kind: EvidenceKind; proof: Promise<Proof> }[],
 ): Promise<Proof> => {
   const proofs = await Promise.all(
-    sought.map(async ({ kind, proof }) => [kind, await proof] as const),
+    searches.map(async ({ kind, proof }) => [kind, await proof] as const),
   );
-  const found = proofs.find(([, { outcome }]) => outcome === 'proof');
+  const result = proofs.find(([, { outcome }]) => outcome === 'proof');
   return (
-    found?.[1] ??
-    none(
+    result?.[1] ??
+    noProof(
       proofs.map(([kind, proof]) => `${kind}: ${(proof as { reason: string }).reason}`).join('; '),
     )
   );
 };
 
 /** Seeks one kind of evidence. An error is a reason, never a proof. */
-const seekOne = async (kind: EvidenceKind, search: ProofSearch): Promise<Proof> => {
+const seekEvidence = async (kind: EvidenceKind, search: ProofSearch): Promise<Proof> => {
   try {
     return await seekers[kind](search);
   } catch (error) {
-    return none((error as Error).message);
+    return noProof((error as Error).message);
   }
 };
 
 /**
- * The first accepted proof, or why each kind is none. The policy's order decides between proofs
- * that are known at once. A slow service holds up no other proof.
+ * Returns the first accepted proof, or the reason why each kind has none. If several proofs are
+ * available immediately, the policy's order decides. A slow service does not delay another kind's
+ * proof.
  */
 export const seekProof = async (
   search: ProofSearch,
   kinds: readonly EvidenceKind[],
 ): Promise<Proof> => {
-  const enough = new AbortController();
-  const own = { ...search, signal: AbortSignal.any([search.signal, enough.signal]) };
-  const wanted = kinds.filter((kind) => accepts(search.config.policy, kind));
-  const sought = wanted.map((kind) => ({ kind, proof: seekOne(kind, own) }));
-  const whole = whenAllEnded(sought);
-  const early = sought.map(async ({ proof }) => {
-    const found = await proof;
-    return found.outcome === 'proof' ? found : whole;
+  const controller = new AbortController();
+  const cancellable = { ...search, signal: AbortSignal.any([search.signal, controller.signal]) };
+  const acceptedKinds = kinds.filter((kind) => accepts(search.config.policy, kind));
+  const searches = acceptedKinds.map((kind) => ({ kind, proof: seekEvidence(kind, cancellable) }));
+  const allResults = waitForAll(searches);
+  const earlyProofs = searches.map(async ({ proof }) => {
+    const result = await proof;
+    return result.outcome === 'proof' ? result : allResults;
   });
   try {
-    return await Promise.race([...early, whole]);
+    return await Promise.race([...earlyProofs, allResults]);
   } finally {
-    // Lambda freezes what is still under way, and could send such an order during a later term.
-    enough.abort();
+    // Lambda freezes pending requests and resumes them later, which could send a fence order during
+    // a later term.
+    controller.abort();
   }
 };
 
-/** What cuts this power. Each kind is asked only about nodes that are configured with it. */
-export const switchOf = (
+/**
+ * The switch for a node's power configuration. Each kind of switch is used only for nodes
+ * configured with it.
+ */
+export const getPowerSwitch = (
   { clock, power, remotePower }: Pick<Deps, 'clock' | 'power' | 'remotePower'>,
   { kind }: PowerConfig,
   site?: NamedSite,

@@ -4,7 +4,7 @@ import { settle as contract } from '../contract.ts';
 import { handlerOf, type Task } from '../middleware/handler.ts';
 import * as make from '../middleware/make.ts';
 
-/** RELEASED → HELD, after Verify saw it sign. */
+/** RELEASED → HELD, after Verify has seen the new holder sign. */
 export const settle: Task<typeof contract, 'clock' | 'records' | 'lease'> = async (
   input,
   deps,

@@ -18,26 +18,29 @@ import { takeTerm as contract } from '../contract.ts';
 import type { Deps } from '../middleware/deps.ts';
 import { handlerOf, type Task } from '../middleware/handler.ts';
 import * as make from '../middleware/make.ts';
-import { untilBlock, untilQuiet } from './quiet-time.ts';
+import { waitForNextBlock, planQuietWait } from './quiet-time.ts';
 
-const longestMs = 5_000;
-const answerMs = 200;
+const maxWakeWaitMs = 5_000;
+const responseMarginMs = 200;
 
 /**
- * Calls the guards and waits until each has read the call: people may have taken minutes since the
- * last one. A call that is lost costs time and nothing else.
+ * Sends the guards a wake-up signal and waits until each has had time to read it, because approval
+ * may have taken minutes since the last signal. A lost signal only costs time.
  */
-const wake = async (
+const wakeGuards = async (
   { lease, clock, randomHex }: Pick<Deps, 'lease' | 'clock' | 'randomHex'>,
   { id, timing }: Pick<ValidatorConfig, 'id' | 'timing'>,
   signal: AbortSignal,
 ): Promise<void> => {
   if (await lease.call(id, randomHex(8), signal)) {
-    await clock.sleep(durationMs(Math.min(timing.pollMs, longestMs) + answerMs), signal);
+    await clock.sleep(
+      durationMs(Math.min(timing.pollMs, maxWakeWaitMs) + responseMarginMs),
+      signal,
+    );
   }
 };
 
-const toDoOf = ({
+const describeNextSteps = ({
   holder,
   candidate,
   lower,
@@ -49,22 +52,22 @@ const toDoOf = ({
 };
 
 /**
- * The configuration, if neither it nor the plan has changed since Assess.
+ * Returns the configuration, provided that neither it nor the plan has changed since Assess.
  * @throws BatonError PlanChanged.
  */
-const needSamePlan = async (
+const requireUnchangedPlan = async (
   deps: Pick<Deps, 'records'>,
   { plan, planHash }: { readonly plan: Plan; readonly planHash: string },
   signal: AbortSignal,
 ): Promise<ValidatorConfig> => {
-  const again = `baton failover ${plan.validator}`;
+  const retryCommand = `baton failover ${plan.validator}`;
   if (hashOf(plan) !== planHash) {
     throw new BatonError(
       'PlanChanged',
       `the plan does not have the hash ${planHash.slice(0, 12)} that was approved`,
       {
         field: 'planHash',
-        fix: again,
+        fix: retryCommand,
       },
     );
   }
@@ -75,7 +78,7 @@ const needSamePlan = async (
       `the configuration of ${plan.validator} changed after the plan was made`,
       {
         field: 'plan.config',
-        fix: again,
+        fix: retryCommand,
       },
     );
   }
@@ -83,8 +86,8 @@ const needSamePlan = async (
 };
 
 /**
- * Takes exactly the assessed term and phase. It judges plan and approval again from the table, and
- * trusts no task's output.
+ * Takes the term, from exactly the term and phase that Assess saw. Validates the plan and the
+ * approval again against the table, and trusts no earlier task's output.
  */
 export const takeTerm: Task<
   typeof contract,
@@ -95,16 +98,16 @@ export const takeTerm: Task<
       fix: 'Deploy the stack with DryRun=false.',
     });
   }
-  const config = await needSamePlan(deps, { plan, planHash }, signal);
+  const config = await requireUnchangedPlan(deps, { plan, planHash }, signal);
 
-  // Waiting comes first, so that what is judged below is fresh. In a failover the watch has woken
-  // the guards already.
+  // Wait first, so that the checks below use fresh data. In a failover, Watch has already woken the
+  // guards.
   if (plan.kind === 'switchover') {
-    await wake(deps, config, signal);
-    await untilBlock(deps, config, signal);
+    await wakeGuards(deps, config, signal);
+    await waitForNextBlock(deps, config, signal);
   }
 
-  const [record, pause, seen] = await Promise.all([
+  const [record, pause, lease] = await Promise.all([
     approvalId === null ? undefined : deps.approvals.read(approvalId, signal),
     deps.records.readPause(plan.validator, signal),
     deps.lease.read(plan.validator, signal),
@@ -125,35 +128,35 @@ export const takeTerm: Task<
       { fix: `baton resume ${plan.validator}` },
     );
   }
-  const byHand = plan.cause.kind === 'operator';
+  const isManual = plan.cause.kind === 'operator';
   await needClosedBreaker(
     deps,
-    { may: (frozen) => fenceOnly(frozen, { validator: plan.validator, byHand }) },
+    { may: (frozen) => fenceOnly(frozen, { validator: plan.validator, byHand: isManual }) },
     signal,
   );
-  if (!seen) {
+  if (!lease) {
     throw new BatonError('LeaseMissing', `${plan.validator} has no lease`, {
       fix: 'baton apply validators.yaml',
     });
   }
   const relinquishes = accepts(config.policy, 'relinquished');
-  const reports = await needHere(deps, { config, lease: seen, relinquishes }, signal);
+  const reports = await needHere(deps, { config, lease, relinquishes }, signal);
   // The write below drops the proof, and with it the last vote of the previous holder.
-  await logVotes(deps, { lease: seen, reports }, signal);
+  await logVotes(deps, { lease, reports }, signal);
 
-  const quiet = await untilQuiet(deps, { config, plan, seen, waiting }, signal);
+  const quiet = await planQuietWait(deps, { config, plan, lease, waiting }, signal);
   if (quiet.later) return { state: 'later', ...quiet.later };
 
   const attempt = attemptId.parse(`${plan.execution}/TakeTerm/${plan.term}`);
-  // The condition of the write is the plan's own term and phase, whatever the item holds by now.
+  // The write is conditional on the plan's term and phase, not on what the item contains now.
   const write = takeTermWrite(
-    { ...seen, term: plan.term, phase: plan.phase },
+    { ...lease, term: plan.term, phase: plan.phase },
     { claim: plan.execution, candidate: plan.candidate, attempt, reports },
   );
   const { validator, term, claim, holder, candidate } = await deps.lease.mustWrite(write, signal);
 
-  const toDo = withNames({ config }, toDoOf({ ...plan, holder, candidate }));
-  const sentence = `Took term ${term} of ${validator}: ${toDo}.${quiet.sentence}`;
+  const nextSteps = withNames({ config }, describeNextSteps({ ...plan, holder, candidate }));
+  const sentence = `Took term ${term} of ${validator}: ${nextSteps}.${quiet.sentence}`;
   return { state: 'taken', validator, term, claim, holder, candidate, sentence };
 };
 

@@ -13,35 +13,36 @@ import * as make from '../middleware/make.ts';
 
 const passMs = durationMs(3_000);
 const pollMs = durationMs(200);
-const maxLooks = 60;
+const maxPolls = 60;
 
 /**
- * Where the floor of its term is what keeps the holder silent, no time and no other holder helps.
+ * Explains when the term's starting watermark is what stops the holder from signing. Neither
+ * waiting nor another holder would help then.
  */
-const whyHeld = async (
+const explainWatermarkBlock = async (
   deps: Pick<Deps, 'chains' | 'records'>,
   { config, lease }: { readonly config: ValidatorConfig; readonly lease: Lease },
   signal: AbortSignal,
 ): Promise<string> => {
-  const floor = lease.watermark;
-  const awaited = floor && (await deps.chains.awaited(config, signal));
-  if (!awaited || awaited.kind !== floor.kind || !covers(floor, awaited)) return '';
-  const held = `The chain waits for ${dutyOf(awaited)}, and the holder may sign nothing up to ${dutyOf(floor)}.`;
+  const watermark = lease.watermark;
+  const awaited = watermark && (await deps.chains.awaited(config, signal));
+  if (!awaited || awaited.kind !== watermark.kind || !covers(watermark, awaited)) return '';
+  const explanation = `The chain waits for ${dutyOf(awaited)}, and the holder may sign nothing up to ${dutyOf(watermark)}.`;
   const input = await readLoweringInput(deps, { config, lease }, signal);
   const lowering = loweringOf(input);
   // The state machine takes the command in brackets as the operator's next step.
   if ('lower' in lowering) {
-    return ` ${held} Two people can lower that floor (baton lower-floor ${config.id}).`;
+    return ` ${explanation} Two people can lower that floor (baton lower-floor ${config.id}).`;
   }
   const advice = adviseFailBack(config, input);
   const command = advice?.command ?? `baton status ${config.id}`;
-  return ` ${held} The floor stays: ${lowering.why} (${command}).${advice ? ` ${advice.message}` : ''}`;
+  return ` ${explanation} The floor stays: ${lowering.why} (${command}).${advice ? ` ${advice.message}` : ''}`;
 };
 
 /**
- * Looks for the holder's signatures above the baseline, from as many vantages as a verdict needs.
- * What lies at or below the floor of its term may be a signature of the holder before, which landed
- * late: it is nobody's proof of life.
+ * Polls for the holder's signatures above the baseline, confirmed by as many vantages as a verdict
+ * needs. Signatures at or below the term's starting watermark do not count, because they may be
+ * late signatures of the previous holder.
  */
 export const verify: Task<
   typeof contract,
@@ -52,43 +53,43 @@ export const verify: Task<
   const { config } = await needConfig(deps, input.validator, signal);
   const lease = await needDriven(deps, input, signal);
   const { watermark } = lease;
-  const floor = watermark === undefined ? 0 : heightOf(watermark);
-  const aboveOf = (seen: number | null): number | null =>
-    seen === null ? null : Math.max(seen, floor);
+  const watermarkHeight = watermark === undefined ? 0 : heightOf(watermark);
+  const getThreshold = (head: number | null): number | null =>
+    head === null ? null : Math.max(head, watermarkHeight);
   const waitedMs = (): number => input.waitedMs + elapsedMs(startedMs, clock.steadyMs());
   let { baseline } = input;
-  for (let look = 0; look < maxLooks; look += 1) {
+  for (let poll = 0; poll < maxPolls; poll += 1) {
     baseline ??= await deps.chains.headOf(config, signal);
-    const above = aboveOf(baseline);
-    const seen =
+    const above = getThreshold(baseline);
+    const results =
       above === null
         ? []
         : await Promise.all(
             config.vantages.map(({ name }) => deps.chains.landed(config, name, above, signal)),
           );
-    const agree = seen.filter(({ signed }) => signed).length;
-    if (agree >= config.policy.verdict.vantages) {
+    const confirmations = results.filter(({ signed }) => signed).length;
+    if (confirmations >= config.policy.verdict.vantages) {
       deps.measure.add('ReleaseToSignatureMs', waitedMs());
       return {
         state: 'signing',
         pass: input.pass + 1,
         waitedMs: waitedMs(),
         baseline,
-        sentence: `${nameOf({ config }, input.holder)} signs: ${agree} vantages see its signatures above ${above}.`,
+        sentence: `${nameOf({ config }, input.holder)} signs: ${confirmations} vantages see its signatures above ${above}.`,
       };
     }
     if (elapsedMs(startedMs, clock.steadyMs()) >= passMs) break;
     await clock.sleep(pollMs, signal);
   }
-  const late = waitedMs() >= config.timing.verifyDeadlineMs;
-  const above = aboveOf(baseline);
-  const seen =
+  const isOverdue = waitedMs() >= config.timing.verifyDeadlineMs;
+  const above = getThreshold(baseline);
+  const progress =
     above === null
       ? 'Too few vantages show the chain.'
       : `No signature above ${above} yet, after ${Math.round(waitedMs() / 1_000)} s.`;
-  const sentence = `${seen}${late ? await whyHeld(deps, { config, lease }, signal) : ''}`;
+  const sentence = `${progress}${isOverdue ? await explainWatermarkBlock(deps, { config, lease }, signal) : ''}`;
   return {
-    state: late ? 'exhausted' : 'pending',
+    state: isOverdue ? 'exhausted' : 'pending',
     pass: input.pass + 1,
     waitedMs: waitedMs(),
     baseline,
