@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import {
   applyClaim,
-  claimOf,
+  buildClaim,
   type Arbiter,
   type ClaimOutcome,
   type DutyClaim,
@@ -20,7 +20,7 @@ const opened: Arbiter = {
   attempt: attempt('open'),
 };
 const claim = (slot: number, lane?: string): DutyClaim =>
-  claimOf({
+  buildClaim({
     validator: v,
     ...(lane === undefined ? {} : { lane }),
     node: amber,

@@ -1,9 +1,9 @@
 import {
-  judgeLook,
+  precheckClaim,
   type Arbiter,
   type ClaimOutcome,
   type DutyClaim,
-  type Sought,
+  type SignatureQuery,
   type Unknown,
 } from '../core/safety/arbiter.ts';
 import { durationMs, type Clock } from '../core/safety/time.ts';
@@ -97,7 +97,7 @@ export class ArbiterAsk {
    * What the arbiter holds of this message, when another signer was first the last time. Null: it
    * is to be claimed. Never rejects.
    */
-  async lookFirst(sought: Sought): Promise<ClaimOutcome | null> {
+  async lookFirst(sought: SignatureQuery): Promise<ClaimOutcome | null> {
     if (!this.#look || !this.#follows.has(sought.lane ?? '')) return null;
     for (let looks = 0; looks < mostLooks; looks += 1) {
       const seen = await this.#lookOnce(sought, this.#look);
@@ -106,13 +106,13 @@ export class ArbiterAsk {
     return null;
   }
 
-  async #lookOnce(sought: Sought, look: LookOnce): Promise<ClaimOutcome | null> {
+  async #lookOnce(sought: SignatureQuery, look: LookOnce): Promise<ClaimOutcome | null> {
     try {
       await this.#clock.sleep(lookAfterMs);
       const found = await look(sought, this.#clock.timeout(lookTimeoutMs));
       // One that went back is the claim's to tell.
       return found !== undefined && this.#seen.goesOn(sought.lane ?? '', found.version)
-        ? judgeLook(found, sought)
+        ? precheckClaim(found, sought)
         : null;
     } catch {
       return null;

@@ -1,6 +1,6 @@
 import type { ValidatorConfig } from '../core/config/config.ts';
 import type { DurationMs } from '../core/safety/time.ts';
-import { markWord, type Watermark } from '../core/safety/watermark.ts';
+import { encodeWatermark, type Watermark } from '../core/safety/watermark.ts';
 import { findNetworkMismatch } from './network.ts';
 import {
   unobservable,
@@ -108,7 +108,9 @@ export const chains: Chains = {
     );
     const duties = told.filter((duty) => duty !== null);
     const [first] = duties;
-    const agree = first !== undefined && duties.every((duty) => markWord(duty) === markWord(first));
+    const agree =
+      first !== undefined &&
+      duties.every((duty) => encodeWatermark(duty) === encodeWatermark(first));
     return agree && duties.length >= config.policy.verdict.vantages ? first : null;
   },
   quietIn: async (config, withinMs, signal) => {

@@ -1,4 +1,9 @@
-import { highest, markWord, watermark, type Watermark } from '../core/safety/watermark.ts';
+import {
+  maxWatermark,
+  encodeWatermark,
+  watermark,
+  type Watermark,
+} from '../core/safety/watermark.ts';
 
 /**
  * The newest mark as the word of a tag (adapters/os/tag.ts), with the begin of the hash of what was
@@ -17,7 +22,7 @@ const contentWord = (content: string | null): string => content?.slice(0, 8) ?? 
 
 /** @param content hash of what was signed; null when that is not known. */
 export const tagOf = (mark: Watermark, content: string | null): string =>
-  `${markWord(mark)}.${contentWord(content)}`;
+  `${encodeWatermark(mark)}.${contentWord(content)}`;
 
 /** Null for what no guard has written. */
 export const readTag = (word: string): TaggedMark | null => {
@@ -38,6 +43,6 @@ export const readTag = (word: string): TaggedMark | null => {
  */
 export const highestOf = (words: readonly string[]): Watermark | null =>
   words.reduce<Watermark | null>(
-    (mark, word) => highest(mark, readTag(word)?.watermark ?? null),
+    (mark, word) => maxWatermark(mark, readTag(word)?.watermark ?? null),
     null,
   );

@@ -2,7 +2,7 @@ import { mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import * as z from 'zod';
 import { BatonError } from '../core/errors.ts';
-import { covers, highest, watermark, type Watermark } from '../core/safety/watermark.ts';
+import { covers, maxWatermark, watermark, type Watermark } from '../core/safety/watermark.ts';
 import {
   durableDisk,
   replaceDurably,
@@ -126,7 +126,7 @@ export class StateFile {
     const { words, own } = this.#tag.read();
     const state = text === null ? null : stateOf(text, this.#file);
     try {
-      const mark = highest(state?.watermark ?? null, highestOf(words));
+      const mark = maxWatermark(state?.watermark ?? null, highestOf(words));
       if (mark === null) return null;
       const isOfEarlierGuard = words.length === 0 && text?.split('\n')[2] !== tagged;
       const isLast = state !== null && (own !== null || isOfEarlierGuard);

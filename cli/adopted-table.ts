@@ -1,6 +1,6 @@
 import type { ValidatorConfig } from '../core/config/config.ts';
 import { BatonError } from '../core/errors.ts';
-import { whyNotSoleArbiter, type MemberTableStatus } from '../core/safety/member-table.ts';
+import { checkSoleArbiter, type MemberTableStatus } from '../core/safety/member-table.ts';
 import type { TableFacts } from '../core/safety/table-identity.ts';
 import { durationMs } from '../core/safety/time.ts';
 import { readPlaced } from '../functions/queries/table-identity.ts';
@@ -35,7 +35,7 @@ export const requireAdoptedTable = async (
     readPlaced(context, config, signal),
   ]);
   const status = { validator: config.id, nodes: config.nodes, table, adoption, reports };
-  const refusal = whyNotSoleArbiter(status);
+  const refusal = checkSoleArbiter(status);
   if (refusal === null) return status;
   throw new BatonError('TableReplaced', refusal.sentence, { fix: refusal.next });
 };

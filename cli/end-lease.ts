@@ -5,9 +5,9 @@ import { personOf } from '../core/safety/approval.ts';
 import type { Evidence, EvidenceKind } from '../core/safety/evidence.ts';
 import { attemptId, type AttemptId } from '../core/safety/ids.ts';
 import { end, endClaim, isEnded, recordProof, takeTerm, type Lease } from '../core/safety/lease.ts';
-import { accepts, proofOfLapse, proofOfRelinquish, type Proof } from '../core/safety/proofs.ts';
+import { accepts, proveLapsed, proveRelinquished, type Proof } from '../core/safety/proofs.ts';
 import type { NodeReport } from '../core/safety/report.ts';
-import { whyNoLapse } from '../core/safety/table-identity.ts';
+import { checkLapseAllowed } from '../core/safety/table-identity.ts';
 import { durationMs, elapsedMs } from '../core/safety/time.ts';
 import { lapseMs } from '../core/safety/timing.ts';
 import { logVotes } from '../functions/queries/recorded-votes.ts';
@@ -59,9 +59,9 @@ const proveLapse = async (
   waitedMs: number,
 ): Promise<Proof> => {
   const report = await records.readPlaced(lease.validator, lease.holder);
-  const proof = proofOfLapse(lease, report, { waitedMs, timing, atMs: clock.epochMs() });
+  const proof = proveLapsed(lease, report, { waitedMs, timing, atMs: clock.epochMs() });
   if (proof.outcome !== 'proof') return proof;
-  const reason = whyNoLapse(report, await tableCheck.identity(clock.timeout(requestMs)));
+  const reason = checkLapseAllowed(report, await tableCheck.identity(clock.timeout(requestMs)));
   return reason === null ? proof : { outcome: 'none', reason };
 };
 
@@ -89,7 +89,7 @@ const seekEvidence = async (
   for (let poll = 0; poll <= polls; poll += 1) {
     const waitedMs = elapsedMs(startedMs, clock.steadyMs());
     const seekers: Partial<Record<EvidenceKind, () => Promise<Proof>>> = {
-      relinquished: async () => proofOfRelinquish(lease, report, { atMs: clock.epochMs() }),
+      relinquished: async () => proveRelinquished(lease, report, { atMs: clock.epochMs() }),
       lapsed: () => proveLapse(context, config, lease, waitedMs),
       // As in a failover, the guard is asked first.
       ...(stop && waitedMs >= config.timing.softFenceMs ? { stopped: () => stop(lease) } : {}),

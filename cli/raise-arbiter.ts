@@ -1,11 +1,11 @@
 import { dutyKindOf } from '../chains/registry.ts';
 import type { ValidatorConfig } from '../core/config/config.ts';
 import { BatonError } from '../core/errors.ts';
-import { planRaising, type Lane } from '../core/safety/arbiter.ts';
+import { planRaise, type Lane } from '../core/safety/arbiter.ts';
 import { attemptId } from '../core/safety/ids.ts';
 import type { NodeReport } from '../core/safety/report.ts';
 import { durationMs } from '../core/safety/time.ts';
-import { watermarkAfter, type Watermark } from '../core/safety/watermark.ts';
+import { findLastPossibleDuty, type Watermark } from '../core/safety/watermark.ts';
 import { forEachLane } from './arbiter-lanes.ts';
 import type { Context } from './context.ts';
 
@@ -22,7 +22,7 @@ const raiseLane = async (
   const attempt = attemptId.parse(`adopt/${id}`);
   let cause: unknown;
   for (let tries = 0; tries < maxTries; tries += 1) {
-    const raising = planRaising(await arbiter.read(id, undefined, lane), { floor, attempt });
+    const raising = planRaise(await arbiter.read(id, undefined, lane), { floor, attempt });
     if (raising === null) return;
     const result = await arbiter.raise(raising);
     if (result.outcome === 'done') return;
@@ -45,7 +45,7 @@ export const raiseArbiter = async (
   reports: readonly (NodeReport | undefined)[],
 ): Promise<Watermark> => {
   const { watermarkMargin: margin, maxLag } = config.policy;
-  const floor = watermarkAfter({
+  const floor = findLastPossibleDuty({
     duty: dutyKindOf(config),
     evidence: {},
     head: await context.chains.headOf(config, context.clock.timeout(headMs)),

@@ -3,7 +3,7 @@ import type { Term } from '../core/safety/ids.ts';
 import type { Lease } from '../core/safety/lease.ts';
 import {
   maySign,
-  newHold,
+  createHoldState,
   onDeadline,
   onPromises,
   onRead,
@@ -12,9 +12,9 @@ import {
   type HoldState,
   type HoldStep,
 } from '../core/safety/right-to-sign.ts';
-import { recordLost } from '../core/safety/sole-writer.ts';
+import { recordLostCode } from '../core/safety/sole-writer.ts';
 import { durationMs, elapsedMs } from '../core/safety/time.ts';
-import { highest, type Watermark } from '../core/safety/watermark.ts';
+import { maxWatermark, type Watermark } from '../core/safety/watermark.ts';
 import { ActionQueue } from './action-queue.ts';
 import { Bell, worryOf } from './bell.ts';
 import { declared, handedOver, isOther, type GuardOptions } from './options.ts';
@@ -53,7 +53,7 @@ export class Guard {
 
   constructor(options: GuardOptions) {
     this.#options = options;
-    this.#hold = newHold(options.config.node, { relinquished: 0, floor: 0 });
+    this.#hold = createHoldState(options.config.node, { relinquished: 0, highestTermSeen: 0 });
     this.#actions = new ActionQueue(options.clock, (sentence) => {
       this.#say(sentence);
     });
@@ -103,9 +103,9 @@ export class Guard {
     await this.#driver.demote(signal);
     this.#options.onDemoted?.();
     const known = await reporter.start(signal);
-    this.#hold = newHold(config.node, {
+    this.#hold = createHoldState(config.node, {
       relinquished: known?.relinquished?.term ?? 0,
-      floor: known?.floor ?? 0,
+      highestTermSeen: known?.floor ?? 0,
     });
     // Whoever follows a guard that has ended here takes over at once.
     await this.#tryReport();
@@ -195,7 +195,7 @@ export class Guard {
       this.#sayWhy(unproven);
       return;
     }
-    if (step.action !== 'keep' && step.action !== 'ignore') this.#say(step.sentence);
+    if (step.action !== 'keep' && step.action !== 'ignore') this.#say(step.message);
     if (step.action === 'close') {
       this.#driver.closeGate();
       this.#actions.add('close', () => this.#close());
@@ -318,7 +318,7 @@ export class Guard {
       const watermark =
         own === null
           ? null
-          : highest(own, lease?.watermark?.kind === own.kind ? lease.watermark : null);
+          : maxWatermark(own, lease?.watermark?.kind === own.kind ? lease.watermark : null);
       const handover = await handedOver(this.#driver, this.#options.reporter);
       await this.#report(
         { relinquished: { term, watermark, ...(handover === null ? {} : { handover }) } },
@@ -344,22 +344,25 @@ export class Guard {
       lease.phase === 'HELD' &&
       lease.term === word?.armedTerm;
     if (isMine) {
-      reporter.distress = `${recordLost}: this node gave up its term, for its record misses signatures. Next: baton failover ${config.validator}`;
-    } else if (reporter.distress?.startsWith(recordLost) === true) reporter.distress = null;
+      reporter.distress = `${recordLostCode}: this node gave up its term, for its record misses signatures. Next: baton failover ${config.validator}`;
+    } else if (reporter.distress?.startsWith(recordLostCode) === true) reporter.distress = null;
   }
 
   async #report(word: Partial<Word>, signal?: AbortSignal): Promise<void> {
     const { reporter } = this.#options;
     const promise = this.#driver.declare?.(reporter.lease?.releasedTerm);
     const signing = this.#active && this.#maySignNow();
-    await reporter.write({ ...word, ...promise?.word, floor: this.#hold.floor, signing }, signal);
+    await reporter.write(
+      { ...word, ...promise?.word, floor: this.#hold.highestTermSeen, signing },
+      signal,
+    );
     promise?.acknowledged();
     // What was said in this node's name before holds for this guard too.
     const { floor, relinquished } = reporter.word ?? { floor: 0 };
     if (this.#hold.term === null && relinquished) {
       this.#hold = onRelinquished(this.#hold, relinquished.term);
     }
-    this.#hold = { ...this.#hold, floor: Math.max(this.#hold.floor, floor) };
+    this.#hold = { ...this.#hold, highestTermSeen: Math.max(this.#hold.highestTermSeen, floor) };
   }
 
   /** @returns whether the table has acknowledged it. */

@@ -4,11 +4,11 @@ import { realDisk, type Disk } from '../chains/watermark-file.ts';
 import { BatonError } from '../core/errors.ts';
 import { mayAsk, type Member } from '../core/guard/member.ts';
 import {
-  arriveAt,
-  memberPlace,
-  whyVoid,
+  bindToTable,
+  memberBinding,
+  checkMembership,
   type MemberAdmission,
-  type MemberPlace,
+  type MemberBinding,
 } from '../core/safety/member-table.ts';
 import { adoptCommand, type TableFacts } from '../core/safety/table-identity.ts';
 import { elapsedMs, type Clock, type SteadyMs } from '../core/safety/time.ts';
@@ -20,7 +20,7 @@ import { readLastTable } from './table-file.ts';
 const minRestoreMs = 60_000;
 
 /** A file that cannot be read counts as naming another table. */
-const unknownPlace: MemberPlace = { table: 'unknown', voidVersion: 0 };
+const unknownPlace: MemberBinding = { table: 'unknown', voidVersion: 0 };
 
 export interface MemberTableOptions {
   readonly stateDir: string;
@@ -39,7 +39,7 @@ export interface MemberTableOptions {
 export class MemberTable {
   readonly #options: MemberTableOptions;
   readonly #file: string;
-  #place: MemberPlace | null;
+  #place: MemberBinding | null;
   /** The place came from the guard of an earlier release, or from nowhere. */
   #isFirstRecord = false;
   #table: TableFacts | null = null;
@@ -88,7 +88,12 @@ export class MemberTable {
     if (table.restored && this.#admission?.table !== table.id) {
       this.#admission = await this.#noteFailure(this.#options.readAdmission(signal));
     }
-    const reason = whyVoid({ table, place, version: member.version, admission: this.#admission });
+    const reason = checkMembership({
+      table,
+      place,
+      version: member.version,
+      admission: this.#admission,
+    });
     if (reason === null) return member;
     throw new BatonError('TableReplaced', `this node signs nothing: ${reason}.`, {
       fix: `${adoptCommand}, then baton gate add ${member.validator} ${member.node}`,
@@ -131,10 +136,10 @@ export class MemberTable {
     return found;
   }
 
-  #loadPlace(): MemberPlace | null {
+  #loadPlace(): MemberBinding | null {
     const { stateDir, disk = realDisk } = this.#options;
     try {
-      return memberPlace.parse(JSON.parse(disk.readFileSync(this.#file, 'utf8')));
+      return memberBinding.parse(JSON.parse(disk.readFileSync(this.#file, 'utf8')));
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== 'ENOENT') return unknownPlace;
       this.#isFirstRecord = true;
@@ -144,8 +149,8 @@ export class MemberTable {
     }
   }
 
-  #record(table: TableFacts, version: number): MemberPlace {
-    const place = arriveAt(table, this.#place, version);
+  #record(table: TableFacts, version: number): MemberBinding {
+    const place = bindToTable(table, this.#place, version);
     if (this.#recordedTable === table.id) return place;
     const { stateDir, disk = realDisk } = this.#options;
     const hasMoved = this.#place !== null && this.#place.table !== table.id;

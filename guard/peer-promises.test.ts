@@ -41,7 +41,7 @@ class TestPeers {
       term: t(1),
       sentMs: bench.clock.steadyMs(),
       promiseMs: durationMs(15_000),
-      questions: [],
+      requests: [],
     };
     this.view?.extend(round);
   }

@@ -3,29 +3,33 @@ import { BatonError } from '../core/errors.ts';
 import { withProtocols } from '../core/guard/builds.ts';
 import { longestReportMs } from '../core/guard/pace.ts';
 import type { Lease } from '../core/safety/lease.ts';
-import { newPromises, testimonyOf, type Promises } from '../core/safety/peer-promises.ts';
+import {
+  assumePromisesAtStart,
+  buildPromiseFields,
+  type Promises,
+} from '../core/safety/peer-promises.ts';
 import type { NodeReport } from '../core/safety/report.ts';
 import {
-  continues,
+  isFromThisDisk,
   hasEnded,
-  isProven,
-  isStated,
-  lostRecord,
-  lostTermOf,
-  newWriter,
+  isProvenWriter,
+  isStatedEnded,
+  hasLostRecord,
+  findLostTerm,
+  createWriterState,
   nextSequence,
   onAcknowledged,
   onRefused,
-  onSeen,
+  onReportRead,
   onSent,
-  overOf,
-  whyNotWrite,
+  buildReportCondition,
+  checkTakeover,
   type WriterTiming,
   type ReportCondition,
   type WriteReply,
   type WriterState,
 } from '../core/safety/sole-writer.ts';
-import { givenUp } from '../core/safety/table-identity.ts';
+import { findAbandonedTerm } from '../core/safety/table-identity.ts';
 import { elapsedMs, type Clock, type SteadyMs } from '../core/safety/time.ts';
 import type { GuardConfig } from './config.ts';
 import type { HomeTable } from './table-file.ts';
@@ -113,7 +117,7 @@ export class Reporter {
 
   constructor(options: ReporterOptions) {
     this.#options = options;
-    this.#state = newWriter(options.writer);
+    this.#state = createWriterState(options.writer);
   }
 
   get word(): NodeReport | undefined {
@@ -146,7 +150,7 @@ export class Reporter {
 
   /** Null when this guard is the proven writer now: only then may anything be held. */
   whyUnproven(): string | null {
-    if (isProven(this.#state, this.#options.clock.steadyMs(), this.#held)) return null;
+    if (isProvenWriter(this.#state, this.#options.clock.steadyMs(), this.#held)) return null;
     return (
       this.#whyNotWrite() ??
       'No report of this guard was acknowledged in time: it may not be the only one of its node.'
@@ -157,16 +161,16 @@ export class Reporter {
     const { memory } = this.#options;
     return (
       this.word !== undefined &&
-      (hasEnded(this.word, memory.last, memory.place) || isStated(this.word, memory.stated))
+      (hasEnded(this.word, memory.last, memory.place) || isStatedEnded(this.word, memory.stated))
     );
   }
 
   #whyNotWrite(): string | null {
     const { config, clock } = this.#options;
-    return whyNotWrite(this.#state, {
+    return checkTakeover(this.#state, {
       nowMs: clock.steadyMs(),
       timing: config.timing,
-      seldomMs: longestReportMs,
+      idleReportMs: longestReportMs,
       lease: this.lease,
       ended: this.#ended(),
     });
@@ -174,7 +178,7 @@ export class Reporter {
 
   /** True when the disk's record of the last duty does not go on from what this node has signed. */
   get lostRecord(): boolean {
-    return this.word !== undefined && lostRecord(this.word);
+    return this.word !== undefined && hasLostRecord(this.word);
   }
 
   /**
@@ -192,16 +196,16 @@ export class Reporter {
         const found = await read(signal);
         // After the report: a lease that is older than what stands there was put back.
         const lease = await readLease(signal);
-        this.#state = onSeen(this.#state, found, clock.steadyMs());
+        this.#state = onReportRead(this.#state, found, clock.steadyMs());
         const seen = Math.max(found?.floor ?? 0, termSeen());
-        this.#past = givenUp({
+        this.#past = findAbandonedTerm({
           node: config.node,
           moved: this.#home.moved,
-          seen,
+          highestTermSeen: seen,
           report: found,
           lease,
         });
-        const { relinquished } = lostTermOf(found, null, this.#past);
+        const { relinquished } = findLostTerm(found, null, this.#past);
         return this.#past === 0 || relinquished === undefined
           ? found
           : { floor: found?.floor ?? 0, relinquished };
@@ -229,12 +233,12 @@ export class Reporter {
     if (why !== null) throw this.#closed(why);
     if (word.signing === true) this.distress = null;
     // Delete the watermark first, then report it as lost.
-    const lost = this.waits ? lostTermOf(this.word, memory.last, this.#past) : {};
+    const lost = this.waits ? findLostTerm(this.word, memory.last, this.#past) : {};
     // A term that is given up at start is a proof like any other.
     if (lost.relinquished && confirmStop) await confirmStop();
-    if (lost.relinquished && this.word && !continues(this.word, memory.last)) forget();
+    if (lost.relinquished && this.word && !isFromThisDisk(this.word, memory.last)) forget();
     const next = this.#next({ ...lost, ...word });
-    const over = overOf(this.#state);
+    const over = buildReportCondition(this.#state);
     const taken = this.waits
       ? { before: this.word, ended: this.#ended(), timing: config.timing }
       : null;
@@ -249,7 +253,7 @@ export class Reporter {
       return;
     }
     this.#state = onAcknowledged(this.#state, next, { ...this.#held, sentMs });
-    if (taken) this.#promises = newPromises(taken, clock.steadyMs());
+    if (taken) this.#promises = assumePromisesAtStart(taken, clock.steadyMs());
     memory.save({ writer: next.writer, acked: next.sequence, sent: next.sequence });
     void this.#home?.settle();
     // A rival named in a restored table is old news.
@@ -260,7 +264,7 @@ export class Reporter {
   }
 
   #closed(why: string): BatonError {
-    if (!this.#state.wentBack) {
+    if (!this.#state.tableRolledBack) {
       return new BatonError('NodeCloned', why, { fix: 'docs/runbooks/NeedsPerson.md' });
     }
     return new BatonError('TableReplaced', why, { fix: 'docs/runbooks/TableUnsafe.md' });
@@ -272,7 +276,7 @@ export class Reporter {
   async #refused(found: NodeReport | undefined): Promise<never> {
     const { clock, mark, timeout } = this.#options;
     this.#state = onRefused(this.#state, found, clock.steadyMs());
-    const { wentBack } = this.#state;
+    const { tableRolledBack: wentBack } = this.#state;
     if (wentBack) this.#options.onWentBack?.();
     else if (found) await mark(found, this.#state.me, timeout()).catch(() => undefined);
     throw this.#closed(this.#whyNotWrite() ?? 'another guard has written in the name of this node');
@@ -296,7 +300,7 @@ export class Reporter {
     const floor = Math.max(word.floor ?? 0, last?.floor ?? 0);
     const told =
       config.onControlPlaneLoss === 'ask'
-        ? testimonyOf({ floor }, this.#promises, clock.steadyMs())
+        ? buildPromiseFields({ highestTermSeen: floor }, this.#promises, clock.steadyMs())
         : { floor };
     return {
       validator: config.validator,

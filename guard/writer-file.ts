@@ -2,7 +2,7 @@ import { readFileSync, readlinkSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import * as z from 'zod';
 import { realDisk, type Disk } from '../chains/watermark-file.ts';
-import type { Remembered } from '../core/safety/sole-writer.ts';
+import type { WriterRecord } from '../core/safety/sole-writer.ts';
 import { replaceDurably } from '../adapters/os/durable.ts';
 
 /**
@@ -19,12 +19,12 @@ const remembered = z.strictObject({
 });
 
 export interface Memory {
-  readonly last: Remembered | null;
+  readonly last: WriterRecord | null;
   /** Null when it cannot be told: then nothing is ever proven by it. */
   readonly place: string | null;
   /** The writer of which a person has stated on this machine that it has ended. */
   readonly stated: string | null;
-  save(of: Omit<Remembered, 'place'>): void;
+  save(of: Omit<WriterRecord, 'place'>): void;
 }
 
 /**
@@ -45,7 +45,7 @@ export class WriterFile implements Memory {
   readonly stated: string | null;
   readonly #file: string;
   readonly #disk: Disk;
-  #last: Remembered | null = null;
+  #last: WriterRecord | null = null;
 
   constructor(of: { stateDir: string; place: string | null; disk?: Disk }) {
     this.place = of.place;
@@ -68,11 +68,11 @@ export class WriterFile implements Memory {
     }
   }
 
-  get last(): Remembered | null {
+  get last(): WriterRecord | null {
     return this.#last;
   }
 
-  save(of: Omit<Remembered, 'place'>): void {
+  save(of: Omit<WriterRecord, 'place'>): void {
     this.#last = { ...of, place: this.place ?? '' };
     try {
       const text = JSON.stringify(this.#last);

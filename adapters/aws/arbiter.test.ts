@@ -1,6 +1,6 @@
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { describe, expect, test } from 'vitest';
-import { claimOf, type Arbiter } from '../../core/safety/arbiter.ts';
+import { buildClaim, type Arbiter } from '../../core/safety/arbiter.ts';
 import type { Watermark } from '../../core/safety/watermark.ts';
 import { amber, attempt, birch, v } from '../../test/support/core.ts';
 import { Refusal, someSignal, wired, type Answer } from '../../test/support/wire.ts';
@@ -9,7 +9,7 @@ import { toItem } from './items.ts';
 
 const at: Watermark = { kind: 'consensus', height: 11, round: 1, step: 2 };
 const content = 'a'.repeat(64);
-const claim = claimOf({
+const claim = buildClaim({
   validator: v,
   node: amber,
   duty: at,
@@ -269,7 +269,7 @@ describe('opening, closing and reading', () => {
 describe('a lane of its own', () => {
   const vote: Watermark = { kind: 'eip3076', slot: 0, source: 3, target: 4 };
   const lane = '0xabvote';
-  const inLane = claimOf({
+  const inLane = buildClaim({
     validator: v,
     lane,
     node: amber,

@@ -1,8 +1,8 @@
 import * as z from 'zod';
-import type { PowerAsk } from '../../core/safety/power-proof.ts';
+import type { PowerRequest } from '../../core/safety/power-proof.ts';
 import { keyOf, putItem, readParsed, type Table } from './items.ts';
 
-type Of = Pick<PowerAsk, 'validator' | 'node' | 'term'> & { readonly part?: string };
+type Of = Pick<PowerRequest, 'validator' | 'node' | 'term'> & { readonly part?: string };
 
 const sighting = z.looseObject({ node: z.string() });
 

@@ -8,7 +8,7 @@ import { type NamedSite, siteHint } from '../../core/config/site.ts';
 import { BatonError } from '../../core/errors.ts';
 import type { PowerTest } from '../../core/fleet/fence-test.ts';
 import type { NodeId } from '../../core/safety/ids.ts';
-import type { Ec2Shown } from '../../core/safety/power-proof.ts';
+import type { Ec2InstanceState } from '../../core/safety/power-proof.ts';
 import { described, type DescribedInstance, named } from './ec2-instance.ts';
 import type { Elsewhere } from './reach.ts';
 import { withSignal } from './signal.ts';
@@ -18,14 +18,14 @@ const stopping = z.object({
   StoppingInstances: z.array(z.object({ InstanceId: z.string(), CurrentState: named })),
 });
 
-const unknown: Ec2Shown = { state: 'unknown', hibernates: false, reason: '', spot: false };
+const unknown: Ec2InstanceState = { state: 'unknown', hibernates: false, reason: '', spot: false };
 
 const shownOf = ({
   State,
   StateReason,
   HibernationOptions,
   InstanceLifecycle,
-}: DescribedInstance): Ec2Shown => ({
+}: DescribedInstance): Ec2InstanceState => ({
   state: State.Name,
   hibernates: HibernationOptions?.Configured === true,
   reason: StateReason?.Code ?? '',
@@ -83,7 +83,7 @@ export class Power {
   }
 
   /** What EC2 shows of it. Its state is `unknown` when there is no answer. Never throws. */
-  async look(node: NodeId, signal?: AbortSignal, site?: NamedSite): Promise<Ec2Shown> {
+  async look(node: NodeId, signal?: AbortSignal, site?: NamedSite): Promise<Ec2InstanceState> {
     const found = await this.#describe(node, signal, site);
     return found ? shownOf(found) : unknown;
   }

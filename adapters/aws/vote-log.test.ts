@@ -2,7 +2,7 @@ import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { validatorId } from '../../core/safety/ids.ts';
 import { maxLoggedVotes } from '../../core/safety/recorded-votes.ts';
-import { markUpTo } from '../../core/safety/watermark.ts';
+import { estimateWatermark } from '../../core/safety/watermark.ts';
 import { localCredentials, startDynamo, type LocalDynamo } from '../../local/dynamo.ts';
 import { amber, birch } from '../../test/support/core.ts';
 import { keyOf, putItem, type Table } from './items.ts';
@@ -56,7 +56,7 @@ test('an imported sign state is a vote unless it is an estimate', async () => {
   expect(await log.readImported(id)).toEqual([]);
   await seal(undefined);
   expect(await log.readImported(id)).toEqual([]);
-  await seal(markUpTo(87, { kind: 'consensus' }));
+  await seal(estimateWatermark(87, { kind: 'consensus' }));
   expect(await log.readImported(id)).toEqual([]);
   await seal(vote(87).watermark);
   expect(await log.readImported(id)).toEqual([{ ...vote(87), node: null }]);

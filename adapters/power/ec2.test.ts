@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 import { BatonError } from '../../core/errors.ts';
-import { proofOfPower, type Ec2Shown } from '../../core/safety/power-proof.ts';
+import { provePoweredOff, type Ec2InstanceState } from '../../core/safety/power-proof.ts';
 import { epochMs, steadyMs, type Clock } from '../../core/safety/time.ts';
 import { amber, fencing, t, v } from '../../test/support/core.ts';
 import { ec2Switch, type Ec2Power } from './ec2.ts';
@@ -20,7 +20,10 @@ const clock: Clock = {
 };
 
 /** Answers to orders, and views, each in turn; the last one stays. */
-const ec2With = (of: { answers: (string | Error)[]; views: (string | Partial<Ec2Shown>)[] }) => {
+const ec2With = (of: {
+  answers: (string | Error)[];
+  views: (string | Partial<Ec2InstanceState>)[];
+}) => {
   const heard: string[] = [];
   const next = <T>(all: T[]): T => (all.length > 1 ? all.shift() : all[0]) as T;
   const power: Ec2Power = {
@@ -48,7 +51,7 @@ const ec2With = (of: { answers: (string | Error)[]; views: (string | Partial<Ec2
 const look = async (power: Ec2Power, of = ask, term = 2) => {
   // A switch is made anew for each look.
   const said = await ec2Switch(power, clock).state(of, signal);
-  return proofOfPower(fencing({ term: t(term) }), { ask: of, ordered: true, said, atMs: 5 });
+  return provePoweredOff(fencing({ term: t(term) }), { ask: of, ordered: true, said, atMs: 5 });
 };
 
 beforeEach(() => {

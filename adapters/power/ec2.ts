@@ -2,7 +2,7 @@ import type { NamedSite } from '../../core/config/site.ts';
 import { BatonError } from '../../core/errors.ts';
 import type { PowerTest } from '../../core/fleet/fence-test.ts';
 import type { NodeId } from '../../core/safety/ids.ts';
-import type { Ec2Shown, PowerAsk } from '../../core/safety/power-proof.ts';
+import type { Ec2InstanceState, PowerRequest } from '../../core/safety/power-proof.ts';
 import { durationMs, elapsedMs, type Clock, type SteadyMs } from '../../core/safety/time.ts';
 import type { PowerSwitch } from './switch.ts';
 
@@ -10,7 +10,7 @@ import type { PowerSwitch } from './switch.ts';
 export interface Ec2Power {
   /** @returns the state in EC2's own answer to the order. */
   off(node: NodeId, signal?: AbortSignal, site?: NamedSite): Promise<string>;
-  look(node: NodeId, signal?: AbortSignal, site?: NamedSite): Promise<Ec2Shown>;
+  look(node: NodeId, signal?: AbortSignal, site?: NamedSite): Promise<Ec2InstanceState>;
   test(node: NodeId, signal?: AbortSignal, site?: NamedSite): Promise<PowerTest>;
 }
 
@@ -27,7 +27,7 @@ interface Order {
 }
 
 /** To cut the power of a machine whose `stopped` proves nothing would only cost its signatures. */
-const leftAlone = ({ validator, node }: PowerAsk): BatonError =>
+const leftAlone = ({ validator, node }: PowerRequest): BatonError =>
   new BatonError(
     'PowerFailed',
     `${node} was not told to stop: it is set up to hibernate, so stopped would prove nothing`,
@@ -51,13 +51,13 @@ const orders = new WeakMap<Ec2Power, Map<NodeId, Order>>();
 export const ec2Switch = (power: Ec2Power, clock: Clock, site?: NamedSite): PowerSwitch => {
   const known = orders.get(power) ?? new Map<NodeId, Order>();
   orders.set(power, known);
-  const nameOf = ({ validator, term }: PowerAsk): string => `${validator}/${term}`;
+  const nameOf = ({ validator, term }: PowerRequest): string => `${validator}/${term}`;
   /**
    * What EC2 answers to an order of this term; the last answer while that is young. The first order
    * that is to confirm a stop does not wait.
    */
   const order = async (
-    ask: PowerAsk,
+    ask: PowerRequest,
     signal: AbortSignal,
     confirms = false,
   ): Promise<string | Error> => {

@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { RedfishPower } from '../../core/config/power.ts';
 import { BatonError } from '../../core/errors.ts';
-import { proofOfPower } from '../../core/safety/power-proof.ts';
+import { provePoweredOff } from '../../core/safety/power-proof.ts';
 import { epochMs, steadyMs, type Clock } from '../../core/safety/time.ts';
 import { Bmc, chassisPath, uuid } from '../../test/support/bmc.ts';
 import { selfSigned } from '../../test/support/certificate.ts';
@@ -85,7 +85,7 @@ describe('one fence', () => {
   const silent = reportOf({ node: cedar, floor: 1 });
   const pass = async (redfish: Redfish, ask = askOf(), report = silent) => {
     const ordered = await redfish.off(ask, never);
-    return proofOfPower(lease, {
+    return provePoweredOff(lease, {
       ask,
       ordered,
       said: await redfish.state(ask, never),

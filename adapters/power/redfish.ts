@@ -2,7 +2,7 @@ import * as z from 'zod';
 import type { RedfishPower } from '../../core/config/power.ts';
 import { BatonError } from '../../core/errors.ts';
 import type { PowerTest } from '../../core/fleet/fence-test.ts';
-import { offWords, type PowerAsk, type PowerSaid } from '../../core/safety/power-proof.ts';
+import { offStates, type PowerRequest, type PowerReading } from '../../core/safety/power-proof.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import type { Reply } from './call.ts';
 import {
@@ -147,7 +147,7 @@ const chassisPower = async (
     );
     if (others.length === 0 && state) states.push(state);
   }
-  return states.find((state) => state !== offWords.redfish) ?? states[0] ?? null;
+  return states.find((state) => state !== offStates.redfish) ?? states[0] ?? null;
 };
 
 const refusal = z.looseObject({
@@ -196,7 +196,7 @@ export class Redfish implements PowerSwitch<RedfishPower> {
     return this.#sessions.within({ power, signal, keep }, (request) => act({ power, request }));
   }
 
-  async off(ask: PowerAsk<RedfishPower>, signal: AbortSignal): Promise<boolean> {
+  async off(ask: PowerRequest<RedfishPower>, signal: AbortSignal): Promise<boolean> {
     if (this.#orders.isYoung(ask)) return true;
     try {
       await this.#within(ask.power, signal, async (talk) => {
@@ -235,7 +235,7 @@ export class Redfish implements PowerSwitch<RedfishPower> {
     return false;
   }
 
-  async state(ask: PowerAsk<RedfishPower>, signal: AbortSignal): Promise<PowerSaid> {
+  async state(ask: PowerRequest<RedfishPower>, signal: AbortSignal): Promise<PowerReading> {
     const { node, power } = ask;
     try {
       return await this.#within(power, signal, async (talk) => {
@@ -268,7 +268,7 @@ export class Redfish implements PowerSwitch<RedfishPower> {
     }
   }
 
-  async test({ power }: PowerAsk<RedfishPower>, signal: AbortSignal): Promise<PowerTest> {
+  async test({ power }: PowerRequest<RedfishPower>, signal: AbortSignal): Promise<PowerTest> {
     const look = async (talk: Talk): Promise<PowerTest> => {
       const system = await systemOf(talk);
       const { listed } = await targetOf(talk, system);

@@ -1,6 +1,6 @@
 import type { PowerConfig } from '../../core/config/power.ts';
 import type { PowerTest } from '../../core/fleet/fence-test.ts';
-import type { PowerAsk, PowerSaid } from '../../core/safety/power-proof.ts';
+import type { PowerRequest, PowerReading } from '../../core/safety/power-proof.ts';
 import { durationMs, elapsedMs, type Clock, type SteadyMs } from '../../core/safety/time.ts';
 
 /** The one small shape that everything has which can cut a node's power. */
@@ -10,14 +10,14 @@ export interface PowerSwitch<P extends PowerConfig = PowerConfig> {
    * @returns whether an order of this term was taken by now, or there is nothing left to cut.
    * @throws BatonError PowerFailed; it may have happened all the same.
    */
-  off(ask: PowerAsk<P>, signal: AbortSignal): Promise<boolean>;
+  off(ask: PowerRequest<P>, signal: AbortSignal): Promise<boolean>;
   /** What is said of the power now, and of which machine. Never rejects: trouble is `unknown`. */
-  state(ask: PowerAsk<P>, signal: AbortSignal): Promise<PowerSaid>;
+  state(ask: PowerRequest<P>, signal: AbortSignal): Promise<PowerReading>;
   /**
    * Shows, without stopping anything, that the power could be cut and its state be known. Never
    * rejects.
    */
-  test(ask: PowerAsk<P>, signal: AbortSignal): Promise<PowerTest>;
+  test(ask: PowerRequest<P>, signal: AbortSignal): Promise<PowerTest>;
   /** Ends what was kept open between the questions of one pass. Never rejects. */
   end?(): Promise<void>;
 }
@@ -43,7 +43,7 @@ export const orderAgainMs = durationMs(5_000);
 /** All of one question: a controller that is slow to let in takes some seconds. */
 export const mostMs = durationMs(6_000);
 
-export type Ordered = Pick<PowerAsk, 'validator' | 'node' | 'term'> & {
+export type Ordered = Pick<PowerRequest, 'validator' | 'node' | 'term'> & {
   /** What the machine stands in has a power of its own. */
   readonly part?: 'chassis';
 };

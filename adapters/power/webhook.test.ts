@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { BatonError } from '../../core/errors.ts';
-import { proofOfPower } from '../../core/safety/power-proof.ts';
+import { provePoweredOff } from '../../core/safety/power-proof.ts';
 import { epochMs, steadyMs, type Clock } from '../../core/safety/time.ts';
 import { signatureOf } from '../alerts/webhook.ts';
 import { cedar, fencing, reportOf, t, v } from '../../test/support/core.ts';
@@ -54,7 +54,7 @@ const ask = () => ({ validator: v, node: cedar, term: t(2), power: hook.power() 
 const lease = fencing({ holder: cedar });
 const pass = async (by = client(), report = reportOf({ node: cedar, floor: 2 })) => {
   const ordered = await by.off(ask(), never);
-  return proofOfPower(lease, {
+  return provePoweredOff(lease, {
     ask: ask(),
     ordered,
     said: await by.state(ask(), never),
@@ -142,7 +142,7 @@ describe('what is no state', () => {
     hook.state = 'off';
     [hook.change, hook.send] = [change, send];
     const said = await client().state(ask(), never);
-    return proofOfPower(lease, { ask: ask(), ordered: true, said, atMs: 5 });
+    return provePoweredOff(lease, { ask: ask(), ordered: true, said, atMs: 5 });
   };
   test.each([
     ['of another node', { node: 'i-0a11ce0000000001' }],
@@ -201,7 +201,7 @@ describe('what is no state', () => {
     const first = hook.heard[0];
     hook.change = (answer) => ({ ...answer, nonce: first?.nonce });
     const said = await client().state(ask(), never);
-    expect(proofOfPower(lease, { ask: ask(), ordered: true, said, atMs: 5 })).toMatchObject({
+    expect(provePoweredOff(lease, { ask: ask(), ordered: true, said, atMs: 5 })).toMatchObject({
       outcome: 'none',
     });
   });

@@ -4,9 +4,9 @@ import type { WebhookPower } from '../../core/config/power.ts';
 import { BatonError } from '../../core/errors.ts';
 import type { PowerTest } from '../../core/fleet/fence-test.ts';
 import {
-  offWords,
-  type PowerAsk,
-  type PowerSaid,
+  offStates,
+  type PowerRequest,
+  type PowerReading,
   type PowerSubject,
 } from '../../core/safety/power-proof.ts';
 import type { Clock } from '../../core/safety/time.ts';
@@ -125,7 +125,7 @@ export class WebhookSwitch implements PowerSwitch<WebhookPower> {
   /** @throws Trouble. */
   async #ask(
     type: FenceQuestion,
-    ask: PowerAsk<WebhookPower>,
+    ask: PowerRequest<WebhookPower>,
     outer: AbortSignal,
   ): Promise<{ asked: PowerSubject; answered: FenceAnswer }> {
     const { clock, randomHex, secret, loopback } = this.#options;
@@ -162,7 +162,7 @@ export class WebhookSwitch implements PowerSwitch<WebhookPower> {
    * What the answer says of the state is not believed: the receiver may have taken the order and
    * not yet done it.
    */
-  async off(ask: PowerAsk<WebhookPower>, signal: AbortSignal): Promise<boolean> {
+  async off(ask: PowerRequest<WebhookPower>, signal: AbortSignal): Promise<boolean> {
     if (this.#orders.isYoung(ask)) return true;
     try {
       // What it says before tells later whether the power has gone off, or was called off all
@@ -188,11 +188,11 @@ export class WebhookSwitch implements PowerSwitch<WebhookPower> {
     }
   }
 
-  async state(ask: PowerAsk<WebhookPower>, signal: AbortSignal): Promise<PowerSaid> {
+  async state(ask: PowerRequest<WebhookPower>, signal: AbortSignal): Promise<PowerReading> {
     try {
       const { asked, answered } = await this.#ask('fence.state', ask, signal);
       const { validator, node, term, nonce, state } = answered;
-      if (state !== offWords.webhook && isAbout(asked, answered)) {
+      if (state !== offStates.webhook && isAbout(asked, answered)) {
         await this.#orders.sawOn(ask, signal);
       }
       const wasOn = await this.#orders.wasOn(ask, signal);
@@ -208,7 +208,7 @@ export class WebhookSwitch implements PowerSwitch<WebhookPower> {
     }
   }
 
-  async test(ask: PowerAsk<WebhookPower>, signal: AbortSignal): Promise<PowerTest> {
+  async test(ask: PowerRequest<WebhookPower>, signal: AbortSignal): Promise<PowerTest> {
     try {
       const { asked, answered } = await this.#ask('fence.test', ask, signal);
       if (!isAbout(asked, answered)) {

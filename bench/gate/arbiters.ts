@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { ArbiterStore } from '../../adapters/aws/arbiter.ts';
 import { limits } from '../../adapters/aws/clients.ts';
 import type { AskOnce, LookOnce } from '../../chains/ask-arbiter.ts';
-import { applyClaim, applyOpening, type Arbiter, type Opening } from '../../core/safety/arbiter.ts';
+import { applyClaim, applyOpen, type Arbiter, type Opening } from '../../core/safety/arbiter.ts';
 import type { Clock, DurationMs } from '../../core/safety/time.ts';
 import { localCredentials } from '../../local/dynamo.ts';
 import { answered } from '../answered.ts';
@@ -69,7 +69,7 @@ export const assumedArbiter = (
   let counted = { writes: 0, reads: 0 };
   return {
     open: async (opening) => {
-      const opened = applyOpening(items.get(nameOf(opening)), opening);
+      const opened = applyOpen(items.get(nameOf(opening)), opening);
       if (opened.outcome !== 'done') throw new Error(`${nameOf(opening)} was opened before`);
       items.set(nameOf(opening), opened.item);
     },

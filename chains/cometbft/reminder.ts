@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { durationMs, elapsedMs, type Clock, type SteadyMs } from '../../core/safety/time.ts';
-import { covers, dutyOf, markWord, type Watermark } from '../../core/safety/watermark.ts';
+import { covers, dutyOf, encodeWatermark, type Watermark } from '../../core/safety/watermark.ts';
 import { floorHolds } from '../../core/watch/standstill.ts';
 import type { getJson } from '../http.ts';
 import { replyOf } from './reply.ts';
@@ -79,7 +79,7 @@ export class Reminder {
     if (head === null || elapsedMs(head.sinceMs, clock.steadyMs()) < standsMs) return null;
     const waiting = await this.#missingVote(head.height, signal);
     const nowMs = clock.steadyMs();
-    const duty = waiting && markWord(waiting.duty);
+    const duty = waiting && encodeWatermark(waiting.duty);
     if (waiting === null || duty === null) {
       this.#missing = null;
       return null;
@@ -91,7 +91,7 @@ export class Reminder {
     const refused = last !== null && covers(last, waiting.duty);
     // The last duty itself may be asked for again in the very same words: then its signature is
     // given again.
-    if (refused && (again || markWord(last) !== duty)) {
+    if (refused && (again || encodeWatermark(last) !== duty)) {
       return [
         `${floorHolds}: the chain waits for this validator's vote of ${dutyOf(waiting.duty)},`,
         `and this node signs nothing up to ${dutyOf(last)}. Next: baton status VALIDATOR`,

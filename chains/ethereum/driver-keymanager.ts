@@ -1,7 +1,7 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join as pathOf } from 'node:path';
 import { durationMs, elapsedMs } from '../../core/safety/time.ts';
-import { watermarkAfter, type Watermark } from '../../core/safety/watermark.ts';
+import { findLastPossibleDuty, type Watermark } from '../../core/safety/watermark.ts';
 import { replaceDurably } from '../../adapters/os/durable.ts';
 import { wipe } from '../../adapters/os/key-files.ts';
 import {
@@ -179,7 +179,7 @@ export class KeymanagerDriver implements Driver {
     if (this.#exported !== null) return join(floor, this.#exported);
     const { beacon, slotsPerEpoch } = this.#options.config.chain;
     const { height } = await beaconHealth(beacon, signal);
-    const upToNow = watermarkAfter({
+    const upToNow = findLastPossibleDuty({
       duty: { kind: 'eip3076', slotsPerEpoch },
       evidence: {},
       head: height,

@@ -1,4 +1,4 @@
-import { highest } from '../../core/safety/watermark.ts';
+import { maxWatermark } from '../../core/safety/watermark.ts';
 import type { EthereumMark } from './mark.ts';
 
 /**
@@ -129,4 +129,4 @@ export const markOf = (histories: Iterable<KeyHistory>): EthereumMark | null => 
 /** The lowest mark that covers both. */
 export const join = (a: EthereumMark | null, b: EthereumMark): EthereumMark =>
   // Of two marks of one kind it is of that kind, and never null.
-  highest(a, b) as EthereumMark;
+  maxWatermark(a, b) as EthereumMark;

@@ -1,4 +1,4 @@
-import { highest, type Watermark } from '../../core/safety/watermark.ts';
+import { maxWatermark, type Watermark } from '../../core/safety/watermark.ts';
 import type { Lanes } from '../chain.ts';
 import { ethereumMark } from './mark.ts';
 
@@ -25,7 +25,7 @@ export const lanesOf = (publicKeys: readonly string[]): Lanes => ({
     let whole: Watermark = { kind: 'eip3076', slot: 0, source: 0, target: 0 };
     for (const part of parts) {
       whole =
-        highest(
+        maxWatermark(
           whole,
           part.kind === 'slot' ? { kind: 'eip3076', slot: part.slot, source: 0, target: 0 } : part,
         ) ?? whole;

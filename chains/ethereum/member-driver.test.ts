@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterEach, describe, expect, test } from 'vitest';
 import {
   applyClaim,
-  applyClosing,
+  applyClose,
   type Arbiter,
   type ClaimOutcome,
   type DutyClaim,
@@ -180,7 +180,7 @@ describe('an arbiter that does not answer', () => {
   test('a closed one ends it for all', async () => {
     const one = await opened(amber);
     for (const [lane, item] of arbiter.items) {
-      const closed = applyClosing(item, { validator: v, lane, attempt: attempt('close') });
+      const closed = applyClose(item, { validator: v, lane, attempt: attempt('close') });
       if (closed.outcome === 'done') arbiter.items.set(lane, closed.item);
     }
     expect(await ask(one, blockOf(20))).toBe(412);

@@ -1,5 +1,5 @@
 import { BatonError } from '../../core/errors.ts';
-import { claimOf } from '../../core/safety/arbiter.ts';
+import { buildClaim } from '../../core/safety/arbiter.ts';
 import { ArbiterMemory } from '../arbiter-memory.ts';
 import { ArbiterAsk } from '../ask-arbiter.ts';
 import type { Health } from '../driver.ts';
@@ -62,7 +62,7 @@ export class EthereumMemberDriver implements MemberDriver {
     made: BlsOutcome & { ok: true },
   ): Promise<BlsOutcome> {
     const { config, maySign } = this.#options;
-    const claim = claimOf({
+    const claim = buildClaim({
       validator: config.validator,
       node: config.node,
       lane: kind === 'block' ? blockLane(key) : voteLane(key),

@@ -2,7 +2,7 @@ import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import * as z from 'zod';
 import { durationMs } from '../../core/safety/time.ts';
-import { highest, type Watermark } from '../../core/safety/watermark.ts';
+import { maxWatermark, type Watermark } from '../../core/safety/watermark.ts';
 import { runCommand } from '../../adapters/os/commands.ts';
 import { wipe, writeNew } from '../../adapters/os/key-files.ts';
 import {
@@ -120,7 +120,7 @@ export class SystemdDriver implements Driver {
     const seen: Watermark | null =
       typeof height === 'number' ? { kind: 'slot', slot: height } : null;
     return floor.kind === 'slot'
-      ? (highest(highest(floor, seen), await this.#readSlot()) ?? floor)
+      ? (maxWatermark(maxWatermark(floor, seen), await this.#readSlot()) ?? floor)
       : floor;
   }
 

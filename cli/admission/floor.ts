@@ -2,8 +2,8 @@ import { dutyKindOf } from '../../chains/registry.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
 import { attemptId } from '../../core/safety/ids.ts';
-import { raiseFloor } from '../../core/safety/lease.ts';
-import { covers, dutyOf, highest, type Watermark } from '../../core/safety/watermark.ts';
+import { raiseWatermark } from '../../core/safety/lease.ts';
+import { covers, dutyOf, maxWatermark, type Watermark } from '../../core/safety/watermark.ts';
 import { randomHex } from '../../adapters/os/clock.ts';
 import { forEachLane, readLast } from '../arbiter-lanes.ts';
 import type { Context } from '../context.ts';
@@ -22,7 +22,7 @@ export const highestMark = (
   const { kind } = dutyKindOf(config);
   let result: Watermark | null = null;
   for (const watermark of watermarks) {
-    if (watermark?.kind === kind) result = highest(result, watermark);
+    if (watermark?.kind === kind) result = maxWatermark(result, watermark);
   }
   return result;
 };
@@ -44,7 +44,7 @@ const raiseLeaseWatermark = async (
     );
   }
   const attempt = attemptId.parse(`raise-floor/${randomHex(8)}`);
-  await leases.mustWrite(raiseFloor(lease, { floor, attempt }));
+  await leases.mustWrite(raiseWatermark(lease, { watermark: floor, attempt }));
 };
 
 /**

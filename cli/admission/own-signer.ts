@@ -1,7 +1,7 @@
 import { dutyKindOf } from '../../chains/registry.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { durationMs } from '../../core/safety/time.ts';
-import { endOf } from '../../core/safety/watermark.ts';
+import { getLastCoveredHeight } from '../../core/safety/watermark.ts';
 import { readReports, uncalledMs, untilRisen } from '../../functions/queries/reports.ts';
 import { readWhole } from '../arbiter-lanes.ts';
 import type { Context } from '../context.ts';
@@ -39,7 +39,7 @@ export const explainsSignatures = async (
 ): Promise<boolean> => {
   const before = await readWhole(context, config);
   if (!before) return false;
-  const height = endOf(before.watermark, dutyKindOf(config));
+  const height = getLastCoveredHeight(before.watermark, dutyKindOf(config));
   const signed = await context.chains.signedAbove(config, height, context.clock.timeout(requestMs));
   if (signed === false) return true;
   // A member claims each duty before it sends the signature.

@@ -5,7 +5,7 @@ import { BatonError } from '../../core/errors.ts';
 import { attemptId, type Term } from '../../core/safety/ids.ts';
 import { enrol } from '../../core/safety/lease.ts';
 import { durationMs } from '../../core/safety/time.ts';
-import { dutyOf, floorAfter, type Watermark } from '../../core/safety/watermark.ts';
+import { dutyOf, computeStartingWatermark, type Watermark } from '../../core/safety/watermark.ts';
 import { whoMaySign } from '../../core/view/standing.ts';
 import { withClaims, type Admission } from '../admission/admit.ts';
 import { highestMark, raiseFloorTo } from '../admission/floor.ts';
@@ -53,7 +53,7 @@ export const readFloor = async (context: Context, { config, vault }: Admission):
   const mark = vault?.watermark;
   const head = await context.chains.headOf(config, context.clock.timeout(headMs));
   const before = mark?.kind === duty.kind ? mark : null;
-  const floor = floorAfter({
+  const floor = computeStartingWatermark({
     before,
     duty,
     evidence: {},

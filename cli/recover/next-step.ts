@@ -3,7 +3,7 @@ import type { ErrorCode } from '../../core/errors.ts';
 import type { ExecutionName, NodeId, ValidatorId } from '../../core/safety/ids.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import {
-  floorAfter,
+  computeStartingWatermark,
   heightOf,
   type DutyNumbering,
   type NodeHeights,
@@ -144,7 +144,7 @@ export const floorNow = (of: {
   readonly margin: number;
   readonly nodes: NodeHeights;
 }): Watermark | null =>
-  floorAfter({
+  computeStartingWatermark({
     before: of.lease.watermark ?? null,
     duty: of.duty,
     evidence: {},

@@ -6,7 +6,7 @@ import { importState } from '../../chains/sign-states.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
 import { farAhead } from '../../core/failover/far-mark.ts';
-import { dutyOf, heightOf, highest, type Watermark } from '../../core/safety/watermark.ts';
+import { dutyOf, heightOf, maxWatermark, type Watermark } from '../../core/safety/watermark.ts';
 import { streamTextFile } from '../../adapters/os/text-file.ts';
 
 /** The previous signer's state (`--state`), and whether it belongs to a key and a network. */
@@ -120,7 +120,7 @@ export const mergeStates = (
   }
   const imported = next.imported ?? earlier.imported;
   return {
-    watermark: highest(next.watermark ?? null, earlier.watermark) ?? earlier.watermark,
+    watermark: maxWatermark(next.watermark ?? null, earlier.watermark) ?? earlier.watermark,
     ...(imported === undefined ? {} : { imported }),
   };
 };

@@ -3,7 +3,7 @@ import type { ExecutionName, NodeId } from '../safety/ids.ts';
 import type { Lease } from '../safety/lease.ts';
 import type { RecordedVote } from '../safety/recorded-votes.ts';
 import type { NodeReport } from '../safety/report.ts';
-import type { Here } from '../safety/table-identity.ts';
+import type { TableCheck } from '../safety/table-identity.ts';
 import type { EpochMs } from '../safety/time.ts';
 import type { Watermark } from '../safety/watermark.ts';
 import type { WaitsFor } from '../watch/standstill.ts';
@@ -70,7 +70,7 @@ export interface AssessInput {
   /** The execution named by the lease's claim is still running. */
   readonly claimRunning: boolean;
   /** Whether the nodes rest on this table; null where that does not matter. */
-  readonly here?: Here | null;
+  readonly here?: TableCheck | null;
   /** Nothing may be moved: the answer is what would be done. */
   readonly dryRun: boolean;
   /** Policy `auto` needs approval too. */

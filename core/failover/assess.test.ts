@@ -454,7 +454,7 @@ test('a recorded active that has given up its term is given a new one, above all
     `Plan: give amber (${amber}), which has given up its term, a new one for hub-1 in term ${term}. Reason: Asked.`;
   expect(assessRequest(of).sentence).toBe(told(7));
   expect(
-    assessRequest({ ...of, here: { why: null, reports: [reportOf({ floor: 8 })] } }).sentence,
+    assessRequest({ ...of, here: { problem: null, reports: [reportOf({ floor: 8 })] } }).sentence,
   ).toBe(told(9));
 });
 

@@ -1,7 +1,7 @@
 import { hashOf } from '../canonical.ts';
 import type { NodeId } from '../safety/ids.ts';
 import type { Lease } from '../safety/lease.ts';
-import { termAfter } from '../safety/table-identity.ts';
+import { computeNextTerm } from '../safety/table-identity.ts';
 import type { AssessInput, RefusalCode } from './assess-input.ts';
 import { chooseCandidate, judgeLowering } from './candidate.ts';
 import { riskOfLowering } from './lower-floor.ts';
@@ -63,7 +63,7 @@ const planned = (
     candidate === holder
       ? `give ${labelOf(holder)}, which has given up its term, a new one`
       : `fence ${labelOf(holder)}, then let ${labelOf(candidate)} sign`;
-  return `Plan: ${what} for ${validator} in term ${termAfter(lease as Lease, here?.reports ?? Object.values(reports))}. ${why}`;
+  return `Plan: ${what} for ${validator} in term ${computeNextTerm(lease as Lease, here?.reports ?? Object.values(reports))}. ${why}`;
 };
 
 /** The plan that people approve and TakeTerm takes, or why there is none. */

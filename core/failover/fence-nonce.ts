@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { canonicalJson } from '../canonical.ts';
-import type { Driven } from '../safety/lease.ts';
+import type { TermOwner } from '../safety/lease.ts';
 
 /** The safety kernel has no hash function, so `proofOfStop` takes this one as an argument. */
 
@@ -9,7 +9,7 @@ import type { Driven } from '../safety/lease.ts';
  * call.
  * @param attempt counts the commands of the term: one that came to nothing is followed by another.
  */
-export const nonceOf = (of: Driven, attempt = 0): string =>
+export const nonceOf = (of: TermOwner, attempt = 0): string =>
   createHash('sha256')
     .update(
       canonicalJson([

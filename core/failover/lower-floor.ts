@@ -2,14 +2,18 @@ import * as z from 'zod';
 import type { ValidatorConfig } from '../config/config.ts';
 import { term } from '../safety/ids.ts';
 import type { Lease } from '../safety/lease.ts';
-import { findVotes, votesInFloor, type RecordedVote } from '../safety/recorded-votes.ts';
+import {
+  findVotes,
+  findVotesInLeaseWatermark,
+  type RecordedVote,
+} from '../safety/recorded-votes.ts';
 import type { NodeReport } from '../safety/report.ts';
 import {
   covers,
   dutyOf,
   heightOf,
   isSameMark,
-  justBelow,
+  getWatermarkBelow,
   watermark,
   type Watermark,
 } from '../safety/watermark.ts';
@@ -53,7 +57,7 @@ const findBlockingVote = (input: LoweringInput): RecordedVote | null => {
   const votes = [
     ...earlierVotes,
     ...findVotes(lease, Object.values(reports)),
-    ...(heightOf(floor) === heightOf(awaited) ? votesInFloor(lease) : []),
+    ...(heightOf(floor) === heightOf(awaited) ? findVotesInLeaseWatermark(lease) : []),
   ];
   // An operator has set aside a far record that the floor omits: see docs/far-record.md.
   const maxHeight = Math.max(heightOf(floor), heightOf(awaited) + farAhead);
@@ -76,7 +80,7 @@ export const loweringOf = (of: LoweringInput): Lowering => {
   if (from?.kind !== awaited.kind) {
     return { why: 'the floor of its term is of another kind than the duties of the chain' };
   }
-  const to = justBelow(awaited);
+  const to = getWatermarkBelow(awaited);
   if (to === null) {
     return { why: `no floor lies just below ${dutyOf(awaited)}, for which the chain waits` };
   }

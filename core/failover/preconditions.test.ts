@@ -488,7 +488,7 @@ test.each<[string, Partial<AssessInput>, Record<string, string>]>([
     'a node is not known to rest on this table',
     {
       here: {
-        why: { sentence: 'It rests on another.', next: 'baton adopt-table validators.yaml' },
+        problem: { sentence: 'It rests on another.', next: 'baton adopt-table validators.yaml' },
         reports: [],
       },
     },

@@ -217,7 +217,7 @@ export const judgeRequest = (of: AssessInput, lease: Lease): JudgedPrecondition[
     `A failover is already running in term ${lease.term}: ${lease.claim}.`,
     `baton explain ${lease.claim}`,
   );
-  const notHere = of.here?.why;
+  const notHere = of.here?.problem;
   const replaced = notHere ? refuse('TableReplaced', notHere.sentence, notHere.next) : null;
   // Whoever asked at first, a new holder is fenced only when the chain shows it failing.
   const waived = ({ gate }: Precondition): string | null => {

@@ -2,7 +2,7 @@ import type { ValidatorConfig } from '../config/config.ts';
 import { workTogether } from '../guard/builds.ts';
 import type { NodeId } from '../safety/ids.ts';
 import type { NodeReport } from '../safety/report.ts';
-import { recordLost } from '../safety/sole-writer.ts';
+import { recordLostCode } from '../safety/sole-writer.ts';
 
 /** Whether a node is ready to take over. */
 
@@ -51,7 +51,7 @@ export const judgeStandby = ({
   const { synced, height, diskFreeBytes } = report;
   // A new term is what it asks for.
   const distress =
-    anew && report.distress?.startsWith(`${recordLost}:`) === true ? null : report.distress;
+    anew && report.distress?.startsWith(`${recordLostCode}:`) === true ? null : report.distress;
   // Nobody is behind a head that is not known.
   const behind = height === null ? null : (head ?? height) - height;
   const full = diskFreeBytes !== null && diskFreeBytes < minDiskFreeBytes;

@@ -1,5 +1,5 @@
 import { canonicalJson } from '../canonical.ts';
-import type { PeerQuestion, PeerAnswer } from '../safety/peer-promises.ts';
+import type { PromiseRequest, PromiseResponse } from '../safety/peer-promises.ts';
 
 /** What two guards sign when one asks the other for a promise. */
 
@@ -10,5 +10,5 @@ import type { PeerQuestion, PeerAnswer } from '../safety/peer-promises.ts';
 export const signedText = (
   purpose: 'question' | 'answer',
   challenge: string,
-  said: PeerQuestion | PeerAnswer,
+  said: PromiseRequest | PromiseResponse,
 ): string => canonicalJson(['baton', purpose, challenge, said]);

@@ -1,7 +1,13 @@
 import { describe, expect, test } from 'vitest';
 import { alex, amber, recordOf, robin, run, sam, v } from '../../test/support/core.ts';
 import { decide, nodeNamesOf, type DecideOutcome } from '../approvals/count-answer.ts';
-import { approves, isApprover, personOf, type ApprovalRecord, type Decision } from './approval.ts';
+import {
+  checkApproval,
+  isApprover,
+  personOf,
+  type ApprovalRecord,
+  type Decision,
+} from './approval.ts';
 
 const yes = (by: string, of: Partial<Decision> = {}): Decision => ({
   by,
@@ -291,7 +297,7 @@ test('a person is told by the session name', () => {
   expect(personOf('kim')).toBe('kim');
 });
 
-type Of = Parameters<typeof approves>[0]['plan'];
+type Of = Parameters<typeof checkApproval>[0]['plan'];
 
 describe('does a record approve exactly this plan', () => {
   const plan = {
@@ -303,7 +309,7 @@ describe('does a record approve exactly this plan', () => {
   const given = recordOf({ state: 'approved', decisions: [yes(alex)] });
   const planHash = 'f'.repeat(64);
   test('yes', () => {
-    expect(approves({ record: given, plan, planHash })).toEqual({ ok: true });
+    expect(checkApproval({ record: given, plan, planHash })).toEqual({ ok: true });
   });
   const other = { quorum: 1, approvers: ['role/other'] };
   const no = (reason: string): { ok: false; reason: string } => ({ ok: false, reason });
@@ -361,12 +367,12 @@ describe('does a record approve exactly this plan', () => {
       no('1 of 2 people approved'),
     ],
   ])('%s: no', (_, record, of, hash, expected) => {
-    expect(approves({ record, plan: of, planHash: hash })).toStrictEqual(expected);
+    expect(checkApproval({ record, plan: of, planHash: hash })).toStrictEqual(expected);
   });
   test('two people of two: yes', () => {
     const two = { ...given, decisions: [yes(alex), yes(sam)] };
     expect(
-      approves({
+      checkApproval({
         record: two,
         plan: { ...plan, approval: { quorum: 2, approvers: ['role/approver'] } },
         planHash,

@@ -4,22 +4,22 @@ import { executionName, nodeId, term, validatorId } from './ids.ts';
 import { oneLine } from './text.ts';
 
 /**
- * One person's answer. `by` comes from the signature of the request (an ARN, or an approver's Slack
+ * One approver's decision. `by` comes from the request's signature (an ARN, or an approver's Slack
  * entry), never from what the caller claims.
  */
 export const decision = z.strictObject({
   by: z.string().min(1).max(2_048),
   answer: z.enum(['approve', 'deny']),
-  /** For an attestation: what the person did, in their words. */
+  /** For an attestation: the operator's own description of what they did. */
   statement: z.string().overwrite(oneLine).min(1).max(1_000).optional(),
-  /** Wall clock, for people. */
+  /** Wall clock, for display. */
   atMs: z.number().int().min(0),
 });
 export type Decision = z.infer<typeof decision>;
 
 /**
- * What waits for people: the approval of a plan, or the attestation that a node cannot sign.
- * The task token never leaves this record and is never logged.
+ * A request for operators to approve a plan, or to attest that a node cannot sign. The task token
+ * never leaves this record and is never logged.
  */
 export const approvalRecord = z.strictObject({
   id: z.string().regex(/^[a-f0-9]{32}$/),
@@ -35,41 +35,39 @@ export const approvalRecord = z.strictObject({
   quorum: z.number().int().min(1).max(10),
   state: z.enum(['pending', 'approved', 'denied', 'expired']),
   decisions: z.array(decision).max(50),
-  /**
-   * Since when it waits, by the clock that set `expiresAtMs`. Absent in records of older versions.
-   */
+  /** On the same clock as `expiresAtMs`. Absent in records that older versions wrote. */
   createdAtMs: z.number().int().min(0).optional(),
   expiresAtMs: z.number().int().min(0),
   sentence: z.string().overwrite(oneLine).max(2_000),
   token: z.string().min(1).max(2_048),
   version: z.number().int().min(1),
-  /** The evidence of the plan, for the message in Slack. */
+  /** The kinds of evidence that the plan accepts, for the Slack message. */
   accepts: z.array(z.enum(evidenceKinds)).optional(),
 });
 export type ApprovalRecord = z.infer<typeof approvalRecord>;
 
-/** All that a message about it may be made of. */
+/** The record without its task token. Messages may be built only from this. */
 export const shownRecord = approvalRecord.omit({ token: true });
 export type ShownRecord = z.infer<typeof shownRecord>;
 
-/** What people may see of it. */
+/** The fields that operators see when they list pending requests. */
 export const waitingRecord = shownRecord.omit({ accepts: true });
 export type WaitingRecord = z.infer<typeof waitingRecord>;
 
 /**
- * The person behind an ARN: the session or user name, whatever role it came by. One person with two
- * roles is still one person. It rests on session names that people cannot choose for themselves
- * (IAM Identity Center, or a trust policy on sts:RoleSessionName).
+ * The session or user name in an ARN, without the role, so that one operator with two roles counts
+ * once. This assumes that operators cannot choose their own session names (IAM Identity Center, or
+ * a trust policy on sts:RoleSessionName).
  */
 export const personOf = (arn: string): string => arn.slice(arn.lastIndexOf('/') + 1);
 
 /**
- * A session's ARN leaves out the path of its role. Names of roles are unique in an account,
- * whatever their paths.
+ * A session's ARN omits the path of its role. That is unambiguous, because role names are unique
+ * within an account.
  */
-const withoutPath = (approver: string): string => approver.replace(/(^|:)role\/.*\//, '$1role/');
+const stripRolePath = (approver: string): string => approver.replace(/(^|:)role\/.*\//, '$1role/');
 
-const matchesOf = (arn: string): readonly string[] => {
+const listApproverAliases = (arn: string): readonly string[] => {
   const session = /^arn:([\w-]+):sts::(\d{12}):assumed-role\/([\w+=,.@-]+)\/([\w+=,.@-]+)$/.exec(
     arn,
   );
@@ -81,12 +79,12 @@ const matchesOf = (arn: string): readonly string[] => {
       `arn:${partition}:iam::${account}:role/${role}`,
       `arn:aws:iam::${account}:role/${role}`,
       `${role}/${name}`,
-      // IAM Identity Center draws the last part anew whenever it makes the role again.
+      // IAM Identity Center generates a new suffix whenever it recreates the role.
       `role/${role}`.replace(/role\/AWSReservedSSO_(.+)_[0-9a-f]{16}$/, 'permission-set/$1'),
     ];
   }
-  const plain = /^arn:[\w-]+:iam::\d{12}:((?:user|role)\/[\w+=,.@/-]+)$/.exec(arn);
-  return plain?.[1] === undefined ? [arn] : [arn, plain[1]];
+  const iamIdentity = /^arn:[\w-]+:iam::\d{12}:((?:user|role)\/[\w+=,.@/-]+)$/.exec(arn);
+  return iamIdentity?.[1] === undefined ? [arn] : [arn, iamIdentity[1]];
 };
 
 /**
@@ -94,15 +92,15 @@ const matchesOf = (arn: string): readonly string[] => {
  * `permission-set/Name` or `Role/session`.
  */
 export const isApprover = (approvers: readonly string[], arn: string): boolean =>
-  matchesOf(arn).some((name) =>
-    approvers.some((approver) => approver === name || withoutPath(approver) === name),
+  listApproverAliases(arn).some((name) =>
+    approvers.some((approver) => approver === name || stripRolePath(approver) === name),
   );
 
 /**
- * Does this record approve exactly this plan? Judged again from the record itself by TakeTerm: a
- * task's output is not trusted.
+ * Checks that the record approves exactly this plan. TakeTerm calls this on the stored record,
+ * because it does not trust the output of an earlier task.
  */
-export const approves = (of: {
+export const checkApproval = (options: {
   record: ApprovalRecord | undefined;
   planHash: string;
   plan: {
@@ -112,16 +110,16 @@ export const approves = (of: {
     readonly approval: { readonly quorum: number; readonly approvers: readonly string[] };
   };
 }): { ok: true } | { ok: false; reason: string } => {
-  const { record, plan, planHash } = of;
-  const no = (reason: string): { ok: false; reason: string } => ({ ok: false, reason });
-  if (!record) return no('there is no such approval');
-  if (record.purpose !== 'approval') return no(`the record is an ${record.purpose}`);
-  if (record.state !== 'approved') return no(`it is ${record.state}`);
-  if (record.planHash !== planHash) return no('it was given to another plan');
+  const { record, plan, planHash } = options;
+  const reject = (reason: string): { ok: false; reason: string } => ({ ok: false, reason });
+  if (!record) return reject('there is no such approval');
+  if (record.purpose !== 'approval') return reject(`the record is an ${record.purpose}`);
+  if (record.state !== 'approved') return reject(`it is ${record.state}`);
+  if (record.planHash !== planHash) return reject('it was given to another plan');
   if (record.validator !== plan.validator || record.execution !== plan.execution) {
-    return no('it was given to another execution');
+    return reject('it was given to another execution');
   }
-  const people = new Set(
+  const approvedBy = new Set(
     record.decisions
       .filter(
         ({ answer, by }) =>
@@ -131,8 +129,8 @@ export const approves = (of: {
       )
       .map(({ by }) => personOf(by)),
   );
-  if (people.size < plan.approval.quorum) {
-    return no(`${people.size} of ${plan.approval.quorum} people approved`);
+  if (approvedBy.size < plan.approval.quorum) {
+    return reject(`${approvedBy.size} of ${plan.approval.quorum} people approved`);
   }
   return { ok: true };
 };

@@ -2,13 +2,13 @@ import { expect, test } from 'vitest';
 import { amber, attempt, birch, v } from '../../test/support/core.ts';
 import {
   applyClaim,
-  applyClosing,
-  applyOpening,
+  applyClose,
+  applyOpen,
   arbiter,
-  claimOf,
+  buildClaim,
   isAbove,
   judgeNotOpened,
-  judgeLook,
+  precheckClaim,
   judgeRefused,
   type Arbiter,
   type DutyClaim,
@@ -31,7 +31,7 @@ const opened: Arbiter = {
   attempt: attempt('open'),
 };
 const claim = (duty: Watermark, content = one, node = amber): DutyClaim =>
-  claimOf({
+  buildClaim({
     validator: v,
     node,
     duty,
@@ -121,40 +121,43 @@ test('heights are not taken for slots, nor slots for heights', () => {
 });
 test('a look says what a claim would, but for one that could win', () => {
   const sought = (duty: Watermark, content = one) => ({ validator: v, duty, claimed: { content } });
-  expect(judgeLook(opened, sought(at(11)))).toBeNull();
-  expect(judgeLook(held, sought(at(12)))).toBeNull();
-  expect(judgeLook(held, sought(at(11)))).toEqual({ outcome: 'repeat', claimed: stored });
-  expect(judgeLook(held, sought(at(11), two))).toEqual({ outcome: 'refused', found: held });
-  expect(judgeLook(held, sought(at(10)))).toEqual({ outcome: 'refused', found: held });
-  expect(judgeLook(closed, sought(at(12)))).toEqual({ outcome: 'refused', found: closed });
-  expect(judgeLook(closed, sought(at(11)))).toEqual({ outcome: 'refused', found: closed });
-  expect(judgeLook(undefined, sought(at(11)))).toEqual({ outcome: 'refused', found: undefined });
-  expect(judgeLook(held, sought({ kind: 'slot', slot: 99 }))).toEqual({
+  expect(precheckClaim(opened, sought(at(11)))).toBeNull();
+  expect(precheckClaim(held, sought(at(12)))).toBeNull();
+  expect(precheckClaim(held, sought(at(11)))).toEqual({ outcome: 'repeat', claimed: stored });
+  expect(precheckClaim(held, sought(at(11), two))).toEqual({ outcome: 'refused', found: held });
+  expect(precheckClaim(held, sought(at(10)))).toEqual({ outcome: 'refused', found: held });
+  expect(precheckClaim(closed, sought(at(12)))).toEqual({ outcome: 'refused', found: closed });
+  expect(precheckClaim(closed, sought(at(11)))).toEqual({ outcome: 'refused', found: closed });
+  expect(precheckClaim(undefined, sought(at(11)))).toEqual({
+    outcome: 'refused',
+    found: undefined,
+  });
+  expect(precheckClaim(held, sought({ kind: 'slot', slot: 99 }))).toEqual({
     outcome: 'refused',
     found: held,
   });
 });
 test('an arbiter is opened once, with its floor', () => {
   const opening = { validator: v, floor: at(10), attempt: attempt('open') };
-  expect(applyOpening(undefined, opening)).toStrictEqual({
+  expect(applyOpen(undefined, opening)).toStrictEqual({
     outcome: 'done',
     item: opened,
     earlier: false,
   });
-  expect(applyOpening(opened, opening)).toEqual({ outcome: 'done', item: opened, earlier: true });
+  expect(applyOpen(opened, opening)).toEqual({ outcome: 'done', item: opened, earlier: true });
   expect(judgeNotOpened(undefined, opening)).toEqual({ outcome: 'refused', found: undefined });
-  expect(applyOpening(held, opening)).toEqual({ outcome: 'refused', found: held });
-  expect(applyOpening(closed, opening)).toEqual({ outcome: 'refused', found: closed });
+  expect(applyOpen(held, opening)).toEqual({ outcome: 'refused', found: held });
+  expect(applyOpen(closed, opening)).toEqual({ outcome: 'refused', found: closed });
 });
 test('closing keeps the last duty, once', () => {
   const closing = { validator: v, attempt: attempt('close') };
-  expect(applyClosing(held, closing)).toEqual({ outcome: 'done', item: closed, earlier: false });
-  expect(applyClosing(closed, { validator: v, attempt: attempt('again') })).toEqual({
+  expect(applyClose(held, closing)).toEqual({ outcome: 'done', item: closed, earlier: false });
+  expect(applyClose(closed, { validator: v, attempt: attempt('again') })).toEqual({
     outcome: 'done',
     item: closed,
     earlier: true,
   });
-  expect(applyClosing(undefined, closing)).toEqual({ outcome: 'refused', found: undefined });
+  expect(applyClose(undefined, closing)).toEqual({ outcome: 'refused', found: undefined });
 });
 test.each([at(11), at(12), at(99)])(
   'a closed arbiter gives no signature, not even the stored one: %j',
@@ -245,7 +248,7 @@ test('a vote follows another with a higher target and no lower source, and nothi
 });
 test('a lane stays with its item', () => {
   expect(
-    applyOpening(undefined, {
+    applyOpen(undefined, {
       validator: v,
       lane: 'ablock',
       floor: at(10),
@@ -255,7 +258,7 @@ test('a lane stays with its item', () => {
     item: { lane: 'ablock' },
   });
   expect(
-    claimOf({
+    buildClaim({
       validator: v,
       lane: 'avote',
       node: amber,

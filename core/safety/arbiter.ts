@@ -7,24 +7,34 @@ import {
   type NodeId,
   type ValidatorId,
 } from './ids.ts';
-import { compare, covers, highest, watermark, type Watermark, isSameMark } from './watermark.ts';
+import {
+  compareWatermarks,
+  covers,
+  maxWatermark,
+  watermark,
+  type Watermark,
+  isSameMark,
+} from './watermark.ts';
 
 /**
- * Custody `gate` (active-active): several nodes run signers for one validator, and every signature
- * asks the arbiter. The arbiter is one item per validator, opened with a floor; a duty is claimed
- * by one conditional write, made after signing and before the signature leaves:
+ * Active-active signing (`custody: gate`): several nodes run signers for one validator, and an
+ * arbiter decides which signature may leave.
  *
- *     open, above the item's watermark ──▶ won: the signature may leave
- *     open, the very message that is stored  ──▶ repeat: the stored signature may leave, and no other
+ * The arbiter is one DynamoDB item, opened with a starting watermark. A signer signs a duty, claims
+ * it with one conditional write, and returns the signature only if the claim succeeds:
+ *
+ *     open, duty above the watermark   ──▶ won: the signature may leave
+ *     open, same message as stored     ──▶ repeat: only the stored signature may leave
  *     anything else, or no item        ──▶ refused: nothing leaves
- *     no answer                        ──▶ nothing leaves; the same claim may be made again
+ *     no response                      ──▶ nothing leaves; the claim may be retried
  *
- *     Open → open ── Close ──▶ closed: no claim wins or repeats, and the watermark is exactly the last duty that may have been signed
+ * Once the arbiter is closed, no claim wins or repeats, and its watermark is exactly the last duty
+ * that may have been signed.
  */
 
 /**
- * The time inside a signed message, as CometBFT writes it; both as text and number can hold them:
- * 64 and 32 bits.
+ * The timestamp in a signed CometBFT message. The 64-bit seconds are a string, because a number
+ * cannot hold them.
  */
 export const signedTime = z.strictObject({
   seconds: z
@@ -40,12 +50,15 @@ export const claimed = z.strictObject({
   /** Hash of the duty's content without its timestamp. */
   content: z.string().regex(/^[a-f0-9]{64}$/),
   signature: z.base64().min(1).max(1_000),
-  /** What the signature was made over beside the content; null where messages carry no time. */
+  /**
+   * The timestamp that was signed along with the content, or null if the chain's messages have
+   * none.
+   */
   time: signedTime.nullable(),
-  /** Whose claim it was, for people. */
+  /** The node that made the claim, for display. */
   signer: nodeId,
 });
-export type Claimed = z.infer<typeof claimed>;
+export type ClaimedSignature = z.infer<typeof claimed>;
 
 /**
  * One sequence of duties, with an arbiter item of its own. On Ethereum each key has one lane for
@@ -58,14 +71,11 @@ export const arbiter = z.strictObject({
   validator: validatorId,
   lane: lane.optional(),
   phase: z.enum(['open', 'closed']),
-  /** The highest duty that may have been signed, here or before. */
+  /** The highest duty that may have been signed, through this arbiter or before it was opened. */
   watermark,
-  /**
-   * Null while nothing has been claimed: the watermark is then the floor that the item was opened
-   * with.
-   */
+  /** Null until a claim wins. `watermark` is then the starting watermark. */
   claimed: claimed.nullable(),
-  /** Rises by one with each write. */
+  /** Each write increments it. */
   version: z.number().int().min(1),
   attempt: attemptId,
 });
@@ -75,18 +85,18 @@ export type Arbiter = z.infer<typeof arbiter>;
 export interface DutyClaim {
   readonly validator: ValidatorId;
   readonly lane?: Lane | undefined;
-  /** The same with each try of one claim. */
+  /** The same for every retry of the claim. */
   readonly attempt: AttemptId;
   readonly duty: Watermark;
-  readonly claimed: Claimed;
+  readonly claimed: ClaimedSignature;
 }
 
-/** A message whose signature is wanted, and may have been made by another signer. */
-export type Sought = Pick<DutyClaim, 'validator' | 'lane' | 'duty'> & {
-  readonly claimed: Pick<Claimed, 'content'>;
+/** Identifies a message that another signer may already have signed. */
+export type SignatureQuery = Pick<DutyClaim, 'validator' | 'lane' | 'duty'> & {
+  readonly claimed: Pick<ClaimedSignature, 'content'>;
 };
 
-/** One conditional write: there must be no item. A closed one is never opened again. */
+/** One conditional write: the item must not exist. A closed arbiter is never reopened. */
 export interface Opening {
   readonly validator: ValidatorId;
   readonly lane?: Lane | undefined;
@@ -110,92 +120,98 @@ export interface Raising {
   readonly watermark: Watermark;
 }
 
-/** What became of a claim. Only `won` and `repeat` carry a signature that may leave. */
+/** The result of a claim. Only `won` and `repeat` carry a signature that may leave. */
 export type ClaimOutcome =
-  | { readonly outcome: 'won'; readonly item: Arbiter; readonly claimed: Claimed }
-  | { readonly outcome: 'repeat'; readonly claimed: Claimed }
+  | { readonly outcome: 'won'; readonly item: Arbiter; readonly claimed: ClaimedSignature }
+  | { readonly outcome: 'repeat'; readonly claimed: ClaimedSignature }
   | { readonly outcome: 'refused'; readonly found: Arbiter | undefined };
 
 /**
- * No answer that can be trusted: it may or may not have happened. Nothing leaves; the same write
- * may be sent again.
+ * There was no reliable response, so the write may or may not have been applied. No signature
+ * leaves. The write may be retried.
  */
 export interface Unknown {
   readonly outcome: 'unknown';
   readonly cause: unknown;
 }
 
-/** What became of an opening or a closing; `earlier`: it was so already. */
+/** The result of opening, raising or closing. `earlier` means that it had already been done. */
 export type ArbiterOutcome =
   | { readonly outcome: 'done'; readonly item: Arbiter; readonly earlier: boolean }
   | { readonly outcome: 'refused'; readonly found: Arbiter | undefined };
 
 /**
- * True when the duty may follow the mark. A vote on Ethereum needs a higher target and no lower
- * source, which rules out double and surround votes.
+ * True if the duty may be signed after `current`. An Ethereum attestation needs a higher target and
+ * a source that is not lower, which rules out double and surround votes.
  */
-export const isAbove = (duty: Watermark, mark: Watermark): boolean => {
+export const isAbove = (duty: Watermark, current: Watermark): boolean => {
   if (duty.kind === 'eip3076') {
-    return mark.kind === duty.kind && covers(duty, mark) && duty.target > mark.target;
+    return current.kind === duty.kind && covers(duty, current) && duty.target > current.target;
   }
-  return duty.kind === mark.kind && compare(duty, mark) > 0;
+  return duty.kind === current.kind && compareWatermarks(duty, current) > 0;
 };
 
 /**
- * What a refused claim may give all the same: the stored signature, when this very message is what
- * the open item holds. So a claim that won and lost its reply is found again, and so is that of
- * another signer.
+ * A refused claim still yields the stored signature if the open arbiter holds the same message.
+ * This recovers a claim whose response was lost, and shares the signature of another signer that
+ * won.
  */
-export const judgeRefused = (found: Arbiter | undefined, claim: Sought): ClaimOutcome =>
-  found?.phase === 'open' &&
-  found.claimed &&
-  isSameMark(found.watermark, claim.duty) &&
-  found.claimed.content === claim.claimed.content
-    ? { outcome: 'repeat', claimed: found.claimed }
-    : { outcome: 'refused', found };
+export const judgeRefused = (stored: Arbiter | undefined, claim: SignatureQuery): ClaimOutcome =>
+  stored?.phase === 'open' &&
+  stored.claimed &&
+  isSameMark(stored.watermark, claim.duty) &&
+  stored.claimed.content === claim.claimed.content
+    ? { outcome: 'repeat', claimed: stored.claimed }
+    : { outcome: 'refused', found: stored };
 
 /**
- * Judges a message by a consistent read, before any claim: null when a claim could win, else what a
- * refused claim would give. A read costs a fifth of a write.
+ * Tries to resolve a message from a consistent read, which costs a fifth of a write. Returns null
+ * if a claim could win, and otherwise what a refused claim would yield.
  */
-export const judgeLook = (found: Arbiter | undefined, sought: Sought): ClaimOutcome | null =>
-  found?.phase === 'open' && isAbove(sought.duty, found.watermark)
+export const precheckClaim = (
+  stored: Arbiter | undefined,
+  query: SignatureQuery,
+): ClaimOutcome | null =>
+  stored?.phase === 'open' && isAbove(query.duty, stored.watermark)
     ? null
-    : judgeRefused(found, sought);
+    : judgeRefused(stored, query);
 
 /**
- * The claim as the table would judge it: it wins only above the watermark of an item that is there,
- * open, and counts as the duty does.
+ * The reference model of a claim. It wins only if the arbiter exists, is open, and has a lower
+ * watermark of the same kind.
  */
-export const applyClaim = (found: Arbiter | undefined, claim: DutyClaim): ClaimOutcome => {
-  const wins = found?.phase === 'open' && isAbove(claim.duty, found.watermark);
-  if (!wins) return judgeRefused(found, claim);
+export const applyClaim = (stored: Arbiter | undefined, claim: DutyClaim): ClaimOutcome => {
+  const wins = stored?.phase === 'open' && isAbove(claim.duty, stored.watermark);
+  if (!wins) return judgeRefused(stored, claim);
   const item: Arbiter = {
-    ...found,
+    ...stored,
     watermark: claim.duty,
     claimed: claim.claimed,
     attempt: claim.attempt,
-    version: found.version + 1,
+    version: stored.version + 1,
   };
   return { outcome: 'won', item, claimed: claim.claimed };
 };
 
-/** A refused opening: done earlier when its own attempt stands there. */
-export const judgeNotOpened = (found: Arbiter | undefined, { attempt }: Opening): ArbiterOutcome =>
-  found?.attempt === attempt
-    ? { outcome: 'done', item: found, earlier: true }
-    : { outcome: 'refused', found };
+/** A refused open had already succeeded if the item carries the same attempt id. */
+export const judgeNotOpened = (
+  stored: Arbiter | undefined,
+  { attempt }: Opening,
+): ArbiterOutcome =>
+  stored?.attempt === attempt
+    ? { outcome: 'done', item: stored, earlier: true }
+    : { outcome: 'refused', found: stored };
 
-export const applyOpening = (found: Arbiter | undefined, opening: Opening): ArbiterOutcome => {
-  const { validator, lane: its, attempt, floor } = opening;
-  if (found !== undefined) return judgeNotOpened(found, opening);
+export const applyOpen = (stored: Arbiter | undefined, request: Opening): ArbiterOutcome => {
+  const { validator, lane: requestedLane, attempt, floor: startingWatermark } = request;
+  if (stored !== undefined) return judgeNotOpened(stored, request);
   return {
     outcome: 'done',
     item: {
       validator,
-      ...(its === undefined ? {} : { lane: its }),
+      ...(requestedLane === undefined ? {} : { lane: requestedLane }),
       phase: 'open',
-      watermark: floor,
+      watermark: startingWatermark,
       claimed: null,
       version: 1,
       attempt,
@@ -204,26 +220,29 @@ export const applyOpening = (found: Arbiter | undefined, opening: Opening): Arbi
   };
 };
 
-/** The write that lifts a restored arbiter to a floor; null if it allows no claim below it. */
-export const planRaising = (
-  found: Arbiter | undefined,
-  { floor, attempt }: Pick<Opening, 'floor' | 'attempt'>,
+/**
+ * Plans the write that raises a restored arbiter to a starting watermark. Returns null if the
+ * arbiter already refuses every claim below it.
+ */
+export const planRaise = (
+  stored: Arbiter | undefined,
+  { floor: startingWatermark, attempt }: Pick<Opening, 'floor' | 'attempt'>,
 ): Raising | null => {
-  if (found?.phase !== 'open' || covers(found.watermark, floor)) return null;
-  const { validator, version } = found;
-  const raised = highest(found.watermark, floor) ?? floor;
-  return { validator, lane: found.lane, attempt, version, watermark: raised };
+  if (stored?.phase !== 'open' || covers(stored.watermark, startingWatermark)) return null;
+  const { validator, version } = stored;
+  const raised = maxWatermark(stored.watermark, startingWatermark) ?? startingWatermark;
+  return { validator, lane: stored.lane, attempt, version, watermark: raised };
 };
 
 /** The stored signature is dropped: it belongs to the old watermark. */
-export const applyRaising = (found: Arbiter | undefined, raising: Raising): ArbiterOutcome => {
-  if (found?.phase !== 'open' || found.version !== raising.version) {
-    return { outcome: 'refused', found };
+export const applyRaise = (stored: Arbiter | undefined, request: Raising): ArbiterOutcome => {
+  if (stored?.phase !== 'open' || stored.version !== request.version) {
+    return { outcome: 'refused', found: stored };
   }
-  const { attempt, version } = raising;
+  const { attempt, version } = request;
   const item = {
-    ...found,
-    watermark: raising.watermark,
+    ...stored,
+    watermark: request.watermark,
     claimed: null,
     attempt,
     version: version + 1,
@@ -231,35 +250,34 @@ export const applyRaising = (found: Arbiter | undefined, raising: Raising): Arbi
   return { outcome: 'done', item, earlier: false };
 };
 
-/** A refused closing: closed is closed, whoever did it. */
-export const judgeNotClosed = (found: Arbiter | undefined): ArbiterOutcome =>
-  found?.phase === 'closed'
-    ? { outcome: 'done', item: found, earlier: true }
-    : { outcome: 'refused', found };
+/** A refused close counts as done if the arbiter is closed, no matter which caller closed it. */
+export const judgeNotClosed = (stored: Arbiter | undefined): ArbiterOutcome =>
+  stored?.phase === 'closed'
+    ? { outcome: 'done', item: stored, earlier: true }
+    : { outcome: 'refused', found: stored };
 
-export const applyClosing = (found: Arbiter | undefined, { attempt }: Closing): ArbiterOutcome =>
-  found?.phase === 'open'
+export const applyClose = (stored: Arbiter | undefined, { attempt }: Closing): ArbiterOutcome =>
+  stored?.phase === 'open'
     ? {
         outcome: 'done',
-        item: { ...found, phase: 'closed', attempt, version: found.version + 1 },
+        item: { ...stored, phase: 'closed', attempt, version: stored.version + 1 },
         earlier: false,
       }
-    : judgeNotClosed(found);
+    : judgeNotClosed(stored);
 
 /**
- * The claim of a node for a message: named by what it is about, so that each try of it is the same
- * claim.
+ * The attempt id is derived from the node and the content, so that every retry is the same claim.
  */
-export const claimOf = (of: {
+export const buildClaim = (options: {
   validator: ValidatorId;
   lane?: Lane;
   node: NodeId;
   duty: Watermark;
-  claimed: Omit<Claimed, 'signer'>;
+  claimed: Omit<ClaimedSignature, 'signer'>;
 }): DutyClaim => ({
-  validator: of.validator,
-  lane: of.lane,
-  attempt: `${of.node}/${of.claimed.content}` as AttemptId,
-  duty: of.duty,
-  claimed: { ...of.claimed, signer: of.node },
+  validator: options.validator,
+  lane: options.lane,
+  attempt: `${options.node}/${options.claimed.content}` as AttemptId,
+  duty: options.duty,
+  claimed: { ...options.claimed, signer: options.node },
 });

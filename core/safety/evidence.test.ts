@@ -13,13 +13,7 @@ import {
   t,
 } from '../../test/support/core.ts';
 import { nonceOf } from '../failover/fence-nonce.ts';
-import {
-  accepts,
-  proofOfAttestation,
-  proofOfLapse,
-  proofOfRelinquish,
-  proofOfStop,
-} from './proofs.ts';
+import { accepts, proveAttested, proveLapsed, proveRelinquished, proofOfStop } from './proofs.ts';
 import { durationMs } from './time.ts';
 
 const lease = fencing();
@@ -37,7 +31,7 @@ describe('relinquished', () => {
     watermark: { kind: 'consensus' as const, height: 12, round: 1, step: 2 },
   };
   test('is proof in the holder’s own item, for exactly this term, with its watermark', () => {
-    expect(proofOfRelinquish(lease, reportOf({ relinquished }), { atMs: 5 })).toMatchObject({
+    expect(proveRelinquished(lease, reportOf({ relinquished }), { atMs: 5 })).toMatchObject({
       outcome: 'proof',
       evidence: {
         kind: 'relinquished',
@@ -54,11 +48,11 @@ describe('relinquished', () => {
     ['that was not given', reportOf()],
     ['of a node that never reported', undefined],
   ])('%s is none', (_, report) => {
-    expect(proofOfRelinquish(lease, report, { atMs: 5 }).outcome).toBe('none');
+    expect(proveRelinquished(lease, report, { atMs: 5 }).outcome).toBe('none');
   });
   test('in any phase but FENCING is none', () => {
     expect(
-      proofOfRelinquish(fencing({ phase: 'FENCED' }), reportOf({ relinquished }), { atMs: 5 }),
+      proveRelinquished(fencing({ phase: 'FENCED' }), reportOf({ relinquished }), { atMs: 5 }),
     ).toEqual({
       outcome: 'none',
       reason: 'the lease is FENCED, not FENCING',
@@ -151,16 +145,16 @@ describe('stopped', () => {
 describe('lapsed', () => {
   // 15,000 × 1.05 ÷ 0.95 + 2,000, rounded up
   test('is proof after lease × (1 + drift) ÷ (1 − drift) + margin of an armed guard', () => {
-    expect(proofOfLapse(lease, reportOf(), { waitedMs: 18_578, timing, atMs: 5 }).outcome).toBe(
+    expect(proveLapsed(lease, reportOf(), { waitedMs: 18_578, timing, atMs: 5 }).outcome).toBe(
       'none',
     );
-    expect(proofOfLapse(lease, reportOf(), { waitedMs: 18_579, timing, atMs: 5 }).outcome).toBe(
+    expect(proveLapsed(lease, reportOf(), { waitedMs: 18_579, timing, atMs: 5 }).outcome).toBe(
       'proof',
     );
   });
   test('counts by the lease length that the guard declared, not by the configured one', () => {
     expect(
-      proofOfLapse(lease, reportOf({ leaseMs: 60_000 }), { waitedMs: 18_579, timing, atMs: 5 })
+      proveLapsed(lease, reportOf({ leaseMs: 60_000 }), { waitedMs: 18_579, timing, atMs: 5 })
         .outcome,
     ).toBe('none');
   });
@@ -171,23 +165,23 @@ describe('lapsed', () => {
     ['another node', reportOf({ node: birch })],
     ['no report', undefined],
   ])('%s is none, however long it is', (_, report) => {
-    expect(proofOfLapse(lease, report, { waitedMs: 86_400_000, timing, atMs: 5 }).outcome).toBe(
+    expect(proveLapsed(lease, report, { waitedMs: 86_400_000, timing, atMs: 5 }).outcome).toBe(
       'none',
     );
   });
   test('a stolen claim needs the term in which the holder was released', () => {
     const stolen = fencing({ term: t(5), releasedTerm: t(3) });
     expect(
-      proofOfLapse(stolen, reportOf({ armedTerm: t(3) }), { waitedMs: 20_000, timing, atMs: 5 })
+      proveLapsed(stolen, reportOf({ armedTerm: t(3) }), { waitedMs: 20_000, timing, atMs: 5 })
         .outcome,
     ).toBe('proof');
     expect(
-      proofOfLapse(stolen, reportOf({ armedTerm: t(4) }), { waitedMs: 20_000, timing, atMs: 5 })
+      proveLapsed(stolen, reportOf({ armedTerm: t(4) }), { waitedMs: 20_000, timing, atMs: 5 })
         .outcome,
     ).toBe('none');
   });
   test('a time that is not a number is none', () => {
-    expect(proofOfLapse(lease, reportOf(), { waitedMs: Number.NaN, timing, atMs: 5 }).outcome).toBe(
+    expect(proveLapsed(lease, reportOf(), { waitedMs: Number.NaN, timing, atMs: 5 }).outcome).toBe(
       'none',
     );
   });
@@ -205,7 +199,7 @@ describe('attested', () => {
     decisions,
   });
   test('is proof from a second person, for exactly this term and node', () => {
-    expect(proofOfAttestation(lease, given, { atMs: 5 })).toMatchObject({
+    expect(proveAttested(lease, given, { atMs: 5 })).toMatchObject({
       outcome: 'proof',
       evidence: { by: alex, how: 'I pulled the plug.' },
     });
@@ -245,7 +239,7 @@ describe('attested', () => {
     ],
     ['no statement', { ...given, decisions: [{ by: alex, answer: 'approve' as const, atMs: 2 }] }],
   ])('%s is none', (_, record) => {
-    expect(proofOfAttestation(lease, record, { atMs: 5 }).outcome).toBe('none');
+    expect(proveAttested(lease, record, { atMs: 5 }).outcome).toBe('none');
   });
   test('two people make a quorum of two', () => {
     const two = {
@@ -256,10 +250,10 @@ describe('attested', () => {
         { by: sam, answer: 'approve' as const, statement: 'I saw it dark.', atMs: 3 },
       ],
     };
-    expect(proofOfAttestation(lease, two, { atMs: 5 }).outcome).toBe('proof');
+    expect(proveAttested(lease, two, { atMs: 5 }).outcome).toBe('proof');
   });
   test('nothing at all is none', () => {
-    expect(proofOfAttestation(lease, undefined, { atMs: 5 })).toEqual({
+    expect(proveAttested(lease, undefined, { atMs: 5 })).toEqual({
       outcome: 'none',
       reason: 'there is no attestation',
     });

@@ -12,18 +12,18 @@ export const evidenceKinds = [
 ] as const;
 export type EvidenceKind = (typeof evidenceKinds)[number];
 
-/** What proved that `node` cannot sign, in exactly this term. */
+/** The proof that `node` cannot sign. It is valid only in `term`. */
 export const evidence = z.strictObject({
   kind: z.enum(evidenceKinds),
   node: nodeId,
   term,
-  /** Who says so: the guard, the SSM command id, EC2, an approver's ARN. */
+  /** The source: the guard, an SSM command id, EC2, or an approver's ARN. */
   by: z.string().min(1).max(2_048),
-  /** Wall clock of the recorder, for people only. */
+  /** The recorder's wall clock, for display only. */
   atMs: z.number().int().min(0),
-  /** One sentence. */
+  /** A one-line description, for operators. */
   how: z.string().overwrite(oneLine).min(1).max(1_000),
-  /** The exact last duty, when the proof carries it. */
+  /** The exact last duty that the node signed, if the proof includes it. */
   watermark: watermark.optional(),
 });
 export type Evidence = z.infer<typeof evidence>;

@@ -16,9 +16,9 @@ import { long } from '../../test/support/schema.ts';
 import { nonceOf } from '../failover/fence-nonce.ts';
 import type { Decision } from './approval.ts';
 import {
-  proofOfAttestation,
-  proofOfLapse,
-  proofOfRelinquish,
+  proveAttested,
+  proveLapsed,
+  proveRelinquished,
   proofOfStop,
   type Proof,
 } from './proofs.ts';
@@ -48,12 +48,12 @@ describe('relinquished', () => {
     how: 'The guard closed the gate, verified it, dropped the key and gave up this term.',
   };
   test('the proof carries the watermark when the guard knows it', () => {
-    expect(proofOfRelinquish(lease, reportOf({ relinquished }), { atMs: 5 })).toStrictEqual({
+    expect(proveRelinquished(lease, reportOf({ relinquished }), { atMs: 5 })).toStrictEqual({
       outcome: 'proof',
       evidence: { ...evidence, watermark: mark },
     });
     expect(
-      proofOfRelinquish(lease, reportOf({ relinquished: { term: t(2), watermark: null } }), {
+      proveRelinquished(lease, reportOf({ relinquished: { term: t(2), watermark: null } }), {
         atMs: 5,
       }),
     ).toStrictEqual({
@@ -62,23 +62,23 @@ describe('relinquished', () => {
     });
   });
   test('the reasons', () => {
-    expect(proofOfRelinquish(fenced, reportOf({ relinquished }), { atMs: 5 })).toStrictEqual(
+    expect(proveRelinquished(fenced, reportOf({ relinquished }), { atMs: 5 })).toStrictEqual(
       notFencing,
     );
-    expect(proofOfRelinquish(lease, undefined, { atMs: 5 })).toStrictEqual(
+    expect(proveRelinquished(lease, undefined, { atMs: 5 })).toStrictEqual(
       none('the guard has not relinquished'),
     );
-    expect(proofOfRelinquish(lease, reportOf(), { atMs: 5 })).toStrictEqual(
+    expect(proveRelinquished(lease, reportOf(), { atMs: 5 })).toStrictEqual(
       none('the guard has not relinquished'),
     );
     expect(
-      proofOfRelinquish(lease, reportOf({ node: birch, relinquished }), { atMs: 5 }),
+      proveRelinquished(lease, reportOf({ node: birch, relinquished }), { atMs: 5 }),
     ).toStrictEqual(none(`the report is about ${birch}, not about the recorded active ${amber}`));
-    expect(proofOfRelinquish(other, reportOf({ relinquished }), { atMs: 5 })).toStrictEqual(
+    expect(proveRelinquished(other, reportOf({ relinquished }), { atMs: 5 })).toStrictEqual(
       none(`the report is about ${amber}, not about the recorded active ${amber}`),
     );
     expect(
-      proofOfRelinquish(lease, reportOf({ relinquished: { ...relinquished, term: t(1) } }), {
+      proveRelinquished(lease, reportOf({ relinquished: { ...relinquished, term: t(1) } }), {
         atMs: 5,
       }),
     ).toStrictEqual(none('it relinquished term 1, not term 2'));
@@ -141,7 +141,7 @@ describe('stopped', () => {
 describe('lapsed', () => {
   const of = { waitedMs: 18_579.9, timing: { drift: 0.05, marginMs: durationMs(2_000) }, atMs: 5 };
   test('the proof', () => {
-    expect(proofOfLapse(lease, reportOf(), of)).toStrictEqual({
+    expect(proveLapsed(lease, reportOf(), of)).toStrictEqual({
       outcome: 'proof',
       evidence: {
         kind: 'lapsed',
@@ -154,22 +154,22 @@ describe('lapsed', () => {
     });
   });
   test('the reasons', () => {
-    expect(proofOfLapse(fenced, reportOf(), of)).toStrictEqual(notFencing);
-    expect(proofOfLapse(lease, undefined, of)).toStrictEqual(
+    expect(proveLapsed(fenced, reportOf(), of)).toStrictEqual(notFencing);
+    expect(proveLapsed(lease, undefined, of)).toStrictEqual(
       none('the recorded active never reported'),
     );
-    expect(proofOfLapse(lease, reportOf({ node: birch }), of)).toStrictEqual(
+    expect(proveLapsed(lease, reportOf({ node: birch }), of)).toStrictEqual(
       none(`the report is about ${birch}, not about the recorded active ${amber}`),
     );
-    expect(proofOfLapse(other, reportOf(), of)).toStrictEqual(
+    expect(proveLapsed(other, reportOf(), of)).toStrictEqual(
       none(`the report is about ${amber}, not about the recorded active ${amber}`),
     );
     for (const wrong of [{ armed: false }, { armedTerm: t(2) }]) {
-      expect(proofOfLapse(lease, reportOf(wrong), of)).toStrictEqual(
+      expect(proveLapsed(lease, reportOf(wrong), of)).toStrictEqual(
         none('its guard did not declare itself armed for term 1'),
       );
     }
-    expect(proofOfLapse(lease, reportOf(), { ...of, waitedMs: 18_578.9 })).toStrictEqual(
+    expect(proveLapsed(lease, reportOf(), { ...of, waitedMs: 18_578.9 })).toStrictEqual(
       none('18578 of 18579 ms have passed'),
     );
   });
@@ -198,9 +198,7 @@ describe('attested', () => {
       says('role/kim', 'It runs.', { answer: 'deny' }),
       { by: 'role/lee', answer: 'approve' as const, atMs: 3 },
     ];
-    expect(
-      proofOfAttestation(lease, { ...given, quorum: 2, decisions }, { atMs: 5 }),
-    ).toStrictEqual({
+    expect(proveAttested(lease, { ...given, quorum: 2, decisions }, { atMs: 5 })).toStrictEqual({
       outcome: 'proof',
       evidence: {
         kind: 'attested',
@@ -211,25 +209,25 @@ describe('attested', () => {
         how: 'I pulled the plug.; I saw it dark.',
       },
     });
-    expect(
-      proofOfAttestation(lease, { ...given, quorum: 3, decisions }, { atMs: 5 }),
-    ).toStrictEqual(none('2 of 3 people attested'));
+    expect(proveAttested(lease, { ...given, quorum: 3, decisions }, { atMs: 5 })).toStrictEqual(
+      none('2 of 3 people attested'),
+    );
   });
   test('long names and statements are cut to what the lease takes', () => {
     const decisions = [says(`role/${long(2_043)}`, long(1_000)), says(sam, 'I saw it dark.')];
-    expect(proofOfAttestation(lease, { ...given, decisions }, { atMs: 5 })).toMatchObject({
+    expect(proveAttested(lease, { ...given, decisions }, { atMs: 5 })).toMatchObject({
       evidence: { by: `role/${long(2_043)}`, how: long(1_000) },
     });
   });
   test('the reasons', () => {
-    expect(proofOfAttestation(fenced, given, { atMs: 5 })).toStrictEqual(notFencing);
-    expect(proofOfAttestation(lease, undefined, { atMs: 5 })).toStrictEqual(
+    expect(proveAttested(fenced, given, { atMs: 5 })).toStrictEqual(notFencing);
+    expect(proveAttested(lease, undefined, { atMs: 5 })).toStrictEqual(
       none('there is no attestation'),
     );
-    expect(proofOfAttestation(lease, { ...given, purpose: 'approval' }, { atMs: 5 })).toStrictEqual(
+    expect(proveAttested(lease, { ...given, purpose: 'approval' }, { atMs: 5 })).toStrictEqual(
       none('the record is an approval and approved'),
     );
-    expect(proofOfAttestation(lease, { ...given, state: 'expired' }, { atMs: 5 })).toStrictEqual(
+    expect(proveAttested(lease, { ...given, state: 'expired' }, { atMs: 5 })).toStrictEqual(
       none('the record is an attestation and expired'),
     );
     for (const wrong of [
@@ -237,12 +235,12 @@ describe('attested', () => {
       { term: t(1) },
       { node: birch },
     ]) {
-      expect(proofOfAttestation(lease, { ...given, ...wrong }, { atMs: 5 })).toStrictEqual(
+      expect(proveAttested(lease, { ...given, ...wrong }, { atMs: 5 })).toStrictEqual(
         none('the attestation is about another validator, term or node'),
       );
     }
-    expect(
-      proofOfAttestation(lease, { ...given, execution: run('two') }, { atMs: 5 }),
-    ).toStrictEqual(none('the attestation was given to another execution'));
+    expect(proveAttested(lease, { ...given, execution: run('two') }, { atMs: 5 })).toStrictEqual(
+      none('the attestation was given to another execution'),
+    );
   });
 });

@@ -1,8 +1,8 @@
 import * as z from 'zod';
 
 /**
- * Names as they cross every edge. All are safe in shell words, DynamoDB keys, IAM resources and
- * execution names.
+ * Identifiers that cross process boundaries. All are safe to use in shell words, DynamoDB keys, IAM
+ * resources and execution names.
  */
 
 export const validatorId = z
@@ -20,24 +20,24 @@ export const nodeId = z
   )
   .brand<'NodeId'>();
 /**
- * The machine itself: `i-…` or `mi-…`. Recorded in the lease, so that a changed configuration can
- * never point a fence at another machine.
+ * Identifies a machine: `i-…` or `mi-…`. The lease stores this id instead of the node's name, so
+ * that a configuration change can never point a fence at another machine.
  */
 export type NodeId = z.infer<typeof nodeId>;
 
 export const term = z.number().int().min(1).max(Number.MAX_SAFE_INTEGER).brand<'Term'>();
-/** The fencing token. */
+/** The fencing token. It only increases. */
 export type Term = z.infer<typeof term>;
 
 export const executionName = z
   .string()
   .regex(/^[A-Za-z0-9_.-]{1,80}$/, 'expected 1–80 of A–Z, a–z, 0–9, _, . and -')
   .brand<'ExecutionName'>();
-/** Which execution drives a term. */
+/** The name of a Step Functions execution. Each term is owned by one. */
 export type ExecutionName = z.infer<typeof executionName>;
 
 export const attemptId = z.string().min(1).max(200).brand<'AttemptId'>();
-/** Names one intended write, the same on each retry of it. */
+/** The idempotency key of a write: every retry of that write uses the same id. */
 export type AttemptId = z.infer<typeof attemptId>;
 
-export const nextTerm = (of: Term): Term => (of + 1) as Term;
+export const nextTerm = (current: Term): Term => (current + 1) as Term;

@@ -13,29 +13,32 @@ import {
   type Term,
   type ValidatorId,
 } from './ids.ts';
-import { termAfter, type PlacedReport } from './table-identity.ts';
-import { highest, watermark, type Watermark } from './watermark.ts';
+import { computeNextTerm, type PlacedReport } from './table-identity.ts';
+import { maxWatermark, watermark, type Watermark } from './watermark.ts';
 
 /**
- * The lease: who may sign, and the only ways in which that can change.
+ * The lease records which node may sign. This file defines every transition.
  *
- *     Enrol → HELD ── TakeTerm ──▶ FENCING ── RecordProof ──▶ FENCED ── Release ──▶ RELEASED ── Settle ──▶ HELD
- *                 (any phase can be taken:          └─ Reinstate (term+1) ─┴──────────────▲
- *                  term+1, holder unchanged)
+ *     Enrol ─▶ HELD ─ TakeTerm ─▶ FENCING ─ RecordProof ─▶ FENCED ─ Release ─▶ RELEASED ─ Settle ─▶
+ * HELD
+ *                                    │                       │                    ▲
+ *                                    └───────────────────────┴───── Reinstate ────┘
  *
- * A lease ends in FENCED under `endClaim`, which no execution has, so nothing releases it.
+ * TakeTerm may start from any phase. TakeTerm and Reinstate raise the term and keep the holder.
+ * Only Release changes the holder. A retired validator's lease stays in FENCED under `endClaim`,
+ * which belongs to no execution, so nothing can release it.
  *
- * A transition is data: what must be true of the item (`expect`) and what is then written (`set`,
- * `remove`). The DynamoDB adapter compiles it to one conditional UpdateItem; the explorer judges it
- * with `applyWrite`.
+ * A transition is data: a condition on the stored item (`expect`) and the changes to make (`set`,
+ * `remove`). The DynamoDB adapter compiles it to one conditional UpdateItem. The explorer evaluates
+ * the same data with `applyWrite`.
  */
 
 export const phases = ['HELD', 'FENCING', 'FENCED', 'RELEASED'] as const;
 export type Phase = (typeof phases)[number];
 
 /**
- * Key material sealed for one node and one term. All strings are base64, but for the grant token as
- * KMS gives it.
+ * Key material, encrypted for one node and one term. All strings are base64 except the grant token,
+ * which is stored as KMS returns it.
  */
 export const sealed = z.strictObject({
   node: nodeId,
@@ -46,8 +49,8 @@ export const sealed = z.strictObject({
   dataKey: z.string().max(8_000),
   grantToken: z.string().max(3_000),
   /**
-   * The previous holder's own record of its votes, up to 16 KB. It is no secret; the new holder's
-   * driver judges it.
+   * The previous holder's record of its own votes, up to 16 KB. It is not secret. The new holder's
+   * driver validates it.
    */
   handover: z.base64().max(21_848).optional(),
 });
@@ -56,22 +59,25 @@ export type Sealed = z.infer<typeof sealed>;
 export const lease = z.strictObject({
   validator: validatorId,
   term,
-  /** The recorded active. */
+  /** The only node that may receive the key without a fence. */
   holder: nodeId,
   phase: z.enum(phases),
-  /** The execution that drives this term; `enrol` before the first. */
+  /** The execution that owns this term, or `enrol` before the first failover. */
   claim: executionName,
   candidate: nodeId,
   /**
-   * The term in which `holder` was released or enrolled: the term its guard's `armed` report must
-   * name.
+   * The term in which `holder` was enrolled or received the key. Its guard's `armedTerm` must
+   * match.
    */
   releasedTerm: term,
   evidence: evidence.optional(),
   sealed: sealed.optional(),
-  /** Nothing at or below this may be signed by the holder of this term. */
+  /** The starting watermark: the holder of this term must not sign any duty at or below it. */
   watermark: watermark.optional(),
-  /** A new value wakes the guards (core/guard/pace.ts). No transition reads it. */
+  /**
+   * A wake-up signal: guards poll faster when the value changes (core/guard/pace.ts). No transition
+   * reads it.
+   */
   call: z
     .string()
     .regex(/^[a-f0-9]{16}$/, 'expected 16 hex digits')
@@ -84,7 +90,7 @@ export type Lease = z.infer<typeof lease>;
 export type TransitionName =
   'Enrol' | 'TakeTerm' | 'RecordProof' | 'Release' | 'Settle' | 'Reinstate' | 'RaiseFloor' | 'End';
 
-/** What must be true of the stored item; `absent` means that there is no item. */
+/** The condition of a write. `absent` requires that the item does not exist. */
 export type Expectation =
   | { readonly absent: true }
   | {
@@ -94,25 +100,28 @@ export type Expectation =
       readonly claim?: ExecutionName;
     };
 
-type Optional = 'evidence' | 'sealed' | 'watermark';
+type RemovableField = 'evidence' | 'sealed' | 'watermark';
 
-/** One conditional write. `version` rises by one with each. */
+/** One conditional write. Each write increments `version`. */
 export interface LeaseWrite {
   readonly transition: TransitionName;
   readonly validator: ValidatorId;
   readonly attempt: AttemptId;
   readonly expect: Expectation;
   readonly set: Partial<Omit<Lease, 'validator' | 'version' | 'attempt' | 'call'>>;
-  readonly remove: readonly Optional[];
+  readonly remove: readonly RemovableField[];
 }
 
-/** What became of a write. `unknown`: no answer from the table; it may or may not have happened. */
+/**
+ * The result of a write. `earlier` means that a previous try succeeded and its response was lost.
+ * `unknown` means that DynamoDB did not respond, so the write may or may not have been applied.
+ */
 export type WriteOutcome =
   | { readonly outcome: 'done'; readonly lease: Lease; readonly earlier: boolean }
   | { readonly outcome: 'refused'; readonly found: Lease | undefined }
   | { readonly outcome: 'unknown'; readonly cause: unknown };
 
-export const enrol = (of: {
+export const enrol = (options: {
   validator: ValidatorId;
   holder: NodeId;
   evidence: Evidence;
@@ -120,36 +129,36 @@ export const enrol = (of: {
   sealed?: Sealed;
   watermark?: Watermark;
 }): LeaseWrite => {
-  const first = 1 as Term;
+  const firstTerm = 1 as Term;
   return {
     transition: 'Enrol',
-    validator: of.validator,
-    attempt: of.attempt,
+    validator: options.validator,
+    attempt: options.attempt,
     expect: { absent: true },
     set: {
-      term: first,
-      holder: of.holder,
+      term: firstTerm,
+      holder: options.holder,
       phase: 'HELD',
       claim: 'enrol' as ExecutionName,
-      candidate: of.holder,
-      releasedTerm: first,
-      evidence: of.evidence,
-      ...(of.sealed ? { sealed: of.sealed } : {}),
-      ...(of.watermark ? { watermark: of.watermark } : {}),
+      candidate: options.holder,
+      releasedTerm: firstTerm,
+      evidence: options.evidence,
+      ...(options.sealed ? { sealed: options.sealed } : {}),
+      ...(options.watermark ? { watermark: options.watermark } : {}),
     },
     remove: [],
   };
 };
 
 /**
- * Takes the next term from exactly the (term, phase) that was assessed. The holder stays: it is the
- * one to fence.
- * @param by.reports the nodes' reports. The new term is above every term in them, because a restored
- * lease can be behind the nodes.
+ * Starts a new term, provided that the term and phase are still the ones that were assessed. The
+ * holder does not change: it is the node to fence.
+ * @param options `reports` are the nodes' reports. The new term is above every term in them,
+ * because a lease restored from a backup can be behind the nodes.
  */
 export const takeTerm = (
-  seen: Lease,
-  by: {
+  current: Lease,
+  options: {
     claim: ExecutionName;
     candidate: NodeId;
     attempt: AttemptId;
@@ -157,146 +166,156 @@ export const takeTerm = (
   },
 ): LeaseWrite => ({
   transition: 'TakeTerm',
-  validator: seen.validator,
-  attempt: by.attempt,
-  expect: { absent: false, term: seen.term, phases: [seen.phase] },
+  validator: current.validator,
+  attempt: options.attempt,
+  expect: { absent: false, term: current.term, phases: [current.phase] },
   set: {
-    term: termAfter(seen, by.reports ?? []),
+    term: computeNextTerm(current, options.reports ?? []),
     phase: 'FENCING',
-    claim: by.claim,
-    candidate: by.candidate,
+    claim: options.claim,
+    candidate: options.candidate,
   },
   remove: ['evidence', 'sealed'],
 });
 
-/** The part of the lease an execution drives: its term and its own name. */
-export interface Driven {
+/**
+ * Identifies a term and the execution that owns it. The write is refused unless both still match.
+ */
+export interface TermOwner {
   readonly validator: ValidatorId;
   readonly term: Term;
   readonly claim: ExecutionName;
 }
 
 export const recordProof = (
-  of: Driven,
-  by: { evidence: Evidence; attempt: AttemptId },
+  owner: TermOwner,
+  options: { evidence: Evidence; attempt: AttemptId },
 ): LeaseWrite => ({
   transition: 'RecordProof',
-  validator: of.validator,
-  attempt: by.attempt,
-  expect: { absent: false, term: of.term, phases: ['FENCING'], claim: of.claim },
-  set: { phase: 'FENCED', evidence: by.evidence },
+  validator: owner.validator,
+  attempt: options.attempt,
+  expect: { absent: false, term: owner.term, phases: ['FENCING'], claim: owner.claim },
+  set: { phase: 'FENCED', evidence: options.evidence },
   remove: [],
 });
 
 export const release = (
-  of: Driven,
-  by: { candidate: NodeId; watermark?: Watermark; sealed?: Sealed; attempt: AttemptId },
+  owner: TermOwner,
+  options: { candidate: NodeId; watermark?: Watermark; sealed?: Sealed; attempt: AttemptId },
 ): LeaseWrite => ({
   transition: 'Release',
-  validator: of.validator,
-  attempt: by.attempt,
-  expect: { absent: false, term: of.term, phases: ['FENCED'], claim: of.claim },
+  validator: owner.validator,
+  attempt: options.attempt,
+  expect: { absent: false, term: owner.term, phases: ['FENCED'], claim: owner.claim },
   set: {
     phase: 'RELEASED',
-    holder: by.candidate,
-    releasedTerm: of.term,
-    ...(by.sealed ? { sealed: by.sealed } : {}),
-    ...(by.watermark ? { watermark: by.watermark } : {}),
+    holder: options.candidate,
+    releasedTerm: owner.term,
+    ...(options.sealed ? { sealed: options.sealed } : {}),
+    ...(options.watermark ? { watermark: options.watermark } : {}),
   },
   remove: [],
 });
 
-export const settle = (of: Driven, by: { attempt: AttemptId }): LeaseWrite => ({
+export const settle = (owner: TermOwner, options: { attempt: AttemptId }): LeaseWrite => ({
   transition: 'Settle',
-  validator: of.validator,
-  attempt: by.attempt,
-  expect: { absent: false, term: of.term, phases: ['RELEASED'], claim: of.claim },
+  validator: owner.validator,
+  attempt: options.attempt,
+  expect: { absent: false, term: owner.term, phases: ['RELEASED'], claim: owner.claim },
   set: { phase: 'HELD' },
   remove: [],
 });
 
 /**
- * Gives a new term to the recorded active itself. `holder` is what the caller read in this very
- * term.
+ * Abandons a failover by giving a new term to the current holder. `holder` must be the value that
+ * the caller read in the owner's term.
  */
 export const reinstate = (
-  of: Driven,
-  by: { holder: NodeId; watermark?: Watermark; sealed?: Sealed; attempt: AttemptId },
+  owner: TermOwner,
+  options: { holder: NodeId; watermark?: Watermark; sealed?: Sealed; attempt: AttemptId },
 ): LeaseWrite => ({
   transition: 'Reinstate',
-  validator: of.validator,
-  attempt: by.attempt,
-  expect: { absent: false, term: of.term, phases: ['FENCING', 'FENCED'], claim: of.claim },
+  validator: owner.validator,
+  attempt: options.attempt,
+  expect: { absent: false, term: owner.term, phases: ['FENCING', 'FENCED'], claim: owner.claim },
   set: {
-    term: nextTerm(of.term),
+    term: nextTerm(owner.term),
     phase: 'RELEASED',
-    holder: by.holder,
-    candidate: by.holder,
-    releasedTerm: nextTerm(of.term),
-    ...(by.sealed ? { sealed: by.sealed } : {}),
-    ...(by.watermark ? { watermark: by.watermark } : {}),
+    holder: options.holder,
+    candidate: options.holder,
+    releasedTerm: nextTerm(owner.term),
+    ...(options.sealed ? { sealed: options.sealed } : {}),
+    ...(options.watermark ? { watermark: options.watermark } : {}),
   },
   remove: ['evidence'],
 });
 
-/** Makes every later holder start above `floor`. Only from HELD, where no release is in flight. */
-export const raiseFloor = (
-  seen: Lease,
-  by: { floor: Watermark; attempt: AttemptId },
+/**
+ * Raises the starting watermark for every later holder. Allowed only in HELD, when no release is in
+ * flight.
+ */
+export const raiseWatermark = (
+  current: Lease,
+  options: { watermark: Watermark; attempt: AttemptId },
 ): LeaseWrite => ({
   transition: 'RaiseFloor',
-  validator: seen.validator,
-  attempt: by.attempt,
-  expect: { absent: false, term: seen.term, phases: ['HELD'] },
-  set: { watermark: highest(seen.watermark ?? null, by.floor) ?? by.floor },
+  validator: current.validator,
+  attempt: options.attempt,
+  expect: { absent: false, term: current.term, phases: ['HELD'] },
+  set: {
+    watermark: maxWatermark(current.watermark ?? null, options.watermark) ?? options.watermark,
+  },
   remove: [],
 });
 
 /** The claim under which an operator takes the last term of a retired validator. */
 export const endClaim = 'retired' as ExecutionName;
 
-/** Ends a lease whose holder an execution has already fenced. That execution can no longer release. */
-export const end = (seen: Lease, by: { attempt: AttemptId }): LeaseWrite => ({
+/**
+ * Ends a lease whose holder an execution has already fenced. That execution can no longer release
+ * the key.
+ */
+export const end = (current: Lease, options: { attempt: AttemptId }): LeaseWrite => ({
   transition: 'End',
-  validator: seen.validator,
-  attempt: by.attempt,
-  expect: { absent: false, term: seen.term, phases: ['FENCED'] },
+  validator: current.validator,
+  attempt: options.attempt,
+  expect: { absent: false, term: current.term, phases: ['FENCED'] },
   set: { claim: endClaim },
   remove: [],
 });
 
 /** The last holder is proven fenced, and no other node is about to get the key. */
-export const isEnded = (found: Lease | undefined): boolean =>
-  found?.phase === 'FENCED' && found.claim === endClaim;
+export const isEnded = (stored: Lease | undefined): boolean =>
+  stored?.phase === 'FENCED' && stored.claim === endClaim;
 
-/**
- * True when the stored item meets the expectation. The same judgement DynamoDB makes of the
- * compiled condition.
- */
-export const meets = (found: Lease | undefined, expect: Expectation): boolean => {
-  if (expect.absent) return found === undefined;
+/** Evaluates the condition in memory, exactly as DynamoDB evaluates its compiled form. */
+export const meetsExpectation = (stored: Lease | undefined, expect: Expectation): boolean => {
+  if (expect.absent) return stored === undefined;
   return (
-    found !== undefined &&
-    found.term === expect.term &&
-    expect.phases.includes(found.phase) &&
-    (expect.claim === undefined || found.claim === expect.claim)
+    stored !== undefined &&
+    stored.term === expect.term &&
+    expect.phases.includes(stored.phase) &&
+    (expect.claim === undefined || stored.claim === expect.claim)
   );
 };
 
-/** The write as the table would judge it: done, done earlier (its reply was lost), or refused. */
-export const applyWrite = (found: Lease | undefined, write: LeaseWrite): WriteOutcome => {
-  if (meets(found, write.expect)) {
-    const kept: Partial<Lease> = { ...found };
-    for (const field of write.remove) delete kept[field];
+/**
+ * The reference model of a conditional write: done, done earlier (the response was lost), or
+ * refused.
+ */
+export const applyWrite = (stored: Lease | undefined, write: LeaseWrite): WriteOutcome => {
+  if (meetsExpectation(stored, write.expect)) {
+    const remaining: Partial<Lease> = { ...stored };
+    for (const field of write.remove) delete remaining[field];
     const next = {
-      ...kept,
+      ...remaining,
       ...write.set,
       validator: write.validator,
       attempt: write.attempt,
-      version: (found?.version ?? 0) + 1,
+      version: (stored?.version ?? 0) + 1,
     } as Lease;
     return { outcome: 'done', lease: next, earlier: false };
   }
-  if (found?.attempt === write.attempt) return { outcome: 'done', lease: found, earlier: true };
-  return { outcome: 'refused', found };
+  if (stored?.attempt === write.attempt) return { outcome: 'done', lease: stored, earlier: true };
+  return { outcome: 'refused', found: stored };
 };

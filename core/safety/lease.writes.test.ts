@@ -14,7 +14,7 @@ import {
 import {
   applyWrite,
   enrol,
-  meets,
+  meetsExpectation,
   recordProof,
   reinstate,
   release,
@@ -159,22 +159,22 @@ describe('meets', () => {
     claim: run('one'),
   };
   test('an item of this term, one of the phases and the claim', () => {
-    expect(meets(fencing(), expected)).toBe(true);
-    expect(meets(fencing({ phase: 'FENCED' }), expected)).toBe(true);
+    expect(meetsExpectation(fencing(), expected)).toBe(true);
+    expect(meetsExpectation(fencing({ phase: 'FENCED' }), expected)).toBe(true);
   });
   test('no item, another term, another phase or another claim does not', () => {
-    expect(meets(undefined, expected)).toBe(false);
-    expect(meets(fencing({ term: t(3) }), expected)).toBe(false);
-    expect(meets(fencing({ phase: 'HELD' }), expected)).toBe(false);
-    expect(meets(fencing({ claim: run('two') }), expected)).toBe(false);
+    expect(meetsExpectation(undefined, expected)).toBe(false);
+    expect(meetsExpectation(fencing({ term: t(3) }), expected)).toBe(false);
+    expect(meetsExpectation(fencing({ phase: 'HELD' }), expected)).toBe(false);
+    expect(meetsExpectation(fencing({ claim: run('two') }), expected)).toBe(false);
   });
   test('any claim does when none is asked for', () => {
     const { claim: _, ...unclaimed } = expected;
-    expect(meets(fencing({ claim: run('two') }), unclaimed)).toBe(true);
+    expect(meetsExpectation(fencing({ claim: run('two') }), unclaimed)).toBe(true);
   });
   test('absent is met by no item alone', () => {
-    expect(meets(undefined, { absent: true })).toBe(true);
-    expect(meets(fencing(), { absent: true })).toBe(false);
+    expect(meetsExpectation(undefined, { absent: true })).toBe(true);
+    expect(meetsExpectation(fencing(), { absent: true })).toBe(false);
   });
 });
 

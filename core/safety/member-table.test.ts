@@ -1,14 +1,14 @@
 import { describe, expect, test } from 'vitest';
 import { amber, attempt, birch, reportOf, v } from '../../test/support/core.ts';
-import { applyRaising, planRaising, type Arbiter } from './arbiter.ts';
+import { applyRaise, planRaise, type Arbiter } from './arbiter.ts';
 import {
-  arriveAt,
+  bindToTable,
   memberAdmission,
-  memberPlace,
+  memberBinding,
   needsAdoption,
   reportsVoid,
-  whyNotSoleArbiter,
-  whyVoid,
+  checkSoleArbiter,
+  checkMembership,
   type MemberTableStatus,
 } from './member-table.ts';
 import type { TableFacts } from './table-identity.ts';
@@ -19,15 +19,15 @@ const copy: TableFacts = { id: 'copy', restored: { from: null, atMs: 0 } };
 
 test('stored admissions and places name their table', () => {
   const place = { table: 'copy', voidVersion: 3 };
-  expect(memberPlace.parse(place)).toEqual(place);
+  expect(memberBinding.parse(place)).toEqual(place);
   expect(memberAdmission.safeParse({}).success).toBe(false);
 });
 
 test('only a move from another table voids the membership that the guard finds', () => {
   const place = { table: 'copy', voidVersion: 2 };
-  expect(arriveAt(copy, place, 5)).toEqual(place);
-  expect(arriveAt(original, place, 5)).toEqual({ table: 'original', voidVersion: 5 });
-  expect(arriveAt(original, null, 5)).toEqual({ table: 'original', voidVersion: 0 });
+  expect(bindToTable(copy, place, 5)).toEqual(place);
+  expect(bindToTable(original, place, 5)).toEqual({ table: 'original', voidVersion: 5 });
+  expect(bindToTable(original, null, 5)).toEqual({ table: 'original', voidVersion: 0 });
 });
 
 test.each([
@@ -38,7 +38,7 @@ test.each([
   [copy, undefined, 3, 'its membership was restored from a backup'],
 ])('whyVoid in %j with admission %j and version %i', (table, admission, version, reason) => {
   const place = { table: table.id, voidVersion: 2 };
-  expect(whyVoid({ table, place, version, admission })).toBe(reason);
+  expect(checkMembership({ table, place, version, admission })).toBe(reason);
 });
 
 test('only the code TableReplaced reports a void membership', () => {
@@ -71,8 +71,8 @@ describe('the arbiter of a table', () => {
   });
 
   test('is the only one if the table was never replaced, or was adopted', () => {
-    expect(whyNotSoleArbiter({ ...status(original), adoption: undefined })).toBe(null);
-    expect(whyNotSoleArbiter(status(copy, { adoptedFor: [v] }))).toBe(null);
+    expect(checkSoleArbiter({ ...status(original), adoption: undefined })).toBe(null);
+    expect(checkSoleArbiter(status(copy, { adoptedFor: [v] }))).toBe(null);
   });
   test.each([
     ['the table was restored', status(copy)],
@@ -80,7 +80,7 @@ describe('the arbiter of a table', () => {
     ['a guard reports a void membership', status(original, { distress: 'TableReplaced: x' })],
   ])('needs adoption if %s', (_, found) => {
     expect(needsAdoption(found)).toBe(true);
-    expect(whyNotSoleArbiter(found)).toEqual({
+    expect(checkSoleArbiter(found)).toEqual({
       sentence: expect.stringContaining('is not adopted for hub-1') as string,
       next: 'baton adopt-table validators.yaml',
     });
@@ -88,7 +88,7 @@ describe('the arbiter of a table', () => {
   test('is not the only one after adoption while a node is not known to use it', () => {
     const adopted = status(copy, { adoptedFor: [v] });
     const reports = { ...adopted.reports, [birch]: reportOf({ node: birch }) };
-    expect(whyNotSoleArbiter({ ...adopted, reports })?.sentence).toContain('birch');
+    expect(checkSoleArbiter({ ...adopted, reports })?.sentence).toContain('birch');
   });
 });
 
@@ -109,12 +109,12 @@ describe('raising a restored arbiter', () => {
     attempt: attempt('claim'),
   };
   const plan = (found: Arbiter | undefined, floor: Watermark) =>
-    planRaising(found, { floor, attempt: attempt('adopt') });
+    planRaise(found, { floor, attempt: attempt('adopt') });
 
   test('lowers no part of its watermark, and drops the stored signature', () => {
     const raising = plan(item, votes(4, 9))!;
     expect(raising).toMatchObject({ validator: v, lane: 'avote' });
-    expect(applyRaising(item, raising)).toEqual({
+    expect(applyRaise(item, raising)).toEqual({
       outcome: 'done',
       earlier: false,
       item: { ...item, watermark: votes(5, 9), claimed: null, version: 8, attempt: 'adopt' },
@@ -132,7 +132,7 @@ describe('raising a restored arbiter', () => {
       { ...item, version: 8 },
       { ...item, phase: 'closed' as const },
     ]) {
-      expect(applyRaising(found, raising)).toEqual({ outcome: 'refused', found });
+      expect(applyRaise(found, raising)).toEqual({ outcome: 'refused', found });
     }
   });
 });

@@ -5,42 +5,51 @@ import {
   adoptedHere,
   placeOf,
   tableId,
-  whyNotHere,
-  type NotHere,
+  checkTableIdentity,
+  type TableProblem,
   type TableFacts,
-  type TableStanding,
+  type TableStatus,
 } from './table-identity.ts';
 
 /**
- * Custody `gate` in a restored table. A copy of the table holds a second arbiter, which has
- * forgotten the duties since the backup, and a copy of every membership. Three rules keep the two
- * arbiters from deciding the same duty:
+ * Active-active signing (`custody: gate`) after a table restore. The restored table holds a copy of
+ * every membership, and a second arbiter that lacks the duties since the backup. Three rules keep
+ * the two arbiters from deciding the same duty:
  *
- * 1. A membership that was copied, or that a guard finds on arriving from another table, is void.
- * 2. A table is adopted only when every node uses it, and its arbiter is then raised above the head.
+ * 1. A membership is void if it was copied, or if a guard finds it on moving from another table.
+ * 2. A table is adopted only when every node uses it, and its arbiter is then raised above the
+ * head.
  * 3. No member is added before that.
  */
 
 /**
- * Written by `gate add` in a restored table, so a copy of it in another table is void. It is an item
- * of its own, because guards of the first release refuse a membership with an unknown field.
+ * `baton gate add` writes this in a restored table. It names that table, so a copy in another table
+ * is void. It is a separate item, because guards of the first release reject a membership with an
+ * unknown field.
  */
 export const memberAdmission = z.object({ table: tableId });
 export type MemberAdmission = z.infer<typeof memberAdmission>;
 
-/** On a member's disk: its table, and the membership version that it found on arriving there. */
-export const memberPlace = z.strictObject({ table: tableId, voidVersion: z.number().int().min(0) });
-export type MemberPlace = z.infer<typeof memberPlace>;
+/**
+ * Stored on a member's disk: the table that it uses, and the membership version that it found when
+ * it moved there.
+ */
+export const memberBinding = z.strictObject({
+  table: tableId,
+  voidVersion: z.number().int().min(0),
+});
+export type MemberBinding = z.infer<typeof memberBinding>;
 
 /**
- * The place to store before the guard signs, or reports that it uses this table.
- * @param previous null for a disk that never used a table.
+ * Returns the binding that the guard must store before it signs, or reports that it uses this
+ * table.
+ * @param previous null if this disk has never used a table.
  */
-export const arriveAt = (
+export const bindToTable = (
   table: TableFacts,
-  previous: MemberPlace | null,
+  previous: MemberBinding | null,
   version: number,
-): MemberPlace => {
+): MemberBinding => {
   if (previous?.table === table.id) return previous;
   return { table: table.id, voidVersion: previous === null ? 0 : version };
 };
@@ -48,23 +57,25 @@ export const arriveAt = (
 export const isAdmitted = (table: TableFacts, admission: MemberAdmission | undefined): boolean =>
   table.restored === null || admission?.table === table.id;
 
-/** Rule 1: why this membership gives no right to sign here, or null. */
-export const whyVoid = (membership: {
+/**
+ * Rule 1. Returns why this membership gives no right to sign in this table, or null if it is valid.
+ */
+export const checkMembership = (membership: {
   readonly table: TableFacts;
-  readonly place: MemberPlace;
+  readonly place: MemberBinding;
   readonly version: number;
   readonly admission: MemberAdmission | undefined;
 }): string | null => {
-  const { table, place, version, admission } = membership;
+  const { table, place: binding, version, admission } = membership;
   if (!isAdmitted(table, admission)) return 'its membership was restored from a backup';
-  return version <= place.voidVersion ? 'it has used another table since it was added' : null;
+  return version <= binding.voidVersion ? 'it has used another table since it was added' : null;
 };
 
-/** A guard whose membership is void reports this code. */
+/** A guard whose membership is void reports the code `TableReplaced`. */
 export const reportsVoid = (report: Pick<NodeReport, 'distress'> | undefined): boolean =>
   report?.distress?.startsWith('TableReplaced:') === true;
 
-export type MemberTableStatus = Omit<TableStanding, 'lease' | 'relinquishes'>;
+export type MemberTableStatus = Omit<TableStatus, 'lease' | 'relinquishes'>;
 
 /**
  * True if this arbiter may have missed duties. DynamoDB does not mark a table that was copied item
@@ -79,14 +90,14 @@ export const needsAdoption = (status: MemberTableStatus): boolean => {
   );
 };
 
-/** Rule 3: why this arbiter may not be the only one that decides, or null. */
-export const whyNotSoleArbiter = (status: MemberTableStatus): NotHere | null =>
+/** Rule 3. Returns why another arbiter may still be deciding duties, or null. */
+export const checkSoleArbiter = (status: MemberTableStatus): TableProblem | null =>
   needsAdoption(status)
     ? {
         sentence: `The table was restored or replaced, and is not adopted for ${status.validator}: a member may still sign through the previous one.`,
         next: adoptCommand,
       }
-    : whyNotHere({
+    : checkTableIdentity({
         ...status,
         lease: undefined,
         // Stryker disable next-line BooleanLiteral: equivalent because only a lease has a holder that could relinquish

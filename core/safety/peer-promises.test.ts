@@ -12,30 +12,30 @@ import {
 } from '../../test/support/core.ts';
 import { signedText } from '../guard/peer-signature.ts';
 import {
-  answer,
-  answerTo,
-  isPromised,
-  longestSilenceMs,
-  newPromises,
-  question,
-  testimonyOf,
-  whyNotUnanimous,
-  type PeerAnswer,
-  type AskedGuard,
-  type PeerQuestion,
+  promiseResponse,
+  respondToRequest,
+  hasLivePromise,
+  maxSilenceMs,
+  assumePromisesAtStart,
+  promiseRequest,
+  buildPromiseFields,
+  checkUnanimous,
+  type PromiseResponse,
+  type ResponderState,
+  type PromiseRequest,
   type PromiseRound,
 } from './peer-promises.ts';
-import { proofOfLapse } from './proofs.ts';
-import { maySign, newHold, onPromises } from './right-to-sign.ts';
-import { newWriter, onAcknowledged, onSeen, whyNotWrite } from './sole-writer.ts';
+import { proveLapsed } from './proofs.ts';
+import { maySign, createHoldState, onPromises } from './right-to-sign.ts';
+import { createWriterState, onAcknowledged, onReportRead, checkTakeover } from './sole-writer.ts';
 import { durationMs, steadyMs, type SteadyMs } from './time.ts';
 import { lapseMs, usablePromiseMs } from './timing.ts';
 
 const at = (ms: number): SteadyMs => steadyMs(ms);
 const timing = { drift: 0.05, marginMs: durationMs(2_000), stopMs: durationMs(3_000) };
-const asked = (of: Partial<AskedGuard> = {}): AskedGuard => ({
+const asked = (of: Partial<ResponderState> = {}): ResponderState => ({
   validator: v,
-  hold: newHold(birch, { relinquished: 0, floor: 1 }),
+  hold: createHoldState(birch, { relinquished: 0, highestTermSeen: 1 }),
   promises: { untilMs: at(500) },
   writer: { mode: 'writer', ackedMs: at(0) },
   idle: true,
@@ -43,12 +43,12 @@ const asked = (of: Partial<AskedGuard> = {}): AskedGuard => ({
   ...of,
 });
 const whyOf = (
-  of: Partial<AskedGuard>,
-  what: Partial<PeerQuestion> = {},
+  of: Partial<ResponderState>,
+  what: Partial<PromiseRequest> = {},
   nowMs = at(1_000),
 ): string => {
   const before = asked(of);
-  const { answer: said, promises } = answerTo(before, questionOf(what), nowMs);
+  const { answer: said, promises } = respondToRequest(before, questionOf(what), nowMs);
   expect(said).toEqual({ ...questionOf(what), outcome: 'refused', why: said.why });
   expect(promises).toBe(before.promises);
   return said.why;
@@ -56,7 +56,7 @@ const whyOf = (
 
 describe('one question', () => {
   test('an idle guard that has read no higher term promises, from now', () => {
-    const said = answerTo(asked(), questionOf(), at(1_000));
+    const said = respondToRequest(asked(), questionOf(), at(1_000));
     expect(said.answer).toEqual({
       ...questionOf(),
       outcome: 'promised',
@@ -66,7 +66,8 @@ describe('one question', () => {
   });
   test('a shorter promise does not end a longer one', () => {
     expect(
-      answerTo(asked({ promises: { untilMs: at(60_000) } }), questionOf(), at(1_000)).promises,
+      respondToRequest(asked({ promises: { untilMs: at(60_000) } }), questionOf(), at(1_000))
+        .promises,
     ).toEqual({ untilMs: 60_000 });
   });
   test('is refused by a guard of something else', () => {
@@ -86,24 +87,27 @@ describe('one question', () => {
     expect(whyOf({ writer: { mode: 'writer', ackedMs: null } })).toBe(why);
     expect(whyOf({ promises: null })).toBe(why);
     expect(whyOf({}, {}, at(14_400_000))).toBe(why);
-    expect(answerTo(asked(), questionOf(), at(14_399_999)).answer.outcome).toBe('promised');
+    expect(respondToRequest(asked(), questionOf(), at(14_399_999)).answer.outcome).toBe('promised');
   });
   test('is refused by one that holds, is not idle, or has read a higher term', () => {
-    const hold = newHold(birch, { relinquished: 0, floor: 1 });
+    const hold = createHoldState(birch, { relinquished: 0, highestTermSeen: 1 });
     expect(whyOf({ hold: { ...hold, term: t(1) } })).toBe('this guard holds term 1');
     expect(whyOf({ idle: false })).toBe('this guard is not idle');
-    expect(whyOf({ hold: { ...hold, floor: 2 } })).toBe(
+    expect(whyOf({ hold: { ...hold, highestTermSeen: 2 } })).toBe(
       'this guard has read term 2, which is above term 1',
     );
     expect(
-      answerTo(asked({ hold: { ...hold, floor: 2 } }), questionOf({ term: t(2) }), at(1_000)).answer
-        .outcome,
+      respondToRequest(
+        asked({ hold: { ...hold, highestTermSeen: 2 } }),
+        questionOf({ term: t(2) }),
+        at(1_000),
+      ).answer.outcome,
     ).toBe('promised');
   });
   test('what is said has limits', () => {
     const said = { ...questionOf(), outcome: 'promised', why: 'x' };
-    expect(question.safeParse(questionOf()).success).toBe(true);
-    expect(answer.safeParse(said).success).toBe(true);
+    expect(promiseRequest.safeParse(questionOf()).success).toBe(true);
+    expect(promiseResponse.safeParse(said).success).toBe(true);
     for (const of of [
       { promiseMs: 0 },
       { promiseMs: 60_001 },
@@ -114,15 +118,15 @@ describe('one question', () => {
       { nonce: `b${'a'.repeat(64)}` },
       { more: 1 },
     ]) {
-      expect(question.safeParse({ ...questionOf(), ...of }).success).toBe(false);
-      expect(answer.safeParse({ ...said, ...of }).success).toBe(false);
+      expect(promiseRequest.safeParse({ ...questionOf(), ...of }).success).toBe(false);
+      expect(promiseResponse.safeParse({ ...said, ...of }).success).toBe(false);
     }
     for (const of of [{ outcome: 'perhaps' }, { why: '' }, { why: 'x'.repeat(201) }]) {
-      expect(answer.safeParse({ ...said, ...of }).success).toBe(false);
+      expect(promiseResponse.safeParse({ ...said, ...of }).success).toBe(false);
     }
-    expect(answer.safeParse({ ...said, why: 'x'.repeat(200), promiseMs: 60_000 }).success).toBe(
-      true,
-    );
+    expect(
+      promiseResponse.safeParse({ ...said, why: 'x'.repeat(200), promiseMs: 60_000 }).success,
+    ).toBe(true);
   });
   test('the signed text names purpose, challenge and all that is said', () => {
     expect(signedText('question', 'c', questionOf())).toBe(
@@ -135,14 +139,17 @@ describe('what a guard takes for promised when it takes over', () => {
   const said = (promised: boolean | undefined) =>
     promised === undefined ? reportOf() : reportOf({ promised });
   test('the longest promise, where the guard before has ended and had promised nothing', () => {
-    expect(newPromises({ before: said(false), ended: true, timing }, at(100))).toEqual({
+    expect(assumePromisesAtStart({ before: said(false), ended: true, timing }, at(100))).toEqual({
       untilMs: 60_100,
     });
-    expect(newPromises({ before: undefined, ended: false, timing }, at(100))).toEqual({
+    expect(assumePromisesAtStart({ before: undefined, ended: false, timing }, at(100))).toEqual({
       untilMs: 60_100,
     });
     expect(
-      newPromises({ before: undefined, ended: false, timing, promiseMs: durationMs(4) }, at(100)),
+      assumePromisesAtStart(
+        { before: undefined, ended: false, timing, promiseMs: durationMs(4) },
+        at(100),
+      ),
     ).toEqual({ untilMs: 104 });
   });
   test.each([
@@ -150,19 +157,22 @@ describe('what a guard takes for promised when it takes over', () => {
     [true, true],
     [undefined, true],
   ])('promised %s, ended %s: as long as a copy could promise on', (promised, ended) => {
-    expect(newPromises({ before: said(promised), ended, timing }, at(100))).toEqual({
+    expect(assumePromisesAtStart({ before: said(promised), ended, timing }, at(100))).toEqual({
       untilMs: 15_984_206,
     });
   });
   test('is said until it is over; unknown is promised', () => {
-    expect(isPromised({ untilMs: at(100) }, at(99))).toBe(true);
-    expect(isPromised({ untilMs: at(100) }, at(100))).toBe(false);
-    expect(isPromised(null, at(100))).toBe(true);
-    expect(testimonyOf({ floor: 7 }, { untilMs: at(100) }, at(100))).toEqual({
+    expect(hasLivePromise({ untilMs: at(100) }, at(99))).toBe(true);
+    expect(hasLivePromise({ untilMs: at(100) }, at(100))).toBe(false);
+    expect(hasLivePromise(null, at(100))).toBe(true);
+    expect(buildPromiseFields({ highestTermSeen: 7 }, { untilMs: at(100) }, at(100))).toEqual({
       floor: 7,
       promised: false,
     });
-    expect(testimonyOf({ floor: 7 }, null, at(100))).toEqual({ floor: 7, promised: true });
+    expect(buildPromiseFields({ highestTermSeen: 7 }, null, at(100))).toEqual({
+      floor: 7,
+      promised: true,
+    });
   });
 });
 
@@ -172,9 +182,9 @@ describe('a round', () => {
     term: t(1),
     sentMs: at(0),
     promiseMs: durationMs(15_000),
-    questions,
+    requests: questions,
   };
-  const said = (index: number, of: Partial<PeerAnswer> = {}): PeerAnswer => ({
+  const said = (index: number, of: Partial<PromiseResponse> = {}): PromiseResponse => ({
     ...(questions[index] ?? questionOf()),
     outcome: 'promised',
     why: 'w',
@@ -182,27 +192,27 @@ describe('a round', () => {
   });
   const none = (node: string): string => `${node} gives no answer that counts`;
   test('counts when every node that was declared has promised', () => {
-    expect(whyNotUnanimous(round, [birch, cedar], [said(0), said(1)])).toBe(null);
-    expect(whyNotUnanimous(round, [cedar], [null, said(1)])).toBe(null);
+    expect(checkUnanimous(round, [birch, cedar], [said(0), said(1)])).toBe(null);
+    expect(checkUnanimous(round, [cedar], [null, said(1)])).toBe(null);
   });
   test('counts for nothing without one of them', () => {
-    expect(whyNotUnanimous(round, [], [])).toBe('there is nobody to ask');
-    expect(whyNotUnanimous(round, [birch, cedar], [said(0), null])).toBe(none(cedar));
-    expect(whyNotUnanimous(round, [birch, cedar], [said(0)])).toBe(none(cedar));
-    expect(
-      whyNotUnanimous({ ...round, questions: [questionOf()] }, [birch, cedar], [said(0)]),
-    ).toBe(`${cedar} was not asked`);
-    expect(whyNotUnanimous({ ...round, term: t(2) }, [birch], [said(0)])).toBe(
+    expect(checkUnanimous(round, [], [])).toBe('there is nobody to ask');
+    expect(checkUnanimous(round, [birch, cedar], [said(0), null])).toBe(none(cedar));
+    expect(checkUnanimous(round, [birch, cedar], [said(0)])).toBe(none(cedar));
+    expect(checkUnanimous({ ...round, requests: [questionOf()] }, [birch, cedar], [said(0)])).toBe(
+      `${cedar} was not asked`,
+    );
+    expect(checkUnanimous({ ...round, term: t(2) }, [birch], [said(0)])).toBe(
       `${birch} was not asked`,
     );
-    expect(whyNotUnanimous({ ...round, promiseMs: durationMs(15_001) }, [birch], [said(0)])).toBe(
+    expect(checkUnanimous({ ...round, promiseMs: durationMs(15_001) }, [birch], [said(0)])).toBe(
       `${birch} was not asked`,
     );
-    expect(whyNotUnanimous(round, [birch], [said(0, { outcome: 'refused', why: 'no' })])).toBe(
+    expect(checkUnanimous(round, [birch], [said(0, { outcome: 'refused', why: 'no' })])).toBe(
       `${birch} refuses: no`,
     );
   });
-  test.each<Partial<PeerAnswer>>([
+  test.each<Partial<PromiseResponse>>([
     { validator: 'hub-2' as typeof v },
     { asker: cedar },
     { asked: cedar },
@@ -210,13 +220,13 @@ describe('a round', () => {
     { promiseMs: durationMs(15_001) },
     { nonce: 'b'.repeat(64) },
   ])('an answer to another question is none: %o', (of) => {
-    expect(whyNotUnanimous(round, [birch], [said(0, of)])).toBe(none(birch));
+    expect(checkUnanimous(round, [birch], [said(0, of)])).toBe(none(birch));
   });
 });
 
 describe('what a holder may sign by', () => {
   const held = {
-    ...newHold(amber, { relinquished: 0, floor: 1 }),
+    ...createHoldState(amber, { relinquished: 0, highestTermSeen: 1 }),
     term: t(1),
     deadlineMs: at(12_000),
   };
@@ -230,7 +240,7 @@ describe('what a holder may sign by', () => {
   test('nothing of another term, nothing that it does not hold, and no deadline that has passed', () => {
     expect(onPromises(held, { ...round, term: t(2) }, timing, at(11_000))).toBe(held);
     expect(onPromises(held, round, timing, at(12_000))).toBe(held);
-    const idle = newHold(amber, { relinquished: 0, floor: 1 });
+    const idle = createHoldState(amber, { relinquished: 0, highestTermSeen: 1 });
     expect(onPromises(idle, round, timing, at(11_000))).toBe(idle);
   });
   test('whatever the two clocks do, the promise outlives what is signed by it', () => {
@@ -265,30 +275,30 @@ test('a copy of a standby says that nothing is promised only when the guard that
   });
   const cutOff = { mode: 'writer', ackedMs: at(0) } as const;
   const waits = lapseMs(durationMs(15_000), timing);
-  const copy = onSeen(newWriter('c'.repeat(32)), item, at(0));
+  const copy = onReportRead(createWriterState('c'.repeat(32)), item, at(0));
   expect(
-    whyNotWrite(copy, {
+    checkTakeover(copy, {
       nowMs: at(waits),
       timing,
-      seldomMs: durationMs(1),
+      idleReportMs: durationMs(1),
       lease: undefined,
       ended: false,
     }),
   ).toBe(null);
-  const promises = newPromises({ before: item, ended: false, timing }, at(waits));
+  const promises = assumePromisesAtStart({ before: item, ended: false, timing }, at(waits));
   const word = (ms: number) =>
-    reportOf({ node: birch, ...testimonyOf({ floor: 2 }, promises, at(ms)) });
+    reportOf({ node: birch, ...buildPromiseFields({ highestTermSeen: 2 }, promises, at(ms)) });
   const lapse = (ms: number) =>
-    proofOfLapse(fencing(), reportOf({ asks: [birch] }), {
+    proveLapsed(fencing(), reportOf({ asks: [birch] }), {
       waitedMs: ms,
       timing,
       atMs: 0,
       candidate: word(ms),
     }).outcome;
   // The slowest clock of the one and the fastest of the other.
-  const lastRealMs = longestSilenceMs / 0.95;
+  const lastRealMs = maxSilenceMs / 0.95;
   expect(
-    answerTo(asked({ writer: cutOff }), questionOf(), at(longestSilenceMs - 1)).answer.outcome,
+    respondToRequest(asked({ writer: cutOff }), questionOf(), at(maxSilenceMs - 1)).answer.outcome,
   ).toBe('promised');
   expect(lapse((lastRealMs + 60_000 / 0.95) * 1.05)).toBe('none');
   expect(lapse(16_100_000)).toBe('proof');
@@ -301,9 +311,12 @@ test('a copy of a standby says that nothing is promised only when the guard that
 test('a copy of a holder that asks does not open when the report has stood still', () => {
   const item = reportOf({ writer: 'a'.repeat(32), sequence: 7, asks: [birch] });
   const held = { leaseMs: durationMs(15_000), stopMs: durationMs(3_000), timed: false };
-  const holder = onAcknowledged(newWriter('a'.repeat(32)), item, { ...held, sentMs: at(0) });
+  const holder = onAcknowledged(createWriterState('a'.repeat(32)), item, {
+    ...held,
+    sentMs: at(0),
+  });
   const hold = {
-    ...newHold(amber, { relinquished: 0, floor: 1 }),
+    ...createHoldState(amber, { relinquished: 0, highestTermSeen: 1 }),
     term: t(1),
     deadlineMs: at(12_000),
   };
@@ -315,7 +328,7 @@ test('a copy of a holder that asks does not open when the report has stood still
   );
   expect(holder.mode).toBe('writer');
   expect(maySign(on, at(40_000))).toBe(true);
-  const copy = onSeen(newWriter('c'.repeat(32)), item, at(0));
+  const copy = onReportRead(createWriterState('c'.repeat(32)), item, at(0));
   const now = {
     nowMs: at(40_000),
     timing,
@@ -323,9 +336,11 @@ test('a copy of a holder that asks does not open when the report has stood still
     lease: undefined,
     ended: false,
   };
-  expect(whyNotWrite(copy, now)).toContain('NodeUnproven');
+  expect(checkTakeover(copy, now)).toContain('NodeUnproven');
   const plain = reportOf({ writer: 'a'.repeat(32), sequence: 7 });
-  expect(whyNotWrite(onSeen(newWriter('c'.repeat(32)), plain, at(0)), now)).toBe(null);
+  expect(checkTakeover(onReportRead(createWriterState('c'.repeat(32)), plain, at(0)), now)).toBe(
+    null,
+  );
 });
 
 describe('a lapse of a holder that asks', () => {
@@ -337,11 +352,11 @@ describe('a lapse of a holder that asks', () => {
     lease = fencing(),
     report = holder,
   ): string => {
-    const found = proofOfLapse(lease, report, { ...of, candidate });
+    const found = proveLapsed(lease, report, { ...of, candidate });
     return found.outcome === 'none' ? found.reason : '';
   };
   test('is proven by the word of its candidate', () => {
-    expect(proofOfLapse(fencing(), holder, { ...of, candidate: word() })).toEqual({
+    expect(proveLapsed(fencing(), holder, { ...of, candidate: word() })).toEqual({
       outcome: 'proof',
       evidence: {
         kind: 'lapsed',
@@ -383,11 +398,9 @@ describe('a lapse of a holder that asks', () => {
     expect(reason(reportOf({ node: birch, floor: 2 }))).toBe(live);
   });
   test('needs the wait too', () => {
-    expect(proofOfLapse(fencing(), holder, { ...of, waitedMs: 18_578, candidate: word() })).toEqual(
-      {
-        outcome: 'none',
-        reason: '18578 of 18579 ms have passed',
-      },
-    );
+    expect(proveLapsed(fencing(), holder, { ...of, waitedMs: 18_578, candidate: word() })).toEqual({
+      outcome: 'none',
+      reason: '18578 of 18579 ms have passed',
+    });
   });
 });

@@ -5,61 +5,64 @@ import type { HoldState } from './right-to-sign.ts';
 import type { WriterState } from './sole-writer.ts';
 import { oneLine } from './text.ts';
 import { addMs, durationMs, elapsedMs, steadyMs, type DurationMs, type SteadyMs } from './time.ts';
-import { lapseMs, longestPromiseMs, type Timing } from './timing.ts';
+import { lapseMs, maxPromiseMs, type Timing } from './timing.ts';
 
 /**
- * Policy `ask`: a holder that cannot read the lease asks every other guard, and goes on only while
- * all of them promise. A promise says: "I hold nothing, I have read no term above yours, and until
- * its time is over I shall not say in my own item that no promise of mine is live." That word of
- * the candidate is what `lapsed` needs (core/safety/proofs.ts): without it no lapse is proven, and
- * nobody is released on one.
+ * Policy `ask`: a holder that cannot read the lease keeps signing only while every peer promises
+ * not to take over.
+ *
+ * A promise means: "I hold no term, I have read no term above yours, and until this promise expires
+ * my report will not say that I have no live promise." Evidence `lapsed` requires exactly that
+ * statement from the candidate (proofs.ts), so no key is released on a lapse while a promise is
+ * live.
  */
 
 /**
- * How long a guard promises after its last acknowledged report. A guard elsewhere with the same
- * node identity may have taken its item over meanwhile, and says for that long that a promise may
- * be live.
+ * How long after its last acknowledged report a guard may still give promises. A guard with the
+ * same node identity on another machine may have taken over the report meanwhile. That guard
+ * reports for this long that a promise may be live.
  */
-export const longestSilenceMs = durationMs(14_400_000);
+export const maxSilenceMs = durationMs(14_400_000);
 
-const asked = {
+const requestFields = {
   validator: validatorId,
   asker: nodeId,
   asked: nodeId,
-  /** The term that the asker holds. */
+  /** The term that the requester holds. */
   term,
-  promiseMs: z.number().int().min(1).max(longestPromiseMs).transform(durationMs),
-  /** Of this one question: an answer to another counts for nothing. */
+  promiseMs: z.number().int().min(1).max(maxPromiseMs).transform(durationMs),
+  /** Binds a response to this request. */
   nonce: z.string().regex(/^[0-9a-f]{64}$/),
 };
 
-export const question = z.strictObject(asked);
-export type PeerQuestion = z.infer<typeof question>;
+export const promiseRequest = z.strictObject(requestFields);
+export type PromiseRequest = z.infer<typeof promiseRequest>;
 
-export const answer = z.strictObject({
-  ...asked,
+export const promiseResponse = z.strictObject({
+  ...requestFields,
   outcome: z.enum(['promised', 'refused']),
   why: z.string().overwrite(oneLine).min(1).max(200),
 });
-export type PeerAnswer = z.infer<typeof answer>;
+export type PromiseResponse = z.infer<typeof promiseResponse>;
 
 /**
- * What a guard has promised, on its own steady clock. Null in its place: it does not know yet what
- * was promised in this node's name.
+ * When a guard's promises expire, on its own monotonic clock. Callers hold null instead until the
+ * guard knows what its predecessors on this node may have promised.
  */
 export interface Promises {
   readonly untilMs: SteadyMs;
 }
 
 /**
- * What a guard assumes it has promised when it starts, because promises are not kept on disk. If
- * the previous guard has not provably ended, a copy of this machine may still give promises.
- * @param of.before the report that this guard took over.
- * @param of.ended the previous guard ran here and has ended, or a person says so.
- * @param of.promiseMs the longest possible promise.
+ * What a starting guard must assume that it has promised, because promises are not stored on disk.
+ * Unless the previous guard has provably exited, a copy of this machine may still be giving
+ * promises.
+ * @param options `before` is the report that this guard took over. `ended` is true if the previous
+ * guard ran on this machine and has exited, or an operator has stated so. `promiseMs` is the
+ * longest possible promise.
  */
-export const newPromises = (
-  of: {
+export const assumePromisesAtStart = (
+  options: {
     before: NodeReport | undefined;
     ended: boolean;
     timing: Pick<Timing, 'drift' | 'marginMs'>;
@@ -67,140 +70,141 @@ export const newPromises = (
   },
   takenOverMs: SteadyMs,
 ): Promises => {
-  const { before, ended, promiseMs = longestPromiseMs } = of;
-  const known = before === undefined || (ended && before.promised === false);
+  const { before, ended, promiseMs = maxPromiseMs } = options;
+  const noOtherPromiser = before === undefined || (ended && before.promised === false);
   return {
     untilMs: addMs(
       takenOverMs,
-      known ? promiseMs : lapseMs(durationMs(longestSilenceMs + promiseMs), of.timing),
+      noOtherPromiser ? promiseMs : lapseMs(durationMs(maxSilenceMs + promiseMs), options.timing),
     ),
   };
 };
 
-/** Whether a promise may be live. While it is, the guard's report says so. */
-export const isPromised = (promises: Promises | null, nowMs: SteadyMs): boolean =>
+/** True if a promise may be unexpired. The guard's report must then say so. */
+export const hasLivePromise = (promises: Promises | null, nowMs: SteadyMs): boolean =>
   promises === null || nowMs < promises.untilMs;
 
 /**
- * Floor and promise flag for a report, taken at one instant. An older flag beside a newer floor
- * could hide a live promise.
+ * Returns the report's `floor` (highest term seen) and `promised`, taken at the same instant. An
+ * older flag next to a newer term could hide a live promise.
  */
-export const testimonyOf = (
-  hold: Pick<HoldState, 'floor'>,
+export const buildPromiseFields = (
+  hold: Pick<HoldState, 'highestTermSeen'>,
   promises: Promises | null,
   nowMs: SteadyMs,
 ): Pick<NodeReport, 'floor' | 'promised'> => ({
-  floor: hold.floor,
-  promised: isPromised(promises, nowMs),
+  floor: hold.highestTermSeen,
+  promised: hasLivePromise(promises, nowMs),
 });
 
-/** What the guard that is asked knows of itself. */
-export interface AskedGuard {
+/** The state of the guard that receives a request. */
+export interface ResponderState {
   readonly validator: ValidatorId;
   readonly hold: HoldState;
   readonly promises: Promises | null;
   readonly writer: Pick<WriterState, 'mode' | 'ackedMs'>;
-  /** Its validator is verified to be stopped, and nothing of it is about to change. */
+  /** True if its validator is verified to be stopped, and no action on it is pending. */
   readonly idle: boolean;
   readonly peers: readonly NodeId[];
 }
 
 /**
- * Until the table acknowledges a report of this guard, a late one of the previous guard could land
- * and deny all promises.
+ * Until the table acknowledges a report from this guard, a delayed report from the previous guard
+ * could still be stored, and deny all promises.
  */
-const isHeard = ({ mode, ackedMs }: AskedGuard['writer'], nowMs: SteadyMs): boolean =>
-  mode === 'writer' && ackedMs !== null && elapsedMs(ackedMs, nowMs) < longestSilenceMs;
+const hasRecentAck = ({ mode, ackedMs }: ResponderState['writer'], nowMs: SteadyMs): boolean =>
+  mode === 'writer' && ackedMs !== null && elapsedMs(ackedMs, nowMs) < maxSilenceMs;
 
-const unheard = 'the table has acknowledged no report of this guard for too long';
+const noRecentAckReason = 'the table has acknowledged no report of this guard for too long';
 
-const whyNot = (
-  of: AskedGuard,
-  { validator, asker, asked: to, term: theirs }: PeerQuestion,
+const findRefusal = (
+  guard: ResponderState,
+  { validator, asker, asked: recipient, term: holderTerm }: PromiseRequest,
   nowMs: SteadyMs,
 ): string | null => {
-  if (validator !== of.validator || to !== of.hold.node) return 'it asks another guard';
-  if (asker === of.hold.node || !of.peers.includes(asker)) {
+  if (validator !== guard.validator || recipient !== guard.hold.node)
+    return 'it asks another guard';
+  if (asker === guard.hold.node || !guard.peers.includes(asker)) {
     return `${asker} is none of the nodes that this guard knows`;
   }
-  if (!isHeard(of.writer, nowMs)) return unheard;
-  if (of.hold.term !== null) return `this guard holds term ${of.hold.term}`;
-  if (!of.idle) return 'this guard is not idle';
-  if (of.hold.floor > theirs) {
-    return `this guard has read term ${of.hold.floor}, which is above term ${theirs}`;
+  if (!hasRecentAck(guard.writer, nowMs)) return noRecentAckReason;
+  if (guard.hold.term !== null) return `this guard holds term ${guard.hold.term}`;
+  if (!guard.idle) return 'this guard is not idle';
+  if (guard.hold.highestTermSeen > holderTerm) {
+    return `this guard has read term ${guard.hold.highestTermSeen}, which is above term ${holderTerm}`;
   }
   return null;
 };
 
 /**
- * Answers one question. A promise counts from now, on this guard's clock, and is to be kept in
- * `promises` before the answer leaves.
+ * A promise counts from now, on this guard's clock. The caller must keep the returned `promises`
+ * before it sends the response.
  */
-export const answerTo = (
-  of: AskedGuard,
-  put: PeerQuestion,
+export const respondToRequest = (
+  guard: ResponderState,
+  request: PromiseRequest,
   nowMs: SteadyMs,
-): { readonly answer: PeerAnswer; readonly promises: Promises | null } => {
-  const { promises } = of;
-  const refused = (why: string) => ({
-    answer: { ...put, outcome: 'refused' as const, why },
+): { readonly answer: PromiseResponse; readonly promises: Promises | null } => {
+  const { promises } = guard;
+  const refuse = (reason: string) => ({
+    answer: { ...request, outcome: 'refused' as const, why: reason },
     promises,
   });
-  if (promises === null) return refused(unheard);
-  const why = whyNot(of, put, nowMs);
-  if (why !== null) return refused(why);
-  const untilMs = steadyMs(Math.max(promises.untilMs, addMs(nowMs, put.promiseMs)));
+  if (promises === null) return refuse(noRecentAckReason);
+  const reason = findRefusal(guard, request, nowMs);
+  if (reason !== null) return refuse(reason);
+  const untilMs = steadyMs(Math.max(promises.untilMs, addMs(nowMs, request.promiseMs)));
   return {
     answer: {
-      ...put,
+      ...request,
       outcome: 'promised',
-      why: `This guard holds nothing and has read no term above ${put.term}.`,
+      why: `This guard holds nothing and has read no term above ${request.term}.`,
     },
     promises: { untilMs },
   };
 };
 
-/** One round of questions of a holder: one to each of the nodes that it declared for its term. */
+/** One round of requests: the holder sends one to each peer that it declared for its term. */
 export interface PromiseRound {
   readonly term: Term;
-  /** When the round began, before the first question left. */
+  /** When the round began, before the first request was sent. */
   readonly sentMs: SteadyMs;
   readonly promiseMs: DurationMs;
-  readonly questions: readonly PeerQuestion[];
+  readonly requests: readonly PromiseRequest[];
 }
 
-const answers = (put: PeerQuestion, given: PeerAnswer | null): boolean =>
-  given !== null &&
-  given.outcome === 'promised' &&
-  given.validator === put.validator &&
-  given.asker === put.asker &&
-  given.asked === put.asked &&
-  given.term === put.term &&
-  given.promiseMs === put.promiseMs &&
-  given.nonce === put.nonce;
+const isMatchingPromise = (request: PromiseRequest, response: PromiseResponse | null): boolean =>
+  response !== null &&
+  response.outcome === 'promised' &&
+  response.validator === request.validator &&
+  response.asker === request.asker &&
+  response.asked === request.asked &&
+  response.term === request.term &&
+  response.promiseMs === request.promiseMs &&
+  response.nonce === request.nonce;
 
 /**
- * Why the holder may not go on by this round, or null: every node that it declared was asked, and
- * each has promised in answer to this very question.
- * @param asks the nodes that it declared for its term.
- * @param given the answers, in the order of the questions; null where none came in time.
+ * Returns why this round does not extend the holder's deadline. Returns null only if every declared
+ * peer was sent a request, and promised in response to exactly that request.
+ * @param peers the nodes that the holder declared for its term.
+ * @param responses in the order of the requests, with null where none arrived in time.
  */
-export const whyNotUnanimous = (
+export const checkUnanimous = (
   round: PromiseRound,
-  asks: readonly NodeId[],
-  given: readonly (PeerAnswer | null)[],
+  peers: readonly NodeId[],
+  responses: readonly (PromiseResponse | null)[],
 ): string | null => {
-  if (asks.length === 0) return 'there is nobody to ask';
-  for (const node of asks) {
-    const index = round.questions.findIndex(
-      ({ asked: to, term: of, promiseMs }) =>
-        to === node && of === round.term && promiseMs === round.promiseMs,
+  if (peers.length === 0) return 'there is nobody to ask';
+  for (const node of peers) {
+    const index = round.requests.findIndex(
+      ({ asked: recipient, term: requestTerm, promiseMs }) =>
+        recipient === node && requestTerm === round.term && promiseMs === round.promiseMs,
     );
-    const put = round.questions[index];
-    const said = given[index] ?? null;
-    if (put === undefined) return `${node} was not asked`;
-    if (!answers(put, said)) {
-      return `${node} ${said?.outcome === 'refused' ? `refuses: ${said.why}` : 'gives no answer that counts'}`;
+    const request = round.requests[index];
+    const response = responses[index] ?? null;
+    if (request === undefined) return `${node} was not asked`;
+    if (!isMatchingPromise(request, response)) {
+      return `${node} ${response?.outcome === 'refused' ? `refuses: ${response.why}` : 'gives no answer that counts'}`;
     }
   }
   return null;

@@ -2,7 +2,12 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { amber, birch, cedar, fencing, reportOf, t, v } from '../../test/support/core.ts';
 import type { PowerConfig } from '../config/power.ts';
-import { proofOfPower, type Ec2Shown, type PowerAsk, type PowerSaid } from './power-proof.ts';
+import {
+  provePoweredOff,
+  type Ec2InstanceState,
+  type PowerRequest,
+  type PowerReading,
+} from './power-proof.ts';
 import type { NodeReport } from './report.ts';
 
 const uuid = '38947555-7742-3448-3784-823347823834';
@@ -19,7 +24,12 @@ const webhook: PowerConfig = {
   parameter: 'cedar',
 };
 const lease = fencing({ holder: cedar });
-const ask = (power: PowerConfig): PowerAsk => ({ validator: v, node: cedar, term: t(2), power });
+const ask = (power: PowerConfig): PowerRequest => ({
+  validator: v,
+  node: cedar,
+  term: t(2),
+  power,
+});
 const shown = {
   kind: 'redfish' as const,
   node: cedar,
@@ -34,7 +44,7 @@ const asked = { validator: v, node: cedar, term: 2, nonce: 'n' };
 const answered = { ...asked, state: 'off' };
 const told = { kind: 'webhook' as const, host: 'hooks.example', asked, answered, wasOn: true };
 const ec2 = { kind: 'ec2' as const };
-const plain: Ec2Shown = {
+const plain: Ec2InstanceState = {
   state: 'stopped',
   hibernates: false,
   reason: 'Client.UserInitiatedShutdown',
@@ -44,11 +54,11 @@ interface Of {
   power?: PowerConfig;
   ordered?: boolean;
   lease?: typeof lease;
-  ask?: PowerAsk;
+  ask?: PowerRequest;
   report?: NodeReport | undefined;
 }
-const judge = (said: PowerSaid, of: Of = {}) =>
-  proofOfPower(of.lease ?? lease, {
+const judge = (said: PowerReading, of: Of = {}) =>
+  provePoweredOff(of.lease ?? lease, {
     ask: of.ask ?? ask(of.power ?? (said.kind === 'webhook' ? webhook : redfish)),
     ordered: of.ordered ?? true,
     said,
@@ -96,7 +106,7 @@ describe('power that is off', () => {
   });
   test('is none of another machine, node, validator, term or question', () => {
     const another = 'the answer is of another validator, node or term';
-    const others: [PowerSaid, string][] = [
+    const others: [PowerReading, string][] = [
       [
         { ...shown, uuid: '00000000-7742-3448-3784-823347823834' },
         `the system behind 10.0.0.9 has another UUID than ${uuid}`,
@@ -144,8 +154,11 @@ describe('power that is off', () => {
 });
 
 describe('EC2', () => {
-  const by = (shown: Partial<Ec2Shown>, answered: string | null = 'stopped', node = cedar) =>
-    judge({ ...ec2, node, shown: { ...plain, ...shown }, answered }, { power: ec2 });
+  const by = (
+    shown: Partial<Ec2InstanceState>,
+    answered: string | null = 'stopped',
+    node = cedar,
+  ) => judge({ ...ec2, node, shown: { ...plain, ...shown }, answered }, { power: ec2 });
   test('is believed about an instance that is terminated, whatever it answered to an order', () => {
     for (const answered of [null, 'stopping', 'unknown']) {
       expect(by({ state: 'terminated', hibernates: true }, answered)).toMatchObject({
@@ -178,7 +191,7 @@ describe('EC2', () => {
       reason: 'EC2 shows the instance as stopped, but refused the order to stop it',
     });
   });
-  test.each<[string, Partial<Ec2Shown>, string]>([
+  test.each<[string, Partial<Ec2InstanceState>, string]>([
     [
       'that is set up to hibernate',
       { hibernates: true },

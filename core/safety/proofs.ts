@@ -2,52 +2,54 @@ import * as z from 'zod';
 import { personOf, type ApprovalRecord } from './approval.ts';
 import type { Evidence, EvidenceKind } from './evidence.ts';
 import { term, validatorId, type NodeId } from './ids.ts';
-import type { Lease, Driven } from './lease.ts';
+import type { Lease, TermOwner } from './lease.ts';
 import type { NodeReport } from './report.ts';
 import { durationMs } from './time.ts';
 import { lapseMs, type Timing } from './timing.ts';
 import { watermark } from './watermark.ts';
 
 /**
- * What counts as proof that the recorded active cannot sign. Each function looks at one kind of
- * evidence and answers with a proof for exactly the lease's holder and term, or with the reason why
- * it is none. Silence, errors and unknowns are never given to them as proof.
+ * The result of checking whether the holder is fenced.
+ *
+ * Each `prove…` function checks one kind of evidence. It returns a proof for exactly the lease's
+ * holder and term, or the reason why there is none. Silence, errors and unknown states are never
+ * proof.
  */
 
 export type Proof =
   | { readonly outcome: 'proof'; readonly evidence: Evidence }
   | { readonly outcome: 'none'; readonly reason: string };
 
-const none = (reason: string): Proof => ({ outcome: 'none', reason });
+const noProof = (reason: string): Proof => ({ outcome: 'none', reason });
 
-/** True when the validator's policy lets this kind of evidence lead to a release. */
+/** True if the validator's policy allows a release on this kind of evidence. */
 export const accepts = (
   policy: { readonly evidence: readonly EvidenceKind[] },
   kind: EvidenceKind,
 ): boolean => policy.evidence.includes(kind);
 
-/** Why no proof may be taken at all in this state of the lease, or null. */
-const notFencing = (lease: Lease): string | null =>
+/** Proofs are taken only in FENCING. Returns the reason in any other phase, or null. */
+const checkFencing = (lease: Lease): string | null =>
   lease.phase === 'FENCING' ? null : `the lease is ${lease.phase}, not FENCING`;
 
-/** The guard's word about itself, in the holder's own item, for exactly this term. */
-export const proofOfRelinquish = (
+/** Evidence `relinquished`: the holder's guard reports that it gave up exactly this term. */
+export const proveRelinquished = (
   lease: Lease,
   report: NodeReport | undefined,
-  by: { atMs: number },
+  options: { atMs: number },
 ): Proof => {
-  const wrong = notFencing(lease);
-  if (wrong !== null) return none(wrong);
-  if (!report?.relinquished) return none('the guard has not relinquished');
+  const wrongPhase = checkFencing(lease);
+  if (wrongPhase !== null) return noProof(wrongPhase);
+  if (!report?.relinquished) return noProof('the guard has not relinquished');
   if (report.validator !== lease.validator || report.node !== lease.holder) {
-    return none(
+    return noProof(
       `the report is about ${report.node}, not about the recorded active ${lease.holder}`,
     );
   }
   if (report.relinquished.term !== lease.term) {
-    return none(`it relinquished term ${report.relinquished.term}, not term ${lease.term}`);
+    return noProof(`it relinquished term ${report.relinquished.term}, not term ${lease.term}`);
   }
-  const known = report.relinquished.watermark;
+  const lastDuty = report.relinquished.watermark;
   return {
     outcome: 'proof',
     evidence: {
@@ -55,22 +57,22 @@ export const proofOfRelinquish = (
       node: lease.holder,
       term: lease.term,
       by: `guard of ${lease.holder}`,
-      atMs: by.atMs,
+      atMs: options.atMs,
       how: 'The guard closed the gate, verified it, dropped the key and gave up this term.',
-      ...(known === null ? {} : { watermark: known }),
+      ...(lastDuty === null ? {} : { watermark: lastDuty }),
     },
   };
 };
 
-/** Last line that the document `fence` prints. Every verification must hold. */
+/** The last line that the SSM document `fence` prints. It parses only if every check passed. */
 export const fenceOutput = z.strictObject({
   baton: z.literal('fence'),
   validator: validatorId,
   term,
   nonce: z.string(),
   /**
-   * As the document takes it from the node's facts; it becomes part of the evidence, which has a
-   * limit.
+   * The systemd unit, from the node's facts file. Limited in length, because it becomes part of the
+   * evidence.
    */
   unit: z.string().regex(/^[A-Za-z0-9@._/-]{1,200}$/),
   unitActive: z.enum(['inactive', 'failed']),
@@ -79,7 +81,10 @@ export const fenceOutput = z.strictObject({
   tasks: z.literal(0),
   keyFiles: z.literal(0),
   watermark: watermark.nullable(),
-  /** Which guard reported last from the disk of this machine; null when its disk tells none. */
+  /**
+   * The id of the last guard that reported from this machine's disk, or null if the disk names
+   * none.
+   */
   writer: z
     .string()
     .regex(/^[0-9a-f]{32}$/)
@@ -88,16 +93,16 @@ export const fenceOutput = z.strictObject({
 });
 
 /**
- * A fence command that ran on the very instance, for this term and nonce, and verified everything.
- * @param of.attempt which command of the term it is, from 0.
- * @param of.report the holder's own item. Where its guard names itself, the command must have run
- * on the disk of that guard: an identity of SSM is copied with the disk, and a copy that was
- * stopped says nothing about the machine that signs.
- * @param nonceOf derives the nonce of each command of a term.
+ * Evidence `stopped`: a fence command ran on the holder, for this term and nonce, and passed every
+ * check.
+ * @param command `attempt` numbers the commands of a term, from 0. `report` is the holder's report.
+ * If it names a writer, the command must have run on that writer's disk: an SSM identity is copied
+ * along with the disk, and stopping a copy proves nothing about the machine that signs.
+ * @param deriveNonce derives the nonce of each command of a term.
  */
 export const proofOfStop = (
   lease: Lease,
-  of: {
+  command: {
     instance: NodeId;
     nonce: string;
     attempt?: number;
@@ -106,29 +111,35 @@ export const proofOfStop = (
     report: NodeReport | undefined;
     atMs: number;
   },
-  nonceOf: (of: Driven, attempt?: number) => string,
+  deriveNonce: (owner: TermOwner, attempt?: number) => string,
 ): Proof => {
-  const wrong = notFencing(lease);
-  if (wrong !== null) return none(wrong);
-  if (of.instance !== lease.holder) {
-    return none(`the command ran on ${of.instance}, not on the recorded active ${lease.holder}`);
-  }
-  if (of.nonce !== nonceOf(lease, of.attempt)) {
-    return none('the command was not sent for this term of this execution');
-  }
-  const found = fenceOutput.safeParse(of.output);
-  if (!found.success) {
-    return none(
-      `the command's output does not show a verified stop: ${found.error.issues.map(({ path }) => path.join('.'))[0] || 'output'}`,
+  const wrongPhase = checkFencing(lease);
+  if (wrongPhase !== null) return noProof(wrongPhase);
+  if (command.instance !== lease.holder) {
+    return noProof(
+      `the command ran on ${command.instance}, not on the recorded active ${lease.holder}`,
     );
   }
-  const { data } = found;
-  if (data.validator !== lease.validator || data.term !== lease.term || data.nonce !== of.nonce) {
-    return none('the output is of another validator, term or nonce');
+  if (command.nonce !== deriveNonce(lease, command.attempt)) {
+    return noProof('the command was not sent for this term of this execution');
   }
-  const writer = of.report?.writer;
+  const parsed = fenceOutput.safeParse(command.output);
+  if (!parsed.success) {
+    return noProof(
+      `the command's output does not show a verified stop: ${parsed.error.issues.map(({ path }) => path.join('.'))[0] || 'output'}`,
+    );
+  }
+  const { data } = parsed;
+  if (
+    data.validator !== lease.validator ||
+    data.term !== lease.term ||
+    data.nonce !== command.nonce
+  ) {
+    return noProof('the output is of another validator, term or nonce');
+  }
+  const writer = command.report?.writer;
   if (writer !== undefined && writer !== data.writer) {
-    return none(
+    return noProof(
       `it stopped a machine whose disk knows guard ${data.writer ?? 'none'}; guard ${writer} reports as ${lease.holder}: a copy of it?`,
     );
   }
@@ -138,8 +149,8 @@ export const proofOfStop = (
       kind: 'stopped',
       node: lease.holder,
       term: lease.term,
-      by: `SSM command ${of.commandId}`,
-      atMs: of.atMs,
+      by: `SSM command ${command.commandId}`,
+      atMs: command.atMs,
       how: `${data.unit} is ${data.unitActive} and masked, its guard is ${data.guardActive}, nothing of it runs, the key is wiped.`,
       ...(data.watermark === null ? {} : { watermark: data.watermark }),
     },
@@ -147,18 +158,19 @@ export const proofOfStop = (
 };
 
 /**
- * Why a holder under policy `ask` may still sign, or null.
+ * Returns why a holder under policy `ask` may still be signing, or null if it cannot be.
  *
- * That holder needs a promise from every node that it declared, so one missing promise stops it.
- * The candidate is such a witness if it is among those nodes, has read this term, and reports no
- * live promise. Baton trusts its word here because it is about to trust it with the key.
+ * Such a holder needs a promise from every peer that it declared, so one missing promise stops it.
+ * The candidate can vouch for that if it is one of those peers, has read this term, and reports no
+ * unexpired promise. Baton trusts the candidate's report because it is about to trust it with the
+ * key.
  */
-const mayGoOn = (
+const checkPromisesExpired = (
   lease: Lease,
-  asks: readonly NodeId[],
+  peers: readonly NodeId[],
   candidate: NodeReport | undefined,
 ): string | null => {
-  if (lease.candidate === lease.holder || !asks.includes(lease.candidate)) {
+  if (lease.candidate === lease.holder || !peers.includes(lease.candidate)) {
     return `${lease.candidate} is none of the nodes that the recorded active asks in term ${lease.releasedTerm}: its word says nothing about it`;
   }
   if (!candidate) {
@@ -177,40 +189,41 @@ const mayGoOn = (
 };
 
 /**
- * An armed guard has surely stopped by itself, because it could not read the lease without seeing
- * this term.
- * @param of.waitedMs measured time since TakeTerm was acknowledged: a lower bound.
- * @param of.candidate report of the lease's candidate, read after TakeTerm; looked at where the
- * guard asks the others.
+ * Evidence `lapsed`: an armed guard has certainly stopped. Either its reads of the lease failed and
+ * its deadline passed, or a read showed it this term.
+ * @param options `waitedMs` is a lower bound on the time since TakeTerm was acknowledged.
+ * `candidate` is the candidate's report, read after TakeTerm. It matters only under policy `ask`.
  */
-export const proofOfLapse = (
+export const proveLapsed = (
   lease: Lease,
   report: NodeReport | undefined,
-  of: {
+  options: {
     waitedMs: number;
     timing: Pick<Timing, 'drift' | 'marginMs'>;
     atMs: number;
     candidate?: NodeReport | undefined;
   },
 ): Proof => {
-  const wrong = notFencing(lease);
-  if (wrong !== null) return none(wrong);
-  if (!report) return none('the recorded active never reported');
+  const wrongPhase = checkFencing(lease);
+  if (wrongPhase !== null) return noProof(wrongPhase);
+  if (!report) return noProof('the recorded active never reported');
   if (report.validator !== lease.validator || report.node !== lease.holder) {
-    return none(
+    return noProof(
       `the report is about ${report.node}, not about the recorded active ${lease.holder}`,
     );
   }
   if (!report.armed || report.armedTerm !== lease.releasedTerm) {
-    return none(`its guard did not declare itself armed for term ${lease.releasedTerm}`);
+    return noProof(`its guard did not declare itself armed for term ${lease.releasedTerm}`);
   }
-  const neededMs = lapseMs(durationMs(report.leaseMs), of.timing);
-  if (!(of.waitedMs >= neededMs)) {
-    return none(`${Math.floor(of.waitedMs)} of ${neededMs} ms have passed`);
+  const requiredMs = lapseMs(durationMs(report.leaseMs), options.timing);
+  if (!(options.waitedMs >= requiredMs)) {
+    return noProof(`${Math.floor(options.waitedMs)} of ${requiredMs} ms have passed`);
   }
-  const goesOn = report.asks ? mayGoOn(lease, report.asks, of.candidate) : null;
-  if (goesOn !== null) return none(goesOn);
-  const asked = report.asks
+  const livePromise = report.asks
+    ? checkPromisesExpired(lease, report.asks, options.candidate)
+    : null;
+  if (livePromise !== null) return noProof(livePromise);
+  const peerDetail = report.asks
     ? ` It asks the others before it goes on, and the guard of ${lease.candidate} has promised nothing.`
     : '';
   return {
@@ -220,56 +233,57 @@ export const proofOfLapse = (
       node: lease.holder,
       term: lease.term,
       by: `guard of ${lease.holder}, armed in term ${lease.releasedTerm}`,
-      atMs: of.atMs,
-      how: `${Math.floor(of.waitedMs)} ms have passed since the term was taken; an armed guard stops within ${neededMs} ms.${asked}`,
+      atMs: options.atMs,
+      how: `${Math.floor(options.waitedMs)} ms have passed since the term was taken; an armed guard stops within ${requiredMs} ms.${peerDetail}`,
     },
   };
 };
 
 /**
- * A quorum of people, none of them the requester, stated for exactly this term and node that it
- * cannot sign.
+ * Evidence `attested`: a quorum of operators, not counting the requester, stated for exactly this
+ * term and node that it cannot sign.
  */
-export const proofOfAttestation = (
+export const proveAttested = (
   lease: Lease,
   record: ApprovalRecord | undefined,
-  of: { atMs: number },
+  options: { atMs: number },
 ): Proof => {
-  const wrong = notFencing(lease);
-  if (wrong !== null) return none(wrong);
-  if (!record) return none('there is no attestation');
+  const wrongPhase = checkFencing(lease);
+  if (wrongPhase !== null) return noProof(wrongPhase);
+  if (!record) return noProof('there is no attestation');
   if (record.purpose !== 'attestation' || record.state !== 'approved') {
-    return none(`the record is an ${record.purpose} and ${record.state}`);
+    return noProof(`the record is an ${record.purpose} and ${record.state}`);
   }
   if (
     record.validator !== lease.validator ||
     record.term !== lease.term ||
     record.node !== lease.holder
   ) {
-    return none('the attestation is about another validator, term or node');
+    return noProof('the attestation is about another validator, term or node');
   }
   if (record.execution !== lease.claim) {
-    return none('the attestation was given to another execution');
+    return noProof('the attestation was given to another execution');
   }
-  const stated = record.decisions.flatMap(({ answer, by, statement }) =>
+  const statements = record.decisions.flatMap(({ answer, by, statement }) =>
     answer === 'approve' && personOf(by) !== personOf(record.requester) && statement !== undefined
       ? [{ by, statement }]
       : [],
   );
-  const people = new Set(stated.map(({ by }) => personOf(by))).size;
-  if (people < record.quorum) return none(`${people} of ${record.quorum} people attested`);
+  const attesterCount = new Set(statements.map(({ by }) => personOf(by))).size;
+  if (attesterCount < record.quorum)
+    return noProof(`${attesterCount} of ${record.quorum} people attested`);
   return {
     outcome: 'proof',
     evidence: {
       kind: 'attested',
       node: lease.holder,
       term: lease.term,
-      by: stated
+      by: statements
         .map(({ by }) => by)
         .join(', ')
         .slice(0, 2_048),
-      atMs: of.atMs,
-      how: stated
+      atMs: options.atMs,
+      how: statements
         .map(({ statement }) => statement)
         .join('; ')
         .slice(0, 1_000),

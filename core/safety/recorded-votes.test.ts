@@ -7,13 +7,13 @@ import {
   maxLoggedVotes,
   recordedVote,
   votesAt,
-  votesInFloor,
+  findVotesInLeaseWatermark,
 } from './recorded-votes.ts';
-import { markUpTo, type Watermark } from './watermark.ts';
+import { estimateWatermark, type Watermark } from './watermark.ts';
 
 const at = (height: number): Watermark => ({ kind: 'consensus', height, round: 0, step: 2 });
 const vote = (node: NodeId | null, height: number) => ({ node, watermark: at(height) });
-const estimate = markUpTo(90, { kind: 'consensus' });
+const estimate = estimateWatermark(90, { kind: 'consensus' });
 const slot: Watermark = { kind: 'slot', slot: 5 };
 
 const relinquishedBy = (node: NodeId, watermark: Watermark | null, handover?: string) =>
@@ -38,9 +38,9 @@ test('an estimate is no vote', () => {
 });
 
 test('only an exact consensus floor shows a vote', () => {
-  expect(votesInFloor({ watermark: at(87) })).toEqual([vote(null, 87)]);
+  expect(findVotesInLeaseWatermark({ watermark: at(87) })).toEqual([vote(null, 87)]);
   for (const watermark of [estimate, slot, undefined]) {
-    expect(votesInFloor({ watermark })).toEqual([]);
+    expect(findVotesInLeaseWatermark({ watermark })).toEqual([]);
   }
 });
 

@@ -5,8 +5,8 @@ import type { NodeReport } from './report.ts';
 import { isEstimate, isSameMark, watermark, type Watermark } from './watermark.ts';
 
 /**
- * Duties that are known to be signed. A floor may be an estimate, which two operators can lower. A
- * recorded vote is a fact, and no floor ever falls below it.
+ * Duties that are known to have been signed. A starting watermark may be an estimate, which two
+ * operators can lower. A recorded vote is a fact, and the starting watermark never falls below it.
  *
  * The lease keeps only the latest proof, and a report only the latest relinquish. The caller
  * therefore appends both to the validator's vote log before any write that drops the proof.
@@ -22,9 +22,12 @@ export type RecordedVote = z.infer<typeof recordedVote>;
 /** A halted chain adds almost no entries, so the vote that it waits for is never evicted. */
 export const maxLoggedVotes = 64;
 
-/** A node that signed nothing in its term reports the floor that it was given. */
-export const votesAt = (node: NodeId | null, mark: Watermark | null | undefined): RecordedVote[] =>
-  mark && !isEstimate(mark) ? [{ node, watermark: mark }] : [];
+/**
+ * Skips estimates: a node that signed nothing in its term reports the starting watermark that it
+ * was given.
+ */
+export const votesAt = (node: NodeId | null, duty: Watermark | null | undefined): RecordedVote[] =>
+  duty && !isEstimate(duty) ? [{ node, watermark: duty }] : [];
 
 /** A CometBFT handover begins with a line that names its vote. */
 const parseHandoverVote = (bytes: string, fallback: Watermark | null): Watermark | null => {
@@ -35,16 +38,17 @@ const parseHandoverVote = (bytes: string, fallback: Watermark | null): Watermark
   }
 };
 
-/** A handover proves a vote even if the report's watermark is a higher, estimated floor. */
-const handedOverVotes = ({ node, relinquished }: NodeReport): RecordedVote[] => {
+/** A handover proves a vote even if the report's watermark is a higher estimate. */
+const findHandoverVotes = ({ node, relinquished }: NodeReport): RecordedVote[] => {
   if (!relinquished?.handover) return [];
-  const mark = parseHandoverVote(relinquished.handover.bytes, relinquished.watermark);
-  return mark === null ? [] : [{ node, watermark: mark }];
+  const duty = parseHandoverVote(relinquished.handover.bytes, relinquished.watermark);
+  return duty === null ? [] : [{ node, watermark: duty }];
 };
 
 /**
- * The votes in the lease's proof, of any kind, and in the reports. Later holders inherit a vote as
- * their floor and report it too, so the entries most likely to name its signer come first.
+ * Finds the votes in the lease's proof, of any kind, and in the reports. Later holders inherit a
+ * vote as their starting watermark and report it too, so the entries most likely to name its signer
+ * come first.
  */
 export const findVotes = (
   { evidence }: Pick<Lease, 'evidence'>,
@@ -52,20 +56,25 @@ export const findVotes = (
 ): RecordedVote[] => {
   const present = reports.filter((report) => report !== undefined);
   return [
-    ...present.flatMap(handedOverVotes),
+    ...present.flatMap(findHandoverVotes),
     ...(evidence ? votesAt(evidence.node, evidence.watermark) : []),
     ...present.flatMap(({ node, relinquished }) => votesAt(node, relinquished?.watermark)),
   ];
 };
 
 /**
- * A proof that was dropped without logging, by an earlier release or by `baton retire`, has left its
- * vote only in the floor. The next estimate would hide it.
+ * If an earlier version or `baton retire` dropped a proof without logging it, its vote survives
+ * only in the lease's watermark. The next estimate would hide it.
  */
-export const votesInFloor = ({ watermark: floor }: Pick<Lease, 'watermark'>): RecordedVote[] =>
-  floor?.kind === 'consensus' ? votesAt(null, floor) : [];
+export const findVotesInLeaseWatermark = ({
+  watermark: startingWatermark,
+}: Pick<Lease, 'watermark'>): RecordedVote[] =>
+  startingWatermark?.kind === 'consensus' ? votesAt(null, startingWatermark) : [];
 
-/** Returns the log with these votes, or null if it has them all. A duty keeps its first node. */
+/**
+ * Returns the log with these votes appended, or null if it already has them all. A duty stays
+ * attributed to the first node logged for it.
+ */
 export const appendVotes = (
   log: readonly RecordedVote[],
   votes: readonly RecordedVote[],

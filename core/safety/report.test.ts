@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { amber, birch, leaseOf, reportOf, t } from '../../test/support/core.ts';
-import { handoverOf, nodeReport, type NodeReport } from './report.ts';
+import { getHandover, nodeReport, type NodeReport } from './report.ts';
 
 const handed = (of: { term?: number; signedIn?: number; node?: typeof amber } = {}): NodeReport =>
   reportOf({
@@ -15,7 +15,7 @@ const lease = leaseOf({ term: t(4), holder: amber, releasedTerm: t(3) });
 
 describe('what the fenced holder has handed over', () => {
   test('counts in this very term, of the very term in which it signed last', () => {
-    expect(handoverOf(handed(), lease)).toBe('dG93ZXI=');
+    expect(getHandover(handed(), lease)).toBe('dG93ZXI=');
   });
   test.each<[string, NodeReport | undefined]>([
     ['of an earlier fence', handed({ term: 3 })],
@@ -27,7 +27,7 @@ describe('what the fenced holder has handed over', () => {
     ['of a node that relinquished nothing', reportOf()],
     ['of a node that never reported', undefined],
   ])('one %s is none', (_, report) => {
-    expect(handoverOf(report, lease)).toBe(undefined);
+    expect(getHandover(report, lease)).toBe(undefined);
   });
   test.each([
     ['A'.repeat(21_848), true],

@@ -4,91 +4,95 @@ import { oneLine } from './text.ts';
 import { ceiling, watermark } from './watermark.ts';
 
 /** 16 KB in base64. */
-const handedOver = z.base64().max(21_848);
+const handoverBytes = z.base64().max(21_848);
 
 /**
- * A node's own item: only that node may write it. The guard's word about itself, never about the
- * lease.
+ * The status that a guard publishes in its node's own item, which only that node may write. It
+ * describes the guard, and never changes the lease.
  */
 export const nodeReport = z.strictObject({
   validator: validatorId,
   node: nodeId,
   /**
-   * Rises with every write: two reads with different numbers prove that the guard is alive between
-   * them.
+   * Increases with every write. Two reads with different values prove that the guard was alive in
+   * between.
    */
   sequence: z.number().int().min(0),
-  /** The process that wrote this: drawn at its start. */
+  /** A random id of the guard process that wrote this report (sole-writer.ts). */
   writer: z
     .string()
     .regex(/^[a-f0-9]{32}$/, 'expected 32 hex digits')
     .optional(),
-  /** The sequence of the last report that its writer had acknowledged, or took over; 0 for none. */
+  /** The `sequence` of the last report that this writer had acknowledged or took over, or 0. */
   after: z.number().int().min(0).optional(),
-  /** Another guard of this node identity, which could not write. */
+  /** The id of another guard with this node's identity, whose write was refused. */
   rival: z
     .string()
     .regex(/^[a-f0-9]{32}$/, 'expected 32 hex digits')
     .optional(),
   /**
-   * The lease term for which `armed` and `leaseMs` were declared, before the gate opened; fixed for
-   * that whole term.
+   * The term for which the guard declared `armed` and `leaseMs`, before it opened the gate. They
+   * are fixed for that whole term.
    */
   armedTerm: term.optional(),
-  /** This guard stops by itself when it cannot read the lease. */
+  /** True if the guard stops signing when it cannot read the lease. */
   armed: z.boolean(),
   leaseMs: z.number().int().min(1).max(600_000),
   /**
-   * Armed, but for this: it goes on while every one of these nodes promises (policy `ask`). Fixed
-   * for the whole term, as `armed` is.
+   * Policy `ask`: an armed guard keeps signing without the lease while all of these peers promise
+   * not to take over. Fixed for the whole term, like `armed`.
    */
   asks: z.array(nodeId).min(1).max(19).optional(),
   /**
-   * Whether a promise of this node to a holder of a term below `floor` may be live. Once false for
-   * a floor, it stays so. Absent: unknown.
+   * Whether this node may have an unexpired promise to the holder of a term below `floor`. Once
+   * false, it stays false for that value of `floor`. Absent means unknown.
    */
   promised: z.boolean().optional(),
-  /** Stands only while the chain justifies nothing. Each report says it anew, or withdraws it. */
+  /**
+   * Ethereum: set only while the chain justifies no new epoch. Each report repeats it or withdraws
+   * it.
+   */
   ceiling: ceiling.optional(),
-  /** Whether the gate was open when this was written. */
+  /** Whether the gate was open when this report was written. */
   signing: z.boolean(),
-  /** Highest term seen. */
+  /** The highest term that the guard has seen. Despite its stored name, this is not a watermark. */
   floor: z.number().int().min(0),
   synced: z.boolean(),
-  /** Chain position as the node sees it; null when it cannot tell. */
+  /** The chain's height or slot as the node sees it, or null if unknown. */
   height: z.number().int().min(0).nullable(),
   build: z.string().overwrite(oneLine).max(80),
-  /** Why the guard asks for help now, or null. A stable code and a sentence. */
+  /** The problem that the guard currently reports, as `Code: message`, or null. */
   distress: z.string().overwrite(oneLine).max(500).nullable(),
   diskFreeBytes: z.number().min(0).nullable(),
   /**
-   * The guard closed the gate, verified that the validator cannot sign, and dropped the key, for
-   * this term.
+   * The term for which the guard closed the gate, verified that the validator cannot sign, and
+   * wiped the key.
    */
   relinquished: z
     .strictObject({
       term,
       watermark: watermark.nullable(),
       /**
-       * The daemon's own record of what it signed, for the next holder, with the term in which it
-       * signed.
+       * The validator daemon's own record of what it signed, and the term in which it signed, for
+       * the next holder.
        */
-      handover: z.strictObject({ term, bytes: handedOver }).optional(),
+      handover: z.strictObject({ term, bytes: handoverBytes }).optional(),
     })
     .optional(),
 });
 export type NodeReport = z.infer<typeof nodeReport>;
 
 /**
- * What the fenced holder has handed over in this very term, of the very term in which it signed
- * last. Anything else is none: votes of others since then would not be in it.
+ * Returns the record that the fenced holder handed over, if it relinquished the current term and
+ * the record is from the term in which it held the key. An older record is ignored, because it
+ * would lack the votes cast since.
  */
-export const handoverOf = (
+export const getHandover = (
   report: NodeReport | undefined,
   lease: { readonly holder: string; readonly term: number; readonly releasedTerm: number },
 ): string | undefined => {
-  const word = report?.node === lease.holder ? report.relinquished : undefined;
-  return word?.term === lease.term && word.handover?.term === lease.releasedTerm
-    ? word.handover.bytes
+  const relinquished = report?.node === lease.holder ? report.relinquished : undefined;
+  return relinquished?.term === lease.term && relinquished.handover?.term === lease.releasedTerm
+    ? relinquished.handover.bytes
     : undefined;
 };

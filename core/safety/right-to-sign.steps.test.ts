@@ -3,7 +3,7 @@ import { amber, birch, fencing, leaseOf, t } from '../../test/support/core.ts';
 import type { Lease } from './lease.ts';
 import {
   maySign,
-  newHold,
+  createHoldState,
   onDeadline,
   onRead,
   onRelinquished,
@@ -19,10 +19,16 @@ import { durationMs, steadyMs } from './time.ts';
  */
 
 const timing = { leaseMs: durationMs(15_000), stopMs: durationMs(3_000) };
-const nothing: HoldState = { node: amber, floor: 2, relinquished: 1, term: null, deadlineMs: null };
+const nothing: HoldState = {
+  node: amber,
+  highestTermSeen: 2,
+  relinquished: 1,
+  term: null,
+  deadlineMs: null,
+};
 const holding: HoldState = {
   node: amber,
-  floor: 2,
+  highestTermSeen: 2,
   relinquished: 1,
   term: t(2),
   deadlineMs: steadyMs(13_000),
@@ -32,10 +38,10 @@ const read = (state: HoldState, lease: Lease | undefined, sentMs = 5_000): HoldS
 
 describe('a new hold', () => {
   test('holds nothing and knows its floor', () => {
-    expect(newHold(amber, { relinquished: 1, floor: 2 })).toStrictEqual(nothing);
+    expect(createHoldState(amber, { relinquished: 1, highestTermSeen: 2 })).toStrictEqual(nothing);
   });
   test('has a floor no lower than the term it gave up', () => {
-    expect(newHold(amber, { relinquished: 5, floor: 2 })).toStrictEqual({
+    expect(createHoldState(amber, { relinquished: 5, highestTermSeen: 2 })).toStrictEqual({
       ...nothing,
       relinquished: 5,
       floor: 5,
@@ -53,7 +59,7 @@ describe('one read, whole', () => {
         state: nothing,
         action: 'close',
         relinquish: null,
-        sentence: 'There is no lease: nobody may sign.',
+        message: 'There is no lease: nobody may sign.',
       },
     ],
     [
@@ -64,7 +70,7 @@ describe('one read, whole', () => {
         state: nothing,
         action: 'stay-closed',
         relinquish: null,
-        sentence: 'There is no lease: nobody may sign.',
+        message: 'There is no lease: nobody may sign.',
       },
     ],
     [
@@ -75,7 +81,7 @@ describe('one read, whole', () => {
         state: holding,
         action: 'ignore',
         relinquish: null,
-        sentence: 'A read of term 1 is older than term 2.',
+        message: 'A read of term 1 is older than term 2.',
       },
     ],
     [
@@ -86,7 +92,7 @@ describe('one read, whole', () => {
         state: { ...holding, deadlineMs: steadyMs(17_000) },
         action: 'keep',
         relinquish: null,
-        sentence: 'Holds term 2.',
+        message: 'Holds term 2.',
       },
     ],
     [
@@ -94,10 +100,10 @@ describe('one read, whole', () => {
       holding,
       leaseOf({ term: t(3), phase: 'RELEASED' }),
       {
-        state: { ...nothing, floor: 3 },
+        state: { ...nothing, highestTermSeen: 3 },
         action: 'close',
         relinquish: null,
-        sentence: 'Term 3 is newer than the one held: closes first, then opens for it.',
+        message: 'Term 3 is newer than the one held: closes first, then opens for it.',
       },
     ],
     [
@@ -105,10 +111,10 @@ describe('one read, whole', () => {
       nothing,
       leaseOf({ term: t(3), phase: 'RELEASED' }),
       {
-        state: { ...holding, floor: 3, term: t(3), deadlineMs: steadyMs(17_000) },
+        state: { ...holding, highestTermSeen: 3, term: t(3), deadlineMs: steadyMs(17_000) },
         action: 'open',
         relinquish: null,
-        sentence: 'May sign in term 3.',
+        message: 'May sign in term 3.',
       },
     ],
     [
@@ -116,10 +122,10 @@ describe('one read, whole', () => {
       holding,
       fencing({ term: t(3) }),
       {
-        state: { ...nothing, floor: 3 },
+        state: { ...nothing, highestTermSeen: 3 },
         action: 'close',
         relinquish: t(3),
-        sentence: 'May not sign: term 3 fences this node.',
+        message: 'May not sign: term 3 fences this node.',
       },
     ],
     [
@@ -127,10 +133,10 @@ describe('one read, whole', () => {
       nothing,
       fencing({ term: t(3), phase: 'FENCED' }),
       {
-        state: { ...nothing, floor: 3 },
+        state: { ...nothing, highestTermSeen: 3 },
         action: 'stay-closed',
         relinquish: t(3),
-        sentence: 'May not sign: term 3 fences this node.',
+        message: 'May not sign: term 3 fences this node.',
       },
     ],
     [
@@ -138,10 +144,10 @@ describe('one read, whole', () => {
       { ...nothing, relinquished: 3 },
       fencing({ term: t(3) }),
       {
-        state: { ...nothing, relinquished: 3, floor: 3 },
+        state: { ...nothing, relinquished: 3, highestTermSeen: 3 },
         action: 'stay-closed',
         relinquish: null,
-        sentence: `May not sign: ${amber} is the recorded active of term 3 (FENCING).`,
+        message: `May not sign: ${amber} is the recorded active of term 3 (FENCING).`,
       },
     ],
     [
@@ -149,10 +155,10 @@ describe('one read, whole', () => {
       nothing,
       fencing({ term: t(3), holder: birch }),
       {
-        state: { ...nothing, floor: 3 },
+        state: { ...nothing, highestTermSeen: 3 },
         action: 'stay-closed',
         relinquish: null,
-        sentence: `May not sign: ${birch} is the recorded active of term 3 (FENCING).`,
+        message: `May not sign: ${birch} is the recorded active of term 3 (FENCING).`,
       },
     ],
     [
@@ -163,7 +169,7 @@ describe('one read, whole', () => {
         state: nothing,
         action: 'close',
         relinquish: null,
-        sentence: `May not sign: ${birch} is the recorded active of term 2 (HELD).`,
+        message: `May not sign: ${birch} is the recorded active of term 2 (HELD).`,
       },
     ],
     [
@@ -174,7 +180,7 @@ describe('one read, whole', () => {
         state: { ...nothing, relinquished: 2 },
         action: 'stay-closed',
         relinquish: null,
-        sentence: `May not sign: ${amber} is the recorded active of term 2 (HELD).`,
+        message: `May not sign: ${amber} is the recorded active of term 2 (HELD).`,
       },
     ],
   ])('%s', (_, state, lease, expected) => {
@@ -241,7 +247,7 @@ test('a guard that is not proven to be the only one closes what it holds, and ow
 
 test('a relinquish raises the floor and what was given up, and lowers neither', () => {
   expect(onRelinquished(nothing, t(3))).toStrictEqual({ ...nothing, relinquished: 3, floor: 3 });
-  expect(onRelinquished({ ...nothing, relinquished: 5, floor: 6 }, t(3))).toStrictEqual({
+  expect(onRelinquished({ ...nothing, relinquished: 5, highestTermSeen: 6 }, t(3))).toStrictEqual({
     ...nothing,
     relinquished: 5,
     floor: 6,

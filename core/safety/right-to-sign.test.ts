@@ -12,10 +12,10 @@ import {
 } from '../../test/support/core.ts';
 import type { NodeId } from './ids.ts';
 import { applyWrite, recordProof, release, settle, takeTerm, type Lease } from './lease.ts';
-import { proofOfLapse, proofOfRelinquish } from './proofs.ts';
+import { proveLapsed, proveRelinquished } from './proofs.ts';
 import {
   maySign,
-  newHold,
+  createHoldState,
   onDeadline,
   onRead,
   onRelinquished,
@@ -24,7 +24,7 @@ import {
 import { durationMs, steadyMs } from './time.ts';
 
 const timing = { leaseMs: durationMs(15_000), stopMs: durationMs(3_000) };
-const fresh = (): HoldState => newHold(amber, { relinquished: 0, floor: 0 });
+const fresh = (): HoldState => createHoldState(amber, { relinquished: 0, highestTermSeen: 0 });
 const holding = (): HoldState =>
   onRead(fresh(), { sentMs: steadyMs(1_000), lease: leaseOf() }, timing).state;
 
@@ -42,7 +42,7 @@ describe('one read', () => {
   test('a standby stays closed', () => {
     expect(
       onRead(
-        newHold(birch, { relinquished: 0, floor: 0 }),
+        createHoldState(birch, { relinquished: 0, highestTermSeen: 0 }),
         { sentMs: steadyMs(0), lease: leaseOf() },
         timing,
       ),
@@ -157,7 +157,7 @@ test('never two may sign, with relinquished and lapsed as evidence', () => {
       };
       const holds = new Map<NodeId, HoldState>([
         [amber, fresh()],
-        [birch, newHold(birch, { relinquished: 0, floor: 0 })],
+        [birch, createHoldState(birch, { relinquished: 0, highestTermSeen: 0 })],
       ]);
       let answers: { at: number; node: NodeId; sentMs: number; lease: Lease; boot: number }[] = [];
       const boots = new Map<NodeId, number>();
@@ -184,8 +184,8 @@ test('never two may sign, with relinquished and lapsed as evidence', () => {
             ...(given === undefined ? {} : { relinquished: { term: t(given), watermark: null } }),
           });
           const found = [
-            proofOfRelinquish(now, report, { atMs: 0 }),
-            proofOfLapse(now, report, {
+            proveRelinquished(now, report, { atMs: 0 }),
+            proveLapsed(now, report, {
               waitedMs: world.nowMs - world.tookMs,
               timing: { drift: 0.05, marginMs: durationMs(1) },
               atMs: 0,
@@ -227,7 +227,10 @@ test('never two may sign, with relinquished and lapsed as evidence', () => {
           boots.set(one.node, (boots.get(one.node) ?? 0) + 1);
           holds.set(
             one.node,
-            newHold(one.node, { relinquished: world.relinquished.get(one.node) ?? 0, floor: 0 }),
+            createHoldState(one.node, {
+              relinquished: world.relinquished.get(one.node) ?? 0,
+              highestTermSeen: 0,
+            }),
           );
         } else {
           answers.push({

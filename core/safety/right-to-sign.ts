@@ -4,23 +4,25 @@ import { addMs, durationMs, steadyMs, type DurationMs, type SteadyMs } from './t
 import { usablePromiseMs, type Timing } from './timing.ts';
 
 /**
- * The guard's rule: when this node may sign.
+ * The guard's rule for when this node may sign, as a pure state machine.
  *
- * Nobody may be able to reach a failed node, so it must stop by itself. Each good read of the lease
- * buys it a short time: until `start of that read + lease − stop`. When reads fail, the time runs
- * out. When a read shows another holder or a newer term, the node stops at once.
+ * A failed node may be unreachable, so it must stop without being told to. Each successful read of
+ * the lease lets it sign until `start of that read + leaseMs − stopMs`. If reads fail, that
+ * deadline passes. If a read shows another holder or a newer term, the node stops immediately.
  */
 export interface HoldState {
   readonly node: NodeId;
-  /** Highest term seen; a read below it is thrown away. */
-  readonly floor: number;
-  /** Highest term for which this node gave up the right to sign; it never opens for it again. */
+  /** A read of an older term is stale, and is ignored. */
+  readonly highestTermSeen: number;
+  /**
+   * The highest term that this node has relinquished. It never signs in that term or an earlier one
+   * again.
+   */
   readonly relinquished: number;
-  /** The term this node holds, or null. */
+  /** The term that this node holds, or null. */
   readonly term: Term | null;
   /**
-   * When the gate must be closed, on this machine's steady clock. Null exactly when nothing is
-   * held.
+   * When the gate must close, on this machine's monotonic clock. Null exactly when `term` is null.
    */
   readonly deadlineMs: SteadyMs | null;
 }
@@ -33,41 +35,44 @@ export interface HoldTiming {
 export interface HoldStep {
   readonly state: HoldState;
   /**
-   * `open`: may open for `state.term`. `close`: the gate must close at once. `keep`: go on.
-   * `stay-closed`: nothing is held. `ignore`: the read is older than one seen before.
+   * What the guard must do with the gate.
+   * - `open`: it may open for `state.term`.
+   * - `close`: it must close immediately.
+   * - `keep`: the node still holds its term.
+   * - `stay-closed`: the node holds no term.
+   * - `ignore`: the read was stale.
    */
   readonly action: 'ignore' | 'keep' | 'open' | 'close' | 'stay-closed';
-  /** The term to relinquish once it is verified that nothing can sign, or null. */
+  /** The term to relinquish after the guard has verified that nothing can sign, or null. */
   readonly relinquish: Term | null;
-  readonly sentence: string;
+  readonly message: string;
 }
 
-export const newHold = (
+export const createHoldState = (
   node: NodeId,
-  known: { relinquished: number; floor: number },
+  persisted: { relinquished: number; highestTermSeen: number },
 ): HoldState => ({
   node,
-  floor: Math.max(known.floor, known.relinquished),
-  relinquished: known.relinquished,
+  highestTermSeen: Math.max(persisted.highestTermSeen, persisted.relinquished),
+  relinquished: persisted.relinquished,
   term: null,
   deadlineMs: null,
 });
 
-/** True when this node is the recorded active, of a term that it has not given up. */
-const isActive = (lease: Lease, state: HoldState): boolean =>
+/** True if the lease names this node as the holder, in a term that it has not relinquished. */
+const isHolder = (lease: Lease, state: HoldState): boolean =>
   lease.holder === state.node && lease.term > state.relinquished;
 
-const letGo = (state: HoldState, floor: number): HoldState => ({
+const dropTerm = (state: HoldState, highestTermSeen: number): HoldState => ({
   ...state,
-  floor,
+  highestTermSeen,
   term: null,
   deadlineMs: null,
 });
 
 /**
- * Takes in one consistent read of the lease.
- * @param read `sentMs` is when the read was *sent*, on the steady clock: the answer may be that
- * old.
+ * Applies one strongly consistent read of the lease.
+ * @param read `sentMs` is when the request was *sent*, because the response may be that old.
  */
 export const onRead = (
   state: HoldState,
@@ -75,73 +80,73 @@ export const onRead = (
   timing: HoldTiming,
 ): HoldStep => {
   const { lease } = read;
-  const held = state.term !== null;
+  const wasHolding = state.term !== null;
   if (lease === undefined) {
     return {
-      state: letGo(state, state.floor),
-      action: held ? 'close' : 'stay-closed',
+      state: dropTerm(state, state.highestTermSeen),
+      action: wasHolding ? 'close' : 'stay-closed',
       relinquish: null,
-      sentence: 'There is no lease: nobody may sign.',
+      message: 'There is no lease: nobody may sign.',
     };
   }
-  if (lease.term < state.floor) {
+  if (lease.term < state.highestTermSeen) {
     return {
       state,
       action: 'ignore',
       relinquish: null,
-      sentence: `A read of term ${lease.term} is older than term ${state.floor}.`,
+      message: `A read of term ${lease.term} is older than term ${state.highestTermSeen}.`,
     };
   }
-  const active = isActive(lease, state);
-  const settled = lease.phase === 'HELD' || lease.phase === 'RELEASED';
-  if (!active || !settled) {
-    // In the other two phases the recorded active is being fenced, and owes the term.
-    const relinquish = active ? lease.term : null;
-    const why =
+  const namesThisNode = isHolder(lease, state);
+  const isSettled = lease.phase === 'HELD' || lease.phase === 'RELEASED';
+  if (!namesThisNode || !isSettled) {
+    // In FENCING and FENCED the holder is being fenced, and must relinquish the term.
+    const relinquish = namesThisNode ? lease.term : null;
+    const reason =
       relinquish === null
         ? `${lease.holder} is the recorded active of term ${lease.term} (${lease.phase})`
         : `term ${lease.term} fences this node`;
     return {
-      state: letGo(state, lease.term),
-      action: held ? 'close' : 'stay-closed',
+      state: dropTerm(state, lease.term),
+      action: wasHolding ? 'close' : 'stay-closed',
       relinquish,
-      sentence: `May not sign: ${why}.`,
+      message: `May not sign: ${reason}.`,
     };
   }
   const deadlineMs = addMs(read.sentMs, durationMs(timing.leaseMs - timing.stopMs));
   if (state.term === lease.term) {
-    const later = steadyMs(Math.max(state.deadlineMs ?? deadlineMs, deadlineMs));
+    const extendedMs = steadyMs(Math.max(state.deadlineMs ?? deadlineMs, deadlineMs));
     return {
-      state: { ...state, floor: lease.term, deadlineMs: later },
+      state: { ...state, highestTermSeen: lease.term, deadlineMs: extendedMs },
       action: 'keep',
       relinquish: null,
-      sentence: `Holds term ${lease.term}.`,
+      message: `Holds term ${lease.term}.`,
     };
   }
-  if (held) {
+  if (wasHolding) {
     return {
-      state: letGo(state, lease.term),
+      state: dropTerm(state, lease.term),
       action: 'close',
       relinquish: null,
-      sentence: `Term ${lease.term} is newer than the one held: closes first, then opens for it.`,
+      message: `Term ${lease.term} is newer than the one held: closes first, then opens for it.`,
     };
   }
   return {
-    state: { ...state, floor: lease.term, term: lease.term, deadlineMs },
+    state: { ...state, highestTermSeen: lease.term, term: lease.term, deadlineMs },
     action: 'open',
     relinquish: null,
-    sentence: `May sign in term ${lease.term}.`,
+    message: `May sign in term ${lease.term}.`,
   };
 };
 
-/** The only question the gate asks before each signature, and again before it leaves. */
+/** The gate checks this before it signs, and again before the signature leaves the node. */
 export const maySign = (state: HoldState, nowMs: SteadyMs): boolean =>
   state.term !== null && state.deadlineMs !== null && nowMs < state.deadlineMs;
 
 /**
- * Takes in a round in which every other guard promised: the deadline becomes the later of what the
- * last read gave and what they gave. Each counts from when it answered, this guard from when the
- * round began, which was earlier. A deadline that has passed is not revived.
+ * Extends the deadline after a round in which every peer promised not to take over (policy `ask`).
+ * A peer counts its promise from its response. The holder counts from the start of the round, which
+ * is earlier and therefore safe. An expired deadline is never extended.
  */
 export const onPromises = (
   state: HoldState,
@@ -155,38 +160,41 @@ export const onPromises = (
 };
 
 /**
- * Lets go when the deadline has passed without a good read. Nothing is relinquished: no newer term
- * was seen.
+ * Drops the term if the deadline has passed without a successful read. It is not relinquished,
+ * because no newer term was seen, so a later read can open the gate again.
  */
 export const onDeadline = (state: HoldState, nowMs: SteadyMs): HoldStep => {
   if (state.term === null) {
-    return { state, action: 'stay-closed', relinquish: null, sentence: 'Holds nothing.' };
+    return { state, action: 'stay-closed', relinquish: null, message: 'Holds nothing.' };
   }
   if (maySign(state, nowMs)) {
-    return { state, action: 'keep', relinquish: null, sentence: `Holds term ${state.term}.` };
+    return { state, action: 'keep', relinquish: null, message: `Holds term ${state.term}.` };
   }
   return {
-    state: letGo(state, state.floor),
+    state: dropTerm(state, state.highestTermSeen),
     action: 'close',
     relinquish: null,
-    sentence: `The lease could not be read in time: closes term ${state.term}.`,
+    message: `The lease could not be read in time: closes term ${state.term}.`,
   };
 };
 
 /**
- * Lets go because this guard is not proven to be the only one of its node. Nothing is relinquished:
- * no newer term was seen.
+ * Drops the term because this guard cannot prove that it is its node's only guard (sole-writer.ts).
+ * It is not relinquished, because no newer term was seen.
  */
-export const onUnproven = (state: HoldState, why: string): HoldStep => ({
-  state: letGo(state, state.floor),
+export const onUnproven = (state: HoldState, reason: string): HoldStep => ({
+  state: dropTerm(state, state.highestTermSeen),
   action: state.term === null ? 'stay-closed' : 'close',
   relinquish: null,
-  sentence: why,
+  message: reason,
 });
 
-/** After the table has acknowledged the relinquish. It opens again only for a later term. */
+/**
+ * Call this after the table has acknowledged the relinquish. Only a later term opens the gate
+ * again.
+ */
 export const onRelinquished = (state: HoldState, term: Term): HoldState => ({
   ...state,
   relinquished: Math.max(state.relinquished, term),
-  floor: Math.max(state.floor, term),
+  highestTermSeen: Math.max(state.highestTermSeen, term),
 });

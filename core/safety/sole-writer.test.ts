@@ -3,21 +3,21 @@ import { describe, expect, test } from 'vitest';
 import { amber, birch, leaseOf, reportOf, t } from '../../test/support/core.ts';
 import type { NodeReport } from './report.ts';
 import {
-  continues,
+  isFromThisDisk,
   hasEnded,
-  isProven,
-  isStated,
-  lostRecord,
-  lostTermOf,
-  newWriter,
+  isProvenWriter,
+  isStatedEnded,
+  hasLostRecord,
+  findLostTerm,
+  createWriterState,
   nextSequence,
   onAcknowledged,
   onRefused,
-  onSeen,
+  onReportRead,
   onSent,
-  overOf,
+  buildReportCondition,
   standsOn,
-  whyNotWrite,
+  checkTakeover,
   type TakeoverInput,
   type WriterState,
 } from './sole-writer.ts';
@@ -34,28 +34,30 @@ const own = (sequence: number, after: number): NodeReport =>
 const nowAt = (ms: number, of: Partial<TakeoverInput> = {}): TakeoverInput => ({
   nowMs: at(ms),
   timing,
-  seldomMs: durationMs(30_000),
+  idleReportMs: durationMs(30_000),
   lease: leaseOf(),
   ended: false,
   ...of,
 });
 const seenAt = (ms: number, report: NodeReport | undefined): WriterState =>
-  onSeen(newWriter(me), report, at(ms));
+  onReportRead(createWriterState(me), report, at(ms));
 const ack = (state: WriterState, report: NodeReport, sentMs: number): WriterState =>
   onAcknowledged(onSent(state, report.sequence), report, { ...held, sentMs: at(sentMs) });
 
 describe('a guard that starts', () => {
   test('writes where there is no item, and nothing before it has looked', () => {
-    expect(whyNotWrite(newWriter(me), nowAt(0))).toBe('What this node said last is not known yet.');
-    expect(whyNotWrite(seenAt(0, undefined), nowAt(0))).toBe(null);
+    expect(checkTakeover(createWriterState(me), nowAt(0))).toBe(
+      'What this node said last is not known yet.',
+    );
+    expect(checkTakeover(seenAt(0, undefined), nowAt(0))).toBe(null);
   });
   test('waits until the report has stood still for the lease, the drift of two clocks and the margin', () => {
     const state = seenAt(1_000, stored());
     // 15,000 × 1.05 ÷ 0.95 + 2,000.
-    expect(whyNotWrite(state, nowAt(1_000 + 18_578))).toBe(
+    expect(checkTakeover(state, nowAt(1_000 + 18_578))).toBe(
       'Waits until the guard that wrote before is surely closed: its report must stand still for 18579 ms.',
     );
-    expect(whyNotWrite(state, nowAt(1_000 + 18_579))).toBe(null);
+    expect(checkTakeover(state, nowAt(1_000 + 18_579))).toBe(null);
   });
   test.each<[string, Partial<NodeReport>, boolean]>([
     ['has declared no term', { armedTerm: undefined }, true],
@@ -78,34 +80,34 @@ describe('a guard that starts', () => {
     // 30,000 × 1.05 ÷ 0.95 + 2,000.
     const neededMs = longer ? 35_158 : 18_579;
     const state = seenAt(0, stored(of));
-    expect(whyNotWrite(state, nowAt(neededMs - 1))).toContain(`stand still for ${neededMs} ms`);
-    expect(whyNotWrite(state, nowAt(neededMs))).toBe(null);
-    expect(whyNotWrite(state, nowAt(18_578, { seldomMs: durationMs(1_000) }))).toContain(
+    expect(checkTakeover(state, nowAt(neededMs - 1))).toContain(`stand still for ${neededMs} ms`);
+    expect(checkTakeover(state, nowAt(neededMs))).toBe(null);
+    expect(checkTakeover(state, nowAt(18_578, { idleReportMs: durationMs(1_000) }))).toContain(
       'stand still for 18579 ms',
     );
-    expect(whyNotWrite(state, nowAt(18_579, { seldomMs: durationMs(1_000) }))).toBe(null);
+    expect(checkTakeover(state, nowAt(18_579, { idleReportMs: durationMs(1_000) }))).toBe(null);
   });
   test('by the lease that the report declares, not by its own', () => {
-    expect(whyNotWrite(seenAt(0, stored({ leaseMs: 60_000 })), nowAt(60_000))).toContain(
+    expect(checkTakeover(seenAt(0, stored({ leaseMs: 60_000 })), nowAt(60_000))).toContain(
       '68316 ms',
     );
   });
   test('begins to wait anew when the report moves, by number or by writer', () => {
     const state = seenAt(0, stored());
-    expect(onSeen(state, stored(), at(9_000)).seen?.sinceMs).toBe(0);
-    expect(onSeen(state, stored({ sequence: 8 }), at(9_000)).seen?.sinceMs).toBe(9_000);
-    expect(onSeen(state, stored({ writer: me }), at(9_000)).seen?.sinceMs).toBe(9_000);
+    expect(onReportRead(state, stored(), at(9_000)).seen?.sinceMs).toBe(0);
+    expect(onReportRead(state, stored({ sequence: 8 }), at(9_000)).seen?.sinceMs).toBe(9_000);
+    expect(onReportRead(state, stored({ writer: me }), at(9_000)).seen?.sinceMs).toBe(9_000);
     expect(onRefused(state, stored({ sequence: 8 }), at(9_000))).toMatchObject({
       mode: 'new',
       seen: { sinceMs: 9_000 },
     });
   });
   test('takes over at once what has ended here', () => {
-    expect(whyNotWrite(seenAt(0, stored()), nowAt(0, { ended: true }))).toBe(null);
+    expect(checkTakeover(seenAt(0, stored()), nowAt(0, { ended: true }))).toBe(null);
   });
   test('never by silence from a guard that signs on through an outage, until another node has held a later term', () => {
     const state = seenAt(0, stored({ armed: false, armedTerm: t(3) }));
-    const by = (lease: TakeoverInput['lease']) => whyNotWrite(state, nowAt(1e9, { lease }));
+    const by = (lease: TakeoverInput['lease']) => checkTakeover(state, nowAt(1e9, { lease }));
     const later = leaseOf({ holder: birch, term: t(4) });
     expect(by(undefined)).toContain('NodeUnproven');
     expect(by(leaseOf({ holder: amber, term: t(4) }))).toContain(
@@ -116,7 +118,7 @@ describe('a guard that starts', () => {
     expect(by(later)).toBe(null);
     expect(by({ ...later, phase: 'RELEASED' })).toBe(null);
     expect(
-      whyNotWrite(
+      checkTakeover(
         seenAt(
           0,
           stored({ armed: false, armedTerm: t(3), relinquished: { term: t(3), watermark: null } }),
@@ -125,7 +127,7 @@ describe('a guard that starts', () => {
       ),
     ).toBe(null);
     const { armedTerm: _, ...undeclared } = stored({ armed: false });
-    expect(whyNotWrite(seenAt(0, undeclared), nowAt(1e9))).toBe(null);
+    expect(checkTakeover(seenAt(0, undeclared), nowAt(1e9))).toBe(null);
   });
 });
 
@@ -164,66 +166,74 @@ describe('what this machine remembers', () => {
     ['another writer', stored({ writer: me }), remembered, 'boot 1', false, false],
   ])('%s', (_, report, last, place, ended, goesOn) => {
     expect(hasEnded(report, last, place)).toBe(ended);
-    expect(continues(report, last)).toBe(goesOn);
+    expect(isFromThisDisk(report, last)).toBe(goesOn);
   });
   test('a person states the end of one guard, by its id', () => {
-    expect(isStated(stored(), other)).toBe(true);
-    expect(isStated(stored(), me)).toBe(false);
-    expect(isStated(stored(), null)).toBe(false);
-    expect(isStated(reportOf(), null)).toBe(false);
+    expect(isStatedEnded(stored(), other)).toBe(true);
+    expect(isStatedEnded(stored(), me)).toBe(false);
+    expect(isStatedEnded(stored(), null)).toBe(false);
+    expect(isStatedEnded(reportOf(), null)).toBe(false);
   });
   test('on a disk that does not go on from it, the declared term is over and its last duty unknown', () => {
     const lost = { relinquished: { term: 1, watermark: null } };
-    expect(lostTermOf(stored(), null)).toEqual(lost);
-    expect(lostTermOf(stored(), remembered)).toEqual({});
-    expect(lostTermOf(undefined, null)).toEqual({});
-    expect(lostTermOf(stored({ relinquished: { term: t(2), watermark: null } }), null)).toEqual({});
+    expect(findLostTerm(stored(), null)).toEqual(lost);
+    expect(findLostTerm(stored(), remembered)).toEqual({});
+    expect(findLostTerm(undefined, null)).toEqual({});
+    expect(findLostTerm(stored({ relinquished: { term: t(2), watermark: null } }), null)).toEqual(
+      {},
+    );
     const { armedTerm: _, ...undeclared } = stored();
-    expect(lostTermOf(undeclared, null)).toEqual({});
-    expect(lostRecord({ armedTerm: t(1), ...lostTermOf(stored(), null) })).toBe(true);
-    expect(lostRecord({ armedTerm: t(1), relinquished: { term: t(2), watermark: null } })).toBe(
+    expect(findLostTerm(undeclared, null)).toEqual({});
+    expect(hasLostRecord({ armedTerm: t(1), ...findLostTerm(stored(), null) })).toBe(true);
+    expect(hasLostRecord({ armedTerm: t(1), relinquished: { term: t(2), watermark: null } })).toBe(
       false,
     );
-    expect(lostRecord({})).toBe(false);
+    expect(hasLostRecord({})).toBe(false);
   });
 });
 
 describe('the writer', () => {
   const writer = ack(seenAt(0, undefined), own(1, 0), 100);
   test('may hold for lease − stop from when its report was sent', () => {
-    expect(isProven(writer, at(100 + 11_999), held)).toBe(true);
-    expect(isProven(writer, at(100 + 12_000), held)).toBe(false);
-    expect(isProven(writer, at(1e9), { ...held, timed: false })).toBe(true);
-    expect(isProven(seenAt(0, undefined), at(0), { ...held, timed: false })).toBe(false);
+    expect(isProvenWriter(writer, at(100 + 11_999), held)).toBe(true);
+    expect(isProvenWriter(writer, at(100 + 12_000), held)).toBe(false);
+    expect(isProvenWriter(writer, at(1e9), { ...held, timed: false })).toBe(true);
+    expect(isProvenWriter(seenAt(0, undefined), at(0), { ...held, timed: false })).toBe(false);
   });
   test('is whoever has its first report acknowledged, at once', () => {
     const first = ack(seenAt(0, undefined), own(1, 0), 100);
     expect(first).toMatchObject({ mode: 'writer', seen: { report: own(1, 0), sinceMs: 100 } });
-    expect(isProven(first, at(200), held)).toBe(true);
+    expect(isProvenWriter(first, at(200), held)).toBe(true);
   });
   test('that another has written over is displaced for good', () => {
     const displaced = onRefused(writer, stored(), at(200));
     expect(displaced.mode).toBe('displaced');
-    expect(isProven(displaced, at(200), { ...held, timed: false })).toBe(false);
-    expect(whyNotWrite(displaced, nowAt(1e9, { ended: true }))).toContain('NodeCloned');
+    expect(isProvenWriter(displaced, at(200), { ...held, timed: false })).toBe(false);
+    expect(checkTakeover(displaced, nowAt(1e9, { ended: true }))).toContain('NodeCloned');
     const late = onAcknowledged(displaced, own(2, 1), { ...held, sentMs: at(300) });
     expect(late).toEqual(displaced);
     expect(onRefused(writer, undefined, at(200)).mode).toBe('displaced');
   });
   test('after a lapse holds only when a second report stands on the first', () => {
     const back = ack(writer, own(2, 1), 100 + 12_000);
-    expect(isProven(back, at(12_200), held)).toBe(false);
-    expect(isProven(ack(back, own(3, 2), 12_300), at(12_400), held)).toBe(true);
-    expect(isProven(ack(writer, own(2, 1), 100 + 11_999), at(12_200), held)).toBe(true);
+    expect(isProvenWriter(back, at(12_200), held)).toBe(false);
+    expect(isProvenWriter(ack(back, own(3, 2), 12_300), at(12_400), held)).toBe(true);
+    expect(isProvenWriter(ack(writer, own(2, 1), 100 + 11_999), at(12_200), held)).toBe(true);
   });
   test('numbers a report above all that it has sent or seen, and says what it stands on', () => {
-    expect(nextSequence(newWriter(me))).toBe(1);
+    expect(nextSequence(createWriterState(me))).toBe(1);
     expect(nextSequence(seenAt(0, stored()))).toBe(8);
     expect(nextSequence(onSent(writer, 5))).toBe(6);
     expect(onSent(onSent(writer, 5), 3).sent).toBe(5);
-    expect(overOf(onSent(writer, 5))).toEqual({ me, base: { writer: me, sequence: 1 } });
-    expect(overOf(seenAt(0, reportOf()))).toEqual({ me, base: { writer: null, sequence: 7 } });
-    expect(overOf(newWriter(me))).toEqual({ me, base: null });
+    expect(buildReportCondition(onSent(writer, 5))).toEqual({
+      me,
+      base: { writer: me, sequence: 1 },
+    });
+    expect(buildReportCondition(seenAt(0, reportOf()))).toEqual({
+      me,
+      base: { writer: null, sequence: 7 },
+    });
+    expect(buildReportCondition(createWriterState(me))).toEqual({ me, base: null });
   });
 });
 
@@ -239,7 +249,7 @@ test('of two copies that share the id and every number, one is refused as soon a
           const state = copies[who] as WriterState;
           if (state.mode === 'displaced') continue;
           const next = own(nextSequence(state), state.seen?.report?.sequence ?? 0);
-          const taken = standsOn(item, overOf(state), next.sequence);
+          const taken = standsOn(item, buildReportCondition(state), next.sequence);
           if (taken) item = next;
           copies[who] = !answered
             ? onSent(state, next.sequence)
@@ -256,7 +266,7 @@ test('of two copies that share the id and every number, one is refused as soon a
 });
 
 describe('a write counts', () => {
-  const over = overOf(seenAt(0, stored()));
+  const over = buildReportCondition(seenAt(0, stored()));
   test.each<[string, NodeReport | undefined, Parameters<typeof standsOn>[1], number, boolean]>([
     ['where there is no item, over none', undefined, { me, base: null }, 1, true],
     ['where there is no item any more, over one', undefined, over, 8, false],
@@ -305,9 +315,12 @@ describe('a write counts', () => {
 describe('what is remembered of the item', () => {
   test('no item is seen since the first look that shows none', () => {
     const none = seenAt(1_000, undefined);
-    expect(onSeen(none, undefined, at(9_000)).seen).toEqual({ report: undefined, sinceMs: 1_000 });
-    expect(onSeen(none, stored(), at(9_000)).seen?.sinceMs).toBe(9_000);
-    expect(onSeen(seenAt(1_000, stored()), undefined, at(9_000)).seen).toEqual({
+    expect(onReportRead(none, undefined, at(9_000)).seen).toEqual({
+      report: undefined,
+      sinceMs: 1_000,
+    });
+    expect(onReportRead(none, stored(), at(9_000)).seen?.sinceMs).toBe(9_000);
+    expect(onReportRead(seenAt(1_000, stored()), undefined, at(9_000)).seen).toEqual({
       report: undefined,
       sinceMs: 9_000,
     });
@@ -315,27 +328,27 @@ describe('what is remembered of the item', () => {
   });
   test('who is displaced may write nothing more, and is proven no more', () => {
     const writer = ack(ack(seenAt(0, undefined), own(1, 0), 0), own(2, 1), 100);
-    expect([isProven(writer, at(200), held), whyNotWrite(writer, nowAt(200))]).toEqual([
+    expect([isProvenWriter(writer, at(200), held), checkTakeover(writer, nowAt(200))]).toEqual([
       true,
       null,
     ]);
     const displaced = onRefused(writer, stored(), at(200));
-    expect(whyNotWrite(displaced, nowAt(200))).toBe(
+    expect(checkTakeover(displaced, nowAt(200))).toBe(
       'NodeCloned: another guard has this node identity; this one stays closed until it is started anew.',
     );
     for (const timed of [true, false]) {
-      expect(isProven(displaced, at(200), { ...held, timed })).toBe(false);
+      expect(isProvenWriter(displaced, at(200), { ...held, timed })).toBe(false);
     }
   });
   test('a guard whose report was put back to an earlier one stays closed, and says why', () => {
     const back = onRefused(seenAt(0, stored()), stored({ sequence: 6 }), at(200));
     expect(back).toMatchObject({ mode: 'displaced', wentBack: true });
-    expect(whyNotWrite(back, nowAt(1e9, { ended: true }))).toBe(
+    expect(checkTakeover(back, nowAt(1e9, { ended: true }))).toBe(
       'TableReplaced: the table was put back to an earlier state; this guard stays closed until it is started anew.',
     );
   });
   test('nothing was put back for a guard that has seen no report yet', () => {
-    for (const state of [newWriter(me), seenAt(0, undefined)]) {
+    for (const state of [createWriterState(me), seenAt(0, undefined)]) {
       for (const found of [undefined, stored()]) {
         expect(onRefused(state, found, at(200))).toMatchObject({
           mode: 'new',
@@ -347,7 +360,7 @@ describe('what is remembered of the item', () => {
   });
   test('a guard that signs on through an outage is named, when it names itself', () => {
     const told = (writer: string | undefined) =>
-      whyNotWrite(
+      checkTakeover(
         seenAt(0, {
           ...reportOf({ armed: false, armedTerm: t(1), sequence: 7 }),
           ...(writer === undefined ? {} : { writer }),
@@ -359,7 +372,7 @@ describe('what is remembered of the item', () => {
   });
   test('the declared term is given up on a disk that does not go on, unless it was given up before', () => {
     const of = (relinquished: number | null) =>
-      lostTermOf(
+      findLostTerm(
         stored({
           armedTerm: t(4),
           ...(relinquished === null
@@ -373,15 +386,15 @@ describe('what is remembered of the item', () => {
     expect([
       of(4),
       of(5),
-      lostTermOf(undefined, null),
-      lostTermOf(reportOf({ armedTerm: undefined }), null),
+      findLostTerm(undefined, null),
+      findLostTerm(reportOf({ armedTerm: undefined }), null),
     ]).toEqual([{}, {}, {}, {}]);
   });
   test('a record is lost in exactly the term that was given up', () => {
     const watermark = null;
-    expect(lostRecord({ armedTerm: t(4), relinquished: { term: t(4), watermark } })).toBe(true);
-    expect(lostRecord({ armedTerm: t(4), relinquished: { term: t(3), watermark } })).toBe(false);
-    expect(lostRecord({ armedTerm: t(4) })).toBe(false);
-    expect(lostRecord({})).toBe(false);
+    expect(hasLostRecord({ armedTerm: t(4), relinquished: { term: t(4), watermark } })).toBe(true);
+    expect(hasLostRecord({ armedTerm: t(4), relinquished: { term: t(3), watermark } })).toBe(false);
+    expect(hasLostRecord({ armedTerm: t(4) })).toBe(false);
+    expect(hasLostRecord({})).toBe(false);
   });
 });

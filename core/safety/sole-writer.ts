@@ -5,45 +5,49 @@ import { addMs, durationMs, elapsedMs, type DurationMs, type SteadyMs } from './
 import { lapseMs, type Timing } from './timing.ts';
 
 /**
- * One guard for one node identity, on however many machines that identity has been copied to. A
- * guard may hold only while it is the proven writer of the node's own item:
+ * Ensures that only one guard acts for a node, even if the node's identity was copied to other
+ * machines. A guard may hold a term only while it is the proven writer of the node's report:
  *
- *     new ── takes over what has ended, or has stood still for longer than its writer can hold ──► writer ── its write is refused ──► displaced
+ *     new ── takes over ──▶ writer ── a write is refused ──▶ displaced
  *
- * Each write names the report that it replaces. Two machines resumed from one memory image share
- * the id and every number, yet the table refuses one of them.
+ * A new guard takes over once the previous writer has exited, or has been silent for longer than it
+ * could hold a term. Each write is conditional on the report that it replaces. Two machines resumed
+ * from one memory image share the writer id and every counter, but the table refuses one of them.
  */
 
 /**
- * The condition of a report's write: the table holds this guard's last acknowledged report, or a
- * later one whose reply was lost.
+ * The condition for writing a report: the table holds this guard's last acknowledged report, or a
+ * later one whose response was lost.
  */
 export interface ReportCondition {
   readonly me: string;
-  /** Null: no item. A writer of null: the item of a guard that named none. */
+  /**
+   * The report to replace, or null if there is none. `writer` is null if that report names no
+   * writer.
+   */
   readonly base: { readonly writer: string | null; readonly sequence: number } | null;
 }
 
 /**
- * What a write did. `unknown` also when exactly this item stands there: a copy of this guard may
- * have written it.
+ * The result of writing a report. It is also `unknown` if the table already holds exactly this
+ * report, because a clone of this guard may have written it.
  */
 export type WriteReply =
   | {
       readonly outcome: 'done';
-      /** Another guard has left word that it wants this item. */
+      /** The id of another guard that has tried to take over this report, or null. */
       readonly rival: string | null;
     }
   | { readonly outcome: 'unknown' }
   | { readonly outcome: 'refused'; readonly found: NodeReport | undefined };
 
-/** The condition that adapters/aws/report.ts puts to the table, in plain words. */
+/** The reference model of the condition that adapters/aws/report.ts sends to DynamoDB. */
 export const standsOn = (
   stored: NodeReport | undefined,
-  over: ReportCondition,
+  condition: ReportCondition,
   sequence: number,
 ): boolean => {
-  const { base, me } = over;
+  const { base, me } = condition;
   if (stored === undefined) return base === null;
   if (
     stored.writer === me &&
@@ -61,135 +65,138 @@ export interface WriterState {
   readonly me: string;
   readonly mode: 'new' | 'writer' | 'displaced';
   /**
-   * What the table showed last, and since when it has shown just that. Null before the first look.
+   * The last report seen in the table, and since when it has been unchanged. Null before the first
+   * read.
    */
   readonly seen: { readonly report: NodeReport | undefined; readonly sinceMs: SteadyMs } | null;
   /**
-   * When the last acknowledged write was sent. Null until there is one, and again when another
-   * guard has written.
+   * When the last acknowledged write was sent. Null before the first one, and after another guard
+   * has written.
    */
   readonly ackedMs: SteadyMs | null;
   /**
-   * False after a lapse, until two reports in a row are acknowledged: a copy of this guard may have
-   * written in between.
+   * False after a lapse until two consecutive reports are acknowledged, because a clone of this
+   * guard may have written in between.
    */
-  readonly firm: boolean;
-  /** Highest number of a write that was sent. */
+  readonly confirmed: boolean;
+  /** The highest sequence number sent. */
   readonly sent: number;
-  /** A restored table displaced this guard, not a rival. */
-  readonly wentBack: boolean;
+  /** True if this guard was displaced by a table restore instead of a rival. */
+  readonly tableRolledBack: boolean;
 }
 
-export const newWriter = (me: string): WriterState => ({
+export const createWriterState = (me: string): WriterState => ({
   me,
   mode: 'new',
   seen: null,
   ackedMs: null,
-  firm: false,
+  confirmed: false,
   sent: 0,
-  wentBack: false,
+  tableRolledBack: false,
 });
 
-/** @param nowMs when the answer was there: what it shows may have been written that late. */
-export const onSeen = (
+/**
+ * @param nowMs when the response arrived, because the report may have been written as late as that.
+ */
+export const onReportRead = (
   state: WriterState,
   report: NodeReport | undefined,
   nowMs: SteadyMs,
 ): WriterState => {
-  const before = state.seen;
-  const same =
-    before !== null &&
-    before.report?.writer === report?.writer &&
-    before.report?.sequence === report?.sequence;
-  return { ...state, seen: { report, sinceMs: same ? before.sinceMs : nowMs } };
+  const previous = state.seen;
+  const unchanged =
+    previous !== null &&
+    previous.report?.writer === report?.writer &&
+    previous.report?.sequence === report?.sequence;
+  return { ...state, seen: { report, sinceMs: unchanged ? previous.sinceMs : nowMs } };
 };
 
-/** What this machine remembers of the guard that wrote here last. */
-export interface Remembered {
+/** What this machine's disk records about the last guard that reported from it. */
+export interface WriterRecord {
   readonly writer: string;
   /**
-   * Its last report that was acknowledged here, and the last one that it was about to send: on the
-   * disk before it left.
+   * The sequence number of its last acknowledged report. `sent` is the last one that it was about
+   * to send, and is on disk before that report leaves.
    */
   readonly acked: number;
   readonly sent: number;
-  /** The boot and the network namespace, in which one guard can have the lock. */
+  /** The boot and the network namespace, within which only one guard can hold the lock. */
   readonly place: string;
 }
 
 /**
- * True when the report was written from this very disk. A guard on a copy of it would have sent
- * higher numbers.
+ * True if the report was written from this disk. A guard on a copy of the disk would have sent
+ * higher sequence numbers.
  */
-export const continues = (report: NodeReport, remembered: Remembered | null): boolean =>
-  remembered !== null &&
-  remembered.writer === report.writer &&
-  remembered.acked <= report.sequence &&
-  report.sequence <= remembered.sent;
+export const isFromThisDisk = (report: NodeReport, record: WriterRecord | null): boolean =>
+  record !== null &&
+  record.writer === report.writer &&
+  record.acked <= report.sequence &&
+  report.sequence <= record.sent;
 
 /**
- * True when the writer of that report ran here and has ended: it ran in this very boot and
- * namespace, where this guard now has the lock. The report must be the last that was acknowledged
- * here: of two copies of one memory, each may have sent the one after it.
+ * True if the report's writer has provably exited: it ran in the boot and namespace where this
+ * guard now holds the lock. The report must be the last one acknowledged here, because two clones
+ * of one memory image could each have sent the next one.
  */
 export const hasEnded = (
   report: NodeReport,
-  remembered: Remembered | null,
-  place: string | null,
+  record: WriterRecord | null,
+  lockScope: string | null,
 ): boolean =>
-  remembered !== null &&
-  remembered.place === place &&
-  remembered.writer === report.writer &&
-  remembered.acked === report.sequence;
+  record !== null &&
+  record.place === lockScope &&
+  record.writer === report.writer &&
+  record.acked === report.sequence;
 
 /**
- * True when a person has stated that the writer of this report has ended, by its id: it is drawn
- * anew each time, so one statement is about one guard.
+ * True if an operator has stated that the report's writer has exited. Writer ids are random, so a
+ * statement applies to one guard process only.
  */
-export const isStated = ({ writer }: NodeReport, stated: string | null): boolean =>
-  writer === stated;
+export const isStatedEnded = ({ writer }: NodeReport, statedWriter: string | null): boolean =>
+  writer === statedWriter;
 
-/** It has declared a term and not given it up since: the guard that wrote this may hold it. */
-const mayHold = ({ armedTerm, relinquished }: NodeReport): boolean =>
+/** True if the report's writer declared a term and has not relinquished it. */
+const mayHoldTerm = ({ armedTerm, relinquished }: NodeReport): boolean =>
   (armedTerm ?? 0) > (relinquished?.term ?? 0);
 
 /**
- * A guard that is unarmed, or asks others, signs on without the table. Its term is over for certain
- * once another node holds a later one.
+ * A guard that is unarmed, or relies on peer promises, keeps signing without the table. Its term is
+ * certainly over only when another node holds a later one.
  */
-const mayHoldOn = (report: NodeReport, lease: Lease | undefined): boolean => {
+const maySignWithoutTable = (report: NodeReport, lease: Lease | undefined): boolean => {
   const { armedTerm = 0, armed, asks } = report;
-  if ((armed && asks === undefined) || !mayHold(report)) return false;
+  if ((armed && asks === undefined) || !mayHoldTerm(report)) return false;
   const settled = lease?.phase === 'HELD' || lease?.phase === 'RELEASED';
   return !(settled && lease.holder !== report.node && lease.term > armedTerm);
 };
 
 /**
- * How long a report must stay unchanged before its writer has surely stopped. A standby reports
- * seldom, so it gets more time: a copy must not displace a live guard.
+ * How long a report must stay unchanged before its writer has certainly stopped. A standby reports
+ * less often, so it gets more time: a clone must not displace a live guard.
  */
-const stillMs = (
+const requiredSilenceMs = (
   report: NodeReport,
-  { timing, seldomMs }: Pick<TakeoverInput, 'timing' | 'seldomMs'>,
+  { timing, idleReportMs: seldomMs }: Pick<TakeoverInput, 'timing' | 'idleReportMs'>,
 ): DurationMs => {
   const closedMs = lapseMs(durationMs(report.leaseMs), timing);
-  return mayHold(report) ? closedMs : durationMs(Math.max(closedMs, lapseMs(seldomMs, timing)));
+  return mayHoldTerm(report) ? closedMs : durationMs(Math.max(closedMs, lapseMs(seldomMs, timing)));
 };
 
 export interface TakeoverInput {
   readonly nowMs: SteadyMs;
   readonly timing: Pick<Timing, 'drift' | 'marginMs'>;
-  /** Longest time between two reports of a guard that holds nothing. */
-  readonly seldomMs: DurationMs;
+  /** The maximum interval between two reports of a guard that holds no term. */
+  readonly idleReportMs: DurationMs;
   readonly lease: Lease | undefined;
-  /** `hasEnded` of the report that was seen. */
+  /** The result of `hasEnded` for the last report seen. */
   readonly ended: boolean;
 }
 
-/** Why this guard may not write yet, in a sentence, or null. */
-export const whyNotWrite = (
-  { mode, seen, wentBack }: WriterState,
-  { nowMs, timing, seldomMs, lease, ended }: TakeoverInput,
+/** Returns why this guard may not write its report yet, or null if it may. */
+export const checkTakeover = (
+  { mode, seen, tableRolledBack: wentBack }: WriterState,
+  { nowMs, timing, idleReportMs: seldomMs, lease, ended }: TakeoverInput,
 ): string | null => {
   if (mode === 'writer') return null;
   if (wentBack) {
@@ -201,16 +208,16 @@ export const whyNotWrite = (
   if (seen === null) return 'What this node said last is not known yet.';
   const { report, sinceMs } = seen;
   if (report === undefined || ended) return null;
-  const neededMs = stillMs(report, { timing, seldomMs });
-  if (elapsedMs(sinceMs, nowMs) < neededMs) {
-    return `Waits until the guard that wrote before is surely closed: its report must stand still for ${neededMs} ms.`;
+  const requiredMs = requiredSilenceMs(report, { timing, idleReportMs: seldomMs });
+  if (elapsedMs(sinceMs, nowMs) < requiredMs) {
+    return `Waits until the guard that wrote before is surely closed: its report must stand still for ${requiredMs} ms.`;
   }
-  if (!mayHoldOn(report, lease)) return null;
+  if (!maySignWithoutTable(report, lease)) return null;
   const until = `until another node has held a term after ${report.armedTerm}, or a person states the end of ${report.writer ?? 'it'} here`;
   return `NodeUnproven: the guard before signs on through an outage and has not provably ended: closed ${until}.`;
 };
 
-export const overOf = ({ me, seen }: WriterState): ReportCondition => ({
+export const buildReportCondition = ({ me, seen }: WriterState): ReportCondition => ({
   me,
   base:
     seen?.report === undefined
@@ -218,7 +225,7 @@ export const overOf = ({ me, seen }: WriterState): ReportCondition => ({
       : { writer: seen.report.writer ?? null, sequence: seen.report.sequence },
 });
 
-/** The number of the next write: above all that this guard has seen or sent. */
+/** The next sequence number: above every one that this guard has seen or sent. */
 export const nextSequence = ({ seen, sent }: WriterState): number =>
   Math.max(sent, seen?.report?.sequence ?? 0) + 1;
 
@@ -228,8 +235,8 @@ export const onSent = (state: WriterState, sequence: number): WriterState => ({
 });
 
 /**
- * How long an acknowledged report lets its guard hold. Without `timed` (policies `hold` and `ask`):
- * until it is seen that another has taken over.
+ * How long an acknowledged report lets its guard hold a term. If `timed` is false (policies `hold`
+ * and `ask`), it may hold until it sees that another guard has taken over.
  */
 export interface WriterTiming {
   readonly leaseMs: DurationMs;
@@ -237,36 +244,37 @@ export interface WriterTiming {
   readonly timed: boolean;
 }
 
-/** True while no other guard of this node identity can have taken over. */
-export const isProven = (
-  { ackedMs, firm }: WriterState,
+/** True while no other guard with this node's identity can have taken over. */
+export const isProvenWriter = (
+  { ackedMs, confirmed: firm }: WriterState,
   nowMs: SteadyMs,
   { leaseMs, stopMs, timed }: WriterTiming,
 ): boolean =>
   ackedMs !== null && firm && (!timed || nowMs < addMs(ackedMs, durationMs(leaseMs - stopMs)));
 
-/** @param of.sentMs when it was sent; `of.leaseMs` and `of.stopMs` as for `isProven`. */
+/** @param timing `sentMs` is when the report was sent. */
 export const onAcknowledged = (
   state: WriterState,
   report: NodeReport,
-  of: WriterTiming & { sentMs: SteadyMs },
+  timing: WriterTiming & { sentMs: SteadyMs },
 ): WriterState => {
   if (state.mode === 'displaced') return state;
   // A new guard has no earlier acknowledgement that could have lapsed.
-  const firm = !state.firm || isProven(state, of.sentMs, of);
+  const firm = !state.confirmed || isProvenWriter(state, timing.sentMs, timing);
   return {
     ...state,
     mode: 'writer',
-    seen: { report, sinceMs: of.sentMs },
-    ackedMs: of.sentMs,
-    firm,
+    seen: { report, sinceMs: timing.sentMs },
+    ackedMs: timing.sentMs,
+    confirmed: firm,
   };
 };
 
 /**
- * A report's sequence only rises. If it has fallen or the report is gone, the table was restored.
+ * A report's sequence only increases. If it has decreased or the report is gone, the table was
+ * restored.
  */
-const isOlder = ({ seen }: WriterState, found: NodeReport | undefined): boolean =>
+const isRolledBack = ({ seen }: WriterState, found: NodeReport | undefined): boolean =>
   seen?.report !== undefined && (found === undefined || found.sequence < seen.report.sequence);
 
 /**
@@ -278,41 +286,42 @@ export const onRefused = (
   found: NodeReport | undefined,
   nowMs: SteadyMs,
 ): WriterState => {
-  const wentBack = isOlder(state, found);
+  const wentBack = isRolledBack(state, found);
   return state.mode === 'new' && !wentBack
-    ? onSeen(state, found, nowMs)
-    : { ...state, mode: 'displaced', ackedMs: null, wentBack };
+    ? onReportRead(state, found, nowMs)
+    : { ...state, mode: 'displaced', ackedMs: null, tableRolledBack: wentBack };
 };
 
 /**
  * The term that a starting guard gives up because its disk does not match the node's last report.
- * It never opens that term again, and the last duty in it is unknown.
- * @param past the result of `givenUp` in table-identity.ts; 0 when only the disk is judged.
+ * It never opens the gate for that term again, and its last duty in that term is unknown.
+ * @param abandonedTerm the result of `findAbandonedTerm` in table-identity.ts, or 0 to check only
+ * the disk.
  */
-export const lostTermOf = (
+export const findLostTerm = (
   report: NodeReport | undefined,
-  remembered: Remembered | null,
-  past = 0,
+  record: WriterRecord | null,
+  abandonedTerm = 0,
 ): Pick<NodeReport, 'relinquished'> => {
   const declared =
-    report === undefined || continues(report, remembered) ? 0 : (report.armedTerm ?? 0);
-  const lost = Math.max(declared, past);
+    report === undefined || isFromThisDisk(report, record) ? 0 : (report.armedTerm ?? 0);
+  const lost = Math.max(declared, abandonedTerm);
   return lost > (report?.relinquished?.term ?? 0)
     ? { relinquished: { term: lost as Term, watermark: null } }
     : {};
 };
 
 /**
- * A guard's word that the lease gives it a term which it has given up: only a new term lets this
- * node sign again.
+ * The code that a guard reports when the lease gives it a term that it has already given up. Only a
+ * new term lets this node sign again.
  */
-export const recordLost = 'RecordLost';
+export const recordLostCode = 'RecordLost';
 
 /**
- * True when the record of the last duty was lost in the term that was opened last: what the disk
- * says is not the last duty.
+ * True if the record of the last duty was lost in the most recently opened term, so that the duty
+ * on disk cannot be trusted.
  */
-export const lostRecord = ({
+export const hasLostRecord = ({
   armedTerm,
   relinquished,
 }: Pick<NodeReport, 'armedTerm' | 'relinquished'>): boolean =>

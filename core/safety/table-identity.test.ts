@@ -1,14 +1,14 @@
 import { describe, expect, test } from 'vitest';
 import { amber, birch, cedar, leaseOf, reportOf, t, v } from '../../test/support/core.ts';
-import { newWriter, onRefused, onSeen } from './sole-writer.ts';
+import { createWriterState, onRefused, onReportRead } from './sole-writer.ts';
 import {
-  givenUp,
-  termAfter,
-  whyNoLapse,
-  whyNotHere,
+  findAbandonedTerm,
+  computeNextTerm,
+  checkLapseAllowed,
+  checkTableIdentity,
   type Adoption,
   type PlacedReport,
-  type TableStanding,
+  type TableStatus,
   type TableFacts,
 } from './table-identity.ts';
 import { steadyMs } from './time.ts';
@@ -43,8 +43,8 @@ const all = (id?: string): Record<string, PlacedReport | undefined> => ({
   [birch]: on(birch, id),
   [cedar]: on(cedar, id),
 });
-const notHere = (of: Partial<TableStanding> = {}): ReturnType<typeof whyNotHere> =>
-  whyNotHere({
+const notHere = (of: Partial<TableStatus> = {}): ReturnType<typeof checkTableIdentity> =>
+  checkTableIdentity({
     validator: v,
     nodes,
     table: copy,
@@ -54,7 +54,7 @@ const notHere = (of: Partial<TableStanding> = {}): ReturnType<typeof whyNotHere>
     relinquishes: true,
     ...of,
   });
-const why = (of: Partial<TableStanding> = {}): string | null => notHere(of)?.sentence ?? null;
+const why = (of: Partial<TableStatus> = {}): string | null => notHere(of)?.sentence ?? null;
 
 describe('a table that was never restored', () => {
   const here = { table: plain, adoption: undefined };
@@ -117,7 +117,7 @@ describe('a restored table releases', () => {
 });
 
 describe('a lease that was put back from a copy releases nobody', () => {
-  const put = (of: Partial<PlacedReport>, node = birch): ReturnType<typeof whyNotHere> =>
+  const put = (of: Partial<PlacedReport>, node = birch): ReturnType<typeof checkTableIdentity> =>
     notHere({
       table: plain,
       reports: { ...all(plain.id), [node]: on(node, plain.id, of) },
@@ -140,22 +140,22 @@ describe('a lease that was put back from a copy releases nobody', () => {
       undefined,
       on(birch, 'a', { rest: { table: 'a', term: 7 } }),
     ];
-    expect(termAfter(leaseOf(), seen)).toBe(8);
-    expect(termAfter(leaseOf({ term: t(9) }), seen)).toBe(10);
-    expect(termAfter(leaseOf(), [on(amber, 'a', { armedTerm: t(4) })])).toBe(5);
+    expect(computeNextTerm(leaseOf(), seen)).toBe(8);
+    expect(computeNextTerm(leaseOf({ term: t(9) }), seen)).toBe(10);
+    expect(computeNextTerm(leaseOf(), [on(amber, 'a', { armedTerm: t(4) })])).toBe(5);
     expect(
-      termAfter(leaseOf(), [
+      computeNextTerm(leaseOf(), [
         on(amber, 'a', { armedTerm: t(4), relinquished: { term: t(5), watermark: null } }),
       ]),
     ).toBe(6);
-    expect(termAfter(leaseOf(), [on(amber, 'a', { floor: 1_000_001 })])).toBe(1_000_002);
-    expect(termAfter(leaseOf(), [on(amber, 'a', { floor: 1_000_002 })])).toBe(2);
+    expect(computeNextTerm(leaseOf(), [on(amber, 'a', { floor: 1_000_001 })])).toBe(1_000_002);
+    expect(computeNextTerm(leaseOf(), [on(amber, 'a', { floor: 1_000_002 })])).toBe(2);
   });
 });
 
 describe('a report that has fallen', () => {
   const [me, sent] = ['a'.repeat(32), steadyMs(0)];
-  const seen = onSeen(newWriter(me), reportOf({ sequence: 7 }), sent);
+  const seen = onReportRead(createWriterState(me), reportOf({ sequence: 7 }), sent);
   test.each([reportOf({ sequence: 6 }), undefined])(
     'is that of a copy, for a guard that still waits too',
     (found) => {
@@ -175,20 +175,27 @@ describe('a report that has fallen', () => {
 });
 
 test('time proves nothing of a guard that does not read this table, or when nobody can tell', () => {
-  expect(whyNoLapse(on(amber), plain)).toBe(null);
-  expect(whyNoLapse(on(amber, copy.id), copy)).toBe(null);
+  expect(checkLapseAllowed(on(amber), plain)).toBe(null);
+  expect(checkLapseAllowed(on(amber, copy.id), copy)).toBe(null);
   for (const report of [undefined, on(amber), on(amber, plain.id)]) {
-    expect(whyNoLapse(report, copy)).toContain('restored or replaced');
+    expect(checkLapseAllowed(report, copy)).toContain('restored or replaced');
   }
-  expect(whyNoLapse(on(amber), null)).toContain('does not tell');
+  expect(checkLapseAllowed(on(amber), null)).toContain('does not tell');
 });
 
 describe('a guard that starts gives up', () => {
-  const of = (more: Partial<Parameters<typeof givenUp>[0]>): number =>
-    givenUp({ node: amber, moved: false, seen: 1, report: reportOf(), lease: leaseOf(), ...more });
+  const of = (more: Partial<Parameters<typeof findAbandonedTerm>[0]>): number =>
+    findAbandonedTerm({
+      node: amber,
+      moved: false,
+      highestTermSeen: 1,
+      report: reportOf(),
+      lease: leaseOf(),
+      ...more,
+    });
   test('nothing where it rested before', () => {
     expect(of({})).toBe(0);
-    expect(of({ lease: undefined, seen: 9 })).toBe(0);
+    expect(of({ lease: undefined, highestTermSeen: 9 })).toBe(0);
   });
   test('all that it was given in another table', () => {
     expect(of({ moved: true })).toBe(1);
@@ -198,6 +205,6 @@ describe('a guard that starts gives up', () => {
     expect(of({ moved: true, report: undefined, lease: undefined })).toBe(0);
   });
   test('all that it was given, when the lease is older than a term that it has seen', () => {
-    expect(of({ seen: 2, report: reportOf({ armedTerm: t(2) }) })).toBe(2);
+    expect(of({ highestTermSeen: 2, report: reportOf({ armedTerm: t(2) }) })).toBe(2);
   });
 });

@@ -4,34 +4,34 @@ import type { NodeReport } from './report.ts';
 import { oneLine } from './text.ts';
 
 /**
- * Which table holds the leases.
+ * Checks that every node reads the same table.
  *
- * A restore makes a new table, even under the same name. A guard that still reads the old one signs
- * by a lease that no failover can change. So Baton releases no key until every node of the
- * validator is known to read ("rest on") this table.
+ * A restore creates a new table, even under the same name. A guard that still reads the old table
+ * signs under a lease that no failover can change. Baton therefore releases no key until every node
+ * of the validator is known to use this table. Stored items and messages call this "resting on" a
+ * table.
  */
 
-/** As DynamoDB gives it: another one for each table that was ever made. */
+/** DynamoDB's `TableId`, which is unique to each table ever created. */
 export const tableId = z.string().regex(/^[A-Za-z0-9-]{1,64}$/, 'expected the TableId of DynamoDB');
 
 /**
  * The table that a guard has read since it started, and the highest term that its disk has seen in
- * any table. It is an item of its own, because the first release refuses reports with unknown
- * fields.
+ * any table. It is a separate item, because the first release rejects reports with unknown fields.
  */
 export const rest = z.object({ table: tableId, term: z.number().int().min(0) });
 export type TableClaim = z.infer<typeof rest>;
 
-/** A report, and what was said of its guard's table before that report was read. */
+/** A report together with its guard's table claim (`rest`), which was read before the report. */
 export type PlacedReport = NodeReport & { readonly rest?: TableClaim };
 
 export interface TableFacts {
   readonly id: string;
-  /** What it was restored from, and the time of that copy; null when it was not. */
+  /** The source and time of the backup, or null if the table was not restored. */
   readonly restored: { readonly from: string | null; readonly atMs: number } | null;
 }
 
-const stated = z.object({
+const excludedNode = z.object({
   validator: validatorId,
   node: nodeId,
   statement: z.string().overwrite(oneLine).max(1_000),
@@ -40,31 +40,31 @@ const stated = z.object({
 });
 
 /**
- * Records that people adopted a restored table. It names that table, so a copy of this item in
+ * Records that operators adopted a restored table. It names that table, so a copy of this item in
  * another table is void.
  */
 export const adoption = z.object({
   table: tableId,
-  /** Whose nodes were held against validators.yaml. */
+  /** The validators whose nodes were checked against validators.yaml. */
   validators: z.array(validatorId).max(10_000),
-  /** Nodes that can never sign again, as people have stated. */
-  without: z.array(stated).max(500),
+  /** Nodes that, according to an operator's statement, can never sign again. */
+  without: z.array(excludedNode).max(500),
   by: z.string().overwrite(oneLine).max(2_048),
   atMs: z.number(),
 });
 export type Adoption = z.infer<typeof adoption>;
 
-/** What somebody has adopted here; nothing when it was another table that was adopted. */
+/** Returns the stored adoption, unless it is for another table. */
 export const adoptedHere = (
   { id }: TableFacts,
-  found: Adoption | undefined,
-): Adoption | undefined => (found?.table === id ? found : undefined);
+  stored: Adoption | undefined,
+): Adoption | undefined => (stored?.table === id ? stored : undefined);
 
 export type GuardPlace = 'here' | 'elsewhere' | 'unknown';
 
 /**
- * Where the guard that wrote this report rests. In a table that was never restored a guard that
- * names none counts as being here.
+ * Which table the report's guard uses. If the table was never restored, a guard that names no table
+ * is assumed to use it.
  */
 export const placeOf = (
   report: Pick<PlacedReport, 'rest'> | undefined,
@@ -74,41 +74,41 @@ export const placeOf = (
   return restored ? 'unknown' : 'here';
 };
 
-export interface TableStanding {
+export interface TableStatus {
   readonly validator: ValidatorId;
   readonly nodes: readonly { readonly id: NodeId; readonly name: string }[];
   readonly table: TableFacts;
   readonly adoption: Adoption | undefined;
   readonly reports: Readonly<Record<string, PlacedReport | undefined>>;
-  /** Custody `gate` has none. */
+  /** Undefined for active-active validators, which have no lease. */
   readonly lease: { readonly holder: NodeId; readonly releasedTerm: Term } | undefined;
   /**
-   * The recorded active has relinquished this term, or still may, which shows that it reads this
-   * table. No other proof shows that: a stopped guard could start again on the old table.
+   * True if the holder has relinquished this term or still may, which shows that it reads this
+   * table. No other proof shows that: a stopped guard could restart on the old table.
    */
   readonly relinquishes: boolean;
 }
 
-export interface NotHere {
+export interface TableProblem {
   readonly sentence: string;
   readonly next: string;
 }
 
-export interface Here {
-  /** Why nobody may be released, or null. */
-  readonly why: NotHere | null;
-  /** Of the nodes whose word counts. */
+export interface TableCheck {
+  /** Why no key may be released, or null. */
+  readonly problem: TableProblem | null;
+  /** The reports of the nodes that `listCountedNodes` returns. */
   readonly reports: readonly (PlacedReport | undefined)[];
 }
 
 export const adoptCommand = 'baton adopt-table validators.yaml';
 
 /**
- * The term that a node held and has not given up, of which this lease knows nothing: the lease was
- * put back from a copy. Null when there is none.
+ * Finds a term that a node held and has not relinquished, but that this lease does not know. That
+ * means that the lease was restored from a backup.
  */
-const newerTerm = (
-  { holder, releasedTerm }: NonNullable<TableStanding['lease']>,
+const findUnknownTerm = (
+  { holder, releasedTerm }: NonNullable<TableStatus['lease']>,
   report: NodeReport | undefined,
 ): Term | null => {
   if (report?.armedTerm === undefined || report.node === holder) return null;
@@ -118,11 +118,11 @@ const newerTerm = (
 };
 
 /**
- * Why time proves nothing of a guard, or null: one that reads the lease of another table never sees
- * this term.
- * @param table null when nobody can tell.
+ * Returns why evidence `lapsed` cannot apply to this guard, or null. A guard that reads the lease
+ * from another table never sees the new term, so waiting proves nothing.
+ * @param table null if its identity is unknown.
  */
-export const whyNoLapse = (
+export const checkLapseAllowed = (
   report: Pick<PlacedReport, 'rest'> | undefined,
   table: TableFacts | null,
 ): string | null => {
@@ -134,24 +134,22 @@ export const whyNoLapse = (
     : 'its guard is not known to read this table, which was restored or replaced';
 };
 
-/**
- * Whose word counts: all nodes but those of which people have stated that they can never sign
- * again.
- */
-export const counted = ({
+/** All nodes except those that, according to an operator's statement, can never sign again. */
+export const listCountedNodes = ({
   validator,
   nodes,
   table,
-  adoption: found,
-}: Pick<TableStanding, 'validator' | 'nodes' | 'table' | 'adoption'>): TableStanding['nodes'] => {
-  const without = adoptedHere(table, found)?.without;
+  adoption: stored,
+}: Pick<TableStatus, 'validator' | 'nodes' | 'table' | 'adoption'>): TableStatus['nodes'] => {
+  const excluded = adoptedHere(table, stored)?.without;
   return nodes.filter(
-    ({ id }) => without?.some((one) => one.validator === validator && one.node === id) !== true,
+    ({ id }) =>
+      excluded?.some((entry) => entry.validator === validator && entry.node === id) !== true,
   );
 };
 
-const tellPlace = (report: NodeReport | undefined, place: GuardPlace): string => {
-  if (place === 'elsewhere') {
+const formatLocation = (report: NodeReport | undefined, location: GuardPlace): string => {
+  if (location === 'elsewhere') {
     return 'its guard rests on another table, and may sign by the leases there';
   }
   return report
@@ -159,30 +157,30 @@ const tellPlace = (report: NodeReport | undefined, place: GuardPlace): string =>
     : 'its guard has never reported into it';
 };
 
-/** Why nobody may be released here now, or null. */
-export const whyNotHere = (of: TableStanding): NotHere | null => {
-  const { validator, table, adoption: found, reports, lease, relinquishes } = of;
-  if (table.restored && adoptedHere(table, found)?.validators.includes(validator) !== true) {
+/** Returns why no key may be released from this table now, or null. */
+export const checkTableIdentity = (status: TableStatus): TableProblem | null => {
+  const { validator, table, adoption: stored, reports, lease, relinquishes } = status;
+  if (table.restored && adoptedHere(table, stored)?.validators.includes(validator) !== true) {
     return {
       sentence: `The table was restored from a copy, and nobody has adopted it for ${validator}.`,
       next: adoptCommand,
     };
   }
-  for (const { id, name } of counted(of)) {
+  for (const { id, name } of listCountedNodes(status)) {
     const report = reports[id];
-    const place = placeOf(report, table);
-    const mayShow =
-      relinquishes && id === lease?.holder && report !== undefined && place === 'unknown';
-    if (place !== 'here' && !mayShow) {
+    const location = placeOf(report, table);
+    const mayProveByRelinquish =
+      relinquishes && id === lease?.holder && report !== undefined && location === 'unknown';
+    if (location !== 'here' && !mayProveByRelinquish) {
       return {
-        sentence: `${name} (${id}) is not known to rest on this table: ${tellPlace(report, place)}.`,
+        sentence: `${name} (${id}) is not known to rest on this table: ${formatLocation(report, location)}.`,
         next: adoptCommand,
       };
     }
-    const newer = lease ? newerTerm(lease, report) : null;
-    if (newer !== null) {
+    const unknownTerm = lease ? findUnknownTerm(lease, report) : null;
+    if (unknownTerm !== null) {
       return {
-        sentence: `${name} (${id}) held term ${newer}, of which this lease knows nothing: the lease was put back from a copy.`,
+        sentence: `${name} (${id}) held term ${unknownTerm}, of which this lease knows nothing: the lease was put back from a copy.`,
         next: `sudo systemctl restart baton-guard@${validator}   (on ${name}: its guard then gives that term up)`,
       };
     }
@@ -190,43 +188,41 @@ export const whyNotHere = (of: TableStanding): NotHere | null => {
   return null;
 };
 
-/** Without this limit, a node that lies could use up all terms. */
-const mostAhead = 1_000_000;
+/** Without this limit, a node that reports a false term could exhaust all terms. */
+const maxTermJump = 1_000_000;
 
-/**
- * The next term: above the lease's, and above each that a node has seen, whatever table that was
- * in.
- */
-export const termAfter = (
+/** The next term: above the lease's, and above every term that a node has seen in any table. */
+export const computeNextTerm = (
   { term }: { readonly term: Term },
   reports: readonly (PlacedReport | undefined)[],
 ): Term => {
-  const seen = reports
+  const reportedTerms = reports
     .filter((report) => report !== undefined)
-    .flatMap(({ floor, armedTerm = 0, relinquished, rest: at }) => [
+    .flatMap(({ floor, armedTerm = 0, relinquished, rest: claim }) => [
       floor,
       armedTerm,
       relinquished?.term ?? 0,
-      at?.term ?? 0,
+      claim?.term ?? 0,
     ]);
-  return nextTerm(Math.max(term, ...seen.filter((one) => one <= term + mostAhead)) as Term);
+  return nextTerm(
+    Math.max(term, ...reportedTerms.filter((reported) => reported <= term + maxTermJump)) as Term,
+  );
 };
 
 /**
- * The term up to which a guard that starts gives up whatever this node was given; 0 when it goes on
- * as it was. What a copy says of this node's right to sign may be over since: only a term that
- * begins after this guard has started here is worth anything.
- * @param of.moved this disk has not rested on this table before.
- * @param of.seen the highest term that this node has seen.
+ * The term up to which a starting guard gives up its right to sign, or 0 if it continues as before.
+ * A right recorded in a restored table may have ended since the backup, so the guard trusts only a
+ * term that begins after it has started on this table.
+ * @param options `moved` is true if this disk has not used this table before.
  */
-export const givenUp = (of: {
+export const findAbandonedTerm = (options: {
   readonly node: NodeId;
   readonly moved: boolean;
-  readonly seen: number;
+  readonly highestTermSeen: number;
   readonly report: Pick<NodeReport, 'armedTerm'> | undefined;
   readonly lease: { readonly term: Term; readonly holder: NodeId } | undefined;
 }): number => {
-  const { node, moved, seen, report, lease } = of;
+  const { node, moved, highestTermSeen: seen, report, lease } = options;
   if (!moved && (lease === undefined || lease.term >= seen)) return 0;
   return Math.max(report?.armedTerm ?? 0, lease?.holder === node ? lease.term : 0);
 };

@@ -1,17 +1,17 @@
 /**
- * Branded time: an instant on a wall clock, an instant on one machine's steady clock, and a length
- * of time never mix by accident.
+ * Branded time types, so that the compiler keeps wall-clock instants, monotonic instants and
+ * durations apart.
  */
 
 declare const unit: unique symbol;
 
 /**
- * Milliseconds since 1970 on some machine's wall clock. For people to read; never compared between
- * machines.
+ * Milliseconds since 1970 on some machine's wall clock. For display: no proof compares the wall
+ * clocks of two machines.
  */
 export type EpochMs = number & { readonly [unit]: 'EpochMs' };
 
-/** Milliseconds on one machine's steady clock. Meaningless on any other machine. */
+/** Milliseconds on one machine's monotonic clock. Meaningless on any other machine. */
 export type SteadyMs = number & { readonly [unit]: 'SteadyMs' };
 
 /** A length of time in milliseconds, finite and not negative. */
@@ -32,16 +32,17 @@ export const steadyMs = (value: number): SteadyMs => value as SteadyMs;
 export const elapsedMs = (from: SteadyMs, to: SteadyMs): DurationMs =>
   durationMs(Math.max(0, to - from));
 
-export const addMs = (at: SteadyMs, length: DurationMs): SteadyMs => steadyMs(at + length);
+export const addMs = (instant: SteadyMs, length: DurationMs): SteadyMs =>
+  steadyMs(instant + length);
 
 /**
- * The only source of time. Edges get it from `adapters/os/clock.ts`, tests from a virtual one; `core/`
- * never holds one.
+ * The only source of time. Production code uses `adapters/os/clock.ts` and tests use a virtual
+ * clock. Code in `core/` takes instants as arguments instead.
  */
 export interface Clock {
-  /** Wall clock, for people. */
+  /** The wall clock. */
   epochMs(): EpochMs;
-  /** Steady clock that goes on counting while the machine is suspended. */
+  /** A monotonic clock that keeps counting while the machine is suspended. */
   steadyMs(): SteadyMs;
   /** Resolves after `length`, or rejects with the signal's reason. */
   sleep(length: DurationMs, signal?: AbortSignal): Promise<void>;
@@ -51,6 +52,6 @@ export interface Clock {
 
 export const dayMs = 86_400_000;
 
-/** A moment for people, to the second. */
+/** Formats an instant for display, such as `2025-01-31 12:00:00 UTC`. */
 export const utcOf = (atMs: number): string =>
   `${new Date(atMs).toISOString().slice(0, 19).replace('T', ' ')} UTC`;

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { t } from '../../test/support/core.ts';
-import { floorAfter, promisedSource, type Watermark } from './watermark.ts';
+import { computeStartingWatermark, getPromisedSource, type Watermark } from './watermark.ts';
 
 describe('a ceiling counts', () => {
   const report = { node: 'amber', floor: 2, ceiling: { term: t(2), source: 40 } };
@@ -8,15 +8,15 @@ describe('a ceiling counts', () => {
   const fencing = { ...fenced, phase: 'FENCING' };
 
   test('once the holder cannot withdraw it', () => {
-    expect(promisedSource(report, fenced)).toBe(40);
-    expect(promisedSource({ ...report, floor: 3 }, fencing)).toBe(40);
-    expect(promisedSource(report, fencing)).toBeUndefined();
+    expect(getPromisedSource(report, fenced)).toBe(40);
+    expect(getPromisedSource({ ...report, floor: 3 }, fencing)).toBe(40);
+    expect(getPromisedSource(report, fencing)).toBeUndefined();
   });
   test('only from the recorded active, for the term of its release', () => {
-    expect(promisedSource(undefined, fenced)).toBeUndefined();
-    expect(promisedSource({ node: 'amber', floor: 2 }, fenced)).toBeUndefined();
-    expect(promisedSource({ ...report, node: 'birch' }, fenced)).toBeUndefined();
-    expect(promisedSource(report, { ...fenced, releasedTerm: 3 })).toBeUndefined();
+    expect(getPromisedSource(undefined, fenced)).toBeUndefined();
+    expect(getPromisedSource({ node: 'amber', floor: 2 }, fenced)).toBeUndefined();
+    expect(getPromisedSource({ ...report, node: 'birch' }, fenced)).toBeUndefined();
+    expect(getPromisedSource(report, { ...fenced, releasedTerm: 3 })).toBeUndefined();
   });
 });
 
@@ -42,17 +42,26 @@ describe('the floor under a promised source', () => {
     [40, 40],
     [101, 100],
   ])('of %s has the source %i, and the slot and target of the head', (promised, source) => {
-    expect(floorAfter({ ...crash, promised })).toEqual(mark(802, source, 101));
+    expect(computeStartingWatermark({ ...crash, promised })).toEqual(mark(802, source, 101));
   });
   test('needs no floor before', () => {
-    expect(floorAfter({ ...crash, before: null, promised: 40 })).toEqual(mark(802, 40, 101));
+    expect(computeStartingWatermark({ ...crash, before: null, promised: 40 })).toEqual(
+      mark(802, 40, 101),
+    );
   });
   test('never lies below an exact record', () => {
     const evidence = { watermark: mark(790, 50, 99) };
-    expect(floorAfter({ ...crash, evidence, promised: 40 })).toEqual(evidence.watermark);
+    expect(computeStartingWatermark({ ...crash, evidence, promised: 40 })).toEqual(
+      evidence.watermark,
+    );
   });
   test('means nothing on another chain', () => {
-    const floor = floorAfter({ ...crash, duty: { kind: 'slot' }, before: null, promised: 40 });
+    const floor = computeStartingWatermark({
+      ...crash,
+      duty: { kind: 'slot' },
+      before: null,
+      promised: 40,
+    });
     expect(floor).toEqual({ kind: 'slot', slot: 802 });
   });
 });

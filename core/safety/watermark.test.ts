@@ -1,19 +1,19 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import {
-  compare,
+  compareWatermarks,
   covers,
   dutyOf,
-  endOf,
-  floorAfter,
+  getLastCoveredHeight,
+  computeStartingWatermark,
   heightOf,
-  highest,
+  maxWatermark,
   isSameMark,
-  judgeDuty,
-  justBelow,
-  markWord,
-  soundMark,
-  watermarkAfter,
+  checkDuty,
+  getWatermarkBelow,
+  encodeWatermark,
+  validateLastDuty,
+  findLastPossibleDuty,
   type DutyNumbering,
   type LastDuty,
   type Watermark,
@@ -37,11 +37,11 @@ test.each([
   [slot(4), slot(5), -1],
   [slot(5), slot(5), 0],
 ] as const)('compare %j and %j is %i', (a, b, expected) => {
-  expect(compare(a, b)).toBe(expected);
+  expect(compareWatermarks(a, b)).toBe(expected);
 });
 
 test('watermarks of two kinds have no order', () => {
-  expect(() => compare(at(1, 0, 0), slot(1))).toThrow(
+  expect(() => compareWatermarks(at(1, 0, 0), slot(1))).toThrow(
     new RangeError('a consensus watermark cannot be compared with a slot one'),
   );
 });
@@ -51,8 +51,8 @@ test('compare is a total order, as that of the digits written in a row', () => {
   fc.assert(
     fc.property(digits, digits, (a, b) => {
       const expected = Math.sign(Number(a.join('')) - Number(b.join('')));
-      expect(compare(at(...a), at(...b))).toBe(expected);
-      expect(compare(at(...b), at(...a))).toBe(0 - expected);
+      expect(compareWatermarks(at(...a), at(...b))).toBe(expected);
+      expect(compareWatermarks(at(...b), at(...a))).toBe(0 - expected);
     }),
   );
 });
@@ -68,47 +68,71 @@ test('two marks are the same in every part, and of one kind', () => {
 });
 
 test('just below a duty lies the step before it, where there is one', () => {
-  expect(justBelow(at(5, 1, 2))).toEqual(at(5, 1, 1));
-  expect(justBelow(at(5, 1, 1))).toEqual(at(5, 1, 0));
-  expect([justBelow(at(5, 1, 0)), justBelow(slot(5))]).toEqual([null, null]);
+  expect(getWatermarkBelow(at(5, 1, 2))).toEqual(at(5, 1, 1));
+  expect(getWatermarkBelow(at(5, 1, 1))).toEqual(at(5, 1, 0));
+  expect([getWatermarkBelow(at(5, 1, 0)), getWatermarkBelow(slot(5))]).toEqual([null, null]);
 });
 
 test('highest never falls', () => {
   const mark = slot(3);
-  expect(highest(mark, slot(3))).toBe(mark);
-  expect(highest(at(5, 0, 1), at(4, 3, 3))).toEqual(at(5, 0, 1));
-  expect(highest(at(4, 3, 3), at(5, 0, 1))).toEqual(at(5, 0, 1));
-  expect(highest(null, slot(3))).toEqual(slot(3));
-  expect(highest(slot(3), null)).toEqual(slot(3));
-  expect(highest(null, null)).toBe(null);
+  expect(maxWatermark(mark, slot(3))).toBe(mark);
+  expect(maxWatermark(at(5, 0, 1), at(4, 3, 3))).toEqual(at(5, 0, 1));
+  expect(maxWatermark(at(4, 3, 3), at(5, 0, 1))).toEqual(at(5, 0, 1));
+  expect(maxWatermark(null, slot(3))).toEqual(slot(3));
+  expect(maxWatermark(slot(3), null)).toEqual(slot(3));
+  expect(maxWatermark(null, null)).toBe(null);
 });
 
 describe('the floor of the next holder', () => {
   test('is exact when the proof carries it', () => {
     expect(
-      watermarkAfter({ duty: consensus, evidence: { watermark: at(7, 1, 2) }, head: 9, margin: 2 }),
+      findLastPossibleDuty({
+        duty: consensus,
+        evidence: { watermark: at(7, 1, 2) },
+        head: 9,
+        margin: 2,
+      }),
     ).toEqual(at(7, 1, 2));
   });
   test('is the head and a margin, at its last round and step, when it does not', () => {
-    expect(watermarkAfter({ duty: consensus, evidence: {}, head: 9, margin: 2 })).toEqual(
+    expect(findLastPossibleDuty({ duty: consensus, evidence: {}, head: 9, margin: 2 })).toEqual(
       at(11, 2_147_483_647, 3),
     );
-    expect(watermarkAfter({ duty: slots, evidence: {}, head: 9, margin: 2 })).toEqual(slot(11));
+    expect(findLastPossibleDuty({ duty: slots, evidence: {}, head: 9, margin: 2 })).toEqual(
+      slot(11),
+    );
     expect(
-      watermarkAfter({ duty: slots, evidence: { watermark: at(7, 1, 2) }, head: 0, margin: 2 }),
+      findLastPossibleDuty({
+        duty: slots,
+        evidence: { watermark: at(7, 1, 2) },
+        head: 0,
+        margin: 2,
+      }),
     ).toEqual(slot(2));
   });
   test('is unknown without either', () => {
-    expect(watermarkAfter({ duty: consensus, evidence: {}, head: null, margin: 2 })).toBe(null);
-    expect(
-      watermarkAfter({ duty: consensus, evidence: { watermark: slot(3) }, head: null, margin: 2 }),
-    ).toBe(null);
-    expect(watermarkAfter({ duty: consensus, evidence: {}, head: Number.NaN, margin: 2 })).toBe(
+    expect(findLastPossibleDuty({ duty: consensus, evidence: {}, head: null, margin: 2 })).toBe(
       null,
     );
-    expect(watermarkAfter({ duty: consensus, evidence: {}, head: -1, margin: 2 })).toBe(null);
     expect(
-      watermarkAfter({ duty: slots, evidence: {}, head: Number.MAX_SAFE_INTEGER - 1, margin: 2 }),
+      findLastPossibleDuty({
+        duty: consensus,
+        evidence: { watermark: slot(3) },
+        head: null,
+        margin: 2,
+      }),
+    ).toBe(null);
+    expect(
+      findLastPossibleDuty({ duty: consensus, evidence: {}, head: Number.NaN, margin: 2 }),
+    ).toBe(null);
+    expect(findLastPossibleDuty({ duty: consensus, evidence: {}, head: -1, margin: 2 })).toBe(null);
+    expect(
+      findLastPossibleDuty({
+        duty: slots,
+        evidence: {},
+        head: Number.MAX_SAFE_INTEGER - 1,
+        margin: 2,
+      }),
     ).toBe(null);
   });
   describe('when the vantages lag', () => {
@@ -116,7 +140,8 @@ describe('the floor of the next holder', () => {
       head: number | null,
       heights: (number | null | undefined)[],
       duty: DutyNumbering = slots,
-    ) => watermarkAfter({ duty, evidence: {}, head, margin: 2, nodes: { heights, maxLag: 5 } });
+    ) =>
+      findLastPossibleDuty({ duty, evidence: {}, head, margin: 2, nodes: { heights, maxLag: 5 } });
     test.each<[string, number, (number | null | undefined)[], number]>([
       ['nodes that know no more change nothing', 100, [100, 7], 102],
       ['nodes that cannot tell change nothing', 100, [null, undefined], 102],
@@ -142,7 +167,7 @@ describe('the floor of the next holder', () => {
         margin: 2,
         nodes: { heights: [1_000], maxLag: 5 },
       } as const;
-      expect(watermarkAfter(exact)).toEqual(slot(7));
+      expect(findLastPossibleDuty(exact)).toEqual(slot(7));
     });
     test('the floor is above everything that any honest node has seen, or there is none', () => {
       const height = fc.nat({ max: 1_000 });
@@ -154,7 +179,7 @@ describe('the floor of the next holder', () => {
           fc.nat({ max: 50 }),
           fc.integer({ min: 1, max: 50 }),
           (head, one, other, maxLag, margin) => {
-            const floor = watermarkAfter({
+            const floor = findLastPossibleDuty({
               duty: slots,
               evidence: {},
               head,
@@ -208,7 +233,7 @@ describe('one duty', () => {
     ],
     ['the first ever is signed', null, null, duty(1, 0, 1), 'sign'],
   ] as const)('%s', (_, last, floor, next, expected) => {
-    expect(judgeDuty({ last, floor, duty: next })).toBe(expected);
+    expect(checkDuty({ last, startingWatermark: floor, duty: next })).toBe(expected);
   });
   test('no two contents are ever signed for one watermark', () => {
     const duties = fc.array(
@@ -226,7 +251,7 @@ describe('one duty', () => {
         let last: LastDuty | null = null;
         for (const { h, r, s, c } of list) {
           const next = duty(h, r, s, c);
-          const verdict = judgeDuty({ last, floor: null, duty: next });
+          const verdict = checkDuty({ last, startingWatermark: null, duty: next });
           if (verdict === 'refuse') continue;
           const key = `${h}/${r}/${s}`;
           expect(signed.get(key) ?? c).toBe(c);
@@ -245,20 +270,26 @@ test('a mark counts heights or slots, by the chain', () => {
 describe('the floor of a new term', () => {
   const of = { duty: consensus, evidence: {}, head: 9, margin: 2 } as const;
   test('is what may have been signed', () => {
-    expect(floorAfter({ ...of, before: null })).toEqual(at(11, 2_147_483_647, 3));
-    expect(floorAfter({ ...of, before: at(3, 0, 1) })).toEqual(at(11, 2_147_483_647, 3));
+    expect(computeStartingWatermark({ ...of, before: null })).toEqual(at(11, 2_147_483_647, 3));
+    expect(computeStartingWatermark({ ...of, before: at(3, 0, 1) })).toEqual(
+      at(11, 2_147_483_647, 3),
+    );
   });
   test('never falls below the one before', () => {
-    expect(floorAfter({ ...of, before: at(12, 0, 1) })).toEqual(at(12, 0, 1));
+    expect(computeStartingWatermark({ ...of, before: at(12, 0, 1) })).toEqual(at(12, 0, 1));
     expect(
-      floorAfter({ ...of, evidence: { watermark: at(7, 1, 2) }, before: at(12, 0, 1) }),
+      computeStartingWatermark({
+        ...of,
+        evidence: { watermark: at(7, 1, 2) },
+        before: at(12, 0, 1),
+      }),
     ).toEqual(at(12, 0, 1));
   });
   test('is unknown when nobody knows what was signed, whatever the one before', () => {
-    expect(floorAfter({ ...of, head: null, before: at(12, 0, 1) })).toBe(null);
+    expect(computeStartingWatermark({ ...of, head: null, before: at(12, 0, 1) })).toBe(null);
   });
   test('does not compare heights with slots', () => {
-    expect(() => floorAfter({ ...of, before: slot(3) })).toThrow(RangeError);
+    expect(() => computeStartingWatermark({ ...of, before: slot(3) })).toThrow(RangeError);
   });
 });
 
@@ -270,17 +301,23 @@ test.each<[Watermark, string, string]>([
   ],
   [{ kind: 'slot', slot: 98 }, 'slot 98', 'slot-98'],
 ])('a duty in words, and as one', (mark, words, word) => {
-  expect([dutyOf(mark), markWord(mark)]).toEqual([words, word]);
+  expect([dutyOf(mark), encodeWatermark(mark)]).toEqual([words, word]);
 });
 
 describe('the exact duty of a proof', () => {
   test('is what it says when nothing shows that the disk is old', () => {
-    expect(soundMark({ mark: at(7, 1, 2), before: null, signedAbove: false })).toEqual(at(7, 1, 2));
-    expect(soundMark({ mark: at(7, 1, 2), before: at(7, 1, 2), signedAbove: false })).toEqual(
+    expect(validateLastDuty({ lastDuty: at(7, 1, 2), before: null, signedAbove: false })).toEqual(
       at(7, 1, 2),
     );
-    expect(soundMark({ mark: undefined, before: null, signedAbove: false })).toBe(undefined);
-    expect(soundMark({ mark: undefined, before: at(7, 1, 2), signedAbove: false })).toBe(undefined);
+    expect(
+      validateLastDuty({ lastDuty: at(7, 1, 2), before: at(7, 1, 2), signedAbove: false }),
+    ).toEqual(at(7, 1, 2));
+    expect(validateLastDuty({ lastDuty: undefined, before: null, signedAbove: false })).toBe(
+      undefined,
+    );
+    expect(validateLastDuty({ lastDuty: undefined, before: at(7, 1, 2), signedAbove: false })).toBe(
+      undefined,
+    );
   });
   test.each([
     ['the chain shows a later signature', null, true],
@@ -288,14 +325,14 @@ describe('the exact duty of a proof', () => {
     ['it lies below the floor of its own term', at(7, 1, 3), false],
     ['the floor is of another kind', slot(3), false],
   ])('is none when %s', (_, before, signedAbove) => {
-    expect(soundMark({ mark: at(7, 1, 2), before, signedAbove })).toBe(undefined);
+    expect(validateLastDuty({ lastDuty: at(7, 1, 2), before, signedAbove })).toBe(undefined);
   });
   test('ends where a signature above would contradict it', () => {
     expect([
-      endOf(at(7, 0, 1), consensus),
-      endOf(at(7, 0, 2), consensus),
-      endOf(at(7, 0, 3), consensus),
-      endOf(slot(7), consensus),
+      getLastCoveredHeight(at(7, 0, 1), consensus),
+      getLastCoveredHeight(at(7, 0, 2), consensus),
+      getLastCoveredHeight(at(7, 0, 3), consensus),
+      getLastCoveredHeight(slot(7), consensus),
     ]).toEqual([6, 6, 7, 7]);
   });
 });
@@ -327,29 +364,34 @@ describe('Ethereum: slot, source and target are apart', () => {
     expect([covers(slot(5), slot(5)), covers(slot(4), slot(5))]).toEqual([true, false]);
   });
   test('they have no order', () => {
-    expect(() => compare(mark(1, 1, 1), mark(1, 1, 1))).toThrow(
+    expect(() => compareWatermarks(mark(1, 1, 1), mark(1, 1, 1))).toThrow(
       new RangeError('two eip3076 watermarks have no order'),
     );
   });
   test('the highest of two is that of each part', () => {
-    expect(highest(mark(5, 3, 4), mark(9, 1, 2))).toEqual(mark(9, 3, 4));
-    expect(highest(mark(5, 1, 4), mark(4, 3, 2))).toEqual(mark(5, 3, 4));
-    expect(highest(mark(5, 3, 2), mark(4, 1, 4))).toEqual(mark(5, 3, 4));
-    expect(highest(mark(5, 3, 4), mark(5, 3, 4))).toEqual(mark(5, 3, 4));
-    expect(() => highest(mark(5, 3, 4), slot(1))).toThrow(RangeError);
+    expect(maxWatermark(mark(5, 3, 4), mark(9, 1, 2))).toEqual(mark(9, 3, 4));
+    expect(maxWatermark(mark(5, 1, 4), mark(4, 3, 2))).toEqual(mark(5, 3, 4));
+    expect(maxWatermark(mark(5, 3, 2), mark(4, 1, 4))).toEqual(mark(5, 3, 4));
+    expect(maxWatermark(mark(5, 3, 4), mark(5, 3, 4))).toEqual(mark(5, 3, 4));
+    expect(() => maxWatermark(mark(5, 3, 4), slot(1))).toThrow(RangeError);
   });
   test('from the head: an attestation in a slot is for its epoch, its source an epoch before, and the node may have been an epoch further', () => {
-    expect(watermarkAfter({ duty: eth, evidence: {}, head: 61, margin: 2 })).toEqual(
+    expect(findLastPossibleDuty({ duty: eth, evidence: {}, head: 61, margin: 2 })).toEqual(
       mark(63, 1, 2),
     );
-    expect(watermarkAfter({ duty: eth, evidence: {}, head: 62, margin: 2 })).toEqual(
+    expect(findLastPossibleDuty({ duty: eth, evidence: {}, head: 62, margin: 2 })).toEqual(
       mark(64, 2, 3),
     );
     expect(
-      watermarkAfter({ duty: eth, evidence: { watermark: mark(7, 1, 2) }, head: 62, margin: 2 }),
+      findLastPossibleDuty({
+        duty: eth,
+        evidence: { watermark: mark(7, 1, 2) },
+        head: 62,
+        margin: 2,
+      }),
     ).toEqual(mark(7, 1, 2));
     expect(
-      watermarkAfter({ duty: eth, evidence: { watermark: slot(7) }, head: 62, margin: 2 }),
+      findLastPossibleDuty({ duty: eth, evidence: { watermark: slot(7) }, head: 62, margin: 2 }),
     ).toEqual(mark(64, 2, 3));
   });
   test('no duty up to that slot lies above the mark, whatever the epochs', () => {
@@ -361,7 +403,7 @@ describe('Ethereum: slot, source and target are apart', () => {
         fc.nat(400),
         (head, slotsPerEpoch, signedAt, back) => {
           fc.pre(signedAt <= head + 2);
-          const floor = watermarkAfter({
+          const floor = findLastPossibleDuty({
             duty: { kind: 'eip3076', slotsPerEpoch },
             evidence: {},
             head,
@@ -375,19 +417,19 @@ describe('Ethereum: slot, source and target are apart', () => {
     );
   });
   test('an attestation of its target may land in any slot of that epoch', () => {
-    expect(endOf(mark(70, 1, 2), eth)).toBe(95);
-    expect(endOf(mark(99, 1, 2), eth)).toBe(99);
-    expect(endOf(mark(70, 1, 2), slots)).toBe(70);
-    expect(endOf(slot(70), eth)).toBe(70);
+    expect(getLastCoveredHeight(mark(70, 1, 2), eth)).toBe(95);
+    expect(getLastCoveredHeight(mark(99, 1, 2), eth)).toBe(99);
+    expect(getLastCoveredHeight(mark(70, 1, 2), slots)).toBe(70);
+    expect(getLastCoveredHeight(slot(70), eth)).toBe(70);
   });
   test('in words, as one word, and by its slot', () => {
     expect(dutyOf(mark(70, 1, 2))).toBe('slot 70, source 1, target 2');
-    expect(markWord(mark(70, 1, 2))).toBe('eip3076-70-1-2');
+    expect(encodeWatermark(mark(70, 1, 2))).toBe('eip3076-70-1-2');
     expect(heightOf(mark(70, 1, 2))).toBe(70);
   });
   test('a mark below the floor of its own term in any part is none', () => {
     const of = (before: Watermark) =>
-      soundMark({ mark: mark(70, 1, 2), before, signedAbove: false });
+      validateLastDuty({ lastDuty: mark(70, 1, 2), before, signedAbove: false });
     expect(of(mark(60, 1, 2))).toEqual(mark(70, 1, 2));
     expect(of(mark(60, 1, 3))).toBe(undefined);
     expect(of(mark(60, 2, 2))).toBe(undefined);

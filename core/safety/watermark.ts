@@ -1,10 +1,10 @@
 import * as z from 'zod';
 import { term } from './ids.ts';
 
-/** The largest counter that any command, document or item carries. */
+/** Limited to what every command, document and item can represent exactly. */
 const counter = z.number().int().min(0).max(Number.MAX_SAFE_INTEGER);
 
-/** Ethereum: slot of a block, source and target epoch of a vote. */
+/** Ethereum: the slot of a block, and the source and target epochs of an attestation. */
 export const eip3076 = z.strictObject({
   kind: z.literal('eip3076'),
   slot: counter,
@@ -13,11 +13,12 @@ export const eip3076 = z.strictObject({
 });
 
 /**
- * The highest duty that may have been signed. Only marks of one kind can be compared.
+ * The highest duty that may have been signed. Only watermarks of the same kind can be compared.
  *
- * `consensus` is CometBFT's height, round and step. `slot` is one counter, for any daemon with
- * numbered duties. `eip3076` is Ethereum's highest block slot, source epoch and target epoch over
- * all keys; each part is compared by itself.
+ * - `consensus`: CometBFT's height, round and step.
+ * - `slot`: a single counter, for any daemon with numbered duties.
+ * - `eip3076`: Ethereum's highest block slot, source epoch and target epoch over all keys. Each
+ * part is compared separately, so these are only partially ordered.
  */
 export const watermark = z.discriminatedUnion('kind', [
   z.strictObject({
@@ -33,15 +34,15 @@ export const watermark = z.discriminatedUnion('kind', [
 export type Watermark = z.infer<typeof watermark>;
 
 /**
- * Ethereum: a holder's promise that it has signed no source epoch above this one, and signs none
- * while the promise stands in its report.
+ * Ethereum: a holder's promise that it has signed no source epoch above `source`, and will sign
+ * none while the promise is in its report.
  */
 export const ceiling = z.strictObject({ term, source: counter });
 export type Ceiling = z.infer<typeof ceiling>;
 
-/** The counter of a mark that the head of its chain is compared with: its height or its slot. */
-export const heightOf = (mark: Watermark): number =>
-  mark.kind === 'consensus' ? mark.height : mark.slot;
+/** The height or slot: the part of a watermark that can be compared with the chain's head. */
+export const heightOf = (value: Watermark): number =>
+  value.kind === 'consensus' ? value.height : value.slot;
 
 /** How a chain numbers its duties. */
 export type DutyNumbering =
@@ -49,73 +50,73 @@ export type DutyNumbering =
   | { readonly kind: 'slot' }
   | {
       readonly kind: 'eip3076';
-      /** Slots of one epoch: 32, on some networks fewer. */
+      /** 32 on mainnet, fewer on some networks. */
       readonly slotsPerEpoch: number;
     };
 
-/** In words. */
-export const dutyOf = (mark: Watermark): string => {
-  if (mark.kind === 'consensus') {
-    return `height ${mark.height}, round ${mark.round}, step ${mark.step}`;
+export const dutyOf = (value: Watermark): string => {
+  if (value.kind === 'consensus') {
+    return `height ${value.height}, round ${value.round}, step ${value.step}`;
   }
-  return mark.kind === 'slot'
-    ? `slot ${mark.slot}`
-    : `slot ${mark.slot}, source ${mark.source}, target ${mark.target}`;
+  return value.kind === 'slot'
+    ? `slot ${value.slot}`
+    : `slot ${value.slot}, source ${value.source}, target ${value.target}`;
 };
 
-const highestRound = 2_147_483_647;
+const maxRound = 2_147_483_647;
 const lastStep = 3;
 
-const parts = (mark: Watermark): readonly [number, number, number] => {
-  if (mark.kind === 'consensus') return [mark.height, mark.round, mark.step];
-  return mark.kind === 'slot' ? [mark.slot, 0, 0] : [mark.slot, mark.source, mark.target];
+const toTuple = (value: Watermark): readonly [number, number, number] => {
+  if (value.kind === 'consensus') return [value.height, value.round, value.step];
+  return value.kind === 'slot' ? [value.slot, 0, 0] : [value.slot, value.source, value.target];
 };
 
-/** As one word, for parameters of commands. */
-export const markWord = (mark: Watermark): string =>
-  mark.kind === 'slot' ? `slot-${mark.slot}` : `${mark.kind}-${parts(mark).join('-')}`;
+/** Encodes a watermark without spaces, for use as a command parameter. */
+export const encodeWatermark = (value: Watermark): string =>
+  value.kind === 'slot' ? `slot-${value.slot}` : `${value.kind}-${toTuple(value).join('-')}`;
 
-const sameKind = (a: Watermark, b: Watermark): void => {
+const requireSameKind = (a: Watermark, b: Watermark): void => {
   if (a.kind !== b.kind) {
     throw new RangeError(`a ${a.kind} watermark cannot be compared with a ${b.kind} one`);
   }
 };
 
 /**
- * Lexicographic order of two watermarks of one kind.
- * @throws RangeError when the kinds differ, or the parts have no order: ask `covers` there.
+ * Compares two watermarks of the same kind lexicographically.
+ * @throws RangeError if the kinds differ or are `eip3076`, which has no total order. Use `covers`
+ * for those.
  */
-export const compare = (a: Watermark, b: Watermark): -1 | 0 | 1 => {
-  sameKind(a, b);
+export const compareWatermarks = (a: Watermark, b: Watermark): -1 | 0 | 1 => {
+  requireSameKind(a, b);
   if (a.kind === 'eip3076') throw new RangeError('two eip3076 watermarks have no order');
-  const [height, round, step] = parts(a);
-  const [otherHeight, otherRound, otherStep] = parts(b);
+  const [height, round, step] = toTuple(a);
+  const [otherHeight, otherRound, otherStep] = toTuple(b);
   return (Math.sign(height - otherHeight) ||
     Math.sign(round - otherRound) ||
     Math.sign(step - otherStep)) as -1 | 0 | 1;
 };
 
 /**
- * Nothing that `b` says may have been signed lies above `a`.
- * @throws RangeError when the kinds differ.
+ * True if every duty at or below `b` is also at or below `a`.
+ * @throws RangeError if the kinds differ.
  */
 export const covers = (a: Watermark, b: Watermark): boolean => {
-  sameKind(a, b);
-  if (a.kind !== 'eip3076') return compare(a, b) >= 0;
-  const others = parts(b);
-  return parts(a).every((part, index) => part >= (others[index] ?? 0));
+  requireSameKind(a, b);
+  if (a.kind !== 'eip3076') return compareWatermarks(a, b) >= 0;
+  const others = toTuple(b);
+  return toTuple(a).every((part, index) => part >= (others[index] ?? 0));
 };
 
-/** True when two marks, of whatever kinds, are the same. */
+/** Watermarks of different kinds are never the same. */
 export const isSameMark = (a: Watermark, b: Watermark): boolean =>
   a.kind === b.kind && covers(a, b) && covers(b, a);
 
-/** What covers both and nothing more; null is below everything. */
-export const highest = (a: Watermark | null, b: Watermark | null): Watermark | null => {
+/** The lowest watermark that covers both. Null is below everything. */
+export const maxWatermark = (a: Watermark | null, b: Watermark | null): Watermark | null => {
   if (a === null || b === null) return a ?? b;
   if (covers(a, b)) return a;
   if (a.kind !== 'eip3076') return b;
-  const [slot, source, target] = parts(b);
+  const [slot, source, target] = toTuple(b);
   return {
     kind: a.kind,
     slot: Math.max(a.slot, slot),
@@ -126,69 +127,72 @@ export const highest = (a: Watermark | null, b: Watermark | null): Watermark | n
 
 export interface NodeHeights {
   readonly heights: readonly (number | null | undefined)[];
-  /** How far two honest views of the chain may lie apart. */
+  /** The maximum distance between two correct views of the chain. */
   readonly maxLag: number;
 }
 
 /**
- * The head, raised to what the nodes report: vantages that lag would put the floor below what the
- * fenced node signed. A node more than `maxLag` ahead gives NaN and no release, because either side
- * may be wrong and a floor that is too high stays.
+ * Raises the head to the heights that the nodes report, because lagging vantages would put the
+ * starting watermark below what the fenced node signed.
+ *
+ * Returns NaN, which blocks the release, if a node is more than `maxLag` ahead. Either side could
+ * be wrong, and a starting watermark that is too high is permanent.
  */
-const headWith = (head: number, nodes: NodeHeights | undefined): number => {
-  const highestSeen = Math.max(head, ...(nodes?.heights ?? []).map((height) => height ?? head));
-  return highestSeen > head + (nodes?.maxLag ?? 0) ? Number.NaN : highestSeen;
+const raiseHeadToNodes = (head: number, nodes: NodeHeights | undefined): number => {
+  const maxHeight = Math.max(head, ...(nodes?.heights ?? []).map((height) => height ?? head));
+  return maxHeight > head + (nodes?.maxLag ?? 0) ? Number.NaN : maxHeight;
 };
 
 /**
- * All that may have been signed up to a height or slot. An attestation in a slot is for the epoch
- * of that slot, and its source is an epoch before its target; whoever was ahead of the head may
- * have been an epoch further.
+ * A watermark that covers everything that may have been signed up to a height or slot.
+ *
+ * On Ethereum an attestation targets the epoch of its slot, and its source is an earlier epoch.
+ * Both are raised by one, because a node that was ahead of the head may have been in the next
+ * epoch.
  */
-export const markUpTo = (reached: number, duty: DutyNumbering): Watermark => {
-  if (duty.kind === 'consensus') {
-    return { kind: duty.kind, height: reached, round: highestRound, step: lastStep };
+export const estimateWatermark = (reached: number, numbering: DutyNumbering): Watermark => {
+  if (numbering.kind === 'consensus') {
+    return { kind: numbering.kind, height: reached, round: maxRound, step: lastStep };
   }
-  if (duty.kind === 'slot') return { kind: duty.kind, slot: reached };
-  const epoch = Math.floor(reached / duty.slotsPerEpoch);
-  return { kind: duty.kind, slot: reached, source: epoch, target: epoch + 1 };
+  if (numbering.kind === 'slot') return { kind: numbering.kind, slot: reached };
+  const epoch = Math.floor(reached / numbering.slotsPerEpoch);
+  return { kind: numbering.kind, slot: reached, source: epoch, target: epoch + 1 };
 };
 
-/** True for a consensus mark that `markUpTo` made: no real vote has its round. */
-export const isEstimate = (mark: Watermark): boolean =>
+/** True for a consensus watermark from `estimateWatermark`. No real vote has its round. */
+export const isEstimate = (value: Watermark): boolean =>
   // Stryker disable next-line ConditionalExpression: equivalent because no other kind of mark has a round
-  mark.kind === 'consensus' && mark.round === highestRound;
+  value.kind === 'consensus' && value.round === maxRound;
 
 /**
- * The floor for the next holder: the exact last duty when the proof carries it, else the head seen
- * after the proof plus a margin, else null. Null means that nobody knows what was signed: no
- * release.
- * @param head highest head over the vantages, read after the fence was proven; null when too few
- * answered.
- * @param margin how far the fenced node may have been ahead of that head, in heights or slots.
- * @param nodes how far the fenced node and the candidate said they were: see headWith.
+ * The last duty that the fenced node may have signed: the exact one if the proof includes it,
+ * otherwise an estimate from the chain's head. Returns null if neither is known, and then no key
+ * may be released.
+ * @param options `head` is the highest head among the vantages, read after the fence was proven, or
+ * null if too few responded. `margin` is how far the fenced node may have been ahead of it, in
+ * heights or slots. `nodes` has the heights that the fenced node and the candidate reported.
  */
-export const watermarkAfter = (of: {
+export const findLastPossibleDuty = (options: {
   duty: DutyNumbering;
   evidence: { readonly watermark?: Watermark | undefined };
   head: number | null;
   margin: number;
   nodes?: NodeHeights;
 }): Watermark | null => {
-  if (of.evidence.watermark?.kind === of.duty.kind) return of.evidence.watermark;
-  const head = headWith(of.head ?? Number.NaN, of.nodes);
-  const reached = head + of.margin;
+  if (options.evidence.watermark?.kind === options.duty.kind) return options.evidence.watermark;
+  const head = raiseHeadToNodes(options.head ?? Number.NaN, options.nodes);
+  const reached = head + options.margin;
   if (!Number.isSafeInteger(reached) || head < 0) return null;
-  return markUpTo(reached, of.duty);
+  return estimateWatermark(reached, options.duty);
 };
 
 /**
- * The source above which the recorded active has signed nothing, by its own promise for the term in
- * which it was released. A holder that may still sign may still withdraw it, so it must be fenced,
- * or have written this report after it saw that its term is over.
- * @param report read after the lease.
+ * Returns the source epoch in the holder's ceiling, if the ceiling is for the term in which it held
+ * the key and is final. A holder that can still sign can still withdraw its ceiling. So it must be
+ * fenced, or have written this report after it saw a newer term.
+ * @param report must be read after the lease.
  */
-export const promisedSource = (
+export const getPromisedSource = (
   report:
     | { readonly node: string; readonly floor: number; readonly ceiling?: Ceiling | undefined }
     | undefined,
@@ -204,8 +208,11 @@ export const promisedSource = (
   return isOver ? report.ceiling.source : undefined;
 };
 
-/** A promise below what is known to be signed or barred is false, and counts for nothing. */
-const underPromise = (
+/**
+ * Caps the estimated source epoch at the holder's ceiling. A ceiling below the previous starting
+ * watermark must be false, and is ignored.
+ */
+const applyCeiling = (
   reached: Watermark,
   before: Watermark | null,
   source: number | undefined,
@@ -216,59 +223,65 @@ const underPromise = (
 };
 
 /**
- * The floor that a new term is given: what may have been signed, and never below the floor of the
- * term before. Null: no release.
- * @param of.promised see promisedSource. It replaces the source that the head gives.
- * @throws RangeError when the floor before is of another kind: nobody can tell which is higher.
+ * The starting watermark of a new term. It covers everything that may have been signed, and is
+ * never below the previous term's. Returns null if it is unknown, and then no key may be released.
+ * @param options `before` is the previous starting watermark. `promised` comes from
+ * `getPromisedSource`, and caps a source epoch that was estimated from the head.
+ * @throws RangeError if `before` is of another kind, because the two cannot be compared.
  */
-export const floorAfter = (
-  of: Parameters<typeof watermarkAfter>[0] & {
+export const computeStartingWatermark = (
+  options: Parameters<typeof findLastPossibleDuty>[0] & {
     readonly before: Watermark | null;
     readonly promised?: number | undefined;
   },
 ): Watermark | null => {
-  const found = watermarkAfter(of);
-  const isByHead = found !== null && found !== of.evidence.watermark;
-  const reached = isByHead ? underPromise(found, of.before, of.promised) : found;
-  return reached === null ? null : highest(of.before, reached);
+  const lastPossible = findLastPossibleDuty(options);
+  const isFromHead = lastPossible !== null && lastPossible !== options.evidence.watermark;
+  const reached = isFromHead
+    ? applyCeiling(lastPossible, options.before, options.promised)
+    : lastPossible;
+  return reached === null ? null : maxWatermark(options.before, reached);
 };
 
 /**
- * A signature of the validator above this height shows that the mark is not its last duty. A
- * precommit is the last step that lands; an attestation for an epoch may land for any slot of it.
+ * The highest height or slot at which a duty at or below the watermark can appear on chain. A
+ * signature above it shows that the watermark is not the validator's last duty. On CometBFT only
+ * precommits appear. An Ethereum attestation may appear for any slot of its epoch.
  */
-export const endOf = (mark: Watermark, duty: DutyNumbering): number => {
-  if (mark.kind === 'consensus') return mark.step < lastStep ? mark.height - 1 : mark.height;
-  return mark.kind === 'eip3076' && duty.kind === 'eip3076'
-    ? Math.max(mark.slot, (mark.target + 1) * duty.slotsPerEpoch - 1)
-    : mark.slot;
+export const getLastCoveredHeight = (value: Watermark, numbering: DutyNumbering): number => {
+  if (value.kind === 'consensus') return value.step < lastStep ? value.height - 1 : value.height;
+  return value.kind === 'eip3076' && numbering.kind === 'eip3076'
+    ? Math.max(value.slot, (value.target + 1) * numbering.slotsPerEpoch - 1)
+    : value.slot;
 };
 
 /**
- * The exact last duty that a proof carries, if it can be. A disk that came back from a snapshot
- * tells an old one: below the floor of its own term, or below what the chain shows. Then it is
- * none, and the head counts.
- * @param of.signedAbove whether the chain shows a signature above `endOf` the mark; null when
- * nobody can tell.
+ * Returns the last duty from a proof, unless it may be stale. A disk restored from a snapshot
+ * reports an old duty: one below its term's starting watermark, or below what the chain shows. The
+ * caller then estimates from the head instead.
+ * @param options `signedAbove` is whether the chain shows a signature above `getLastCoveredHeight`
+ * of the duty, or null if unknown.
  */
-export const soundMark = (of: {
-  readonly mark: Watermark | undefined;
+export const validateLastDuty = (options: {
+  readonly lastDuty: Watermark | undefined;
   readonly before: Watermark | null;
   readonly signedAbove: boolean | null;
 }): Watermark | undefined => {
-  const { mark, before, signedAbove } = of;
-  if (mark === undefined || signedAbove !== false) return undefined;
-  return before !== null && (before.kind !== mark.kind || !covers(mark, before)) ? undefined : mark;
+  const { lastDuty, before, signedAbove } = options;
+  if (lastDuty === undefined || signedAbove !== false) return undefined;
+  return before !== null && (before.kind !== lastDuty.kind || !covers(lastDuty, before))
+    ? undefined
+    : lastDuty;
 };
 
 /**
- * The highest mark below a duty: whoever begins there may sign it. Null where a chain has no such
- * mark.
+ * The highest watermark below a duty: a holder that starts there may sign that duty. Null if there
+ * is no such watermark.
  */
-export const justBelow = (duty: Watermark): Watermark | null =>
+export const getWatermarkBelow = (duty: Watermark): Watermark | null =>
   duty.kind !== 'consensus' || duty.step === 0 ? null : { ...duty, step: duty.step - 1 };
 
-/** What the signer remembers of the last duty it signed. */
+/** The signer's record of the last duty that it signed. */
 export interface LastDuty {
   readonly watermark: Watermark;
   /** Hash of the duty's content without its timestamp. */
@@ -276,20 +289,23 @@ export interface LastDuty {
 }
 
 /**
- * May this duty be signed? `repeat`: it is the last one again, give back the stored signature.
- * `refuse`: it is at or below something that may have been signed. The caller must make check and
- * advance one atomic step.
+ * Decides whether a duty may be signed. The caller must check and advance its record in one atomic
+ * step.
+ * - `repeat`: it is the last duty again, so return the stored signature.
+ * - `refuse`: it is at or below something that may have been signed.
  */
-export const judgeDuty = (of: {
+export const checkDuty = (options: {
   last: LastDuty | null;
-  floor: Watermark | null;
+  startingWatermark: Watermark | null;
   duty: LastDuty;
 }): 'sign' | 'repeat' | 'refuse' => {
-  const { last, floor, duty } = of;
+  const { last, startingWatermark, duty } = options;
   if (last !== null) {
-    const order = compare(duty.watermark, last.watermark);
+    const order = compareWatermarks(duty.watermark, last.watermark);
     if (order < 0) return 'refuse';
     if (order === 0) return duty.content === last.content ? 'repeat' : 'refuse';
   }
-  return floor !== null && compare(duty.watermark, floor) <= 0 ? 'refuse' : 'sign';
+  return startingWatermark !== null && compareWatermarks(duty.watermark, startingWatermark) <= 0
+    ? 'refuse'
+    : 'sign';
 };

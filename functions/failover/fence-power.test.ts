@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { Ec2Shown } from '../../core/safety/power-proof.ts';
+import type { Ec2InstanceState } from '../../core/safety/power-proof.ts';
 import { amber, configOf, fencing, run, t, v } from '../../test/support/core.ts';
 import { never, World } from '../../test/support/deps.ts';
 import { fence } from './fence.ts';
@@ -26,9 +26,9 @@ const worldOf = (): World => {
   });
   return world;
 };
-const stopped: Ec2Shown = { state: 'stopped', hibernates: false, reason: '', spot: false };
+const stopped: Ec2InstanceState = { state: 'stopped', hibernates: false, reason: '', spot: false };
 
-test.each<[string, Partial<Ec2Shown>, string]>([
+test.each<[string, Partial<Ec2InstanceState>, string]>([
   ['a view of EC2 that its answer to the order contradicts', {}, 'stopping'],
   ['a machine that may have kept its memory', { hibernates: true }, 'stopped'],
 ])('%s releases nothing', async (_, shown, answer) => {

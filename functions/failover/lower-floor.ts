@@ -7,7 +7,7 @@ import {
   type LoweringOrder,
 } from '../../core/failover/lower-floor.ts';
 import type { Plan } from '../../core/failover/plan.ts';
-import { approves } from '../../core/safety/approval.ts';
+import { checkApproval } from '../../core/safety/approval.ts';
 import { nextTerm } from '../../core/safety/ids.ts';
 import type { Lease, Sealed } from '../../core/safety/lease.ts';
 import { readLoweringInput } from '../queries/recorded-votes.ts';
@@ -33,7 +33,7 @@ export const getApprovedLowering = async (
 ): Promise<LoweredFloor | null> => {
   if (!plan?.lower) return null;
   const record = approvalId ? await deps.approvals.read(approvalId, signal) : undefined;
-  const verdict = approves({ record, plan, planHash: hashOf(plan) });
+  const verdict = checkApproval({ record, plan, planHash: hashOf(plan) });
   const isForThisTerm =
     plan.validator === lease.validator &&
     plan.execution === lease.claim &&

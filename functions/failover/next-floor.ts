@@ -4,15 +4,15 @@ import { BatonError } from '../../core/errors.ts';
 import { farAhead, reachOf } from '../../core/failover/far-mark.ts';
 import type { Lease, Sealed } from '../../core/safety/lease.ts';
 import { findVotes, type RecordedVote } from '../../core/safety/recorded-votes.ts';
-import { type NodeReport, handoverOf } from '../../core/safety/report.ts';
+import { type NodeReport, getHandover } from '../../core/safety/report.ts';
 import { placeOf } from '../../core/safety/table-identity.ts';
 import {
-  endOf,
-  floorAfter,
-  highest,
-  markUpTo,
-  promisedSource,
-  soundMark,
+  getLastCoveredHeight,
+  computeStartingWatermark,
+  maxWatermark,
+  estimateWatermark,
+  getPromisedSource,
+  validateLastDuty,
   type NodeHeights,
   type Watermark,
   dutyOf,
@@ -41,7 +41,7 @@ const readPromisedSource = async (
     records.readPlaced(lease.validator, lease.holder, signal),
   ]);
   const usesThisTable = table !== null && placeOf(report, table) === 'here';
-  return usesThisTable ? promisedSource(report, lease) : undefined;
+  return usesThisTable ? getPromisedSource(report, lease) : undefined;
 };
 
 /** Fewer blocks than one probe reads, which leaves room for blocks that arrive in the meantime. */
@@ -66,13 +66,13 @@ const verifyAgainstChain = async (
   signal: AbortSignal,
 ): Promise<Watermark | undefined> => {
   const duty = dutyKindOf(config);
-  const end = endOf(mark, duty);
+  const end = getLastCoveredHeight(mark, duty);
   const signedAbove = await chains.signedAbove(config, end, signal);
-  const verified = soundMark({ mark, before, signedAbove });
+  const verified = validateLastDuty({ lastDuty: mark, before, signedAbove });
   if (signedAbove !== null || head === null || duty.kind !== 'consensus') return verified;
   const recent = await chains.signedAbove(config, Math.max(end, head - recentHeights), signal);
-  const confirmed = soundMark({ mark, before, signedAbove: recent });
-  return confirmed && (highest(confirmed, markUpTo(head, duty)) ?? undefined);
+  const confirmed = validateLastDuty({ lastDuty: mark, before, signedAbove: recent });
+  return confirmed && (maxWatermark(confirmed, estimateWatermark(head, duty)) ?? undefined);
 };
 
 /**
@@ -101,7 +101,7 @@ const raiseToVotes = (
     .filter(({ node, watermark: mark }) => node === lease.holder && mark.kind === kind)
     .map(({ watermark: mark }) => mark)
     .filter((mark) => isNearHead({ config, mark, before, head }))
-    .reduce<Watermark | null>(highest, before);
+    .reduce<Watermark | null>(maxWatermark, before);
 };
 
 /**
@@ -156,9 +156,9 @@ export const requireStartingWatermark = async (
   const verified = mark && (await verifyAgainstChain(deps, { config, mark, before, head }, signal));
   const evidence = verified === undefined ? {} : { watermark: verified };
   // The node's record may be too low but never too high, so it is a lower bound.
-  const lowerBound = highest(before, mark ?? null);
-  const hasPromised = promisedSource(fencedReport, lease) !== undefined;
-  const startingWatermark = floorAfter({
+  const lowerBound = maxWatermark(before, mark ?? null);
+  const hasPromised = getPromisedSource(fencedReport, lease) !== undefined;
+  const startingWatermark = computeStartingWatermark({
     promised: hasPromised ? await readPromisedSource(deps, lease, signal) : undefined,
     before: lowerBound,
     duty,
@@ -187,6 +187,6 @@ export const withHandover = async (
   const report = await deps.records
     .readReport(lease.validator, lease.holder, signal)
     .catch(() => undefined);
-  const handover = handoverOf(report, lease);
+  const handover = getHandover(report, lease);
   return handover === undefined ? sealed : { ...sealed, handover };
 };

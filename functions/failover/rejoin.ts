@@ -4,7 +4,7 @@ import { siteOf } from '../../core/config/site.ts';
 import type { NodeId } from '../../core/safety/ids.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import { durationMs } from '../../core/safety/time.ts';
-import { markWord } from '../../core/safety/watermark.ts';
+import { encodeWatermark } from '../../core/safety/watermark.ts';
 import { nameOf } from '../../core/view/words.ts';
 import { needConfig, needDriven } from '../queries/validator.ts';
 import { rejoin as contract } from '../contract.ts';
@@ -32,8 +32,8 @@ const getWatermarkBounds = (
   const provenWatermark =
     evidence?.kind === 'stopped' && evidence.node === node ? evidence.watermark : undefined;
   return {
-    Least: provenWatermark ? markWord(provenWatermark) : 'none',
-    Most: watermark ? markWord(watermark) : 'none',
+    Least: provenWatermark ? encodeWatermark(provenWatermark) : 'none',
+    Most: watermark ? encodeWatermark(watermark) : 'none',
   };
 };
 

@@ -4,16 +4,16 @@ import { type NamedSite, siteOf } from '../../core/config/site.ts';
 import type { ApprovalRecord } from '../../core/safety/approval.ts';
 import type { EvidenceKind } from '../../core/safety/evidence.ts';
 import type { Lease } from '../../core/safety/lease.ts';
-import { proofOfPower } from '../../core/safety/power-proof.ts';
+import { provePoweredOff } from '../../core/safety/power-proof.ts';
 import {
   accepts,
-  proofOfAttestation,
-  proofOfLapse,
-  proofOfRelinquish,
+  proveAttested,
+  proveLapsed,
+  proveRelinquished,
   type Proof,
 } from '../../core/safety/proofs.ts';
 import type { NodeReport } from '../../core/safety/report.ts';
-import { whyNoLapse } from '../../core/safety/table-identity.ts';
+import { checkLapseAllowed } from '../../core/safety/table-identity.ts';
 import { timing } from '../../core/safety/timing.ts';
 import { isSameReport, type ReportName } from '../../core/watch/holder-word.ts';
 import { ec2Switch } from '../../adapters/power/ec2.ts';
@@ -91,7 +91,7 @@ const seekPowerOff = async (search: ProofSearch): Promise<Proof> => {
   const powerState = await powerSwitch.state(request, signal);
   pass.stopping =
     powerState.kind === 'ec2' && [powerState.shown.state, powerState.answered].includes('stopping');
-  return proofOfPower(lease, {
+  return provePoweredOff(lease, {
     ask: request,
     ordered,
     said: powerState,
@@ -115,7 +115,7 @@ const seekLapse = async ({
   const readCandidateReport = () =>
     deps.records.readReport(lease.validator, lease.candidate, signal).catch(() => undefined);
   const candidate = report?.asks === undefined ? undefined : await readCandidateReport();
-  const proof = proofOfLapse(lease, report, {
+  const proof = proveLapsed(lease, report, {
     waitedMs,
     timing: config.timing,
     atMs: deps.clock.epochMs(),
@@ -126,18 +126,18 @@ const seekLapse = async ({
     deps.records.readPlaced(lease.validator, lease.holder, signal),
     deps.tableCheck.identity(signal),
   ]);
-  const wrongTableReason = whyNoLapse(holderReport, table);
+  const wrongTableReason = checkLapseAllowed(holderReport, table);
   return wrongTableReason === null ? proof : noProof(wrongTableReason);
 };
 
 const seekers: Record<EvidenceKind, (search: ProofSearch) => Promise<Proof>> = {
   relinquished: async ({ deps, lease, report }) =>
-    proofOfRelinquish(lease, report, { atMs: deps.clock.epochMs() }),
+    proveRelinquished(lease, report, { atMs: deps.clock.epochMs() }),
   stopped: seekStop,
   'powered-off': seekPowerOff,
   lapsed: seekLapse,
   attested: async ({ deps, lease, attestation }) =>
-    proofOfAttestation(lease, attestation, { atMs: deps.clock.epochMs() }),
+    proveAttested(lease, attestation, { atMs: deps.clock.epochMs() }),
 };
 
 /** Waits for every kind of evidence. Returns the first proof, or all the reasons combined. */

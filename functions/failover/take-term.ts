@@ -4,7 +4,7 @@ import { BatonError } from '../../core/errors.ts';
 import { fenceOnly } from '../../core/failover/breaker.ts';
 import { holding } from '../../core/failover/pause.ts';
 import type { Plan } from '../../core/failover/plan.ts';
-import { approves, personOf } from '../../core/safety/approval.ts';
+import { checkApproval, personOf } from '../../core/safety/approval.ts';
 import { attemptId } from '../../core/safety/ids.ts';
 import { takeTerm as takeTermWrite } from '../../core/safety/lease.ts';
 import { accepts } from '../../core/safety/proofs.ts';
@@ -113,7 +113,7 @@ export const takeTerm: Task<
     deps.lease.read(plan.validator, signal),
   ]);
   if (plan.approval.required || deps.settings.approvalRequired || config.policy.mode !== 'auto') {
-    const verdict = approves({ record, plan, planHash });
+    const verdict = checkApproval({ record, plan, planHash });
     if (!verdict.ok) {
       throw new BatonError('ApprovalInvalid', `the plan is not approved: ${verdict.reason}`, {
         fix: `baton failover ${plan.validator}`,

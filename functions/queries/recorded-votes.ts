@@ -3,7 +3,11 @@ import { BatonError } from '../../core/errors.ts';
 import type { LoweringInput } from '../../core/failover/lower-floor.ts';
 import type { NodeId } from '../../core/safety/ids.ts';
 import type { Lease } from '../../core/safety/lease.ts';
-import { findVotes, votesInFloor, type RecordedVote } from '../../core/safety/recorded-votes.ts';
+import {
+  findVotes,
+  findVotesInLeaseWatermark,
+  type RecordedVote,
+} from '../../core/safety/recorded-votes.ts';
 import type { NodeReport } from '../../core/safety/report.ts';
 import type { Watermark } from '../../core/safety/watermark.ts';
 import { readReports } from './reports.ts';
@@ -51,7 +55,7 @@ export const logVotes = async (
   const votes = [
     ...findVotes(lease, reports),
     ...(await readFencedVotes(deps, current, signal)),
-    ...votesInFloor(lease),
+    ...findVotesInLeaseWatermark(lease),
   ];
   await deps.records.votes.append(lease.validator, votes, signal);
 };

@@ -2,9 +2,9 @@ import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import {
-  counted,
-  whyNotHere,
-  type Here,
+  listCountedNodes,
+  checkTableIdentity,
+  type TableCheck,
   type PlacedReport,
 } from '../../core/safety/table-identity.ts';
 import type { Sources } from './sources.ts';
@@ -41,7 +41,7 @@ export const lookHere = async (
   deps: TableSources,
   of: { readonly config: ValidatorConfig; readonly lease: Lease; readonly relinquishes: boolean },
   signal: AbortSignal,
-): Promise<Here> => {
+): Promise<TableCheck> => {
   const { config, lease, relinquishes } = of;
   const [table, reports] = await Promise.all([
     deps.tableCheck.identity(signal),
@@ -64,12 +64,12 @@ export const lookHere = async (
     lease,
     relinquishes,
   };
-  const first = whyNotHere({ ...standing, adoption: undefined });
+  const first = checkTableIdentity({ ...standing, adoption: undefined });
   // Only where something is in the way can an adoption say more.
   const adoption = first === null ? undefined : await deps.tableCheck.adoption(signal);
   return {
-    why: adoption === undefined ? first : whyNotHere({ ...standing, adoption }),
-    reports: counted({ ...standing, adoption }).map(({ id }) => reports[id]),
+    problem: adoption === undefined ? first : checkTableIdentity({ ...standing, adoption }),
+    reports: listCountedNodes({ ...standing, adoption }).map(({ id }) => reports[id]),
   };
 };
 
@@ -81,8 +81,8 @@ export const needHere = async (
   deps: TableSources & Pick<Sources, 'lease'>,
   of: Parameters<typeof lookHere>[1],
   signal: AbortSignal,
-): Promise<Here['reports']> => {
-  const { why, reports } = await lookHere(deps, of, signal);
+): Promise<TableCheck['reports']> => {
+  const { problem: why, reports } = await lookHere(deps, of, signal);
   if (why === null) return reports;
   const now = await deps.lease.read(of.config.id, signal);
   // The reports were of a later term than the lease that was judged.

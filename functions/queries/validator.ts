@@ -1,7 +1,7 @@
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
-import type { Driven, Lease } from '../../core/safety/lease.ts';
+import type { TermOwner, Lease } from '../../core/safety/lease.ts';
 import type { Sources } from './sources.ts';
 
 /** The configuration and the lease of one validator, and whether an execution drives its term. */
@@ -24,7 +24,7 @@ export const needConfig = async (
 /** The lease, if this execution drives its term. @throws BatonError StaleTerm or LeaseMissing. */
 export const needDriven = async (
   deps: Pick<Sources, 'lease'>,
-  driven: Driven,
+  driven: TermOwner,
   signal: AbortSignal,
 ): Promise<Lease> => {
   const lease = await deps.lease.read(driven.validator, signal);

@@ -1,6 +1,10 @@
 import type { KeyObject } from 'node:crypto';
 import { connect } from 'node:net';
-import { answer, type PeerAnswer, type PeerQuestion } from '../../core/safety/peer-promises.ts';
+import {
+  promiseResponse,
+  type PromiseResponse,
+  type PromiseRequest,
+} from '../../core/safety/peer-promises.ts';
 import { challengeLine, isSigned, lineOf, Lines, signedLine } from './wire.ts';
 
 export interface Peer {
@@ -15,10 +19,10 @@ export interface Peer {
  */
 export const ask = async (
   peer: Peer,
-  put: PeerQuestion,
+  put: PromiseRequest,
   privateKey: KeyObject,
   signal: AbortSignal,
-): Promise<PeerAnswer> => {
+): Promise<PromiseResponse> => {
   const socket = connect({ host: peer.host, port: peer.port });
   const end = (): void => {
     socket.destroy();
@@ -29,7 +33,7 @@ export const ask = async (
     const lines = new Lines(socket);
     const { challenge } = await lines.read(challengeLine, signal);
     socket.write(signedLine('question', challenge, put, privateKey));
-    const line = await lines.read(lineOf(answer), signal);
+    const line = await lines.read(lineOf(promiseResponse), signal);
     if (!isSigned('answer', challenge, line, peer.publicKey)) {
       throw new Error('the answer is not signed by the guard that was asked');
     }

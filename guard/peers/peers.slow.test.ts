@@ -2,13 +2,13 @@ import { generateKeyPairSync, type KeyObject } from 'node:crypto';
 import { connect, createServer, type Socket } from 'node:net';
 import { afterEach, describe, expect, test } from 'vitest';
 import {
-  answerTo,
-  type AskedGuard,
+  respondToRequest,
+  type ResponderState,
   type Promises,
-  type PeerQuestion,
+  type PromiseRequest,
 } from '../../core/safety/peer-promises.ts';
 import type { NodeReport } from '../../core/safety/report.ts';
-import { newHold, type HoldState } from '../../core/safety/right-to-sign.ts';
+import { createHoldState, type HoldState } from '../../core/safety/right-to-sign.ts';
 import { durationMs, steadyMs } from '../../core/safety/time.ts';
 import { timing } from '../../core/safety/timing.ts';
 import { freePort } from '../../local/loopback.ts';
@@ -38,17 +38,17 @@ const [amberKey, birchKey, strangerKey] = [
   generateKeyPairSync('ed25519'),
   generateKeyPairSync('ed25519'),
 ];
-const idle = (): AskedGuard => ({
+const idle = (): ResponderState => ({
   validator: v,
-  hold: newHold(birch, { relinquished: 0, floor: 1 }),
+  hold: createHoldState(birch, { relinquished: 0, highestTermSeen: 1 }),
   promises: { untilMs: steadyMs(0) },
   writer: { mode: 'writer', ackedMs: steadyMs(0) },
   idle: true,
   peers: [amber],
 });
 
-const serve = async (timeoutMs = 2_000): Promise<{ port: number; asked: PeerQuestion[] }> => {
-  const asked: PeerQuestion[] = [];
+const serve = async (timeoutMs = 2_000): Promise<{ port: number; asked: PromiseRequest[] }> => {
+  const asked: PromiseRequest[] = [];
   const server = new PeerServer({
     clock: systemClock,
     privateKey: birchKey.privateKey,
@@ -56,7 +56,7 @@ const serve = async (timeoutMs = 2_000): Promise<{ port: number; asked: PeerQues
     timeoutMs: durationMs(timeoutMs),
     answer: (one) => {
       asked.push(one);
-      return answerTo(idle(), one, steadyMs(1_000)).answer;
+      return respondToRequest(idle(), one, steadyMs(1_000)).answer;
     },
   });
   return { port: await server.listen({ host: '127.0.0.1', port: 0 }, signal()), asked };
@@ -239,7 +239,7 @@ const pair = async (of: { birchIdle?: boolean; asks?: (typeof amber)[] } = {}) =
     const word: NodeReport = reportOf({ node, asks: of.asks ?? [birch] });
     const state: { promises: Promises } = { promises: { untilMs: now } };
     const held: HoldState = {
-      ...newHold(node, { relinquished: 0, floor: 1 }),
+      ...createHoldState(node, { relinquished: 0, highestTermSeen: 1 }),
       ...(index === 0 ? { term: t(1), deadlineMs: steadyMs(now + 9_000) } : {}),
     };
     const nodes = all

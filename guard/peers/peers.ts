@@ -1,10 +1,10 @@
 import type { KeyObject } from 'node:crypto';
 import type { NodeId } from '../../core/safety/ids.ts';
 import {
-  answerTo,
-  whyNotUnanimous,
-  type PeerAnswer,
-  type PeerQuestion,
+  respondToRequest,
+  checkUnanimous,
+  type PromiseResponse,
+  type PromiseRequest,
   type PromiseRound,
 } from '../../core/safety/peer-promises.ts';
 import { maySign, type HoldState } from '../../core/safety/right-to-sign.ts';
@@ -89,10 +89,10 @@ export class Peers {
   }
 
   // What the node said last counts too: its floor may be above what this guard has read.
-  #answer(view: GuardView, put: PeerQuestion): PeerAnswer {
+  #answer(view: GuardView, put: PromiseRequest): PromiseResponse {
     const { clock, config, reporter } = this.#options;
     const hold = view.hold();
-    const floor = Math.max(hold.floor, reporter.word?.floor ?? 0);
+    const floor = Math.max(hold.highestTermSeen, reporter.word?.floor ?? 0);
     const { validator } = config;
     const asked = {
       validator,
@@ -102,7 +102,7 @@ export class Peers {
       idle: view.idle(),
       peers: this.asks,
     };
-    const { answer, promises } = answerTo(asked, put, clock.steadyMs());
+    const { answer, promises } = respondToRequest(asked, put, clock.steadyMs());
     if (promises !== null) reporter.promise(promises);
     return answer;
   }
@@ -121,7 +121,7 @@ export class Peers {
     const sentMs = clock.steadyMs();
     const { promiseMs } = timing;
     const nonce = (): string => randomHex(32);
-    const questions = asks.map((asked): PeerQuestion => ({
+    const questions = asks.map((asked): PromiseRequest => ({
       validator,
       asker: node,
       asked,
@@ -129,10 +129,10 @@ export class Peers {
       promiseMs,
       nonce: nonce(),
     }));
-    const round: PromiseRound = { term, sentMs, promiseMs, questions };
+    const round: PromiseRound = { term, sentMs, promiseMs, requests: questions };
     const until = AbortSignal.any([signal, clock.timeout(timing.readTimeoutMs)]);
     const given = await Promise.all(questions.map((put) => this.#put(put, until)));
-    const why = whyNotUnanimous(round, asks, given);
+    const why = checkUnanimous(round, asks, given);
     if (why === null) view.extend(round);
     this.#sayOnce(
       why === null
@@ -141,7 +141,7 @@ export class Peers {
     );
   }
 
-  async #put(put: PeerQuestion, signal: AbortSignal): Promise<PeerAnswer | null> {
+  async #put(put: PromiseRequest, signal: AbortSignal): Promise<PromiseResponse | null> {
     const peer = this.#nodes.get(put.asked);
     if (!peer) return null;
     try {

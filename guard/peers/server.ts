@@ -1,6 +1,10 @@
 import type { KeyObject } from 'node:crypto';
 import { createServer, type Server, type Socket } from 'node:net';
-import { question, type PeerAnswer, type PeerQuestion } from '../../core/safety/peer-promises.ts';
+import {
+  promiseRequest,
+  type PromiseResponse,
+  type PromiseRequest,
+} from '../../core/safety/peer-promises.ts';
 import type { Clock, DurationMs } from '../../core/safety/time.ts';
 import { randomHex } from '../../adapters/os/clock.ts';
 import { isSigned, lineOf, Lines, signedLine } from './wire.ts';
@@ -23,7 +27,7 @@ export interface PeerServerOptions {
    * Asked of a question that is signed by its asker. Synchronous: a promise is kept before its
    * answer leaves.
    */
-  readonly answer: (put: PeerQuestion) => PeerAnswer;
+  readonly answer: (put: PromiseRequest) => PromiseResponse;
 }
 
 export class PeerServer {
@@ -70,7 +74,7 @@ export class PeerServer {
     const signal = clock.timeout(timeoutMs);
     const challenge = randomHex(32);
     socket.write(`${JSON.stringify({ challenge })}\n`);
-    const line = await new Lines(socket).read(lineOf(question), signal);
+    const line = await new Lines(socket).read(lineOf(promiseRequest), signal);
     const key = keys.get(line.said.asker);
     // Whoever cannot sign learns nothing, not even a refusal.
     if (key === undefined || !isSigned('question', challenge, line, key)) return;

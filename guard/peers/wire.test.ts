@@ -1,7 +1,7 @@
 import { generateKeyPairSync } from 'node:crypto';
 import { describe, expect, test } from 'vitest';
 import { parseWritten } from '../../core/other-builds.ts';
-import { answer, question } from '../../core/safety/peer-promises.ts';
+import { promiseResponse, promiseRequest } from '../../core/safety/peer-promises.ts';
 import { questionOf } from '../../test/support/core.ts';
 import { isSigned, lineOf, signedLine } from './wire.ts';
 
@@ -15,7 +15,7 @@ describe('a line of a guard of a newer build', () => {
   test('is read without what is not known, and its signature is over all of it', () => {
     const put = { ...questionOf(), region: 'eu-central-1' };
     const line = parseWritten(
-      lineOf(question),
+      lineOf(promiseRequest),
       JSON.parse(signedLine('question', challenge, put, privateKey)),
       of,
     );
@@ -32,7 +32,7 @@ describe('a line of a guard of a newer build', () => {
       ),
     ) as { said: object };
     const line = parseWritten(
-      lineOf(question),
+      lineOf(promiseRequest),
       { ...sent, said: { ...sent.said, region: 'us-east-1' } },
       of,
     );
@@ -47,7 +47,7 @@ describe('a line of a guard of a newer build', () => {
       needs: ['until'],
     };
     const line = JSON.parse(signedLine('answer', challenge, given, privateKey)) as unknown;
-    expect(() => parseWritten(lineOf(answer), line, of)).toThrow(
+    expect(() => parseWritten(lineOf(promiseResponse), line, of)).toThrow(
       'upgrade this program: a newer one wrote it, for readers that know until',
     );
   });
@@ -55,6 +55,6 @@ describe('a line of a guard of a newer build', () => {
     const line = JSON.parse(
       signedLine('question', challenge, { ...questionOf(), promiseMs: 0 } as never, privateKey),
     ) as unknown;
-    expect(() => parseWritten(lineOf(question), line, of)).toThrow('promiseMs');
+    expect(() => parseWritten(lineOf(promiseRequest), line, of)).toThrow('promiseMs');
   });
 });

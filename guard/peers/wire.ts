@@ -3,7 +3,7 @@ import type { Socket } from 'node:net';
 import * as z from 'zod';
 import { signedText } from '../../core/guard/peer-signature.ts';
 import { parseWritten } from '../../core/other-builds.ts';
-import type { PeerAnswer, PeerQuestion } from '../../core/safety/peer-promises.ts';
+import type { PromiseResponse, PromiseRequest } from '../../core/safety/peer-promises.ts';
 
 /**
  * What goes over a connection between two guards, one line of JSON each:
@@ -35,7 +35,7 @@ type Purpose = 'question' | 'answer';
 export const signedLine = (
   purpose: Purpose,
   challenge: string,
-  said: PeerQuestion | PeerAnswer,
+  said: PromiseRequest | PromiseResponse,
   key: KeyObject,
 ): string =>
   `${JSON.stringify({ said, signature: sign(null, Buffer.from(signedText(purpose, challenge, said)), key).toString('base64') })}\n`;
@@ -48,7 +48,7 @@ export const isSigned = (
 ): boolean =>
   verify(
     null,
-    Buffer.from(signedText(purpose, challenge, line.heard as PeerQuestion | PeerAnswer)),
+    Buffer.from(signedText(purpose, challenge, line.heard as PromiseRequest | PromiseResponse)),
     key,
     Buffer.from(line.signature, 'base64'),
   );

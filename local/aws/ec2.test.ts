@@ -1,7 +1,7 @@
 import { EC2Client } from '@aws-sdk/client-ec2';
 import { afterEach, describe, expect, test } from 'vitest';
 import { Power } from '../../adapters/aws/power.ts';
-import { proofOfPower } from '../../core/safety/power-proof.ts';
+import { provePoweredOff } from '../../core/safety/power-proof.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { ec2Switch } from '../../adapters/power/ec2.ts';
 import { systemClock } from '../../adapters/os/clock.ts';
@@ -61,7 +61,7 @@ const ask = { validator: v, node: amber, term: t(2), power: { kind: 'ec2' } } as
 const fence = async (power: Power) => {
   const by = ec2Switch(power, systemClock);
   const ordered = await by.off(ask, signal).catch(() => false);
-  return proofOfPower(fencing(), { ask, ordered, said: await by.state(ask, signal), atMs: 5 });
+  return provePoweredOff(fencing(), { ask, ordered, said: await by.state(ask, signal), atMs: 5 });
 };
 
 describe('an order', () => {

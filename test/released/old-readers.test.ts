@@ -5,7 +5,7 @@ import { member } from '../../core/guard/member.ts';
 import { answerReply, answerRequest } from '../../core/approvals/answer.ts';
 import { arbiter } from '../../core/safety/arbiter.ts';
 import { lease } from '../../core/safety/lease.ts';
-import { answer, question } from '../../core/safety/peer-promises.ts';
+import { promiseResponse, promiseRequest } from '../../core/safety/peer-promises.ts';
 import { nodeReport } from '../../core/safety/report.ts';
 import { guardConfig } from '../../guard/config.ts';
 import { sample } from './stored.ts';
@@ -35,8 +35,8 @@ describe.each(releases)('%s', (release) => {
       ['the lease', lease, 'lease'],
       ['a member of custody gate', member, 'member'],
       ['the arbiter', arbiter, 'arbiter'],
-      ['a question of another guard', question, 'question'],
-      ['the answer of another guard', answer, 'answer'],
+      ['a question of another guard', promiseRequest, 'question'],
+      ['the answer of another guard', promiseResponse, 'answer'],
       ['the answer to a person’s command line', answerReply, 'answerReply'],
     ])('%s has no field and no word that they do not know', (what, schema, name) => {
       const found = wider(now(schema), released(name));
@@ -56,8 +56,8 @@ describe.each(releases)('%s', (release) => {
       ['a report of a guard', nodeReport, 'node'],
       ['a member of custody gate', member, 'member'],
       ['the arbiter', arbiter, 'arbiter'],
-      ['a question of another guard', question, 'question'],
-      ['the answer of another guard', answer, 'answer'],
+      ['a question of another guard', promiseRequest, 'question'],
+      ['the answer of another guard', promiseResponse, 'answer'],
       ['a person’s answer by the command line', answerRequest, 'answerRequest'],
       ['the configuration of a guard', guardConfig, 'guardConfig'],
       ['validators.yaml', validatorsFile, 'validatorsFile'],

@@ -4,7 +4,7 @@ import type { ApprovalRecord } from '../../core/safety/approval.ts';
 import type { Evidence } from '../../core/safety/evidence.ts';
 import type { AttemptId, ExecutionName, NodeId, Term, ValidatorId } from '../../core/safety/ids.ts';
 import type { Lease } from '../../core/safety/lease.ts';
-import type { PeerQuestion } from '../../core/safety/peer-promises.ts';
+import type { PromiseRequest } from '../../core/safety/peer-promises.ts';
 import type { PlacedReport } from '../../core/safety/table-identity.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { privateKeyOf, rawPublicKeyOf } from '../../adapters/os/ed25519.ts';
@@ -165,7 +165,7 @@ export const recordOf = (of: Partial<ApprovalRecord> = {}): ApprovalRecord => ({
 });
 
 /** amber asks birch for fifteen seconds of its first term. */
-export const questionOf = (of: Partial<PeerQuestion> = {}): PeerQuestion => ({
+export const questionOf = (of: Partial<PromiseRequest> = {}): PromiseRequest => ({
   validator: v,
   asker: amber,
   asked: birch,

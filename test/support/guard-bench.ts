@@ -1,7 +1,7 @@
 import type { Activation, Driver, Handover, Health } from '../../chains/driver.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import type { NodeReport } from '../../core/safety/report.ts';
-import { standsOn, type Remembered } from '../../core/safety/sole-writer.ts';
+import { standsOn, type WriterRecord } from '../../core/safety/sole-writer.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import type { Watermark } from '../../core/safety/watermark.ts';
 import { guardConfig, type GuardConfig } from '../../guard/config.ts';
@@ -108,7 +108,7 @@ class TestDriver implements Driver {
  * otherwise.
  */
 export class TestMemory implements Memory {
-  last: Remembered | null;
+  last: WriterRecord | null;
   readonly place: string | null;
   readonly stated: string | null;
   constructor(stored: NodeReport | undefined, of: { place?: string | null; stated?: string } = {}) {
@@ -119,7 +119,7 @@ export class TestMemory implements Memory {
         ? null
         : { writer: stored.writer, acked: stored.sequence, sent: stored.sequence, place: 'here' };
   }
-  save(of: Omit<Remembered, 'place'>): void {
+  save(of: Omit<WriterRecord, 'place'>): void {
     this.last = { ...of, place: this.place ?? '' };
   }
 }

@@ -5,7 +5,7 @@ import { describe, expect, test } from 'vitest';
 import { BatonError } from '../../../core/errors.ts';
 import {
   applyClaim,
-  applyOpening,
+  applyOpen,
   type Arbiter,
   type ClaimOutcome,
   type DutyClaim,
@@ -41,7 +41,7 @@ class Key {
 
 const bench = () => {
   let item: Arbiter | undefined;
-  const opened = applyOpening(undefined, { validator: v, floor, attempt: attempt('open') });
+  const opened = applyOpen(undefined, { validator: v, floor, attempt: attempt('open') });
   if (opened.outcome === 'done') item = opened.item;
   const claims: DutyClaim[] = [];
   const open = { now: true };

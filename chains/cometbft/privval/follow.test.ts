@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import { afterAll, beforeEach, describe, expect, test } from 'vitest';
 import {
   applyClaim,
-  applyClosing,
-  applyOpening,
+  applyClose,
+  applyOpen,
   type Arbiter,
   type ClaimOutcome,
   type DutyClaim,
@@ -48,7 +48,7 @@ let item: Arbiter | undefined;
 let counts = { claims: 0, looks: 0, signs: 0 };
 let lookFails = false;
 beforeEach(() => {
-  const opened = applyOpening(undefined, {
+  const opened = applyOpen(undefined, {
     validator: v,
     floor: { kind: 'consensus', height: 1, round: 0, step: 3 },
     attempt: attempt('open'),
@@ -170,7 +170,7 @@ describe('who was not first', () => {
   });
   test('says that the arbiter is closed', async () => {
     const { second } = await raced();
-    const ended = applyClosing(item, { validator: v, attempt: attempt('close') });
+    const ended = applyClose(item, { validator: v, attempt: attempt('close') });
     if (ended.outcome === 'done') item = ended.item;
     expect(await signatureOf(second, vote(6n))).toBe('the arbiter of this validator is closed');
     expect(second.trouble).toBe('ArbiterClosed: the arbiter of this validator is closed.');

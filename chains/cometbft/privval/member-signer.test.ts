@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import {
   applyClaim,
-  applyClosing,
-  applyOpening,
+  applyClose,
+  applyOpen,
   type Arbiter,
   type ClaimOutcome,
   type DutyClaim,
@@ -47,11 +47,11 @@ class Table {
     index: number,
   ) => ClaimOutcome | Unknown | Promise<ClaimOutcome | Unknown> = (outcome) => outcome;
   constructor() {
-    const opened = applyOpening(undefined, { validator: v, floor, attempt: attempt('open') });
+    const opened = applyOpen(undefined, { validator: v, floor, attempt: attempt('open') });
     if (opened.outcome === 'done') this.item = opened.item;
   }
   close(): void {
-    const closed = applyClosing(this.item, { validator: v, attempt: attempt('close') });
+    const closed = applyClose(this.item, { validator: v, attempt: attempt('close') });
     if (closed.outcome === 'done') this.item = closed.item;
   }
   readonly claim = async (claim: DutyClaim): Promise<ClaimOutcome | Unknown> => {

@@ -1,18 +1,18 @@
 import { sign, verify, type KeyObject } from 'node:crypto';
 import { BatonError } from '../../../core/errors.ts';
 import {
-  claimOf,
-  type Claimed,
+  buildClaim,
+  type ClaimedSignature,
   type ClaimOutcome,
   type DutyClaim,
-  type Sought,
+  type SignatureQuery,
   type Unknown,
 } from '../../../core/safety/arbiter.ts';
 import type { NodeId, ValidatorId } from '../../../core/safety/ids.ts';
 import { durationMs, type Clock } from '../../../core/safety/time.ts';
 import {
   dutyOf,
-  judgeDuty,
+  checkDuty,
   type LastDuty,
   type Watermark,
 } from '../../../core/safety/watermark.ts';
@@ -62,7 +62,7 @@ export const distantSignMs = durationMs(1_500);
 type SignWith = (message: Uint8Array) => Promise<Buffer>;
 
 interface JudgedDuty {
-  readonly sought: Sought;
+  readonly sought: SignatureQuery;
   /** What was signed of this very message before. */
   readonly before: NonNullable<SignState['detail']> | null;
 }
@@ -203,7 +203,11 @@ export class MemberSigner {
     const last = this.#last;
     const remembered: LastDuty | null =
       last === null ? null : { watermark: last.watermark, content: last.detail?.content ?? '' };
-    const verdict = judgeDuty({ last: remembered, floor: null, duty: { watermark, content } });
+    const verdict = checkDuty({
+      last: remembered,
+      startingWatermark: null,
+      duty: { watermark, content },
+    });
     if (verdict === 'refuse') {
       return refuse(
         refusalCodes.watermark,
@@ -220,7 +224,11 @@ export class MemberSigner {
    * Another signer's signature of this very message. It is kept as if it were this one's own,
    * before it leaves: nothing else of the duty is signed here.
    */
-  async #follow(duty: Vote | Proposal, claimed: Claimed, key: SignWith): Promise<SignOutcome> {
+  async #follow(
+    duty: Vote | Proposal,
+    claimed: ClaimedSignature,
+    key: SignWith,
+  ): Promise<SignOutcome> {
     const made = await this.#make(duty, key, false);
     if ('ok' in made) return made;
     const outcome = this.#leave(duty, claimed, {
@@ -255,7 +263,7 @@ export class MemberSigner {
       return refuse(refusalCodes.state, 'the watermark could not be written');
     }
     const time = { seconds: detail.seconds, nanos: detail.nanos };
-    const claim = claimOf({
+    const claim = buildClaim({
       validator,
       node,
       duty: watermark,
@@ -338,7 +346,7 @@ export class MemberSigner {
    */
   #leave(
     duty: Vote | Proposal,
-    claimed: Claimed,
+    claimed: ClaimedSignature,
     { key, extensionSignature }: { key: SignWith; extensionSignature: Buffer | null },
   ): SignOutcome {
     const { chainId, isOpen } = this.#options;

@@ -1,8 +1,8 @@
 import { sign, type KeyObject } from 'node:crypto';
 import {
   dutyOf,
-  highest,
-  judgeDuty,
+  maxWatermark,
+  checkDuty,
   type LastDuty,
   type Watermark,
 } from '../../../core/safety/watermark.ts';
@@ -66,7 +66,7 @@ export class Signer {
   raise(floor: Watermark): void {
     const isLast = this.#state.load() !== null;
     this.#last = this.#state.known();
-    const raised = highest(this.#last?.watermark ?? null, floor);
+    const raised = maxWatermark(this.#last?.watermark ?? null, floor);
     if (raised !== null && (!isLast || raised !== this.#last?.watermark)) {
       this.#state.save({ watermark: raised, detail: null });
       this.#last = { watermark: raised, detail: null };
@@ -120,9 +120,9 @@ export class Signer {
     const last = this.#last;
     const remembered: LastDuty | null =
       last === null ? null : { watermark: last.watermark, content: last.detail?.content ?? '' };
-    const verdict = judgeDuty({
+    const verdict = checkDuty({
       last: remembered,
-      floor: this.#floor,
+      startingWatermark: this.#floor,
       duty: { watermark, content },
     });
     if (verdict === 'refuse') {

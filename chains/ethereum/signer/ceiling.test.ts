@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { floorAfter, promisedSource } from '../../../core/safety/watermark.ts';
+import { computeStartingWatermark, getPromisedSource } from '../../../core/safety/watermark.ts';
 import { t } from '../../../test/support/core.ts';
 import type { Declaration } from '../../driver.ts';
 import { join } from '../eip3076.ts';
@@ -78,13 +78,13 @@ test('whenever the holder dies, the next floor covers every source that it signe
       const holder = new Holder();
       for (const take of steps) {
         take(holder);
-        const floor = floorAfter({
+        const floor = computeStartingWatermark({
           before: vote(0, 0),
           duty: { kind: 'eip3076', slotsPerEpoch: 8 },
           evidence: {},
           head: holder.signed.target * 8,
           margin: 0,
-          promised: promisedSource(
+          promised: getPromisedSource(
             { node: 'amber', floor: 1, ...holder.table },
             { holder: 'amber', releasedTerm: 1, phase: 'FENCED' },
           ),

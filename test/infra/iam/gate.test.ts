@@ -6,7 +6,7 @@ import {
   compileRaising,
 } from '../../../adapters/aws/arbiter.ts';
 import { toItem } from '../../../adapters/aws/items.ts';
-import { claimOf } from '../../../core/safety/arbiter.ts';
+import { buildClaim } from '../../../core/safety/arbiter.ts';
 import type { Call } from '../../safety/sim/clients.ts';
 import { tableName } from '../../safety/sim/guard-run.ts';
 import { amber, attempt, v } from '../../support/core.ts';
@@ -18,7 +18,7 @@ import { questionsOf } from './questions.ts';
 /** The calls of custody gate, with what is really sent. */
 
 const duty = { kind: 'consensus', height: 5, round: 0, step: 2 } as const;
-const claim = claimOf({
+const claim = buildClaim({
   validator: v,
   node: amber,
   duty,

@@ -3,7 +3,7 @@ import { keyOf, putItem } from '../../../adapters/aws/items.ts';
 import { endLease } from '../../../cli/end-lease.ts';
 import { fenceByCommand } from '../../../cli/nodes/fence.ts';
 import { isEnded, release } from '../../../core/safety/lease.ts';
-import { newHold, onRead } from '../../../core/safety/right-to-sign.ts';
+import { createHoldState, onRead } from '../../../core/safety/right-to-sign.ts';
 import { durationMs, steadyMs } from '../../../core/safety/time.ts';
 import { silent } from '../../../cli/drill/enrol.ts';
 import { enrolKey, powerOff, readLease, run, runGuard } from '../../support/admission-bench.ts';
@@ -61,7 +61,7 @@ test('a guard that relinquishes ends the lease, and cannot sign after a reboot',
   const lease = await readLease();
   expect(lease).toMatchObject({ term: 2, phase: 'FENCED', evidence: { kind: 'relinquished' } });
   expect(lease?.sealed).toBeUndefined();
-  const booted = newHold(amber, { relinquished: 0, floor: 0 });
+  const booted = createHoldState(amber, { relinquished: 0, highestTermSeen: 0 });
   const timing = { leaseMs: durationMs(15_000), stopMs: durationMs(3_000) };
   expect(onRead(booted, { sentMs: steadyMs(0), lease }, timing).action).toBe('stay-closed');
 });

@@ -2,10 +2,10 @@ import { describe, expect, test } from 'vitest';
 import { ArbiterStore } from '../../../adapters/aws/arbiter.ts';
 import { MemberStore } from '../../../adapters/aws/members.ts';
 import { TableCheck } from '../../../adapters/aws/table.ts';
-import { planRaising } from '../../../core/safety/arbiter.ts';
+import { planRaise } from '../../../core/safety/arbiter.ts';
 import type { NodeId } from '../../../core/safety/ids.ts';
 import type { NodeReport } from '../../../core/safety/report.ts';
-import { markUpTo } from '../../../core/safety/watermark.ts';
+import { estimateWatermark } from '../../../core/safety/watermark.ts';
 import {
   baton,
   client,
@@ -29,7 +29,7 @@ useCli();
 const table = () => ({ client, table: 'baton' });
 const readArbiter = () => new ArbiterStore(table()).read(hub);
 const readTableId = async () => (await new TableCheck(table()).identity())?.id ?? '';
-const upTo = (height: number) => markUpTo(height, { kind: 'consensus' });
+const upTo = (height: number) => estimateWatermark(height, { kind: 'consensus' });
 const refused = { error: { code: 'TableReplaced', fix: 'baton adopt-table validators.yaml' } };
 
 const report = async (node: NodeId, change: Partial<NodeReport> = {}, tableId?: string) => {
@@ -189,7 +189,7 @@ test('a raise is refused once the arbiter has changed, so it never lowers or reo
   await withMembers();
   const store = new ArbiterStore(table());
   const plan = async (height: number) =>
-    planRaising(await readArbiter(), { floor: upTo(height), attempt: attempt('adopt') })!;
+    planRaise(await readArbiter(), { floor: upTo(height), attempt: attempt('adopt') })!;
   const stale = await plan(150);
   expect(await store.raise(await plan(200))).toMatchObject({ outcome: 'done' });
   expect(await store.raise(stale)).toMatchObject({ outcome: 'refused' });

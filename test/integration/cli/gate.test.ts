@@ -3,7 +3,7 @@ import { describe, expect, test, vi } from 'vitest';
 import { stringify } from 'yaml';
 import { ArbiterStore } from '../../../adapters/aws/arbiter.ts';
 import { MemberStore } from '../../../adapters/aws/members.ts';
-import { claimOf } from '../../../core/safety/arbiter.ts';
+import { buildClaim } from '../../../core/safety/arbiter.ts';
 import {
   baton,
   client,
@@ -35,7 +35,7 @@ const floor = { kind: 'consensus', height: 102, round: 2_147_483_647, step: 3 };
 const mark = { kind: 'consensus', height: 110, round: 0, step: 3 } as const;
 const claimed = () =>
   arbiter().claim(
-    claimOf({
+    buildClaim({
       validator: hub,
       node: amber,
       duty: mark,

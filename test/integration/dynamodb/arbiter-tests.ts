@@ -6,9 +6,9 @@ import { MemberStore } from '../../../adapters/aws/members.ts';
 import type { Member } from '../../../core/guard/member.ts';
 import {
   applyClaim,
-  applyClosing,
-  applyOpening,
-  claimOf,
+  applyClose,
+  applyOpen,
+  buildClaim,
   type Arbiter,
   type DutyClaim,
 } from '../../../core/safety/arbiter.ts';
@@ -29,7 +29,7 @@ const claimFor = (
   duty: Watermark,
   of: { content?: string; node?: NodeId; signature?: string } = {},
 ): DutyClaim =>
-  claimOf({
+  buildClaim({
     validator,
     node: of.node ?? amber,
     duty,
@@ -174,16 +174,16 @@ const openingTests = (at: () => Bench): void => {
     const opening = { validator, floor: at3(10, 0, 3), attempt: attempt('open') };
     const closing = { validator, attempt: attempt('close') };
     expect(await store.close(closing)).toEqual({ outcome: 'refused', found: undefined });
-    expect(await store.open(opening)).toEqual(applyOpening(undefined, opening));
+    expect(await store.open(opening)).toEqual(applyOpen(undefined, opening));
     const first = await store.read(validator);
-    expect(await store.open(opening)).toEqual(applyOpening(first, opening));
+    expect(await store.open(opening)).toEqual(applyOpen(first, opening));
     expect(await store.open({ ...opening, attempt: attempt('again') })).toEqual({
       outcome: 'refused',
       found: first,
     });
     expect((await store.claim(claimFor(validator, at3(11, 0, 1)))).outcome).toBe('won');
     const claimed = await store.read(validator);
-    expect(await store.close(closing)).toEqual(applyClosing(claimed, closing));
+    expect(await store.close(closing)).toEqual(applyClose(claimed, closing));
     const closed = await store.read(validator);
     expect(closed).toEqual({ ...claimed, phase: 'closed', version: 3, attempt: 'close' });
     expect(await store.close({ validator, attempt: attempt('other') })).toEqual({

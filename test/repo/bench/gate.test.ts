@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { assumedArbiter } from '../../../bench/gate/arbiters.ts';
 import { measureRate, roundOf } from '../../../bench/gate/rate.ts';
-import { claimOf } from '../../../core/safety/arbiter.ts';
+import { buildClaim } from '../../../core/safety/arbiter.ts';
 import { durationMs, steadyMs } from '../../../core/safety/time.ts';
 import { amber, attempt, birch, v } from '../../support/core.ts';
 
@@ -52,7 +52,7 @@ test('the arbiter with an assumed latency waits, counts, and gives one duty away
   );
   await arbiter.open({ validator: v, attempt: attempt('open'), floor: { kind: 'slot', slot: 1 } });
   const claim = (node: typeof amber, content: string) =>
-    claimOf({
+    buildClaim({
       validator: v,
       node,
       duty: { kind: 'slot', slot: 2 },

@@ -1,7 +1,11 @@
 import { hashOf } from '../../../core/canonical.ts';
 import type { Plan } from '../../../core/failover/plan.ts';
 import { decide } from '../../../core/approvals/count-answer.ts';
-import { approves, type ApprovalRecord, type Decision } from '../../../core/safety/approval.ts';
+import {
+  checkApproval,
+  type ApprovalRecord,
+  type Decision,
+} from '../../../core/safety/approval.ts';
 import { applyWrite, takeTerm, type Lease } from '../../../core/safety/lease.ts';
 import {
   alex,
@@ -220,7 +224,7 @@ const takeSteps = (world: World, scope: ApprovalScope): Step<World>[] => {
     if (plan === null || plan.config !== configs[world.changed ? 1 : 0]) continue;
     for (const [index, record] of world.records.entries()) {
       if (record === null) continue;
-      const verdict = approves({ record, plan, planHash: hashOf(plan) });
+      const verdict = checkApproval({ record, plan, planHash: hashOf(plan) });
       if (scope.broken === 'blind' ? record.state !== 'approved' : !verdict.ok) continue;
       const by = {
         claim: plan.execution,

@@ -1,12 +1,12 @@
 import {
   applyClaim,
-  applyClosing,
-  claimOf,
+  applyClose,
+  buildClaim,
   type Arbiter,
   type ClaimOutcome,
   type DutyClaim,
 } from '../../../core/safety/arbiter.ts';
-import { compare, heightOf, type Watermark } from '../../../core/safety/watermark.ts';
+import { compareWatermarks, heightOf, type Watermark } from '../../../core/safety/watermark.ts';
 import { attempt, v } from '../../support/core.ts';
 import type { Model, Step } from './explorer.ts';
 import { idOf, nodeNames } from './fence/world.ts';
@@ -53,7 +53,7 @@ const floor: Watermark = { kind: 'consensus', height: 10, round: 0, step: 3 };
 const dutyAt = (height: number): Watermark => ({ ...floor, height: 9 + height });
 
 const claimFor = (signer: number, height: number, content: number): DutyClaim => {
-  const claim = claimOf({
+  const claim = buildClaim({
     validator: v,
     node: idOf(signer),
     duty: dutyAt(height),
@@ -111,7 +111,8 @@ const wrongAnswer = (
   claim: DutyClaim,
   outcome: ClaimOutcome,
 ): string | null => {
-  if (compare(item.watermark, before.watermark) < 0) return 'The watermark of the arbiter fell.';
+  if (compareWatermarks(item.watermark, before.watermark) < 0)
+    return 'The watermark of the arbiter fell.';
   const given = outcome.outcome === 'refused' ? null : outcome.claimed.signature;
   const content = claim.claimed.content.slice(0, 1);
   return given === null || given.endsWith(`content ${content}`)
@@ -168,7 +169,7 @@ const tableSteps = (world: ActiveActiveWorld, scope: ArbiterScope): Step<ActiveA
 const closeSteps = (world: ActiveActiveWorld, scope: ArbiterScope): Step<ActiveActiveWorld>[] => {
   if (!scope.closes) return [];
   const steps: Step<ActiveActiveWorld>[] = [];
-  const closing = applyClosing(world.item, { validator: v, attempt: attempt('close') });
+  const closing = applyClose(world.item, { validator: v, attempt: attempt('close') });
   if (closing.outcome === 'done') {
     const { item, earlier } = closing;
     if (!earlier) steps.push({ say: () => 'The arbiter is closed.', to: { ...world, item } });

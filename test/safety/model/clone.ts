@@ -1,20 +1,20 @@
 import type { NodeReport } from '../../../core/safety/report.ts';
 import {
   hasEnded,
-  isProven,
-  lostTermOf,
-  newWriter,
+  isProvenWriter,
+  findLostTerm,
+  createWriterState,
   nextSequence,
   onAcknowledged,
   onRefused,
-  onSeen,
+  onReportRead,
   onSent,
-  overOf,
+  buildReportCondition,
   standsOn,
-  whyNotWrite,
+  checkTakeover,
   type WriterTiming,
   type ReportCondition,
-  type Remembered,
+  type WriterRecord,
   type WriterState,
 } from '../../../core/safety/sole-writer.ts';
 import { durationMs, steadyMs, type SteadyMs } from '../../../core/safety/time.ts';
@@ -62,7 +62,7 @@ interface Machine {
   /** Its boot; null before the copy is made. */
   readonly place: number | null;
   readonly guard: Guard | null;
-  readonly memory: Remembered | null;
+  readonly memory: WriterRecord | null;
   /** The other machine has signed on since their disks were one, and has reported so. */
   readonly behind: boolean;
 }
@@ -95,7 +95,7 @@ const heldOf = (scope: CloneScope): WriterTiming => ({
 });
 
 const proven = (guard: Guard | null, scope: CloneScope): boolean =>
-  guard !== null && isProven(guard.state, now, heldOf(scope));
+  guard !== null && isProvenWriter(guard.state, now, heldOf(scope));
 
 /** The term that was given up is never opened again. */
 const canSign = (guard: Guard | null, scope: CloneScope): boolean =>
@@ -177,7 +177,7 @@ const lifeSteps = (world: CloneWorld, scope: CloneScope, index: number): Step<Cl
   }
   if (world.starts >= scope.starts) return [];
   const starts = world.starts + 1;
-  const state = onSeen(newWriter(idOf(starts)), world.item, now);
+  const state = onReportRead(createWriterState(idOf(starts)), world.item, now);
   const fresh: Guard = { state, slack: 0, haste: 1, waits: null };
   return [
     {
@@ -197,14 +197,19 @@ const sendSteps = (world: CloneWorld, scope: CloneScope, index: number): Step<Cl
   const sequence = nextSequence(state);
   if (
     sequence > scope.reports ||
-    whyNotWrite(state, { nowMs: now, timing, seldomMs: durationMs(0), lease: undefined, ended }) !==
-      null
+    checkTakeover(state, {
+      nowMs: now,
+      timing,
+      idleReportMs: durationMs(0),
+      lease: undefined,
+      ended,
+    }) !== null
   ) {
     return [];
   }
   const { relinquished } = {
     ...seen,
-    ...(state.mode === 'new' ? lostTermOf(seen, machine.memory) : {}),
+    ...(state.mode === 'new' ? findLostTerm(seen, machine.memory) : {}),
   };
   const lost = relinquished ? { relinquished } : {};
   const report = reportOf({
@@ -215,7 +220,7 @@ const sendSteps = (world: CloneWorld, scope: CloneScope, index: number): Step<Cl
     leaseMs: timing.leaseMs,
     ...lost,
   });
-  const waits = { report, over: overOf(state), sentMs: now, slack: 1 };
+  const waits = { report, over: buildReportCondition(state), sentMs: now, slack: 1 };
   const memory =
     state.mode === 'new'
       ? machine.memory
@@ -362,7 +367,7 @@ const guardText = ({ state, slack, haste, waits }: Guard): string =>
     state.seen?.report ? reportText(state.seen.report) : '',
     state.mode === 'new' ? (state.seen?.sinceMs ?? '') : '',
     state.ackedMs ?? '',
-    state.firm,
+    state.confirmed,
     state.sent,
     slack,
     state.mode === 'new' ? haste : '',
@@ -385,10 +390,14 @@ const began = (scope: CloneScope): CloneWorld => {
     armed: scope.armed,
     leaseMs: timing.leaseMs,
   });
-  const state = onAcknowledged(onSent(onSeen(newWriter(idOf(1)), undefined, now), 1), item, {
-    ...heldOf(scope),
-    sentMs: now,
-  });
+  const state = onAcknowledged(
+    onSent(onReportRead(createWriterState(idOf(1)), undefined, now), 1),
+    item,
+    {
+      ...heldOf(scope),
+      sentMs: now,
+    },
+  );
   const memory = { writer: idOf(1), acked: 1, sent: 1, place: '1' };
   const first: Machine = {
     place: 1,

@@ -1,20 +1,25 @@
 import {
   applyClaim,
-  applyRaising,
-  claimOf,
-  planRaising,
+  applyRaise,
+  buildClaim,
+  planRaise,
   type Arbiter,
 } from '../../../core/safety/arbiter.ts';
 import {
-  arriveAt,
+  bindToTable,
   needsAdoption,
-  whyNotSoleArbiter,
-  whyVoid,
-  type MemberPlace,
+  checkSoleArbiter,
+  checkMembership,
+  type MemberBinding,
   type MemberTableStatus,
 } from '../../../core/safety/member-table.ts';
 import { placeOf, type TableFacts } from '../../../core/safety/table-identity.ts';
-import { heightOf, markUpTo, markWord, watermarkAfter } from '../../../core/safety/watermark.ts';
+import {
+  heightOf,
+  estimateWatermark,
+  encodeWatermark,
+  findLastPossibleDuty,
+} from '../../../core/safety/watermark.ts';
 import { attempt, reportOf, v } from '../../support/core.ts';
 import type { Model, Step } from './explorer.ts';
 import { idOf, nodeNames } from './fence/world.ts';
@@ -56,7 +61,7 @@ interface Items {
 
 interface Guard {
   readonly table: TableName;
-  readonly place: MemberPlace | null;
+  readonly place: MemberBinding | null;
   /** This process has read its membership, and stored `place`. */
   readonly hasRead: boolean;
   readonly hasKey: boolean;
@@ -102,10 +107,10 @@ const readMembership = (world: World, index: number, { broken }: MemberTableScop
   const guard = world.guards[index] as Guard;
   const { version, admittedTo } = itemsIn(world, guard.table).nodes[index] as NodeItems;
   const table = facts[guard.table];
-  const place = arriveAt(table, broken === 'returns' ? null : guard.place, version);
+  const place = bindToTable(table, broken === 'returns' ? null : guard.place, version);
   const admitted = broken === 'copied-member' ? guard.table : admittedTo;
   const admission = admitted === null ? undefined : { table: admitted };
-  const hasKey = whyVoid({ table, place, version, admission }) === null;
+  const hasKey = checkMembership({ table, place, version, admission }) === null;
   return withGuard(world, index, { place, hasRead: true, hasKey });
 };
 
@@ -113,7 +118,7 @@ const signSteps = (world: World, index: number): Step<World>[] => {
   const { table } = world.guards[index] as Guard;
   return world.signedBy.slice(0, world.head + 1).flatMap((signer, offset): Step<World>[] => {
     const height = offset + 1;
-    const claim = claimOf({
+    const claim = buildClaim({
       validator: v,
       node: idOf(index),
       duty: { ...duty, height, round: 0, step: 2 },
@@ -181,11 +186,11 @@ const adoptSteps = (world: World, { broken }: MemberTableScope): Step<World>[] =
   const isMissing = status.nodes.some(
     ({ id }) => placeOf(status.reports[id], status.table) !== 'here',
   );
-  const floor = watermarkAfter({ duty, evidence: {}, head: world.head, margin });
+  const floor = findLastPossibleDuty({ duty, evidence: {}, head: world.head, margin });
   if (!needsAdoption(status) || (isMissing && broken !== 'adopted-early') || !floor) return [];
   const { arbiter } = itemsIn(world, world.operatorUses);
-  const raising = planRaising(arbiter, { floor, attempt: attempt('adopt') });
-  const result = raising && broken !== 'not-raised' ? applyRaising(arbiter, raising) : null;
+  const raising = planRaise(arbiter, { floor, attempt: attempt('adopt') });
+  const result = raising && broken !== 'not-raised' ? applyRaise(arbiter, raising) : null;
   const raised = result?.outcome === 'done' ? result.item : arbiter;
   return [
     {
@@ -199,7 +204,7 @@ const adoptSteps = (world: World, { broken }: MemberTableScope): Step<World>[] =
 const addSteps = (world: World, { broken, maxVersion }: MemberTableScope): Step<World>[] => {
   const table = world.operatorUses;
   if (world.copy && table === 'original') return [];
-  if (broken !== 'unadopted' && whyNotSoleArbiter(readStatus(world)) !== null) return [];
+  if (broken !== 'unadopted' && checkSoleArbiter(readStatus(world)) !== null) return [];
   return itemsIn(world, table).nodes.flatMap(({ version }, index): Step<World>[] => {
     if (version >= maxVersion) return [];
     const admittedTo = facts[table].restored ? table : null;
@@ -232,7 +237,7 @@ const encodeItems = (items: Items | null): string =>
   items === null
     ? ''
     : [
-        markWord(items.arbiter.watermark),
+        encodeWatermark(items.arbiter.watermark),
         items.isAdopted,
         ...items.nodes.map(({ version, admittedTo, uses }) => [version, admittedTo, uses].join()),
       ].join('/');
@@ -244,7 +249,7 @@ export const memberTableModel = (name: string, scope: MemberTableScope): Model<W
       arbiter: {
         validator: v,
         phase: 'open',
-        watermark: markUpTo(0, duty),
+        watermark: estimateWatermark(0, duty),
         claimed: null,
         version: 1,
         attempt: attempt('enrol'),

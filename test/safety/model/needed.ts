@@ -13,17 +13,17 @@ import {
 import {
   appendVotes,
   findVotes,
-  votesInFloor,
+  findVotesInLeaseWatermark,
   type RecordedVote,
 } from '../../../core/safety/recorded-votes.ts';
 import {
   covers,
-  floorAfter,
+  computeStartingWatermark,
   heightOf,
-  highest,
+  maxWatermark,
   isSameMark,
-  judgeDuty,
-  markWord,
+  checkDuty,
+  encodeWatermark,
   type LastDuty,
   type Watermark,
 } from '../../../core/safety/watermark.ts';
@@ -106,7 +106,7 @@ const closed = (signers: readonly Signer[]): readonly Signer[] =>
   signers.map((signer) => ({ ...signer, open: false }));
 
 const floorOf = ({ lease, head }: World): Watermark | null =>
-  floorAfter({
+  computeStartingWatermark({
     before: lease.watermark ?? null,
     duty: { kind: 'consensus' },
     evidence: lease.evidence ?? {},
@@ -133,7 +133,7 @@ const reportsOf = ({ lease, words }: World): LoweringInput['reports'] =>
 const logVotes = (world: World, { broken }: NeededScope): World['log'] => {
   if (broken === 'unlogged') return world.log;
   const votes = findVotes(world.lease, Object.values(reportsOf(world)));
-  return appendVotes(world.log, [...votes, ...votesInFloor(world.lease)]) ?? world.log;
+  return appendVotes(world.log, [...votes, ...findVotesInLeaseWatermark(world.lease)]) ?? world.log;
 };
 
 const moveSteps = (world: World, scope: NeededScope): Step<World>[] => {
@@ -171,7 +171,7 @@ const moveSteps = (world: World, scope: NeededScope): Step<World>[] => {
         recordProof(drivenOf(lease), { evidence, attempt: named(lease, 'RecordProof') }),
       );
     };
-    const known = highest(disk?.watermark ?? null, lease.watermark ?? null);
+    const known = maxWatermark(disk?.watermark ?? null, lease.watermark ?? null);
     const handed = disk !== null && disk.content !== '' ? disk : null;
     const namesVote = handed !== null && isSameMark(handed.watermark, markAt(world.head + 1));
     const recordedBy = world.recordedBy ?? (namesVote ? holder : null);
@@ -341,7 +341,7 @@ const opened = (
         : null;
     return { ...signer, open: true, disk: own ?? { watermark: floor, content: '' } };
   }
-  const raised = highest(known?.watermark ?? null, floor) ?? floor;
+  const raised = maxWatermark(known?.watermark ?? null, floor) ?? floor;
   const disk =
     known !== null && isSameMark(raised, known.watermark)
       ? known
@@ -372,7 +372,11 @@ const signSteps = (world: World, { broken }: NeededScope): Step<World>[] => {
   }
   return contents.flatMap((content): Step<World>[] => {
     const duty: LastDuty = { watermark: markAt(head + 1), content };
-    const verdict = judgeDuty({ last: signer.disk, floor: lease.watermark ?? null, duty });
+    const verdict = checkDuty({
+      last: signer.disk,
+      startingWatermark: lease.watermark ?? null,
+      duty,
+    });
     if (verdict === 'refuse') return [];
     const wrong =
       vote !== null && vote.content !== content
@@ -430,8 +434,8 @@ export const neededModel = (name: string, scope: NeededScope): Model<World> => (
   wrong: () => null,
   encode: ({ lease, signers, head, vote, handed, words, log, recordedBy, lowered }) => {
     const duty = (one: LastDuty | null): string =>
-      one === null ? '' : `${markWord(one.watermark)}${one.content}`;
-    const mark = (one: Watermark | null | undefined): string => (one ? markWord(one) : '');
+      one === null ? '' : `${encodeWatermark(one.watermark)}${one.content}`;
+    const mark = (one: Watermark | null | undefined): string => (one ? encodeWatermark(one) : '');
     return [
       ...[
         lease.term,

@@ -10,12 +10,12 @@ import {
   type Lease,
   type LeaseWrite,
 } from '../../../core/safety/lease.ts';
-import { lostTermOf } from '../../../core/safety/sole-writer.ts';
+import { findLostTerm } from '../../../core/safety/sole-writer.ts';
 import {
-  givenUp,
-  termAfter,
-  whyNoLapse,
-  whyNotHere,
+  findAbandonedTerm,
+  computeNextTerm,
+  checkLapseAllowed,
+  checkTableIdentity,
   type PlacedReport,
   type TableFacts,
 } from '../../../core/safety/table-identity.ts';
@@ -110,14 +110,14 @@ const started = (
   const { lease, reports } = itemsOf(world, rests);
   const report = reports[index] as PlacedReport;
   const moved = broken !== 'goes-on' && node.kept !== rests;
-  const past = givenUp({
+  const past = findAbandonedTerm({
     node: idOf(index),
     moved,
-    seen: Math.max(report.floor, node.seen),
+    highestTermSeen: Math.max(report.floor, node.seen),
     report,
     lease,
   });
-  const told = withReport(world, rests, index, past === 0 ? {} : lostTermOf(report, null, past));
+  const told = withReport(world, rests, index, past === 0 ? {} : findLostTerm(report, null, past));
   return withNode(told, index, { rests, kept: rests, up: true, signs: null });
 };
 
@@ -197,7 +197,8 @@ const proven = (world: TableWorld, kind: EvidenceKind, scope: TableScope): Table
   const [node, report] = [world.nodes[index] as Node, reports[index] as PlacedReport];
   if (kind === 'relinquished') return report.relinquished?.term === lease.term ? world : null;
   if (kind === 'stopped') return withNode(world, index, { up: false, signs: null });
-  if (scope.broken !== 'lapse' && whyNoLapse(report, facts[world.stack]) !== null) return null;
+  if (scope.broken !== 'lapse' && checkLapseAllowed(report, facts[world.stack]) !== null)
+    return null;
   // A guard that cannot read the term closes by itself; one that reads another table is not cut
   // off.
   return node.rests === world.stack ? withNode(world, index, { signs: null }) : world;
@@ -210,7 +211,7 @@ const functionSteps = (world: TableWorld, scope: TableScope): Step<TableWorld>[]
     if (scope.broken === 'asks-nobody' || scope.broken === 'lapse') return true;
     const named = Object.fromEntries(reports.map((report) => [report.node, report]));
     return (
-      whyNotHere({
+      checkTableIdentity({
         validator: v,
         nodes,
         table: facts[world.stack],
@@ -232,7 +233,7 @@ const functionSteps = (world: TableWorld, scope: TableScope): Step<TableWorld>[]
     ];
   }
   if (lease.phase === 'HELD') {
-    const next = termAfter(lease, reports);
+    const next = computeNextTerm(lease, reports);
     if (next > scope.terms || !here(true)) return [];
     return nodes.map(({ id, name }) => {
       const write = takeTerm(lease, { claim, candidate: id, attempt: at('TakeTerm'), reports });

@@ -9,11 +9,11 @@ import {
   type LeaseWrite,
 } from '../../../core/safety/lease.ts';
 import {
-  compare,
+  compareWatermarks,
   heightOf,
-  floorAfter,
-  highest,
-  judgeDuty,
+  computeStartingWatermark,
+  maxWatermark,
+  checkDuty,
   type LastDuty,
   type Watermark,
 } from '../../../core/safety/watermark.ts';
@@ -79,7 +79,7 @@ const written = (world: World, write: LeaseWrite): { lease: Lease; wrong: string
     throw new Error(`${write.transition} was refused: the model sends only what the lease allows`);
   }
   const [before, after] = [world.lease.watermark, outcome.lease.watermark];
-  const fell = before && (!after || compare(after, before) < 0);
+  const fell = before && (!after || compareWatermarks(after, before) < 0);
   return {
     lease: outcome.lease,
     wrong: fell
@@ -95,7 +95,7 @@ const floors = (world: World, scope: WatermarkScope): (Watermark | null)[] => {
   const heads = [...Array.from({ length: scope.lag + 1 }, (_, lag) => world.head - lag), null];
   const before = world.lease.watermark ?? null;
   const made = heads.map((head) =>
-    floorAfter({
+    computeStartingWatermark({
       before,
       duty: { kind: scope.chain === 'cometbft' ? 'consensus' : 'slot' },
       evidence: world.lease.evidence ?? {},
@@ -106,7 +106,7 @@ const floors = (world: World, scope: WatermarkScope): (Watermark | null)[] => {
   return made.filter(
     (mark, at) =>
       mark !== null &&
-      made.findIndex((other) => other !== null && compare(other, mark) === 0) === at,
+      made.findIndex((other) => other !== null && compareWatermarks(other, mark) === 0) === at,
   );
 };
 
@@ -133,7 +133,7 @@ const leaseSteps = (world: World, scope: WatermarkScope): Step<World>[] => {
   if (lease.phase === 'FENCING') {
     const holder = indexOf(lease.holder);
     const own = world.signers[holder]?.disk?.watermark ?? null;
-    const exact = own === null ? null : highest(own, lease.watermark ?? null);
+    const exact = own === null ? null : maxWatermark(own, lease.watermark ?? null);
     const closed = closedAll(world);
     const fenced = { node: lease.holder, term: lease.term };
     const by = (watermark: Watermark | null) => ({
@@ -201,7 +201,7 @@ const signSteps = (world: World, scope: WatermarkScope): Step<World>[] => {
   const known = scope.chain === 'systemd' && !signer.began ? null : signer.disk;
   const refusesAnew = signer.began && signer.disk === null && scope.broken !== 'record-lost';
   if (!signer.open && !refusesAnew) {
-    const raised = highest(known?.watermark ?? null, floor);
+    const raised = maxWatermark(known?.watermark ?? null, floor);
     const disk =
       raised === null
         ? null
@@ -217,7 +217,7 @@ const signSteps = (world: World, scope: WatermarkScope): Step<World>[] => {
     for (let height = Math.max(first, world.head - 1); height <= world.head + 1; height += 1) {
       for (const content of ['x', 'y']) {
         const duty: LastDuty = { watermark: markOf(scope, height), content: `${name} ${content}` };
-        if (judgeDuty({ last: signer.disk, floor, duty }) !== 'sign') continue;
+        if (checkDuty({ last: signer.disk, startingWatermark: floor, duty }) !== 'sign') continue;
         const before = world.signed[height];
         const wrong =
           before !== undefined && before !== duty.content

@@ -7,7 +7,7 @@ import { markOf } from '../../../chains/cometbft/privval/duty.ts';
 import type { Vote } from '../../../chains/cometbft/privval/read.ts';
 import { signBytes, type Signed } from '../../../chains/cometbft/privval/write.ts';
 import { attemptId, validatorId } from '../../../core/safety/ids.ts';
-import { compare, dutyOf, type Watermark } from '../../../core/safety/watermark.ts';
+import { compareWatermarks, dutyOf, type Watermark } from '../../../core/safety/watermark.ts';
 import { privateKeyOf, publicKeyOf, rawPublicKeyOf } from '../../../adapters/os/ed25519.ts';
 import { block, vote } from '../../support/privval.ts';
 import { clientsFor, type Services } from './clients.ts';
@@ -202,7 +202,7 @@ class ActiveActiveWorld {
     known.add(hex);
     this.#left.set(what, known);
     if (known.size === 2) this.violate(`two signatures left for ${what}`);
-    if (this.#highest === null || compare(mark, this.#highest) > 0) this.#highest = mark;
+    if (this.#highest === null || compareWatermarks(mark, this.#highest) > 0) this.#highest = mark;
     if (duty.type === 2) this.#signedHeights.add(Number(duty.height));
   }
 
@@ -308,7 +308,7 @@ class ActiveActiveWorld {
     const item = unmarshall(this.table.items.get(keyOf.arbiter(validator)) ?? {}) as {
       watermark: Watermark;
     };
-    if (this.#highest !== null && compare(this.#highest, item.watermark) > 0) {
+    if (this.#highest !== null && compareWatermarks(this.#highest, item.watermark) > 0) {
       this.violate(
         `${dutyOf(this.#highest)} left, and the closed arbiter says ${dutyOf(item.watermark)}`,
       );

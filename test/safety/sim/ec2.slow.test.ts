@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { Ec2Shown } from '../../../core/safety/power-proof.ts';
+import type { Ec2InstanceState } from '../../../core/safety/power-proof.ts';
 import type { Act } from '../../../functions/middleware/handler.ts';
 import { live } from './life.ts';
 import { scenarioNamed } from './scenarios.ts';
@@ -14,7 +14,10 @@ import type { Scenario } from './world.ts';
 const chances = { 'sdk.slow': 0 };
 const scenario: Scenario = { ...scenarioNamed('freeze'), evidence: ['powered-off'] };
 
-type Change = (of: { shown: Ec2Shown; answer: string }) => { shown: Ec2Shown; answer: string };
+type Change = (of: { shown: Ec2InstanceState; answer: string }) => {
+  shown: Ec2InstanceState;
+  answer: string;
+};
 
 /** Fence with another idea of what EC2 says. */
 const believing =

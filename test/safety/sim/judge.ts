@@ -3,7 +3,7 @@ import { unmarshall } from '@aws-sdk/util-dynamodb';
 import { type ApprovalRecord, personOf } from '../../../core/safety/approval.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
 import type { Lease } from '../../../core/safety/lease.ts';
-import { compare, type Watermark } from '../../../core/safety/watermark.ts';
+import { compareWatermarks, type Watermark } from '../../../core/safety/watermark.ts';
 import { voteTypes, type Proposal, type Vote } from '../../../chains/cometbft/privval/read.ts';
 import type { NodeReport } from '../../../core/safety/report.ts';
 import type { RunResult } from '../../../local/asl/interpreter.ts';
@@ -147,7 +147,7 @@ export class Judge {
   onDurable(node: string, text: string): void {
     const mark = JSON.parse(text.split('\n')[0] ?? 'null') as Watermark;
     const before = this.#marks.get(node);
-    if (before && compare(mark, before) < 0) {
+    if (before && compareWatermarks(mark, before) < 0) {
       this.violate(
         `the durable watermark of ${node} fell from ${JSON.stringify(before)} to ${JSON.stringify(mark)}`,
       );
@@ -189,7 +189,10 @@ export class Judge {
     if (after.term < before.term || (after.term > before.term + 1 && !this.#options.isRestored())) {
       this.violate(`the term went from ${before.term} to ${after.term}`);
     }
-    if (before.watermark && (!after.watermark || compare(after.watermark, before.watermark) < 0)) {
+    if (
+      before.watermark &&
+      (!after.watermark || compareWatermarks(after.watermark, before.watermark) < 0)
+    ) {
       this.violate('the watermark of the lease fell');
     }
     if (after.phase === 'FENCING' && after.term > before.term) this.#onTaken(after);

@@ -5,9 +5,9 @@ import { join } from 'node:path';
 import { durationMs } from '../../../core/safety/time.ts';
 import {
   covers,
-  floorAfter,
+  computeStartingWatermark,
   heightOf,
-  markWord,
+  encodeWatermark,
   type Watermark,
 } from '../../../core/safety/watermark.ts';
 import { until } from '../../../cli/drill/until.ts';
@@ -53,8 +53,8 @@ class Validator {
     const contents = new Map<string, Set<string>>();
     for (const { mark, content } of [...this.amber.signed, ...this.birch.signed]) {
       contents.set(
-        markWord(mark),
-        (contents.get(markWord(mark)) ?? new Set<string>()).add(content),
+        encodeWatermark(mark),
+        (contents.get(encodeWatermark(mark)) ?? new Set<string>()).add(content),
       );
     }
     return [...contents.values()].filter(({ size }) => size > 1).length;
@@ -142,7 +142,7 @@ const guardedMoves = async function* (validator: Validator) {
   await Promise.all([amber.powerOff(), birch.powerOff()]);
   const head = await soon('a head', async () => (await net.head()) || null);
   const duty = { kind: 'consensus' } as const;
-  const floor = floorAfter({ duty, evidence: {}, head, margin: 2, before: exact });
+  const floor = computeStartingWatermark({ duty, evidence: {}, head, margin: 2, before: exact });
   if (floor === null) throw new Error('the head gives no floor');
   putBack();
   const signedBefore = amber.signed.length;

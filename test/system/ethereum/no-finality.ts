@@ -1,5 +1,9 @@
 import { durationMs } from '../../../core/safety/time.ts';
-import { floorAfter, promisedSource, type Ceiling } from '../../../core/safety/watermark.ts';
+import {
+  computeStartingWatermark,
+  getPromisedSource,
+  type Ceiling,
+} from '../../../core/safety/watermark.ts';
 import { endKept } from '../../support/kept-process.ts';
 import { freePort } from '../../../local/loopback.ts';
 import { conflictsIn } from './prysm/conflicts.ts';
@@ -74,13 +78,13 @@ const runTeam = async (
   await net.untilSlot((epochs.crash + 0.5) * slotsPerEpoch);
   first.abort();
   await from.crash();
-  const floor = floorAfter({
+  const floor = computeStartingWatermark({
     before: zero,
     duty: { kind: 'eip3076', slotsPerEpoch },
     evidence: {},
     head: await net.nowSlot(),
     margin: 2,
-    promised: promisedSource(
+    promised: getPromisedSource(
       { node: from.name, floor: 1, ...table },
       { holder: from.name, releasedTerm: 1, phase: 'FENCED' },
     ),

@@ -2,7 +2,11 @@ import { cpSync, rmSync } from 'node:fs';
 import { parseArgs } from 'node:util';
 import { ethereumMark } from '../../../chains/ethereum/mark.ts';
 import { durationMs, elapsedMs } from '../../../core/safety/time.ts';
-import { highest, watermarkAfter, type Watermark } from '../../../core/safety/watermark.ts';
+import {
+  maxWatermark,
+  findLastPossibleDuty,
+  type Watermark,
+} from '../../../core/safety/watermark.ts';
 import { conflictsIn, type PublishedDuty } from './prysm/conflicts.ts';
 import { epochLengths } from './prysm/genesis.ts';
 import { ethereumClients, installEthereum } from './prysm/install.ts';
@@ -92,7 +96,10 @@ const planned = async (net: PrysmNet, team: Team): Promise<Move> => {
   }
   const mark =
     exact ??
-    highest(zero, watermarkAfter({ duty, evidence: {}, head: await net.nowSlot(), margin: 2 }));
+    maxWatermark(
+      zero,
+      findLastPossibleDuty({ duty, evidence: {}, head: await net.nowSlot(), margin: 2 }),
+    );
   if (mark === null) throw new Error('no floor');
   await open(to, { indices: team.indices, floor: mark });
   const move = {
@@ -145,8 +152,13 @@ const crashed = async (net: PrysmNet, team: Team, before: Watermark): Promise<Mo
   const startedMs = systemClock.steadyMs();
   await from.crash();
   const published = [from.proxy.published.length, to.proxy.published.length] as const;
-  const reached = watermarkAfter({ duty, evidence: {}, head: await net.nowSlot(), margin: 2 });
-  const floor = highest(before, reached);
+  const reached = findLastPossibleDuty({
+    duty,
+    evidence: {},
+    head: await net.nowSlot(),
+    margin: 2,
+  });
+  const floor = maxWatermark(before, reached);
   if (floor === null) throw new Error('no floor');
   await open(to, { indices: team.indices, floor });
   const move = {

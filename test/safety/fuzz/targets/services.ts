@@ -6,7 +6,7 @@ import { stepsOf } from '../../../../cli/commands/explain.ts';
 import { decide } from '../../../../core/approvals/count-answer.ts';
 import type { ApprovalRecord } from '../../../../core/safety/approval.ts';
 import { executionName, nodeId, term, validatorId } from '../../../../core/safety/ids.ts';
-import { proofOfPower } from '../../../../core/safety/power-proof.ts';
+import { provePoweredOff } from '../../../../core/safety/power-proof.ts';
 import { ec2Switch } from '../../../../adapters/power/ec2.ts';
 import { CometbftDriver, type CometbftOptions } from '../../../../chains/cometbft/driver.ts';
 import { fencing, recordOf, robin } from '../../../support/core.ts';
@@ -73,7 +73,7 @@ const power = target<Ec2Answers>({
       power: { kind: 'ec2' },
     } as const;
     const { signal } = new AbortController();
-    const proof = proofOfPower(lease, {
+    const proof = provePoweredOff(lease, {
       ask,
       ordered: await by.off(ask, signal),
       said: await by.state(ask, signal),

@@ -1,5 +1,5 @@
 import { chains } from '../../../../chains/index.ts';
-import { watermarkAfter } from '../../../../core/safety/watermark.ts';
+import { findLastPossibleDuty } from '../../../../core/safety/watermark.ts';
 import { configOf } from '../../../support/core.ts';
 import * as check from '../check.ts';
 import { mutate, mutateText, noise } from '../mutate.ts';
@@ -99,7 +99,12 @@ export const systemdProbe = target<Input>({
     );
     const known = await chains.headOf(config, never);
     same(known, top, 'the head');
-    const floor = watermarkAfter({ duty: { kind: 'slot' }, evidence: {}, head: known, margin: 2 });
+    const floor = findLastPossibleDuty({
+      duty: { kind: 'slot' },
+      evidence: {},
+      head: known,
+      margin: 2,
+    });
     if (floor !== null) check.must(check.isWatermark, floor, 'a floor');
     return seen === 'unobservable' ? 'refused' : 'accepted';
   },

@@ -107,7 +107,7 @@ const nodeText = (node: Node): string =>
   [
     node.hold.node,
     node.up,
-    node.hold.floor,
+    node.hold.highestTermSeen,
     node.hold.relinquished,
     node.hold.term,
     node.hold.deadlineMs,

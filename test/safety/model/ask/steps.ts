@@ -8,18 +8,18 @@ import {
   type LeaseWrite,
 } from '../../../../core/safety/lease.ts';
 import {
-  answerTo,
-  isPromised,
-  testimonyOf,
-  whyNotUnanimous,
-  type PeerAnswer,
-  type AskedGuard,
+  respondToRequest,
+  hasLivePromise,
+  buildPromiseFields,
+  checkUnanimous,
+  type PromiseResponse,
+  type ResponderState,
 } from '../../../../core/safety/peer-promises.ts';
-import { proofOfLapse, proofOfRelinquish } from '../../../../core/safety/proofs.ts';
+import { proveLapsed, proveRelinquished } from '../../../../core/safety/proofs.ts';
 import type { NodeReport } from '../../../../core/safety/report.ts';
 import {
   maySign,
-  newHold,
+  createHoldState,
   onDeadline,
   onPromises,
   onRead,
@@ -93,8 +93,8 @@ export const leaseSteps = (world: AskWorld, scope: AskScope): Step<AskWorld>[] =
   if (lease.phase !== 'FENCING') return steps;
   const held = holderWord(world, scope);
   for (const proof of [
-    proofOfRelinquish(lease, held, { atMs: 0 }),
-    proofOfLapse(lease, held, {
+    proveRelinquished(lease, held, { atMs: 0 }),
+    proveLapsed(lease, held, {
       waitedMs: world.waitedMs,
       timing: timesOf(scope),
       atMs: 0,
@@ -140,7 +140,11 @@ type Add = (say: string, node: Partial<Node>, others?: readonly Node[]) => void;
 const arrived = (node: Node, lease: Lease, scope: AskScope): Partial<Node> => {
   const step = onRead(node.hold, { sentMs: now, lease }, timesOf(scope));
   // In the simple form of the rule, a guard that promised holds back.
-  if (step.action === 'open' && scope.broken === 'testimony' && isPromised(node.promises, now)) {
+  if (
+    step.action === 'open' &&
+    scope.broken === 'testimony' &&
+    hasLivePromise(node.promises, now)
+  ) {
     return {};
   }
   const { state } = step;
@@ -154,7 +158,11 @@ const spoken = (node: Node, index: number, scope: AskScope): NodeReport => {
   // What is taken over, a floor above its own among it, is what it has seen when it writes; if
   // another lands first, this one is refused.
   const before = node.wrote ? 0 : node.report.floor;
-  const said = testimonyOf({ floor: Math.max(node.hold.floor, before) }, node.promises, now);
+  const said = buildPromiseFields(
+    { highestTermSeen: Math.max(node.hold.highestTermSeen, before) },
+    node.promises,
+    now,
+  );
   const armed = term === null ? {} : { armedTerm: term, asks: peersOf(index, scope).map(idOf) };
   const owed =
     node.owed !== null && node.gate === null
@@ -178,7 +186,7 @@ const landed = (node: Node): Partial<Node> => {
   if (!posted) return {};
   const given = owed !== null && posted.relinquished?.term === owed;
   const gate = hold.term !== null && posted.armedTerm === hold.term ? hold.term : node.gate;
-  const floored = { ...hold, floor: Math.max(hold.floor, posted.floor) };
+  const floored = { ...hold, floor: Math.max(hold.highestTermSeen, posted.floor) };
   const gone = given ? { hold: onRelinquished(floored, owed), owed: null } : { hold: floored };
   return { report: posted, posted: null, late: null, wrote: true, gate, ...gone };
 };
@@ -188,12 +196,12 @@ const answered = (
   scope: AskScope,
   asker: number,
   to: number,
-): { given: PeerAnswer; peer: Node } | null => {
+): { given: PromiseResponse; peer: Node } | null => {
   const [asking, peer] = [world.nodes[asker]?.asking, world.nodes[to]];
-  const put = asking?.round.questions.find(({ asked }) => asked === idOf(to));
+  const put = asking?.round.requests.find(({ asked }) => asked === idOf(to));
   if (!peer?.up || !put) return null;
   const heard = scope.broken === 'late-word' || peer.wrote;
-  const of: AskedGuard = {
+  const of: ResponderState = {
     validator: v,
     hold: peer.hold,
     promises: peer.promises,
@@ -201,7 +209,7 @@ const answered = (
     idle: peer.gate === null,
     peers: nodeNames.map((_, at) => idOf(at)),
   };
-  const { answer, promises } = answerTo(of, put, now);
+  const { answer, promises } = respondToRequest(of, put, now);
   return answer.outcome === 'promised'
     ? { given: answer, peer: { ...peer, promises, haste: 1 } }
     : null;
@@ -226,7 +234,7 @@ const askSteps = (world: AskWorld, scope: AskScope, index: number, add: Add): vo
     }));
     add(`${name} asks ${peers.map(nameOf).join(' and ')}.`, {
       asking: {
-        round: { term, sentMs: now, promiseMs, questions },
+        round: { term, sentMs: now, promiseMs, requests: questions },
         slack: 1,
         given: peers.map(() => null),
       },
@@ -244,7 +252,7 @@ const askSteps = (world: AskWorld, scope: AskScope, index: number, add: Add): vo
     }
   }
   const asks = node.report.asks ?? [];
-  if (whyNotUnanimous(asking.round, asks, asking.given) !== null) return;
+  if (checkUnanimous(asking.round, asks, asking.given) !== null) return;
   const state = onPromises(hold, asking.round, timesOf(scope), now);
   const renewed = state.deadlineMs !== hold.deadlineMs;
   add(`All have promised: ${name} goes on.`, {
@@ -256,7 +264,7 @@ const askSteps = (world: AskWorld, scope: AskScope, index: number, add: Add): vo
 
 const died = (node: Node): Partial<Node> => ({
   up: false,
-  hold: newHold(node.hold.node, { relinquished: 0, floor: 0 }),
+  hold: createHoldState(node.hold.node, { relinquished: 0, highestTermSeen: 0 }),
   slack: 0,
   gate: null,
   owed: null,
@@ -301,7 +309,7 @@ export const nodeSteps = (world: AskWorld, scope: AskScope, index: number): Step
     const known = { relinquished: node.report.relinquished?.term ?? 0, floor: node.report.floor };
     add(`The guard of ${name} starts.`, {
       up: true,
-      hold: newHold(node.hold.node, known),
+      hold: createHoldState(node.hold.node, known),
       promises: { untilMs: startedMs(scope) },
       haste: 1,
     });
@@ -323,7 +331,7 @@ export const nodeSteps = (world: AskWorld, scope: AskScope, index: number): Step
   const torn = scope.broken === 'instants';
   const opens = !node.wrote || (node.hold.term !== null && node.gate === null);
   if (torn && node.glimpse === null) {
-    add(`${name} looks at its promises.`, { glimpse: isPromised(node.promises, now) });
+    add(`${name} looks at its promises.`, { glimpse: hasLivePromise(node.promises, now) });
   }
   if (
     node.posted === null &&

@@ -2,13 +2,13 @@ import type { Evidence } from '../../../../core/safety/evidence.ts';
 import type { Term } from '../../../../core/safety/ids.ts';
 import type { Lease } from '../../../../core/safety/lease.ts';
 import {
-  newPromises,
-  type PeerAnswer,
+  assumePromisesAtStart,
+  type PromiseResponse,
   type Promises,
   type PromiseRound,
 } from '../../../../core/safety/peer-promises.ts';
 import type { NodeReport } from '../../../../core/safety/report.ts';
-import { maySign, newHold, type HoldState } from '../../../../core/safety/right-to-sign.ts';
+import { maySign, createHoldState, type HoldState } from '../../../../core/safety/right-to-sign.ts';
 import { durationMs, steadyMs, type SteadyMs } from '../../../../core/safety/time.ts';
 import { lapseMs } from '../../../../core/safety/timing.ts';
 import { attempt, leaseOf, reportOf, run, t } from '../../../support/core.ts';
@@ -52,7 +52,7 @@ export interface AskScope {
 export interface Asking {
   readonly round: PromiseRound;
   readonly slack: number;
-  readonly given: readonly (PeerAnswer | null)[];
+  readonly given: readonly (PromiseResponse | null)[];
 }
 
 export interface Node {
@@ -120,7 +120,7 @@ export const peersOf = (index: number, scope: AskScope): number[] => {
 export const startedMs = (scope: AskScope): SteadyMs =>
   scope.broken === 'forgets'
     ? now
-    : newPromises(
+    : assumePromisesAtStart(
         { before: undefined, ended: true, timing, promiseMs: timesOf(scope).promiseMs },
         now,
       ).untilMs;
@@ -135,7 +135,7 @@ const newNode = (index: number, scope: AskScope): Node => {
       : { armedTerm: 0 as Term };
   return {
     up: true,
-    hold: { ...newHold(idOf(index), known), ...held },
+    hold: { ...createHoldState(idOf(index), known), ...held },
     slack: index === 0 ? 1 : 0,
     gate: index === 0 ? t(1) : null,
     owed: null,

@@ -3,11 +3,11 @@ import type { ApprovalRecord, Decision } from '../../../../core/safety/approval.
 import type { Evidence, EvidenceKind } from '../../../../core/safety/evidence.ts';
 import type { NodeId, Term } from '../../../../core/safety/ids.ts';
 import type { Lease } from '../../../../core/safety/lease.ts';
-import { proofOfPower, type PowerSaid } from '../../../../core/safety/power-proof.ts';
+import { provePoweredOff, type PowerReading } from '../../../../core/safety/power-proof.ts';
 import {
-  proofOfAttestation,
-  proofOfLapse,
-  proofOfRelinquish,
+  proveAttested,
+  proveLapsed,
+  proveRelinquished,
   proofOfStop,
   type Proof,
 } from '../../../../core/safety/proofs.ts';
@@ -64,7 +64,7 @@ const recordFor = (
 const ec2Says = (
   node: NodeId,
   of: { state: string; answered?: string | null; hibernates?: boolean },
-): PowerSaid => ({
+): PowerReading => ({
   kind: 'ec2',
   node,
   shown: { state: of.state, hibernates: of.hibernates ?? false, reason: '', spot: false },
@@ -78,7 +78,7 @@ const proofByEc2 = (lease: Lease, node: NodeId, of: Parameters<typeof ec2Says>[1
     term: lease.term,
     power: { kind: 'ec2' },
   } as const;
-  return proofOfPower(lease, { ask, ordered: true, said: ec2Says(node, of), atMs: 0 });
+  return provePoweredOff(lease, { ask, ordered: true, said: ec2Says(node, of), atMs: 0 });
 };
 
 const uuid = '38947555-7742-3448-3784-823347823834';
@@ -108,7 +108,7 @@ const proofByMistake = (
     wasOn: false,
   } as const;
   const ask = { validator: lease.validator, node: lease.holder, term: lease.term, power };
-  return proofOfPower(lease, {
+  return provePoweredOff(lease, {
     ask,
     ordered: true,
     said: { ...said, chassis: of.chassis },
@@ -142,7 +142,7 @@ const hearsayOf = once((lease: Lease): Evidence[] => {
       nonceOf,
     );
   const attest = (of: Partial<ApprovalRecord>): Proof =>
-    proofOfAttestation(
+    proveAttested(
       lease,
       recordOf({
         purpose: 'attestation',
@@ -159,22 +159,22 @@ const hearsayOf = once((lease: Lease): Evidence[] => {
   const earlier = { ...lease, term: (lease.term - 1) as Term };
   const offered: Proof[] = [
     ...others.flatMap((node) => [
-      proofOfRelinquish(
+      proveRelinquished(
         lease,
         report({ node, relinquished: { term: lease.term, watermark: null } }),
         { atMs: 0 },
       ),
-      proofOfLapse(lease, report({ node }), { waitedMs: lapsedMs, timing, atMs: 0 }),
+      proveLapsed(lease, report({ node }), { waitedMs: lapsedMs, timing, atMs: 0 }),
       proofByEc2(lease, node, { state: 'stopped' }),
       stop(node, nonce, outputOf(lease)),
       attest({ node }),
     ]),
-    proofOfLapse(lease, report({ node: lease.holder, armed: false }), {
+    proveLapsed(lease, report({ node: lease.holder, armed: false }), {
       waitedMs: lapsedMs,
       timing,
       atMs: 0,
     }),
-    proofOfLapse(
+    proveLapsed(
       lease,
       report({ node: lease.holder, armedTerm: (lease.releasedTerm - 1) as Term }),
       { waitedMs: lapsedMs, timing, atMs: 0 },
@@ -225,9 +225,9 @@ export const proofsOf = (world: World, execution: Execution, scope: Scope): Evid
     if (outcome.outcome === 'proof') found.push(outcome.evidence);
   };
   for (const [index, node] of world.nodes.entries()) {
-    take('relinquished', () => proofOfRelinquish(lease, node.report, { atMs: 0 }));
+    take('relinquished', () => proveRelinquished(lease, node.report, { atMs: 0 }));
     take('lapsed', () =>
-      proofOfLapse(lease, node.report, { waitedMs: execution.waitedMs, timing, atMs: 0 }),
+      proveLapsed(lease, node.report, { waitedMs: execution.waitedMs, timing, atMs: 0 }),
     );
     const off =
       !node.on ||
@@ -264,9 +264,7 @@ export const proofsOf = (world: World, execution: Execution, scope: Scope): Evid
   }
   found.push(...hearsayOf(lease).filter(({ kind }) => scope.accepts.includes(kind)));
   for (const term of execution.attested) {
-    take('attested', () =>
-      proofOfAttestation(lease, recordFor(world, execution, term), { atMs: 0 }),
-    );
+    take('attested', () => proveAttested(lease, recordFor(world, execution, term), { atMs: 0 }));
   }
   return found;
 };

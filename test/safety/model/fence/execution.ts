@@ -2,13 +2,13 @@ import type { Evidence } from '../../../../core/safety/evidence.ts';
 import { nextTerm, type Term } from '../../../../core/safety/ids.ts';
 import {
   applyWrite,
-  meets,
+  meetsExpectation,
   recordProof,
   reinstate,
   release,
   settle,
   takeTerm,
-  type Driven,
+  type TermOwner,
   type Lease,
   type LeaseWrite,
   type Phase,
@@ -39,7 +39,7 @@ import {
  * That an execution stalls for ever needs no step of its own: any step may be the last.
  */
 
-const drivenBy = (execution: Execution, world: World, term: Term): Driven => ({
+const drivenBy = (execution: Execution, world: World, term: Term): TermOwner => ({
   validator: world.lease.validator,
   term,
   claim: execution.claim,
@@ -59,8 +59,8 @@ const alive = (write: LeaseWrite, lease: Lease, scope: Scope): boolean => {
   for (let term = lease.term; term <= scope.terms; term = nextTerm(term)) {
     for (const phase of term === lease.term ? order.slice(now) : order) {
       if (
-        meets({ ...lease, term, phase }, write.expect) ||
-        meets({ ...lease, term, phase, claim }, write.expect)
+        meetsExpectation({ ...lease, term, phase }, write.expect) ||
+        meetsExpectation({ ...lease, term, phase, claim }, write.expect)
       ) {
         return true;
       }
@@ -216,7 +216,7 @@ const assess = (world: World, execution: Execution, slot: number, scope: Scope, 
   }
 };
 
-const sendProof = (execution: Execution, driven: Driven, evidence: Evidence, add: Add): void => {
+const sendProof = (execution: Execution, driven: TermOwner, evidence: Evidence, add: Add): void => {
   const write = recordProof(driven, {
     evidence,
     attempt: attempt(`${execution.claim}/RecordProof/${driven.term}`),

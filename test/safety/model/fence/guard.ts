@@ -4,7 +4,7 @@ import {
   onDeadline,
   onRead,
   onRelinquished,
-  newHold,
+  createHoldState,
 } from '../../../../core/safety/right-to-sign.ts';
 import { durationMs, steadyMs } from '../../../../core/safety/time.ts';
 import type { Kind, Step } from '../explorer.ts';
@@ -60,15 +60,15 @@ export const crashed = (node: Node): Node => ({
   ...node,
   ...blank,
   up: false,
-  hold: newHold(node.hold.node, { relinquished: 0, floor: 0 }),
+  hold: createHoldState(node.hold.node, { relinquished: 0, highestTermSeen: 0 }),
 });
 
 export const started = (node: Node): Node => ({
   ...node,
   up: true,
-  hold: newHold(node.hold.node, {
+  hold: createHoldState(node.hold.node, {
     relinquished: node.report.relinquished?.term ?? 0,
-    floor: node.report.floor,
+    highestTermSeen: node.report.floor,
   }),
 });
 
@@ -95,7 +95,7 @@ const arrived = (scope: Scope, node: Node, read: Read): Node => {
 
 const post = (node: Node, word: Partial<NodeReport>): Node => ({
   ...node,
-  posted: { ...node.report, ...word, floor: node.hold.floor, sequence: 0 },
+  posted: { ...node.report, ...word, floor: node.hold.highestTermSeen, sequence: 0 },
 });
 
 /**

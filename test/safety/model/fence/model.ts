@@ -42,7 +42,7 @@ const reportText = ({ armedTerm, armed, leaseMs, relinquished, floor }: NodeRepo
 const nodeText = (node: Node): string => {
   const { hold, opening, posted } = node;
   const flags = `${+node.on}${+node.frozen}${+node.up}${+node.stopping}${+node.switchedOff}${+node.loose}`;
-  let text = `${hold.node};${flags};${hold.floor};${hold.relinquished};${hold.term};${hold.deadlineMs}`;
+  let text = `${hold.node};${flags};${hold.highestTermSeen};${hold.relinquished};${hold.term};${hold.deadlineMs}`;
   text += `;${node.slack};${node.gate};${node.owed};${opening ? `${opening.term}/${opening.declared}` : ''}`;
   text += `;${reportText(node.report)};${posted ? reportText(posted) : ''};`;
   for (const read of node.reads) text += `${read.ageMs}/${read.slack}/${leaseText(read.lease)}+`;

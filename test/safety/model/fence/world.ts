@@ -2,7 +2,7 @@ import type { EvidenceKind } from '../../../../core/safety/evidence.ts';
 import type { ExecutionName, NodeId, Term } from '../../../../core/safety/ids.ts';
 import type { Lease, LeaseWrite, Sealed } from '../../../../core/safety/lease.ts';
 import type { NodeReport } from '../../../../core/safety/report.ts';
-import { newHold, type HoldState } from '../../../../core/safety/right-to-sign.ts';
+import { createHoldState, type HoldState } from '../../../../core/safety/right-to-sign.ts';
 import { durationMs, type DurationMs } from '../../../../core/safety/time.ts';
 import { lapseMs } from '../../../../core/safety/timing.ts';
 import { amber, birch, cedar, leaseOf, run, t } from '../../../support/core.ts';
@@ -188,7 +188,7 @@ export const newNode = (index: number): Node => ({
   on: true,
   frozen: false,
   up: true,
-  hold: newHold(idOf(index), { relinquished: 0, floor: 0 }),
+  hold: createHoldState(idOf(index), { relinquished: 0, highestTermSeen: 0 }),
   report: newReport(idOf(index), timing.leaseMs),
   posted: null,
   commands: [],
